@@ -1,4 +1,4 @@
-// `orion adopt` on a second host with a real Traefik and Caddy: what each client gets from each site, before and after.
+// `orion adopt` on a second host with a real Traefik, Caddy and HAProxy: what each client gets from each site, before and after.
 
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,11 +10,12 @@ import type { Box } from '../hosts/box.ts';
 import { journey } from '../journey.ts';
 import { AppLab, canRunApps, image, type LabNode } from './app-lab.ts';
 import { isDocker } from './engine-name.ts';
-import { caddyImage, loadImage, type TestImage, traefikImage } from './images.ts';
+import { caddyImage, haproxyImage, loadImage, type TestImage, traefikImage } from './images.ts';
 
 const programs = process.env['ORION_TEST_PROGRAMS'] ?? join(projectRoot, '.orion/runtimes');
 const composeProgram = join(programs, 'compose/bin/docker-compose');
-const hasPrograms = existsSync(composeProgram) && caddyImage.isAvailable && traefikImage.isAvailable;
+const hasPrograms =
+  existsSync(composeProgram) && [caddyImage, haproxyImage, traefikImage].every((one) => one.isAvailable);
 
 /** It serves its argument at a port that only the image names. */
 const siteImage: TestImage = {
@@ -107,6 +108,7 @@ journey(
         await ask(lab.stranger, node, 80, 'basic'),
       ],
       blog: [await ask(lab.stranger, node, 81), await ask(other.box, node, 81)],
+      resolvedOnce: [await ask(lab.stranger, node, 83)],
       ports: [await ask(lab.stranger, node, 8080), await ask(lab.stranger, node, 8090)],
     });
     const asUnderCompose = {
@@ -114,6 +116,7 @@ journey(
       sso: ['sso', '401'],
       basic: ['basic', '401'],
       blog: ['blog', '403'],
+      resolvedOnce: ['blog'],
       ports: ['wiki', 'kept'],
     };
     const until = (get: () => Promise<unknown>, expected: unknown): Promise<unknown> =>
@@ -152,7 +155,10 @@ journey(
         { 'dynamic.yml': JSON.stringify({ http: { middlewares } }) },
       );
       for (const name of Object.keys(middlewares)) await up(name, behindTraefik(name, `${name}@file`));
-      await up('blog', { services: { web: site('blog') } });
+      // The address of `gap` becomes free, so the app gets another one than its original.
+      await up('blog', { services: { gap: site('gap', { profiles: ['gap'] }), web: site('blog') } });
+      await compose('blog', 'stop');
+      for (const service of ['gap', 'web']) await compose('blog', 'up', '-d', service);
       const caddy = {
         image: 'localhost/caddy:2',
         command: 'caddy run --config /Caddyfile',
@@ -170,6 +176,20 @@ journey(
         { services: { caddy }, networks: { blog_default: { external: true } } },
         { Caddyfile },
       );
+      loadImage(host.engine, haproxyImage, 'localhost/haproxy:2');
+      const haproxy = {
+        ...caddy,
+        image: 'localhost/haproxy:2',
+        command: '-W -db -f /proxy.cfg',
+        ports: ['83:83'],
+        volumes: ['./proxy.cfg:/proxy.cfg:ro'],
+      };
+      await up(
+        'haproxy',
+        { services: { haproxy }, networks: { blog_default: { external: true } } },
+        { 'proxy.cfg': 'listen blog\nbind :83\ntimeout connect 1s\nserver blog blog-web-1:3000\n' },
+      );
+      await compose('blog', 'rm', '--stop', '--force', 'gap');
       await up('wiki', { services: { web: site('wiki', { ports: ['8080:3000'] }) } });
       await up('kept', { services: { web: site('kept', { ports: ['8090:3000'] }) } });
 
@@ -192,6 +212,7 @@ journey(
         'basic adopt no',
         'blog adopt no',
         'caddy leave no',
+        'haproxy leave no',
         'kept leave no',
         'lan adopt yes',
         'sso adopt yes',
@@ -208,6 +229,7 @@ journey(
         ...asUnderCompose,
         basic: ['404', '404'],
         blog: ['000', '000'],
+        resolvedOnce: ['000'],
         ports: ['first', 'first'],
       });
       for (const node of lab.nodes) expect(await ask(lab.stranger, node, 8081)).toBe('wiki');

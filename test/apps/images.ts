@@ -1,4 +1,4 @@
-// Images of PostgreSQL, Redis, Gitea, Caddy and Traefik for tests without a registry. Each has the real program, and the variables, paths and
+// Images of PostgreSQL, Redis, Gitea, Caddy, HAProxy and Traefik for tests without a registry. Each has the real program, and the variables, paths and
 // user that the official image documents.
 //
 //   loadImage(lab.node.engine, postgresImage, 'docker.io/library/postgres:17');
@@ -136,6 +136,7 @@ const imageOf = (name: string, program: string): TestImage => ({
 });
 
 export const caddyImage = imageOf('caddy', caddyProgram);
+export const haproxyImage = imageOf('haproxy', '/usr/sbin/haproxy');
 export const traefikImage = imageOf('traefik', traefikProgram);
 
 /** Makes `image` known to `engine` under `name`. */

@@ -186,7 +186,7 @@ describe('a proxy', () => {
     expect(planOf([nginx('allow 172.16.0.0/12')]).rows['web']).toMatch(/^leave .*addresses/);
   });
 
-  test('holds back a project that it knows by an address, or by a name that Compose gives', () => {
+  test('holds back a project that it knows by an address, its only port, or a name that Compose gives', () => {
     const fixed = running(project('blog', {}), {}, { fixedOn: ['edge'] });
     expect(planOf([caddy(), fixed]).rows['blog']).toMatch(/^leave .*fixed address/);
     const { rows } = planOf([
@@ -198,6 +198,15 @@ describe('a proxy', () => {
       blog: expect.stringMatching(/^leave .*defaultRule/),
       wiki: expect.stringMatching(/^adopt/),
     });
+    const variables = { VIRTUAL_HOST: 'blog.test' };
+    const virtual = running(
+      project('blog', { environment: variables, expose: ['3000'] }),
+      {},
+      { variables, exposed: [3000] },
+    );
+    expect(planOf([project('gate', { image: 'nginx-proxy' }), virtual]).rows['blog']).toMatch(
+      /^leave .*VIRTUAL_PORT=3000/,
+    );
     const routers = { old: { rule: 'Host(`old.test`)', service: 'web-wiki@docker' } };
     expect(planOf([traefik([], { http: { routers } }), running(site('wiki'))]).rows['wiki']).toMatch(
       /^leave .*web-wiki@docker/,
@@ -359,6 +368,19 @@ describe('a port that is taken', () => {
     expect(host.ports).toEqual([{ app: 'wiki', port: 8080 }]);
     const later = planOf([project('shop', { ports: ['8080:80'] })], { hosts: textWith({}, 'other', host) });
     expect(later.rows['shop']).toMatch(/^adopt .*belongs to wiki, so it gets 8081/);
+  });
+
+  test('stays with the container that runs', () => {
+    const [a, b] = ['a', 'b'].map((name) =>
+      running(project(name, { ports: ['8080:80'] }), { ports: published }),
+    ) as [HostProject, HostProject];
+    const containers = a.containers.flatMap((one) => [
+      { ...one, isRunning: false },
+      { ...one, ports: [] },
+    ]);
+    expect(planOf([{ ...a, containers }, b]).host.ports).toEqual([
+      { app: 'a', port: 8080, publish: 8081, keeps: false },
+    ]);
   });
 
   test('goes to the first of two files', () => {

@@ -8,12 +8,13 @@ import { imageFinder, imageObstacle } from '../../src/features/apps/control/loca
 import { planAppLoss, surveyApps } from '../../src/features/apps/control/survival.ts';
 import { PrefetchController } from '../../src/features/prefetch/controller.ts';
 import { present } from '../../src/lib/assert.ts';
+import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import type { AppView } from '../../src/protocol/api/apps.ts';
 import { planLoss } from '../../src/server/control/scheduler/loss.ts';
 import { unusedImages } from '../../src/server/state/used-images.ts';
 import { blocksFailover, survivalLine } from '../../src/views/apps/survival.ts';
 import { like } from '../wording.ts';
-import { applyingApp } from './app-world.ts';
+import { applyingApp, appText } from './app-world.ts';
 import { CopyWorld, mounting } from './copy-world.ts';
 import { nodes } from './data-world.ts';
 import { finish } from './finish.ts';
@@ -122,6 +123,29 @@ test('an app that only a proxy under Compose reaches survives neither its own no
     services: { web: { ...onEdge, ports: [{ name: 'tcp', target: 80, publish: 8080 }] } },
   });
   expect(shopIn(world).status.obstacles.map(({ kind }) => kind)).not.toContain('proxy');
+});
+
+test('a route is no way in if every node keeps its port for a proxy', async () => {
+  const world = await emptyWorld();
+  const document = JSON.parse(appText({ web: { ...onEdge, ports: [{ name: 'http', target: 80 }] } })) as {
+    spec: object;
+  };
+  const text = JSON.stringify({
+    ...document,
+    spec: { ...document.spec, routes: [{ host: 'shop.test', service: 'web' }] },
+  });
+  world.run({ kind: 'manifest.apply', manifests: parseManifests(text, 'json'), prune: false });
+  await world.pass(6);
+  const summaryWith = (hosts: readonly string[]): string => {
+    const entry = '{ proxies: [{ app: gate, networks: [edge] }], ports: [{ app: gate, port: 80 }] }';
+    world.run({
+      kind: 'setting.put',
+      name: 'orion-hosts',
+      data: hosts.map((one) => `${one}: ${entry}`).join('\n'),
+    });
+    return summaryOf(shopIn(world));
+  };
+  expect([nodes.slice(1), nodes].map(summaryWith)).toEqual(['yes:', 'no: proxy']);
 });
 
 test.each<[string, object, string]>([

@@ -7,7 +7,7 @@ import { isLoopback } from '../../lib/address.ts';
  * `engine`: finds containers through the engine, by its socket or its DNS server, and so only on its own node. `names`: forwards to the
  * names in its configuration. `tunnel`: the same, for clients that come through a connection that it opens itself.
  */
-export type ProxyKind = 'engine' | 'names' | 'tunnel';
+type ProxyKind = 'engine' | 'names' | 'tunnel';
 
 const kinds: readonly (readonly [ProxyKind, RegExp])[] = [
   ['engine', /^(?:traefik|caddy-docker-proxy|nginx-proxy|nginx-proxy-manager|npmplus|swag|godoxy)$/],

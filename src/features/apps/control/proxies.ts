@@ -1,7 +1,7 @@
 // The own proxies on which an app depends, because its clients have no other way to it (src/model/network/own-proxies.ts).
 
 import { appNameOf } from '../../../model/apps.ts';
-import { hostsIn, proxiesOf } from '../../../model/network/hosts.ts';
+import { hostsIn, keptPortsOf, proxiesOf } from '../../../model/network/hosts.ts';
 import {
   hasSiteLabels,
   needsProxy,
@@ -11,7 +11,7 @@ import {
 import { servicePorts } from '../../../model/network/published-ports.ts';
 import { hostsSetting } from '../../../model/network/setting-names.ts';
 import { joinsEngine, networkNamesOf } from '../../../model/network/shared-networks.ts';
-import type { Service } from '../../../model/objects.ts';
+import type { Route, Service } from '../../../model/objects.ts';
 import { parseImageName } from '../../../model/services/image-name.ts';
 import type { Obstacle } from '../../../protocol/api/apps.ts';
 import type { View } from '../../../server/state/view.ts';
@@ -34,9 +34,15 @@ const isEntrance = (proxy: Service): boolean =>
 /** Returns a function from the name and services of an app to those proxies. */
 export function frontsIn(view: View): (app: string, services: readonly Service[]) => readonly Front[] {
   const hosts = hostsIn(view.settings.get(hostsSetting)?.spec.data);
+  const kept = keptPortsOf(hosts);
   const all = [...view.services.values()];
   const proxies = all.filter((one) => proxyKindOf(imageOf(one)) !== undefined);
-  const routed = new Set([...view.table('route').values()].map(({ spec }) => spec.service));
+  const isServed = ({ spec }: Route): boolean =>
+    [...view.nodes.values()].some(
+      ({ metadata }) =>
+        !kept.some(({ node, port }) => node === metadata.name && port === (spec.tls === 'off' ? 80 : 443)),
+    );
+  const routed = new Set([...view.table('route').values()].filter(isServed).map(({ spec }) => spec.service));
   const reachableOf = (service: Service): Reachable => ({
     name: service.metadata.name,
     image: imageOf(service),

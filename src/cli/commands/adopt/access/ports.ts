@@ -1,12 +1,12 @@
 // Gives a project another port where the cluster, or another project, has its own. Every node serves every published port. Pure.
 //
-// Y1. A project that has containers keeps answering at its old port on this node (H1 of src/model/network/hosts.ts).
+// Y1. A project that answers at a port keeps it on this node (H1 of src/model/network/hosts.ts).
 
 import { nextPortAfter } from '../../../../importing/compose/translate/port-conflicts.ts';
 import type { KeptPort } from '../../../../model/network/hosts.ts';
 import { addressesOverlap } from '../../../../model/network/listening-address.ts';
 import type { Subject } from '../relations.ts';
-import { draftedOf, type Program, programsOf } from './programs.ts';
+import { draftedOf, isRunning, type Program, programsOf } from './programs.ts';
 
 const keptOf = (app: string, ports: Program['ports']): readonly KeptPort[] =>
   ports.flatMap(({ publish, protocol, address }) =>
@@ -22,8 +22,16 @@ const keptOf = (app: string, ports: Program['ports']): readonly KeptPort[] =>
 
 export const routePortsOf = (app: string): readonly KeptPort[] => [80, 443].map((port) => ({ app, port }));
 
-export const portsOf = (subject: Subject): readonly KeptPort[] =>
-  programsOf(subject).flatMap(({ ports }) => keptOf(subject.name, ports));
+/** Another project may have the port of a stopped container. */
+export function portsOf(subject: Subject): readonly KeptPort[] {
+  const { name, project } = subject;
+  const containers = isRunning(subject)
+    ? project.containers.filter((one) => one.isRunning)
+    : project.containers;
+  return programsOf({ ...subject, project: { ...project, containers } }).flatMap(({ ports }) =>
+    keptOf(name, ports),
+  );
+}
 
 const collide = (a: KeptPort, b: KeptPort): boolean =>
   a.app !== b.app && a.port === b.port && a.protocol === b.protocol && addressesOverlap(a.address, b.address);
@@ -56,7 +64,8 @@ export function movesOf(
     ...[...claims, ...wanted.flatMap(([, ports]) => ports)].map(({ port }) => port),
   ]);
   const moves: Move[] = [];
-  for (const [{ project }, ports] of wanted) {
+  for (const [subject, ports] of wanted) {
+    const answering = isRunning(subject) ? portsOf(subject) : [];
     for (const port of ports) {
       const owner = taken.find((one) => collide(one, port))?.app;
       if (owner === undefined) {
@@ -68,7 +77,8 @@ export function movesOf(
       for (let next = nextPortAfter(port.port); publish === undefined; next += 1)
         if (!numbers.has(next)) publish = next;
       numbers.add(publish);
-      moves.push({ ...port, publish, owner, ...(project.containers.length === 0 && { keeps: false }) }); // Y1
+      const keeps = answering.some((one) => one.port === port.port); // Y1
+      moves.push({ ...port, publish, owner, ...(!keeps && { keeps }) });
     }
   }
   return moves;

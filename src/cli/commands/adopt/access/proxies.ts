@@ -8,7 +8,7 @@ import type { OwnProxy } from '../../../../model/network/hosts.ts';
 import { hasSiteLabels, isPublic, proxyKindOf } from '../../../../model/network/own-proxies.ts';
 import { isInCluster, type Subject } from '../relations.ts';
 import { mountedFilesOf } from './mounted-files.ts';
-import { isRunning, type Program, programsOf } from './programs.ts';
+import { draftedOf, isRunning, type Program, programsOf } from './programs.ts';
 import { readTraefik, type Traefik } from './traefik.ts';
 
 export interface Proxy {
@@ -144,10 +144,18 @@ export function tieTo(
   subject: Subject,
 ): string | undefined {
   for (const program of programsOf(subject).filter((one) => programs.some((own) => serves(own, one)))) {
-    const { name, labels, fixedOn } = program;
+    const { name, labels, fixedOn, variables, exposed = [] } = program;
     const network = fixedOn.find((one) => networksOf(programs).includes(one));
     if (network !== undefined && !hasSiteLabels(program))
       return `${proxy} may forward to the fixed address of ${name} on ${network}: use its name there, and remove the address`;
+    // nginx-proxy takes a container's only port, or else 80. That of an app has each declared port for both protocols.
+    const isImplied = 'VIRTUAL_HOST' in variables && !('VIRTUAL_PORT' in variables) && exposed.length === 1;
+    if (
+      isImplied &&
+      exposed[0] !== 80 &&
+      draftedOf(subject).some((one) => 'VIRTUAL_HOST' in one.variables && one.ports.length > 0)
+    )
+      return `${proxy} may no longer find the port of ${name}: set VIRTUAL_PORT=${exposed[0]} there`;
     if (traefik === undefined || labels['traefik.enable'] === 'false') continue;
     const keys = Object.keys(labels).map((key) => key.toLowerCase());
     const isExposed = keys.includes('traefik.enable') || !/exposedbydefault\W+false/.test(traefik.text);

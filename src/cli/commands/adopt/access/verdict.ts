@@ -2,6 +2,7 @@
 
 import { needsProxy } from '../../../../model/network/own-proxies.ts';
 import type { Survives } from '../../../../protocol/api/apps.ts';
+import { listed } from '../../../../views/apps/survival.ts';
 import { isInCluster, type Subject } from '../relations.ts';
 import { draftedOf } from './programs.ts';
 
@@ -36,10 +37,10 @@ function itemOf({ subject, item }: Step, steps: readonly Step[]): Item {
           : 'may not survive';
       return `it is reached only through ${one.item.project}, which ${fate}`;
     });
-  const staying = fronts
-    .filter(stays)
-    .map((one) => one.item.project)
-    .join(' and ');
+  const staying = listed(
+    fronts.filter(stays).map((one) => one.item.project),
+    'and',
+  );
   const hasRoutes = programs.some(({ hasRoute }) => hasRoute);
   const move = `while it runs on another node, ${staying} cannot reach it by name or labels${hasRoutes ? ', and only the routes of the other nodes serve its sites' : ''}`;
   return {
