@@ -3,7 +3,7 @@
 //   node dist/test/compose/homelabs-main.js [--verbose] [--orion MAIN.js] REPOSITORY...
 //
 // It writes into each repository what git leaves out and the owner's machine has, so give it copies: variables, and the files that
-// containers read. It starts no container. Run it on a machine without a cluster or an engine. docs/guides/adopt.md has the figures.
+// containers read. It starts no container. Run it on a machine without a cluster or an engine. docs/reference/compose.md has the figures.
 
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';

@@ -49,8 +49,6 @@ export interface ComposeDraft extends ManifestDraft {
   readonly files: readonly string[];
   readonly variables: Project['variables'];
   readonly unset: readonly UnsetUse[];
-  /** The titles of the services, such as Watchtower, that the app runs without. */
-  readonly updaters: readonly string[];
 }
 
 /** `paths`: files, or one directory. Throws `USAGE`, MALFORMED or INVALID, with file and line. */
@@ -76,8 +74,6 @@ export function convertCompose(
   );
   const adapts = options.adapts === true;
   const storage = new Storage({ project, cluster, volumeNames });
-  const all = membersOf(project, findings);
-  const members = withoutUpdaters(all, { adapts, storage }, findings);
   const app: App = {
     name: validName(project.name),
     project,
@@ -85,7 +81,7 @@ export function convertCompose(
     adapts,
     unset,
     findings,
-    members,
+    members: withoutUpdaters(membersOf(project, findings), { adapts, storage }, findings),
     volumeNames,
     storage,
     valueNames: new Names(project.name),
@@ -109,7 +105,6 @@ export function convertCompose(
     notes: findings.all,
     data: dataReportOf(app, listed),
     stored: [...app.stored.values()],
-    updaters: [...all.keys()].filter((title) => !members.has(title)),
     files: project.files,
     variables: project.variables,
     unset: [...app.members.values()].flatMap((member) => unsetUsesOf(member, app)),

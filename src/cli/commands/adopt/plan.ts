@@ -164,9 +164,6 @@ function adoption(subject: Subject, outlook: Outlook, machine: Machine): Item {
     reasons: [
       ...(isBegun ? ['an earlier command has begun it'] : []),
       ...ties,
-      ...(draft?.updaters ?? []).map(
-        (one) => `${one} is stopped and left out: for updates, set x-orion.update to auto`,
-      ),
       ...project.differences.map((one) => `taken from its containers: ${one}`),
       ...changesOf(subject),
       ...project.unsaved.map(

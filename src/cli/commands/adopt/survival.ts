@@ -30,7 +30,7 @@ export interface Site {
 }
 
 /** The kernel of every machine has them. */
-const virtualDevices = /^\/dev\/(?:net\/tun|fuse|kmsg|null|zero|u?random|uinput|ppp|shm|disk)$/;
+const virtualDevices = /^\/dev\/(?:net\/tun|fuse|kmsg|null|zero|u?random|uinput|ppp|loop-control|shm|disk)$/;
 
 /** Two more machines with the system, the disk and the shares of this one, but without its hardware and its files. */
 export function assumedSite({ spareBytes, isOnNetwork }: Pick<Site, 'spareBytes' | 'isOnNetwork'>): Site {

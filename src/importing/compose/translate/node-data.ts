@@ -48,7 +48,7 @@ export function hostPathsOf(
     const inner = own.filter(({ source = '/' }) => isWithin(source, [path]));
     if (inner.some(({ everyNode }) => everyNode)) return 'a service has it on every node';
     if (inner.some(({ propagation }) => propagation)) return 'other mounts propagate through it';
-    if (/^(?:\/var)?\/run\/(?!media\/)/.test(path)) return 'it belongs to a program of the node';
+    if (/^(?:\/var)?\/run\/(?!media\/|utmp$)/.test(path)) return 'it belongs to a program of the node';
     const isWide = isWideDirectory(path) || isBelow(project.directory, [path]);
     return isWide ? 'it holds more than the data of one app' : undefined;
   };
