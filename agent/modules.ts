@@ -101,7 +101,7 @@ export function createModules(host: ModuleHost, core: CoreNeeds) {
     builds,
     files,
     mountModule(host),
-    imageModule(host, { keptImages: () => imagesOfKeptData(reconciler) }),
+    imageModule(host, { tunnels, keptImages: () => imagesOfKeptData(reconciler) }),
     new UsageMeter({ ...host, reconciler }),
     backups,
     volumes,

@@ -1,4 +1,4 @@
-// Serves the leader's calls about images: which ones this node has, and those that it should fetch for a failover.
+// Serves the leader's calls about images: which ones this node has, which it should fetch for a failover, and their export.
 
 import { messageOf } from '../../src/lib/errors.ts';
 import { EngineGone } from '../../src/platform/engine/engine.ts';
@@ -7,13 +7,18 @@ import { within } from '../deadline.ts';
 import type { Lifecycle } from '../lifecycle.ts';
 import type { AgentModule } from '../module.ts';
 import type { Reserve } from '../runtimes/containers/image-disk.ts';
+import type { Tunnels } from '../tunnels/tunnels.ts';
 import { type CleanupNeeds, ImageCleanup } from './cleanup.ts';
 
 /** An image that may never run must leave space for copies of volumes, and for the services of this node. */
 const prefetchReserve: Reserve = { share: 0.2, bytesMax: 20 * 1024 ** 3 };
 
-export const imageModule: AgentModule<CleanupNeeds, Lifecycle> = (host, needs) => {
-  const { serve, runtimes, secrets, masking } = host;
+interface Needs extends CleanupNeeds {
+  readonly tunnels: Pick<Tunnels, 'onTransfer'>;
+}
+
+export const imageModule: AgentModule<Needs, Lifecycle> = (host, needs) => {
+  const { on, serve, runtimes, secrets, masking } = host;
   const cleanup = new ImageCleanup(host, needs);
   serve(findImages, async ({ images }, signal) => {
     const found: string[] = [];
@@ -46,5 +51,11 @@ export const imageModule: AgentModule<CleanupNeeds, Lifecycle> = (host, needs) =
       cleanup.onPrefetch();
     }
   });
+
+  on('images.export', ({ id, image }) =>
+    needs.tunnels.onTransfer(id, async (frames, signal) =>
+      (await import('./export.ts')).exportImage(runtimes.container.engine, image, frames, signal),
+    ),
+  );
   return cleanup;
 };

@@ -106,15 +106,14 @@ export class OrionClient {
   /** The option `cluster`. With it, {@link peers}, {@link sharedUrl} and {@link health} describe the hub. */
   readonly member: string | undefined;
   /** For platform-specific subclasses (index.ts). */
-  protected readonly connect: Connection['connect'];
+  protected readonly connection: Connection;
   readonly #connection: Connection;
   readonly #seal: SealSecret | undefined;
 
   /** Without `seal`, the receiving peer encrypts secrets. */
   constructor(options: ConnectionOptions, http: Http = fetchHttp, seal?: SealSecret) {
     this.member = options.cluster;
-    this.#connection = new Connection(options, http);
-    this.connect = (open) => this.#connection.connect(open);
+    this.connection = this.#connection = new Connection(options, http);
     this.#seal = seal;
   }
 

@@ -1,6 +1,7 @@
 // `orion/client`: the client for Node programs, including the CLI and the terminal UI. It adds Node's HTTP transport to
 // client.ts, which browsers use directly.
 
+import type { Ejection } from '../features/app-actions/ejection-schema.ts';
 import type { Http } from '../lib/http.ts';
 import { nodeHttp } from '../platform/net/node-http.ts';
 import { sealSecretFor } from '../platform/pki/secrets.ts';
@@ -9,10 +10,11 @@ import { sendFile, type UploadedFile } from '../platform/tunnels/file-upload.ts'
 import { type ExportOptions, receiveExport } from '../platform/tunnels/volume-export.ts';
 import type { TunnelRequest } from '../protocol/agent/tunnel.ts';
 import { problemError } from '../protocol/api/problem.ts';
+import type { ArchiveReading } from './archives.ts';
 import { AssistantClient } from './assistant.ts';
 import { OrionClient as Client } from './client.ts';
 import type { ConnectionOptions } from './connection.ts';
-import { objectPath, queryText } from './request-parts.ts';
+import { appPath, objectPath, queryText } from './request-parts.ts';
 
 // The public API.
 export { isOrionError, OrionError } from '../lib/errors.ts';
@@ -59,7 +61,7 @@ export class OrionClient extends Client {
 
   /** Facts and prompts for models, and chat. */
   assistant(): AssistantClient {
-    return new AssistantClient(this.connect);
+    return new AssistantClient((open) => this.connection.connect(open));
   }
 
   /** Runs a program in a replica's directory and environment. */
@@ -91,9 +93,30 @@ export class OrionClient extends Client {
   }
 
   /** Writes a volume to `to` as a tar file, and leaves `to` open. If this throws, tar rejects what was written. */
-  async exportVolume(name: string, to: NodeJS.WritableStream, options: ExportOptions = {}): Promise<void> {
-    const path = `${objectPath('volumes', name)}/export`;
+  async exportVolume(
+    name: string,
+    to: NodeJS.WritableStream,
+    { withExcluded, ...options }: ExportOptions & { readonly withExcluded?: true | undefined } = {},
+  ): Promise<void> {
+    const path = `${objectPath('volumes', name)}/export${queryText({ withExcluded })}`;
     await receiveExport(await this.#open(path), to, options);
+  }
+
+  /** The variables, files and secrets of the containers of an app. It needs the role admin. */
+  async ejection(app: string): Promise<Ejection> {
+    return this.connection.json({ method: 'GET', path: `${appPath(app)}/ejection` });
+  }
+
+  /** `output` is that of `docker save` for the image of a service. It is empty if a registry serves the image to everyone. */
+  async exportImage(service: string): Promise<Tunnel> {
+    return this.#open(`${objectPath('services', service)}/image`);
+  }
+
+  /** Streams an archive that the peers store. The caller verifies its digest. */
+  async *readArchive(reading: ArchiveReading): AsyncGenerator<Uint8Array, void, undefined> {
+    await this.cluster(); // discovers the other peers
+    const { ArchiveClient } = await import('./archives.ts');
+    yield* new ArchiveClient(this.connection.http, () => this.connection.endpoints).read(reading);
   }
 
   /** Stores a named file on a node, unless one has it. After an interruption, the next call resumes. */
@@ -107,6 +130,8 @@ export class OrionClient extends Client {
   }
 
   #open(path: string, request?: TunnelRequest): Promise<Tunnel> {
-    return this.connect((peer, check) => openTunnel(peer, path, request, { refused: problemError, check }));
+    return this.connection.connect((peer, check) =>
+      openTunnel(peer, path, request, { refused: problemError, check }),
+    );
   }
 }

@@ -13,22 +13,37 @@ import { fingerprintOf } from './eject/service.ts';
 import { extractPasswords, formOfSetting } from './form/kept-form.ts';
 import { passwordParts, showsPassword } from './variable-values.ts';
 
+const filesSchema = z.array(z.object({ name: z.string(), text: z.string() }));
+
 const projectSchema = z.object({
-  files: z.array(z.object({ name: z.string(), text: z.string() })),
+  /** The name of the project in Compose. */
+  name: z.string().regex(/^[a-z0-9][\w-]*$/),
+  /** Those that were merged, in their order. */
+  files: filesSchema,
+  /** Those of `include` and `extends`, by their paths from the project's directory. */
+  parts: filesSchema,
   /** Only those that the files refer to. */
   variables: z.array(z.object({ name: z.string(), value: z.string() })),
   /** What the files have become. Empty for a pasted file. */
   services: z.array(z.object({ name: z.string(), title: z.string(), fingerprint: z.string() })),
-  /** Each service gets its own secret for a password that several have. */
-  equalSecrets: z.array(z.array(z.string())),
+  /** Why Compose cannot run these files with these variables. */
+  whyUnusable: z.string().optional(),
 });
 
 export type KeptProject = z.infer<typeof projectSchema>;
 
+interface StartedFile {
+  readonly name: string;
+  readonly text: string;
+  readonly variables: ReadonlyMap<string, string>;
+}
+
 interface StartedProject {
   readonly app: string;
-  readonly files: KeptProject['files'];
-  readonly variables: ReadonlyMap<string, string>;
+  readonly name: KeptProject['name'];
+  readonly files: readonly StartedFile[];
+  readonly parts: readonly StartedFile[];
+  readonly isTemplate: boolean;
   /** The Compose names of the services, by their names in the cluster. */
   readonly titles: ReadonlyMap<string, string>;
   readonly stored: readonly StoredValue[];
@@ -42,10 +57,12 @@ export function projectOfSetting(app: string, data: string): KeptProject | undef
   const form = formOfSetting(app, data);
   if (form !== undefined)
     return {
+      name: app,
       files: [{ name: 'compose.yaml', text: form.compose }],
+      parts: [],
       variables: [...form.variables],
       services: [],
-      equalSecrets: [],
+      whyUnusable: 'its file was pasted',
     };
   try {
     return projectSchema.parse(JSON.parse(data));
@@ -57,19 +74,23 @@ export function projectOfSetting(app: string, data: string): KeptProject | undef
 export function settingOfProject(
   started: StartedProject,
 ): { readonly data: string } | { readonly whyNot: string } {
-  const { files, variables, titles, manifests } = started;
-  const used = new Set(files.flatMap(({ text }) => text.match(/(?<=\$\{?)[A-Za-z_]\w*/g) ?? []));
-  const secrets = started.stored.filter(({ kind }) => kind === 'secret');
+  const { files, parts, titles, manifests } = started;
+  const used = [...files, ...parts].flatMap(({ text, variables }) =>
+    (text.match(/(?<=\$\{?)[A-Za-z_]\w*/g) ?? []).map((name) => [name, variables.get(name)] as const),
+  );
+  const values = new Map(used);
+  const ambiguous = used.find(([name, value]) => values.get(name) !== value)?.[0];
   const plain: KeptProject = {
-    files,
-    variables: [...variables].flatMap(([name, value]) => (used.has(name) ? { name, value } : [])),
+    name: started.name,
+    files: files.map(({ name, text }) => ({ name, text })),
+    parts: parts.map(({ name, text }) => ({ name, text })),
+    variables: [...values].flatMap(([name, value]) => (value === undefined ? [] : { name, value })),
     services: manifests
       .flatMap(({ services }) => services)
       .map(({ name, spec }) => ({ name, title: titles.get(name) ?? name, fingerprint: fingerprintOf(spec) })),
-    equalSecrets: [...new Set(secrets.map(({ data }) => data))]
-      .map((value) => secrets.filter(({ data }) => data === value))
-      .filter((equal) => equal.length > 1)
-      .map((equal) => equal.map(({ name }) => name)),
+    whyUnusable: started.isTemplate
+      ? 'its file is a template'
+      : ambiguous && `its files have several values for ${ambiguous}`,
   };
   const project = started.isSecure ? withoutPasswords(plain, started) : plain;
   if (project === undefined) return { whyNot: 'it has a password that no reference to a secret can replace' };
@@ -102,7 +123,7 @@ function withoutPasswords(
     const equal = secrets.filter(({ data }) => data === password);
     return referenceTo((equal.find((one) => one.name === name) ?? equal[0])?.name ?? name);
   };
-  const files = project.files.map(({ name, text }) => {
+  const withoutOwn = ({ name, text }: KeptProject['files'][number]): KeptProject['files'][number] => {
     const extracted = extractPasswords(text, { app, taken: [] });
     const references = new Map(
       extracted.values.map((one) => [referenceTo(one.name), hide(one.data, one.name)]),
@@ -111,24 +132,33 @@ function withoutPasswords(
       .replaceAll(/\$\{secrets\.[a-z0-9-]+\}/g, (reference) => references.get(reference) ?? reference)
       .replaceAll(/(?<=^|[ \t])#.*/gm, (comment) => (showsPassword(comment) ? '# (hidden)' : comment));
     return { name, text: safe };
-  });
+  };
+  const [files, others] = [project.files.map(withoutOwn), project.parts.map(withoutOwn)];
   const variables = project.variables.map(({ name, value }) => {
     const isInSecret = !contains(shown, value) && secrets.some(({ data }) => data.includes(value));
     const parts = isInSecret ? ['', value] : passwordParts(name, value);
     const secret = validName(`${app}-env-${name}`);
     return { name, value: parts.map((part, at) => (at % 2 === 0 ? part : hide(part, secret))).join('') };
   });
-  const kept = JSON.stringify([files.map(({ text }) => text), variables.map(({ value }) => value)]);
+  const kept = JSON.stringify([
+    [...files, ...others].map(({ text }) => text),
+    variables.map(({ value }) => value),
+  ]);
   const leaks = passwords.some((password) => contains(kept, password) && !contains(shown, password));
-  return leaks ? undefined : { ...project, files, variables };
+  return leaks ? undefined : { ...project, files, parts: others, variables };
 }
 
-/** A YAML document for each file. The variables are comments, in the form of a `.env` file. */
-export function projectText({ files, variables }: KeptProject): string {
+/** A YAML document for each file. The files that they refer to, and the variables, are comments. */
+export function projectText({ files, parts, variables }: KeptProject): string {
   const documents = files.map(({ name, text }) => {
     const head = files.length > 1 ? `# ${name}\n` : '';
     return head + (text.endsWith('\n') ? text : `${text}\n`);
   });
   const lines = variables.map(({ name, value }) => `# ${name}=${JSON.stringify(value)}\n`);
-  return documents.join('---\n') + (lines.length > 0 ? `\n# Its variables:\n${lines.join('')}` : '');
+  const others = parts.map(({ name, text }) => `\n# ${name}:\n${text.trimEnd().replaceAll(/^/gm, '#   ')}\n`);
+  return (
+    documents.join('---\n') +
+    others.join('') +
+    (lines.length > 0 ? `\n# Its variables:\n${lines.join('')}` : '')
+  );
 }

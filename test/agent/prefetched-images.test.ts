@@ -133,7 +133,7 @@ test('a prefetch without an engine is inconclusive', async () => {
       secrets: { forget: () => {} },
       timing: { imageCleanup: {} },
     } as never,
-    { keptImages: () => [] },
+    { tunnels: { onTransfer: () => {} }, keptImages: () => [] },
   );
   const result = await handlers.get(prefetchImage)?.(
     { replica: assigned('a', workload) },

@@ -2,6 +2,7 @@
 
 import { addressRoutes } from '../../src/features/address/routes.ts';
 import { alertRoutes } from '../../src/features/alerts/routes.ts';
+import { ejectionRoutes } from '../../src/features/app-actions/ejection.ts';
 import { appActionRoutes } from '../../src/features/app-actions/routes.ts';
 import { imageFinder } from '../../src/features/apps/control/local-images.ts';
 import { appPorts, appRoutes } from '../../src/features/apps/routes.ts';
@@ -107,6 +108,7 @@ export function buildTestApi(options: TestApiOptions): Api {
     handlers: oneForEachRoute([
       ...addressRoutes({ probe: unused }),
       ...appActionRoutes,
+      ...ejectionRoutes({ tunnels, onEvent: () => {} }),
       ...updateRoutes({ check: unused, lookUp: unused }, states, { respond: unused }),
       ...rehearsalRoutes,
       ...alertRoutes,

@@ -23,8 +23,10 @@ function start(text: string, variables: Record<string, string> = {}) {
   const manifests = parseManifests(JSON.stringify(documentOfDraft(draft)), 'json');
   const setting = settingOfProject({
     app: 'shop',
-    files: [{ name: 'compose.yaml', text }],
-    variables: new Map(Object.entries(variables)),
+    name: 'shop',
+    files: [{ name: 'compose.yaml', text, variables: new Map(Object.entries(variables)) }],
+    parts: [],
+    isTemplate: false,
     titles: new Map([['shop-web', 'web']]),
     stored: draft.stored,
     manifests,
@@ -51,28 +53,69 @@ test('a file that would show a password is not kept', () => {
   expect(start(web('environment: { PASSWORD: hunter2 } # log in with hunter2')).kept).toBeUndefined();
 });
 
-function ejectWith(edited: string): ReturnType<typeof ejectedProject> {
-  const { kept, services } = start(web('init: true'));
+type App = Parameters<typeof ejectedProject>[0];
+
+function eject(started: string, { edited = started, ...changed }: Partial<App> & { edited?: string } = {}) {
+  const { kept, services } = start(started);
   assert(kept !== undefined, 'it is kept');
-  return ejectedProject({
+  const contents = {
+    image: 'nginx',
+    isImageLocal: false,
+    hasImageCheck: false,
+    env: {},
+    binds: [],
+    inlineFiles: [],
+  };
+  const { files, ...project } = ejectedProject({
     name: 'shop',
-    services: services.map(({ name, spec }) => ({ name, spec, image: 'nginx', env: {}, binds: [] })),
+    services: services.map(({ name, spec }) =>
+      Object.assign({ name, spec, devices: spec.devices }, contents),
+    ),
     secrets: new Map(),
     kept: { ...kept, files: [{ name: 'compose.yaml', text: edited }] },
+    networks: { ofOthers: new Set(), existing: new Map() },
+    containers: new Map(),
+    ...changed,
   });
+  return { ...project, override: files['compose.override.yaml'] };
 }
 
+const plain = web('init: true');
+
 test.for([
-  [web('init: true'), undefined],
+  [plain, undefined],
   [web('use_api_socket: true'), 'its file has "use_api_socket"'],
-  [`${web('init: true')}include: [other.yaml]`, 'its file has "include"'],
-  [`${web('init: true')}networks: { proxy: { external: true } }`, 'its file has "external"'],
-  [`${web('init: true')}  other: { image: nginx }`, 'its file has other services'],
+  [`${plain}---\n${web('use_api_socket: true')}`, 'its file has "use_api_socket"'],
+  [`${plain}include: [/etc/other.yaml]`, 'its file refers to /etc/other.yaml'],
+  [web('extends: { file: ../other.yaml, service: a }'), 'its file refers to ../other.yaml'],
   [web('hostname: ${secrets.foreign}'), 'no variable of its containers has the secret foreign'],
-] as const)('%j is used unless %s', ([text, why]) => {
-  expect(ejectWith(text).whyWritten).toBe(why);
+] as const)('%j is used unless %s', ([edited, why]) => {
+  expect(eject(plain, { edited }).whyWritten).toBe(why);
 });
 
-test('the kept file cannot add a privilege', () => {
-  expect(ejectWith(web('privileged: true')).files['compose.override.yaml']).toContain('privileged: !reset');
+test('the kept file can add neither a privilege nor a service', () => {
+  const { override } = eject(plain, { edited: `${web('privileged: true')}  other: { image: nginx }` });
+  expect(override).toContain('privileged: !reset');
+  expect(override).toContain('other: !reset');
+});
+
+test('several replicas with a published port become one', () => {
+  expect(eject(web('scale: 2\n    ports: ["8080:80"]')).whyWritten).toContain('only one container');
+});
+
+test.for([
+  ['is absent', [], []],
+  ['is its own', [['shop_default', 'default']], []],
+  ['exists without the label of Compose', [['shop_default', undefined]], ['shop_default']],
+] as const)('a network that %s is external only if Compose would refuse it', ([, existing, external]) => {
+  const networks = { ofOthers: new Set<string>(), existing: new Map<string, string | undefined>(existing) };
+  expect(eject(plain, { networks }).externalNetworks).toEqual(external);
+});
+
+test.for([
+  ['shop', false],
+  [undefined, true],
+] as const)('a container name that the project %s has is given up: %s', ([project, isReset]) => {
+  const { override } = eject(web('container_name: front'), { containers: new Map([['front', project]]) });
+  expect(override?.includes('container_name: !reset')).toBe(isReset);
 });

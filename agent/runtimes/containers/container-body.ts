@@ -10,6 +10,7 @@ import { cpus } from 'node:os';
 import { posix } from 'node:path';
 import type { Workload } from '../../../src/model/objects.ts';
 import { tmpfsOf } from '../../../src/model/services/container-options.ts';
+import { substituted } from '../../../src/model/services/substitution.ts';
 import { agentLimits } from '../../limits.ts';
 import { filePathsOf } from '../../llm/paths.ts';
 import { isIsolatedId, isolatedApp } from '../isolated.ts';
@@ -19,7 +20,6 @@ import { devicesPart } from './container-devices.ts';
 import { type NetworkOptions, networkPart } from './container-network.ts';
 import { securityPart } from './container-security.ts';
 import { shareVolumesOf } from './share-volumes.ts';
-import { substituted } from './substitution.ts';
 
 export interface ContainerBody {
   readonly Image: string;

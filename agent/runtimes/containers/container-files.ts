@@ -4,6 +4,7 @@
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { hash128 } from '../../../src/lib/hash.ts';
+import { substituted } from '../../../src/model/services/substitution.ts';
 import { removeTreeSync } from '../../../src/platform/fs/remove-tree.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import { createOutput, hasOutput } from '../../replicas/output.ts';
@@ -11,7 +12,6 @@ import { takeDirectory } from '../../users/ownership.ts';
 import type { SystemUser } from '../../users/users.ts';
 import type { Mounted } from './body-part.ts';
 import { placeInContainer } from './container-body.ts';
-import { substituted } from './substitution.ts';
 
 export const outputInContainer = '/orion/output';
 

@@ -4,6 +4,7 @@
 import { isUtf8 } from 'node:buffer';
 import { chmodSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { substituted } from '../../../src/model/services/substitution.ts';
 import { requestStream, type StreamedResponse } from '../../../src/platform/net/request.ts';
 import { serveHelper } from '../../../src/platform/process/serve-helper.ts';
 import { agentLimits } from '../../limits.ts';
@@ -11,7 +12,6 @@ import { makePrivate } from '../../private-directory.ts';
 import { lineOf, loginOf, openAll, openVariables, readRequest } from '../../secrets/opened.ts';
 import type { SecretCall } from './secret-call.ts';
 import { withPassword } from './share-volumes.ts';
-import { substituted } from './substitution.ts';
 
 await serveHelper(async function* (call: SecretCall): AsyncGenerator<string | Buffer> {
   const { status, body } = await send(call);

@@ -30,6 +30,7 @@ export async function exportVolume(
   volume: VolumeId,
   frames: Pick<FrameSocket, 'send'>,
   signal: AbortSignal,
+  withExcluded = false,
 ): Promise<void> {
   const onProgress: Work['onProgress'] = (progress) =>
     void frames.send('errorOutput', `${JSON.stringify(progress)}\n`);
@@ -38,13 +39,14 @@ export async function exportVolume(
   const packInPlace = async (): Promise<boolean> => {
     const before = live && (await host.run('fingerprint', live, work));
     if (live === undefined || before === undefined) return false;
-    await pack(live, frames, signal);
+    await pack(withExcluded ? { ...live, exclude: [] } : live, frames, signal);
     if ((await host.run('fingerprint', live, work)) === before) return true;
     throw new Error(
       'The volume has changed during the export: stop its services, or give it a copy on another node.',
     );
   };
   if (live?.isUsed === false && (await packInPlace())) return;
+  if (withExcluded) throw new Error('No copy has the excluded paths of the volume: stop its services.');
   try {
     await host.withGenerations([volume], work, async (held, released) => {
       for (const { data } of held)

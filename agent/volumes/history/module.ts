@@ -39,8 +39,10 @@ export const volumeHistoryModule: AgentModule<Needs, RolloutKeeper> = (host, { r
     keeper.keepForOther(keep, stage, session).then((error) => ({ error })),
   );
   on('volumes.forget', (message) => removal.onForget(message));
-  on('volumes.export', ({ id, volume }) =>
-    tunnels.onTransfer(id, (frames, signal) => exportVolume(reconciler, volume, frames, signal)),
+  on('volumes.export', ({ id, volume, withExcluded }) =>
+    tunnels.onTransfer(id, (frames, signal) =>
+      exportVolume(reconciler, volume, frames, signal, withExcluded),
+    ),
   );
   let files: Promise<FileRequests> | undefined;
   const loadFiles = async (): Promise<FileRequests> => {

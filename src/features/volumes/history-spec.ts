@@ -2,6 +2,7 @@
 
 import { action } from '../../server/api/spec/object-writes.ts';
 import {
+  flagParameter,
   jsonResponse,
   nothing,
   type Spec,
@@ -56,6 +57,7 @@ export const historySpec = {
     summary: 'Export a volume as a tar file',
     description:
       'A WebSocket with binary messages from the node. Their first byte gives the type: 1 a part of the tar file, 2 progress as a line of JSON, and last 5 if the file is whole, or 6 why it is not.',
+    query: [flagParameter('withExcluded', 'include its excluded paths; its services must be stopped')],
     responses: upgradeResponses,
     errors: ['NOT_FOUND', 'CONFLICT', ...unavailable],
   },

@@ -6,7 +6,7 @@ import { noticeEnd } from '../../platform/tunnels/joining.ts';
 import { callerOf } from '../../server/api/callers.ts';
 import { sendJson } from '../../server/api/context.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
-import { queryOf } from '../../server/api/request.ts';
+import { flag, queryOf } from '../../server/api/request.ts';
 import { findObject } from '../../server/api/resources/reading.ts';
 import { handleTunnel } from '../../server/api/resources/tunnels.ts';
 import { handleDeletion } from '../../server/api/resources/writing.ts';
@@ -90,7 +90,7 @@ export const volumeRoutes = ({ tunnels, onEvent, ...parts }: VolumeParts): reado
   }),
 
   ...handleTunnel(volumeSpec.export, ({ unredactedView: view, controlPlane }, request, name) => {
-    queryOf(request, []);
+    const withExcluded = flag(queryOf(request, ['withExcluded']), 'withExcluded');
     const volume = findObject(view, 'Volume', name);
     assertUnprotected(view, request, volume);
     const { uid } = volume.metadata;
@@ -100,27 +100,34 @@ export const volumeRoutes = ({ tunnels, onEvent, ...parts }: VolumeParts): reado
       const hint = `restore an entry of \`orion volume history ${name}\` with --as, and export that`;
       throw new OrionError('CONFLICT', `The node ${node} of the volume "${name}" is down: ${hint}.`);
     }
-    tunnels.assertReachable(node, 'level3');
+    tunnels.assertReachable(node, withExcluded ? 'level5' : 'level3');
     const serve = async (client: WebSocket): Promise<void> => {
       noticeEnd(client);
       const isOpen = (): boolean => client.readyState === client.OPEN;
-      const holder = await holderForExport(name, {
-        view,
-        states: parts.states,
-        propose: (command) => controlPlane.propose(command, undefined),
-        wait: () =>
-          new Promise((resolve) => {
-            parts.clock.after(volumeLimits.exportPollMs, () =>
-              resolve(isOpen() && controlPlane.controlTerm() !== undefined),
-            );
-          }),
-      });
+      const holder = withExcluded
+        ? undefined
+        : await holderForExport(name, {
+            view,
+            states: parts.states,
+            propose: (command) => controlPlane.propose(command, undefined),
+            wait: () =>
+              new Promise((resolve) => {
+                parts.clock.after(volumeLimits.exportPollMs, () =>
+                  resolve(isOpen() && controlPlane.controlTerm() !== undefined),
+                );
+              }),
+          });
       if (!isOpen()) return;
       const source = holder ?? view.table('volume').get(name)?.status.node ?? node;
       const message = `${callerOf(request).name} began an export from node ${source}`;
       const regarding = { kind: 'Volume', name, uid } as const;
       onEvent({ regarding, type: 'Normal', reason: 'VolumeExported', message, source: 'peer' });
-      tunnels.attach(client, source, (id) => ({ type: 'volumes.export', id, volume: { name, uid } }));
+      tunnels.attach(client, source, (id) => ({
+        type: 'volumes.export',
+        id,
+        volume: { name, uid },
+        ...(withExcluded && { withExcluded }),
+      }));
     };
     return (client) => void serve(client);
   }),

@@ -47,7 +47,10 @@ export interface ComposeDraft extends ManifestDraft {
   readonly data: DataReport;
   /** Those that were merged, in their order. */
   readonly files: readonly string[];
+  readonly parts: Project['parts'];
   readonly variables: Project['variables'];
+  /** It is a template of Coolify, which Compose cannot run. */
+  readonly isTemplate: boolean;
   readonly unset: readonly UnsetUse[];
 }
 
@@ -106,7 +109,9 @@ export function convertCompose(
     data: dataReportOf(app, listed),
     stored: [...app.stored.values()],
     files: project.files,
+    parts: project.parts,
     variables: project.variables,
+    isTemplate: project.template !== undefined,
     unset: [...app.members.values()].flatMap((member) => unsetUsesOf(member, app)),
   });
 }

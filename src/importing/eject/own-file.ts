@@ -3,27 +3,47 @@
 // A developer may have written the kept file, and root runs it. So it may have only keys that give no access to the machine, or that
 // compose.override.yaml replaces (project.ts).
 
-import { parse } from 'yaml';
+import { parseAllDocuments } from 'yaml';
 import { z } from 'zod';
 import type { ServiceSpec } from '../../model/objects.ts';
 import { secretsNamedIn } from '../compose/translate/coolify.ts';
 import type { KeptProject } from '../kept-project.ts';
-import { fingerprintOf, privilegedKeys } from './service.ts';
+import { flatFilesOf } from './parts.ts';
+import { fingerprintOf, privilegedKeys, scaleOf } from './service.ts';
 
-const topKeys = new Set(['name', 'version', 'services', 'volumes', 'networks', 'secrets', 'configs']);
+const topKeys = new Set('name version include services volumes networks secrets configs'.split(' '));
 
 const serviceKeys = new Set([
   ...privilegedKeys,
-  ...`image build pull_policy environment env_file volumes volumes_from tmpfs secrets configs
+  ...`image build pull_policy platform extends profiles environment env_file volumes volumes_from tmpfs secrets configs
   entrypoint command working_dir user restart scale deploy depends_on healthcheck stop_signal stop_grace_period
-  ports expose networks links container_name hostname extra_hosts dns dns_search cpus mem_limit mem_reservation
-  gpus cap_drop group_add shm_size read_only init labels logging tty stdin_open`.split(/\s+/),
+  ports expose networks links external_links container_name hostname domainname extra_hosts dns dns_search dns_opt
+  cpus cpu_shares cpuset mem_limit mem_reservation mem_swappiness memswap_limit pids_limit runtime
+  gpus cap_drop group_add shm_size read_only init labels logging tty stdin_open attach develop`.split(/\s+/),
 ]);
 
-const fileSchema = z.looseObject({
-  services: z.record(z.string(), z.looseObject({})),
-  networks: z.record(z.string(), z.looseObject({}).nullable()).nullish(),
+/** An entry with the tag `!reset` is a string. */
+const entriesOf = <Entry extends z.ZodType>(entry: Entry) =>
+  z
+    .record(
+      z.string(),
+      z.preprocess((value) => (typeof value === 'string' ? {} : (value ?? {})), entry),
+    )
+    .nullish();
+
+const pathsSchema = z.union([z.string(), z.array(z.string())]);
+
+const documentSchema = z.looseObject({
+  include: z.array(z.union([z.string(), z.strictObject({ path: pathsSchema })])).nullish(),
+  services: entriesOf(
+    z.looseObject({
+      extends: z.union([z.string(), z.looseObject({ file: z.string().optional() })]).optional(),
+    }),
+  ),
+  networks: entriesOf(z.looseObject({})),
 });
+
+type ParsedDocument = z.infer<typeof documentSchema>;
 
 interface Running {
   readonly services: readonly { readonly name: string; readonly spec: ServiceSpec }[];
@@ -31,70 +51,96 @@ interface Running {
   readonly secrets: ReadonlyMap<string, string>;
 }
 
-/** compose.yaml and .env, or why the kept project cannot be used. */
-export function ownFilesOf(
-  kept: KeptProject | undefined,
-  { services, secrets }: Running,
-): Readonly<Record<string, string>> | string {
-  const [file, ...others] = kept?.files ?? [];
-  if (kept === undefined || file === undefined) return 'the cluster keeps no Compose file of it';
-  if (others.length > 0) return 'it was started from several files';
-  if (kept.services.length === 0) return 'its file was pasted';
+export interface OwnFiles {
+  /** compose.yaml, the files that it refers to, and .env. */
+  readonly files: Readonly<Record<string, string>>;
+  /** The services in these files that the app does not have, such as those of other profiles. */
+  readonly unused: readonly string[];
+  /** By the title of a service. */
+  readonly containerNames: ReadonlyMap<string, string>;
+}
+
+/** Returns why the kept project cannot be used, if so. */
+export function ownFilesOf(kept: KeptProject | undefined, { services, secrets }: Running): OwnFiles | string {
+  if (kept === undefined || kept.files.length === 0) return 'the cluster keeps no Compose file of it';
+  if (kept.whyUnusable !== undefined) return kept.whyUnusable;
   const started = new Map(kept.services.map((one) => [one.name, one]));
   const changed = services.find(({ name, spec }) => started.get(name)?.fingerprint !== fingerprintOf(spec));
   if (changed !== undefined) return `${changed.name} differs from its file`;
-  const texts = [file.text, ...kept.variables.map(({ value }) => value)];
+  const scaled = services.find(({ spec }) => scaleOf(spec) !== spec.replicas && spec.everyNode !== true);
+  if (scaled !== undefined) return `only one container of ${scaled.name} can have its ports`;
+  let files: Readonly<Record<string, string>>;
+  let documents: readonly ParsedDocument[];
+  try {
+    files = flatFilesOf(kept);
+    documents = Object.values(files)
+      .flatMap((text) => parseAllDocuments(text, { merge: true, logLevel: 'error' }))
+      .map((document) => documentSchema.parse(document.toJS() ?? {}));
+  } catch {
+    return 'its file has an unusual form';
+  }
+  const texts = [...Object.values(files), ...kept.variables.map(({ value }) => value)];
   const missing = texts.flatMap(secretsNamedIn).find((name) => !secrets.has(name));
   if (missing !== undefined) return `no variable of its containers has the secret ${missing}`;
+  const foreign = documents.flatMap(referencesOf).find((path) => !Object.hasOwn(files, path));
+  if (foreign !== undefined) return `its file refers to ${foreign}`;
+  const key = documents.flatMap(unknownKeysOf).find((one) => !one.startsWith('x-'));
+  if (key !== undefined) return `its file has "${key}"`;
+  const written = documents.flatMap((document) => Object.entries(document.services ?? {}));
   const titles = new Set(services.map(({ name }) => started.get(name)?.title));
-  return whyNotPortable(file.text, titles) ?? withSecrets(file.text, kept.variables, secrets);
+  return {
+    files: withSecrets(files, kept.variables, secrets),
+    unused: [...new Set(written.map(([title]) => title))].filter((title) => !titles.has(title)),
+    containerNames: new Map(
+      written.flatMap(([title, { container_name: name }]) =>
+        typeof name === 'string' ? [[title, name]] : [],
+      ),
+    ),
+  };
 }
 
-function whyNotPortable(text: string, titles: ReadonlySet<string | undefined>): string | undefined {
-  let file: z.infer<typeof fileSchema>;
-  try {
-    file = fileSchema.parse(parse(text, { merge: true, logLevel: 'error' }));
-  } catch {
-    return 'its file is not a single document with services';
-  }
-  const written = Object.keys(file.services);
-  if (written.length !== titles.size || !written.every((title) => titles.has(title)))
-    return 'its file has other services';
-  const key = [
-    ...Object.keys(file).filter((one) => !topKeys.has(one)),
-    ...Object.values(file.services).flatMap((service) =>
-      Object.keys(service).filter((one) => !serviceKeys.has(one)),
-    ),
-    // Such a network may be missing on another machine.
-    ...Object.values(file.networks ?? {}).flatMap((network) =>
-      Object.keys(network ?? {}).filter((one) => one === 'external' || one === 'driver_opts'),
-    ),
-  ].find((one) => !one.startsWith('x-'));
-  return key === undefined ? undefined : `its file has "${key}"`;
-}
+const referencesOf = ({ include, services }: ParsedDocument): readonly string[] => [
+  ...(include ?? []).flatMap((item) => (typeof item === 'string' ? item : item.path)),
+  ...Object.values(services ?? {}).flatMap(({ extends: base }) =>
+    typeof base === 'object' ? (base.file ?? []) : [],
+  ),
+];
+
+const unknownKeysOf = (document: ParsedDocument): readonly string[] => [
+  ...Object.keys(document).filter((key) => !topKeys.has(key)),
+  ...Object.values(document.services ?? {}).flatMap((service) =>
+    Object.keys(service).filter((key) => !serviceKeys.has(key)),
+  ),
+  // It names an interface of one machine.
+  ...Object.values(document.networks ?? {}).flatMap((network) =>
+    Object.keys(network).filter((key) => key === 'driver_opts'),
+  ),
+];
 
 const replaced = (text: string, by: (secret: string) => string): string =>
   secretsNamedIn(text).reduce((rest, name) => rest.replaceAll(`\${secrets.${name}}`, () => by(name)), text);
 
 const quoted = (value: string): string => value.replaceAll(/[\\"$]/g, '\\$&').replaceAll('\n', '\\n');
 
-/** The file gets a variable in place of each reference to a secret, and `.env` gets the values. */
+/** The files get a variable in place of each reference to a secret, and `.env` gets the values. */
 function withSecrets(
-  file: string,
+  files: OwnFiles['files'],
   variables: KeptProject['variables'],
   secrets: Running['secrets'],
 ): Readonly<Record<string, string>> {
   const valueOf = (secret: string): string => secrets.get(secret) ?? '';
-  // Variables such as COMPOSE_FILE would direct Compose itself.
-  const plain = variables.filter(({ name }) => /^(?!COMPOSE_)\w+$/.test(name));
+  // Variables such as COMPOSE_FILE and DOCKER_HOST would direct Compose itself.
+  const plain = variables.filter(({ name }) =>
+    /^(?!COMPOSE_|DOCKER_(?:HOST|CONFIG|CONTEXT)$)\w+$/.test(name),
+  );
   const env = new Map(plain.map(({ name, value }) => [name, replaced(value, valueOf)]));
-  const text = replaced(file, (secret) => {
+  const variableFor = (secret: string): string => {
     const variable = `SECRET_${secret.toUpperCase().replaceAll('-', '_')}`;
     env.set(variable, valueOf(secret));
     return `\${${variable}}`;
-  });
+  };
   return {
-    'compose.yaml': text,
+    ...Object.fromEntries(Object.entries(files).map(([name, text]) => [name, replaced(text, variableFor)])),
     '.env': [...env].map(([name, value]) => `${name}="${quoted(value)}"\n`).join(''),
   };
 }

@@ -1,28 +1,27 @@
 // Writes the Compose files of an app that leaves the cluster.
 //
 // compose.yaml is the user's own file if that still gives the services that run, and is otherwise written from them. Either way,
-// compose.override.yaml has what changes without an edit of the file: images, the values of variables, and where the data is.
+// compose.override.yaml has what changes without an edit of the file: images, the values of variables, networks, and where the data is.
 
 import { Document, isMap, isScalar, visit } from 'yaml';
-import type { ServiceSpec } from '../../model/objects.ts';
+import { joinedServiceOf } from '../../model/services/container-options.ts';
+import { substituted } from '../../model/services/substitution.ts';
 import type { KeptProject } from '../kept-project.ts';
-import { ownFilesOf } from './own-file.ts';
-import { composeServiceOf, conditionOfSpec, privilegedKeys } from './service.ts';
-
-export interface Bind {
-  /** Absolute, or relative to the directory. */
-  readonly source: string;
-  readonly target: string;
-  readonly readOnly?: true | undefined;
-}
+import { EjectedNetworks, type NetworkFacts } from './networks.ts';
+import { type OwnFiles, ownFilesOf } from './own-file.ts';
+import { composeServiceOf, conditionOfSpec, privilegedKeys, scaleOf } from './service.ts';
+import { type Storage, storageDefinitionsOf, storageOf } from './storage.ts';
 
 /** A service with what its container has. */
-export interface EjectedService {
-  readonly name: string;
-  readonly spec: ServiceSpec;
+export interface EjectedService extends Storage {
   readonly image: string;
+  /** No registry serves it. */
+  readonly isImageLocal: boolean;
+  /** The HEALTHCHECK of its image is known to apply. */
+  readonly hasImageCheck: boolean;
   readonly env: Readonly<Record<string, string>>;
-  readonly binds: readonly Bind[];
+  /** Those of `spec` that it gets. */
+  readonly devices: Storage['spec']['devices'];
 }
 
 interface EjectedApp {
@@ -31,96 +30,138 @@ interface EjectedApp {
   /** The values that its containers have, by the names of their secrets. */
   readonly secrets: ReadonlyMap<string, string>;
   readonly kept: KeptProject | undefined;
+  readonly networks: NetworkFacts;
+  /** The containers of this machine's engine, each with its Compose project. */
+  readonly containers: ReadonlyMap<string, string | undefined>;
 }
 
 interface EjectedProject {
   readonly files: Readonly<Record<string, string>>;
   /** Undefined if compose.yaml is the user's own file. */
   readonly whyWritten: string | undefined;
+  /** The networks that must exist before Compose starts. */
+  readonly externalNetworks: readonly string[];
 }
+
+type Keys = Readonly<Record<string, unknown>>;
 
 export function ejectedProject(app: EjectedApp): EjectedProject {
-  const { name, services, kept } = app;
+  const { services, kept } = app;
+  // Under this name, Compose replaces the containers that an adoption has left, and other projects know its networks.
+  const name = kept?.name ?? app.name;
   const titles = new Map(kept?.services.map((one) => [one.name, one.title]));
   const titleOf = (service: string): string => titles.get(service) ?? service;
-  const conditions = new Map(services.map((one) => [one.name, conditionOfSpec(one.spec)]));
-  const neighbours = { titleOf, conditionOf: (one: string) => conditions.get(one) ?? 'service_started' };
-  const serviceOf = ({ name: service, spec }: EjectedService): Readonly<Record<string, unknown>> => {
-    // Compose refuses a dependency on a service of another app.
-    const dependsOn = spec.dependsOn?.filter((one) => conditions.has(one));
-    return { image: spec.image, ...composeServiceOf(service, { ...spec, dependsOn }, neighbours) };
-  };
-  const projectOf = (write: (service: EjectedService) => object): object => ({
-    name,
-    services: Object.fromEntries(services.map((one) => [titleOf(one.name), write(one)])),
-  });
+  const byTitle = (write: (service: EjectedService) => object): object =>
+    Object.fromEntries(services.map((one) => [titleOf(one.name), write(one)]));
+  const networks = new EjectedNetworks(name, services, app.networks);
   const own = ownFilesOf(kept, app);
-  if (typeof own === 'string') {
-    const files = {
-      'compose.yaml': yamlOf(projectOf(serviceOf), false),
-      'compose.override.yaml': yamlOf(projectOf(overrideOf), true),
+  const isWritten = typeof own === 'string';
+
+  const overOwn = (one: EjectedService, { unused, containerNames }: OwnFiles): Keys => {
+    const running = serviceOf(one, services, titleOf);
+    const keys = [...privilegedKeys, ...(unused.length > 0 ? ['depends_on', 'links'] : [])];
+    const isTaken = [
+      containerNames.get(titleOf(one.name)) ?? '',
+      ...(one.spec.container?.aliases ?? []),
+    ].some((container) => app.containers.has(container) && app.containers.get(container) !== name);
+    return {
+      ...Object.fromEntries(keys.map((key) => [key, running[key] ?? null])),
+      ...removed,
+      ...(isTaken && { container_name: null }),
     };
-    return { files, whyWritten: own };
-  }
-  const override = projectOf((one) => {
-    const running = serviceOf(one);
-    const replaced = Object.fromEntries(privilegedKeys.map((key) => [key, running[key] ?? null]));
-    return { ...overrideOf(one), ...replaced, ...removed };
-  });
-  return { files: { ...own, 'compose.override.yaml': yamlOf(override, true) }, whyWritten: undefined };
+  };
+  const override = {
+    name,
+    services: {
+      ...byTitle((one) => ({
+        ...(!isWritten && overOwn(one, own)),
+        ...overrideOf(one),
+        networks: networks.of(one, isWritten),
+      })),
+      ...(!isWritten && Object.fromEntries(own.unused.map((title) => [title, null]))),
+    },
+    networks: networks.definitions(isWritten),
+    ...storageDefinitionsOf(services, app.secrets),
+  };
+  const base = isWritten
+    ? {
+        'compose.yaml': yamlOf(
+          { name, services: byTitle((one) => serviceOf(one, services, titleOf)) },
+          false,
+        ),
+      }
+    : own.files;
+  return {
+    files: { ...base, 'compose.override.yaml': yamlOf(override, true) },
+    whyWritten: isWritten ? own : undefined,
+    externalNetworks: networks.external,
+  };
 }
 
-/** What these keys of the user's file refer to is now an image, a variable or a mount. */
-const removed = {
-  build: null,
-  pull_policy: null,
-  env_file: null,
-  secrets: null,
-  configs: null,
-  volumes_from: null,
-};
+function serviceOf(
+  { name, spec, devices }: EjectedService,
+  all: readonly EjectedService[],
+  titleOf: (service: string) => string,
+): Keys {
+  const conditions = new Map(all.map((one) => [one.name, conditionOfSpec(one.spec, one.hasImageCheck)]));
+  const conditionOf = (service: string): string => conditions.get(service) ?? 'service_started';
+  // Compose refuses a dependency on a service of another app.
+  const dependsOn = spec.dependsOn?.filter((one) => conditions.has(one));
+  const sharesMemory = all.some((one) => joinedServiceOf(one.spec.container?.ipc ?? '') === name);
+  return {
+    image: spec.image,
+    ...composeServiceOf({ ...spec, dependsOn, devices }, { titleOf, conditionOf }),
+    ...(sharesMemory && spec.container?.ipc === undefined && { ipc: 'shareable' }),
+  };
+}
 
-function overrideOf({ spec, image, env, binds }: EjectedService): object {
-  const { substitute, tmpfs } = spec.container ?? {};
+/** What these keys of the user's file refer to is now an image, a variable or a mount, or has been chosen. */
+const removed = { build: null, env_file: null, secrets: null, volumes_from: null, profiles: null };
+
+function overrideOf(service: EjectedService): object {
+  const { name, spec, image, isImageLocal, env } = service;
+  const { substitute, hostname, network } = spec.container ?? {};
   const filled = (words: readonly string[] | undefined): readonly string[] | undefined =>
-    words?.map((word) =>
-      word.replaceAll(/\$\{(\w+)\}/g, (whole, name: string) =>
-        substitute?.includes(name) === true ? (env[name] ?? '') : whole,
-      ),
-    );
+    words?.map((word) => substituted(word, substitute, env));
+  const hasReplicaName =
+    (hostname ?? network) === undefined && scaleOf(spec) === 1 && spec.everyNode !== true;
   return {
     image,
+    pull_policy: isImageLocal ? 'never' : null,
     ...(substitute && {
       entrypoint: filled(spec.command),
       command: spec.args.length > 0 ? filled(spec.args) : undefined,
     }),
+    // Programs such as RabbitMQ keep their data under the host name.
+    ...(hasReplicaName && { hostname: `${name}-0`.slice(0, 63) }),
     environment: env,
-    volumes: binds.map(({ source, target, readOnly }) => ({
-      type: 'bind',
-      source,
-      target,
-      read_only: readOnly,
-      // Only a part of a volume may be missing. A missing directory of the node must not become an empty database.
-      bind: { create_host_path: source.startsWith('./') },
-    })),
-    tmpfs: tmpfs ?? null,
+    ...storageOf(service),
   };
 }
 
-/** Compose finds no variable in it. `replaces`: the keys of each service replace those of an earlier file, and null removes one. */
+/**
+ * Compose finds no variable in it. `replaces`: each key of a service, and each other definition, replaces that of an earlier file,
+ * and null removes one.
+ */
 function yamlOf(project: object, replaces: boolean): string {
-  const document = new Document(project, { aliasDuplicateObjects: false, version: '1.1' });
+  const used = Object.entries(project).filter(([, value]) => Object.keys(value as object).length > 0);
+  const document = new Document(Object.fromEntries(used), { aliasDuplicateObjects: false, version: '1.1' });
   visit(document, {
     Scalar(place, node) {
       if (place !== 'key' && typeof node.value === 'string') node.value = node.value.split('$').join('$$');
     },
   });
-  const services = document.get('services');
-  for (const { value: service } of replaces && isMap(services) ? services.items : []) {
-    for (const { value } of isMap(service) ? service.items : []) {
-      if (!isScalar(value)) Object.assign(value as object, { tag: '!override' });
-      else if (value.value === null) Object.assign(value, { tag: '!reset', value: '' });
-    }
+  const valuesOf = (map: unknown): readonly unknown[] =>
+    isMap(map) ? map.items.map(({ value }) => value) : [];
+  const replacing = [
+    ...valuesOf(document.get('services')).flatMap((service) =>
+      isMap(service) ? valuesOf(service) : [service],
+    ),
+    ...['networks', 'volumes', 'configs'].flatMap((key) => valuesOf(document.get(key))),
+  ];
+  for (const value of replaces ? replacing : []) {
+    if (!isScalar(value)) Object.assign(value as object, { tag: '!override' });
+    else if (value.value === null) Object.assign(value, { tag: '!reset', value: '' });
   }
   return document.toString({ directives: false, lineWidth: 0 });
 }

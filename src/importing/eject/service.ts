@@ -1,4 +1,4 @@
-// Writes a container of an app as a service of Compose, except for its image, variables and mounts (project.ts).
+// Writes a container of an app as a service of Compose, except for its image, variables, mounts and networks (project.ts).
 
 import { fnv1a } from '../../lib/fnv.ts';
 import type { ServiceSpec } from '../../model/objects.ts';
@@ -30,21 +30,18 @@ const nonEmpty = <Item>(items: readonly Item[]): readonly Item[] | undefined =>
   items.length > 0 ? items : undefined;
 
 /** Values are not escaped for Compose's interpolation, and absent ones are undefined. */
-export function composeServiceOf(name: string, spec: ServiceSpec, neighbours: Neighbours): object {
+export function composeServiceOf(spec: ServiceSpec, neighbours: Neighbours): object {
   const { container = {}, stop, resources, dependsOn, restartWith } = spec;
   const { titleOf, conditionOf } = neighbours;
   const joined = (mode: string | undefined): string | undefined =>
     mode?.replace(/(?<=^service:).*/, (service) => titleOf(service));
-  const aliases = [name, `${name}.orion`, ...(container.aliases ?? [])].filter(
-    (one) => one !== titleOf(name),
-  );
   return {
     entrypoint: spec.command,
     command: nonEmpty(spec.args),
     working_dir: spec.path === '/' ? undefined : spec.path,
     user: container.user,
     restart: container.retry === false ? 'no' : restartPolicies[spec.restart],
-    scale: spec.replicas > 1 ? spec.replicas : undefined,
+    scale: scaleOf(spec) === 1 ? undefined : scaleOf(spec),
     depends_on:
       dependsOn &&
       Object.fromEntries(
@@ -57,7 +54,6 @@ export function composeServiceOf(name: string, spec: ServiceSpec, neighbours: Ne
     stop_signal: stop.signal !== 'SIGTERM' || stop.overridesImage ? stop.signal : undefined,
     stop_grace_period: `${stop.graceSeconds}s`,
     ports: container.network === undefined ? nonEmpty(portsOf(spec)) : undefined,
-    networks: container.network === undefined ? { default: { aliases } } : undefined,
     network_mode: joined(container.network),
     hostname: container.hostname,
     extra_hosts: container.extraHosts,
@@ -84,13 +80,18 @@ export function composeServiceOf(name: string, spec: ServiceSpec, neighbours: Ne
   };
 }
 
+/** Under Compose, only one container can have a port. */
+export const scaleOf = (spec: ServiceSpec): number =>
+  spec.everyNode === true ? 1 : portsOf(spec).length > 0 ? Math.min(spec.replicas, 1) : spec.replicas;
+
 /** Equal for two specs that give the same service. */
 export const fingerprintOf = (spec: ServiceSpec): string =>
-  fnv1a(JSON.stringify(composeServiceOf('', spec, { titleOf: String, conditionOf: String }))).toString(36);
+  fnv1a(JSON.stringify(composeServiceOf(spec, { titleOf: String, conditionOf: String }))).toString(36);
 
-export function conditionOfSpec(spec: ServiceSpec): string {
+/** `hasImageCheck`: the HEALTHCHECK of its image applies. */
+export function conditionOfSpec(spec: ServiceSpec, hasImageCheck: boolean): string {
   if (spec.restart === 'never') return 'service_completed_successfully';
-  return checkOf(spec) === undefined ? 'service_started' : 'service_healthy';
+  return hasImageCheck || checkOf(spec) !== undefined ? 'service_healthy' : 'service_started';
 }
 
 /** Compose can only check with a command. */

@@ -14,7 +14,7 @@ import { checkBackups, listBackups, sightBackupTarget, uploadState } from './bac
 import { buildProgress, orderBuild } from './builds.ts';
 import { probeNode, probePorts, runChecks } from './checks.ts';
 import { gitCalls } from './git.ts';
-import { findImages, prefetchImage } from './images.ts';
+import { exportImageOrder, findImages, prefetchImage } from './images.ts';
 import { keepGroup, keepProgress, keepRequest } from './keeping.ts';
 import { logChunkReport, logOrders } from './log-streams.ts';
 import { maskLogs } from './masked-logs.ts';
@@ -100,6 +100,7 @@ const reports = [
 const orders = [
   ...sessionOrders,
   ...replicaOrders,
+  exportImageOrder,
   ...networkOrders,
   ...volumeOrders,
   volumeFilesOrder,

@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { assignedSchema } from './assigned-schema.ts';
-import { agentCall } from './declare.ts';
+import { agentCall, agentMessage } from './declare.ts';
 
 export const soughtImagesMax = 256;
 
@@ -27,4 +27,21 @@ export const prefetchImage = agentCall({
   // `isInconclusive`: the engine did not respond, so the node may have the image despite the error.
   result: { error: z.string().optional(), isInconclusive: z.boolean().optional() },
   timeoutMs: 2 * 3_600_000,
+});
+
+const exportedImageSchema = z.strictObject({
+  id: z.string(),
+  /** Its name in the export. */
+  tag: z.string(),
+  /** If a registry serves this name, the export is empty. */
+  served: z.string().optional(),
+});
+
+export type ExportedImage = z.infer<typeof exportedImageSchema>;
+
+/** It works like `tunnel`, for the export of an image. */
+export const exportImageOrder = agentMessage({
+  type: 'images.export',
+  capability: 'level5',
+  body: { id: z.string().max(64), image: exportedImageSchema },
 });

@@ -255,7 +255,8 @@ export const volumeOrders = [
   agentMessage({
     type: 'volumes.export',
     capability: 'level3',
-    body: { id: z.string().max(64), volume: volumeIdSchema },
+    // `withExcluded` needs the capability `level5`.
+    body: { id: z.string().max(64), volume: volumeIdSchema, withExcluded: z.literal(true).optional() },
   }),
 ] as const;
 

@@ -54,7 +54,7 @@ import { settingRoutes } from './resources/settings.ts';
 import { tokenRoutes } from './resources/tokens.ts';
 import { tunnelRoutes } from './resources/tunnels.ts';
 import { usageRoutes } from './resources/usage.ts';
-import { viewerOf } from './resources/visible.ts';
+import { attachState, viewerOf } from './resources/visible.ts';
 import { deleteRoutes } from './resources/writing.ts';
 import { registerRoutes } from './router.ts';
 import { assertHeaders, boundServer, servingOptions } from './serving.ts';
@@ -129,7 +129,7 @@ export function buildApi(options: ApiOptions): Api {
   guardRoutes(app, { permitted, clients, endingOf, origins, servePage });
   const credentials = new SessionCredentials(access.sessionSeal, controlPlane.view, clock);
   const callers = new Callers(access, { controlPlane, credentials, clock });
-  guardAccess(app, callers, plugins);
+  guardAccess(app, callers, plugins, controlPlane);
   holdWrites(app, controlPlane, clock);
   boundServer(app.server, clients, bounds);
   trackForwarding(app, clients, options);
@@ -155,6 +155,7 @@ export function buildApi(options: ApiOptions): Api {
   routeUpgrades(app.server, {
     routes: bindUpgrades(context, handlers),
     admit: (request) => {
+      attachState(request, controlPlane);
       const { socket, rawHeaders } = request;
       const ending = endingOf(socket);
       if (ending !== undefined) throw ending;
@@ -280,9 +281,15 @@ function guardRoutes(
 }
 
 /** In a locked cluster, and for plugins and hubs, the entry of a route decides who may call it. */
-function guardAccess(app: FastifyInstance, callers: Callers, plugins: PluginRequests): void {
+function guardAccess(
+  app: FastifyInstance,
+  callers: Callers,
+  plugins: PluginRequests,
+  peer: ControlPlane,
+): void {
   app.addHook('onRequest', (request, _reply, done) => {
     const route = present(request.routeOptions.config.route, 'a request without a route was refused');
+    attachState(request.raw, peer);
     if (plugins.isPlugin(request.raw.socket)) {
       plugins.admit(request, route);
       return done();

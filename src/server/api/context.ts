@@ -108,7 +108,7 @@ export interface Registrar {
   /** Encrypts a secret for the state. Throws CONFLICT unless the cluster is locked. */
   sealSecret(name: string, secret: Uint8Array): SealedSecret;
   /** Undefined if this peer cannot decrypt it. */
-  openSecret(use: SecretUse): string | undefined;
+  openSecret(use: SecretUse, encoding?: 'base64'): string | undefined;
   rotate(options: { readonly finish: boolean }, origin: Origin): Promise<SecurityResponse>;
 }
 

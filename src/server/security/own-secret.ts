@@ -23,11 +23,12 @@ export function sealedFor(
 export function openSealed(
   sealed: SealedSecretRow | undefined,
   { secrets }: Pick<ClusterSecurity, 'secrets'>,
+  encoding?: 'base64',
 ): string | undefined {
   const opened = secrets.find(({ generation }) => generation === sealed?.generation);
   if (sealed === undefined || opened === undefined) return undefined;
   try {
-    return openSecret(sealed.name, sealed, opened.keys.box).toString();
+    return openSecret(sealed.name, sealed, opened.keys.box).toString(encoding);
   } catch (error) {
     if (isOrionError(error, 'FORBIDDEN')) return undefined;
     throw error;

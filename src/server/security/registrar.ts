@@ -114,9 +114,9 @@ export class Registrar {
     return sealSecretFor(key, name, secret);
   }
 
-  openSecret(use: SecretUse): string | undefined {
+  openSecret(use: SecretUse, encoding?: 'base64'): string | undefined {
     const { controlPlane, security } = this.#options;
-    return openSealed(sealedFor(controlPlane.view, use), security);
+    return openSealed(sealedFor(controlPlane.view, use), security, encoding);
   }
 
   /** The key to which service secrets are sealed. */

@@ -3,7 +3,7 @@
 import { appNameOf } from '../../model/apps.ts';
 import type { ObjectKind } from '../../model/kinds.ts';
 import type { Image, Job, ObjectOf, Service, ServiceSpec } from '../../model/objects.ts';
-import { pastedFormName, pastedFormPrefix } from '../../model/pasted-form.ts';
+import { keptProjectLevel } from '../../model/pasted-form.ts';
 import type { Reason } from '../../model/refusals/reason.ts';
 import { containerMounts, covers, inheritanceOf } from '../../model/security/privileges.ts';
 import { secretsOf } from '../../model/security/secret-references.ts';
@@ -13,6 +13,7 @@ import { settingsOf } from '../../model/services/references.ts';
 import { isGood } from '../../model/services/revert.ts';
 import { dashboardProtection } from './dashboard-protection.ts';
 import { reasonForFiles } from './file-protection.ts';
+import { protectionOfKeptFile } from './kept-files.ts';
 import { firstOf, needsAdmin, type Owner, type Privileges } from './privileged.ts';
 import type { ObjectRow } from './row.ts';
 import { same } from './same.ts';
@@ -103,7 +104,8 @@ function reasonForOwner({ before, after }: Change<Owner>, privileges: Privileges
   return (
     reasonForApp(before, after, privileges) ??
     reasonForUpdates(before, after, privileges) ??
-    reasonForFiles(before, after, privileges)
+    reasonForFiles(before, after, privileges) ??
+    reasonForKeptFiles(after, privileges)
   );
 }
 
@@ -200,12 +202,13 @@ export function reasonForValue(
 
 /** An admin deploys this text with the next edit of the app. */
 const reasonForPastedFile = (privileges: Privileges, name: string): Reason | undefined =>
-  privileges.rows.level < 4 || !name.startsWith(pastedFormPrefix)
+  privileges.rows.level < 4 ? undefined : protectionOfKeptFile(privileges, name);
+
+/** A service could print it. */
+const reasonForKeptFiles = ({ spec }: Owner, privileges: Privileges): Reason | undefined =>
+  privileges.rows.level < keptProjectLevel
     ? undefined
-    : firstOf(
-        privileges.rows.all('service').filter((one) => pastedFormName(appNameOf(one)) === name),
-        (one) => privileges.protectionOf(one),
-      );
+    : firstOf(settingsOf(spec), (name) => protectionOfKeptFile(privileges, name));
 
 /** Peers do not read Dockerfiles, so every image of an admin may be the base of a privileged build. Without it, the name would mean a registry's. */
 function reasonForImage({ row, before }: Change<Image>, privileges: Privileges): Reason | undefined {

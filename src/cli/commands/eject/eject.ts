@@ -1,39 +1,42 @@
 // `orion eject app/NAME DIR`: stops an app, and writes a directory in which Compose continues it.
 //
-// E1. Everything that can be refused is checked or read before the app stops, and its volumes are read once nothing writes to them.
-// E2. After a failure, the directory is empty and the app runs again. compose.yaml is written last, so a killed command leaves no
-//     directory that Compose would start on half of the data.
+// E1. Everything but the volumes is checked and copied before the app stops, and they are read once it no longer writes to them.
+// E2. After a failure, the directory is empty, and what ran before runs again. compose.yaml is written last, so a killed command
+//     leaves no directory that Compose would start on half of the data.
 
 import { Option } from 'clipanion';
-import { posix } from 'node:path';
 import type { OrionClient } from '../../../client/index.ts';
-import { pause } from '../../../client/pause.ts';
-import { type Bind, ejectedProject, type EjectedService } from '../../../importing/eject/project.ts';
-import { messageOf, OrionError } from '../../../lib/errors.ts';
-import { type AppMembers, membersOf, serviceNameOfMember } from '../../../model/apps.ts';
-import type { ServiceSpec } from '../../../model/objects.ts';
+import { ejectedProject, type EjectedService } from '../../../importing/eject/project.ts';
+import { OrionError } from '../../../lib/errors.ts';
+import { type AppMembers, appNameOf, volumesOfApp } from '../../../model/apps.ts';
+import { clusterSizeOf } from '../../../model/data-facts.ts';
+import type { Service, Volume } from '../../../model/objects.ts';
+import { keptProjectLevel } from '../../../model/pasted-form.ts';
+import { hasOneReplica } from '../../../model/services/image-volumes.ts';
 import { isReserving } from '../../../model/services/replica.ts';
 import { lineOf } from '../../../project/import/command-line.ts';
 import { printable } from '../../../views/text.ts';
 import { appNameIn, readApp } from '../../apps.ts';
+import { exitInterrupted } from '../../exit.ts';
 import { interruptible } from '../../interruptible.ts';
 import { ClientCommand } from '../../orion-command.ts';
-import { stopApp } from '../apps/actions.ts';
 import { readProject } from '../services/kept-compose.ts';
 import {
-  type Container,
-  containerOf,
-  filePathsOf,
-  isRunning,
-  pinnedImageOf,
-  readVariables,
-} from './containers.ts';
-import { EjectDirectory, volumePathOf } from './directory.ts';
-import { notesOn } from './notes.ts';
+  copyFiles,
+  copyImage,
+  type Copying,
+  createMountPoints,
+  imagePathOf,
+  volumeBindsOf,
+  volumePathOf,
+} from './contents.ts';
+import { EjectDirectory } from './directory.ts';
+import { devicesHere, LocalEngine } from './machine.ts';
+import { enginePathsOf, notesOn, otherUsersOf } from './notes.ts';
+import { whileStopped } from './stopping.ts';
 
-const pollMs = 250;
-/** In addition to the grace periods of the app. */
-const stopMs = 120_000;
+/** A lost SSH session or a timeout must not leave the app stopped. */
+const endingSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
 export class EjectCommand extends ClientCommand {
   static override paths = [['eject']];
@@ -41,7 +44,7 @@ export class EjectCommand extends ClientCommand {
     category: 'Services',
     description: 'Stop an app, and write a directory in which Docker Compose continues it.',
     details:
-      'The directory has the images, variables, secrets and files of the running containers, and the data of their volumes. The app and its volumes stay in the cluster. It needs the role admin, and root if the app has files or volumes.',
+      'The directory has the images, variables, secrets and files of its containers, and the data of their volumes. The app and its volumes stay in the cluster. It needs the role admin, and root if the app has files or volumes.',
     examples: [['Leave orion with one app', '$0 eject app/photos ./photos']] as [string, string][],
   };
 
@@ -51,127 +54,152 @@ export class EjectCommand extends ClientCommand {
   protected override async run(): Promise<void> {
     const client = this.client();
     const app = await readApp(client, appNameIn(this.word) ?? this.word);
-    if ((await client.security()).mode === 'locked' && (await client.whoami()).role !== 'admin')
-      throw new OrionError('FORBIDDEN', 'orion eject needs the role admin, because it gives out secrets.');
-    const { items: replicas } = await client.listAll('assignments');
-    const containers = app.services.map((service) => containerOf(service, replicas));
-    if (containers.length === 0) throw new OrionError('CONFLICT', `app/${app.name} has no services.`);
-    const hasFiles = containers.some((one) => one.service.spec.volumes ?? filePathsOf(one).size > 0);
-    if (hasFiles && process.getuid?.() !== 0)
-      throw new OrionError('USAGE', 'only root can give the files of the app their owners: use sudo');
-    const notes = await notesOn(client, app, containers);
+    await assertEjectable(client, app);
+    const volumes = await readVolumes(client, app);
     await interruptible(async ({ signal }) => {
-      const directory = await EjectDirectory.create(this.target, client, signal);
+      const directory = await EjectDirectory.create(this.target, signal);
       try {
-        await this.#eject(app, containers, directory, signal);
+        await this.#eject(app, volumes, { client, directory, signal });
       } catch (error) {
-        await directory.clear();
-        throw signal.aborted ? new OrionError('USAGE', 'interrupted: nothing was ejected') : error;
+        await directory.clear(); // E2
+        if (!signal.aborted) throw error;
+        this.exitCode = exitInterrupted;
+        this.say('interrupted: nothing was ejected');
       }
+    }, endingSignals);
+  }
+
+  async #eject(app: AppMembers, volumes: readonly Volume[], copying: Copying): Promise<void> {
+    const { client, directory, signal } = copying;
+    const engine = new LocalEngine(this.context.env);
+    const { services, secrets } = await copyServices(app, copying);
+    const { items: all } = await client.listAll('services');
+    const others = all.filter((one) => appNameOf(one) !== app.name);
+    const { files, whyWritten, externalNetworks } = ejectedProject({
+      name: app.name,
+      services,
+      secrets,
+      kept: await readProject(client, app.name),
+      networks: {
+        ofOthers: new Set(others.flatMap(({ spec }) => spec.networks ?? []).map(({ name }) => name)),
+        existing: await engine.networks(),
+      },
+      containers: await engine.containers(),
     });
-    for (const note of notes) this.say(`note: ${printable(note)}`);
-    const enter = lineOf({ kind: 'words', words: ['cd', this.target] });
-    this.print(
-      `app/${app.name} is stopped, and its volumes stay. Continue it: ${enter} && docker compose up -d\n`,
-    );
-  }
-
-  async #eject(
-    app: AppMembers,
-    containers: readonly Container[],
-    directory: EjectDirectory,
-    signal: AbortSignal,
-  ): Promise<void> {
-    const client = this.client();
-    const kept = await readProject(client, app.name);
-    const { envs, secrets } = await readVariables(client, containers, kept?.equalSecrets ?? []);
-    const services: EjectedService[] = [];
-    for (const container of containers) {
-      const { metadata, spec } = container.service;
-      services.push({
-        name: metadata.name,
-        spec,
-        image: pinnedImageOf(container) ?? container.replica.status.image?.id ?? spec.image ?? '',
-        env: envs.get(metadata.name) ?? {},
-        binds: [...bindsOf(spec), ...(await copyFiles(container, containers, directory))],
-      });
+    const saved = services.filter(({ isImageLocal }) => isImageLocal);
+    const loads = new Map<string, boolean>();
+    for (const { name, image } of saved) {
+      const file = imagePathOf(name);
+      loads.set(`docker load -i ${file}`, await engine.load(image, directory.pathOf(file), signal));
     }
-    const { files, whyWritten } = ejectedProject({ name: app.name, services, secrets, kept });
-    const volumes = new Set(
-      app.services.flatMap(({ spec }) => spec.volumes ?? []).map(({ volume }) => volume),
-    );
-    signal.throwIfAborted();
-    try {
-      this.say(`stopping app/${app.name}`);
-      for (const warning of (await stopApp(client, app)).warnings) this.say(`warning: ${warning}`);
-      await waitForEnd(client, app, signal); // E1
-      for (const volume of volumes) {
-        this.say(`copying volume/${volume}`);
-        await directory.addVolume(volume);
+    const notes = notesOn(app, volumes, (await client.listAll('routes')).items);
+
+    // E1.
+    await whileStopped(app, { client, signal, say: (text) => this.say(text) }, async (assertUntouched) => {
+      for (const volume of await readVolumes(client, app)) await this.#copyVolume(volume, app, copying);
+      for (const service of services) {
+        for (const { source } of volumeBindsOf(service.spec)) await directory.assertNoLink(source);
+        createMountPoints(service, directory);
       }
-      const { 'compose.yaml': main = '', ...others } = files;
-      for (const [name, text] of Object.entries(others)) await directory.addText(name, text);
-      await directory.addText('compose.yaml', main); // E2
-    } catch (error) {
-      await client.startApp(app.name).then(
-        () => this.say(`app/${app.name} starts again`),
-        (cause: unknown) => this.say(`warning: run \`orion start app/${app.name}\`: ${messageOf(cause)}`),
-      );
-      throw error;
-    }
+      await assertUntouched();
+      await directory.complete(files);
+    });
+
     if (whyWritten !== undefined)
-      this.say(`note: compose.yaml is written from the app, because ${whyWritten}`);
+      this.say(`note: compose.yaml is written from the app, because ${printable(whyWritten)}`);
+    for (const note of notes) this.say(`note: ${printable(note)}`);
+    const elsewhere = [...loads.keys(), ...externalNetworks.map((name) => `docker network create ${name}`)];
+    if (elsewhere.length > 0)
+      this.say(`note: on another machine, first run: ${printable(elsewhere.join('; '))}`);
+    const commands = [
+      lineOf({ kind: 'words', words: ['cd', this.target] }),
+      ...[...loads].flatMap(([command, isDone]) => (isDone ? [] : command)),
+      'docker compose up -d',
+    ];
+    this.print(`app/${app.name} is stopped, and its volumes stay. Continue it: ${commands.join(' && ')}\n`);
   }
-}
 
-const bindsOf = ({ volumes = [], mounts = [] }: ServiceSpec): readonly Bind[] => [
-  ...volumes.flatMap(({ volume, target, subPath = '', readOnly }) =>
-    target === undefined
-      ? []
-      : { source: `./${posix.join(volumePathOf(volume), subPath)}`, target, readOnly },
-  ),
-  ...mounts,
-];
-
-/** A step that has ended gets each file from a running container that has the same one at the same path. */
-async function copyFiles(
-  container: Container,
-  all: readonly Container[],
-  directory: EjectDirectory,
-): Promise<readonly Bind[]> {
-  const binds: Bind[] = [];
-  const { name } = container.service.metadata;
-  for (const [target, content] of filePathsOf(container)) {
-    const holder = [container, ...all].find(
-      (one) => isRunning(one) && filePathsOf(one).get(target) === content,
+  async #copyVolume(volume: Volume, app: AppMembers, { client, directory }: Copying): Promise<void> {
+    const { metadata, spec, status } = volume;
+    const { name } = metadata;
+    if (status.phase === 'pending') return directory.addTree(volumePathOf(name));
+    this.say(`copying volume/${name}`);
+    // While another app runs on the volume, only a copy shows one moment.
+    const { items: replicas } = await client.listAll('assignments');
+    const others = otherUsersOf(volume, app);
+    const isInUse = replicas.some((one) => others.includes(one.spec.service) && isReserving(one));
+    if (isInUse && spec.exclude !== undefined)
+      this.say(`note: data/${name} lacks its excluded paths, because another app runs on the volume`);
+    const withExcluded = (spec.exclude !== undefined && !isInUse) || undefined;
+    await directory.addTree(volumePathOf(name), (archive, signal) =>
+      client.exportVolume(name, archive, { signal, withExcluded }),
     );
-    if (holder === undefined)
-      throw new OrionError(
-        'CONFLICT',
-        `${target} cannot be read: ${name} has ended, and no other container has it.`,
-      );
-    binds.push(await directory.addFile(holder, target, `${name}/${binds.length + 1}`));
   }
-  return binds;
 }
 
-async function waitForEnd(client: OrionClient, app: AppMembers, signal: AbortSignal): Promise<void> {
-  const members = membersOf(app);
-  const names = new Set(members.map(serviceNameOfMember));
-  const untilMs = members.reduce(
-    (sum, { spec }) => sum + spec.stop.graceSeconds * 1_000,
-    performance.now() + stopMs,
-  );
-  for (;;) {
-    const { items } = await client.listAll('assignments');
-    const left = items.find((one) => names.has(one.spec.service) && isReserving(one))?.spec;
-    if (left === undefined) return;
-    if (performance.now() > untilMs)
+async function assertEjectable(client: OrionClient, { name, services }: AppMembers): Promise<void> {
+  if ((await client.security()).mode === 'locked' && (await client.whoami()).role !== 'admin')
+    throw new OrionError('FORBIDDEN', 'orion eject needs the role admin, because it gives out secrets.');
+  if (clusterSizeOf(await client.cluster()).level < keptProjectLevel)
+    throw new OrionError('LEVEL_TOO_LOW', 'orion eject needs feature level 5: see `orion cluster status`.');
+  if (services.length === 0) throw new OrionError('CONFLICT', `app/${name} has no services.`);
+  const obstacle = services.map(obstacleOf).find((one) => one !== undefined);
+  if (obstacle !== undefined) throw new OrionError('CONFLICT', obstacle);
+  if (services.some(({ spec }) => spec.volumes ?? spec.mountedFiles) && process.getuid?.() !== 0)
+    throw new OrionError('USAGE', 'only root can give the files of the app their owners: use sudo');
+}
+
+function obstacleOf(service: Service): string | undefined {
+  const { metadata, spec } = service;
+  if (spec.runtime !== 'container' || (spec.app ?? spec.everyNode) === undefined)
+    return `${metadata.name} is not a container of a Compose app, or of one with \`together\`.`;
+  if (hasOneReplica(spec) && enginePathsOf(service).length > 0)
+    return `${metadata.name} has data in a volume of the engine, which would stay behind: start its file with --protect first.`;
+  return undefined;
+}
+
+/** Throws CONFLICT for one that cannot be read now. */
+async function readVolumes(client: OrionClient, app: AppMembers): Promise<readonly Volume[]> {
+  const [{ items: all }, { items: nodes }] = await Promise.all([
+    client.listAll('volumes'),
+    client.listAll('nodes'),
+  ]);
+  const names = volumesOfApp(app);
+  const volumes = all.filter(({ metadata }) => names.includes(metadata.name));
+  for (const { metadata, status } of volumes) {
+    const node = nodes.find((one) => one.metadata.name === status.node);
+    const why =
+      status.operation !== undefined
+        ? 'an operation on it is in progress'
+        : status.phase !== 'pending' && node?.status.state !== 'ready' && `its node ${status.node} is down`;
+    if (why !== false)
       throw new OrionError(
         'CONFLICT',
-        `${left.service} has not ended on ${left.node}: see \`orion why ${left.service}\`.`,
+        `volume/${metadata.name} cannot be copied, because ${why}: see \`orion describe volume ${metadata.name}\`.`,
       );
-    await pause(pollMs);
-    signal.throwIfAborted();
   }
+  return volumes;
+}
+
+async function copyServices(
+  app: AppMembers,
+  copying: Copying,
+): Promise<{ readonly services: readonly EjectedService[]; readonly secrets: ReadonlyMap<string, string> }> {
+  const { services: contents } = await copying.client.ejection(app.name);
+  const { items: replicas } = await copying.client.listAll('assignments');
+  const services: EjectedService[] = [];
+  for (const { metadata, spec } of app.services) {
+    const own = contents.find(({ name }) => name === metadata.name);
+    if (own === undefined) throw new OrionError('CONFLICT', `app/${app.name} has just changed: try again.`);
+    services.push({
+      ...(await copyImage(own, spec, copying)),
+      ...(await copyFiles(own, spec, copying)),
+      env: own.env,
+      devices: devicesHere(spec),
+      hasImageCheck: replicas.some(
+        (one) => one.spec.serviceUid === metadata.uid && one.status.image?.hasCheck,
+      ),
+    });
+  }
+  return { services, secrets: new Map(contents.flatMap(({ secrets }) => Object.entries(secrets))) };
 }

@@ -1,55 +1,63 @@
 // Names what an ejected app needs or loses, and its directory does not have.
 
-import type { OrionClient } from '../../../client/index.ts';
-import {
-  type AppMembers,
-  appNameOf,
-  membersOf,
-  serviceNameOfMember,
-  volumesOfApp,
-} from '../../../model/apps.ts';
+import { existsSync } from 'node:fs';
+import { type AppMembers, appNameOf, membersOf, serviceNameOfMember } from '../../../model/apps.ts';
+import type { Route, Service, Volume } from '../../../model/objects.ts';
+import { activeBindings, boundNode, keptVolumesOf } from '../../../model/services/binding.ts';
 import { isSystemPath } from '../../../model/services/system-paths.ts';
-import { listIfKnown } from '../../connection/endpoints.ts';
 import { objectName } from '../../kinds.ts';
-import { type Container, pinnedImageOf } from './containers.ts';
 
-export async function notesOn(
-  client: OrionClient,
-  app: AppMembers,
-  containers: readonly Container[],
-): Promise<readonly string[]> {
+/** The paths that `service` keeps in volumes of the engine. */
+export const enginePathsOf = (service: Service): readonly string[] => [
+  ...new Set(activeBindings(service).flatMap((binding) => keptVolumesOf(service.spec, binding))),
+];
+
+/** The services and jobs of other apps that mount `volume`. */
+export function otherUsersOf({ status }: Volume, app: AppMembers): readonly string[] {
   const members = new Set(membersOf(app).map(serviceNameOfMember));
-  const routes = (await listIfKnown(client, 'routes')).filter((one) => appNameOf(one) === app.name);
-  const volumes = (await listIfKnown(client, 'volumes')).filter(({ metadata }) =>
-    volumesOfApp(app).includes(metadata.name),
+  return status.usedBy.filter((user) => !members.has(user));
+}
+
+export function notesOn(
+  app: AppMembers,
+  volumes: readonly Volume[],
+  routes: readonly Route[],
+): readonly string[] {
+  const left = [...routes.filter((one) => appNameOf(one) === app.name), ...app.jobs].map(
+    ({ kind, metadata }) => objectName(kind, metadata.name),
   );
-  const left = [...routes, ...app.jobs].map(({ kind, metadata }) => objectName(kind, metadata.name));
   return [
-    ...containers.flatMap(notesOnContainer),
-    ...volumes.flatMap(({ metadata: { name }, status, spec }) => {
-      const others = status.usedBy.filter((user) => !members.has(user));
-      return [
+    ...app.services.flatMap(notesOnService),
+    ...volumes.map((volume) => {
+      const [others, { name }] = [otherUsersOf(volume, app), volume.metadata];
+      return (
         others.length > 0 &&
-          `${others.join(', ')} can still write to volume/${name}, and Compose has only a copy`,
-        spec.exclude !== undefined && `the copy of volume/${name} lacks its excluded paths`,
-      ];
+        `data/${name} is a copy, and ${others.join(', ')} still use the volume. To share it under Compose, stop all these apps before you eject the first, and replace all copies but one by links`
+      );
     }),
     left.length > 0 && `Compose has no routes and jobs, so these are left out: ${left.join(', ')}`,
   ].filter((note) => typeof note === 'string');
 }
 
-function notesOnContainer(container: Container): readonly (string | false)[] {
-  const { metadata, spec } = container.service;
+function notesOnService(service: Service): readonly (string | false)[] {
+  const { metadata, spec } = service;
   const { name } = metadata;
-  const { node } = container.replica.spec;
+  const node = boundNode(service, 0) ?? 'its node';
   const paths = (spec.mounts ?? []).map(({ source }) => source).filter((source) => !isSystemPath(source));
+  const inEngine = enginePathsOf(service);
   return [
-    pinnedImageOf(container) === undefined &&
-      `no registry has the image of ${name}: for another machine, \`docker save ${container.replica.status.image?.id ?? spec.image}\` on ${node}`,
     paths.length > 0 && `${name} mounts paths of ${node}, which are not copied: ${paths.join(', ')}`,
-    spec.networks?.some((one) => one.name !== `${spec.app}_default`) === true &&
-      `${name} no longer reaches other apps through its networks`,
+    inEngine.length > 0 &&
+      `each replica of ${name} has its own ${inEngine.join(', ')}, which stays in the engine of its node and starts empty under Compose`,
+    spec.everyNode === true && `${name} runs on one machine only`,
+    ...(spec.devices ?? []).map(
+      ({ source, optional }) =>
+        optional === true &&
+        (existsSync(source)
+          ? `on a machine without ${source}, remove it from the devices of ${name}`
+          : `${name} runs without ${source}, which this machine lacks`),
+    ),
     spec.hooks !== undefined && `the hooks of ${name} are left out`,
-    spec.placement.gpus !== undefined && `${name} needs a GPU: check that compose.yaml asks for one`,
+    spec.placement.gpus !== undefined && `${name} needs a GPU: check that the Compose files ask for one`,
   ];
 }

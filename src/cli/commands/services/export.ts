@@ -67,8 +67,6 @@ export class ExportCommand extends ClientCommand {
     const { projectText } = await import('../../../importing/kept-project.ts');
     const project = await readProject(this.client(), name);
     if (project !== undefined) return this.print(projectText(project));
-    if ((await this.client().whoami()).role === 'readonly')
-      throw new OrionError('FORBIDDEN', 'Reading a Compose file needs the role developer.');
     throw new OrionError(
       'NOT_FOUND',
       `The cluster keeps no Compose file of app/${name}: \`orion start\` with its file stores one.`,

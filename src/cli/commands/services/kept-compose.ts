@@ -1,9 +1,10 @@
 // Stores and reads the Compose files that the cluster keeps for an app (src/importing/kept-project.ts).
 
-import { basename } from 'node:path';
+import { basename, dirname, relative } from 'node:path';
 import type { OrionClient } from '../../../client/index.ts';
 import type { ComposeDraft } from '../../../importing/compose/compose.ts';
 import { type KeptProject, projectOfSetting, settingOfProject } from '../../../importing/kept-project.ts';
+import { OrionError } from '../../../lib/errors.ts';
 import type { Manifest } from '../../../model/command.ts';
 import { pastedFormName } from '../../../model/pasted-form.ts';
 import { localDisk } from '../../../project/import/compose/local-disk.ts';
@@ -22,10 +23,21 @@ export async function keepProject(
   client: OrionClient,
   { draft, manifests, isSecure, dryRun }: Start,
 ): Promise<string | undefined> {
+  const { textOf } = localDisk();
   const setting = settingOfProject({
     app: draft.name,
-    files: draft.files.map((file) => ({ name: basename(file), text: localDisk().textOf(file) })),
-    variables: draft.variables,
+    name: draft.data.composeName,
+    files: draft.files.map((file) => ({
+      name: basename(file),
+      text: textOf(file),
+      variables: draft.variables,
+    })),
+    parts: Array.from(draft.parts, ([file, variables]) => ({
+      name: relative(dirname(draft.files[0] ?? ''), file),
+      text: textOf(file),
+      variables,
+    })),
+    isTemplate: draft.isTemplate,
     titles: new Map(draft.data.composeServices.map(({ name, title }) => [name, title])),
     stored: draft.stored,
     manifests,
@@ -41,8 +53,13 @@ export async function keepProject(
   return 'whyNot' in setting ? setting.whyNot : undefined;
 }
 
-/** Undefined also for a user who may not read settings. */
+/** Throws FORBIDDEN for a user who may not change the app. */
 export async function readProject(client: OrionClient, app: string): Promise<KeptProject | undefined> {
   const setting = await findObject(client, 'settings', pastedFormName(app));
+  if (setting?.spec.data === '(hidden)')
+    throw new OrionError(
+      'FORBIDDEN',
+      `The Compose file of app/${app} needs the role that may change the app: developer, or admin if it is privileged.`,
+    );
   return setting && projectOfSetting(app, setting.spec.data);
 }

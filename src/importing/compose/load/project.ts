@@ -37,6 +37,8 @@ export interface Project {
   readonly disk: ProjectDisk;
   /** Those that were merged, in their order. */
   readonly files: readonly string[];
+  /** Those of `include` and `extends` by their absolute paths, each with its variables. */
+  readonly parts: ReadonlyMap<string, Variables>;
   /** Absolute. */
   readonly directory: string;
   readonly variables: Variables;
@@ -109,6 +111,7 @@ export function loadProject(
     name,
     disk,
     files,
+    parts: new Map([...reader.files].filter(([path]) => files.every((file) => disk.absolute(file) !== path))),
     directory,
     variables,
     unsetIn,

@@ -5,28 +5,62 @@
 
 import type { IncomingMessage } from 'node:http';
 import { isKind, type ObjectKind } from '../../../model/kinds.ts';
-import type { Assignment, Event, ObjectOf, OrionObject, Run, Volume } from '../../../model/objects.ts';
+import type {
+  Assignment,
+  Event,
+  ObjectOf,
+  OrionObject,
+  Run,
+  Setting,
+  Volume,
+} from '../../../model/objects.ts';
+import { pastedFormPrefix } from '../../../model/pasted-form.ts';
 import { includes, type Role } from '../../../model/security/roles.ts';
 import { hasUpstreamInput } from '../../../model/security/secret-output.ts';
+import { isOpenToDevelopers } from '../../state/kept-files.ts';
+import { Privileges } from '../../state/privileged.ts';
+import type { View } from '../../state/view.ts';
 import { callerOf } from '../callers.ts';
 
 export interface Viewer {
   readonly role: Role;
   /** A hub does not see the members of its member. */
   readonly isHub: boolean;
+  /** Whether a developer may read this setting with a Compose file. Absent: no. */
+  readonly readsKeptFile?: (setting: string) => boolean;
+}
+
+const stateKey = Symbol('state');
+type State = { readonly view: View };
+type Request = IncomingMessage & { [stateKey]?: State };
+
+/** What a developer sees depends on the privileges of apps. */
+export function attachState(request: Request, state: State): void {
+  request[stateKey] = state;
 }
 
 /** Machines have no role, and see what `readonly` sees. */
-export function viewerOf(request: IncomingMessage): Viewer {
+export function viewerOf(request: Request): Viewer {
   const caller = callerOf(request);
-  return { role: caller.kind === 'machine' ? 'readonly' : caller.role, isHub: caller.kind === 'hub' };
+  const state = request[stateKey];
+  return {
+    role: caller.kind === 'machine' ? 'readonly' : caller.role,
+    isHub: caller.kind === 'hub',
+    ...(state !== undefined && caller.role === 'developer' && keptFileReader(state)),
+  };
 }
+
+const keptFileReader = (state: State): Pick<Viewer, 'readsKeptFile'> => ({
+  readsKeptFile: (setting) => isOpenToDevelopers(Privileges.in(state.view), setting),
+});
 
 type Visibility<T> = {
   /** A hub may list and get this kind through its link (spec/route.ts). */
   readonly linked?: true;
   /** Hides single objects from a viewer who may read their kind. */
   readonly isHidden?: (object: T, viewer: Viewer) => boolean;
+  /** A developer sees these objects as `readonly` does. */
+  readonly needsAdmin?: (object: T, viewer: Viewer) => boolean;
 } & (
   | { readonly role: 'readonly'; readonly readonlySees: 'all' | ((object: T) => T) }
   | { readonly role: 'developer' | 'admin' }
@@ -46,6 +80,7 @@ const visibilities: { readonly [Kind in ObjectKind]: Visibility<ObjectOf[Kind]> 
     role: 'readonly',
     linked: true,
     readonlySees: (setting) => ({ ...setting, spec: { data: hiddenText } }),
+    needsAdmin: isForeignFile,
   },
   Event: { ...open, linked: true, isHidden: isAboutHidden },
   Token: { role: 'admin' },
@@ -83,6 +118,7 @@ export const isLinkedKind = (kind: ObjectKind): boolean => visibilities[kind].li
 export function seesAll(viewer: Viewer, kind: ObjectKind): boolean {
   const visibility = visibilities[kind];
   if (!includes(viewer.role, visibility.role) || visibility.isHidden !== undefined) return false;
+  if (viewer.role !== 'admin' && visibility.needsAdmin !== undefined) return false;
   return viewer.role !== 'readonly' || (visibility.role === 'readonly' && visibility.readonlySees === 'all');
 }
 
@@ -91,8 +127,13 @@ export function redact<T extends OrionObject>(viewer: Viewer, object: T): T | un
   const visibility = visibilities[object.kind] as unknown as Visibility<T>;
   if (!includes(viewer.role, visibility.role) || visibility.isHidden?.(object, viewer) === true)
     return undefined;
-  if (viewer.role !== 'readonly' || visibility.role !== 'readonly') return object;
+  if (viewer.role === 'admin' || visibility.role !== 'readonly') return object;
+  if (viewer.role !== 'readonly' && visibility.needsAdmin?.(object, viewer) !== true) return object;
   return visibility.readonlySees === 'all' ? object : visibility.readonlySees(object);
+}
+
+function isForeignFile({ metadata: { name } }: Setting, { readsKeptFile }: Viewer): boolean {
+  return name.startsWith(pastedFormPrefix) && readsKeptFile?.(name) !== true;
 }
 
 function isAboutHidden({ spec: { regarding } }: Event, { role, isHub }: Viewer): boolean {

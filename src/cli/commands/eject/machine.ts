@@ -1,0 +1,79 @@
+// The machine on which `orion eject` runs, and on which Compose most likely continues.
+
+import { createReadStream, existsSync } from 'node:fs';
+import { text } from 'node:stream/consumers';
+import type { ServiceSpec } from '../../../model/objects.ts';
+import type { Mount } from '../../../model/services/container-schema.ts';
+import { engineSocket } from '../../../platform/engine/engine-socket.ts';
+import { Engine } from '../../../platform/engine/engine.ts';
+import type { Environment } from '../../connection/context-file.ts';
+
+type Labels = Readonly<Record<string, string>> | null;
+
+/** An engine may respond only once it has the whole image. */
+const loadMs = 60 * 60_000;
+
+/** A node provides these even if it lacks them. */
+const timeFiles = new Set(['/etc/timezone', '/etc/localtime']);
+
+export const mountsHere = ({ mounts = [] }: ServiceSpec): readonly Mount[] =>
+  mounts.filter(({ source }) => !timeFiles.has(source) || existsSync(source));
+
+/** Compose has no optional devices. */
+export const devicesHere = ({ devices }: ServiceSpec): ServiceSpec['devices'] =>
+  devices?.filter(({ source, optional }) => optional !== true || existsSync(source));
+
+/** Without an engine that responds, it has nothing. */
+export class LocalEngine {
+  readonly #engine: Engine;
+
+  constructor(env: Environment) {
+    this.#engine = new Engine(() => engineSocket(env));
+  }
+
+  /** By name: the key under which Compose has created it. */
+  async networks(): Promise<ReadonlyMap<string, string | undefined>> {
+    const all = await this.#list<{ Name: string; Labels?: Labels }>('/networks');
+    return new Map(all.map(({ Name, Labels }) => [Name, Labels?.['com.docker.compose.network']]));
+  }
+
+  /** By name: its Compose project. */
+  async containers(): Promise<ReadonlyMap<string, string | undefined>> {
+    const all = await this.#list<{ Names: readonly string[]; Labels?: Labels }>('/containers/json?all=1');
+    return new Map(
+      all.flatMap(({ Names, Labels }) =>
+        Names.map((name) => [name.slice(1), Labels?.['com.docker.compose.project']] as const),
+      ),
+    );
+  }
+
+  /** Loads `file` unless the engine has the image `tag`. Returns whether it has it then. */
+  async load(tag: string, file: string, signal: AbortSignal): Promise<boolean> {
+    const has = (): Promise<boolean> =>
+      succeeds(this.#engine.perform({ path: `/images/${encodeURIComponent(tag)}/json` }));
+    if (await has()) return true;
+    const data = createReadStream(file);
+    const headers = { 'content-type': 'application/x-tar' };
+    const request = {
+      method: 'POST',
+      path: '/images/load',
+      data,
+      headers,
+      signal,
+      timeoutMs: loadMs,
+    } as const;
+    await succeeds(this.#engine.open(request).then(text));
+    data.destroy();
+    return has();
+  }
+
+  #list<Item>(path: string): Promise<readonly Item[]> {
+    return this.#engine.ask<readonly Item[]>({ path }).catch(() => []);
+  }
+}
+
+const succeeds = (work: Promise<unknown>): Promise<boolean> =>
+  work.then(
+    () => true,
+    () => false,
+  );
