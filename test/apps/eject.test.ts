@@ -91,7 +91,7 @@ volumes:
 `,
 };
 
-describe.skipIf(!canRunApps || compose === undefined)('orion eject', () => {
+describe.skipIf(!canRunApps || compose === undefined)('orion eject', { shuffle: false }, () => {
   let lab: AppLab;
   let other: LabNode;
   let context = '';
@@ -100,7 +100,7 @@ describe.skipIf(!canRunApps || compose === undefined)('orion eject', () => {
 
   /** Runs a script in which `$orion` acts as if `node` were its machine. */
   function shell(node: LabNode, script: string, ...args: readonly string[]): Promise<Outcome> {
-    const variables = [`DOCKER_HOST=unix://${node.engine.socket}`, `ORION_CONTEXT=${context}`];
+    const variables = [`CONTAINER_HOST=unix://${node.engine.socket}`, `ORION_CONTEXT=${context}`];
     const words = [
       `orion=${process.execPath} ${mainFile}`,
       'unshare',
@@ -217,9 +217,9 @@ describe.skipIf(!canRunApps || compose === undefined)('orion eject', () => {
     const small =
       'mkdir small; mount -t tmpfs -o size=$1 none small; $orion eject app/shop small; echo $?; ls -A small';
     const imageBytes = fs.statSync(packBusybox(fs.mkdtempSync(pathOf('size-')))).size;
-    const full = await shell(lab.node, small, String(2 * imageBytes + 1_000_000));
+    const full = await shell(lab.node, small, String(imageBytes + 1_000_000));
     expect(full).toMatchObject({
-      stdout: '1\n',
+      stdout: '7\n',
       stderr: expect.stringMatching(/starts again[^]*is too full/),
     });
     await lab.cluster.until('the shop runs', () => orion('exec', 'shop-web', '--', 'true'));

@@ -25,28 +25,30 @@ export interface Copying {
 
 export const volumePathOf = (volume: string): string => `./data/${volume}`;
 
-export const imagePathOf = (service: string): string => `./images/${service}.tar`;
+export interface CopiedImage {
+  readonly image: string;
+  /** Its file in the directory. Absent: a registry serves it. */
+  readonly file?: string;
+}
 
 /** The directory gets each image that no registry is known to serve to everyone. */
 export async function copyImage(
   { name: service, image: { name, pin, isStored } }: ContainerContents,
   { container }: ServiceSpec,
   { client, directory }: Copying,
-): Promise<{ readonly image: string; readonly isImageLocal: boolean }> {
+): Promise<CopiedImage> {
   if (pin === undefined) {
-    if (name !== undefined && !isStored) return { image: name, isImageLocal: false };
+    if (name !== undefined && !isStored) return { image: name };
     throw new OrionError('CONFLICT', `${service} has no image yet: see \`orion why ${service}\`.`);
   }
-  const served = { image: (name && pinnedNameOf(name, pin)) ?? '', isImageLocal: false };
+  const served = { image: (name && pinnedNameOf(name, pin)) ?? '' };
   const isPublic = !isStored && container?.credentials === undefined && container?.pull !== 'never';
   if (isPublic && served.image !== '' && registryDigestsOf(pin).length > 0) return served;
+  const file = `./images/${service}.tar`;
   const tunnel = await client.exportImage(service);
   try {
-    const [isSaved] = await Promise.all([
-      directory.addStream(imagePathOf(service), tunnel.output),
-      tunnel.ended,
-    ]);
-    return isSaved ? { image: ejectedTagOf(service, pin), isImageLocal: true } : served;
+    const [isSaved] = await Promise.all([directory.addStream(file, tunnel.output), tunnel.ended]);
+    return isSaved ? { image: ejectedTagOf(service, pin), file } : served;
   } finally {
     tunnel.close();
   }

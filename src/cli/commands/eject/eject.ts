@@ -22,11 +22,11 @@ import { interruptible } from '../../interruptible.ts';
 import { ClientCommand } from '../../orion-command.ts';
 import { readProject } from '../services/kept-compose.ts';
 import {
+  type CopiedImage,
   copyFiles,
   copyImage,
   type Copying,
   createMountPoints,
-  imagePathOf,
   volumeBindsOf,
   volumePathOf,
 } from './contents.ts';
@@ -72,7 +72,7 @@ export class EjectCommand extends ClientCommand {
   async #eject(app: AppMembers, volumes: readonly Volume[], copying: Copying): Promise<void> {
     const { client, directory, signal } = copying;
     const engine = new LocalEngine(this.context.env);
-    const { services, secrets } = await copyServices(app, copying);
+    const { services, secrets, images } = await copyServices(app, copying);
     const { items: all } = await client.listAll('services');
     const others = all.filter((one) => appNameOf(one) !== app.name);
     const { files, whyWritten, externalNetworks } = ejectedProject({
@@ -86,10 +86,9 @@ export class EjectCommand extends ClientCommand {
       },
       containers: await engine.containers(),
     });
-    const saved = services.filter(({ isImageLocal }) => isImageLocal);
     const loads = new Map<string, boolean>();
-    for (const { name, image } of saved) {
-      const file = imagePathOf(name);
+    for (const { image, file } of images) {
+      if (file === undefined) continue;
       loads.set(`docker load -i ${file}`, await engine.load(image, directory.pathOf(file), signal));
     }
     const notes = notesOn(app, volumes, (await client.listAll('routes')).items);
@@ -181,18 +180,26 @@ async function readVolumes(client: OrionClient, app: AppMembers): Promise<readon
   return volumes;
 }
 
-async function copyServices(
-  app: AppMembers,
-  copying: Copying,
-): Promise<{ readonly services: readonly EjectedService[]; readonly secrets: ReadonlyMap<string, string> }> {
+interface Copied {
+  readonly services: readonly EjectedService[];
+  readonly secrets: ReadonlyMap<string, string>;
+  readonly images: readonly CopiedImage[];
+}
+
+async function copyServices(app: AppMembers, copying: Copying): Promise<Copied> {
   const { services: contents } = await copying.client.ejection(app.name);
   const { items: replicas } = await copying.client.listAll('assignments');
   const services: EjectedService[] = [];
+  const images = new Map<string, CopiedImage>();
   for (const { metadata, spec } of app.services) {
     const own = contents.find(({ name }) => name === metadata.name);
     if (own === undefined) throw new OrionError('CONFLICT', `app/${app.name} has just changed: try again.`);
+    const key = JSON.stringify(own.image);
+    const copied = images.get(key) ?? (await copyImage(own, spec, copying));
+    images.set(key, copied);
     services.push({
-      ...(await copyImage(own, spec, copying)),
+      image: copied.image,
+      isImageLocal: copied.file !== undefined,
       ...(await copyFiles(own, spec, copying)),
       env: own.env,
       devices: devicesHere(spec),
@@ -201,5 +208,6 @@ async function copyServices(
       ),
     });
   }
-  return { services, secrets: new Map(contents.flatMap(({ secrets }) => Object.entries(secrets))) };
+  const secrets = new Map(contents.flatMap((one) => Object.entries(one.secrets)));
+  return { services, secrets, images: [...images.values()] };
 }

@@ -1,4 +1,4 @@
-// Routes for secrets. Their values are not part of their objects, so no response contains them.
+// Routes for secrets. Their values are not part of their objects, so no response of these contains them.
 
 import { OrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
