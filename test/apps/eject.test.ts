@@ -94,13 +94,11 @@ volumes:
 describe.skipIf(!canRunApps || compose === undefined)('orion eject', { shuffle: false }, () => {
   let lab: AppLab;
   let other: LabNode;
-  let context = '';
 
   const pathOf = (...names: readonly string[]): string => join(lab.directory, ...names);
 
   /** Runs a script in which `$orion` acts as if `node` were its machine. */
   function shell(node: LabNode, script: string, ...args: readonly string[]): Promise<Outcome> {
-    const variables = [`CONTAINER_HOST=unix://${node.engine.socket}`, `ORION_CONTEXT=${context}`];
     const words = [
       `orion=${process.execPath} ${mainFile}`,
       'unshare',
@@ -111,7 +109,12 @@ describe.skipIf(!canRunApps || compose === undefined)('orion eject', { shuffle: 
       'sh',
       ...args,
     ];
-    return lab.stranger.run('env', ['-C', lab.directory, ...variables, ...words]);
+    return lab.stranger.run('env', [
+      '-C',
+      lab.directory,
+      `CONTAINER_HOST=unix://${node.engine.socket}`,
+      ...words,
+    ]);
   }
 
   async function orionOn(node: LabNode, ...args: readonly string[]): Promise<string> {
@@ -170,8 +173,7 @@ describe.skipIf(!canRunApps || compose === undefined)('orion eject', { shuffle: 
       fs.mkdirSync(dirname(pathOf(name)), { recursive: true });
       fs.writeFileSync(pathOf(name), text);
     }
-    const { stdout, stderr } = await lab.orion('cluster', 'lock');
-    context = /^Context (\S+)/m.exec(stdout + stderr)?.[1] ?? '';
+    await lab.orion('cluster', 'lock');
     await lab.cluster.until('the cluster is secure', () => orion('cluster', 'lock', '--finish', '--yes'));
     await orion('node', 'cordon', other.box.name);
 
@@ -296,9 +298,13 @@ describe.skipIf(!canRunApps || compose === undefined)('orion eject', { shuffle: 
     expect(await docker(other, 'left-worker', 'exec', '-T', 'main', 'wget', '-qO-', 'db')).toBe('hello\n');
   });
 
-  test('a share leaves with its password', async () => {
+  test('a share leaves with its password, and sudo uses the login of its user', async () => {
     await orion('start', 'films', '--yes', '--no-wait');
-    await orion('eject', 'app/films', 'left-films');
+    // Under sudo, root has no login.
+    const sudo = `echo "ada:x:0:0::$PWD/ada:/bin/sh" > passwd; mount --bind passwd /etc/passwd; mkdir ada
+      cp -r "\${XDG_CONFIG_HOME:-$HOME/.config}" ada/.config; unset XDG_CONFIG_HOME
+      HOME=$PWD/root SUDO_USER=ada SUDO_UID=0 SUDO_GID=0 $orion eject app/films left-films`;
+    expect(await shell(lab.node, sudo)).toMatchObject({ exitCode: 0 });
     const { volumes } = JSON.parse(await docker(lab.node, 'left-films', 'config', '--format', 'json')) as {
       volumes: Record<string, { driver_opts: object }>;
     };
@@ -308,7 +314,8 @@ describe.skipIf(!canRunApps || compose === undefined)('orion eject', { shuffle: 
   });
 
   test('a developer reads only the file of an app that is not privileged, and ejects none', async () => {
-    const { stdout: token } = await shell(lab.node, '$orion token create dev --role developer');
+    const { stdout: token } = await shell(lab.node, '$orion token create --role developer');
+    expect(token).not.toBe('');
     const asDeveloper = (command: string): Promise<Outcome> =>
       shell(lab.node, `ORION_TOKEN=$1 $orion ${command}`, token.trim());
     fs.mkdirSync(pathOf('blog'));

@@ -98,7 +98,14 @@ test('every command that takes a context takes a member, except some for admins'
       cli.options().some((one) => one.takesValue && one.names.includes(name));
     if (takes('--context') !== takes('--cluster') && !path.startsWith('federation')) exceptions.push(path);
   }
-  expect(exceptions.sort()).toEqual(['adopt', 'cert authority', 'cert rotate', 'cluster lock', 'upgrade']);
+  expect(exceptions.sort()).toEqual([
+    'adopt',
+    'cert authority',
+    'cert rotate',
+    'cluster lock',
+    'eject',
+    'upgrade',
+  ]);
 });
 
 test('a suggested command comes with a reminder of the member', async () => {

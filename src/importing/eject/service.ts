@@ -1,6 +1,7 @@
 // Writes a container of an app as a service of Compose, except for its image, variables, mounts and networks (project.ts).
 
 import { fnv1a } from '../../lib/fnv.ts';
+import { isRaw } from '../../model/documents/raw.ts';
 import type { ServiceSpec } from '../../model/objects.ts';
 import { checkDefaults, startSecondsDefault } from '../../model/services/health.ts';
 
@@ -35,6 +36,7 @@ export function composeServiceOf(spec: ServiceSpec, neighbours: Neighbours): obj
   const { titleOf, conditionOf } = neighbours;
   const joined = (mode: string | undefined): string | undefined =>
     mode?.replace(/(?<=^service:).*/, (service) => titleOf(service));
+  const gpus = gpusOf(spec);
   return {
     entrypoint: spec.command,
     command: nonEmpty(spec.args),
@@ -63,6 +65,10 @@ export function composeServiceOf(spec: ServiceSpec, neighbours: Neighbours): obj
     ipc: joined(container.ipc),
     cpus: resources.limits?.cpu,
     mem_limit: resources.limits?.memory,
+    deploy:
+      gpus > 0
+        ? { resources: { reservations: { devices: [{ capabilities: ['gpu'], count: gpus }] } } }
+        : undefined,
     devices: spec.devices?.map(({ source, target = source }) => `${source}:${target}`),
     cap_add: container.capAdd,
     cap_drop: container.capDrop,
@@ -84,9 +90,18 @@ export function composeServiceOf(spec: ServiceSpec, neighbours: Neighbours): obj
 export const scaleOf = (spec: ServiceSpec): number =>
   spec.everyNode === true ? 1 : portsOf(spec).length > 0 ? Math.min(spec.replicas, 1) : spec.replicas;
 
+/** The cluster does not keep the order of labels and the like. */
+const withSortedKeys = (_key: string, value: unknown): unknown =>
+  isRaw(value) ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))) : value;
+
 /** Equal for two specs that give the same service. */
-export const fingerprintOf = (spec: ServiceSpec): string =>
-  fnv1a(JSON.stringify(composeServiceOf(spec, { titleOf: String, conditionOf: String }))).toString(36);
+export function fingerprintOf(spec: ServiceSpec): string {
+  const service = composeServiceOf(spec, { titleOf: String, conditionOf: String });
+  return fnv1a(JSON.stringify(service, withSortedKeys)).toString(36);
+}
+
+export const gpusOf = ({ placement, resources }: ServiceSpec): number =>
+  placement.gpus ?? (resources.gpuMemory === undefined ? 0 : 1);
 
 /** `hasImageCheck`: the HEALTHCHECK of its image applies. */
 export function conditionOfSpec(spec: ServiceSpec, hasImageCheck: boolean): string {

@@ -17,7 +17,10 @@ import { isReserving } from '../../../model/services/replica.ts';
 import { lineOf } from '../../../project/import/command-line.ts';
 import { printable } from '../../../views/text.ts';
 import { appNameIn, readApp } from '../../apps.ts';
+import { readContexts } from '../../connection/context-file.ts';
 import { exitInterrupted } from '../../exit.ts';
+import { thisSystem } from '../../install/system.ts';
+import { type Caller, callerOf } from '../../install/user.ts';
 import { interruptible } from '../../interruptible.ts';
 import { ClientCommand } from '../../orion-command.ts';
 import { readProject } from '../services/kept-compose.ts';
@@ -50,6 +53,22 @@ export class EjectCommand extends ClientCommand {
 
   word = Option.String({ name: 'APP' });
   target = Option.String({ name: 'DIR' });
+  override cluster = undefined;
+
+  /** The user whose login it uses, if root has none. */
+  #caller: Caller | undefined;
+
+  protected override async prepare(): Promise<void> {
+    const { env } = this.context;
+    if (readContexts(env).peers.size === 0) this.#caller = callerOf(env, thisSystem);
+    this.context = { ...this.context, env: { ...env, ...this.#caller?.env } };
+  }
+
+  /** It may rewrite the contexts, which must remain that user's. */
+  protected override finish(): void {
+    if (this.#caller === undefined) super.finish();
+    else this.#caller.as(() => super.finish());
+  }
 
   protected override async run(): Promise<void> {
     const client = this.client();

@@ -16,10 +16,12 @@ const loadMs = 60 * 60_000;
 /** A node provides these even if it lacks them. */
 const timeFiles = new Set(['/etc/timezone', '/etc/localtime']);
 
+/** Compose has no optional mounts and devices, so it gets those that this machine has. */
 export const mountsHere = ({ mounts = [] }: ServiceSpec): readonly Mount[] =>
-  mounts.filter(({ source }) => !timeFiles.has(source) || existsSync(source));
+  mounts.filter(
+    ({ source, optional }) => (optional !== true && !timeFiles.has(source)) || existsSync(source),
+  );
 
-/** Compose has no optional devices. */
 export const devicesHere = ({ devices }: ServiceSpec): ServiceSpec['devices'] =>
   devices?.filter(({ source, optional }) => optional !== true || existsSync(source));
 

@@ -1,11 +1,13 @@
 // Names what an ejected app needs or loses, and its directory does not have.
 
 import { existsSync } from 'node:fs';
+import { gpusOf } from '../../../importing/eject/service.ts';
 import { type AppMembers, appNameOf, membersOf, serviceNameOfMember } from '../../../model/apps.ts';
 import type { Route, Service, Volume } from '../../../model/objects.ts';
 import { activeBindings, boundNode, keptVolumesOf } from '../../../model/services/binding.ts';
 import { isSystemPath } from '../../../model/services/system-paths.ts';
 import { objectName } from '../../kinds.ts';
+import { mountsHere } from './machine.ts';
 
 /** The paths that `service` keeps in volumes of the engine. */
 export const enginePathsOf = (service: Service): readonly string[] => [
@@ -43,21 +45,23 @@ function notesOnService(service: Service): readonly (string | false)[] {
   const { metadata, spec } = service;
   const { name } = metadata;
   const node = boundNode(service, 0) ?? 'its node';
-  const paths = (spec.mounts ?? []).map(({ source }) => source).filter((source) => !isSystemPath(source));
+  const paths = mountsHere(spec)
+    .map(({ source }) => source)
+    .filter((source) => !isSystemPath(source));
   const inEngine = enginePathsOf(service);
   return [
     paths.length > 0 && `${name} mounts paths of ${node}, which are not copied: ${paths.join(', ')}`,
     inEngine.length > 0 &&
       `each replica of ${name} has its own ${inEngine.join(', ')}, which stays in the engine of its node and starts empty under Compose`,
     spec.everyNode === true && `${name} runs on one machine only`,
-    ...(spec.devices ?? []).map(
+    ...[...(spec.devices ?? []), ...(spec.mounts ?? [])].map(
       ({ source, optional }) =>
         optional === true &&
         (existsSync(source)
-          ? `on a machine without ${source}, remove it from the devices of ${name}`
+          ? `on a machine without ${source}, remove it from ${name}`
           : `${name} runs without ${source}, which this machine lacks`),
     ),
     spec.hooks !== undefined && `the hooks of ${name} are left out`,
-    spec.placement.gpus !== undefined && `${name} needs a GPU: check that the Compose files ask for one`,
+    gpusOf(spec) > 0 && `${name} needs a GPU: check that the Compose files ask for one`,
   ];
 }
