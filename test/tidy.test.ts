@@ -219,7 +219,7 @@ const beforeOrion = /^src\/(tooling\/|features\/releases\/install-script\.ts)/;
 /** Files that call rmdir: the one that removes trees, and those that remove a single, empty directory. */
 const directoryRemovers = new Set([
   'src/platform/fs/remove-tree.ts',
-  'agent/runtimes/containers/mounted-files.ts',
+  'src/platform/tar/mounted-archive.ts',
   'agent/runtimes/process/cgroups.ts',
   'agent/trials/overlays.ts',
   'agent/volumes/files/install.ts',

@@ -1,7 +1,6 @@
 // `orion/client`: the client for Node programs, including the CLI and the terminal UI. It adds Node's HTTP transport to
 // client.ts, which browsers use directly.
 
-import type { Ejection } from '../features/app-actions/ejection-schema.ts';
 import type { Http } from '../lib/http.ts';
 import { nodeHttp } from '../platform/net/node-http.ts';
 import { sealSecretFor } from '../platform/pki/secrets.ts';
@@ -9,6 +8,7 @@ import { openTunnel, type Tunnel } from '../platform/tunnels/client-tunnel.ts';
 import { sendFile, type UploadedFile } from '../platform/tunnels/file-upload.ts';
 import { type ExportOptions, receiveExport } from '../platform/tunnels/volume-export.ts';
 import type { TunnelRequest } from '../protocol/agent/tunnel.ts';
+import type { Ejection } from '../protocol/api/ejection.ts';
 import { problemError } from '../protocol/api/problem.ts';
 import type { ArchiveReading } from './archives.ts';
 import { AssistantClient } from './assistant.ts';

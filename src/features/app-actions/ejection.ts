@@ -16,6 +16,7 @@ import { ejectedTagOf, pinnedNameOf } from '../../model/services/ejected-image.t
 import { keptSecret, keptSetting } from '../../model/services/kept-values.ts';
 import { lineOf, workloadWith } from '../../model/services/references.ts';
 import { substituted } from '../../model/services/substitution.ts';
+import type { ContainerContents } from '../../protocol/api/ejection.ts';
 import { callerOf } from '../../server/api/callers.ts';
 import { type Registrar, sendJson } from '../../server/api/context.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
@@ -25,7 +26,6 @@ import { handleTunnel } from '../../server/api/resources/tunnels.ts';
 import { jsonResponse, type Spec, unavailable, upgradeResponses } from '../../server/api/spec/route.ts';
 import type { FeatureHost } from '../../server/feature.ts';
 import type { View } from '../../server/state/view.ts';
-import type { ContainerContents } from './ejection-schema.ts';
 
 export const ejectionSpec = {
   ejection: {

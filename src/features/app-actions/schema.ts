@@ -1,7 +1,6 @@
 // The commands that act on all members of an app (src/model/apps.ts). Each is one entry, so a refusal for one member changes none.
 
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
-import { ejectionSchema } from './ejection-schema.ts';
 
 export type AppCommand =
   | { readonly kind: 'app.stop'; readonly name: string }
@@ -21,7 +20,6 @@ export const appActionModel = {
     'app.protect': 4,
     'app.delete': 4,
   }),
-  responses: { Ejection: ejectionSchema },
   refusals: {
     'no-such-app': (name: string) => `There is no app "${name}": \`orion get apps\` lists them.`,
     'app-stopped': (name: string) => `The app "${name}" is stopped: run \`orion start app/${name}\`.`,

@@ -4,10 +4,11 @@ import { isMap, isScalar, isSeq, parseAllDocuments, visit } from 'yaml';
 import { basename, dirname, join } from '../../lib/posix-path.ts';
 import type { KeptProject } from '../kept-project.ts';
 
+const nameOf = (path: string, at: number): string =>
+  `compose.${at + 1}.${basename(path).replaceAll(/[^\w.-]/g, '_')}`;
+
 /** By their new names. compose.yaml has a YAML document for each merged file, which Compose merges in the same way. */
 export function flatFilesOf({ files, parts }: KeptProject): Readonly<Record<string, string>> {
-  const nameOf = (path: string, at: number): string =>
-    `compose.${at + 1}.${basename(path).replaceAll(/[^\w.-]/g, '_')}`;
   const names = new Map(parts.map(({ name }, at) => [name, nameOf(name, at)]));
   const moved = (text: string, directory: string): string =>
     withReferences(text, (path) => names.get(join(directory, path)) ?? path);

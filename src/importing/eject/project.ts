@@ -139,6 +139,9 @@ function overrideOf(service: EjectedService): object {
   };
 }
 
+const valuesOf = (map: unknown): readonly unknown[] =>
+  isMap(map) ? map.items.map(({ value }) => value) : [];
+
 /**
  * Compose finds no variable in it. `replaces`: each key of a service, and each other definition, replaces that of an earlier file,
  * and null removes one.
@@ -151,8 +154,6 @@ function yamlOf(project: object, replaces: boolean): string {
       if (place !== 'key' && typeof node.value === 'string') node.value = node.value.split('$').join('$$');
     },
   });
-  const valuesOf = (map: unknown): readonly unknown[] =>
-    isMap(map) ? map.items.map(({ value }) => value) : [];
   const replacing = [
     ...valuesOf(document.get('services')).flatMap((service) =>
       isMap(service) ? valuesOf(service) : [service],

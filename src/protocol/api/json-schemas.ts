@@ -26,6 +26,7 @@ import {
 import { appListSchema, appViewSchema } from './apps.ts';
 import { archiveCopiesSchema, archiveListSchema, archiveStatusSchema } from './archives.ts';
 import { repositoryPlanSchema } from './deploy.ts';
+import { ejectionSchema } from './ejection.ts';
 import {
   inviteResponseSchema,
   joinResponseSchema,
@@ -54,6 +55,7 @@ const responseSchemas = {
   ApplyAnswer: applyResponseSchema,
   App: appViewSchema,
   AppList: appListSchema,
+  Ejection: ejectionSchema,
   LossAnswer: lossResponseSchema,
   RebalanceAnswer: rebalanceResponseSchema,
   RevisionList: revisionListSchema,

@@ -5,7 +5,6 @@ import { existsSync } from 'node:fs';
 import { basename, dirname, posix } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import type { OrionClient } from '../../../client/index.ts';
-import type { ContainerContents } from '../../../features/app-actions/ejection-schema.ts';
 import type { Bind, InlineFile, Storage } from '../../../importing/eject/storage.ts';
 import { OrionError } from '../../../lib/errors.ts';
 import type { ServiceSpec } from '../../../model/objects.ts';
@@ -14,6 +13,7 @@ import { ejectedTagOf, pinnedNameOf } from '../../../model/services/ejected-imag
 import { registryDigestsOf } from '../../../model/services/same-image.ts';
 import { decryptArchive } from '../../../platform/pki/file-keys.ts';
 import { createMountPoint, unpackMounted } from '../../../platform/tar/mounted-archive.ts';
+import type { ContainerContents } from '../../../protocol/api/ejection.ts';
 import type { EjectDirectory } from './directory.ts';
 import { mountsHere } from './machine.ts';
 

@@ -8,6 +8,7 @@ import { pipeline } from 'node:stream/promises';
 import { isErrno, messageOf, OrionError } from '../../../lib/errors.ts';
 import { MiB } from '../../../lib/limits.ts';
 import { readDiskSpaceSync } from '../../../platform/fs/disk-space.ts';
+import { writeDurably } from '../../../platform/fs/durable-file.ts';
 import { removeTree } from '../../../platform/fs/remove-tree.ts';
 import { bulkTool, tryRun } from '../../../platform/process/run.ts';
 
@@ -117,11 +118,10 @@ export class EjectDirectory {
 
   /** Adds `files`. compose.yaml appears last, once everything else is on the disk. */
   async complete({ 'compose.yaml': main = '', ...others }: Readonly<Record<string, string>>): Promise<void> {
-    for (const [name, text] of Object.entries({ ...others, incomplete: main }))
-      await this.addFile(`./${name}`, text);
-    await this.#flush();
-    await fs.rename(this.pathOf('./incomplete'), await this.prepare('./compose.yaml'));
-    await this.#flush();
+    for (const [name, text] of Object.entries(others)) await this.addFile(`./${name}`, text);
+    const { error } = await tryRun(['sync', '-f', this.#path], { ...bulkTool, signal: this.#signal });
+    if (error !== undefined) throw new OrionError('CONFLICT', `cannot write ${this.#path}: ${error.reason}`);
+    writeDurably(await this.prepare('./compose.yaml'), main);
   }
 
   /** Removes what was added, in the reverse order. */
@@ -148,10 +148,5 @@ export class EjectDirectory {
     } finally {
       clearInterval(timer);
     }
-  }
-
-  async #flush(): Promise<void> {
-    const { error } = await tryRun(['sync', '-f', this.#path], { ...bulkTool, signal: this.#signal });
-    if (error !== undefined) throw new OrionError('CONFLICT', `cannot write ${this.#path}: ${error.reason}`);
   }
 }

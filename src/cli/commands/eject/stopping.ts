@@ -4,7 +4,7 @@ import type { OrionClient } from '../../../client/index.ts';
 import { pause } from '../../../client/pause.ts';
 import { messageOf, OrionError } from '../../../lib/errors.ts';
 import { type AppMembers, membersOf, serviceNameOfMember } from '../../../model/apps.ts';
-import type { Assignment } from '../../../model/objects.ts';
+import type { Assignment, Service } from '../../../model/objects.ts';
 import { isReserving } from '../../../model/services/replica.ts';
 import { readApp } from '../../apps.ts';
 import { stopApp } from '../apps/actions.ts';
@@ -18,6 +18,10 @@ interface Stopping {
   readonly say: (text: string) => void;
   readonly signal: AbortSignal;
 }
+
+const revisionsOf = (all: readonly Service[]): string => all.map(({ status }) => status.revision).join();
+const generationsOf = (all: readonly Service[]): string =>
+  all.map(({ metadata }) => metadata.generation).join();
 
 /** `work` gets a function that throws if the app has been changed or started since its stop. */
 export async function whileStopped(
@@ -35,12 +39,7 @@ export async function whileStopped(
     await waitForEnd(client, app, signal);
     await work(async () => {
       const now = (await readApp(client, app.name)).services;
-      const versionOf = (all: AppMembers['services'], of: 'generation' | 'revision'): string =>
-        all.map(({ metadata, status }) => (of === 'revision' ? status.revision : metadata.generation)).join();
-      if (
-        versionOf(now, 'revision') !== versionOf(app.services, 'revision') ||
-        versionOf(now, 'generation') !== versionOf(services, 'generation')
-      )
+      if (revisionsOf(now) !== revisionsOf(app.services) || generationsOf(now) !== generationsOf(services))
         throw new OrionError('CONFLICT', `app/${app.name} was changed during the copy: try again.`);
     });
   } catch (error) {
