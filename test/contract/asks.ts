@@ -83,6 +83,7 @@ export function soundAsks(facts: {
     ),
     'delete /api/apps/{name}': named('data'),
     'get /api/apps/{name}': named('contract'),
+    'get /api/apps/{name}/ejection': named('contract'),
     'get /api/apps/{name}/logs': named('contract'),
     'get /api/watch': { headOfStreams: true },
     'get /api/nodes/{name}': named(nodeName),

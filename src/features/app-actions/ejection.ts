@@ -43,7 +43,7 @@ export const ejectionSpec = {
     method: 'get',
     path: '/api/services/{name}/image',
     access: 'admin',
-    tag: 'apps',
+    tag: 'tunnels',
     summary: 'Export the image of a service from the engine of a node',
     description:
       'A WebSocket like that of the export of a volume, with the output of `docker save`. That is empty if a registry serves the image to everyone.',
