@@ -489,7 +489,8 @@ journey('a cluster gives every response of its document', (step) => {
       'UNAUTHENTICATED',
     ] as const;
     // The first needs a leader of an earlier version, the second a quorum that is lost between a read and a write.
-    const rare = new Set([`${usage} 404`, `${undoApp} 504`]);
+    // The third needs a secret that the peer cannot decrypt.
+    const rare = new Set([`${usage} 404`, `${undoApp} 504`, 'get /api/apps/{name}/ejection 409']);
     expect(contract.missing(elsewhere).filter((place) => !rare.has(place))).toEqual([]);
   });
 });
