@@ -10,7 +10,7 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { isErrno } from '../../src/lib/errors.ts';
-import { syncDirectory } from '../file-systems/operations.ts';
+import { rename, syncDirectory } from '../file-systems/operations.ts';
 
 export const precopyOf = (entry: string): string => join(entry, 'precopy');
 export const claimedOf = (entry: string): string => join(entry, 'claimed');
@@ -42,7 +42,7 @@ export function releasePrecopy(entry: string): string | undefined {
 
 function renamePrecopy(entry: string, to: string): void {
   try {
-    fs.renameSync(precopyOf(entry), to);
+    rename(precopyOf(entry), to);
     syncDirectory(entry);
   } catch (error) {
     if (!isErrno(error, 'ENOENT')) throw error;
