@@ -25,6 +25,7 @@ const seed = Number(process.env['ORION_TEST_SEED'] ?? Date.now() % 2 ** 31);
 const randomContainers = Number(process.env['ORION_TEST_CONTAINERS'] ?? 8);
 
 const web = { image, restart: 'always', stop_grace_period: '1s', command: 'httpd -f -h /data' };
+const side = { ...web, command: 'sleep 1000', network_mode: 'service:web' };
 /** Passes only outside orion. */
 const healthcheck = { test: 'test -z "$$ORION_MANAGED"', interval: '1s' };
 
@@ -107,7 +108,6 @@ describe.skipIf(!canRunApps)('orion adopt', () => {
   describe.skipIf(!isDocker || composeProgram === undefined)('of Compose projects', () => {
     test('it continues after kills, and the originals stay stopped or raise an alert', async () => {
       const db = { ...web, stop_grace_period: '3s', volumes: ['rows:/data'], environment: { PASSWORD: 'p' } };
-      const side = { ...web, command: 'sleep 1000', network_mode: 'service:web' };
       const directory = await up('shop', { web: serving(8101), db, side }, { volumes: { rows: {} } });
       cli('exec', 'shop-db-1', 'sh', '-c', 'echo 1 > /data/rows; echo 2 > /data/late');
 
@@ -152,7 +152,6 @@ describe.skipIf(!canRunApps)('orion adopt', () => {
     });
 
     test('a project that no client has reached returns to Compose', async () => {
-      const side = { ...web, command: 'sleep 1000', network_mode: 'service:web' };
       const directory = await up('never', { web: { ...serving(8102), healthcheck }, a: side });
       const { exitCode, stderr } = await attempt('adopt', '--yes', '--timeout=5s', directory);
       expect([exitCode, stderr]).toEqual([1, expect.stringContaining('not adopted, and as before: never')]);
@@ -167,14 +166,11 @@ describe.skipIf(!canRunApps)('orion adopt', () => {
         web: serving(8103),
         worker: { ...web, command: 'sleep 1000', healthcheck },
       });
-      const args = ['adopt', '--yes', '--timeout=20s', directory];
-      const [{ exitCode, stderr }] = await Promise.all([
-        attempt(...args),
-        lab.cluster.until(
-          'its port is served by orion',
-          async () => stateOf('half-web-1') === 'exited no' && rowsAt(8103),
-        ),
-      ]);
+      const first = attempt('adopt', '--yes', '--timeout=20s', directory);
+      await lab.cluster.until('the original has stopped', () => stateOf('half-web-1') === 'exited no');
+      expect((await attempt('adopt', '--yes')).stderr).toContain('another orion adopt runs');
+      expect(await rowsAt(8103)).toBe('half');
+      const { exitCode, stderr } = await first;
       expect([exitCode, stderr]).toEqual([1, expect.stringContaining('MAY NOT BE RUNNING: half')]);
       expect(stateOf('half-web-1')).toBe('exited no');
 
@@ -202,6 +198,10 @@ describe.skipIf(!canRunApps)('orion adopt', () => {
       fs.renameSync(join(directory, 'data'), join(directory, 'elsewhere'));
       const { exitCode, stderr } = await attempt('adopt', '--yes', directory);
       expect([exitCode, stderr]).toEqual([1, expect.stringContaining(`does not find ${directory}/data`)]);
+      fs.renameSync(directory, join(fs.mkdtempSync(`${directory}-`), 'moved'));
+      expect(await orion('adopt', '--dry-run', lab.directory)).toMatch(
+        /moved +leave .*from another directory/,
+      );
       expect(inspect('moved-web-1').State).toMatchObject({ Status: 'running', StartedAt });
     });
 
@@ -216,8 +216,16 @@ describe.skipIf(!canRunApps)('orion adopt', () => {
     });
 
     test('a built image reaches the other node, even if the terminal is lost', async () => {
-      cli('import', '-c', 'ENV PATH=/bin', '-c', 'ENV BUILT=1', files, 'built-web');
-      const directory = await up('built', { web: { ...serving(8106), image: undefined, build: '.' } });
+      cli(
+        'import',
+        '-c',
+        'ENV PATH=/bin',
+        '-c',
+        'LABEL com.docker.compose.project=built',
+        files,
+        'built-web',
+      );
+      const directory = await up('built', { web: { ...serving(8106), image: undefined, build: '.' }, side });
       await interrupt(directory, /stopping it/, 'SIGHUP');
       expect(await rowsAt(8106)).toBe('built');
       await orion('volume', 'move', 'app/built', 'pi-2');

@@ -31,6 +31,7 @@ const names: Readonly<Record<string, RegExp>> = {
   OomScoreAdj: /oom_score_adj/,
   PidsLimit: /pids_limit/,
   RestartPolicy: /restart/,
+  Umask: /umask/,
   'network bridge': /default bridge/,
   'network podman': /default bridge/,
   'network closed': /internal networks/,
@@ -38,7 +39,8 @@ const names: Readonly<Record<string, RegExp>> = {
 };
 
 /** The form in which a client has given the settings that are compared in another form. */
-const form = /^(?:Attach\w+|Binds|Volumes|ExposedPorts|PortBindings|PublishAllPorts|ConsoleSize|Tmpfs)$/;
+const form =
+  /^(?:Attach\w+|Binds|Volumes|ExposedPorts|PortBindings|PublishAllPorts|ConsoleSize|Tmpfs|CreateCommand|Annotations|sdNotifyMode)$/;
 
 const sorted = (all: Iterable<unknown>): readonly string[] =>
   [...new Set([...all].map((one) => JSON.stringify(one)))].toSorted();
@@ -80,7 +82,7 @@ function settingsOf({
     CapAdd: capabilitiesIn(HostConfig['CapAdd']),
     CapDrop: capabilitiesIn(HostConfig['CapDrop']).filter((one) => one !== 'MKNOD'),
     MKNOD: capabilitiesIn(HostConfig['CapDrop']).includes('MKNOD'),
-    Env: Config.Env?.filter((one) => !one.startsWith('ORION_')).toSorted(),
+    Env: Config.Env?.filter((one) => !/^(?:ORION_|HOSTNAME=)/.test(one)).toSorted(),
     Labels: Object.entries(Config.Labels ?? {}).filter(([key]) => !/^orion\.|watchtower|ouroboros/.test(key)),
     NetworkMode: ['host', 'none'].find((mode) => mode === HostConfig.NetworkMode),
     Mounts: sorted(
@@ -123,7 +125,7 @@ function dutiesOf({ before, after, spec }: Adoption): Record<string, readonly [u
       MaximumRetryCount > 0 ? 'limited' : Name.replace('unless-stopped', 'always'),
       spec.restart,
     ],
-    StopSignal: [Config.StopSignal ?? 'SIGTERM', spec.stop.signal ?? 'SIGTERM'],
+    StopSignal: [String(Config.StopSignal ?? 15).replace(/^15$/, 'SIGTERM'), spec.stop.signal ?? 'SIGTERM'],
     StopTimeout: [Config.StopTimeout, spec.stop.graceSeconds],
     MemoryReservation: [HostConfig['MemoryReservation'], spec.resources.memory],
     // The agent adds its own.
@@ -131,7 +133,10 @@ function dutiesOf({ before, after, spec }: Adoption): Record<string, readonly [u
       sorted(HostConfig.Ulimits ?? []),
       sorted(after.HostConfig.Ulimits?.filter((one) => limits.has(one.Name)) ?? []),
     ],
-    LogConfig: [HostConfig.LogConfig, { Type: 'json-file', Config: {} }],
+    LogConfig: [
+      [HostConfig.LogConfig?.Type.replace('k8s', 'json'), HostConfig.LogConfig?.Config ?? {}],
+      ['json-file', {}],
+    ],
   };
 }
 

@@ -26,6 +26,7 @@ function changesOf(container: Container, { containers, host }: Group): readonly 
       networks.every(({ Internal }) => Internal === true) &&
       'is only on internal networks, and can then open connections to the outside',
     isRunning(container) && !restarts(RestartPolicy) && 'has no restart policy, but orion restarts it',
+    host.isPodman && 'may get the umask 0000, as some versions of Podman set it through the Docker API',
     Memory > 0 && MemorySwap !== Memory && 'gets no swap beyond its memory limit',
     hasOwnLog && `loses its logging settings (${log?.Type}), since orion keeps its output`,
     Devices?.some(({ CgroupPermissions: given }) => !['', 'rwm'].includes(given)) === true &&
