@@ -76,7 +76,7 @@ async function transfer(image: StoredImage, read: BlobReader, options: FetchOpti
 }
 
 function load(image: StoredImage, read: BlobReader, options: FetchOptions): Promise<void> {
-  const data = Readable.from(savedImage(image, read), { objectMode: false });
+  const data = Readable.from(savedImage(image, read, engineNameOf(image)), { objectMode: false });
   return run({ path: '/images/load', data, headers: { 'content-type': 'application/x-tar' } }, options);
 }
 
@@ -108,12 +108,16 @@ async function run(request: EngineRequest, { engine, signal, onProgress }: Fetch
 const pathOf = ({ digest }: { readonly digest: string }): string => `blobs/${digest.replace(':', '/')}`;
 
 /** In the format of `docker save`. containerd reads its OCI index, and so gives the image the same id as after a pull. */
-async function* savedImage(image: StoredImage, read: BlobReader): AsyncGenerator<Uint8Array> {
+export async function* savedImage(
+  image: StoredImage,
+  read: BlobReader,
+  tag: string,
+): AsyncGenerator<Uint8Array> {
   for (const [path, blob] of new Map(blobsOf(image).map((one) => [pathOf(one), one])))
     yield* tarFile(path, blob.bytes, read(blob));
   const entry = {
     Config: pathOf(image.config),
-    RepoTags: [engineNameOf(image)],
+    RepoTags: [tag],
     Layers: image.layers.map(pathOf),
   };
   const manifest = manifestOf(image);
@@ -121,7 +125,7 @@ async function* savedImage(image: StoredImage, read: BlobReader): AsyncGenerator
     mediaType: manifestType,
     digest: `sha256:${createHash('sha256').update(manifest).digest('hex')}`,
     size: manifest.length,
-    annotations: { 'io.containerd.image.name': engineNameOf(image) },
+    annotations: { 'io.containerd.image.name': tag },
   };
   const files = {
     [pathOf(descriptor)]: manifest,

@@ -54,7 +54,12 @@ export const imageModule: AgentModule<Needs, Lifecycle> = (host, needs) => {
 
   on('images.export', ({ id, image }) =>
     needs.tunnels.onTransfer(id, async (frames, signal) =>
-      (await import('./export.ts')).exportImage(runtimes.container.engine, image, frames, signal),
+      (await import('./export.ts')).exportImage(
+        { engine: runtimes.container.engine, archives: host.archives },
+        image,
+        frames,
+        signal,
+      ),
     ),
   );
   return cleanup;

@@ -1,11 +1,11 @@
 // `orion adopt` converts what a real engine runs, on the first of two nodes of a secure cluster.
 
 import fc from 'fast-check';
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import type { Item } from '../../src/cli/commands/adopt/plan.ts';
 import type { Inspected } from '../../src/importing/containers/inspected.ts';
 import { assert, present } from '../../src/lib/assert.ts';
@@ -18,6 +18,7 @@ import { AppLab, canRunApps, image } from './app-lab.ts';
 import { TestDocker } from './docker.ts';
 import { isDocker } from './engine-name.ts';
 import { packBusybox } from './engines.ts';
+import { RealRegistry } from './real-registry.ts';
 import * as random from './run-options.ts';
 
 const composeProgram = process.env['ORION_TEST_COMPOSE'];
@@ -232,6 +233,26 @@ describe.skipIf(!canRunApps)('orion adopt', () => {
       const other = present(lab.nodes[1], 'there are two nodes');
       expect(await rowsAt(8106, other)).toBe('built');
       expect(other.engine.cli('ps', '--format={{.Names}}')).toContain('built');
+    });
+
+    test('an image that its registry lacks is stored, and is whole when it is ejected', async () => {
+      const registry = await RealRegistry.start(join(lab.directory, 'registry'), {
+        prefix: lab.node.box.prefix,
+      });
+      onTestFinished(registry.close);
+      const name = `${registry.address}/own:1`;
+      cli('import', '-c', 'ENV PATH=/bin', files, name);
+      const directory = await up('own', { web: { ...serving(8107), image: name } });
+      const { stderr } = await attempt('adopt', '--yes', directory);
+      expect(stderr).toContain(`storing the image ${name}`);
+      const ejected = join(lab.directory, 'own-ejected');
+      await orion('eject', 'app/own', ejected);
+      const archive = join(ejected, 'images/own-web.tar');
+      const [{ Layers }] = JSON.parse(execFileSync('tar', ['-xOf', archive, 'manifest.json']).toString());
+      expect(execFileSync('tar', ['-tf', archive, ...Layers]).toString()).not.toBe('');
+      const words = wordsOf(composeProgram ?? '', 'up', '--wait');
+      expect(await lab.node.box.run('env', ['-C', ejected, ...words])).toMatchObject({ exitCode: 0 });
+      expect(await rowsAt(8107)).toBe('own');
     });
   });
 

@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { type Inspected, isUnset } from '../../src/importing/containers/inspected.ts';
 import { servicePorts } from '../../src/model/network/published-ports.ts';
 import type { ServiceSpec } from '../../src/model/objects.ts';
+import { engineName } from './engine-name.ts';
 
 interface Adoption {
   readonly before: Inspected;
@@ -23,6 +24,8 @@ const names: Readonly<Record<string, RegExp>> = {
   DnsOptions: /dns_opt/,
   Domainname: /domainname/,
   'generated host name': /new host name/,
+  // There, the id is the digest of a manifest, and the cluster writes its own.
+  ...(engineName === 'docker-containerd' && { Image: /the cluster stores it/ }),
   IpcShared: /shareable IPC/,
   MacAddress: /MAC address/,
   MKNOD: /loses MKNOD/,

@@ -43,7 +43,10 @@ export class RealRegistry {
     this.close = close;
   }
 
-  static async start(directory: string, { isPrivate = false } = {}): Promise<RealRegistry> {
+  static async start(
+    directory: string,
+    { isPrivate = false, prefix = [] as readonly string[] } = {},
+  ): Promise<RealRegistry> {
     fs.writeFileSync(`${directory}.htpasswd`, htpasswd);
     const config = {
       version: '0.1',
@@ -52,7 +55,8 @@ export class RealRegistry {
       ...(isPrivate && { auth: { htpasswd: { realm: 'tests', path: `${directory}.htpasswd` } } }),
     };
     fs.writeFileSync(`${directory}.yml`, JSON.stringify(config));
-    const child = spawn(program, ['serve', `${directory}.yml`]);
+    const [file, ...args] = [...prefix, program, 'serve', `${directory}.yml`];
+    const child = spawn(file, args);
     const requests: string[] = [];
     createInterface(child.stdout).on('line', (line) =>
       requests.push(...(/"(\w+ \S+).*"orion"$/.exec(line)?.slice(1) ?? [])),

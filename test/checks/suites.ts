@@ -180,7 +180,7 @@ export const groups: readonly Group[] = [
       onDocker(
         'docker-containerd',
         'images',
-        filesIn('apps', 'git-push pushed-images revisions unused-images updates'),
+        filesIn('apps', 'adopt git-push pushed-images revisions unused-images updates'),
       ),
     ),
     needing('podman', tests('builds-podman', ['test/builds/'])),

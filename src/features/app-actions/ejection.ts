@@ -74,7 +74,7 @@ export const ejectionRoutes = ({ tunnels, onEvent }: EjectionParts): readonly Ha
   ...handleTunnel(ejectionSpec.ejectedImage, ({ unredactedView: view }, request, name) => {
     queryOf(request, []);
     const service = findObject(view, 'Service', name);
-    const { image: pin, spec, pushed } = lastRunOf(service, view) ?? {};
+    const { image: pin, spec, pushed, revision } = lastRunOf(service, view) ?? {};
     // Each node may have its own build, so the one with the data comes first.
     const node = [boundNode(service, 0), view.assignmentsOfService(name)[0]?.spec.node]
       .concat(Object.keys(pin?.nodes ?? {}))
@@ -84,7 +84,11 @@ export const ejectionRoutes = ({ tunnels, onEvent }: EjectionParts): readonly Ha
     tunnels.assertReachable(node, 'level5');
     const served =
       spec?.image === undefined || pushed !== undefined ? undefined : pinnedNameOf(spec.image, pin);
-    const image = { id: pin.nodes[node] ?? pin.id, tag: ejectedTagOf(name, pin), ...(served && { served }) };
+    const stored =
+      pushed?.find(({ arch }) => arch === view.nodes.get(node)?.status.arch) ??
+      view.assignmentsOfService(name).find((one) => one.spec.node === node && one.spec.revision === revision)
+        ?.spec.storedImage;
+    const image = { id: pin.nodes[node] ?? pin.id, tag: ejectedTagOf(name, pin), served, stored };
     return (client) => tunnels.attach(client, node, (id) => ({ type: 'images.export', id, image }));
   }),
 ];

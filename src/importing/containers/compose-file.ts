@@ -136,6 +136,17 @@ export function localImagesOf({ name, containers }: Group): readonly string[] {
   return [...new Set(local.flatMap((one) => imageOf(one) ?? []))].filter((image) => !image.includes('@'));
 }
 
+/** The other images whose id is their digest. containerd's store lists one for each build, so only a registry can tell. */
+export const doubtfulImagesOf = (
+  group: Group,
+): readonly { readonly name: string; readonly pinned: string }[] =>
+  group.containers.flatMap((container) => {
+    const [name, { image }] = [imageOf(container), container];
+    const pinned = image?.RepoDigests?.find((digest) => digest.endsWith(`@${image.Id}`));
+    if (name === undefined || pinned === undefined || name.includes('@')) return [];
+    return localImagesOf(group).includes(name) ? [] : { name, pinned };
+  });
+
 function obstaclesOf(container: Container): readonly string[] {
   const { Config, HostConfig, Mounts, image } = container;
   const unset = [...variablesIn(Config)].filter(

@@ -1,6 +1,7 @@
 // The calls about images that no replica of a node uses yet.
 
 import { z } from 'zod';
+import { imageVariantSchema } from '../../model/services/stored-image.ts';
 import { assignedSchema } from './assigned-schema.ts';
 import { agentCall, agentMessage } from './declare.ts';
 
@@ -35,6 +36,8 @@ const exportedImageSchema = z.strictObject({
   tag: z.string(),
   /** If a registry serves this name, the export is empty. */
   served: z.string().optional(),
+  /** Present if the cluster stores it. */
+  stored: imageVariantSchema.optional(),
 });
 
 export type ExportedImage = z.infer<typeof exportedImageSchema>;

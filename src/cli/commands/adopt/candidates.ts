@@ -58,5 +58,6 @@ export const projectIn = (directory: string, env: Environment): HostProject => (
   obstacles: [],
   unsaved: [],
   localImages: [],
+  doubtfulImages: [],
   changes: [],
 });

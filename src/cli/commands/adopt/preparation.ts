@@ -4,12 +4,16 @@ import type { OrionClient } from '../../../client/index.ts';
 import { messageOf, OrionError } from '../../../lib/errors.ts';
 import { isSystemPath } from '../../../model/services/system-paths.ts';
 import { conversionLimits } from '../../../model/volumes/conversion-schema.ts';
+import { engineSocket } from '../../../platform/engine/engine-socket.ts';
+import { Engine, isStatus } from '../../../platform/engine/engine.ts';
 import { formatBytes } from '../../../views/text.ts';
 import type { Environment } from '../../connection/context-file.ts';
 import { storeLocalImage } from '../images/local-image.ts';
 import { surveyOn } from '../services/protect/survey.ts';
 import type { HostProject } from './host/projects.ts';
 import type { Subject } from './relations.ts';
+
+const registryMs = 15_000;
 
 const refusal = (text: string): OrionError => new OrionError('CONFLICT', text);
 
@@ -61,11 +65,13 @@ export async function assertConvertible(
 /** Gives the other nodes the images that no registry has. Returns a warning for each that they do not get. */
 export async function pushLocalImages(
   client: OrionClient,
-  { localImages }: HostProject,
+  { localImages, doubtfulImages }: HostProject,
   { env, say }: { readonly env: Environment; readonly say: (text: string) => void },
 ): Promise<readonly string[]> {
   const warnings: string[] = [];
-  for (const image of localImages) {
+  const [images, engine] = [new Set(localImages), new Engine(() => engineSocket(env))];
+  for (const { name, pinned } of doubtfulImages) if (await isUnknown(engine, pinned)) images.add(name);
+  for (const image of images) {
     say(`storing the image ${image} in the cluster`);
     try {
       const stored = await storeLocalImage(image, (blob) => client.uploadArchive(blob), env);
@@ -75,4 +81,13 @@ export async function pushLocalImages(
     }
   }
   return warnings;
+}
+
+/** Whether its registry says that it lacks the image. Docker Hub denies access to a repository that does not exist. */
+function isUnknown(engine: Engine, pinned: string): Promise<boolean> {
+  const namesRegistry = /^[^/]*[.:][^/]*\//.test(pinned);
+  return engine.perform({ path: `/distribution/${pinned}/json`, timeoutMs: registryMs }).then(
+    () => false,
+    (error: unknown) => isStatus(error, 404) || (!namesRegistry && isStatus(error, 401, 403)),
+  );
 }

@@ -5,7 +5,12 @@ import { resolve } from 'node:path';
 import type { LoadOptions } from '../../../../importing/compose/load/project.ts';
 import { validName } from '../../../../importing/compose/translate/names.ts';
 import { changesIn } from '../../../../importing/containers/changes.ts';
-import { composeFileOf, localImagesOf, stoppedIn } from '../../../../importing/containers/compose-file.ts';
+import {
+  composeFileOf,
+  doubtfulImagesOf,
+  localImagesOf,
+  stoppedIn,
+} from '../../../../importing/containers/compose-file.ts';
 import { type Comparison, compareProject } from '../../../../importing/containers/differences.ts';
 import { mountsOf, networksOf, portsOf, variablesIn } from '../../../../importing/containers/facts.ts';
 import {
@@ -84,6 +89,7 @@ export interface HostProject extends ProjectFile {
   readonly directory: string | undefined;
   readonly unsaved: readonly Unsaved[];
   readonly localImages: readonly string[];
+  readonly doubtfulImages: ReturnType<typeof doubtfulImagesOf>;
   /** What its app will lack, as far as no file shows it. */
   readonly changes: readonly string[];
 }
@@ -112,6 +118,7 @@ export async function readProjects(engine: Engine, env: Environment): Promise<re
       obstacles,
       unsaved,
       localImages: localImagesOf(group),
+      doubtfulImages: doubtfulImagesOf(group),
       changes: [...restarted.map((title) => `${title} has ended, and runs again`), ...changesIn(group)],
     });
   }
