@@ -1,11 +1,11 @@
 // `orion adopt` converts what a real engine runs, on the first of two nodes of a secure cluster.
 
 import fc from 'fast-check';
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import type { Item } from '../../src/cli/commands/adopt/plan.ts';
 import type { Inspected } from '../../src/importing/containers/inspected.ts';
 import { assert, present } from '../../src/lib/assert.ts';
@@ -18,6 +18,7 @@ import { AppLab, canRunApps, image } from './app-lab.ts';
 import { TestDocker } from './docker.ts';
 import { isDocker } from './engine-name.ts';
 import { packBusybox } from './engines.ts';
+import { RealRegistry } from './real-registry.ts';
 import * as random from './run-options.ts';
 
 const composeProgram = process.env['ORION_TEST_COMPOSE'];
@@ -25,6 +26,7 @@ const seed = Number(process.env['ORION_TEST_SEED'] ?? Date.now() % 2 ** 31);
 const randomContainers = Number(process.env['ORION_TEST_CONTAINERS'] ?? 8);
 
 const web = { image, restart: 'always', stop_grace_period: '1s', command: 'httpd -f -h /data' };
+const side = { ...web, command: 'sleep 1000', network_mode: 'service:web' };
 /** Passes only outside orion. */
 const healthcheck = { test: 'test -z "$$ORION_MANAGED"', interval: '1s' };
 
@@ -107,7 +109,6 @@ describe.skipIf(!canRunApps)('orion adopt', () => {
   describe.skipIf(!isDocker || composeProgram === undefined)('of Compose projects', () => {
     test('it continues after kills, and the originals stay stopped or raise an alert', async () => {
       const db = { ...web, stop_grace_period: '3s', volumes: ['rows:/data'], environment: { PASSWORD: 'p' } };
-      const side = { ...web, command: 'sleep 1000', network_mode: 'service:web' };
       const directory = await up('shop', { web: serving(8101), db, side }, { volumes: { rows: {} } });
       cli('exec', 'shop-db-1', 'sh', '-c', 'echo 1 > /data/rows; echo 2 > /data/late');
 
@@ -152,7 +153,6 @@ describe.skipIf(!canRunApps)('orion adopt', () => {
     });
 
     test('a project that no client has reached returns to Compose', async () => {
-      const side = { ...web, command: 'sleep 1000', network_mode: 'service:web' };
       const directory = await up('never', { web: { ...serving(8102), healthcheck }, a: side });
       const { exitCode, stderr } = await attempt('adopt', '--yes', '--timeout=5s', directory);
       expect([exitCode, stderr]).toEqual([1, expect.stringContaining('not adopted, and as before: never')]);
@@ -167,14 +167,11 @@ describe.skipIf(!canRunApps)('orion adopt', () => {
         web: serving(8103),
         worker: { ...web, command: 'sleep 1000', healthcheck },
       });
-      const args = ['adopt', '--yes', '--timeout=20s', directory];
-      const [{ exitCode, stderr }] = await Promise.all([
-        attempt(...args),
-        lab.cluster.until(
-          'its port is served by orion',
-          async () => stateOf('half-web-1') === 'exited no' && rowsAt(8103),
-        ),
-      ]);
+      const first = attempt('adopt', '--yes', '--timeout=20s', directory);
+      await lab.cluster.until('the original has stopped', () => stateOf('half-web-1') === 'exited no');
+      expect((await attempt('adopt', '--yes')).stderr).toContain('another orion adopt runs');
+      expect(await rowsAt(8103)).toBe('half');
+      const { exitCode, stderr } = await first;
       expect([exitCode, stderr]).toEqual([1, expect.stringContaining('MAY NOT BE RUNNING: half')]);
       expect(stateOf('half-web-1')).toBe('exited no');
 
@@ -202,6 +199,10 @@ describe.skipIf(!canRunApps)('orion adopt', () => {
       fs.renameSync(join(directory, 'data'), join(directory, 'elsewhere'));
       const { exitCode, stderr } = await attempt('adopt', '--yes', directory);
       expect([exitCode, stderr]).toEqual([1, expect.stringContaining(`does not find ${directory}/data`)]);
+      fs.renameSync(directory, join(fs.mkdtempSync(`${directory}-`), 'moved'));
+      expect(await orion('adopt', '--dry-run', lab.directory)).toMatch(
+        /moved +leave .*from another directory/,
+      );
       expect(inspect('moved-web-1').State).toMatchObject({ Status: 'running', StartedAt });
     });
 
@@ -216,14 +217,42 @@ describe.skipIf(!canRunApps)('orion adopt', () => {
     });
 
     test('a built image reaches the other node, even if the terminal is lost', async () => {
-      cli('import', '-c', 'ENV PATH=/bin', '-c', 'ENV BUILT=1', files, 'built-web');
-      const directory = await up('built', { web: { ...serving(8106), image: undefined, build: '.' } });
+      cli(
+        'import',
+        '-c',
+        'ENV PATH=/bin',
+        '-c',
+        'LABEL com.docker.compose.project=built',
+        files,
+        'built-web',
+      );
+      const directory = await up('built', { web: { ...serving(8106), image: undefined, build: '.' }, side });
       await interrupt(directory, /stopping it/, 'SIGHUP');
       expect(await rowsAt(8106)).toBe('built');
       await orion('volume', 'move', 'app/built', 'pi-2');
       const other = present(lab.nodes[1], 'there are two nodes');
       expect(await rowsAt(8106, other)).toBe('built');
       expect(other.engine.cli('ps', '--format={{.Names}}')).toContain('built');
+    });
+
+    test('an image that its registry lacks is stored, and is whole when it is ejected', async () => {
+      const registry = await RealRegistry.start(join(lab.directory, 'registry'), {
+        prefix: lab.node.box.prefix,
+      });
+      onTestFinished(registry.close);
+      const name = `${registry.address}/own:1`;
+      cli('import', '-c', 'ENV PATH=/bin', files, name);
+      const directory = await up('own', { web: { ...serving(8107), image: name } });
+      const { stderr } = await attempt('adopt', '--yes', directory);
+      expect(stderr).toContain(`storing the image ${name}`);
+      const ejected = join(lab.directory, 'own-ejected');
+      await orion('eject', 'app/own', ejected);
+      const archive = join(ejected, 'images/own-web.tar');
+      const [{ Layers }] = JSON.parse(execFileSync('tar', ['-xOf', archive, 'manifest.json']).toString());
+      expect(execFileSync('tar', ['-tf', archive, ...Layers]).toString()).not.toBe('');
+      const words = wordsOf(composeProgram ?? '', 'up', '--wait');
+      expect(await lab.node.box.run('env', ['-C', ejected, ...words])).toMatchObject({ exitCode: 0 });
+      expect(await rowsAt(8107)).toBe('own');
     });
   });
 

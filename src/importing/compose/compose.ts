@@ -49,10 +49,11 @@ export interface ComposeDraft extends ManifestDraft {
   readonly data: DataReport;
   /** Those that were merged, in their order. */
   readonly files: readonly string[];
+  readonly parts: Project['parts'];
   readonly variables: Project['variables'];
+  /** It is a template of Coolify, which Compose cannot run. */
+  readonly isTemplate: boolean;
   readonly unset: readonly UnsetUse[];
-  /** The titles of the services, such as Watchtower, that the app runs without. */
-  readonly updaters: readonly string[];
 }
 
 /** `paths`: files, or one directory. Throws `USAGE`, MALFORMED or INVALID, with file and line. */
@@ -78,8 +79,6 @@ export function convertCompose(
   );
   const adapts = options.adapts === true;
   const storage = new Storage({ project, cluster, volumeNames });
-  const all = membersOf(project, findings);
-  const members = withoutUpdaters(all, { adapts, storage }, findings);
   const app: App = {
     name: validName(project.name),
     project,
@@ -88,7 +87,7 @@ export function convertCompose(
     engineInternals: options.engineInternals ?? [],
     unset,
     findings,
-    members,
+    members: withoutUpdaters(membersOf(project, findings), { adapts, storage }, findings),
     volumeNames,
     storage,
     valueNames: new Names(project.name),
@@ -112,9 +111,10 @@ export function convertCompose(
     notes: findings.all,
     data: dataReportOf(app, listed),
     stored: [...app.stored.values()],
-    updaters: [...all.keys()].filter((title) => !members.has(title)),
     files: project.files,
+    parts: project.parts,
     variables: project.variables,
+    isTemplate: project.template !== undefined,
     unset: [...app.members.values()].flatMap((member) => unsetUsesOf(member, app)),
   });
 }

@@ -1,8 +1,9 @@
 // The calls about images that no replica of a node uses yet.
 
 import { z } from 'zod';
+import { imageVariantSchema } from '../../model/services/stored-image.ts';
 import { assignedSchema } from './assigned-schema.ts';
-import { agentCall } from './declare.ts';
+import { agentCall, agentMessage } from './declare.ts';
 
 export const soughtImagesMax = 256;
 
@@ -27,4 +28,23 @@ export const prefetchImage = agentCall({
   // `isInconclusive`: the engine did not respond, so the node may have the image despite the error.
   result: { error: z.string().optional(), isInconclusive: z.boolean().optional() },
   timeoutMs: 2 * 3_600_000,
+});
+
+const exportedImageSchema = z.strictObject({
+  id: z.string(),
+  /** Its name in the export. */
+  tag: z.string(),
+  /** If a registry serves this name, the export is empty. */
+  served: z.string().optional(),
+  /** Present if the cluster stores it. */
+  stored: imageVariantSchema.optional(),
+});
+
+export type ExportedImage = z.infer<typeof exportedImageSchema>;
+
+/** It works like `tunnel`, for the export of an image. */
+export const exportImageOrder = agentMessage({
+  type: 'images.export',
+  capability: 'level5',
+  body: { id: z.string().max(64), image: exportedImageSchema },
 });

@@ -27,6 +27,7 @@ import { appListSchema, appViewSchema } from './apps.ts';
 import { archiveCopiesSchema, archiveListSchema, archiveStatusSchema } from './archives.ts';
 import { repositoryPlanSchema } from './deploy.ts';
 import { isolationSchema } from './isolation.ts';
+import { ejectionSchema } from './ejection.ts';
 import {
   inviteResponseSchema,
   joinResponseSchema,
@@ -56,6 +57,7 @@ const responseSchemas = {
   App: appViewSchema,
   AppList: appListSchema,
   Isolation: isolationSchema,
+  Ejection: ejectionSchema,
   LossAnswer: lossResponseSchema,
   RebalanceAnswer: rebalanceResponseSchema,
   RevisionList: revisionListSchema,
