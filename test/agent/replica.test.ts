@@ -101,6 +101,14 @@ describe('stories', () => {
     expect(unwanted.replica.phase).toMatchObject({ kind: 'ended', end: { reason: 'STOPPED' } });
   });
 
+  test('one that is outdated starts again without a failure, whatever its restart policy', () => {
+    const outdated = { kind: 'outdated', process: process1, isServing: false } as const;
+    const { replica, effects } = play([runInput, launched, outdated, { kind: 'groupGone' }], 'never');
+    expect([effects, replica.restarts, replica.failures]).toEqual([[{ kind: 'launch' }], 0, 0]);
+    const unwanted = play([runInput, launched, outdated, stopInput, { kind: 'groupGone' }]);
+    expect(unwanted.replica.phase).toMatchObject({ kind: 'ended', end: { reason: 'STOPPED' } });
+  });
+
   test('the late word of a stopped process is not the end of the one after it', () => {
     const process2 = { ...process1, startTime: '2' };
     const relaunched: ReplicaInput = { kind: 'launched', process: process2, startedAt };

@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isErrno } from '../../../src/lib/errors.ts';
 import { hash128 } from '../../../src/lib/hash.ts';
+import { removeTreeSync } from '../../../src/platform/fs/remove-tree.ts';
 import { readOr } from '../../../src/platform/process/proc-files.ts';
 import { run } from '../../../src/platform/process/run.ts';
 import { agentLimits } from '../../limits.ts';
@@ -60,7 +61,7 @@ export class HeldTable {
 
   remove(): void {
     this.#send('quit\n');
-    fs.rmSync(this.#directory, { recursive: true, force: true });
+    removeTreeSync(this.#directory);
   }
 
   #hasChain(chain: string): Promise<boolean> {

@@ -120,16 +120,17 @@ export class AppNetworks {
       const path = `/networks?filters=${agentFilter(this.#agentId)}`;
       const networks = await this.#engine.ask<readonly Network[]>({ path });
       if (networks.length === 0) return;
-      const used = (await listContainers(this.#engine, this.#agentId)).flatMap(({ Labels }) => {
+      const used = new Set<string>();
+      for (const { Labels } of await listContainers(this.#engine, this.#agentId)) {
         const { [labelNames.app]: app = '', [labelNames.parts]: parts = '' } = Labels;
-        return parts.split(',').map((part) => this.nameOf({ app, part }));
-      });
+        for (const part of parts.split(',')) used.add(this.nameOf({ app, part }));
+      }
       const failures: unknown[] = [];
       for (const { Name, Labels } of networks) {
         const network = { app: Labels?.[labelNames.app] ?? '', part: Labels?.[labelNames.parts] ?? '' };
         if (Name !== this.nameOf(network)) continue;
         this.#known.set(Name, network);
-        if (!held.has(network.app) && !used.includes(Name))
+        if (!held.has(network.app) && !used.has(Name))
           await this.#remove(network).catch((error: unknown) => failures.push(error));
       }
       if (failures.length > 0) throw failures[0];

@@ -59,17 +59,19 @@ export function segmentsOf(members: readonly Service[]): readonly Segment[] {
     const isInternal = networks.every((network) => internal.has(network));
     return {
       segment: groups.length === 1 && !isInternal ? '' : idOf(`${isInternal} ${networks.join(' ')}`),
-      ...(isInternal && { isInternal }),
+      isInternal: isInternal || undefined,
       links: networks.filter(isLink).map(idOf),
       members: group,
     };
   });
 }
 
+const isJob = ({ metadata }: Service): boolean => jobNameOf(metadata.name) !== undefined;
+
 /** Sorted. A job names no networks, and is on all those of its app. */
-function networksOf({ metadata, spec }: Service, app: readonly Service[]): readonly string[] {
-  const isJob = (name: string): boolean => jobNameOf(name) !== undefined;
-  const specs = isJob(metadata.name) ? app.flatMap((one) => (isJob(one.metadata.name) ? [] : one.spec)) : [];
+function networksOf(member: Service, app: readonly Service[]): readonly string[] {
+  const { spec } = member;
+  const specs = isJob(member) ? app.flatMap((one) => (isJob(one) ? [] : one.spec)) : [];
   const names = (specs.length > 0 ? specs : [spec]).flatMap(
     ({ networks }) => networks?.map(({ name }) => networkKeyOf(name)) ?? `${spec.app}_default`,
   );

@@ -25,6 +25,8 @@ export interface AppSegment extends Segment {
   readonly neighbours: ReadonlySet<string>;
 }
 
+const namesIn = (segment: Segment): string[] => segment.members.map(({ metadata }) => metadata.name);
+
 /** The segments of all apps, as they are or would be under strict isolation. */
 export function segmentsIn(
   view: View,
@@ -38,7 +40,6 @@ export function segmentsIn(
     if (shared === undefined || client === undefined) return [];
     return shared.claims.filter((claim) => sees(shared, client, claim)).map((claim) => claim.service);
   };
-  const namesIn = (segment: Segment): string[] => segment.members.map(({ metadata }) => metadata.name);
   return [...apps].toSorted().flatMap((app) => {
     const segments = segmentsOf(membersOf(app));
     return segments.map((segment): AppSegment => {
