@@ -5,6 +5,7 @@ import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { UpdateResult } from '../../src/model/services/update-schema.ts';
+import { until } from '../e2e/until.ts';
 import { first, second, third } from '../machines/fleet.ts';
 import { control } from '../machines/machine.ts';
 import type { Steps } from '../machines/steps.ts';
@@ -35,6 +36,22 @@ async function growPostgres(): Promise<void> {
   assert.ok(Number(bytes) > 2e9, bytes);
 }
 
+const addInternalNetwork = `sed -i -e 's/^  server:$/&\\n    networks: [default, backend]/' -e 's/^  db:$/&\\n    networks: [backend]/' compose.yaml
+  echo 'networks: { backend: { internal: true } }' >> compose.yaml`;
+
+/** Whether WordPress reaches Gitea by its name, and by its published port, and whether Gitea's database reaches that port. */
+const connections = (): Promise<readonly boolean[]> =>
+  Promise.all(
+    [
+      ['wordpress-web', 'gitea-server.orion'],
+      ['wordpress-web', first.address],
+      ['gitea-db', first.address],
+    ].map(async ([client, host]) => {
+      const probe = `timeout 10 bash -c ": > /dev/tcp/${host}/3000" && echo open || echo closed`;
+      return (await first.type(`orion exec ${client} -- sh -c '${probe}'`)).includes('open');
+    }),
+  );
+
 export function journey(): Steps {
   let ledger = new Ledger();
   let backedUp = ledger;
@@ -54,6 +71,7 @@ export function journey(): Steps {
       forAllApps(async (app) => {
         const project = new ComposeProject(second, app);
         await project.create();
+        if (app === gitea) await second.root(`cd /home/tester/gitea; ${addInternalNetwork}`);
         await project.compose('up -d');
         await ledger.begin(app, project, 'compose');
         await ledger.assertIntact(app, project);
@@ -68,6 +86,18 @@ export function journey(): Steps {
         assert.match(output, new RegExp(`^${name} survives the loss of ${second.name}.* by itself`, 'm'));
       });
       await forAllApps((app) => new ComposeProject(second, app).compose('down'));
+      await assertIntact();
+    },
+
+    'isolation becomes strict, and stays so for all further steps': async () => {
+      assert.deepEqual(await connections(), [true, true, true]);
+      assert.match(await first.type('orion setting set orion-isolation strict 2>&1'), /gitea/);
+      await until('Gitea is on its own networks', async () => {
+        const names = await second.root(`docker ps --filter label=orion.app=gitea --format '{{.Networks}}'`);
+        return names.match(/gitea\.link/g)?.length === 2;
+      });
+      await forAllApps((app) => untilReady(app, orionSite(first, app)));
+      assert.deepEqual(await connections(), [false, true, false]);
       await assertIntact();
     },
 
