@@ -106,8 +106,10 @@ export function setNetworks(member: Member, app: App): void {
     const aliases = [...new Set(names)].filter((alias) => alias !== draft.name);
     const creates = isProxy && (kind !== 'own' || key === 'default');
     const engine = mayJoin && (creates ? 'create' : (kind !== 'own' || ofProxies.has(name)) && 'join');
-    const internal = isInternal && hasIsolationFields(app);
-    return Object.assign({ name, aliases }, internal && { internal }, engine !== false && { engine });
+    const network: { name: string; aliases: string[]; internal?: true; engine?: string } = { name, aliases };
+    if (isInternal && hasIsolationFields(app)) network.internal = true;
+    if (engine !== false) network.engine = engine;
+    return network;
   });
   const isImplied = networks.every(
     (one) => one.name === `${app.project.name}_default` && (one.engine ?? one.internal) === undefined,

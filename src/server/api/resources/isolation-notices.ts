@@ -69,7 +69,9 @@ const notice = (kind: Notice['kind'], services: readonly Service[], message: str
   message,
 });
 
-const byApp = (services: readonly Service[]): readonly (readonly [string | undefined, Service[]])[] => [
+const byApp = (
+  services: readonly Service[],
+): readonly (readonly [string | undefined, readonly Service[]])[] => [
   ...groupBy(services, ({ spec }) => spec.app),
 ];
 
