@@ -1,6 +1,7 @@
 // When an import writes the fields of strict isolation, and what it says about networks.
 
 import { expect, test } from 'vitest';
+import { EjectedNetworks } from '../../src/importing/eject/networks.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import { networkRow } from '../../src/server/dispatcher/network.ts';
 import type { Lab } from '../state/lab.ts';
@@ -89,6 +90,19 @@ test("a developer's internal network does not cut off the app of an admin", () =
   );
   start(lab, 'site', `${web} { front: { external: true } }`);
   expect(fieldsOf(lab, 'site-web')).toEqual(['networks']);
+});
+
+test('the written file of an ejected app keeps its networks apart, and internal', () => {
+  const { services } = imported(secure(5), 'shop', shop).manifest;
+  const networks = new EjectedNetworks('shop', services, { ofOthers: new Set(), existing: new Map() });
+  expect(networks.definitions(true)).toEqual({ default: {}, outer: {}, backend: { internal: true } });
+  expect(
+    Object.fromEntries(services.map((one) => [one.name, Object.keys(networks.of(one, true) ?? {})])),
+  ).toEqual({
+    'shop-front': ['outer'],
+    'shop-web': ['outer', 'backend'],
+    'shop-db': ['backend'],
+  });
 });
 
 test('the findings on networks follow the setting', () => {

@@ -3,6 +3,7 @@
 // A network that it shares has its name as key in every project, because Compose refuses one that it has created under another key.
 // So the first project that starts creates it. One that exists already is external: Compose would refuse or replace it.
 
+import { asksForIsolation } from '../../model/network/segments.ts';
 import type { ServiceSpec } from '../../model/objects.ts';
 
 export interface NetworkFacts {
@@ -37,17 +38,21 @@ export class EjectedNetworks {
   definitions(withOwn: boolean): object {
     const own = withOwn ? this.#names.flatMap((name) => this.#ownKeyOf(name) ?? []) : [];
     return Object.fromEntries([
-      ...own.map((key) => [key, {}]),
-      ...this.#shared.map((name) => [name, { name, external: this.external.includes(name) || undefined }]),
+      ...own.map((key) => [key, { internal: this.#isInternal(`${this.#project}_${key}`) }]),
+      ...this.#shared.map((name) => [
+        name,
+        this.external.includes(name) ? { name, external: true } : { name, internal: this.#isInternal(name) },
+      ]),
     ]);
   }
 
-  /** `networks` of a service. `joinsAll`: it also needs the network that all containers of an app have. */
+  /** `networks` of a service. `joinsAll`: it also needs the network that all containers of an app have, unless that is isolated. */
   of({ name, spec }: Member, joinsAll: boolean): object | undefined {
     if (spec.container?.network !== undefined) return undefined;
     const inApp = spec.container?.aliases ?? [];
     // A service on every node has reached the others through the cluster's names.
-    const further = spec.everyNode === true ? this.#names : joinsAll ? [this.#default] : [];
+    const isMerged = joinsAll && !this.#services.some((one) => asksForIsolation(one.spec));
+    const further = spec.everyNode === true ? this.#names : isMerged ? [this.#default] : [];
     const joined = [
       ...further.map((network) => ({ name: network, aliases: inApp })),
       ...(spec.networks ?? [{ name: this.#default, aliases: inApp }]),
@@ -64,6 +69,11 @@ export class EjectedNetworks {
         return [key ?? network.name, { aliases: [...new Set(aliases)] }];
       }),
     );
+  }
+
+  #isInternal(network: string): true | undefined {
+    const joined = this.#services.flatMap(({ spec }) => spec.networks ?? []);
+    return joined.some(({ name, internal }) => name === network && internal) || undefined;
   }
 
   get #default(): string {
