@@ -1,7 +1,6 @@
 // What orion says about strict isolation: before it takes effect, at a start, and after a refusal.
 
 import { expect, test } from 'vitest';
-import { ownCapabilities } from '../../src/model/capabilities.ts';
 import { refusalPrefixOf } from '../../src/model/network/segments.ts';
 import type { IsolationNotice } from '../../src/protocol/api/isolation.ts';
 import { isolationNotices, isolationWarnings } from '../../src/server/api/resources/isolation-notices.ts';
@@ -112,9 +111,10 @@ test('only running apps with several networks restart, and a refusal names both 
   start(lab, 'shop', shop);
   start(lab, 'blog', blogWith('init: true'));
   expect(messagesOf(lab, 'restart')).toEqual([]);
+  lab.register('a');
   lab.register('a', {
     runtimes: ['container'],
-    capabilities: ownCapabilities.filter((one) => one !== 'level5'),
+    capabilities: lab.node('a').status.capabilities?.filter((one) => one !== 'level5') ?? [],
   });
   for (const app of ['shop', 'blog']) lab.run({ kind: 'app.place', fence: lab.fence, app, node: 'a' });
   lab.place('shop-db', 0, 'a');
