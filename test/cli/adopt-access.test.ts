@@ -61,9 +61,24 @@ interface Result {
   readonly fieldOf: (name: string, field: string) => unknown;
 }
 
-function planOf(projects: readonly HostProject[], facts: Partial<StackFacts> = {}): Result {
+function planOf(
+  projects: readonly HostProject[],
+  facts: Partial<StackFacts> = {},
+  adoptedOn: Readonly<Record<string, string>> = {},
+): Result {
+  const services = Object.entries(adoptedOn).map(([app, node]) => ({
+    name: `${app}-web`,
+    app,
+    mounts: [],
+    filePaths: [],
+    volumes: [],
+    imagePaths: [],
+    isProtected: true,
+    adoptedOn: node,
+  }));
   const cluster = {
     ...assumedCluster,
+    data: { ...present(assumedCluster.data, 'it has facts'), services },
     stacks: { ...present(assumedCluster.stacks, 'it has facts'), ...facts },
   };
   const arrangement = arrange(projects, { cluster, localNode: 'this-machine', begun: new Map() });
@@ -248,6 +263,65 @@ describe('behind Traefik', () => {
     expect(behind('login@file')).toEqual([]);
   });
 
+  const guarded = (): HostProject =>
+    traefik(['--entrypoints.web.http.middlewares=lan@file'], { http: { middlewares } });
+
+  test('they also apply to a container on another network', () => {
+    const labels = labelsOf('wiki');
+    const wiki = running(project('wiki', { networks: ['default'], labels }), {
+      labels,
+      networks: ['wiki_default'],
+    });
+    expect(planOf([guarded(), wiki]).routesOf('wiki')).toEqual(route('wiki', { allow: ['10.0.0.0/8'] }));
+  });
+
+  test('they outlast Traefik while the cluster has its apps', () => {
+    const { host } = planOf([guarded(), site('wiki')]);
+    const facts = { hosts: textWith({}, 'this-machine', host) };
+    expect(planOf([], facts, { wiki: 'this-machine' }).host).toEqual({ proxies: host.proxies, ports: [] });
+    expect(planOf([], facts).host).toEqual({ proxies: [], ports: [] });
+  });
+
+  const wikiWith = (more: Readonly<Record<string, string>>, name = 'wiki'): HostProject => {
+    const labels = Object.entries(more).map(([key, value]) => [`traefik.http.${key}`, value] as const);
+    return project(name, { expose: ['80'], labels: { ...labelsOf(name), ...Object.fromEntries(labels) } });
+  };
+  const adminRule = { 'routers.admin.rule': 'Host(`wiki.test`) && PathPrefix(`/admin`)' };
+  const redirect = (regex: string): Record<string, string> => ({
+    'routers.wiki.middlewares': 'away',
+    'middlewares.away.redirectregex.regex': regex,
+  });
+
+  test.each<[Record<string, string>, boolean]>([
+    [{ ...adminRule, 'routers.admin.service': 'noop@internal' }, false],
+    [{ 'routers.admin.rule': 'PathPrefix(`/admin`)', 'routers.admin.middlewares': 'lan@file' }, false],
+    [redirect('^https?://([^/]+)/admin.*'), false],
+    [redirect('https://(.*)/.well-known/carddav'), true],
+    [redirect('^https://www.(.*)'), true],
+  ])('with %j, the site has a route: %s', (labels, hasRoute) => {
+    const { rows, routesOf } = planOf([traefik([], { http: { middlewares } }), wikiWith(labels)]);
+    expect(rows['wiki']).toMatch(/^adopt/);
+    expect(JSON.stringify(routesOf('wiki')).includes('wiki.test')).toBe(hasRoute);
+  });
+
+  test('a router in the labels of another container may restrict a site', () => {
+    const { rows, routesOf } = planOf([
+      traefik([], { http: { middlewares } }),
+      wikiWith({ 'services.wiki.loadbalancer.server.port': '80' }),
+      wikiWith(
+        { ...adminRule, 'routers.admin.middlewares': 'lan@file', 'routers.admin.service': 'wiki@docker' },
+        'guard',
+      ),
+    ]);
+    expect(rows['gate']).toContain('admin@docker may restrict');
+    expect(routesOf('wiki')).toEqual([]);
+  });
+
+  test('the plan says that a route protects whole segments of a path', () => {
+    const wiki = wikiWith({ ...adminRule, 'routers.admin.middlewares': 'lan@file' });
+    expect(planOf([traefik([], { http: { middlewares } }), wiki]).rows['wiki']).toContain('/admin.php');
+  });
+
   test('its file counts instead of its flags, and a container that it does not expose gets no route', () => {
     const options = {
       providers: { docker: { exposedByDefault: false } },
@@ -368,6 +442,11 @@ describe('a port that is taken', () => {
     expect(host.ports).toEqual([{ app: 'wiki', port: 8080 }]);
     const later = planOf([project('shop', { ports: ['8080:80'] })], { hosts: textWith({}, 'other', host) });
     expect(later.rows['shop']).toMatch(/^adopt .*belongs to wiki, so it gets 8081/);
+  });
+
+  test("is kept for a project that has the name of another host's app", () => {
+    const wiki = running(project('wiki', { ports: ['8080:80'] }), { ports: published });
+    expect(planOf([wiki], {}, { wiki: 'other' }).host.ports).toEqual([{ app: 'wiki', port: 8080 }]);
   });
 
   test('stays with the container that runs', () => {

@@ -3,8 +3,11 @@
 import { describe, expect, test } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
 import type { CommandBody } from '../../src/model/command.ts';
+import { keptPortsKey } from '../../src/model/network/network-rows.ts';
 import { hostsSetting } from '../../src/model/network/setting-names.ts';
+import { adoptedLabel } from '../../src/model/volumes/conversion.ts';
 import { planRebalance } from '../../src/server/control/scheduler/rebalance.ts';
+import { networkRow } from '../../src/server/dispatcher/network.ts';
 import { AppWorld } from './app-world.ts';
 import { mounting } from './copy-world.ts';
 import { mount } from './data-world.ts';
@@ -54,6 +57,22 @@ describe('an app with a volume', () => {
     await world.pass(15);
     await completeMove(world);
     expect([world.where(), world.volume().displacedFrom]).toEqual([['db@n1'], undefined]);
+  });
+
+  test('waits longer for a node that has failed again', async () => {
+    const world = await failedOver();
+    world.connect('n1');
+    await world.pass(15);
+    await completeMove(world);
+    const report = present(world.states.current.get('n1'), 'it has reported');
+    world.states.onDisconnected('n1');
+    await failOver(world, 'n2');
+    world.connect('n1');
+    world.states.onReport('n1', report);
+    await world.pass(15);
+    expect(world.volume().operation).toBeUndefined();
+    await world.pass(10);
+    expect(world.volume().operation?.to).toBe('n1');
   });
 
   test('returns to the first node after two failovers', async () => {
@@ -132,6 +151,26 @@ describe('an app without data', () => {
     await reconnect(world);
     expect(world.where()).toEqual(['api@n2', 'web@n2']);
   });
+
+  test.for([
+    ['n3', true],
+    ['n1', false],
+  ] as const)(
+    'adopted on %s, it has the proxy and the port that n3 has for that name: %s',
+    async ([node, isOwn]) => {
+      const world = new AppWorld(5);
+      const host = { proxies: [{ app: 'traefik', serves: ['shop'] }], ports: [{ app: 'shop', port: 8080 }] };
+      world.run({ kind: 'setting.put', name: hostsSetting, data: JSON.stringify({ n3: host }) });
+      const ports = [{ name: 'tcp', target: 80, publish: 8080 }];
+      await world.deployApp({ web: { labels: { [adoptedLabel]: node }, ports } });
+      await reconnect(world);
+      expect(world.where()).toEqual([`web@${node}`]);
+      const target = { service: 'web', port: 'tcp' };
+      expect(networkRow(keptPortsKey, world.lab.state)).toEqual({
+        ports: [{ node: 'n3', protocol: 'tcp', port: 8080, ...(isOwn && { target }) }],
+      });
+    },
+  );
 
   test('is not rebalanced away', async () => {
     const world = new AppWorld(5);

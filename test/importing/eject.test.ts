@@ -75,6 +75,7 @@ function eject(started: string, { edited = started, ...changed }: Partial<App> &
     kept: { ...kept, files: [{ name: 'compose.yaml', text: edited }] },
     networks: { ofOthers: new Set(), existing: new Map() },
     containers: new Map(),
+    movedPorts: [],
     ...changed,
   });
   return { ...project, override: files['compose.override.yaml'] };
@@ -97,6 +98,15 @@ test('the kept file can add neither a privilege nor a service', () => {
   const { override } = eject(plain, { edited: `${web('privileged: true')}  other: { image: nginx }` });
   expect(override).toContain('privileged: !reset');
   expect(override).toContain('other: !reset');
+});
+
+test.for([
+  [undefined, '8080:80/tcp'],
+  [false, '8081:80/tcp'],
+] as const)('a port that an adoption has moved, with keeps: %s, becomes %s', ([keeps, port]) => {
+  const movedPorts = [{ app: 'shop', port: 8080, publish: 8081, keeps }];
+  const { override } = eject(web('ports: ["8081:80"]'), { edited: web('ports: ["8080:80"]'), movedPorts });
+  expect(override).toMatch(new RegExp(`ports: !override\\s+- "?${port}`));
 });
 
 test('several replicas with a published port become one', () => {

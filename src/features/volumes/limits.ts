@@ -49,4 +49,6 @@ export const copyLimits = {
 export const operationLimits = {
   /** Before a drain or a return tries a failed move again. */
   drainBackoff: { baseMs: 10_000, maxMs: 1_800_000 },
+  /** The attempts to return count until there has been none for this long. */
+  returnMemoryMs: 86_400_000,
 } as const;

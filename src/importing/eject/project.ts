@@ -4,12 +4,13 @@
 // compose.override.yaml has what changes without an edit of the file: images, the values of variables, networks, and where the data is.
 
 import { Document, isMap, isScalar, visit } from 'yaml';
+import type { KeptPort } from '../../model/network/hosts.ts';
 import { joinedServiceOf } from '../../model/services/container-options.ts';
 import { substituted } from '../../model/services/substitution.ts';
 import type { KeptProject } from '../kept-project.ts';
 import { EjectedNetworks, type NetworkFacts } from './networks.ts';
 import { type OwnFiles, ownFilesOf } from './own-file.ts';
-import { composeServiceOf, conditionOfSpec, privilegedKeys, scaleOf } from './service.ts';
+import { composeServiceOf, conditionOfSpec, portsOf, privilegedKeys, scaleOf } from './service.ts';
 import { type Storage, storageDefinitionsOf, storageOf } from './storage.ts';
 
 /** A service with what its container has. */
@@ -33,6 +34,8 @@ interface EjectedApp {
   readonly networks: NetworkFacts;
   /** The containers of this machine's engine, each with its Compose project. */
   readonly containers: ReadonlyMap<string, string | undefined>;
+  /** Those that have another number in the cluster than in its file. `keeps` is about this machine. */
+  readonly movedPorts: readonly KeptPort[];
 }
 
 interface EjectedProject {
@@ -70,12 +73,17 @@ export function ejectedProject(app: EjectedApp): EjectedProject {
       ...(isTaken && { container_name: null }),
     };
   };
+  // It continues at the port at which this machine serves it. On other nodes, that of its file belongs to another app.
+  const keptPorts = app.movedPorts.filter(({ keeps }) => keeps !== false);
+  const hasMoved = ({ spec }: EjectedService): boolean =>
+    String(portsOf(spec, app.movedPorts)) !== String(portsOf(spec));
   const override = {
     name,
     services: {
       ...byTitle((one) => ({
         ...(!isWritten && overOwn(one, own)),
         ...overrideOf(one),
+        ...(hasMoved(one) && { ports: portsOf(one.spec, keptPorts) }),
         networks: networks.of(one, isWritten),
       })),
       ...(!isWritten && Object.fromEntries(own.unused.map((title) => [title, null]))),

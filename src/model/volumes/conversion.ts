@@ -21,6 +21,10 @@ export const protectLabel = 'orion/protect';
 /** On the services of an app that `orion adopt` has taken over: the node that has its original containers. */
 export const adoptedLabel = 'orion/adopted-on';
 
+/** False for a service from another host, where a project may have the name of one on `node`. */
+export const mayComeFrom = (node: string, labels: Readonly<Record<string, string>>): boolean =>
+  (labels[adoptedLabel] ?? node) === node;
+
 /** N4. On a service that may mount an original again. */
 export const usesOriginalLabel = 'orion/uses-original';
 

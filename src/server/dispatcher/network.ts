@@ -29,6 +29,7 @@ import { wakeSecondsOf } from '../../model/services/models.ts';
 import { resultOf } from '../../model/services/progress.ts';
 import { isReady } from '../../model/services/replica.ts';
 import { isAsleep, isOnDemand } from '../../model/services/sleep.ts';
+import { mayComeFrom } from '../../model/volumes/conversion.ts';
 import type { Assigned } from '../../protocol/agent/agent.ts';
 import { same } from '../state/same.ts';
 import { secretUsesOf } from '../state/secret-users.ts';
@@ -379,7 +380,7 @@ function keptRow(view: View): NetworkRowOf['kept'] | undefined {
   const apps = groupBy([...view.services.values()], appNameOf);
   const ports = kept.flatMap(({ node, app, port, protocol = 'tcp' as const, address, publish = port }) => {
     const served = (apps.get(app) ?? [])
-      .filter(({ spec }) => spec.stopped !== true)
+      .filter(({ metadata, spec }) => spec.stopped !== true && mayComeFrom(node, metadata.labels))
       .flatMap(({ metadata, spec }) =>
         servicePorts(spec)
           .filter((one) => one.publish === publish && one.protocol === protocol)

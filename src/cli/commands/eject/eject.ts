@@ -34,7 +34,7 @@ import {
   volumePathOf,
 } from './contents.ts';
 import { EjectDirectory } from './directory.ts';
-import { devicesHere, LocalEngine } from './machine.ts';
+import { devicesHere, LocalEngine, movedPortsHere } from './machine.ts';
 import { enginePathsOf, notesOn, otherUsersOf } from './notes.ts';
 import { whileStopped } from './stopping.ts';
 
@@ -104,6 +104,7 @@ export class EjectCommand extends ClientCommand {
         existing: await engine.networks(),
       },
       containers: await engine.containers(),
+      movedPorts: await movedPortsHere(client, app.name),
     });
     const loads = new Map<string, boolean>();
     for (const { image, file } of images) {

@@ -2,11 +2,15 @@
 
 import { createReadStream, existsSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
+import type { OrionClient } from '../../../client/index.ts';
+import { hostsIn, type KeptPort, movedPortsOf } from '../../../model/network/hosts.ts';
+import { hostsSetting } from '../../../model/network/setting-names.ts';
 import type { ServiceSpec } from '../../../model/objects.ts';
 import type { Mount } from '../../../model/services/container-schema.ts';
 import { engineSocket } from '../../../platform/engine/engine-socket.ts';
 import { Engine } from '../../../platform/engine/engine.ts';
 import type { Environment } from '../../connection/context-file.ts';
+import { localNodesOf } from '../../local-nodes.ts';
 
 type Labels = Readonly<Record<string, string>> | null;
 
@@ -24,6 +28,16 @@ export const mountsHere = ({ mounts = [] }: ServiceSpec): readonly Mount[] =>
 
 export const devicesHere = ({ devices }: ServiceSpec): ServiceSpec['devices'] =>
   devices?.filter(({ source, optional }) => optional !== true || existsSync(source));
+
+/** The ports of `app` that an adoption has moved. Only the node of that adoption keeps their old numbers. */
+export async function movedPortsHere(client: OrionClient, app: string): Promise<readonly KeptPort[]> {
+  const [settings, nodes] = await Promise.all([client.listAll('settings'), client.listAll('nodes')]);
+  const hosts = hostsIn(settings.items.find(({ metadata }) => metadata.name === hostsSetting)?.spec.data);
+  const local = localNodesOf(nodes.items);
+  return movedPortsOf(hosts, app).map((one) =>
+    local.includes(one.node) ? one : Object.assign({}, one, { keeps: false as const }),
+  );
+}
 
 /** Without an engine that responds, it has nothing. */
 export class LocalEngine {

@@ -1,6 +1,5 @@
 // The part of `orion start` that only a Compose file needs: an import that knows the cluster, and the protection of its data.
 
-import { networkInterfaces } from 'node:os';
 import type { OrionClient } from '../../../client/index.ts';
 import { whyNoSource } from '../../../importing/anonymous-volumes.ts';
 import type { ComposeDraft } from '../../../importing/compose/compose.ts';
@@ -30,6 +29,7 @@ import { listIfKnown } from '../../connection/endpoints.ts';
 import { readStackSource } from '../../connection/stack-source.ts';
 import type { Context } from '../../context.ts';
 import { isTerminal } from '../../is-terminal.ts';
+import { localNodesOf } from '../../local-nodes.ts';
 import { LiveLines } from '../../output/live-lines.ts';
 import type { TableStyle } from '../../output/table.ts';
 import { keepProject } from './kept-compose.ts';
@@ -377,15 +377,6 @@ export async function readCluster(client: OrionClient): Promise<ClusterState> {
     data: dataFactsOf({ ...clusterSizeOf(status), services: [...services, ...jobs.map(asService)], volumes }),
   };
   return { cluster, nodes, volumes, localNode: name, level: clusterSizeOf(status).level };
-}
-
-function localNodesOf(nodes: readonly Node[]): readonly string[] {
-  const own = new Set(
-    Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address)),
-  );
-  return nodes
-    .filter(({ status }) => own.has(status.address) || status.address.startsWith('127.'))
-    .map(({ metadata }) => metadata.name);
 }
 
 function protectCommandOf({ paths, options: { name, profiles, envFiles = [] } }: ComposeRequest): string {

@@ -1,9 +1,10 @@
 // Moves volumes back to the node from which a failover or a drain has taken them, if their users' own proxy is there
 // (proxy-nodes.ts). That proxy would otherwise fail every request for them.
-// Owns: the time of the next attempt for each group, within one term.
+// Owns: the recent attempts of each group and the time of its next one, within one term.
 //
 // B1. A return waits for whatever a drain would wait for, and for running users: only their move checks the target.
 // B2. Each attempt comes after a growing delay. The first one lets the node finish its boot.
+// B3. Successful attempts count, too. A node that keeps crashing would otherwise get the app each time, and lose its last writes.
 
 import { backoffMs } from '../../../lib/backoff.ts';
 import { isActiveReplica } from '../../../model/services/replica.ts';
@@ -17,23 +18,21 @@ import type { VolumeFacts } from './copies.ts';
 import { outlookOf } from './evacuation.ts';
 import { groupIn } from './groups.ts';
 
-interface Wait {
-  readonly attempts: number;
-  readonly untilMs: number;
+interface Attempts {
+  readonly count: number;
+  readonly lastMs: number;
 }
 
-const waitAfter = (attempts: number, nowMs: number): Wait => ({
-  attempts,
-  untilMs: nowMs + backoffMs(attempts, 1, operationLimits.drainBackoff),
-});
-
 export class Returns {
-  /** By the name of one volume of each group. */
-  #waits = new Map<string, Wait>();
+  /** Both by the name of one volume of each group. */
+  readonly #attempts = new Map<string, Attempts>();
+  #waitingSinceMs = new Map<string, number>();
 
   /** The moves to begin now. `nowMs` is monotonic. */
   take(facts: VolumeFacts, nowMs: number): readonly Evacuation[] {
-    const waits = new Map<string, Wait>();
+    for (const [name, { lastMs }] of this.#attempts)
+      if (nowMs - lastMs > operationLimits.returnMemoryMs) this.#attempts.delete(name); // B3
+    const waiting = new Map<string, number>();
     const moves: Evacuation[] = [];
     const displaced = [...facts.view.table('volume').values()].filter(
       ({ status }) => status.displacedFrom !== undefined,
@@ -41,12 +40,16 @@ export class Returns {
     for (const group of new Set(displaced.map((volume) => groupIn(facts.view, volume)))) {
       const move = returnOf(group, facts);
       if (move === undefined) continue;
-      const wait = this.#waits.get(move.name) ?? waitAfter(0, nowMs); // B2
-      const isDue = wait.untilMs <= nowMs && canBegin(group, move.to, facts);
-      waits.set(move.name, isDue ? waitAfter(wait.attempts + 1, nowMs) : wait);
-      if (isDue) moves.push(move);
+      const sinceMs = this.#waitingSinceMs.get(move.name) ?? nowMs;
+      const count = this.#attempts.get(move.name)?.count ?? 0;
+      const delayMs = backoffMs(count, 1, operationLimits.drainBackoff); // B2
+      const isDue = sinceMs + delayMs <= nowMs && canBegin(group, move.to, facts);
+      waiting.set(move.name, isDue ? nowMs : sinceMs);
+      if (!isDue) continue;
+      this.#attempts.set(move.name, { count: count + 1, lastMs: nowMs });
+      moves.push(move);
     }
-    this.#waits = waits;
+    this.#waitingSinceMs = waiting;
     return moves;
   }
 }

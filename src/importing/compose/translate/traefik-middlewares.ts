@@ -1,6 +1,7 @@
 // Traefik's middlewares as options of a route.
 //
 // M1. Only middlewares that are known to grant no access may be dropped. Any other one may be a login, and becomes a guard.
+// M2. A redirect is also a way to close a path, such as /admin.
 
 import type { Middlewares } from '../../../model/network/middlewares.ts';
 import { type Groups, type Labels, listIn } from './traefik-labels.ts';
@@ -20,6 +21,8 @@ export interface Definitions {
   readonly own: Groups;
   /** For the others, by their full names in lower case. */
   readonly shared: ReadonlyMap<string, Middlewares[string]>;
+  /** Traefik keeps serving the sites, so doubt costs only a route (T5 of traefik.ts). */
+  readonly isStrict: boolean;
 }
 
 interface Context extends Definitions {
@@ -31,7 +34,7 @@ interface Context extends Definitions {
 
 /** Adds the effects of the middlewares `names`, in their order. */
 export function addMiddlewares(effects: Effects, names: readonly string[], context: Context): void {
-  const { provider, own, shared, spend, forwardAuthOf } = context;
+  const { provider, own, shared, isStrict, spend, forwardAuthOf } = context;
   const seen = new Set<string>();
   const pending = names.toReversed();
   for (let middleware = pending.pop(); middleware !== undefined; middleware = pending.pop()) {
@@ -53,11 +56,16 @@ export function addMiddlewares(effects: Effects, names: readonly string[], conte
     else {
       for (const [key, value] of settings) {
         if (key === 'chain.middlewares') for (const next of listIn(value).toReversed()) pending.push(next);
+        else if (isStrict && key === 'redirectregex.regex' && namesPath(value))
+          effects.guards.push(`the middleware ${middleware} (redirectregex)`); // M2
         else addSetting(effects, middleware, key, value);
       }
     }
   }
 }
+
+const namesPath = (regex: string): boolean =>
+  !regex.includes('well-known') && /\/[(?:]*\w/.test(regex.replace(/:(?:\\?\/){2}/, ''));
 
 /** A route asks one login server, about the unchanged request. */
 const isUnchanged = ({ options, prefixes }: Effects): boolean =>

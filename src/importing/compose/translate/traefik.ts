@@ -6,6 +6,7 @@
 //     once that Traefik frees ports 80 and 443. It gets none while a service of orion uses these ports.
 // T4. Behind a proxy that the setting `orion-hosts` lists, a container keeps its labels on any network, and gets routes only as
 //     that setting says.
+// T5. There, whatever may close a part of a site counts as a guard. Elsewhere, that would refuse files that earlier releases accept.
 
 import { isLoopback } from '../../../lib/address.ts';
 import { validOrUndefined } from '../../../model/documents/yaml-setting.ts';
@@ -96,7 +97,7 @@ export function addTraefikRoutes(app: App, labelsByMember: ReadonlyMap<Member, M
           .map(([name, options]) => [name.toLowerCase(), options]),
       );
       addRoutesOf(app, member, labels, {
-        middlewares: { provider: 'docker', own: middlewares, shared },
+        middlewares: { provider: 'docker', own: middlewares, shared, isStrict: routes !== undefined },
         first: routes?.first ?? [],
         tls: routes?.tls === true,
         port: routes?.ports?.[`${app.name}/${member.title}`],
@@ -157,8 +158,26 @@ function addRoutesOf(app: App, member: Member, labels: Labels, entrance: Entranc
       );
     }
     const isAdded = typeof target === 'number' && addRouter(app, member, router, target);
-    if (!isAdded && protectionsOf(router) > 0) closed.push(router);
+    if (protectionsOf(router) === 0) continue;
+    // T5. A route with a host wins over one without, whatever their paths.
+    const mayLose = entrance.middlewares.isStrict && router.matches?.some(({ host }) => host === undefined);
+    if (!isAdded || mayLose === true) closed.push(router);
+    else reportPrefixes(member, router, routers);
   }
+}
+
+/** Traefik compares the characters of a path, and a route its segments. */
+function reportPrefixes({ draft, service }: Member, router: Router, all: readonly Router[]): void {
+  const paths = new Set(router.matches?.flatMap(({ path = '/' }) => (path === '/' ? [] : path)));
+  if (paths.size === 0) return;
+  const others = all.filter((one) => protectionsOf(one) < protectionsOf(router));
+  const matches = others.flatMap((one) => one.matches ?? []);
+  service.spend(costOfSearch(all.length + matches.length * (router.matches?.length ?? 0)));
+  if (!mayOverlap(matches, router.matches)) return;
+  const [first] = paths;
+  draft.say(
+    `The route for Traefik's router ${router.name} protects ${[...paths].join(', ')} and what is below, but not a longer name such as ${first}.php.`,
+  );
 }
 
 /** Why `router` cannot become routes. `closed`: the protected routers that do not. */
@@ -258,6 +277,10 @@ function routerOf(app: App, name: string, labels: Labels, { middlewares, first, 
     router.guards.push(`the entry point ${entryPoints.join(', ')}`);
   }
   if (labels.has('tls.options')) router.guards.push(`the TLS options ${labels.get('tls.options')}`);
+  // T5. Such as noop@internal, which answers every request with an error.
+  const service = labels.get('service') ?? '';
+  if (middlewares.isStrict && /@(?!docker$|swarm$)/.test(service))
+    router.guards.push(`the service ${service}`);
   router.dropped.push(
     ...[...labels.keys()].filter(
       (key) => !/^(?:rule|entrypoints|service|middlewares|tls|tls\.certresolver)$/.test(key),

@@ -7,15 +7,17 @@ import { hostsSetting } from '../../../model/network/setting-names.ts';
 import type { Service } from '../../../model/objects.ts';
 import { type App, movedByUser, nodeOfApp } from '../../../model/scheduling/app.ts';
 import { isActiveReplica } from '../../../model/services/replica.ts';
+import { mayComeFrom } from '../../../model/volumes/conversion.ts';
 import type { View } from '../../state/view.ts';
 import { type AppDecision, optionalMove } from './app-placement.ts';
 import type { SchedulingPass } from './scheduler.ts';
 
-/** The nodes of the proxies that serve `members`, and that have stayed outside the cluster. */
+/** The nodes of the proxies that serve `members`, and that have stayed outside the cluster. Hosts share names of projects and networks, so an adopted app has only those of its own. */
 export function proxyNodesOf(members: readonly Service[], view: View): readonly string[] {
   const hosts = hostsIn(view.settings.get(hostsSetting)?.spec.data);
   return members
     .flatMap((one) => proxiesOf(hosts, appNameOf(one), one.spec.networks?.map(({ name }) => name) ?? []))
+    .filter(({ node }) => members.every(({ metadata }) => mayComeFrom(node, metadata.labels)))
     .flatMap(({ app, node }) => (view.membersOf(app).length === 0 ? node : []));
 }
 

@@ -8,6 +8,7 @@ import {
   hostsIn,
   type KeptPort,
   keptPortsOf,
+  type OwnProxy,
 } from '../../../../model/network/hosts.ts';
 import type { HostProject } from '../host/projects.ts';
 import type { Access, Subject } from '../relations.ts';
@@ -48,9 +49,10 @@ export function arrange(projects: readonly HostProject[], setting: Setting): Arr
   // Without the cluster's ports, no import is refused for one.
   const alone = withStacks(setting, { ports: [], routes: [], held: [], hosts: undefined });
   const all = projects.map((one) => subjectOf(one, alone));
+  // An app from another host may have the name of a project here.
   const hasBegun = (app: string): boolean =>
     all.some((one) => one.name === app && one.isBegun) ||
-    cluster.data?.services.some((one) => one.app === app) === true;
+    cluster.data?.services.some((one) => one.app === app && (one.adoptedOn ?? node) === node) === true;
 
   const ofCluster = claimsIn(cluster);
   const hasLevel5 = (cluster.data?.level ?? 0) >= 5;
@@ -58,6 +60,12 @@ export function arrange(projects: readonly HostProject[], setting: Setting): Arr
     hasLevel5,
     usesWebPorts: ofCluster.some(({ port }) => port === 80 || port === 443),
   });
+  // Without its entry, the next start of an app would drop the middlewares of the entry points from its routes.
+  const stillRestricts = ({ routes, serves }: OwnProxy): boolean =>
+    (routes?.first?.length ?? 0) > 0 &&
+    serves.some(
+      (app) => hasBegun(app) && !proxies.some(({ served }) => served.some(({ name }) => name === app)),
+    );
   const entries = [
     ...proxies.map((proxy) =>
       entryOf(
@@ -66,7 +74,9 @@ export function arrange(projects: readonly HostProject[], setting: Setting): Arr
       ),
     ),
     ...(before?.proxies ?? []).filter(
-      ({ app }) => hasBegun(app) && proxies.every(({ subject }) => subject.name !== app),
+      (one) =>
+        (hasBegun(one.app) || stillRestricts(one)) &&
+        proxies.every(({ subject }) => subject.name !== one.app),
     ),
   ];
 
@@ -112,9 +122,13 @@ export function arrange(projects: readonly HostProject[], setting: Setting): Arr
   const arranged = withStacks(setting, { hosts: textWith(hosts, node, entryWith([])) });
   return {
     entryWith,
-    gone: [...new Set([...(before?.proxies ?? []), ...(before?.ports ?? [])].map(({ app }) => app))].filter(
-      (app) => !hasBegun(app) && all.every(({ name }) => name !== app),
-    ),
+    gone: [
+      ...new Set(
+        [...(before?.proxies ?? []).filter((one) => !entries.includes(one)), ...(before?.ports ?? [])].map(
+          ({ app }) => app,
+        ),
+      ),
+    ].filter((app) => !hasBegun(app) && all.every(({ name }) => name !== app)),
     subjectOf(project) {
       const subject = subjectOf(project, arranged);
       return { ...subject, access: accessOf(subject, proxies, moves, hasBegun(subject.name)) };

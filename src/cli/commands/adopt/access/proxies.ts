@@ -48,6 +48,8 @@ const networksOf = (programs: readonly Program[]): readonly string[] => [
 
 function serves(proxy: Program, program: Program): boolean {
   if (program.networks.some((name) => proxy.networks.includes(name))) return true;
+  // It reads the labels of every container, and may reach one through the host.
+  if (proxy.image === 'traefik' && hasSiteLabels(program)) return true;
   if (proxy.network !== 'host') return false;
   return (
     hasSiteLabels(program) ||
@@ -89,16 +91,9 @@ export function findProxies(all: readonly Subject[], limits: Limits): readonly P
     found.some((other) => isRunning(other.subject));
   const current = found.filter((one) => !isLeftover(one));
   const traefiks = current.flatMap((one) => one.programs).filter(({ image }) => image === 'traefik');
-  const rules = [...programs.values()]
-    .flat()
-    .flatMap(({ labels }) =>
-      Object.entries(labels).flatMap(([name, rule]) =>
-        /^traefik\.http\.routers\.[^.]+\.rule$/i.test(name) ? rule : [],
-      ),
-    );
   return current.map((proxy): Proxy => {
     const program = proxy.programs.find((one) => traefiks.includes(one));
-    const traefik = program && readTraefik(program, rules);
+    const traefik = program && readTraefik(program, [...programs.values()].flat());
     const problem =
       traefiks.length > 1
         ? 'another Traefik reads the same labels'

@@ -31,8 +31,10 @@ export interface Traefik {
 
 const unreadable = 'its configuration cannot be read as YAML, flags or variables';
 
-/** `rules`: those of the routers in labels. */
-export function readTraefik(program: Program, rules: readonly string[]): Traefik {
+const isOff = (flag = ''): boolean => /^(?:false|f|0)$/i.test(flag);
+
+/** `all`: the containers of its machine. */
+export function readTraefik(program: Program, all: readonly Program[]): Traefik {
   const files = staticFilesOf(program);
   const options = files && (files.size > 0 ? flattened(files) : optionsOf(program));
   const source = options?.get('providers.file.directory') ?? options?.get('providers.file.filename');
@@ -48,13 +50,13 @@ export function readTraefik(program: Program, rules: readonly string[]): Traefik
     .join('\n')
     .toLowerCase();
   if (options === undefined || dynamic === undefined) return { routes: unreadable, dropped: [], text };
-  const problem = entryProblemOf(program, options) ?? fileProblemOf(dynamic, rules);
+  const problem = entryProblemOf(program, options) ?? routerProblemOf(dynamic, all.map(labelsOf));
   if (problem !== undefined) return { routes: problem, dropped: [], text };
 
   const entries = [...groupsBelow(options, 'entrypoints.')].filter(([name]) => isWeb(name) || isSecure(name));
   const { middlewares, dropped } = middlewaresIn(dynamic);
   const routes = {
-    exposedByDefault: options.get('providers.docker.exposedbydefault') !== 'false',
+    exposedByDefault: !isOff(options.get('providers.docker.exposedbydefault')),
     tls:
       entries.length > 0 &&
       entries.every(([name, own]) => isSecure(name) || below(own, 'http.redirections.').size > 0),
@@ -123,7 +125,8 @@ function entryProblemOf({ ports, network }: Program, options: Labels): string | 
   const entries = found.size > 0 ? [...found] : [['http', new Map([['address', ':80']])] as const];
   for (const [name, own] of entries) {
     const wanted = isWeb(name) ? 80 : isSecure(name) ? 443 : undefined;
-    if (wanted === undefined && own.get('asdefault') === 'true') return `its default entry point is ${name}`;
+    if (wanted === undefined && !isOff(own.get('asdefault') ?? 'false'))
+      return `its default entry point is ${name}`;
     if (wanted === undefined) continue;
     const port = Number(/^(?:0\.0\.0\.0|\[::\])?:(\d+)(?:\/tcp)?$/.exec(own.get('address') ?? '')?.[1]);
     const isOpen =
@@ -146,16 +149,40 @@ function hostsOf(rule: string): readonly (string | undefined)[] {
   return matchesOf(rule, () => {})?.map(({ host }) => host) ?? [undefined];
 }
 
-function fileProblemOf(dynamic: Labels, rules: readonly string[]): string | undefined {
+const labelsOf = ({ labels }: Program): Labels =>
+  below(new Map(Object.entries(labels).map(([name, value]) => [name.toLowerCase(), value])), 'traefik.');
+
+const routersIn = (labels: Labels): readonly (readonly [string, Labels])[] => [
+  ...groupsBelow(labels, 'http.routers.'),
+];
+
+/** Whether `router` may close a part of a site of `containers`. */
+function restricts(router: Labels, containers: readonly Labels[]): boolean {
+  if (!router.has('middlewares') && router.get('service') !== 'noop@internal') return false;
+  const hosts = new Set(containers.flatMap(routersIn).flatMap(([, own]) => hostsOf(own.get('rule') ?? '')));
+  return (
+    hosts.size > 0 && hostsOf(router.get('rule') ?? '').some((host) => host === undefined || hosts.has(host))
+  );
+}
+
+/** The routes of a container know only the routers in its own labels. */
+function routerProblemOf(dynamic: Labels, containers: readonly Labels[]): string | undefined {
   if (below(dynamic, 'tls.options.default.clientauth').size > 0) return 'it asks for client certificates';
-  const hosts = new Set(rules.flatMap(hostsOf));
-  const [name] =
-    [...groupsBelow(dynamic, 'http.routers.')].find(
-      ([, own]) =>
-        own.has('middlewares') &&
-        hostsOf(own.get('rule') ?? '').some((host) => host === undefined || hosts.has(host)),
-    ) ?? [];
-  return name && `its router ${name}@file may restrict a part of the same sites`;
+  const ofFiles = routersIn(dynamic).flatMap(([name, own]) =>
+    restricts(own, containers) ? `${name}@file` : [],
+  );
+  const ofOthers = containers.flatMap((labels) =>
+    routersIn(labels).flatMap(([name, own]) => {
+      const service = own
+        .get('service')
+        ?.toLowerCase()
+        .replace(/@docker$/, '');
+      const defines = (one: Labels): boolean => below(one, `http.services.${service}.`).size > 0;
+      return !defines(labels) && restricts(own, containers.filter(defines)) ? `${name}@docker` : [];
+    }),
+  );
+  const [name] = [...ofFiles, ...ofOthers];
+  return name && `its router ${name} may restrict a part of the same sites`;
 }
 
 /** Those that have an equivalent. */
@@ -169,6 +196,7 @@ function middlewaresIn(dynamic: Labels): { middlewares: Middlewares; dropped: re
       provider: 'file',
       own,
       shared: new Map(),
+      isStrict: true,
       spend: () => {},
       forwardAuthOf: () => undefined,
     });
