@@ -9,6 +9,7 @@ import { projectIn } from '../../src/cli/commands/adopt/candidates.ts';
 import type { HostProject } from '../../src/cli/commands/adopt/host/projects.ts';
 import { planAdoption } from '../../src/cli/commands/adopt/plan.ts';
 import { assumedCluster } from '../../src/cli/commands/adopt/subjects.ts';
+import { assumedSite, type Site } from '../../src/cli/commands/adopt/survival.ts';
 import { present } from '../../src/lib/assert.ts';
 import { type Host, parseHosts } from '../../src/model/network/hosts.ts';
 import type { StackFacts } from '../../src/model/network/stack-facts.ts';
@@ -65,6 +66,7 @@ function planOf(
   projects: readonly HostProject[],
   facts: Partial<StackFacts> = {},
   adoptedOn: Readonly<Record<string, string>> = {},
+  surroundings?: Site,
 ): Result {
   const services = Object.entries(adoptedOn).map(([app, node]) => ({
     name: `${app}-web`,
@@ -85,6 +87,7 @@ function planOf(
   const { steps } = planAdoption(projects.map(arrangement.subjectOf), {
     isReplaceable: true,
     measure: () => 0,
+    ...(surroundings && { site: surroundings }),
   });
   const host = arrangement.entryWith(
     steps.flatMap(({ subject, item }) => (item.action === 'leave' ? subject : [])),
@@ -466,4 +469,13 @@ describe('a port that is taken', () => {
     const { host } = planOf(['a', 'b'].map((name) => project(name, { ports: ['8080:80'] })));
     expect(host.ports).toEqual([{ app: 'b', port: 8080, publish: 8081, keeps: false }]);
   });
+});
+
+test.for([
+  [false, /^adopt \| yes/],
+  [true, /^adopt \| no \| it is reached only through gate/],
+] as const)('a site behind Traefik, if the other nodes keep the web ports: %s', ([keepsWebPorts, row]) => {
+  const assumed = assumedSite({ spareBytes: Infinity, isOnNetwork: () => false });
+  const others = assumed.others.map((one) => Object.assign(one, { keepsWebPorts }));
+  expect(planOf([traefik(), site('blog')], {}, {}, { ...assumed, others }).rows['blog']).toMatch(row);
 });

@@ -3,6 +3,8 @@
 import { existsSync, realpathSync } from 'node:fs';
 import type { OrionClient } from '../../../client/index.ts';
 import { isOrionError } from '../../../lib/errors.ts';
+import { hostsIn, keptPortsOf } from '../../../model/network/hosts.ts';
+import { hostsSetting } from '../../../model/network/setting-names.ts';
 import type { Node } from '../../../model/objects.ts';
 import { missingDevices } from '../../../model/scheduling/devices.ts';
 import { shownNodeState } from '../../../model/scheduling/node.ts';
@@ -56,7 +58,10 @@ async function readOthers(
   needed: readonly { readonly path: string }[],
   isOnNetwork: Site['isOnNetwork'],
 ): Promise<readonly OtherMachine[]> {
-  const { items } = await client.listAll('nodes');
+  const [{ items }, settings] = await Promise.all([client.listAll('nodes'), client.listAll('settings')]);
+  const kept = keptPortsOf(
+    hostsIn(settings.items.find(({ metadata }) => metadata.name === hostsSetting)?.spec.data),
+  );
   const read = async ({ metadata, status }: Node): Promise<OtherMachine> => {
     const survey = await surveyed(
       client,
@@ -67,6 +72,7 @@ async function readOthers(
     return {
       spareBytes: survey?.spareBytes ?? Infinity,
       gpus: status.capacity.gpus?.length ?? 0,
+      keepsWebPorts: kept.some(({ node, port }) => node === metadata.name && [80, 443].includes(port)),
       hasDevice: (source) => missingDevices({ devices: [{ source }] }, status.devices).length === 0,
       hasPath: (path) => {
         const { kind = 'missing' } = survey?.findings.get(path) ?? {};

@@ -79,7 +79,8 @@ export function planAdoption(all: readonly Subject[], machine: Machine): Plan {
   const halted = [...left.keys()]
     .filter(({ isBegun }) => isBegun)
     .map(({ name }) => `${name} may not be running: its conversion has begun, and does not continue now`);
-  return { steps: withAccess(steps), warnings: [...all.flatMap(warningOf), ...halted] };
+  const hasRouter = machine.site?.others.some(({ keepsWebPorts }) => keepsWebPorts !== true) ?? true;
+  return { steps: withAccess(steps, hasRouter), warnings: [...all.flatMap(warningOf), ...halted] };
 }
 
 /** With the reasons. A project that is left can hold back another, so this repeats until nothing changes. */

@@ -17,6 +17,8 @@ export interface OtherMachine {
   readonly hasDevice: (path: string) => boolean;
   /** If the path is on a network file system here, it must be so there. */
   readonly hasPath: (path: string) => boolean;
+  /** Its own proxy has the web ports, so it serves no routes. */
+  readonly keepsWebPorts?: boolean;
 }
 
 /** This machine and its surroundings. */

@@ -18,13 +18,21 @@ interface Step {
   readonly item: Item;
 }
 
-export function withAccess<Whole extends Step>(steps: readonly Whole[]): readonly Whole[] {
-  return steps.map((step) => (step.item.action === 'adopt' ? { ...step, item: itemOf(step, steps) } : step));
+/** `hasRouter`: another node serves routes. */
+export function withAccess<Whole extends Step>(
+  steps: readonly Whole[],
+  hasRouter: boolean,
+): readonly Whole[] {
+  return steps.map((step) =>
+    step.item.action === 'adopt' ? { ...step, item: itemOf(step, steps, hasRouter) } : step,
+  );
 }
 
-function itemOf({ subject, item }: Step, steps: readonly Step[]): Item {
+function itemOf({ subject, item }: Step, steps: readonly Step[], hasRouter: boolean): Item {
   const { proxies = [], notes = [] } = subject.access ?? {};
-  const programs = draftedOf(subject);
+  const programs = draftedOf(subject).map((one) =>
+    hasRouter ? one : Object.assign({}, one, { hasRoute: false }),
+  );
   const fronts = steps.filter((one) => proxies.some(({ name }) => name === one.subject.name));
   const stays = (one: Step): boolean => one.item.action === 'leave' && !isInCluster(one.subject);
   const ties = (needsProxy(programs) ? fronts : [])
