@@ -41,6 +41,8 @@ async function startTraefik(machine: Machine): Promise<void> {
   await project.compose('up -d');
 }
 
+const listenerOn = (machine: Machine): Promise<string> => machine.root('ss -Hltnp sport = 80');
+
 /** The tests' own requests pass the list in Transmission's proxy.yaml. Those of the user's computer must not. */
 async function assertRestricted({ address }: Site): Promise<void> {
   const status = `curl -sS -m 60 -o /dev/null -w '%{http_code}' -H 'Host: ${transmission.host}' http://${address}/`;
@@ -76,6 +78,13 @@ export function adoption(): Steps {
     await assertRestricted(place(transmission));
     // These two also publish their ports.
     for (const app of [gitea, transmission]) await untilReady(app, place(app));
+  }
+
+  /** orion's routes would pass the same checks, so this also checks that Traefik has its port. */
+  async function assertHostServes(batch: string): Promise<void> {
+    await assertIntact(underOrion(second), batch);
+    assert.match(await listenerOn(second), /docker-proxy/);
+    assert.equal(await statesOf(apps), originals);
   }
 
   return {
@@ -127,15 +136,14 @@ export function adoption(): Steps {
       await second.type(`${adopt} 2>&1`);
       originals = await statesOf(apps);
       assert.doesNotMatch(originals, / running /);
-      await assertIntact(underOrion(second), 'adopted');
+      await assertHostServes('adopted');
       for (const app of apps) await untilSurvives(app, [second]);
     },
 
     'after a reboot, the apps come back, and their originals do not': async () => {
       await second.power('off');
       await second.power('up');
-      await assertIntact(underOrion(second), 'rebooted');
-      assert.equal(await statesOf(apps), originals);
+      await assertHostServes('rebooted');
     },
 
     'after a pulled plug, they continue on other machines, under the same host names': async () => {
@@ -149,8 +157,7 @@ export function adoption(): Steps {
     'the host returns without the originals, and the sites return to its Traefik': async () => {
       await second.power('up');
       for (const app of apps) await untilSurvives(app, app.host === undefined ? [first, third] : [second]);
-      await assertIntact(underOrion(second), 'returned');
-      assert.equal(await statesOf(apps), originals);
+      await assertHostServes('returned');
     },
 
     'ejected on another machine, they continue under Compose behind Traefik': async () => {
@@ -160,10 +167,7 @@ export function adoption(): Steps {
         await new ComposeProject(third, app).compose('up -d');
       });
       await forAllApps(({ name }) => third.type(`orion delete app ${name} --yes`));
-      await until(
-        'the routes have freed port 80',
-        async () => (await third.root('ss -Hltn sport = 80')) === '',
-      );
+      await until('the routes have freed port 80', async () => (await listenerOn(third)) === '');
       await startTraefik(third);
       await assertIntact(underCompose(third), 'ejected');
     },
