@@ -180,6 +180,8 @@ export function adoption(): Steps {
       await assertIntact(underCompose(third), 'uninstalled');
       await third.power('off');
       await third.power('up');
+      // At boot, Docker ignores `depends_on`, and gives up on a container that it starts before the one whose network it joins.
+      await new ComposeProject(third, transmission).compose('start');
       await assertIntact(underCompose(third), 'last');
       assert.equal(await statesOf(apps), originals);
     },
