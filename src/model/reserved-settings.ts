@@ -7,10 +7,10 @@ import { parseHosts } from './network/hosts.ts';
 import { parseMiddlewares } from './network/middlewares.ts';
 import { parseProxyOptions } from './network/proxy-options.ts';
 import { checkIsolationSetting, isolationSetting } from './network/segments.ts';
-import { hostsSetting, middlewaresSetting } from './network/setting-names.ts';
+import { hostsSetting, middlewaresSetting, proxySetting } from './network/setting-names.ts';
 import { otelSetting, parseOtelOptions } from './otel-options.ts';
 import { checkRehearsalSchedule, rehearsalSetting } from './rehearsal-schedule.ts';
-import { checkMountsSetting, mountsSetting, proxySetting } from './security/privileges.ts';
+import { checkMountsSetting, mountsSetting } from './security/privileges.ts';
 
 const checks: Readonly<Record<string, (text: string) => unknown>> = {
   [acmeSetting]: parseAcmeOptions,

@@ -3,9 +3,9 @@
 import type { OrionClient } from '../../client/client.ts';
 import { shortNameOf } from '../../importing/image-ports.ts';
 import { isPrivateRoute } from '../../model/network/private-hosts.ts';
+import { proxySetting } from '../../model/network/setting-names.ts';
 import { isTunnelProgram, type Tunnel, tunnelWarningOf } from '../../model/network/tunnels.ts';
 import type { Service } from '../../model/objects.ts';
-import { proxySetting } from '../../model/security/privileges.ts';
 import { namesIn } from '../../platform/fs/directories.ts';
 import { readOr } from '../../platform/process/proc-files.ts';
 import { quickTool, tryRun } from '../../platform/process/run.ts';

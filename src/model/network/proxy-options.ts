@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { parseYamlSetting } from '../documents/yaml-setting.ts';
 import { addressRangesSchema } from '../manifest/route-schema.ts';
-import { proxySetting } from '../security/privileges.ts';
+import { proxySetting } from './setting-names.ts';
 
 const optionsSchema = z.strictObject(
   {

@@ -3,10 +3,9 @@
 import { z } from 'zod';
 import { appNameOf } from '../apps.ts';
 import type { Node, Route, Service, Setting } from '../objects.ts';
-import { proxySetting } from '../security/privileges.ts';
 import { servicePorts } from './published-ports.ts';
 import { isolationSetting, isStrictText } from './segments.ts';
-import { hostsSetting, middlewaresSetting } from './setting-names.ts';
+import { hostsSetting, middlewaresSetting, proxySetting } from './setting-names.ts';
 import { networkKeyOf, networkNamesOf } from './shared-networks.ts';
 
 export const stackFactsSchema = z.object({

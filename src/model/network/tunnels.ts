@@ -2,10 +2,10 @@
 // trust them to name the client.
 
 import { validOrUndefined } from '../documents/yaml-setting.ts';
-import { proxySetting } from '../security/privileges.ts';
 import { appRanges, containsRange } from './app-ranges.ts';
 import { proxyKindOf } from './own-proxies.ts';
 import { parseProxyOptions } from './proxy-options.ts';
+import { proxySetting } from './setting-names.ts';
 
 export interface Tunnel {
   readonly name: string;

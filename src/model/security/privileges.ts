@@ -9,6 +9,7 @@ import { OrionError } from '../../lib/errors.ts';
 import type { Metadata } from '../metadata.ts';
 import { acmeSetting } from '../network/acme-options.ts';
 import { dnsSetting } from '../network/dns-zones.ts';
+import { proxySetting } from '../network/setting-names.ts';
 import type { Job, Service, ServiceSpec, Setting, Workload } from '../objects.ts';
 import type { Reason } from '../refusals/reason.ts';
 import { hasMountOptions } from '../services/container-options.ts';
@@ -16,7 +17,6 @@ import type { ContainerOptions, Mount, MountRules } from '../services/container-
 import { developerUlimits, fieldRoles, optionRoles } from './field-roles.ts';
 
 export const mountsSetting = 'orion-mounts';
-export const proxySetting = 'orion-proxy';
 
 const defaultDirectories = ['/srv', '/mnt', '/media'];
 

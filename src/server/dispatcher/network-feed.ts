@@ -11,7 +11,7 @@ import type { Clock } from '../../lib/clock.ts';
 import { limits } from '../../lib/limits.ts';
 import type { Pacer } from '../../lib/pacer.ts';
 import { type NetworkKey, networksKey, segmentsKey } from '../../model/network/network-rows.ts';
-import { proxySetting } from '../../model/security/privileges.ts';
+import { proxySetting } from '../../model/network/setting-names.ts';
 import type { AgentDown, SetVersion } from '../../protocol/agent/agent.ts';
 import { digestOfRows } from '../../protocol/agent/network-digest.ts';
 import type { ControlPlane } from '../peer/control-plane.ts';

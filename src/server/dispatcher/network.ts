@@ -21,12 +21,12 @@ import { proxyProtocolPorts, type ServicePort, servicePorts } from '../../model/
 import { routeLevel } from '../../model/network/route-schema.ts';
 import { isolationSetting, isOnlyInternal } from '../../model/network/segments.ts';
 import { portOnAddress, urlOfService } from '../../model/network/service-address.ts';
-import { hostsSetting } from '../../model/network/setting-names.ts';
+import { hostsSetting, proxySetting } from '../../model/network/setting-names.ts';
 import { sharedAddressIn, specIdOf } from '../../model/network/shared-address.ts';
 import { exposedPortsOf, memberOf } from '../../model/network/shared-networks.ts';
 import type { Assignment, Service } from '../../model/objects.ts';
 import { restrictsNodes } from '../../model/security/node-trust.ts';
-import { mountsSetting, proxySetting } from '../../model/security/privileges.ts';
+import { mountsSetting } from '../../model/security/privileges.ts';
 import { isReserving } from '../../model/security/secret-uses.ts';
 import { wakeSecondsOf } from '../../model/services/models.ts';
 import { resultOf } from '../../model/services/progress.ts';
