@@ -127,9 +127,14 @@ export class Network implements Lifecycle {
     options.on(['network', 'network.secrets'], (message) => this.#onMessage(message));
   }
 
+  /** After a boot, no container starts before the saved rules of strict isolation are loaded. */
+  beforeAdoption(): Promise<void> {
+    this.#followSegments();
+    return Promise.resolve();
+  }
+
   /** Starts from the rows that an earlier agent saved. */
   start(): void {
-    this.#followSegments();
     this.#decide();
   }
 

@@ -13,7 +13,7 @@ export interface Failure {
 
 /** One attempt to start a replica, shared by its steps. */
 export interface Launch {
-  /** A snapshot that the process is started from. Only steps that wait for the leader, and `refreshUrls`, renew it. */
+  /** A snapshot that the process is started from. Only steps that wait for the leader or for its rows, and `refreshUrls`, renew it. */
   replica: Replica;
   /** The ports of the previous start, until the ports step has reserved those of this one. */
   ports: Readonly<Record<string, number>>;

@@ -710,7 +710,8 @@ export class Supervisor {
       else if (
         !isAttempt(assigned) &&
         assigned.mustNotRestart !== true &&
-        runtime.isRewired?.(assigned) === true
+        runtime.isRewired?.(assigned) === true &&
+        !this.#options.pausing.pausedTimeOf(assigned.assignmentId).isPaused // It would miss the signal, or spoil a copy.
       ) {
         this.#options.logs.note(assigned.assignmentId, 'restarting this replica: its networks have changed');
         this.#input(unit, { kind: 'outdated', process: phase.process, isServing: this.#isServing(unit) });

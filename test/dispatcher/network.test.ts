@@ -210,6 +210,21 @@ test('private routes follow the setting for strict isolation', () => {
   expect(rowAfter('off')).toHaveProperty('level3', spec);
 });
 
+test('the internal networks of the engine follow the setting for strict isolation', () => {
+  const { peer, clock, feed: network } = feed();
+  const networks = [{ name: 'data', engine: 'create' as const, internal: true as const }];
+  peer.write({ after: serviceWith('db', { app: 'shop', runtime: 'container', networks }) });
+  peer.view.level = 5;
+  const agent = new Told();
+  network.begin(agent);
+  clock.advance(collected);
+  agent.take();
+  const metadata = { ...hello.metadata, name: 'orion-isolation' };
+  peer.write({ after: { kind: 'Setting', metadata, spec: { data: 'strict' }, status: {} } });
+  clock.advance(collected);
+  expect(agent.take()[0]?.rows['networks/all']).toHaveProperty('members.db.engine.0.internal', 'all');
+});
+
 test("older proxies see a route of level 3 in maintenance, and the dashboard's peers follow the members", () => {
   const { peer, clock, feed: network } = feed();
   const place = { host: 'orion.example', path: '/', tls: 'auto' };

@@ -9,12 +9,13 @@
 //
 // They only ever refuse. The rules of the names (../names/rules.ts) lead an accepted connection to the proxy.
 
+import { groupBy } from '../../../src/lib/group-by.ts';
 import type { SegmentsRow } from '../../../src/model/network/segment-schema.ts';
 import { routedAddressOf, routedRange } from '../../../src/model/network/service-address.ts';
 import { agentLimits } from '../../limits.ts';
-import { bridgeOf, networksOf } from '../../runtimes/containers/app-bridges.ts';
+import { bridgeOf, networksOf, partsOf } from '../../runtimes/containers/app-bridges.ts';
 
-export interface StrictRules {
+interface StrictRules {
   /** The body of a table of the family `inet`. Of two such tables, the one with the lower priority records the refusals. */
   readonly bodyAt: (priority: number) => string;
   readonly bridges: ReadonlySet<string>;
@@ -23,6 +24,16 @@ export interface StrictRules {
 /** The set with the client and the service of each recent refusal. */
 export const refusedSet = 'refused';
 
+type Segments = SegmentsRow['segments'];
+
+const keyOf = (segment: Segments[number]): string => `${segment.app} ${partsOf(segment)}`;
+
+/** A container outlasts its segment while it stops, or if it must not restart. Its bridges then stay closed, and lose their rights. */
+export function withFormer(current: Segments, former: Segments): Segments {
+  const keys = new Set(current.map(keyOf));
+  return [...current, ...former.flatMap((one) => (keys.has(keyOf(one)) ? [] : { ...one, reaches: [] }))];
+}
+
 /** `servesNames`: the engine's DNS server listens on each bridge, as that of Podman does. */
 export function strictRulesOf(
   { closed, segments }: SegmentsRow,
@@ -30,11 +41,16 @@ export function strictRulesOf(
 ): StrictRules {
   const [bridges, sealed] = [new Set<string>(), new Set<string>()];
   const allowed: string[] = [];
+  const closedAt = groupBy(closed, routedAddressOf);
   for (const segment of segments) {
     const [own = '', ...links] = networksOf(segment.app, segment).map((one) => bridgeOf(agentId, one));
     for (const bridge of [own, ...links]) bridges.add(bridge);
     for (const bridge of segment.isInternal === true ? [own, ...links] : links) sealed.add(bridge);
-    allowed.push(...segment.reaches.map((service) => `"${own}" . ${routedAddressOf(service)}`));
+    const reached = new Set(segment.reaches);
+    // A name can be chosen so that it has the address of another service.
+    for (const address of segment.reaches.map(routedAddressOf))
+      if ((closedAt.get(address) ?? []).every((one) => reached.has(one)))
+        allowed.push(`"${own}" . ${address}`);
   }
   const sets = [
     setOf(

@@ -17,7 +17,7 @@ import { loadRules, outputOf } from '../tools.ts';
 import { Updater } from '../updater.ts';
 import { HeldTable } from './held-table.ts';
 import { refusalsIn } from './refusals.ts';
-import { refusedSet, type StrictRules, strictRulesOf } from './rules.ts';
+import { refusedSet, strictRulesOf, withFormer } from './rules.ts';
 import { ServiceRoutes } from './service-routes.ts';
 
 type Host = Pick<ModuleHost, 'agentId' | 'runtimes' | 'names' | 'supervisor' | 'log'>;
@@ -30,8 +30,12 @@ export class StrictIsolation {
   readonly #routes: ServiceRoutes;
   readonly #updater = new Updater(() => this.#update());
   #row: SegmentsRow | undefined;
-  /** Those in the plain table. */
-  #loaded: (StrictRules & { readonly body: string }) | undefined;
+  /** Those of the last rules. */
+  #segments: SegmentsRow['segments'] = [];
+  /** Those in both tables. */
+  #bridges: ReadonlySet<string> = new Set();
+  /** Of the plain table. Undefined unless both tables have the same rules. */
+  #body: string | undefined;
   #isPodman = false;
   #isInstalled: boolean;
   #isClosed = false;
@@ -56,15 +60,22 @@ export class StrictIsolation {
 
   /** `row`: undefined without strict isolation. */
   follow(row: SegmentsRow | undefined): void {
+    if (this.#isClosed) return;
     if (isDeepStrictEqual(row, this.#row) && (row !== undefined || !this.#isInstalled)) return;
     this.#row = row;
     this.#updater.request();
   }
 
+  /** Loads at once what is missing. Resolves when it has, or has failed. */
+  verify(): Promise<void> {
+    if (this.#row !== undefined) this.#updater.request();
+    return this.#updater.done;
+  }
+
   /** Whether the rules cover the networks of the replica, in both tables. */
   covers({ workload: { app = '' }, attachment }: Assigned): boolean {
     const bridges = networksOf(app, attachment).map((one) => bridgeOf(this.#host.agentId, one));
-    return this.#problem === undefined && bridges.every((one) => this.#loaded?.bridges.has(one) === true);
+    return this.#problem === undefined && bridges.every((one) => this.#bridges.has(one));
   }
 
   /** Call when a replica may have started. */
@@ -75,6 +86,7 @@ export class StrictIsolation {
   /** Call when the agent stops together with its services. */
   async leave(): Promise<void> {
     this.follow(undefined);
+    this.close();
     await this.#updater.done;
   }
 
@@ -109,26 +121,38 @@ export class StrictIsolation {
   }
 
   async #load(row: SegmentsRow): Promise<void> {
-    const { agentId, runtimes } = this.#host;
+    const { agentId, runtimes, supervisor } = this.#host;
     this.#isPodman = await runtimes.container.engine.isPodman().catch(() => this.#isPodman);
-    const rules = strictRulesOf(row, { agentId, servesNames: this.#isPodman });
+    const apps = new Set(supervisor().assigned.map(({ workload }) => workload.app));
+    this.#segments = withFormer(
+      row.segments,
+      this.#segments.filter(({ app }) => apps.has(app)),
+    );
+    const rules = strictRulesOf(
+      { ...row, segments: this.#segments },
+      { agentId, servesNames: this.#isPodman },
+    );
     const body = rules.bodyAt(-2);
     this.#isInstalled = true;
-    const isSame = body === this.#loaded?.body;
+    const isSame = body === this.#body;
     if (!isSame || (await this.#readRefused(this.#plain)) === undefined) {
+      this.#body = undefined;
       await this.#replacePlain(`table inet ${this.#plain} {\n${body}\n}`);
     }
     const refused =
       isSame && this.#problem === undefined ? await this.#readRefused(this.#held.name) : undefined;
     if (refused === undefined) await this.#held.load(rules.bodyAt(-3));
     else runtimes.container.setRefusals(refusalsIn(refused, row, runtimes.container.addresses.book.networks));
-    this.#loaded = { ...rules, body };
+    this.#bridges = rules.bridges;
+    this.#body = body;
     this.#routes.update();
   }
 
   async #remove(): Promise<void> {
     if (!this.#isInstalled) return;
-    this.#loaded = undefined;
+    this.#bridges = new Set();
+    this.#body = undefined;
+    this.#segments = [];
     this.#host.runtimes.container.setRefusals(new Map());
     await this.#replacePlain('');
     this.#held.remove();

@@ -151,8 +151,8 @@ function ownKeysOf({ before, after }: RowChange): readonly NetworkKey[] {
       return [`node/${object.metadata.name}`];
     case 'Setting':
       if (object.metadata.name === proxySetting) return ['trust/proxies'];
-      if ([hostsSetting, isolationSetting].includes(object.metadata.name)) return [keptPortsKey];
-      if (object.metadata.name === isolationSetting) return [networksKey];
+      if (object.metadata.name === hostsSetting) return [keptPortsKey];
+      if (object.metadata.name === isolationSetting) return [keptPortsKey, networksKey];
       if (object.metadata.name === mountsSetting) return [networksKey]; // It decides which apps are privileged.
       return [...zoneKeys(before), ...zoneKeys(after)];
     default:
