@@ -77,7 +77,7 @@ export class HeldTable {
     if (!fs.existsSync(fifo)) await run(['mkfifo', '-m', '600', fifo], toolOptions());
     const [input, output] = [fs.openSync(fifo, 'r+'), fs.openSync(this.#pathOf('output'), 'a')];
     try {
-      const env = { ...toolOptions().env, HOME: this.#directory }; // It keeps a history there.
+      const env = { ...toolOptions().env, HOME: '/dev/null' }; // It would write a history there when it ends.
       spawn('nft', ['-i'], { cwd: this.#directory, env, stdio: [input, output, output], detached: true })
         .on('error', () => {}) // `load` times out.
         .unref();

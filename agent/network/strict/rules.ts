@@ -7,7 +7,8 @@
 // - No container reaches the loopback addresses, which engines open to bridges for their published ports.
 // - No container borrows the rights of a neighbour by using it as a router.
 //
-// They only ever refuse. The rules of the names (../names/rules.ts) lead an accepted connection to the proxy.
+// They only ever refuse. The rules of the names (../names/rules.ts) lead an accepted connection to the proxy, and change its source.
+// After a flush, it would reach any program of the node instead, so one from an internal segment must have that source.
 
 import { groupBy } from '../../../src/lib/group-by.ts';
 import type { SegmentsRow } from '../../../src/model/network/segment-schema.ts';
@@ -102,6 +103,10 @@ chain input {
   ct direction reply accept
   ${servesNames ? 'meta nfproto ipv4 fib daddr . iif type local meta l4proto { tcp, udp } th dport 53 accept' : ''}
   goto refuse
+}
+chain untranslated {
+  type filter hook input priority ${priority + 110}
+  iifname @sealed ip daddr ${routedRange} ip saddr != ${routedRange} drop
 }
 chain forward {
   type filter hook forward priority ${priority}

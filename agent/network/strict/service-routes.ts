@@ -1,9 +1,11 @@
 // Routes the addresses of services through the segment of a container that has also joined a network of the engine.
 //
 // Podman, and Docker before 28, may give that network the default route. The node would then not know the client, and refuse it.
+// The route is looked up each time, because Podman loses it when it restores its rules after a flush of the firewall.
 
 import { messageOf } from '../../../src/lib/errors.ts';
 import { routedRange } from '../../../src/model/network/service-address.ts';
+import { readOr } from '../../../src/platform/process/proc-files.ts';
 import { run } from '../../../src/platform/process/run.ts';
 import type { ModuleHost } from '../../module.ts';
 import { networkNameOf, networksOf } from '../../runtimes/containers/app-bridges.ts';
@@ -13,11 +15,15 @@ import { Updater } from '../updater.ts';
 
 type Host = Pick<ModuleHost, 'agentId' | 'runtimes' | 'supervisor' | 'log'>;
 
+/** The kernel writes the destination, `routedRange`, in its own byte order. */
+const hasRoute = (pid: number): boolean =>
+  /^\S+\t(000000F7|F7000000)\t/m.test(readOr(`/proc/${pid}/net/route`));
+
 export class ServiceRoutes {
   readonly #host: Host;
   readonly #updater = new Updater(() => this.#update());
-  /** The processes of the containers that have had their turn. */
-  #done = new Set<string>();
+  /** The processes of the containers for which it has failed. */
+  #failed = new Set<string>();
 
   constructor(host: Host) {
     this.#host = host;
@@ -30,26 +36,27 @@ export class ServiceRoutes {
   async #update(): Promise<void> {
     const { agentId, runtimes, supervisor, log } = this.#host;
     const { networks, addresses } = runtimes.container;
-    const done = new Set<string>();
+    const failed = new Set<string>();
     for (const { assigned, process } of supervisor().running) {
       const { service, workload, attachment } = assigned;
       if (workload.app === undefined || !networks.joinsAny(service)) continue;
+      if (hasRoute(process.pid) || runtimes.container.isRewired(assigned)) continue;
       const gateway = addresses.book.find(
         networkNameOf(agentId, networksOf(workload.app, attachment)[0]),
       )?.gateway;
       if (gateway === undefined) continue;
       const key = `${process.pid} ${process.startTime}`;
-      done.add(key);
-      if (this.#done.has(key)) continue;
       await inNetworkOf(process, ({ prefix, descriptors }) =>
         run([...prefix, 'ip', 'route', 'replace', routedRange, 'via', gateway], {
           ...toolOptions(),
           descriptors,
         }),
-      ).catch((error: unknown) =>
-        log({ service, error: messageOf(error) }, 'cannot route a container to the services'),
-      );
+      ).catch((error: unknown) => {
+        failed.add(key);
+        if (!this.#failed.has(key))
+          log({ service, error: messageOf(error) }, 'cannot route a container to the services');
+      });
     }
-    this.#done = done;
+    this.#failed = failed;
   }
 }
