@@ -70,6 +70,7 @@ export class AppLab {
         },
         variablesOf: (box) => [
           `CONTAINER_HOST=unix://${engines.get(box)?.socket}`,
+          `PATH=${[engines.get(box)?.wrapPodman?.() ?? [], process.env['PATH'] ?? []].flat().join(':')}`,
           ...(hasNames ? ['ORION_NAMES='] : []),
         ],
       });

@@ -20,6 +20,10 @@ export interface LabEngine {
   readonly socket: string;
   /** `podman ARGS` or `docker ARGS`. Throws if it fails. */
   cli(...args: readonly string[]): string;
+  /** Docker stops its containers meanwhile, and Podman does not. */
+  restart(): Promise<void>;
+  /** Only Podman. An agent restores its firewall rules with that program. */
+  wrapPodman?(): string;
   remove(): Promise<void>;
 }
 

@@ -103,6 +103,16 @@ export class TestEngine {
   /** The same, for tests that also run on Docker. */
   readonly cli = (...args: readonly string[]): string => this.podman(...args);
 
+  /** Returns a directory for PATH, in which `podman` uses this engine, as that of a real machine does. */
+  wrapPodman(): string {
+    const directory = join(this.directory, 'bin');
+    const variables = Object.entries(this.#environment).map(([name, value]) => `${name}=${value}`);
+    const words = ['env', ...variables, ...this.#command].map((word) => `'${word}'`);
+    mkdirSync(directory);
+    writeFileSync(join(directory, 'podman'), `#!/bin/sh\nexec ${words.join(' ')} "$@"\n`, { mode: 0o755 });
+    return directory;
+  }
+
   /** Builds `name` from the test image and further lines of a Dockerfile. */
   build(name: string, ...lines: readonly string[]): void {
     const context = mkdtempSync(join(this.directory, 'build-'));
@@ -134,6 +144,11 @@ export class TestEngine {
   /** The engine goes; its containers stay. */
   async stop(): Promise<void> {
     await this.#close();
+  }
+
+  async restart(): Promise<void> {
+    await this.stop();
+    await this.serve();
   }
 
   async remove(): Promise<void> {
