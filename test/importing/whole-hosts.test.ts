@@ -186,7 +186,9 @@ describe('options of bind mounts', () => {
 
   test.each(earlier)('otherwise they are left out, also after an upgrade (%#)', (cluster) => {
     const app = appIn(cluster);
-    expect([levelOfApp(app), privilegeOf(app.service('web'), permitted)]).toEqual([4, undefined]);
+    const spec = app.service('web');
+    expect([unsupportedFields(spec, olderAgent), privilegeOf(spec, permitted)]).toEqual([[], undefined]);
+    expect(levelOfApp(app)).toBe(spec.reachable === undefined ? 4 : 5);
     expect(app.summary.join()).toContain('Left out: volumes.');
     expect(appIn(clusterWith(app)).service('web')).toEqual(app.service('web'));
   });
