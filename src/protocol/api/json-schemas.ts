@@ -26,8 +26,8 @@ import {
 import { appListSchema, appViewSchema } from './apps.ts';
 import { archiveCopiesSchema, archiveListSchema, archiveStatusSchema } from './archives.ts';
 import { repositoryPlanSchema } from './deploy.ts';
-import { isolationSchema } from './isolation.ts';
 import { ejectionSchema } from './ejection.ts';
+import { isolationSchema } from './isolation.ts';
 import {
   inviteResponseSchema,
   joinResponseSchema,
