@@ -10,6 +10,7 @@
 //     finished.
 // S5. An exit notification may arrive after the next process has started. It applies only to its own process.
 // S6. A program with `restart: never` runs at most once, even if it was stopped or its exit status is unknown.
+//     Only a change of its networks starts a running one again, as Compose would.
 // S7. A serving replica is reported as stopping before it is signalled, so clients and proxies have `leaveMs` to switch to
 //     others. The supervisor extends that time while requests are open (draining.ts).
 // S8. A replica that fails its liveness check is stopped normally, and then counts as crashed.

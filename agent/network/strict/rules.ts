@@ -53,27 +53,19 @@ export function strictRulesOf(
       if ((closedAt.get(address) ?? []).every((one) => reached.has(one)))
         allowed.push(`"${own}" . ${address}`);
   }
+  const [all, sealedOnes] = [[...bridges].map(quoted), [...sealed].map(quoted)];
+  const pairs = all.map((one) => `${one} . ${one}`);
   const sets = [
-    setOf(
-      'bridges',
-      'ifname',
-      [...bridges].map((one) => `"${one}"`),
-    ),
-    setOf(
-      'within',
-      'ifname . ifname',
-      [...bridges].map((one) => `"${one}" . "${one}"`),
-    ),
-    setOf(
-      'sealed',
-      'ifname',
-      [...sealed].map((one) => `"${one}"`),
-    ),
+    setOf('bridges', 'ifname', all),
+    setOf('within', 'ifname . ifname', pairs),
+    setOf('sealed', 'ifname', sealedOnes),
     setOf('closed', 'ipv4_addr', closed.map(routedAddressOf)),
     setOf('allowed', 'ifname . ipv4_addr', allowed),
   ];
   return { bridges, bodyAt: (priority) => `${sets.join('\n')}\n${chainsAt(priority, servesNames)}` };
 }
+
+const quoted = (bridge: string): string => `"${bridge}"`;
 
 const setOf = (name: string, type: string, elements: readonly string[]): string =>
   `set ${name} { type ${type}; ${elements.length > 0 ? `elements = { ${[...new Set(elements)].join(',\n')} };` : ''} }`;
