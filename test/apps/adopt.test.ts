@@ -242,7 +242,7 @@ describe.skipIf(!canRunApps)('orion adopt', () => {
       onTestFinished(registry.close);
       const name = `${registry.address}/own:1`;
       cli('import', '-c', 'ENV PATH=/bin', files, name);
-      const directory = await up('own', { web: { ...serving(8107), image: name } });
+      const directory = await up('own', { web: { ...serving(8119), image: name } });
       const { stderr } = await attempt('adopt', '--yes', directory);
       expect(stderr).toContain(`storing the image ${name}`);
       const ejected = join(lab.directory, 'own-ejected');
@@ -252,7 +252,7 @@ describe.skipIf(!canRunApps)('orion adopt', () => {
       expect(execFileSync('tar', ['-tf', archive, ...Layers]).toString()).not.toBe('');
       const words = wordsOf(composeProgram ?? '', 'up', '--wait');
       expect(await lab.node.box.run('env', ['-C', ejected, ...words])).toMatchObject({ exitCode: 0 });
-      expect(await rowsAt(8107)).toBe('own');
+      expect(await rowsAt(8119)).toBe('own');
     });
   });
 
