@@ -26,9 +26,12 @@ export async function forwardPort(box: Box, address: string): Promise<void> {
   ).listen(path);
   const [program, ...args] = [...box.prefix, process.execPath, '-e', script, port, path];
   const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'inherit'] });
-  onTestFinished(() => {
+  const exited = once(child, 'exit');
+  onTestFinished(async () => {
     child.kill();
     server.close();
+    await exited; // The next test listens on the same port.
   });
-  await once(child.stdout, 'data');
+  const listens = await Promise.race([once(child.stdout, 'data').then(() => true), exited.then(() => false)]);
+  if (!listens) throw new Error(`cannot listen on ${address} in ${box.name}`);
 }
