@@ -1,4 +1,4 @@
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { Machine } from '../../agent/fingerprint/machine.ts';
 import { Logs } from '../../agent/logs/logs.ts';
 import { Records } from '../../agent/replicas/records.ts';
@@ -25,7 +25,8 @@ export function runtimeOptions(directory: string): RuntimeOptions {
     runFileOf: (assignmentId) => records.runFileOf(assignmentId),
     eventLoops: new EventLoops('an-agent', directory),
     cgroups: new Cgroups('an-agent'),
-    secrets: new SecretOpening('an-agent', directory),
+    // The id names a directory in /dev/shm. Any starting agent removes that once the agent's directory is gone, so tests must not share it.
+    secrets: new SecretOpening(basename(directory), directory),
     machine: new Machine(join(directory, 'programs')),
   };
 }
