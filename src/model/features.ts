@@ -25,6 +25,7 @@ export { queueModel } from '../features/queues/schema.ts';
 export { rehearsalModel } from '../features/rehearsals/schema.ts';
 export { releaseModel } from '../features/releases/schema.ts';
 export { stateBackupModel } from '../features/state-backups/schema.ts';
+export { takeoverModel } from '../features/takeovers/schema.ts';
 export { updateModel } from '../features/updates/schema.ts';
 export { upgradeModel } from '../features/upgrades/schema.ts';
 export { volumeModel } from '../features/volumes/schema.ts';

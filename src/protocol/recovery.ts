@@ -44,6 +44,8 @@ export interface RecoverOptions {
   readonly dataDir: string;
   /** False: report without changing anything. */
   readonly apply: boolean;
+  /** Makes it a takeover: the nodes that are given up. */
+  readonly lost?: readonly string[] | undefined;
 }
 
 /** What an operator needs to choose among several data directories. */

@@ -3,6 +3,7 @@
 // Private keys are stored only in sealed form (src/platform/pki/sealing.ts). A backup is therefore complete, but can be
 // opened only with the credentials of a peer or the recovery key.
 
+import type { TakeoverRow } from '../takeover.ts';
 import type { EndedSessionsRow } from './sessions.ts';
 
 /** Text that only its recipients can open. */
@@ -133,7 +134,13 @@ export interface SealedSecret {
 
 export type SealedSecretRow = SealedSecret & { readonly kind: 'SealedSecret' };
 
-export type SecurityRecord = SecurityRow | CredentialRow | InviteRow | SealedSecretRow | EndedSessionsRow;
+export type SecurityRecord =
+  | SecurityRow
+  | CredentialRow
+  | InviteRow
+  | SealedSecretRow
+  | EndedSessionsRow
+  | TakeoverRow;
 
 /** The details that a machine submitted, and the certificate that it received. */
 export type JoinedMachine = Omit<CredentialRow, 'kind' | 'since'> & {

@@ -20,6 +20,7 @@ import { bootstrapFrom } from './begin.ts';
 import { keepingOwner } from './owner.ts';
 import { replay } from './replay.ts';
 import { inspectSurvivor } from './survivor.ts';
+import { recordTakeover } from './takeover-record.ts';
 
 /**
  * Inspects the directory of a stopped peer and, with `apply`, makes it the only voter of its cluster. Throws
@@ -48,7 +49,7 @@ async function recoverDirectory(options: RecoverOptions): Promise<Recovery> {
     if (storage.state.snapshot === undefined) await flushNothing(storage, genesis);
     const source = await storage.state.openSnapshot();
     try {
-      const { index } = await bootstrapFrom(storage, {
+      const base = await bootstrapFrom(storage, {
         genesis,
         voter: { storeId: identity.storeId, peerId, api: listed.api, raft: listed.raft },
         removed: removedBy(restored, genesis, identity.storeId),
@@ -63,7 +64,12 @@ async function recoverDirectory(options: RecoverOptions): Promise<Recovery> {
           },
         },
       });
-      return { found, begun: { index, epoch } };
+      if (options.lost !== undefined) {
+        const members = membersOf(newestConfiguration(restored, genesis));
+        const formers = [...config.peers, ...members.map(({ peerId: id, api }) => ({ id, api }))];
+        await recordTakeover(storage, base, { ...options, lost: options.lost, api: listed.api, formers });
+      }
+      return { found, begun: { index: base.index, epoch } };
     } finally {
       await source.close();
     }

@@ -86,6 +86,7 @@ export function* contentsInSteps(rows: Iterable<Row>): Generator<undefined, Cont
       case 'EndedSessions':
       case 'Invite':
       case 'SealedSecret':
+      case 'Takeover':
         security.push(row);
         break;
       default:

@@ -24,6 +24,7 @@ export { queueState } from '../../features/queues/apply.ts';
 export { rehearsalState } from '../../features/rehearsals/apply.ts';
 export { releaseState } from '../../features/releases/apply.ts';
 export { stateBackupState } from '../../features/state-backups/apply.ts';
+export { takeoverState } from '../../features/takeovers/apply.ts';
 export { updateState } from '../../features/updates/apply.ts';
 export { upgradeState } from '../../features/upgrades/apply.ts';
 export { volumeState } from '../../features/volumes/apply.ts';

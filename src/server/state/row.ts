@@ -78,6 +78,8 @@ export const levelKey = rowKey('level', 'active');
 /** The key of the cluster's security row. The row does not exist in an insecure cluster. */
 export const securityKey = rowKey('security', 'cluster');
 
+export const takeoverKey = rowKey('security', 'takeover');
+
 export const messageKey = ({ queue, id }: MessageKey): RowKey => rowKey('message', `${queue}/${id}`);
 
 /** The key under which a row is stored and digested. */
@@ -97,6 +99,8 @@ export function keyOf(row: Exclude<Row, BundleRow> | Pick<BundleRow, 'kind' | 'f
       return levelKey;
     case 'Security':
       return securityKey;
+    case 'Takeover':
+      return takeoverKey;
     case 'Credential':
       return rowKey('credential', `${row.role}/${row.name}`);
     case 'EndedSessions':

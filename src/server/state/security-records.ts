@@ -9,7 +9,8 @@ import type {
   SecurityRow,
 } from '../../model/security/security.ts';
 import type { EndedSessionsRow } from '../../model/security/sessions.ts';
-import { byCodeUnits, keyOf, type RowKey, rowKey, type RowWrite, securityKey } from './row.ts';
+import type { TakeoverRow } from '../../model/takeover.ts';
+import { byCodeUnits, keyOf, type RowKey, rowKey, type RowWrite, securityKey, takeoverKey } from './row.ts';
 import { same } from './same.ts';
 import type { SecurityView } from './view.ts';
 
@@ -22,6 +23,10 @@ export class SecurityRecords implements SecurityView {
 
   get cluster(): SecurityRow | undefined {
     return this.#rows.get(securityKey) as SecurityRow | undefined;
+  }
+
+  get takeover(): TakeoverRow | undefined {
+    return this.#rows.get(takeoverKey) as TakeoverRow | undefined;
   }
 
   credential(role: MachineRole, name: string): CredentialRow | undefined {

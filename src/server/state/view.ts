@@ -13,6 +13,7 @@ import type {
   SecurityRow,
 } from '../../model/security/security.ts';
 import type { EndedSessionsRow } from '../../model/security/sessions.ts';
+import type { TakeoverRow } from '../../model/takeover.ts';
 import type { ObjectRow } from './row.ts';
 
 /** A read-only table. Iteration is ordered by name in code units. */
@@ -26,6 +27,7 @@ export interface TableView<T extends ObjectRow> {
 export interface SecurityView {
   /** Undefined in an insecure cluster. */
   readonly cluster: SecurityRow | undefined;
+  readonly takeover: TakeoverRow | undefined;
   /** Undefined for a machine that does not belong to the cluster. */
   credential(role: MachineRole, name: string): CredentialRow | undefined;
   credentials(): readonly CredentialRow[];

@@ -58,6 +58,7 @@ class RedactedView implements View {
         authorityKey: hiddenText,
         secrets: cluster.secrets.map(({ generation }) => ({ generation, sealed: {} })),
       },
+      takeover: security.takeover,
       credential: (role, name) => security.credential(role, name),
       credentials: () => security.credentials(),
       invite: () => undefined,
