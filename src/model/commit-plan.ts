@@ -8,7 +8,7 @@ import { definingFilesSchema } from './defining-files.ts';
 import { nameSchema } from './name-schema.ts';
 import { servicePorts } from './network/published-ports.ts';
 import { stackFactsOf, stackFactsSchema, type StackSource } from './network/stack-facts.ts';
-import { type Node, serviceSchema, type Setting } from './objects.ts';
+import { serviceSchema, type Setting } from './objects.ts';
 import { mayHaveEngine } from './scheduling/node.ts';
 import { sourceSchema } from './services/source-schema.ts';
 
@@ -105,7 +105,6 @@ export function clusterFactsOf(
   app: string,
   cluster: DataSources & {
     readonly isSecure: boolean;
-    readonly nodes?: readonly Node[];
     readonly settings: readonly Setting[];
     readonly stacks?: StackSource | undefined;
   },

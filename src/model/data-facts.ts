@@ -4,10 +4,11 @@
 import { z } from 'zod';
 import { appNameOf } from './apps.ts';
 import { importLabel } from './metadata.ts';
-import type { Service, Volume } from './objects.ts';
+import type { Node, Service, Volume } from './objects.ts';
 import { activeBindings, keptVolumesOf } from './services/binding.ts';
 import { hasOneReplica } from './services/image-volumes.ts';
 import { volumeNamesOf } from './services/volumes.ts';
+import { isSmallCluster, tolerantVoters } from './small-cluster.ts';
 import { adoptedLabel, protectLabel } from './volumes/conversion.ts';
 import { failsOverByItself } from './volumes/policy.ts';
 
@@ -74,6 +75,8 @@ const volumeFactsSchema = z.object({
 export const dataFactsSchema = z.object({
   /** The cluster keeps its quorum after the loss of any one machine. */
   keepsQuorum: z.boolean(),
+  /** It has yet to reach three voters, and suspends automatic failover until then. */
+  isSmall: z.literal(true).optional(),
   /** Release 0.4.0 sends none. */
   level: z.int().optional(),
   services: z.array(serviceFactsSchema),
@@ -87,6 +90,8 @@ export type VolumeFacts = z.infer<typeof volumeFactsSchema>;
 export interface DataSources {
   readonly level: number;
   readonly voters: number;
+  readonly peers?: number;
+  readonly nodes?: readonly Node[];
   readonly services: readonly Service[];
   readonly volumes: readonly Volume[];
 }
@@ -96,20 +101,22 @@ export const clusterSizeOf = (
   cluster:
     | { readonly level?: { readonly active: number }; readonly peers: readonly { readonly voter: boolean }[] }
     | undefined,
-): Pick<DataSources, 'level' | 'voters'> => ({
+): Pick<DataSources, 'level' | 'voters' | 'peers'> => ({
   level: cluster?.level?.active ?? 1,
   voters: cluster?.peers.filter(({ voter }) => voter).length ?? 0,
+  peers: cluster?.peers.length ?? 0,
 });
 
 /** `app`: only the services of this one are listed. */
 export function dataFactsOf(
-  { level, voters, services, volumes }: DataSources,
+  { level, voters, peers = voters, nodes = [], services, volumes }: DataSources,
   app?: string,
 ): DataFacts | undefined {
   if (level < dataLevel) return undefined;
   const imported = new Set(services.filter(({ metadata }) => importLabel in metadata.labels).map(appNameOf));
   return {
-    keepsQuorum: voters >= 3,
+    keepsQuorum: voters >= tolerantVoters,
+    ...(level >= 5 && isSmallCluster({ voters, peers, nodes: nodes.length }) && { isSmall: true }),
     level,
     services: services.filter((one) => app === undefined || appNameOf(one) === app).map(serviceFactsOf),
     volumes: volumes.map((one) => volumeFactsOf(one, imported)),

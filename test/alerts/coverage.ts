@@ -185,7 +185,7 @@ export const coverage: readonly Entry[] = [
      Node.address Node.capacity Node.allocated Node.runtimes Node.git Node.runtimeVersions Node.arch Node.disks
      Node.devices Node.paths.path Node.paths.remote Node.capabilities Node.labels Node.defaultTrust Node.returnedAt
      Node.leftUpdates Volume.leftUpdates
-     Node.leftData Node.deletedVolumes Node.places.name Node.places.id Node.places.recordedIn Node.places.isGivenUp
+     Node.leftData Node.deletedVolumes Node.places.name Node.places.id Node.places.recordedIn Node.places.isGivenUp Node.places.isReinstalled
      Node.isStrict Node.files Node.resumable Node.engineNetworks Node.proxy.port Node.proxy.dns Node.proxy.routePorts
      Assignment.sequence Assignment.pid Assignment.startedAt Assignment.finishedAt Assignment.ports Assignment.exitCode
      Assignment.preparation Assignment.image Assignment.exposed Assignment.data Assignment.progressAt Assignment.readySince
@@ -211,7 +211,7 @@ export const coverage: readonly Entry[] = [
      Backup.isNewest Backup.copies.kind Backup.copies.name Backup.copies.location Backup.copies.bytes
      Upgrade.done Upgrade.current
      Volume.node Volume.epoch Volume.usedBy Volume.abandonedEpoch Volume.fromImage Volume.origin Volume.original
-     Volume.fence Volume.confirmedIn Volume.announced Volume.backup Volume.test Volume.asOf Volume.sizeBytes
+     Volume.fence Volume.failoverSuspended Volume.confirmedIn Volume.announced Volume.backup Volume.test Volume.asOf Volume.sizeBytes
      Volume.bytesPerDay Volume.pause Volume.groupedWith Volume.disk Volume.losesNothing Volume.needsAdmin
      Volume.displacedFrom Volume.versionCheckedIn Volume.otherVersion Service.needsSync Job.needsSync Service.resumesOn Job.stopped`,
   ),

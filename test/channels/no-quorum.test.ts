@@ -14,16 +14,23 @@ const log = (): void => undefined;
 let world: ChannelWorld;
 let directory: string;
 let linked: readonly string[];
+let voters: readonly string[];
 
 beforeEach(async () => {
   world = new ChannelWorld({ name: 'a', webhook: url }, { name: 'alive', heartbeat: url });
   directory = await tempDirectory();
   linked = ['p2', 'p4'];
+  voters = all;
 });
 
 function start(id: string, { hadLeader = true, file = id } = {}): QuorumWatch {
   const peers = (): unknown =>
-    all.map((one) => ({ id: one, voter: true, role: linked.includes(one) ? 'follower' : 'unknown' }));
+    all.map((one) => ({
+      id: one,
+      voter: voters.includes(one),
+      role: voters.includes(one) ? (linked.includes(one) ? 'follower' : 'unknown') : 'learner',
+      level: linked.includes(one) ? 5 : null,
+    }));
   return new QuorumWatch({
     ...world.options,
     id,
@@ -94,4 +101,24 @@ test.each(['damaged', 'damaged/unwritable'])('it is sent once although its file 
   writeFileSync(join(directory, 'damaged'), '[{');
   await world.pass(130, start('p2', { file }));
   expect(world.received).toEqual(['a: firing p2']);
+});
+
+test('without a voter, the first connected learner names it and the takeover, and reports its return', async () => {
+  world.lab.raiseLevel(5);
+  voters = ['p1'];
+  const watches = [start('p2'), start('p4')];
+  await world.pass(200, ...watches);
+  expect(world.received).toEqual(['a: firing p2']);
+  expect(incidentFile(join(directory, 'p2'), log).load()[0]?.summary).toMatch(
+    /Unreachable: p1\..*orion cluster takeover/,
+  );
+  linked = all;
+  await world.pass(10, ...watches);
+  expect(world.received).toEqual(['a: firing p2', 'a: resolved p2']);
+});
+
+test('a learner leaves it to a voter that it reaches', async () => {
+  voters = ['p3', 'p4', 'p5'];
+  await world.pass(200, start('p2'), start('p4'));
+  expect(world.received).toEqual(['a: firing p4']);
 });

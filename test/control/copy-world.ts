@@ -15,6 +15,7 @@ import type { Volume } from '../../src/model/objects.ts';
 import type { VolumeEpoch } from '../../src/model/services/volume-schema.ts';
 import type { FailoverBody } from '../../src/model/volumes/copy-commands.ts';
 import type { GroupOrder, VolumeState } from '../../src/protocol/agent/volume-orders.ts';
+import type { PeerView } from '../../src/protocol/api/api.ts';
 import { hashOfRows, rowsOf } from '../state/lab.ts';
 import { appText, type Members } from './app-world.ts';
 import { DataWorld, nodes } from './data-world.ts';
@@ -44,8 +45,11 @@ export class CopyWorld extends DataWorld {
   readonly states = new VolumeStates({ monotonicMs: () => this.now, wallMs: () => this.lab.time });
   readonly facts = { view: this.lab.state, states: this.states, memory: this.memory };
   readonly spareBytes = new Map<string, number>();
+  /** The members of the cluster, as the controller of volumes sees them. */
+  peers: readonly PeerView[] = [];
   readonly #controller = new VolumeController({
     ...this.facts,
+    peers: () => this.peers,
     propose: (term, body) => this.propose(term, body),
     spareBytesOf: (node) => this.spareBytes.get(node),
     nowMs: () => this.now,

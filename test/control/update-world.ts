@@ -142,6 +142,7 @@ export class UpdateWorld extends OperationWorld {
     addMirrors(world);
     world.#volumes = new VolumeController({
       ...world.#parts,
+      peers: () => [],
       spareBytesOf: () => undefined,
       nowMs: () => world.now,
     });

@@ -492,6 +492,23 @@ describe('x-orion', () => {
     expect(suggestion('mongo-express', [node, node])).toBeUndefined();
   });
 
+  test('a small cluster gets the wish for failover with the protection, but not for an app of 0.4.0 without --protect', () => {
+    const failoverOf = (extension: object, services: ServiceFacts[], isAsked: boolean): unknown =>
+      started(
+        withExtension(extension),
+        { keepsQuorum: false, isSmall: true, level: 5, services },
+        { isAsked },
+      ).manifest.sections?.volumes?.[0]?.failover;
+    const protectedOne = (isAutomatic: boolean): ServiceFacts[] => [
+      serviceFacts({ isProtected: true, imageVolumes: { isAutomatic } }),
+    ];
+    expect(failoverOf({ protect: true }, [], false)).toEqual(expect.any(Object));
+    expect(failoverOf({ failover: 'manual' }, [], true)).toBe('manual');
+    expect(failoverOf({}, protectedOne(true), false)).toEqual(expect.any(Object));
+    expect(failoverOf({}, protectedOne(false), false)).toBeUndefined();
+    expect(failoverOf({}, protectedOne(false), true)).toEqual(expect.any(Object));
+  });
+
   test('decides over the failover that --protect would set', () => {
     const failoverOf = (extension: object): unknown =>
       started(withExtension(extension), {}, { isAsked: true, isAutomatic: true }).manifest.sections

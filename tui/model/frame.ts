@@ -102,7 +102,10 @@ function voters({
   if (have === null) return span(`${voters} voters, ${need} needed`, 'warn');
   const spare = have - need;
   if (spare < 0) return span(`${have}/${voters} voters, ${-spare} missing`, 'bad');
-  return span(`${have}/${voters} voters, can lose ${spare}`, spare === 0 ? 'warn' : 'good');
+  return span(
+    `${have}/${voters} voters, can lose ${spare}`,
+    spare > 0 ? 'good' : voters === 1 ? 'plain' : 'warn',
+  );
 }
 
 function titleLine({ view, path, count, filter, note, glyphs }: FrameFacts, width: number): Line {

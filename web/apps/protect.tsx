@@ -14,7 +14,7 @@ import { clusterSizeOf, dataFactsOf } from '../../src/model/data-facts.ts';
 import { asService } from '../../src/model/jobs/jobs.ts';
 import type { Converted } from '../../src/model/volumes/conversion-schema.ts';
 import { automaticFailover } from '../../src/model/volumes/policy.ts';
-import { blocksFailover } from '../../src/views/apps/survival.ts';
+import { blockerAmong } from '../../src/views/apps/survival.ts';
 import { send, write } from '../../src/views/model/questions.ts';
 import { valueOf } from '../../src/views/model/response.ts';
 import { formatBytes, printable } from '../../src/views/text.ts';
@@ -131,7 +131,7 @@ async function finish(
   volumes: readonly Converted[],
 ): Promise<string> {
   for (const { volume } of volumes) await own.volume(volume).wait({ id, kind: 'import' }, {});
-  const obstacle = (await own.app(name)).status.obstacles.find(blocksFailover);
+  const obstacle = blockerAmong((await own.app(name)).status.obstacles);
   if (obstacle !== undefined)
     throw new Error(
       `${volumes.length > 0 ? 'the data is in volumes, but ' : ''}it cannot fail over: ${obstacle.message}`,

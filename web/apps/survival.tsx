@@ -5,7 +5,8 @@ import type { AppMembers } from '../../src/model/apps.ts';
 import { lacksFailoverSetting } from '../../src/model/volumes/policy.ts';
 import type { AppView, Obstacle } from '../../src/protocol/api/apps.ts';
 import { rehearsalHead, rehearsalTones } from '../../src/views/apps/rehearsal.ts';
-import { blocksFailover, survivalLine, survivalVerdict } from '../../src/views/apps/survival.ts';
+import { survivalLine } from '../../src/views/apps/survival-line.ts';
+import { blockerAmong, survivalVerdict } from '../../src/views/apps/survival.ts';
 import { activityText } from '../../src/views/explain/volume-text.ts';
 import { store } from '../live/store.ts';
 import { may } from '../session/session.ts';
@@ -38,7 +39,7 @@ export function Survival({
   const filled = volumes.find(({ status }) => status.operation?.conversion?.app === app.name);
   const converts = obstacles.some(isUncopied) && app.services.some(({ spec }) => spec.app !== undefined);
   const isOnlyManual =
-    !obstacles.some(blocksFailover) &&
+    blockerAmong(obstacles) === undefined &&
     obstacles.some(({ kind }) => kind === 'manual-failover') &&
     volumes.some(({ metadata, spec }) => metadata.owner === app.name && lacksFailoverSetting(spec));
   const isOffered = converts ? may('admin') : isOnlyManual && may('developer');
@@ -48,7 +49,7 @@ export function Survival({
   return (
     <Panel title={title}>
       <p class={`strong ${tone}`}>
-        <Icon name={tone === 'good' ? 'check' : 'alert'} /> {text}
+        <Icon name={tone === 'warn' || tone === 'bad' ? 'alert' : 'check'} /> {text}
       </p>
       {obstacles.length === 0 && (
         <p class="dim">{withCode(`It${survivalLine(view).slice(app.name.length)}`)}</p>

@@ -18,6 +18,8 @@ interface Step {
   readonly text: string;
   /** A form, or a command line. Absent: the step is done. */
   readonly next?: Command | string;
+  /** A cluster of one or two machines is complete without it. */
+  readonly isOptional?: boolean;
 }
 
 /** Not every cluster can take each step: rented servers have no shared address. */
@@ -36,17 +38,19 @@ function voterStep({ cluster }: World, isSecure: boolean): Step {
     return { text: 'The new peers vote once they have caught up.', next: 'orion cluster status' };
   if (!isSecure) return secureFirst;
   return {
-    text: `Add ${plural(missing, 'more machine')}. This prints the line to run on the next one:`,
+    text: `Optional: ${missing > 1 ? 'a second machine adds copies, and ' : ''}a third, or a witness (--witness), adds automatic failover. This prints the line to run on it:`,
     next: 'orion cluster invite --install',
+    isOptional: true,
   };
 }
 
-function addressStep({ objects }: World): Step {
+function addressStep({ objects, nodes }: World): Step {
   const [shared] = objects.Address.values();
   if (shared === undefined)
     return {
       text: 'One IP address for your router, which follows a healthy machine.',
       next: setupCommands.address,
+      isOptional: nodes.size === 1,
     };
   const { spec, status } = shared;
   if (status.state === 'active') return { text: `${spec.address} is on ${status.holder}.` };
@@ -90,7 +94,8 @@ export function Checklist(): VNode | null {
   const isFolded = useSignal(checklist) === 'folded';
   const all = Object.entries(steps).map(([title, step]) => [title, step(world, isLocked)] as const);
   const done = all.filter(([, { next }]) => next === undefined).length;
-  if (world.cluster === undefined || done === all.length || !may('admin')) return null;
+  const isComplete = all.every(([, { next, isOptional }]) => next === undefined || isOptional);
+  if (world.cluster === undefined || isComplete || !may('admin')) return null;
   const progress = (
     <span class="row small dim">
       {done} of {all.length} done

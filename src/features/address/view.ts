@@ -46,9 +46,9 @@ export const addressView: KindView<SharedAddress> = {
     ];
   },
   actions: [{ ...deleteAction('Address', () => 'clients of the address lose the cluster'), role: 'admin' }],
-  problem: (address) => {
+  problem: (address, { nodes }) => {
     const { state, standby } = address.status;
-    if (state === 'active' && standby.length > 0) return undefined;
+    if (state === 'active' && (standby.length > 0 || nodes.size === 1)) return undefined;
     const tone = state === 'active' ? 'warn' : 'bad';
     const summary = state === 'active' ? 'no other node can take over' : 'no node holds it';
     return { tone, state: [span(state, tone)], why: [summary, ...problemsOf(address)].join('; ') };

@@ -37,7 +37,7 @@ function findingsOf(facts: Facts, volume: Volume): readonly Finding[] {
     warnings = [],
   } = withLiveStatus(volume, facts).status;
   const nodes = [node, ...holders];
-  // On a single machine, that warning is no news. Elsewhere it has `volume-no-holder`.
+  // That warning has `volume-no-holder`.
   const shown = warnings.filter((one) => one !== noHolderWarning).map((one) => one.split('\n', 1)[0]);
   if (shown.length === 0) {
     const isKnown = nodes.every((one) => facts.states.current.has(one) || !isNodeReady(facts.view, one));

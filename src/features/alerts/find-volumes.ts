@@ -6,7 +6,7 @@ import { overdueWarning, scheduledKinds } from '../../model/volumes/backups.ts';
 import { mirrorLimits } from '../../model/volumes/mirrors.ts';
 import { holderDiskHint } from '../../model/volumes/places.ts';
 import { policyOf, uncopiedHint } from '../../model/volumes/policy.ts';
-import { isCopied } from '../volumes/control/copies.ts';
+import { expectsHolder, isCopied } from '../volumes/control/copies.ts';
 import { groupIn } from '../volumes/control/groups.ts';
 import { overdueSecondsOf } from '../volumes/control/live-status.ts';
 import { fullText, gapText, mirrorGapOf, usedPercentOf } from '../volumes/control/mirror-status.ts';
@@ -51,15 +51,13 @@ function oldCopy(facts: Facts, volume: Volume): Finding | undefined {
   return holders.every((one) => states.current.has(one)) ? undefined : { kind: 'unknown', ...about };
 }
 
-/** On a single machine the default of one copy cannot be met. That is no news, unless the volume has had a holder. */
 function unheldVolume({ view }: Facts, volume: Volume): Finding | undefined {
   const { spec, status } = volume;
   const { name } = volume.metadata;
-  const { node = '', holders = [], hadHolder = false } = status;
+  const { node = '', holders = [] } = status;
   const { copies } = policyOf(spec);
-  const isExpected = view.nodes.size > 1 || hadHolder || spec.copies !== undefined;
   const count = holders.filter((holder) => view.nodes.get(holder) !== undefined).length;
-  if (view.level < 4 || !isExpected || count >= copies) return undefined;
+  if (view.level < 4 || !expectsHolder(volume, view) || count >= copies) return undefined;
   const hint = holderDiskHint(groupIn(view, volume).volumes, view.nodes.values());
   const about = { alert: 'volume-no-holder', subject: name };
   if (!isNodeReady(view, node)) return { kind: 'unknown', ...about };

@@ -1,7 +1,8 @@
 // On every peer: the alert "no-quorum", which cannot go through the log.
 //
-// Of the voters that reach each other, only the first by name counts the time without a quorum. So one of them sends, and the next
-// takes over if that one stays away. The peer counts ticks, so a pause of its process does not look like an outage.
+// Of the peers that reach each other, only the first counts the time without a quorum: voters by name, and then learners, such as the
+// second of two machines. So one of them sends, and the next takes over if that one stays away. The peer counts ticks, so a pause of its
+// process does not look like an outage.
 
 import type { Log } from '../../lib/log.ts';
 import {
@@ -18,6 +19,9 @@ import { Delivery, type DeliveryOptions } from './delivery.ts';
 import { quorumLimits } from './limits.ts';
 
 const alert = 'no-quorum';
+
+const takeoverHint = (missing: readonly string[]): string =>
+  ` If ${missing.length === 1 ? 'that machine stays' : 'those machines stay'} off, run \`orion cluster takeover\` on a surviving one.`;
 
 /** Keeps the incidents across restarts, so that the peer neither repeats a message nor forgets its resolution. */
 export interface IncidentStore {
@@ -71,22 +75,27 @@ export class QuorumWatch {
   }
 
   #onProblem(problem: string): void {
-    const { id, peer, clock } = this.#options;
+    const { id, peer, view, clock } = this.#options;
     this.#upMs = 0;
-    const voters = peer.cluster().peers.filter(({ voter }) => voter);
-    if (this.#incidents.some(isOpen) || voters.find(({ role }) => role !== 'unknown')?.id !== id) return;
+    const { peers } = peer.cluster();
+    const voters = peers.filter(({ voter }) => voter);
+    // The role of a learner does not show whether it is connected, but its level does.
+    const sender = voters.find(({ role }) => role !== 'unknown') ?? peers.find(({ level }) => level !== null);
+    if (this.#incidents.some(isOpen) || sender?.id !== id) return;
     this.#downMs += quorumLimits.tickMs;
     const isBooting = peer.freshness().lastContactMs === undefined;
     if (this.#downMs < (isBooting ? quorumLimits.bootMs : quorumLimits.fireMs) || this.#isSilenced()) return;
     const missing = voters.filter(({ role }) => role === 'unknown').map((one) => one.id);
     const unreachable = missing.length === 0 ? '' : ` Unreachable: ${missing.join(', ')}.`;
+    const isMajorityMissing = view.level >= 5 && missing.length * 2 >= voters.length;
+    const hint = isMajorityMissing ? takeoverHint(missing) : '';
     const sinceMs = clock.wallMs() - this.#downMs;
     const incident: Incident = {
       id: `${alert}-${id}-${sinceMs}`,
       subject: id,
       state: 'firing',
       severity: 'critical',
-      summary: `${id} has no quorum (${problem}).${unreachable} Deployments, failovers and other alerts need a quorum.`,
+      summary: `${id} has no quorum (${problem}).${unreachable} Deployments, failovers and other alerts need a quorum.${hint}`,
       since: new Date(sinceMs).toISOString(),
     };
     this.#store([...this.#incidents, incident].slice(-quorumLimits.incidentsMax));

@@ -42,10 +42,9 @@ export function beginCommand(
   peer: Pick<ControlPlane, 'view' | 'cluster'>,
   reason: Backup['spec']['reason'],
 ): CommandOf<'stateBackup.begin'> {
-  const voters = peer
-    .cluster()
-    .peers.flatMap(({ id, voter }) => (voter ? [id] : []))
-    .toSorted();
+  const { peers } = peer.cluster();
+  // The second of two machines does not vote, but is the only other place.
+  const voters = peers.flatMap(({ id, voter }) => (voter || peers.length === 2 ? [id] : [])).toSorted();
   const { view } = peer;
   const definitions = view.level >= 5 && { definitions: definitionsOf(view) };
   return {

@@ -33,6 +33,7 @@ import { withNewDevice } from './state/devices.ts';
 export const failoverAppliers = {
   'volume.holders': setHolders,
   'volume.lag': setLag,
+  'volume.suspendFailover': suspendFailover,
   'volume.failover': failOverManually,
   'volume.autoFailover': failOverAutomatically,
   'volume.recover': recover,
@@ -62,6 +63,19 @@ function setLag(overlay: Overlay, { volumes, seconds }: CommandOf<'volume.lag'>)
     const volume = planned(overlay, one);
     if (volume?.status.fence?.acknowledged !== true) return stale(`volume "${one.name}" has changed`);
     overlay.put('volume', { ...volume, status: withField(volume.status, 'lagSeconds', lag) });
+  }
+  return { kind: 'done' };
+}
+
+function suspendFailover(
+  overlay: Overlay,
+  { volumes, isSuspended }: CommandOf<'volume.suspendFailover'>,
+): ApplyResult {
+  for (const one of volumes) {
+    const volume = planned(overlay, one);
+    if (volume === undefined) return stale(`volume "${one.name}" has changed`);
+    const status = withField(volume.status, 'failoverSuspended', isSuspended || undefined);
+    overlay.put('volume', { ...volume, status });
   }
   return { kind: 'done' };
 }

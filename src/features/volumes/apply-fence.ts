@@ -6,6 +6,7 @@
 // F4. A group with current mirrors has no fence, so it needs no quorum. Without them it has one, since a user may fail it over.
 // F5. These replicas have the group's long lease, unless their own service or job says `onIsolation: stop`. The owner may not hear that a
 //     lease was shortened, so the former length counts until it has acknowledged a new id of the fence. The fence holds meanwhile.
+// F6. A group whose failover is suspended has no fence, and so cannot fail over by itself. It gets a new one afterwards (F2).
 
 import type { ApplyResult } from '../../model/command.ts';
 import { jobNameOf } from '../../model/jobs/jobs.ts';
@@ -18,6 +19,7 @@ import {
   automaticFailoverOf,
   failsOverByItself,
   isExpendable,
+  isFailoverSuspended,
   leaseSecondsOf,
 } from '../../model/volumes/policy.ts';
 import type { CommandOf } from '../../server/state/apply/validate.ts';
@@ -32,7 +34,10 @@ export function fenceGroups(overlay: Overlay): void {
   const fenced = new Set<string>();
   for (const group of groupsOf(overlay)) {
     const isMirrored = losslessTargetOf(group.volumes) !== undefined; // F4
-    const isAutomatic = automaticFailoverOf(group.volumes, overlay.levelAfter) !== undefined && !isMirrored;
+    const isAutomatic =
+      automaticFailoverOf(group.volumes, overlay.levelAfter) !== undefined &&
+      !isMirrored &&
+      !isFailoverSuspended(group.volumes); // F6
     // Not even the attempt of a job may make a failover to the mirror wait.
     for (const replica of isMirrored ? replicasOf(overlay, group) : [])
       setIsolation(overlay, replica, { onIsolation: replica.spec.onIsolation });
@@ -73,6 +78,7 @@ function concernsFences(overlay: Overlay): boolean {
       status.phase,
       status.node,
       status.fence,
+      status.failoverSuspended,
     ]) ||
     (overlay.sizeBefore('volume') > 0 &&
       (overlay.changes('service', tiesOf) ||

@@ -36,7 +36,7 @@ export const volumeFeature = {
     host.agents.onReport('keep.request', (node, request) => void otherGroups.onRequest(node, request));
     return {
       controllers: [
-        new VolumeController(common),
+        new VolumeController({ ...common, peers: () => peer.cluster().peers }),
         new OperationController({
           ...common,
           fetchImage: (node, replica, signal) =>

@@ -151,6 +151,7 @@ function failoverText({ spec, status }: Volume): string {
   if (status.losesNothing === true)
     return `${failover === 'manual' ? failover : 'automatic'}, to its mirror, which loses nothing`;
   if (failover === 'manual') return failover;
+  if (status.failoverSuspended) return 'automatic, once three voters and another node allow it';
   if (status.mirror !== undefined) return 'automatic, only to a current mirror';
   const waiting = status.fence?.acknowledged === true ? '' : '; not yet acknowledged by its node';
   return `automatic after ${failover.afterSeconds}s, losing at most ${failover.maxAgeSeconds}s${waiting}`;

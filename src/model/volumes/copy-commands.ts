@@ -124,6 +124,11 @@ export type CopyCommand =
       readonly volumes: readonly VolumeEpoch[];
       readonly seconds: Readonly<Record<string, number>>;
     })
+  | (Fenced & {
+      readonly kind: 'volume.suspendFailover';
+      readonly volumes: readonly VolumeEpoch[];
+      readonly isSuspended: boolean;
+    })
   | (Fenced & { readonly kind: 'volume.acknowledge'; readonly node: string; readonly id: string })
   /** Gives a volume its device or takes that away, as its spec asks. The owner has copied most of the files. */
   | (Fenced & { readonly kind: 'volume.switch'; readonly volume: VolumeEpoch; readonly isSync: boolean })
@@ -168,6 +173,7 @@ export const copyCommandLevels = {
   'volume.endTask': 3,
   'volume.holders': 3,
   'volume.lag': 5,
+  'volume.suspendFailover': 5,
   'volume.acknowledge': 3,
   'volume.switch': 4,
   'volume.mirror': 4,

@@ -46,10 +46,14 @@ export const nodePlacesSchema = z
   .array(
     placeSchema.extend({
       recordedIn: z.string().describe('The id of the cluster that has recorded it.'),
+      isReinstalled: z
+        .literal(true)
+        .optional()
+        .describe('Its machine has joined again with new keys, and has not found this identity since.'),
       isGivenUp: z
         .literal(true)
         .optional()
-        .describe('A user has accepted its loss, and the agent has yet to take the disk that is there.'),
+        .describe('Its loss was accepted, and the agent has yet to take the disk that is there.'),
     }),
   )
   .optional()

@@ -1,6 +1,6 @@
 // What the cluster records about the places of a node (place-schema.ts), and how that follows the node's reports. Loads without zod.
 //
-// P1. A recorded identity changes only after a user has given it up. So a node whose whole directory is missing cannot forget it.
+// P1. A recorded identity changes only after a user has given it up, or has reinstalled its machine. So a node whose whole directory is missing cannot forget it.
 // P2. A restored cluster may have outdated identities, and adopts those that the nodes report.
 // P3. A problem of the default place concerns all volumes, and one of a named disk only the groups that use it.
 
@@ -78,6 +78,14 @@ export const placeHint = (
 export const isBinding = (place: RecordedPlace, clusterId: string): place is RecordedPlace & { id: string } =>
   place.id !== undefined && place.recordedIn === clusterId;
 
+/** The node after its machine has joined with new keys. A named disk outlives an installation, and may only be unmounted. */
+export function asReinstalled(node: Node): Node {
+  const places = node.status.places?.map((one) =>
+    one.name === defaultPlace ? { ...one, isReinstalled: true as const } : one,
+  );
+  return places === undefined ? node : { ...node, status: { ...node.status, places } };
+}
+
 /** P1. The records of a node after its report. */
 export const recordsAfter = (node: Node, places: readonly Place[], clusterId: string): RecordedPlace[] =>
   placeNamesOf(node).flatMap((name) => {
@@ -97,6 +105,8 @@ function recordAfter(
     const isTakenOver = report.id !== undefined && !(isSame && report.problem?.kind === 'missing');
     // The agent has yet to follow its orders.
     if (record.isGivenUp === true ? !isTakenOver : !isSame) return record;
+    if (record.isReinstalled === true && isSame && report.problem !== undefined)
+      return { ...record, problem: report.problem };
   }
   return (report.id ?? report.problem) === undefined ? undefined : { ...report, recordedIn: clusterId };
 }

@@ -76,6 +76,11 @@ export function automaticFailoverOf(
   };
 }
 
+/** Whether the group's automatic failover waits for more machines (src/features/volumes/control/suspension.ts). */
+export const isFailoverSuspended = (
+  group: readonly { readonly status: { readonly failoverSuspended?: true | undefined } }[],
+): boolean => group.some(({ status }) => status.failoverSuspended === true);
+
 /** A failover by hand waits for the lease, too, so a very long `afterSeconds` does not apply in full. */
 export const leaseSecondsMax = 300;
 

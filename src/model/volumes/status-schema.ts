@@ -341,6 +341,10 @@ export const storedStatusShape = {
     })
     .optional()
     .describe('Only with automatic failover, which needs the acknowledgement.'),
+  failoverSuspended: z
+    .literal(true)
+    .optional()
+    .describe('It has no fence, until the cluster has three voters and another node can take it over.'),
   lagSeconds: z
     .record(z.string(), z.int())
     .optional()

@@ -5,7 +5,9 @@ import { rehearsalSchema } from '../../model/services/rehearsal-schema.ts';
 
 const survives = z
   .enum(['yes', 'manual', 'no'])
-  .describe('As things are now. yes: it continues by itself; manual: after `orion volume failover`.');
+  .describe(
+    'As things are now. yes: it continues by itself; manual: after `orion volume failover`, or `orion cluster takeover`.',
+  );
 
 export type Survives = z.infer<typeof survives>;
 
@@ -36,6 +38,12 @@ const obstacle = z.strictObject({
     ),
   message: z.string().describe('A short sentence, without a full stop.'),
   hint: z.string().exactOptional().describe('What removes the obstacle.'),
+  smallCluster: z
+    .enum(['one-machine', 'takeover', 'few-voters'])
+    .exactOptional()
+    .describe(
+      'It follows from having fewer than three voters. one-machine: there is no other; takeover: `orion cluster takeover` overcomes it; few-voters: any other case.',
+    ),
   isPassing: z
     .literal(true)
     .exactOptional()

@@ -13,7 +13,7 @@ import type { View } from '../state/view.ts';
 const hostsOf = ({ raft, api }: PeerView): readonly string[] =>
   [parseAddress(raft)?.host ?? [], addressOfUrl(api).host].flat().filter((host) => !isLoopback(host));
 
-const runsOn = (peer: PeerView, { metadata, status }: Node): boolean =>
+export const runsOn = (peer: PeerView, { metadata, status }: Node): boolean =>
   peer.id === metadata.name || hostsOf(peer).includes(status.address);
 
 const isHostName = (host: string): boolean => !/^[\d.]+$|:/.test(host);

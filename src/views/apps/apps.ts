@@ -100,7 +100,8 @@ function protectionOf(services: readonly Service[], world: World): Span {
   const isMirrored = losslessTargetOf(volumes) !== undefined;
   const copied = isCopied ? 'copied' : 'no copy';
   const text = `${isMirrored ? 'mirrored' : copied}, ${backup}`;
-  if (!isCopied && !isMirrored) return span(text, 'warn');
+  const isAlone = world.nodes.size === 1 && volumes.every(({ status }) => status.warnings === undefined);
+  if (!isCopied && !isMirrored && !isAlone) return span(text, 'warn');
   if (volumes.some(({ status }) => status.warnings !== undefined)) return span(`${text}, at risk`, 'warn');
   return span(text, backup === 'backed up' ? 'good' : 'plain');
 }

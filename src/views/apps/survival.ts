@@ -2,24 +2,29 @@
 
 import type { OrionClient } from '../../client/client.ts';
 import { isOrionError } from '../../lib/errors.ts';
-import type { AppLoss, AppView, Obstacle, PlannedApp, Survives } from '../../protocol/api/apps.ts';
+import type { AppLoss, AppView, Obstacle, Survives } from '../../protocol/api/apps.ts';
 import type { Span, Tone } from '../model/cells.ts';
 import type { World } from '../model/world.ts';
 
-/** More nodes than this are counted instead of named. */
-const namedNodesMax = 3;
-
 const tones = { yes: 'good', manual: 'warn', no: 'bad' } as const satisfies Record<Survives, Tone>;
 
-const isLasting = ({ isPassing }: Obstacle): boolean => isPassing !== true;
+export const isLasting = ({ isPassing }: Obstacle): boolean => isPassing !== true;
 
-/** Whether `orion volume failover` overcomes the obstacle. */
-const allowsManualFailover = ({ kind }: Obstacle): boolean =>
-  ['manual-failover', 'stale-copy', 'cache', 'node-down'].includes(kind);
+export const needsTakeover = ({ smallCluster }: Obstacle): boolean => smallCluster === 'takeover';
+
+export const isOneMachine = ({ smallCluster }: Obstacle): boolean => smallCluster === 'one-machine';
+
+/** Whether `orion volume failover` or a takeover overcomes the obstacle. */
+export const allowsManualFailover = (obstacle: Obstacle): boolean =>
+  ['manual-failover', 'stale-copy', 'cache', 'node-down'].includes(obstacle.kind) || needsTakeover(obstacle);
 
 /** Whether the obstacle would make `failover: auto` useless. A missing image may still be pulled, and a rehearsal may be outdated. */
 export const blocksFailover = (obstacle: Obstacle): boolean =>
   isLasting(obstacle) && !['manual-failover', 'no-image', 'rehearsal'].includes(obstacle.kind);
+
+/** The first such obstacle. A small cluster has none, because it suspends automatic failover until that would succeed. */
+export const blockerAmong = (obstacles: readonly Obstacle[]): Obstacle | undefined =>
+  obstacles.some(({ smallCluster }) => smallCluster) ? undefined : obstacles.find(blocksFailover);
 
 export function survivalWith(obstacles: readonly Obstacle[]): Survives {
   if (obstacles.length === 0) return 'yes';
@@ -30,15 +35,18 @@ export function survivalWith(obstacles: readonly Obstacle[]): Survives {
 export const outlookOf = (obstacles: readonly Obstacle[]): Survives =>
   survivalWith(obstacles.filter(isLasting));
 
-/** An app that is still being set up is no cause for alarm. */
-export const survivalTone = ({
+/** An app that is still being set up is no cause for alarm, and neither is the size of a small cluster. */
+export function survivalTone({
   survives,
   obstacles,
   startsEmpty,
-}: Pick<AppLoss, 'survives' | 'obstacles' | 'startsEmpty'>): Tone =>
-  startsEmpty !== undefined || (survives === 'no' && outlookOf(obstacles) !== 'no')
-    ? 'warn'
+}: Pick<AppLoss, 'survives' | 'obstacles' | 'startsEmpty'>): Tone {
+  if (obstacles.some(isOneMachine)) return 'plain';
+  if (startsEmpty !== undefined || (survives === 'no' && outlookOf(obstacles) !== 'no')) return 'warn';
+  return survives === 'manual' && obstacles.every(({ smallCluster }) => smallCluster)
+    ? 'plain'
     : tones[survives];
+}
 
 const verdicts = {
   yes: 'Survives its machine',
@@ -49,7 +57,7 @@ const verdicts = {
 type DataLoss = Pick<AppLoss, 'losesNothing' | 'startsEmpty'>;
 
 /** Continues a sentence about an app that survives. */
-function lossText({ losesNothing, startsEmpty }: DataLoss): string {
+export function lossText({ losesNothing, startsEmpty }: DataLoss): string {
   if (startsEmpty !== undefined) return `, but loses all data of ${listed(startsEmpty, 'and')}`;
   return losesNothing ? ', and loses nothing' : '';
 }
@@ -57,6 +65,7 @@ function lossText({ losesNothing, startsEmpty }: DataLoss): string {
 export function survivalVerdict({ status }: AppView, { nodes }: World): Span {
   const { survives, obstacles } = status;
   const tone = survivalTone(status);
+  if (obstacles.some(isOneMachine)) return { text: 'Depends on its machine', tone };
   if (survives === 'manual' && obstacles.some(({ kind }) => kind === 'node-down'))
     return { text: 'Waits for a failover', tone };
   if (survives === 'yes' && status.nodes.some((name) => nodes.get(name)?.status.state === 'down'))
@@ -74,9 +83,6 @@ export function dataLossText({ losesNothing, startsEmpty }: DataLoss): string {
 export const survivalText = ({ status }: AppView): string =>
   [status.survives, dataLossText(status)].filter(Boolean).join(', ');
 
-export const obstacleText = ({ message, hint }: Obstacle): string =>
-  hint === undefined ? message : `${message}. To change that: ${hint}`;
-
 /** By name. Empty for peers before 0.4.0, which a hub reports as FORBIDDEN. */
 export async function readSurvival(client: OrionClient): Promise<ReadonlyMap<string, AppView>> {
   try {
@@ -89,43 +95,6 @@ export async function readSurvival(client: OrionClient): Promise<ReadonlyMap<str
 
 export const listed = (names: readonly string[], word: string): string =>
   names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} ${word} ${names.at(-1)}`;
-
-/** One line, such as "photos survives the loss of pi-1: it continues on pi-2 by itself." */
-export function survivalLine({ metadata: { name }, status }: AppView): string {
-  const outlook = outlookOf(status.obstacles);
-  const losses = status.losses.filter(({ obstacles }) => outlookOf(obstacles) === outlook);
-  const nodes = losses.map(({ node }) => node);
-  const lost = nodes.length > namedNodesMax ? `any of ${nodes.length} nodes` : listed(nodes, 'or');
-  const to = losses.length === 1 ? (losses[0]?.to ?? []) : [];
-  return `${name} ${predicateOf({ ...status, name, node: lost || 'a machine', to })}`;
-}
-
-/** That line for one node, without the name at its start. */
-export function predicateOf({ name, node, to, obstacles, ...data }: Omit<PlannedApp, 'survives'>): string {
-  const outlook = outlookOf(obstacles);
-  const reasons = obstacles.filter(
-    (one) => isLasting(one) && (outlook !== 'no' || !allowsManualFailover(one)),
-  );
-  const [first] = reasons;
-  const more = reasons.length > 1 ? ` (and ${reasons.length - 1} more: see \`orion get app ${name}\`)` : '';
-  const why = first && `${obstacleText({ ...first, message: first.message + more })}.`;
-  if (outlook === 'no') return `does not survive the loss of ${node}: ${why}`;
-  const where = to.length === 0 || to.length > namedNodesMax ? '' : ` on ${listed(to, 'and')}`;
-  const loss = lossText(data);
-  const how =
-    outlook === 'yes'
-      ? `by itself${loss}${data.startsEmpty === undefined ? '' : `, which would start empty. To change that: ${keepDataHint}`}.`
-      : `only after \`orion volume failover app/${name}\`${loss}: ${why}`;
-  const passing = obstacles.find((one) => !isLasting(one));
-  if (passing !== undefined && outlook !== survivalWith(obstacles)) {
-    const now = survivalWith(obstacles) === 'no' ? '' : ' by itself';
-    return `does not survive the loss of ${node}${now} yet: ${passing.message}. Once it is set up, it will continue${where} ${how}`;
-  }
-  return `survives the loss of ${node}${outlook === 'yes' ? `: it continues${where}` : ''} ${how}`;
-}
-
-const keepDataHint =
-  'set `copies: 1`, or `cache: false` to have it wait, or `cache: true` if the data can be rebuilt';
 
 /** `orion start` knows the file, and puts its own command in place of this one. */
 export const protectHint = 'run `orion start FILE --protect` in the directory of its Compose file';

@@ -98,7 +98,7 @@ export function quorumSpans({ cluster }: World): readonly Span[] {
     return [span(`${quorum.voters} voters, ${quorum.need} needed; reachable voters unknown`, 'bad')];
   const { have } = quorum;
   const spare = have - quorum.need;
-  const tone = spare < 0 ? 'bad' : spare === 0 ? 'warn' : 'good';
+  const tone = spare < 0 ? 'bad' : spare > 0 ? 'good' : quorum.voters === 1 ? 'plain' : 'warn';
   const outlook = spare < 0 ? 'writes are unavailable' : `can lose ${spare}`;
   const who =
     leader === null

@@ -90,7 +90,7 @@ export function runVolumeControllers(options: {
     onError,
   };
   const controllers = [
-    new VolumeController({ ...common, spareBytesOf: () => undefined }),
+    new VolumeController({ ...common, peers: () => peer.cluster().peers, spareBytesOf: () => undefined }),
     new PlaceController(common),
     new OperationController({ ...common, fetchImage: async () => ({}) }),
   ];

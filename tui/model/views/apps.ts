@@ -39,6 +39,7 @@ function linesOf({ world }: ViewContext): readonly Line[] {
         rehearsalLines(app.view),
       ),
     ),
+    ...sizeLines(apps),
   ];
 }
 
@@ -71,10 +72,17 @@ function rehearsalLines(view: AppView | undefined): readonly Line[] {
   return [[span(`   its last rehearsal ${rehearsalHead(rehearsal)}`, rehearsalTones[rehearsal.result])]];
 }
 
+/** What more machines would add is the same for all apps. */
+function sizeLines(apps: readonly App[]): readonly Line[] {
+  const { hint } =
+    apps.flatMap(({ view }) => view?.status.obstacles ?? []).find((one) => one.smallCluster) ?? {};
+  return hint === undefined ? [] : [[], [span(` ${hint}`, 'dim')]];
+}
+
 /** Consecutive obstacles with the same hint show it once. */
 const obstacleLines = (view: AppView | undefined): readonly Line[] =>
-  (view?.status.obstacles ?? []).flatMap(({ message, hint, isPassing }, at, all) => {
+  (view?.status.obstacles ?? []).flatMap(({ message, hint, isPassing, smallCluster }, at, all) => {
     const reason = [span(`   ${message}`, isPassing ? 'dim' : 'plain')];
-    if (hint === undefined || hint === all[at + 1]?.hint) return [reason];
+    if (hint === undefined || smallCluster !== undefined || hint === all[at + 1]?.hint) return [reason];
     return [reason, [span(' '.repeat(indent) + hint, 'accent')]];
   });

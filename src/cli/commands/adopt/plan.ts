@@ -147,7 +147,7 @@ const claimOf = (subject: Subject, other: Subject): string | undefined =>
 function adoption(subject: Subject, outlook: Outlook, machine: Machine): Item {
   const { name, project, draft, isBegun } = subject;
   const ties = [
-    ...(machine.isReplaceable ? [] : ['the cluster needs three machines']),
+    ...(machine.isReplaceable ? [] : ['automatic failover begins with three machines, or two and a witness']),
     ...outlook.ties, // A2
   ];
   const { bytes } = outlook;

@@ -3,7 +3,7 @@
 import type { OrionClient } from '../../../client/index.ts';
 import { isOrionError } from '../../../lib/errors.ts';
 import type { AppView } from '../../../protocol/api/apps.ts';
-import { survivalLine } from '../../../views/apps/survival.ts';
+import { survivalLine } from '../../../views/apps/survival-line.ts';
 
 /** Undefined for peers before 0.4.0. They respond with NOT_FOUND, or through a hub with FORBIDDEN. */
 export async function survivalOf(

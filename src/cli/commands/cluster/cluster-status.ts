@@ -4,6 +4,8 @@ import type { OrionClient } from '../../../client/index.ts';
 import type { Alert } from '../../../features/alerts/schema.ts';
 import { unreachable } from '../../../lib/assert.ts';
 import { isOrionError } from '../../../lib/errors.ts';
+import type { Node } from '../../../model/objects.ts';
+import { secondMachineHint, thirdMachineHint } from '../../../model/small-cluster.ts';
 import type { ClusterView } from '../../../protocol/api/api.ts';
 import type { SecurityResponse } from '../../../protocol/api/machines.ts';
 import { alertNameOf, currentIncidents, peerAlertText } from '../../../views/explain/alert-text.ts';
@@ -34,9 +36,12 @@ export class ClusterStatusCommand extends OutputCommand {
     const stale = { consistency: 'stale' } as const;
     const backups = hasKinds ? await client.list('backups', stale).catch(() => undefined) : undefined;
     const alerts = hasKinds ? await client.list('alerts', stale).catch(() => undefined) : undefined;
+    const mayBeSmall = hasKinds && view.peers.length <= 2;
+    const nodes = mayBeSmall ? await client.list('nodes', stale).catch(() => undefined) : undefined;
     await this.show(view, {
       table: (value, style) =>
         renderCluster(value, style) +
+        renderSize(value, nodes?.items ?? []) +
         renderAlerts(value, alerts?.items ?? [], style) +
         renderBackups(backups?.items, style) +
         renderSecurity(security, style),
@@ -60,6 +65,19 @@ function renderCluster(view: ClusterView, style: TableStyle): string {
   return `${renderTable(columnsOf('Peer', Date.now), view.peers, style)}\n${lines.join('\n')}\n`;
 }
 
+/** What more machines would add to one or two. Nothing is said while a machine is missing. */
+function renderSize({ peers, leader, level }: ClusterView, nodes: readonly Node[]): string {
+  const isComplete =
+    leader !== null && nodes.length === peers.length && nodes.every(({ status }) => status.state === 'ready');
+  if (!isComplete || (level?.active ?? 1) < 5) return '';
+  if (nodes.length === 1) return `one machine: ${secondMachineHint}\n`;
+  const voters = peers
+    .filter(({ voter }) => voter)
+    .map(({ id }) => id)
+    .join(' or ');
+  return `two machines: if ${voters} dies, run \`orion cluster takeover\` on the other; ${thirdMachineHint}\n`;
+}
+
 /** `peer/pi-3: last contact 12 s ago` */
 function renderAbsent({ peers }: ClusterView, style: TableStyle): readonly string[] {
   return peers.flatMap((peer) => {
@@ -79,12 +97,13 @@ function renderPartial({ self, leader, peers, quorum }: ClusterView, style: Tabl
 }
 
 /** `address 192.168.1.10 on pi-1; 2 more can take over` */
-function renderAddress({ address: shared }: ClusterView, style: TableStyle): readonly string[] {
+function renderAddress({ address: shared, peers }: ClusterView, style: TableStyle): readonly string[] {
   if (shared === undefined) return [];
   const { address, holder, standby } = shared;
   const hint = '`orion describe address/shared` shows why';
   if (holder === null) return [style.paint(`address ${address} is on no node: ${hint}`, 'bad')];
   if (standby.length > 0) return [`address ${address} on ${holder}; ${standby.length} more can take over`];
+  if (peers.length === 1) return [`address ${address} on ${holder}`];
   return [style.paint(`address ${address} on ${holder}; no other node can take over: ${hint}`, 'warning')];
 }
 

@@ -8,13 +8,8 @@ import { type App, appsOf } from '../../../views/apps/apps.ts';
 import { listFailedChecks } from '../../../views/apps/failed-checks.ts';
 import { type ListedModel, modelColumns, modelsOf } from '../../../views/apps/models.ts';
 import { rehearsalLine } from '../../../views/apps/rehearsal.ts';
-import {
-  obstacleText,
-  readSurvival,
-  survivalLine,
-  survivalText,
-  survivalTone,
-} from '../../../views/apps/survival.ts';
+import { obstacleText, survivalLine } from '../../../views/apps/survival-line.ts';
+import { readSurvival, survivalText, survivalTone } from '../../../views/apps/survival.ts';
 import { stateTones } from '../../../views/model/states.ts';
 import { printable } from '../../../views/text.ts';
 import { readEndpoints } from '../../connection/endpoints.ts';

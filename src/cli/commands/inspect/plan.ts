@@ -3,7 +3,7 @@
 import { Option } from 'clipanion';
 import type { LossResponse } from '../../../protocol/api/api.ts';
 import type { CrowdedNode } from '../../../protocol/api/dry-run.ts';
-import { predicateOf } from '../../../views/apps/survival.ts';
+import { predicateOf } from '../../../views/apps/survival-line.ts';
 import { addressText, namesText, quorumText, verdictOf } from '../../../views/explain/loss.ts';
 import { isUnavailable } from '../../../views/explain/volume-text.ts';
 import { plural } from '../../../views/model/wording.ts';

@@ -374,7 +374,12 @@ export async function readCluster(client: OrionClient): Promise<ClusterState> {
           : { kind: 'some', name },
     stacks: stackFactsOf(await readStackSource(client, mode === 'locked'), services, nodes, settings.items),
     listenerOn: name === undefined ? undefined : describeHolder,
-    data: dataFactsOf({ ...clusterSizeOf(status), services: [...services, ...jobs.map(asService)], volumes }),
+    data: dataFactsOf({
+      ...clusterSizeOf(status),
+      nodes,
+      services: [...services, ...jobs.map(asService)],
+      volumes,
+    }),
   };
   return { cluster, nodes, volumes, localNode: name, level: clusterSizeOf(status).level };
 }

@@ -14,6 +14,7 @@ import {
   failsOverByItself,
   isCache,
   isExpendable,
+  lacksFailoverSetting,
 } from '../../../model/volumes/policy.ts';
 import type { Obstacle } from '../../../protocol/api/apps.ts';
 import { rowsOf } from '../../../server/state/rows.ts';
@@ -25,9 +26,11 @@ import { chooseAutomatically, chooseCopy, lastWriteOf, unreported } from '../../
 import { groupIn } from '../../volumes/control/groups.ts';
 import type { HolderPass } from '../../volumes/control/holders.ts';
 import { mirrorGapOf } from '../../volumes/control/mirror-status.ts';
+import { lacksVoters } from '../../volumes/control/suspension.ts';
 import type { SurvivalFacts } from './facts.ts';
-import { addMachineHint, isProtectable, pending } from './hints.ts';
+import { addMachineHint, isProtectable, isProtected, pending } from './hints.ts';
 import { awaitedPath, fitsOn, misfitsOn, openNodes } from './misfits.ts';
+import { suspendedFailover } from './quorum.ts';
 import { appOfMember, isWanted, type Unit } from './units.ts';
 
 export interface Forecast {
@@ -108,6 +111,8 @@ function forecastNow(group: VolumeGroup, facts: SurvivalFacts): Forecast {
   if (isDown(group.node, facts.view)) return { to, obstacles: [nodeDown(group, choice.reason)] };
   if (mirrorObstacles(group, facts).length > 0) return { to, obstacles: [] };
   const copy = chooseCopy(group, lastWriteMs, facts);
+  if (copy.kind === 'chosen' && lacksVoters(group, facts.cluster.peers, facts.view))
+    return { to, obstacles: [suspendedFailover] };
   if (copy.kind === 'chosen')
     return { to, obstacles: [{ kind: 'manual-failover', message: choice.reason, isPassing: true }] };
   const message = `the volume ${nameOf(group)} does not fail over by itself, because ${copy.reason}`;
@@ -157,9 +162,12 @@ function settingObstacles(
   if (manual.length === 0) return obstacles;
   const message = `${volumesHave(manual)} \`failover: manual\``;
   if (isDown(node, view)) return [...obstacles, nodeDown(group, message, refusal)];
-  const setting = users.some(isProtectable)
-    ? protectHint
-    : 'set `failover: auto`, in the manifest or in `x-orion`';
+  // Release 0.4.0 stored no wish in a small cluster.
+  const lacksWish = users.some(isProtected) && manual.every(({ spec }) => lacksFailoverSetting(spec));
+  const setting =
+    lacksWish || users.some(isProtectable)
+      ? protectHint
+      : 'set `failover: auto`, in the manifest or in `x-orion`';
   return [...obstacles, { kind: 'manual-failover', message, hint: setting }];
 }
 

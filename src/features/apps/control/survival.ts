@@ -1,5 +1,5 @@
 // Whether apps survive the loss of a machine. `orion get apps`, `orion plan --lose`, the end of a start and both UIs show this result.
-// Owns: the nodes that count for an app, the quorum, and the verdict. Does not own: any rule of placement or failover. It asks the
+// Owns: the nodes that count for an app, and the verdict. Does not own: any rule of placement or failover. It asks the
 // functions that the controllers use (node-loss.ts), and test/control/survival.test.ts compares it with what they then do.
 // S1. Every lasting obstacle is reported, also next to temporary ones: a caller may turn on automatic failover if none is lasting.
 // S2. The generators yield between steps, and rows may change meanwhile.
@@ -11,7 +11,6 @@ import { isJobMember, needsOf } from '../../../model/scheduling/app.ts';
 import { volumeNamesOf } from '../../../model/services/volumes.ts';
 import { isCache, isExpendable } from '../../../model/volumes/policy.ts';
 import type { AppLoss, AppView, Obstacle, PlannedApp } from '../../../protocol/api/apps.ts';
-import { quorumWithout } from '../../../server/control/machine-loss.ts';
 import { chooseNode } from '../../../server/control/scheduler/app-placement.ts';
 import { SchedulingPass } from '../../../server/control/scheduler/scheduler.ts';
 import { outlookOf, survivalWith } from '../../../views/apps/survival.ts';
@@ -21,10 +20,10 @@ import { HolderPass } from '../../volumes/control/holders.ts';
 import { losesNothing } from '../../volumes/control/mirror-status.ts';
 import { willBind } from './directories.ts';
 import type { SurvivalFacts } from './facts.ts';
-import { addMachineHint } from './hints.ts';
 import { fitsOn, misfitsOn, openNodes } from './misfits.ts';
 import { type Outcome, planNodeLoss } from './node-loss.ts';
 import { type Front, frontsIn, localProxyObstacle, obstaclesBehind } from './proxies.ts';
+import { quorumObstacles, twoVoters, withSizeOnce } from './quorum.ts';
 import {
   appOfMember,
   asStarted,
@@ -229,13 +228,14 @@ function lossOf(
   const { units } = app;
   const own = units.flatMap((unit) => outcomes?.get(unit) ?? []);
   const rehearsed = own.length > 0 ? rehearsalObstacles(app) : [];
-  const obstacles = ordered([
+  const found = [
     ...quorum,
     ...own.flatMap((one) => one.obstacles),
     ...proxyObstacles(app, node, survey, outcomes),
     ...rehearsed,
-  ]);
+  ];
   const volumes = units.flatMap((unit) => unit.volumes).filter(({ status }) => status.node === node);
+  const obstacles = ordered(withSizeOnce(found, volumes, facts));
   const isStuck = quorum.length > 0 || own.some(({ to }) => to.length === 0);
   return {
     node,
@@ -272,39 +272,6 @@ function dataLossOf(
     survivalWith(obstacles) !== 'no' && groups.length > 0 && groups.every((one) => losesNothing(one, facts));
   return isLossless ? { losesNothing: true } : {};
 }
-
-function quorumObstacles(name: string, { view, cluster }: SurvivalFacts): readonly Obstacle[] {
-  const node = view.nodes.get(name);
-  if (node === undefined) return [];
-  const { outcome, left, need, voters } = quorumWithout(node, [...view.nodes.values()], cluster);
-  if (outcome === 'holds') return [];
-  if (outcome === 'unknown') {
-    const message = `the cluster has no quorum without ${name} if a voter runs on its machine`;
-    return [{ kind: 'quorum', message, hint: 'give each node the name of its peer, or have three voters' }];
-  }
-  return [
-    {
-      kind: 'quorum',
-      message: `the cluster has no quorum without ${name} (${left} of ${voters} voters left, ${need} needed)`,
-      hint:
-        voters < 3 ? threeVotersHint : 'have a working voter on three machines: see `orion cluster status`',
-    },
-  ];
-}
-
-const threeVotersHint = `${addMachineHint}, until there are three voters`;
-
-/** Two voters fail twice as often as one, so they are never enough, wherever they run. */
-const twoVoters = ({ cluster }: SurvivalFacts): readonly Obstacle[] =>
-  cluster.quorum.voters === 2
-    ? [
-        {
-          kind: 'quorum',
-          message: 'the cluster has no quorum without either of its two voters',
-          hint: threeVotersHint,
-        },
-      ]
-    : [];
 
 /** A user's own data comes first, and a setting last. */
 const kindOrder: readonly Obstacle['kind'][] = [

@@ -4,6 +4,7 @@
 import { OrionError } from '../../../lib/errors.ts';
 import { awaitsAcknowledgement } from '../../../model/services/leases.ts';
 import type { VolumeGroup } from '../../../model/volumes/groups.ts';
+import type { ClusterView } from '../../../protocol/api/api.ts';
 import { LeaderLoop, type Propose } from '../../../server/control/leader-loop.ts';
 import type { RowChange } from '../../../server/state/view.ts';
 import { copyLimits } from '../limits.ts';
@@ -16,9 +17,11 @@ import { mirrorSteps } from './mirrors.ts';
 import { noticeSteps } from './notices.ts';
 import { recoverySteps } from './recovery.ts';
 import { refreshSteps } from './refresh.ts';
+import { suspensionSteps } from './suspension.ts';
 
 interface VolumeControllerOptions extends VolumeFacts {
   readonly propose: Propose;
+  readonly peers: () => ClusterView['peers'];
   readonly spareBytesOf: SpareBytesOf;
   /** Monotonic milliseconds. */
   readonly nowMs: () => number;
@@ -43,11 +46,11 @@ export class VolumeController extends LeaderLoop {
   }
 
   protected override next(term: number): (() => Promise<unknown>) | undefined {
-    const { view, nowMs, propose, spareBytesOf } = this.#options;
+    const { view, nowMs, propose, peers, spareBytesOf } = this.#options;
     if (view.table('volume').size === 0 || nowMs() < this.#dueMs) return undefined;
     this.#dueMs = nowMs() + copyLimits.passMs;
     const steps = [
-      ...planVolumes(this.#options, spareBytesOf),
+      ...planVolumes(this.#options, peers(), spareBytesOf),
       ...groupsIn(view).flatMap((group) => this.#lag.stepsOf(group)),
     ].slice(0, copyLimits.stepsMax);
     const take = async (step: VolumeStep): Promise<void> => {
@@ -64,7 +67,11 @@ export class VolumeController extends LeaderLoop {
   }
 }
 
-function planVolumes(facts: VolumeFacts, spareBytesOf: SpareBytesOf): readonly VolumeStep[] {
+function planVolumes(
+  facts: VolumeFacts,
+  peers: ClusterView['peers'],
+  spareBytesOf: SpareBytesOf,
+): readonly VolumeStep[] {
   const groups = groupsIn(facts.view);
   const holders = new HolderPass(groups, facts, spareBytesOf);
   const steps = unreadyIn(facts.view).flatMap((single) => recoverySteps(single, facts));
@@ -73,6 +80,7 @@ function planVolumes(facts: VolumeFacts, spareBytesOf: SpareBytesOf): readonly V
     if (urgent.length > 0) steps.push(...urgent);
     else
       steps.push(
+        ...suspensionSteps(group, peers, facts),
         ...fenceSteps(group, facts),
         ...taskSteps(group, facts),
         ...holders.stepsOf(group),

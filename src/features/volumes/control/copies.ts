@@ -36,6 +36,10 @@ export const volumeEpoch = ({ metadata: { name, uid }, status: { epoch } }: Volu
 
 export const isCopied = ({ spec }: Volume): boolean => policyOf(spec).copies > 0;
 
+/** On a single machine the default of one copy cannot be met. That is no fault, unless the volume has had a holder. */
+export const expectsHolder = ({ spec, status }: Volume, view: View): boolean =>
+  view.nodes.size > 1 || (status.hadHolder ?? status.holders ?? spec.copies) !== undefined;
+
 export const copiesWanted = ({ volumes }: VolumeGroup): number =>
   Math.max(...volumes.map(({ spec }) => policyOf(spec).copies));
 

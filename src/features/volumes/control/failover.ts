@@ -25,6 +25,7 @@ import {
   failsOverByItself,
   isAnchored,
   isExpendable,
+  isFailoverSuspended,
   reliesOnCopy,
 } from '../../../model/volumes/policy.ts';
 import { type Candidate, isOwnerOutdated, needsConsent, newerFirst } from './candidates.ts';
@@ -107,9 +108,13 @@ export function chooseAutomatically(
   lastSignMs: number,
   facts: VolumeFacts,
 ): AutomaticChoice {
-  const obstacle = obstacleToAutomatic(group, facts);
+  const obstacle = obstacleToAutomatic(group, facts) ?? obstacleInFence(group);
   return obstacle === undefined ? chooseCopy(group, lastSignMs, facts) : refusal(obstacle);
 }
+
+export const wouldFailOverIfFenced = (group: VolumeGroup, facts: VolumeFacts): boolean =>
+  obstacleToAutomatic(group, facts) === undefined &&
+  chooseCopy(group, facts.states.wallMs(), facts).kind === 'chosen';
 
 /** The part of {@link chooseAutomatically} that depends on the copies. */
 export function chooseCopy(group: VolumeGroup, lastSignMs: number, facts: VolumeFacts): AutomaticChoice {
@@ -199,8 +204,15 @@ function obstacleToAutomatic(group: VolumeGroup, facts: VolumeFacts): string | u
   const unconverted = volumes.find(
     ({ spec, status }) => spec.sync === true && (spec.failover ?? status.device) === undefined,
   );
-  if (unconverted !== undefined) return `${unconverted.metadata.name} has no mirror yet`;
-  const isFenced = volumes.every(({ status }) => status.fence?.acknowledged === true); // A3
+  return unconverted && `${unconverted.metadata.name} has no mirror yet`;
+}
+
+/** A3 */
+function obstacleInFence({ node, volumes }: VolumeGroup): string | undefined {
+  if (losslessTargetOf(volumes) !== undefined) return undefined;
+  if (isFailoverSuspended(volumes))
+    return 'that begins once the cluster has three voters, and another node can take it';
+  const isFenced = volumes.every(({ status }) => status.fence?.acknowledged === true);
   return isFenced ? undefined : `${node} has not acknowledged that it stops the services when it is cut off`;
 }
 

@@ -8,14 +8,19 @@ import { compareGenerations } from '../../../model/volumes/generations.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
 import { crashedMirrorText } from '../../../model/volumes/mirrors.ts';
 import { disksOf, holderDiskHint, obstacleInDisks, placeProblem } from '../../../model/volumes/places.ts';
-import { failsOverByItself, policyOf, uncopiedHint } from '../../../model/volumes/policy.ts';
+import {
+  failsOverByItself,
+  isFailoverSuspended,
+  policyOf,
+  uncopiedHint,
+} from '../../../model/volumes/policy.ts';
 import type { FailoverPlan, FailoverTarget } from '../../../model/volumes/status-schema.ts';
 import { targetWarnings } from '../../../model/volumes/targets.ts';
 import { writersWarningsOf } from '../../../model/volumes/writers.ts';
 import { rowsOf } from '../../../server/state/rows.ts';
 import { copyLimits } from '../limits.ts';
 import { type Candidate, isOwnerOutdated, mirrorStateOf } from './candidates.ts';
-import { canCopy, isCopied, isDown, isServed, type VolumeFacts } from './copies.ts';
+import { canCopy, expectsHolder, isCopied, isDown, isServed, type VolumeFacts } from './copies.ts';
 import { type Plan, planFailover } from './failover-plan.ts';
 import { chooseAutomatically, lastWriteOf } from './failover.ts';
 import { diskFailedMs, faultHint, faultText, isHeldBack } from './faults.ts';
@@ -233,7 +238,7 @@ function copyWarnings(
     const age = secondsSince(time, states.wallMs());
     return age > overdueSeconds ? `the copy on ${node} is ${secondsText(age)} old` : [];
   });
-  if (holders.length >= wanted) return late;
+  if (holders.length >= wanted || !expectsHolder(volume, view)) return late;
   const hint = holderDiskHint(group.volumes, view.nodes.values());
   return [...new Set([shortage, ...(hint === undefined ? [] : [hint]), ...late])];
 }
@@ -255,6 +260,7 @@ function failoverWarnings(
   facts: VolumeFacts,
 ): readonly string[] {
   if (mirrorGapOf(volume, facts) !== undefined) return []; // It has its own warning.
+  if (isFailoverSuspended(group.volumes)) return [];
   if (!failsOverByItself(volume.spec) || copies.length === 0 || !isServed(group, facts.states)) return [];
   const choice = chooseAutomatically(group, facts.states.wallMs(), facts);
   return choice.kind === 'refused' ? [`it would not fail over by itself now, because ${choice.reason}`] : [];

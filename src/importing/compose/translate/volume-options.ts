@@ -102,9 +102,13 @@ const needsDevice = ({ draft, placement }: Member): boolean =>
     (one) => typeof one === 'string' || one.optional !== true,
   );
 
-/** A protected app fails over by itself if it can survive. Only `orion start` can ask the cluster, so other callers decide by the file. */
+/**
+ * A protected app fails over by itself if it can survive. Only `orion start` can ask the cluster, so other callers decide by the file.
+ * A small cluster cannot tell yet: it stores the wish, and suspends it until a failover would succeed.
+ */
 function isAutomatic({ cluster, members, storage }: App): boolean {
   if (!storage.isProtected) return false;
+  if (cluster?.data?.isSmall === true && storage.reviewsAll) return true;
   const wasAutomatic = storage.services.some(({ imageVolumes }) => imageVolumes?.isAutomatic === true);
   if (wasAutomatic || storage.protection !== undefined)
     return wasAutomatic || storage.protection?.isAutomatic === true;

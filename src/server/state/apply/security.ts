@@ -21,6 +21,7 @@ import {
   recipientOf,
   type SecurityRow,
 } from '../../../model/security/security.ts';
+import { asReinstalled } from '../../../model/volumes/places.ts';
 import { stateLimits } from '../limits.ts';
 import type { Overlay } from '../overlay.ts';
 import { timestamp } from '../timestamp.ts';
@@ -102,6 +103,9 @@ export function joinMachines(overlay: Overlay, command: CommandOf<'machine.join'
     }
     const isReplaced = before !== undefined && before.key !== machine.key;
     if (isReplaced && machine.role === 'peer') revokeMachineTokens(overlay, machine.name);
+    const node = overlay.get('node', machine.name);
+    if (isReplaced && machine.role === 'agent' && overlay.level >= 5 && node !== undefined)
+      overlay.put('node', asReinstalled(node));
     const isNamesake =
       overlay.level >= 4 &&
       invite.role === 'agent' &&

@@ -1,0 +1,42 @@
+// Suspends automatic failover while the cluster is too small for it, because the fence would then stop apps for nothing. Pure.
+//
+// S1. With fewer than three voters, no group fails over from the machine of a voter: the quorum is lost with it. A protected app does not
+//     from any machine of a small cluster, or the loss of the only voter would stop it, too.
+// S2. A suspension ends only once a failover would succeed. The wish was stored without knowledge of the later machines.
+// S3. Nothing changes while the owner is away. It cannot hear of it, so the leases in the log must stay those that it has.
+
+import { isSmallCluster, tolerantVoters } from '../../../model/small-cluster.ts';
+import { protectLabel } from '../../../model/volumes/conversion.ts';
+import type { VolumeGroup } from '../../../model/volumes/groups.ts';
+import { automaticFailoverOf, isFailoverSuspended } from '../../../model/volumes/policy.ts';
+import type { ClusterView } from '../../../protocol/api/api.ts';
+import { runsOn } from '../../../server/control/machine-loss.ts';
+import type { View } from '../../../server/state/view.ts';
+import { volumeEpoch, type VolumeFacts, type VolumeStep } from './copies.ts';
+import { wouldFailOverIfFenced } from './failover.ts';
+
+type Peers = ClusterView['peers'];
+
+export function suspensionSteps(group: VolumeGroup, peers: Peers, facts: VolumeFacts): readonly VolumeStep[] {
+  const { view, states } = facts;
+  const { node, volumes } = group;
+  if (!states.current.has(node)) return []; // S3
+  const isSuspended =
+    automaticFailoverOf(volumes, view.level) !== undefined &&
+    (lacksVoters(group, peers, view) ||
+      (isFailoverSuspended(volumes) && !wouldFailOverIfFenced(group, facts))); // S2
+  if (volumes.every(({ status }) => (status.failoverSuspended === true) === isSuspended)) return [];
+  return [{ kind: 'volume.suspendFailover', volumes: volumes.map(volumeEpoch), isSuspended }];
+}
+
+/** S1 */
+export function lacksVoters({ node, users }: VolumeGroup, peers: Peers, { level, nodes }: View): boolean {
+  const voters = peers.filter(({ voter }) => voter);
+  const owner = nodes.get(node);
+  if (level < 5 || voters.length >= tolerantVoters || owner === undefined) return false;
+  return (
+    voters.some((peer) => runsOn(peer, owner)) ||
+    (users.some(({ metadata }) => protectLabel in metadata.labels) &&
+      isSmallCluster({ voters: voters.length, peers: peers.length, nodes: nodes.size }))
+  );
+}
