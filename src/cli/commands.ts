@@ -597,6 +597,10 @@ export const commands: readonly CommandEntry[] = [
     load: async () => (await import('./commands/cluster/cluster-backup.ts')).ClusterBackupCommand,
   },
   {
+    path: 'cluster recovery-sheet',
+    load: async () => (await import('./install/sheet/sheet-command.ts')).RecoverySheetCommand,
+  },
+  {
     path: 'cluster fetch-backup',
     load: async () => (await import('./install/fetch-backup-command.ts')).FetchBackupCommand,
     words: ['file', 'file'],

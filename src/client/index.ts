@@ -1,6 +1,7 @@
 // `orion/client`: the client for Node programs, including the CLI and the terminal UI. It adds Node's HTTP transport to
 // client.ts, which browsers use directly.
 
+import type { RecoverySheet } from '../features/recovery-sheet/schema.ts';
 import type { Http } from '../lib/http.ts';
 import { nodeHttp } from '../platform/net/node-http.ts';
 import { sealSecretFor } from '../platform/pki/secrets.ts';
@@ -14,7 +15,7 @@ import type { ArchiveReading } from './archives.ts';
 import { AssistantClient } from './assistant.ts';
 import { OrionClient as Client } from './client.ts';
 import type { ConnectionOptions } from './connection.ts';
-import { appPath, objectPath, queryText } from './request-parts.ts';
+import { appPath, keyOf, objectPath, queryText } from './request-parts.ts';
 
 // The public API.
 export { isOrionError, OrionError } from '../lib/errors.ts';
@@ -105,6 +106,11 @@ export class OrionClient extends Client {
   /** The variables, files and secrets of the containers of an app. It needs the role admin. */
   async ejection(app: string): Promise<Ejection> {
     return this.connection.json({ method: 'GET', path: `${appPath(app)}/ejection` });
+  }
+
+  /** The locations and secrets of all backup targets. It needs the role admin, and counts as a print of the recovery sheet. */
+  async recoverySheet(): Promise<RecoverySheet> {
+    return this.connection.json({ method: 'POST', path: '/api/recovery-sheet', ...keyOf({}) });
   }
 
   /** `output` is that of `docker save` for the image of a service. It is empty if a registry serves the image to everyone. */

@@ -2,15 +2,25 @@
 
 import type { BackupHeader } from './backup.ts';
 
+/** The reason of a node's condition `Ready` from a restore until its agent connects. */
+export const restoredReason = 'ClusterRestored';
+
 export interface BackupFiles {
   readonly backupFile: string;
   /** File with the recovery key of a secure cluster. */
   readonly keyFile?: string | undefined;
+  /** In place of `keyFile`. */
+  readonly recoveryKey?: string;
 }
 
 export interface CheckedBackup {
   readonly header: BackupHeader;
   readonly isSecure: boolean;
+  /** The certificates of its CAs, as PEM. */
+  readonly authorities: readonly string[];
+  /** The addresses of its nodes. */
+  readonly hosts: readonly string[];
+  readonly hasContainers: boolean;
 }
 
 export interface RestoreOptions extends BackupFiles {
@@ -21,6 +31,8 @@ export interface RestoreOptions extends BackupFiles {
   readonly dataDir: string;
   /** On an installed machine: the directory of its new agent, which takes over the node `id`. */
   readonly agentDir?: string;
+  /** No machine has survived, so the apps with data in their directories begin as stopped. */
+  readonly isAllLost?: boolean;
 }
 
 export interface Restored {

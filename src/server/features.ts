@@ -27,6 +27,7 @@ export { pluginFeature } from '../features/plugins/feature.ts';
 export { portProbeFeature } from '../features/port-probes/feature.ts';
 export { prefetchFeature } from '../features/prefetch/feature.ts';
 export { queueFeature } from '../features/queues/feature.ts';
+export { recoverySheetFeature } from '../features/recovery-sheet/feature.ts';
 export { rehearsalFeature } from '../features/rehearsals/feature.ts';
 export { releaseFeature } from '../features/releases/feature.ts';
 export { stateBackupFeature } from '../features/state-backups/feature.ts';

@@ -105,6 +105,7 @@ export const coverage: readonly Entry[] = [
     'backup-target-missing',
   ),
   alerted('Backup.copies.retentionError', 'backup-retention-failed'),
+  alerted('BackupTarget.sheet', 'recovery-sheet-outdated'),
   alerted('BackupTarget.checks.error', 'backup-check-failed'),
   alerted('Repository.poll.error', 'repository-failing'),
   alerted(

@@ -18,6 +18,7 @@ import { metricsRoutes } from '../../src/features/metrics/routes.ts';
 import { placeRoutes } from '../../src/features/places/routes.ts';
 import { pluginRoutes } from '../../src/features/plugins/routes.ts';
 import { queueRoutes } from '../../src/features/queues/routes.ts';
+import { recoverySheetRoutes } from '../../src/features/recovery-sheet/routes.ts';
 import { rehearsalRoutes } from '../../src/features/rehearsals/routes.ts';
 import { installRoutes } from '../../src/features/releases/install-routes.ts';
 import { releaseRoutes } from '../../src/features/releases/routes.ts';
@@ -110,6 +111,7 @@ export function buildTestApi(options: TestApiOptions): Api {
       ...appActionRoutes,
       ...ejectionRoutes({ tunnels, onEvent: () => {} }),
       ...updateRoutes({ check: unused, lookUp: unused }, states, { respond: unused }),
+      ...recoverySheetRoutes('test'),
       ...rehearsalRoutes,
       ...alertRoutes,
       ...appRoutes(appParts),

@@ -103,6 +103,7 @@ test('every command that takes a context takes a member, except some for admins'
     'cert authority',
     'cert rotate',
     'cluster lock',
+    'cluster recovery-sheet',
     'eject',
     'upgrade',
   ]);

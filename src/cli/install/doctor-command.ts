@@ -26,6 +26,7 @@ import { isSetUpByHand, locateMachine } from './machine.ts';
 import { askNeighbours } from './neighbours.ts';
 import { agentProcess } from './processes.ts';
 import { directoryOfServices } from './services.ts';
+import { examineSheet } from './sheet/check.ts';
 import { checkSync } from './synchronous.ts';
 import { agentUnit, installedDaemons, programOfUnit } from './units.ts';
 
@@ -92,6 +93,7 @@ export class DoctorCommand extends MachineCommand {
       ...examineProbes(cluster?.nodes),
       ...(await this.#examineUnits(cluster)),
       ...examineTrust(cluster?.nodes),
+      ...(machine && cluster ? await examineSheet(clientOfPeer(machine, directory)) : []),
       ...(await examineIsolation(() =>
         machine === undefined || machine.role === 'agent'
           ? new ClusterAccess({ peers: undefined, context: undefined, env: this.context.env }).client

@@ -10,7 +10,7 @@ import { textOfFile } from '../../project/input-text.ts';
 import { printable } from '../../views/text.ts';
 import { timeText } from '../../views/time.ts';
 import { OrionCommand } from '../orion-command.ts';
-import { downloadBackup, listBackups, type StoredBackup } from './state-repository.ts';
+import { downloadBackup, lineOf, listBackups, type StoredBackup } from './state-repository.ts';
 
 export class FetchBackupCommand extends OrionCommand {
   static override paths = [['cluster', 'fetch-backup']];
@@ -69,9 +69,6 @@ export class FetchBackupCommand extends OrionCommand {
     );
   }
 }
-
-const lineOf = ({ snapshot, time, clusterId, name }: StoredBackup): string =>
-  printable(`${snapshot}  ${time}  cluster ${clusterId.slice(0, 8)}  ${name}`);
 
 function parseFile<Result>(path: string, parse: (text: string) => Result): Result {
   const { text } = textOfFile(path);

@@ -1,19 +1,36 @@
 // `orion cluster init`: creates a cluster with this machine as its first member.
 
 import { Option } from 'clipanion';
+import { rmSync } from 'node:fs';
 import { isOrionError, OrionError } from '../../lib/errors.ts';
 import { namePattern, nameRule } from '../../model/names.ts';
+import { sheetCommand } from '../../model/volumes/recovery-sheet.ts';
+import { engineSocket } from '../../platform/engine/engine-socket.ts';
+import { textOfFile } from '../../project/input-text.ts';
 import type { BackupFiles, CheckedBackup } from '../../protocol/recovery.ts';
 import { timeText } from '../../views/time.ts';
+import { exitFailed } from '../exit.ts';
 import { isolationCommand, offerIsolation } from '../isolation.ts';
 import { clientOfPeer } from './cluster-facts.ts';
 import { InstalledCommand } from './installed-command.ts';
-import { finishMachine, type InstalledMachine, readMachine, urlOf } from './machine.ts';
-import { printInstallLine } from './next-steps.ts';
+import {
+  fetchedFile,
+  finishMachine,
+  type InstalledMachine,
+  makeDataDirectory,
+  readMachine,
+  urlOf,
+} from './machine.ts';
+import { clientOfCaller, printInstallLine } from './next-steps.ts';
 import { ownName, ownPlace } from './own-name.ts';
 import { printRecoverySteps } from './recovery-steps.ts';
 import { isRestoredFrom, restoreMachine } from './restore-machine.ts';
 import { discard, bootstrapMachine, removeUnfinished, type Site } from './set-up.ts';
+import { fetchState } from './sheet/fetch-state.ts';
+import { renderRows } from './sheet/outcome.ts';
+import { askForKey, assertGone, type Dialogue, requireProgram } from './sheet/preparation.ts';
+import { finishRecovery, isRecoveredFrom, originOf } from './sheet/recovery.ts';
+import { assertKeyOf, readSheet, type Sheet } from './sheet/sheet.ts';
 
 export class ClusterInitCommand extends InstalledCommand {
   static override paths = [['cluster', 'init']];
@@ -21,19 +38,25 @@ export class ClusterInitCommand extends InstalledCommand {
     category: 'Cluster',
     description: 'Create a cluster with this machine as its first member.',
     details:
-      'The cluster is secure: it requires TLS and authentication. The command starts a peer and an agent, logs you in, and prints the recovery key and the join command for the next machine. With --restore, the cluster has everything in the backup, and this machine takes over the node of its name.',
+      'The cluster is secure: it requires TLS and authentication. The command starts a peer and an agent, logs you in, and prints the recovery key and the join command for the next machine. With --restore and a recovery sheet, this machine replaces all lost ones, and restores the state and the volumes from their backups. It exits with status 1 if something is not back. With a backup file, it restores only the state, and takes over the node of its name.',
     examples: [
       ['On the first machine', '$0 cluster init'],
       ['Without systemd', '$0 cluster init --foreground'],
-      ['After the loss of all machines', '$0 cluster init --restore home.backup --key recovery.key'],
+      ['After the loss of all machines', '$0 cluster init --restore sheet.txt'],
+      ['From a backup file', '$0 cluster init --restore home.backup --key recovery.key'],
     ] as [string, string][],
   };
 
   name = Option.String('--name', {
     description: 'Name of the cluster (default: home, or that in the backup)',
   });
-  restore = Option.String('--restore', { description: 'Backup file to restore the cluster from' });
+  restore = Option.String('--restore', {
+    description: 'Recovery sheet or backup file to restore the cluster from',
+  });
   key = Option.String('--key', { description: 'With --restore: file with the recovery key' });
+  at = Option.String('--at', {
+    description: 'With a sheet: name or id of the backup of the state (default: the newest)',
+  });
 
   protected override async run(): Promise<void> {
     const { name: cluster = 'home' } = this;
@@ -41,6 +64,9 @@ export class ClusterInitCommand extends InstalledCommand {
     if (this.key !== undefined && this.restore === undefined)
       throw new OrionError('USAGE', '--key needs --restore');
     if (this.hasRunAsRoot()) return;
+    const sheet = this.restore === undefined ? undefined : readSheet(this.restore);
+    if (sheet !== undefined) return this.#recover(sheet);
+    if (this.at !== undefined) throw new OrionError('USAGE', '--at needs --restore with a recovery sheet');
     if (this.restore !== undefined) return this.#restore({ backupFile: this.restore, keyFile: this.key });
     const { directory } = this;
     const existing = readMachine(directory);
@@ -102,7 +128,64 @@ export class ClusterInitCommand extends InstalledCommand {
     await this.stay();
   }
 
-  async #writeRestored(site: Site, backup: BackupFiles & CheckedBackup): Promise<InstalledMachine> {
+  async #recover(sheet: Sheet): Promise<void> {
+    const { directory, context } = this;
+    const existing = readMachine(directory);
+    if (existing !== undefined) {
+      if (!isRecoveredFrom(directory, sheet)) throw hasCluster(existing);
+      await this.assertNotInTerminal(existing, directory);
+    }
+    const { site, machine } =
+      existing === undefined
+        ? await this.#writeRecovered(sheet)
+        : { site: { directory, runner: this.runner(directory) }, machine: existing };
+    await site.runner.start(machine);
+    await this.openAccess(site, machine);
+    const client = await clientOfCaller(context, site, machine);
+    const rows = await finishRecovery(
+      site,
+      { client, node: machine.name, say: (text) => this.say(text) },
+      sheet,
+    );
+    this.print(`\nCluster ${machine.cluster} runs again.\n\n${renderRows(rows, this.tableStyle('table'))}\n`);
+    this.print(
+      `Print a new sheet with \`${sheetCommand}\`. \`orion cluster invite --install\` adds machines.\n`,
+    );
+    if (this.isAboutServices && rows.some(({ state }) => state === 'not back')) this.exitCode = exitFailed;
+    await this.stay();
+  }
+
+  async #writeRecovered(sheet: Sheet): Promise<{ readonly site: Site; readonly machine: InstalledMachine }> {
+    const { directory, context, system, yes } = this;
+    const dialogue: Dialogue = { context, system, yes, say: (text) => this.say(text) };
+    const given = this.key === undefined ? sheet.recoveryKey : textOfFile(this.key).text;
+    const recoveryKey = given ?? (await askForKey(sheet, dialogue));
+    assertKeyOf(sheet, recoveryKey);
+    await requireProgram({ programs: ['restic'], name: 'restic', purpose: 'the recovery' }, dialogue);
+    makeDataDirectory(directory);
+    const files = { backupFile: fetchedFile(directory), recoveryKey };
+    try {
+      await fetchState(sheet, { recoveryKey, at: this.at, file: files.backupFile }, dialogue);
+      const backup = { ...files, ...(await context.programs.checkBackup(files)) };
+      await assertGone(sheet, backup);
+      if (backup.hasContainers && engineSocket(context.env) === undefined)
+        await requireProgram(
+          { programs: ['docker', 'podman'], name: 'docker.io', purpose: 'an app' },
+          dialogue,
+        );
+      const site = { directory, runner: this.runner(directory) };
+      const origin = originOf(sheet, new Date(backup.header.takenAt).toISOString());
+      return { site, machine: await this.#writeRestored(site, backup, origin) };
+    } finally {
+      rmSync(files.backupFile, { force: true });
+    }
+  }
+
+  async #writeRestored(
+    site: Site,
+    backup: BackupFiles & CheckedBackup,
+    sheet?: string,
+  ): Promise<InstalledMachine> {
     const name = ownName(this.id);
     await removeUnfinished(site);
     const place = await ownPlace(this.address);
@@ -111,7 +194,7 @@ export class ClusterInitCommand extends InstalledCommand {
     const machine: InstalledMachine = { role: 'founder', name, cluster, peers: [urlOf(place.api)] };
     const time = timeText(backup.header.takenAt);
     this.say(`restoring cluster ${cluster} as of ${time} on this machine, ${name} (${place.api.host})`);
-    const recoveryKey = await restoreMachine(site, { machine, place, backup }, this.context.programs);
+    const recoveryKey = await restoreMachine(site, { machine, place, backup, sheet }, this.context.programs);
     if (recoveryKey !== undefined)
       this.print(
         `The cluster was insecure, and is secure now. Keep its recovery key on paper:\n\n  ${recoveryKey}\n\n`,

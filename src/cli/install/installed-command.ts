@@ -30,7 +30,7 @@ export abstract class InstalledCommand extends MachineCommand {
     description: 'Run peer and agent in this terminal instead of as services',
   });
   yes = Option.Boolean('--yes', false, {
-    description: 'Add the rules that ufw or firewalld lacks without asking',
+    description: 'Add missing firewall rules, and what a recovery has to install, without asking',
   });
 
   #terminal: Terminal | undefined;

@@ -2,7 +2,8 @@
 //
 //   cluster.toml   the peer's configuration (src/platform/config/cluster.ts); absent without a peer
 //   orion.env      machine name, cluster and peer URLs; also read by the systemd units
-//   restored-from  identifies the backup of `orion cluster init --restore`
+//   restored-from  identifies the backup or the sheet of `orion cluster init --restore`
+//   fetched.backup the backup of the state, while it is restored from a sheet
 //   joining-keys   the keys of a join whose outcome is unknown (src/platform/pki/joining-keys.ts)
 //   peer/ agent/   data
 //   service-home/  home of the user that runs services (accounts.ts)
@@ -51,6 +52,7 @@ export const homeDirectory = (directory: string): string => join(directory, 'ser
 export const logDirectory = (directory: string): string => join(directory, 'logs');
 export const keptBackupsDirectory = (directory: string): string => join(directory, 'kept-backups');
 export const restoredFile = (directory: string): string => join(directory, 'restored-from');
+export const fetchedFile = (directory: string): string => join(directory, 'fetched.backup');
 export const joiningKeysFile = (directory: string): string => join(directory, 'joining-keys');
 const beginningFile = (directory: string): string => join(directory, 'unfinished');
 
@@ -117,11 +119,18 @@ export function beginMachine(directory: string): void {
     const message = `${used} has the data of a peer or agent already: choose another directory with --data-dir, or empty this one`;
     throw new OrionError('CONFLICT', message);
   }
+  makeDataDirectory(directory, () => {
+    writeFileSync(beginningFile(directory), 'a command that sets this box up runs, or was killed\n');
+    for (const own of [peerDirectory(directory), agentDirectory(directory)]) makeDirectories(own, 0o700);
+  });
+}
+
+/** Throws USAGE if it cannot be created, or if `fill` fails. */
+export function makeDataDirectory(directory: string, fill?: () => void): void {
   try {
     process.umask(0o022); // The peer's user reads the files that describe the machine.
     makeDirectories(directory);
-    writeFileSync(beginningFile(directory), 'a command that sets this box up runs, or was killed\n');
-    for (const own of [peerDirectory(directory), agentDirectory(directory)]) makeDirectories(own, 0o700);
+    fill?.();
   } catch (error) {
     const message = `${directory} cannot be used: ${messageOf(error)}; name another directory with --data-dir`;
     throw new OrionError('USAGE', message, { cause: error });

@@ -34,7 +34,7 @@ export async function printInstallLine(
 ): Promise<void> {
   try {
     const { command } = await prepareInstaller(
-      await clientOf(context, site, machine),
+      await clientOfCaller(context, site, machine),
       context.programs.mainFile,
     );
     context.stdout.write(`Or, if that machine has no orion yet:\n\n  ${command} ${invitation}\n\n`);
@@ -52,7 +52,7 @@ export async function printFaultTolerance(
   machine: InstalledMachine,
 ): Promise<void> {
   if (machine.peers.length !== 3) return;
-  const client = await clientOf(context, site, machine).catch(() => undefined);
+  const client = await clientOfCaller(context, site, machine).catch(() => undefined);
   if (client === undefined) return;
   context.stderr.write('waiting until three peers vote\n');
   const deadlineMs = performance.now() + voteMs;
@@ -70,7 +70,11 @@ const hasThreeVoters = ({ leader, peers }: ClusterView): boolean =>
   leader !== null && peers.filter(({ voter, level }) => voter && level !== null).length >= 3;
 
 /** With the token that the command has given its caller. */
-async function clientOf({ env }: Context, site: Site, machine: InstalledMachine): Promise<OrionClient> {
+export async function clientOfCaller(
+  { env }: Context,
+  site: Site,
+  machine: InstalledMachine,
+): Promise<OrionClient> {
   for (const token of tokensOf(callerOf(env, thisSystem), casOf(site.directory), machine.peers)) {
     if (await isAccepted(site, machine, token))
       return openClient(machine.peers.slice(0, 1), { token, ca: caIn(token) });

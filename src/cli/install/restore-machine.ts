@@ -26,12 +26,14 @@ interface MachineRestore {
   readonly machine: InstalledMachine;
   readonly place: Place;
   readonly backup: BackupFiles & CheckedBackup;
+  /** What identifies the recovery sheet, if the backup was fetched with one. */
+  readonly sheet?: string | undefined;
 }
 
 /** The machine stays unfinished (S2 of set-up.ts). An insecure cluster becomes a secure one: the result is then its recovery key. */
 export async function restoreMachine(
   site: Site,
-  { machine, place, backup }: MachineRestore,
+  { machine, place, backup, sheet }: MachineRestore,
   programs: Programs,
 ): Promise<string | undefined> {
   const { directory } = site;
@@ -45,8 +47,9 @@ export async function restoreMachine(
       id: name,
       dataDir: peerDirectory(directory),
       agentDir: agentDirectory(directory),
+      isAllLost: sheet !== undefined,
     });
-    writeFileSync(restoredFile(directory), idOf(backup.header));
+    writeFileSync(restoredFile(directory), sheet ?? idOf(backup.header));
     return backup.isSecure ? undefined : (await createKeys(directory, { name, place })).recoveryKey;
   } catch (error) {
     clearMachine(directory);

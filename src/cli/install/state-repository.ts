@@ -10,6 +10,7 @@ import { inOrderOfCreation } from '../../model/volumes/retention.ts';
 import { sealedBackupFile, stateRepository, unsealBackup } from '../../platform/pki/sealed-backup.ts';
 import type { BoxKeys } from '../../platform/pki/sealing.ts';
 import { bulkTool, RunError, streamOutput } from '../../platform/process/run.ts';
+import { printable } from '../../views/text.ts';
 
 export interface Target {
   readonly repository: string;
@@ -24,6 +25,9 @@ export interface StoredBackup {
   readonly clusterId: string;
   readonly time: string;
 }
+
+export const lineOf = ({ snapshot, time, clusterId, name }: StoredBackup): string =>
+  printable(`${snapshot}  ${time}  cluster ${clusterId.slice(0, 8)}  ${name}`);
 
 /** Current versions of restic retry an unreachable target for 15 minutes. */
 const listMs = 60_000;

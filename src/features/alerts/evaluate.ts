@@ -17,6 +17,7 @@ import { findRehearsals } from './find-rehearsals.ts';
 import { findRepositories } from './find-repositories.ts';
 import { evaluateRule } from './find-rules.ts';
 import { findServices } from './find-services.ts';
+import { findSheet } from './find-sheet.ts';
 import { findStateBackup, findStateRetention } from './find-state-backup.ts';
 import { findStuckJobs } from './find-stuck-jobs.ts';
 import { findTargets } from './find-targets.ts';
@@ -52,6 +53,7 @@ const finders: readonly ((facts: Facts) => Iterable<Finding>)[] = [
   findDamage,
   findStateBackup,
   findTargets,
+  findSheet,
   findRepositories,
   findMembers,
   findRehearsals,

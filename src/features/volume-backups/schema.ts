@@ -73,6 +73,13 @@ const statusSchema = z.strictObject({
     .string()
     .optional()
     .describe('The repository with backups of the state, once it exists.'),
+  sheet: z
+    .strictObject({
+      time: z.iso.datetime().describe('When it was printed.'),
+      fingerprint: z.string().describe('Of all targets, and the versions of their secrets.'),
+    })
+    .optional()
+    .describe('The last recovery sheet. Absent: none has this target.'),
   checks: z.array(checkSchema).optional().describe('The last `restic check` of each repository.'),
   checkRequest: z
     .int()

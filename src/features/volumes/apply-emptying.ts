@@ -55,8 +55,11 @@ export function volumesToEmpty(overlay: Overlay, intent: Intent): readonly Volum
     overlay.level < 5 ||
     !isAlive(one.status.node, overlay) ||
     hasFailedPlace(overlay.get('node', one.status.node ?? ''), [one]);
+  // After a restore of the cluster, its backup is restored next.
+  const awaitsBackup = (one: Volume): boolean =>
+    one.spec.backup !== undefined && isUnconfirmed(one, overlay.clusterId);
   const expendable = stranded.filter(
-    (one) => isCache(one) || (isExpendable(one) && isLost(one)) || isGivenUp(one),
+    (one) => isCache(one) || (isExpendable(one) && isLost(one) && !awaitsBackup(one)) || isGivenUp(one),
   );
   return expendable.length === left.length ? left : stranded.filter(isGivenUp);
 }

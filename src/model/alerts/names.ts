@@ -48,6 +48,7 @@ export const builtInNames = [
   'backup-target-missing',
   'backup-check-failed',
   'backup-retention-failed',
+  'recovery-sheet-outdated',
   'service-degraded',
   'service-not-spread',
   'job-stuck',

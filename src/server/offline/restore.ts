@@ -4,6 +4,8 @@
 //     a peer.
 // V3. On an installed machine, all nodes begin as down. Their names are then free at once, no traffic goes to their addresses, and the
 //     new agent does not repeat a program that runs at most once.
+// V4. If all machines are lost, an app with data in their directories is stopped before any agent connects. A machine with the old name
+//     would otherwise start it on empty ones.
 
 import { createReadStream, readFileSync } from 'node:fs';
 import { readdir, rename } from 'node:fs/promises';
@@ -14,6 +16,7 @@ import { assert } from '../../lib/assert.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { hash128 } from '../../lib/hash.ts';
 import { decodeText } from '../../lib/text-encoding.ts';
+import { type AppMember, appNameOf } from '../../model/apps.ts';
 import type { CommandBody } from '../../model/command.ts';
 import type { Node } from '../../model/objects.ts';
 import type { SecurityRow } from '../../model/security/security.ts';
@@ -24,7 +27,13 @@ import { fsyncDirectory } from '../../platform/fs/durable-file.ts';
 import { removeTree } from '../../platform/fs/remove-tree.ts';
 import type { Issue } from '../../platform/pki/issuing.ts';
 import { type BackupChunk, type BackupHeader, readBackup } from '../../protocol/backup.ts';
-import type { BackupFiles, CheckedBackup, Restored, RestoreOptions } from '../../protocol/recovery.ts';
+import {
+  type BackupFiles,
+  type CheckedBackup,
+  type Restored,
+  restoredReason,
+  type RestoreOptions,
+} from '../../protocol/recovery.ts';
 import type { Feature } from '../feature.ts';
 import * as features from '../features.ts';
 import {
@@ -49,8 +58,14 @@ export const restoreBackup = (options: RestoreOptions, issue?: Issue): Promise<R
 
 /** Verifies a backup and its recovery key, and creates nothing. Throws like {@link restoreBackup}. */
 export async function checkBackup(files: BackupFiles): Promise<CheckedBackup> {
-  const { header, secure } = await openBackup(files);
-  return { header, isSecure: secure !== undefined };
+  const { header, nodes, members, secure } = await openBackup(files);
+  return {
+    header,
+    isSecure: secure !== undefined,
+    authorities: secure?.cluster.authorities.map(({ certificate }) => certificate) ?? [],
+    hosts: nodes.map(({ status }) => status.address),
+    hasContainers: members.some(({ spec }) => spec.runtime === 'container'),
+  };
 }
 
 async function restoreDirectory(options: RestoreOptions, issue?: Issue): Promise<Restored> {
@@ -61,7 +76,7 @@ async function restoreDirectory(options: RestoreOptions, issue?: Issue): Promise
   }
   const directory = resolve(options.dataDir);
   await assertEmpty(directory);
-  const { header, nodes, secure } = await openBackup(options); // V1
+  const { header, nodes, members, secure } = await openBackup(options); // V1
   makeParent(directory);
   const partial = `${directory}.partial`;
   await removeTree(partial);
@@ -90,6 +105,7 @@ async function restoreDirectory(options: RestoreOptions, issue?: Issue): Promise
       const others = config.peers.map(({ id }) => id).filter((id) => id !== listed.id);
       const { agentDir } = options;
       const commands = agentDir === undefined ? [] : nodes.map((node) => markDown(node, base.term)); // V3
+      if (options.isAllLost === true) commands.push(...members.flatMap(stopIfBound)); // V4
       let token: string | undefined;
       if (secure !== undefined) {
         const { cluster, recoveryKey } = secure;
@@ -126,8 +142,17 @@ const markDown = ({ metadata }: Node, term: number): CommandBody => ({
   node: metadata.name,
   resourceVersion: metadata.resourceVersion,
   state: 'down',
-  reason: 'ClusterRestored',
+  reason: restoredReason,
 });
+
+/** A job stops only with its app. */
+function stopIfBound(member: AppMember): readonly CommandBody[] {
+  const { kind, metadata, spec, status } = member;
+  if (status.bindings === undefined) return [];
+  return kind === 'Service' && spec.app === undefined
+    ? [{ kind: 'service.stop', name: metadata.name }]
+    : [{ kind: 'app.stop', name: appNameOf(member) }];
+}
 
 async function assertEmpty(directory: string): Promise<void> {
   const names = await readdir(directory).catch((error: NodeJS.ErrnoException) => {
@@ -162,23 +187,27 @@ async function verify(file: string): Promise<BackupHeader> {
 interface OpenBackup {
   readonly header: BackupHeader;
   readonly nodes: readonly Node[];
+  readonly members: readonly AppMember[];
   /** Undefined for an insecure cluster. */
   readonly secure: { readonly cluster: SecurityRow; readonly recoveryKey: string } | undefined;
 }
 
-async function openBackup({ backupFile, keyFile }: BackupFiles): Promise<OpenBackup> {
+async function openBackup({ backupFile, keyFile, recoveryKey }: BackupFiles): Promise<OpenBackup> {
   const header = await verify(backupFile);
   const nodes: Node[] = [];
+  const members: AppMember[] = [];
   let cluster: SecurityRow | undefined;
   for await (const chunk of chunksOf(backupFile)) {
     for (const { key, text } of readChunk(chunk)) {
       if (key === securityKey) cluster = decodeRow(text.toString()) as SecurityRow;
       else if (key.startsWith(rowKey('node', ''))) nodes.push(decodeRow(text.toString()) as Node);
+      else if (key.startsWith(rowKey('service', '')) || key.startsWith(rowKey('job', '')))
+        members.push(decodeRow(text.toString()) as AppMember);
     }
   }
-  const secure = cluster && { cluster, recoveryKey: readKey(keyFile) };
+  const secure = cluster && { cluster, recoveryKey: recoveryKey ?? readKey(keyFile) };
   if (secure !== undefined) openWithRecoveryKey(secure.cluster, secure.recoveryKey);
-  return { header, nodes, secure };
+  return { header, nodes, members, secure };
 }
 
 /** Throws USAGE without one. */

@@ -63,7 +63,11 @@ const repeating: Readonly<Record<string, KindName>> = {
 } satisfies Partial<Record<BuiltInName, KindName>>;
 
 /** These alerts only deliver news. */
-const news = new Set<string>(['update-available', 'update-done'] satisfies BuiltInName[]);
+const news = new Set<string>([
+  'update-available',
+  'update-done',
+  'recovery-sheet-outdated',
+] satisfies BuiltInName[]);
 
 /** C2. */
 const ownFailures = new Set<State>(['crashing', 'failed', 'unready', 'reverted']);

@@ -284,7 +284,10 @@ export class Scene {
   async #outside(): Promise<void> {
     const mocks = this.#mocks;
     for (const name of ['dns', 'channel', 'model', 'git'] as const) await this.#secret(name, name);
-    for (const name of ['backup', 'plugin']) await this.#secret(name);
+    await this.#secret('plugin');
+    const sheet = { who: 'admin', what: 'post /api/recovery-sheet' };
+    const isSheet = ({ who, what }: Receipt): boolean => who === sheet.who && what === sheet.what;
+    await this.#admin.putSecret('backup', this.mark('backup', isSheet, [`${sheet.who}: ${sheet.what}`]));
     const path = this.mark(
       'the URL in a setting',
       (receipt) => receipt.who === 'dns' || isDeveloper(receipt),

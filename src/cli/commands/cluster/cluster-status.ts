@@ -6,12 +6,14 @@ import { unreachable } from '../../../lib/assert.ts';
 import { isOrionError } from '../../../lib/errors.ts';
 import type { Node } from '../../../model/objects.ts';
 import { secondMachineHint, thirdMachineHint } from '../../../model/small-cluster.ts';
+import { sheetCommand } from '../../../model/volumes/recovery-sheet.ts';
 import type { ClusterView } from '../../../protocol/api/api.ts';
 import type { SecurityResponse } from '../../../protocol/api/machines.ts';
 import { alertNameOf, currentIncidents, peerAlertText } from '../../../views/explain/alert-text.ts';
 import { absenceOf } from '../../../views/kinds/peer.ts';
 import { formatBytes, printable } from '../../../views/text.ts';
 import { clusterStatus } from '../../connection/leader-view.ts';
+import { askSheetProblem } from '../../install/sheet/check.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
 import { columnsOf } from '../../output/columns.ts';
@@ -38,12 +40,14 @@ export class ClusterStatusCommand extends OutputCommand {
     const alerts = hasKinds ? await client.list('alerts', stale).catch(() => undefined) : undefined;
     const mayBeSmall = hasKinds && view.peers.length <= 2;
     const nodes = mayBeSmall ? await client.list('nodes', stale).catch(() => undefined) : undefined;
+    const sheet = hasKinds ? await askSheetProblem(client) : undefined;
     await this.show(view, {
       table: (value, style) =>
         renderCluster(value, style) +
         renderSize(value, nodes?.items ?? []) +
         renderAlerts(value, alerts?.items ?? [], style) +
         renderBackups(backups?.items, style) +
+        (sheet === undefined ? '' : `${sheet.message}: run \`${sheetCommand}\`\n`) +
         renderSecurity(security, style),
       names: ({ peers }) => peers.map(({ id }) => objectName('peer', id)),
     });

@@ -1,0 +1,76 @@
+// `orion cluster recovery-sheet`: prints what `orion cluster init --restore` needs after the loss of all machines.
+
+import { Option } from 'clipanion';
+import { parseCredentials } from '../../../../agent/volume-backups/credentials.ts';
+import type { OrionClient } from '../../../client/index.ts';
+import { isOrionError, OrionError } from '../../../lib/errors.ts';
+import { version } from '../../../model/version.ts';
+import { textOfFile } from '../../../project/input-text.ts';
+import { timeText } from '../../../views/time.ts';
+import { ClientCommand } from '../../orion-command.ts';
+import { gapsOf, type Holdings } from './gaps.ts';
+import { assertKeyOf, clusterIdChars, keyIdOf, type Sheet, writeSheet } from './sheet.ts';
+
+export class RecoverySheetCommand extends ClientCommand {
+  static override paths = [['cluster', 'recovery-sheet']];
+  static override usage = {
+    category: 'Cluster',
+    description: 'Print what a recovery needs after the loss of all machines.',
+    details:
+      'The sheet has the addresses, credentials and passwords of all backup targets, so it opens all backups. It needs the role admin, and warns of what a recovery would not bring back. `orion cluster init --restore` reads it.',
+    examples: [['Save it, to print it', '$0 cluster recovery-sheet > sheet.txt']] as [string, string][],
+  };
+
+  override cluster = undefined;
+  key = Option.String('--key', { description: 'File with the recovery key (default: a blank to fill in)' });
+
+  protected override async run(): Promise<void> {
+    const client = this.client();
+    const recoveryKey = this.key && textOfFile(this.key).text.trim().replaceAll(/\s+/g, ' ');
+    const [{ peers }, holdings] = await Promise.all([client.cluster(), holdingsOf(client)]);
+    const content = await client.recoverySheet().catch((error: unknown) => {
+      if (!isOrionError(error, 'NOT_FOUND')) throw error;
+      const hint = 'upgrade all peers, which `orion cluster status` lists';
+      throw new OrionError('LEVEL_TOO_LOW', `a recovery sheet needs feature level 5: ${hint}`);
+    });
+    const sheet: Sheet = {
+      recoveryKey,
+      clusterId: content.clusterId.slice(0, clusterIdChars),
+      keyId: keyIdOf(content.stateRepository),
+      peers: peers.map(({ api }) => api.replace(/^http:/, 'https:')),
+      targets: content.targets.map(({ name, repository, password, credentials = '' }) => ({
+        name,
+        repository,
+        password: password.replace(/\r?\n$/, ''),
+        credentials: parseCredentials(`credentials of ${name}`, credentials),
+      })),
+    };
+    if (recoveryKey !== undefined) assertKeyOf(sheet, recoveryKey);
+    const gaps = gapsOf(holdings);
+    const day = timeText(Date.now()).slice(0, 10);
+    this.print(writeSheet(sheet, { cluster: content.cluster, version, day, gaps }));
+    for (const gap of gaps) this.say(`warning: ${gap}`);
+    const fill = recoveryKey === undefined ? ', write the recovery key on it' : '';
+    this.say(`This sheet opens all backups. Print it${fill}, and keep it away from the machines.`);
+  }
+}
+
+async function holdingsOf(client: OrionClient): Promise<Holdings> {
+  const [targets, backups, volumes, services, jobs, nodes, addresses] = await Promise.all([
+    client.listAll('backuptargets'),
+    client.listAll('backups'),
+    client.listAll('volumes'),
+    client.listAll('services'),
+    client.listAll('jobs'),
+    client.listAll('nodes'),
+    client.listAll('addresses'),
+  ]);
+  return {
+    targets: targets.items,
+    backups: backups.items,
+    volumes: volumes.items,
+    members: [...services.items, ...jobs.items],
+    nodes: nodes.items,
+    sharedAddress: addresses.items[0]?.spec.address,
+  };
+}
