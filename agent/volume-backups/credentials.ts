@@ -2,7 +2,7 @@
 //
 // Only listed names pass. Others, such as RESTIC_PASSWORD_COMMAND, LD_PRELOAD or AWS_PROFILE, make restic run programs or read files.
 
-const allowed = new Set([
+export const credentialNames: readonly string[] = [
   'AWS_ACCESS_KEY_ID',
   'AWS_SECRET_ACCESS_KEY',
   'AWS_SESSION_TOKEN',
@@ -22,7 +22,7 @@ const allowed = new Set([
   'OS_APPLICATION_CREDENTIAL_SECRET',
   'RESTIC_REST_USERNAME',
   'RESTIC_REST_PASSWORD',
-]);
+];
 
 /** Parses lines NAME=VALUE. Its errors name lines by number, because any part of a line may be secret. */
 export function parseCredentials(secret: string, text: string): Record<string, string> {
@@ -31,9 +31,9 @@ export function parseCredentials(secret: string, text: string): Record<string, s
     if (/^\s*(#|$)/.test(line)) continue;
     const [, name = '', , value = ''] =
       /^(?:export\s+)?(\w+)\s*=\s*(["']?)([^\0]*)\2$/.exec(line.trim()) ?? [];
-    if (!allowed.has(name))
+    if (!credentialNames.includes(name))
       throw new Error(
-        `line ${at + 1} of the secret "${secret}" must be NAME=VALUE with one of ${[...allowed].join(', ')}`,
+        `line ${at + 1} of the secret "${secret}" must be NAME=VALUE with one of ${credentialNames.join(', ')}`,
       );
     variables[name] = value;
   }

@@ -14,6 +14,7 @@ const detailCharsMax = 1_000;
 const causes: readonly (readonly [Cause, RegExp])[] = [
   ['password', /wrong password/],
   ['unreachable', /dial tcp|no such host|connection refused|unable to start the sftp session/i],
+  ['unreachable', /i\/o timeout|handshake timeout|timeout awaiting|deadline exceeded|connection timed out/i],
   ['missing', /unable to open config file.*(does not exist|doesn't exist|no such file|not ?found)/i],
   ['missing', /repository does not exist|Stat\(<config\/>\).*bucket does not exist/],
   ['locked', /already locked/],

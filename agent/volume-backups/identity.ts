@@ -39,9 +39,9 @@ export async function verifyTarget(
   const restic = resticFor(directory, { location: identity.location, credentials });
   const id = await within(signal, openMs, late, (limited) => readIdentity(restic, limited)).catch(
     (cause: unknown) => {
-      throw signal.aborted
-        ? cause
-        : new Error(`the backup target "${target}" is missing: ${messageOf(cause)}`, { cause });
+      if (signal.aborted) throw cause;
+      const state = cause instanceof ResticFailure && cause.mayBeMissing ? 'is missing' : 'cannot be used';
+      throw new Error(`the backup target "${target}" ${state}: ${messageOf(cause)}`, { cause });
     },
   );
   if (id !== identity.id)

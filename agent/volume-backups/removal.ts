@@ -3,10 +3,12 @@
 import { messageOf } from '../../src/lib/errors.ts';
 import { hasCollapsed } from '../../src/model/volumes/backups.ts';
 import { type SetTimes, surplusOfSets } from '../../src/model/volumes/retention.ts';
+import { neededByOtherSides } from '../../src/model/volumes/sides.ts';
 import type { BackupOrder, BackupOutcome } from '../../src/protocol/agent/backup-orders.ts';
 import { within } from '../deadline.ts';
 import { type Listed, listSnapshots, type OpenRepository } from './repository.ts';
 import { ResticFailure } from './restic.ts';
+import { readMarks } from './takeover-marks.ts';
 
 const removalMs = 6 * 3_600_000;
 /** Bounds the command line. The next backup removes the rest. */
@@ -24,21 +26,25 @@ export async function applyRetention(
 ): Promise<string | undefined> {
   if (keep === undefined || hasCollapsed(expectedBytes, sizeBytes)) return undefined;
   const surplus = (snapshots: readonly Listed[]): readonly Listed[] =>
-    surplusOfSets(
-      snapshots.filter(({ uid }) => uid === volume.uid),
-      { keep, nowMs: Date.parse(time), groupedWith, timesOf },
-    );
-  return removeBackups(repository, surplus, signal);
+    surplusOfSets(snapshots, { keep, nowMs: Date.parse(time), groupedWith, timesOf });
+  return removeBackups(repository, volume.uid, surplus, signal);
 }
 
-/** Returns why it has failed. `choose` gets all snapshots, newest first. */
+/** Returns why it has failed. `choose` gets the snapshots of `uid` on this side, newest first. */
 export async function removeBackups(
   repository: OpenRepository,
+  uid: string,
   choose: (snapshots: readonly Listed[]) => readonly Listed[],
   outer: AbortSignal,
 ): Promise<string | undefined> {
   const remove = async (signal: AbortSignal): Promise<string | undefined> => {
-    const ids = choose((await listSnapshots(repository, signal)) ?? [])
+    const all = (await listSnapshots(repository, signal)) ?? [];
+    const own = all.filter((one) => one.uid === uid && one.isOfOtherSide !== true);
+    const surplus = choose(own);
+    if (surplus.length === 0) return undefined;
+    const needed = neededByOtherSides(own, repository.spec.lineage ?? [], await readMarks(repository, signal));
+    const ids = surplus
+      .filter((one) => !needed.has(one))
       .slice(-removedMax)
       .map(({ snapshot }) => snapshot);
     if (ids.length === 0) return undefined;

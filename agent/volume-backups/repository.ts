@@ -11,6 +11,7 @@
 // R6. Nothing is read or written at a target without its identity, and a repository that has had backups is never created again.
 // R7. A new repository is created also if restic's message is unknown. `restic init` refuses one that exists.
 // R8. The snapshots of one generation, a *set*, have the same time to the millisecond. Each has the names of the others as tags.
+// R9. The two sides of a takeover may share a repository (src/model/volumes/sides.ts).
 
 import * as fs from 'node:fs';
 import { basename, dirname, join } from 'node:path';
@@ -18,6 +19,7 @@ import { z } from 'zod';
 import { parseJson } from '../../src/lib/json.ts';
 import { mebibytes } from '../../src/model/quantity.ts';
 import { type BackupReason, inOrderOfCreation } from '../../src/model/volumes/retention.ts';
+import { isOfOtherSide, sideTag } from '../../src/model/volumes/sides.ts';
 import { replacedHint } from '../../src/model/volumes/targets.ts';
 import { removeTree } from '../../src/platform/fs/remove-tree.ts';
 import type {
@@ -67,6 +69,8 @@ export interface Listed extends Snapshot {
   readonly reason: BackupReason | undefined;
   /** R8: the other volumes of its set. Empty in snapshots of 0.3.0. */
   readonly others: readonly string[];
+  /** R9. */
+  readonly side: string | undefined;
   readonly tags: readonly string[];
 }
 
@@ -74,6 +78,8 @@ export interface Listed extends Snapshot {
 export interface OpenRepository {
   readonly spec: Repository;
   readonly restic: Restic;
+  /** For the identity of its target, which has the marks of takeovers. */
+  readonly identity: Restic | undefined;
   readonly clock: LeaderClock;
   /** Rejects if the target has gone missing since. */
   readonly verify: (signal: AbortSignal) => Promise<void>;
@@ -87,12 +93,28 @@ export async function openRepository(
 ): Promise<OpenRepository> {
   const verify = (limited: AbortSignal): Promise<void> => verifyTarget(directory, spec, limited);
   await verify(signal);
-  return { spec, restic: resticFor(directory, spec), clock, verify };
+  const identity = spec.identity && resticFor(directory, { location: spec.identity.location, credentials: spec.credentials });
+  return { spec, restic: resticFor(directory, spec), identity, clock, verify };
 }
 
 /** The tag of the snapshot that follows `earlier` (R5). */
 export const nextNumberTag = (earlier: readonly Listed[] = []): string =>
   `${numberTag}${earlier.reduce((last, { number = 0 }) => Math.max(last, number), 0) + 1}`;
+
+/** R9: the tags of a snapshot of this side. */
+export const sideTags = ({ lineage = [] }: Repository): readonly string[] =>
+  lineage.slice(-1).map(({ id }) => `${sideTag}${id}`);
+
+/** As restic's `--time` takes it. */
+export const resticTime = (time: string): string => time.replace('T', ' ').replace('Z', '');
+
+/** In no order. */
+export async function readSnapshots(restic: Restic, signal: AbortSignal): Promise<readonly Listed[]> {
+  const json = await within(signal, openMs, 'the repository could not be opened in time', (limited) =>
+    jsonOf(restic, ['snapshots', '--host', host], limited),
+  );
+  return (listSchema.parse(json) ?? []).map(listedOf);
+}
 
 /** Newest first. Undefined if the repository does not exist yet. */
 export async function listSnapshots(
@@ -100,10 +122,9 @@ export async function listSnapshots(
   signal: AbortSignal,
 ): Promise<readonly Listed[] | undefined> {
   try {
-    const json = await within(signal, openMs, 'the repository could not be opened in time', (limited) =>
-      jsonOf(restic, ['snapshots', '--host', host], limited),
+    return inOrderOfCreation(await readSnapshots(restic, signal), clock.nowMs()).map((one) =>
+      isOfOtherSide(one, spec.lineage ?? []) ? Object.assign(one, { isOfOtherSide: true } as const) : one,
     );
-    return inOrderOfCreation((listSchema.parse(json) ?? []).map(listedOf), clock.nowMs());
   } catch (error) {
     if (!(error instanceof ResticFailure) || error.kind !== 'missing') throw error;
     if (spec.isKnown !== true) return undefined;
@@ -130,6 +151,7 @@ function listedOf({ id, time, tags: written }: NonNullable<z.infer<typeof listSc
         ? 'scheduled'
         : undefined,
     others: tags.filter((tag) => tag.startsWith(withTag)).map((tag) => tag.slice(withTag.length)),
+    side: tags.find((tag) => tag.startsWith(sideTag))?.slice(sideTag.length),
     tags,
   };
 }
@@ -189,6 +211,7 @@ export async function writeSnapshot(
   args.push('--tag', nextNumberTag(earlier));
   if (order.reason !== undefined) args.push('--tag', order.reason);
   for (const name of others) args.push('--tag', `${withTag}${name}`); // R8
+  for (const tag of sideTags(order.repository)) args.push('--tag', tag);
   if (isSuccessor) args.push('--tag', successorTag);
   // A snapshot of btrfs keeps inodes and times, by which restic would skip a file that was changed through mmap.
   if (order.isOnOwner) args.push('--force');
@@ -199,7 +222,7 @@ export async function writeSnapshot(
   const parent = earlier?.find((one) => one.uid === uid);
   if (!order.isOnOwner && parent !== undefined && hasVersion !== (parent.version !== undefined))
     args.push('--parent', parent.snapshot);
-  args.push('--time', time.replace('T', ' ').replace('Z', ''), dataName);
+  args.push('--time', resticTime(time), dataName);
   if (hasVersion) args.push(versionFileName);
   const versionBytes = hasVersion ? Buffer.byteLength(version ?? '') : 0;
   const deadline = deadlineOf(signal, stalledMs, 'the backup has made no progress for 30 minutes');

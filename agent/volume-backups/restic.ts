@@ -12,20 +12,18 @@ import { messageOf } from '../../src/lib/errors.ts';
 import { helperPath } from '../../src/platform/helper-programs.ts';
 import { fileNameOfCredentials } from '../../src/platform/pki/credentials.ts';
 import { signalGroup } from '../../src/platform/process/signals.ts';
-import type { Repository, TargetPlace } from '../../src/protocol/agent/backup-orders.ts';
+import type { TargetPlace } from '../../src/protocol/agent/backup-orders.ts';
 import { dropProtection } from '../protection.ts';
 import type { Failure } from './failures.ts';
 
 /** The time to open a repository, and to list its snapshots. restic itself retries an unreachable target for up to 15 minutes. */
 export const openMs = 25_000;
 
-/** Without a password, it is the identity of a target. */
-type Place = TargetPlace & Partial<Pick<Repository, 'password'>>;
-
 export interface ResticRequest {
   /** The file with the agent's key. */
   readonly keyFile: string;
-  readonly repository: Place;
+  /** Without a password, it is the identity of a target. */
+  readonly repository: TargetPlace;
   readonly args: readonly string[];
 }
 
@@ -75,7 +73,7 @@ const inherited = /^(PATH|HOME|TMPDIR|SSL_CERT_(FILE|DIR)|(HTTPS?|NO)_PROXY)$/i;
 
 /** `directory`: the agent's. */
 export const resticFor =
-  (directory: string, repository: Place): Restic =>
+  (directory: string, repository: TargetPlace): Restic =>
   async (args, { signal, cwd = '/', failsFast = false, onLine, output, onWritten }) => {
     signal.throwIfAborted();
     const helper = spawn(
@@ -135,7 +133,7 @@ export const resticFor =
     throw new ResticFailure(explain(repository, summary, failure), failure.cause, signal.aborted);
   };
 
-function explain({ location, password }: Place, summary: string, { cause, detail }: Failure): string {
+function explain({ location, password }: TargetPlace, summary: string, { cause, detail }: Failure): string {
   switch (cause) {
     case 'password':
       return password === undefined

@@ -4,6 +4,7 @@ import * as fs from 'node:fs/promises';
 import { join } from 'node:path';
 import { messageOf } from '../../src/lib/errors.ts';
 import { protectedOf } from '../../src/model/volumes/retention.ts';
+import { afterTag } from '../../src/model/volumes/sides.ts';
 import { isPath } from '../../src/model/volumes/targets.ts';
 import { sealedBackupFile } from '../../src/platform/pki/sealed-backup.ts';
 import {
@@ -16,8 +17,9 @@ import type { ResultOf } from '../../src/protocol/agent/declare.ts';
 import { freeBytesIn } from '../sources/disk-space.ts';
 import type { LeaderClock } from '../volumes/clocks.ts';
 import { removeBackups } from './removal.ts';
-import { type Listed, nextNumberTag, openRepository, prepareRepository } from './repository.ts';
+import { type Listed, nextNumberTag, openRepository, prepareRepository, resticTime, sideTags } from './repository.ts';
 import { inResticSlot } from './slots.ts';
+import { markTakeover } from './takeover-marks.ts';
 
 export class StateUpload {
   readonly #directory: string;
@@ -72,24 +74,28 @@ export class StateUpload {
     const repository = await openRepository({ directory: this.#directory, clock: this.#clock }, spec, signal);
     const earlier = await prepareRepository(repository, signal);
     // A retry must not add a second snapshot, which would push out an older backup.
-    if (earlier?.some(({ uid, tags }) => uid === clusterId && tags.includes(`name:${name}`)) !== true) {
-      const tags = [`uid:${clusterId}`, reason, `name:${name}`, nextNumberTag(earlier)].join(',');
-      const about = ['--host', 'orion', '--tag', tags, '--time', time.replace('T', ' ').replace('Z', '')];
+    const { lineage = [] } = spec;
+    const isSame = ({ uid, side, tags }: Listed): boolean =>
+      uid === clusterId && side === lineage.at(-1)?.id && tags.includes(`name:${name}`);
+    if (earlier?.some(isSame) !== true) {
+      const sides = [...sideTags(spec), ...lineage.slice(0, -1).map(({ id }) => `${afterTag}${id}`)];
+      const tags = [`uid:${clusterId}`, reason, `name:${name}`, nextNumberTag(earlier), ...sides].join(',');
+      const about = ['--host', 'orion', '--tag', tags, '--time', resticTime(time)];
       await repository.restic(['backup', '--force', '--quiet', ...about, sealedBackupFile], {
         signal,
         cwd: this.#directory,
       });
     }
     if (isPath(spec.location)) await repository.verify(signal);
-    const surplus = (snapshots: readonly Listed[]): readonly Listed[] => {
-      const own = snapshots.filter(({ uid }) => uid === clusterId);
+    await markTakeover(this.#directory, repository, signal);
+    const surplus = (own: readonly Listed[]): readonly Listed[] => {
       const young = protectedOf(own, Date.parse(time));
       return own
         .filter(({ tags }) => tags.includes(reason))
         .slice(keep)
         .filter((one) => reason === 'volumes' || !young.has(one)); // As `youngBackups` of src/model/state-backups.ts.
     };
-    return removeBackups(repository, surplus, signal);
+    return removeBackups(repository, clusterId, surplus, signal);
   }
 
   /** If this fails, the next upload overwrites the file. */

@@ -261,6 +261,16 @@ export const commands: readonly CommandEntry[] = [
     words: ['volume'],
   },
   {
+    path: 'target add',
+    load: async () => (await import('./commands/volumes/target-add.ts')).TargetAddCommand,
+    words: ['other'],
+  },
+  {
+    path: 'target default',
+    load: async () => (await import('./commands/volumes/target-default.ts')).TargetDefaultCommand,
+    words: ['target'],
+  },
+  {
     path: 'target accept',
     load: async () => (await import('./commands/volumes/target.ts')).TargetAcceptCommand,
     words: ['target'],

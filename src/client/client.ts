@@ -571,9 +571,14 @@ export class OrionClient {
   }
 
   /** Tests whether nodes can write to a backup target. It has passed if there are no `problems`. */
-  async testTarget(name: string): Promise<TargetTest> {
+  async testTarget(name: string, body?: { isNew: boolean }): Promise<TargetTest> {
     const path = `${objectPath('backuptargets', name)}/test`;
-    return this.#connection.json({ method: 'POST', path });
+    return this.#connection.json({ method: 'POST', path, ...(body && jsonBody(body, {})) });
+  }
+
+  /** Volumes without `backup` are backed up to the default target. */
+  async setDefaultTarget(name: string, isDefault = true): Promise<Collections['backuptargets']> {
+    return this.#write('POST', `${objectPath('backuptargets', name)}/default`, { isDefault });
   }
 
   /** Begins a check of all repositories of a backup target. It has ended when `status.checkRequest` is absent. */

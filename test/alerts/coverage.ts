@@ -104,6 +104,7 @@ export const coverage: readonly Entry[] = [
     'BackupTarget.problem BackupTarget.missingOn BackupTarget.missingOn.reason',
     'backup-target-missing',
   ),
+  alerted('BackupTarget.failure BackupTarget.missingOn.isFailure', 'backup-target-unusable'),
   alerted('Backup.copies.retentionError', 'backup-retention-failed'),
   alerted('BackupTarget.sheet', 'recovery-sheet-outdated'),
   alerted('BackupTarget.checks.error', 'backup-check-failed'),
@@ -214,6 +215,7 @@ export const coverage: readonly Entry[] = [
      Volume.node Volume.epoch Volume.usedBy Volume.abandonedEpoch Volume.fromImage Volume.origin Volume.original
      Volume.fence Volume.failoverSuspended Volume.confirmedIn Volume.announced Volume.backup Volume.test Volume.asOf Volume.sizeBytes
      Volume.bytesPerDay Volume.pause Volume.groupedWith Volume.disk Volume.losesNothing Volume.needsAdmin
+     Volume.formerTargets BackupTarget.isDefault
      Volume.displacedFrom Volume.versionCheckedIn Volume.otherVersion Service.needsSync Job.needsSync Service.resumesOn Job.stopped`,
   ),
 ];

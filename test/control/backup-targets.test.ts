@@ -108,7 +108,7 @@ describe('a path', () => {
     await backUp(backups);
     backups.model.share = newShare();
     expect(await backUp(backups)).toContain('`orion target accept nas`');
-    await expect(backups.lists.list(backups.world.row())).rejects.toThrow(/is missing on/);
+    await expect(backups.lists.list(backups.world.row(), 'nas')).rejects.toThrow(/is missing on/);
     await backups.pass(40);
     expect([backups.runs.length, backups.model.share.id]).toEqual([1, undefined]);
     await accept(backups);
@@ -238,4 +238,36 @@ test('backups that are due together share one look at their target', async () =>
   model.sighting = setImmediate();
   await Promise.all(Array.from({ length: 90 }, () => targets.reach('nas', nodes)));
   expect(looks).toHaveBeenCalledOnce();
+});
+
+describe.each(['restic is not installed', 'the target did not respond in time'])('if %s', (reason) => {
+  const fail = ({ model }: BackupWorld): void => nodes.forEach((node) => model.failures.set(node, reason));
+
+  test.each([
+    ['a new target', false],
+    ['a target with backups', true],
+  ])('%s is unusable, but neither missing nor to be accepted', async (_name, isUsed) => {
+    const backups = await onShare();
+    backups.world.lab.raiseLevel(5);
+    if (isUsed) await backUp(backups);
+    fail(backups);
+    const texts = [
+      await backUp(backups),
+      ...(await backups.targets.test(targetOf(backups))).problems,
+      ...Array.from(findTargets(backups.world.facts), (one) => JSON.stringify(one)),
+    ];
+    expect(texts).toEqual(Array.from({ length: 3 }, () => expect.stringContaining(reason)));
+    expect(texts.join()).not.toMatch(/missing|accept/);
+    expect(alertsOf(backups)).toEqual(['backup-target-unusable']);
+    backups.model.failures.clear();
+    await backups.pass(20);
+    expect([alertsOf(backups), await backUp(backups)]).toEqual([[], holderOf(backups)]);
+  });
+
+  test('on the holder, the owner makes the backup', async () => {
+    const backups = await onShare();
+    backups.world.lab.raiseLevel(5);
+    backups.model.failures.set(holderOf(backups), reason);
+    expect([await backUp(backups), alertsOf(backups)]).toEqual(['n1', ['backup-target-unusable']]);
+  });
 });

@@ -155,7 +155,7 @@ export class BackupWorld {
       snapshot: this.runs.length.toString(16).padStart(8, '0'),
       time: new Date(this.world.lab.time).toISOString(),
       sizeBytes: this.sizeBytes,
-      target: 'nas',
+      target: 'repository' in order ? order.repository.target : 'nas',
       isSuccessor: false,
       isNewRepository: false,
     };

@@ -16,6 +16,8 @@ export class TargetModel {
   share = newShare();
   /** The own directories of the nodes on which the share is not mounted. */
   readonly unmounted = new Map<string, Directory>();
+  /** Why restic fails on these nodes before it has looked. */
+  readonly failures = new Map<string, string>();
   /** The part of the data whose check fails. */
   damagedPart: number | undefined;
   /** The part that each check has read. */
@@ -50,6 +52,8 @@ export class TargetModel {
         return isDamaged ? { error: 'a pack is damaged' } : {};
       }
       await this.sighting;
+      const error = this.failures.get(node);
+      if (error !== undefined) return { sighting: { error, mountDepth: directory.mountDepth } };
       this.#ids += 1;
       if (create === true) directory.id ??= `id-${this.#ids}`;
       const { id, mountDepth } = directory;

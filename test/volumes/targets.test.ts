@@ -103,6 +103,49 @@ journey(
       ]);
       expect((await rig.volume('notes')).status.warnings).toBeUndefined();
     });
+
+    const usb = (): string => join(rig.cluster.directory, 'usb');
+    const names = async (): Promise<string[]> =>
+      [...(await rig.client.listAll('secrets')).items, ...(await rig.client.listAll('backuptargets')).items].map(
+        ({ metadata }) => metadata.name,
+      );
+
+    step('`target add` leaves nothing behind if it fails', async () => {
+      const before = await names();
+      const refused = {
+        'exists already': ['nas', usb()],
+        'write an absolute path': ['usb', 'usb'],
+        AWS_SECRET_ACCESS_KEY: ['usb', 's3:http://127.0.0.1:1/bucket'],
+        'was not added': ['usb', join(at('notes', 'config'), 'below-a-file')],
+      };
+      for (const [text, args] of Object.entries(refused))
+        expect((await rig.cli('target', 'add', ...args, '--default')).stderr).toContain(text);
+      expect(await names()).toEqual(before);
+    });
+
+    step('a default target gets the state and a later app, whose backup outlasts the default', async () => {
+      const key = join(rig.cluster.directory, 'key');
+      fs.writeFileSync(key, 'the-password-of-usb\n');
+      expect(await rig.cli('target', 'add', 'usb', usb(), '--default', '--password-file', key)).toMatchObject({
+        exitCode: 0,
+        stderr: expect.stringContaining('orion cluster recovery-sheet'),
+      });
+      expect((await rig.client.get('backuptargets', 'usb')).status.stateRepository).toBeDefined();
+      await rig.apply('diary', [notesService('diary')]);
+      await rig.untilCopied('diary');
+      expect(await rig.cli('volume', 'backup', 'diary')).toMatchObject({ exitCode: 0 });
+      expect(await rig.cli('target', 'default', '--none')).toMatchObject({ exitCode: 0 });
+      expect(await rig.cli('volume', 'restore', 'diary', '--yes')).toMatchObject({ exitCode: 0 });
+    });
+
+    step('a location with backups is added only with their password', async () => {
+      await rig.client.delete('backuptargets', 'usb');
+      expect((await rig.cli('target', 'add', 'disk', usb())).stderr).toContain('--password-file');
+      // The secret of the deleted target has that password.
+      expect(await rig.cli('target', 'add', 'usb', usb())).toMatchObject({ exitCode: 0 });
+      const { entries } = await rig.client.volume('diary').history();
+      expect(entries.filter(({ kind }) => kind === 'backup')).toHaveLength(1);
+    });
   },
   { skip: systemRestic === undefined },
 );

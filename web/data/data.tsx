@@ -2,6 +2,7 @@
 
 import './data.css';
 import type { VNode } from 'preact';
+import { followsDefault } from '../../src/model/volumes/targets.ts';
 import { useState } from 'preact/hooks';
 import type { OrionClient } from '../../src/client/client.ts';
 import { type AppMembers, volumesOfApp } from '../../src/model/apps.ts';
@@ -80,7 +81,7 @@ function Data(subject: Subject): VNode {
   if (at === live || moment !== undefined) return <Files volumes={volumes} moment={moment} />;
   const commands = (
     <div class="row">
-      {may('admin') && volumes.some(({ spec }) => spec.backup === undefined) && (
+      {may('admin') && volumes.some((one) => one.spec.backup === undefined && followsDefault(one)) && (
         <button onClick={setupCommands.volumes.run}>{setupCommands.volumes.label}</button>
       )}
       {may('developer') && volumes.some(({ spec }) => spec.backup !== undefined) && (

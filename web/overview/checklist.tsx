@@ -61,11 +61,9 @@ function backupStep({ objects }: World, isSecure: boolean): Step {
   if (!isSecure) return secureFirst;
   if (objects.BackupTarget.size === 0)
     return { text: 'A place for backups outside these machines.', next: setupCommands.target };
-  const all = objects.Volume.size;
-  const attached = [...objects.Volume.values()].filter(({ spec }) => spec.backup !== undefined).length;
-  if (attached > 0) return { text: `Backups are scheduled for ${attached} of ${plural(all, 'volume')}.` };
-  const text = "The target gets the cluster's state, but no volume yet.";
-  return all === 0 ? { text } : { text, next: setupCommands.volumes };
+  const target = [...objects.BackupTarget.values()].find(({ status }) => status.isDefault);
+  if (target !== undefined) return { text: `Apps are backed up to ${target.metadata.name}, also later ones.` };
+  return { text: 'No target is the default, so a new app has no backup.', next: setupCommands.volumes };
 }
 
 function channelStep({ objects }: World): Step {

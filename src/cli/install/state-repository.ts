@@ -7,6 +7,7 @@ import { failureIn } from '../../../agent/volume-backups/failures.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { repositoryOf } from '../../model/volumes/backups.ts';
 import { inOrderOfCreation } from '../../model/volumes/retention.ts';
+import { afterTag, sideTag } from '../../model/volumes/sides.ts';
 import { sealedBackupFile, stateRepository, unsealBackup } from '../../platform/pki/sealed-backup.ts';
 import type { BoxKeys } from '../../platform/pki/sealing.ts';
 import { bulkTool, RunError, streamOutput } from '../../platform/process/run.ts';
@@ -24,6 +25,9 @@ export interface StoredBackup {
   readonly name: string;
   readonly clusterId: string;
   readonly time: string;
+  /** The id of its side's latest takeover, and those of the earlier ones. */
+  readonly side: string | undefined;
+  readonly after: readonly string[];
 }
 
 export const lineOf = ({ snapshot, time, clusterId, name }: StoredBackup): string =>
@@ -47,10 +51,25 @@ export async function listBackups(target: Target): Promise<readonly StoredBackup
       name: tag('name:'),
       clusterId: tag('uid:'),
       time: new Date(time).toISOString(),
+      side: tag(sideTag) || undefined,
+      after: tags?.filter((one) => one.startsWith(afterTag)).map((one) => one.slice(afterTag.length)) ?? [],
       number: Number(tag('number:')) || undefined,
     };
   });
   return inOrderOfCreation(backups, Date.now());
+}
+
+/**
+ * The newest backup of each cluster that has this recovery key, and of each of its rival sides. A side that a takeover has left behind
+ * does not count, even if its backups are later. `backups`: newest first.
+ */
+export function newestBackups(backups: readonly StoredBackup[]): readonly StoredBackup[] {
+  const isLeftBehind = ({ clusterId, side }: StoredBackup): boolean =>
+    backups.some((one) => one.clusterId === clusterId && (side === undefined ? one.side !== undefined : one.after.includes(side)));
+  const current = backups.filter((one) => !isLeftBehind(one));
+  return current.filter(
+    (one) => one === current.find(({ clusterId, side }) => clusterId === one.clusterId && side === one.side),
+  );
 }
 
 export const downloadBackup = (target: Target, { snapshot }: StoredBackup): AsyncIterable<Uint8Array> =>

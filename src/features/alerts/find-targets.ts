@@ -1,6 +1,6 @@
-// Finds backup targets that are missing, and repositories whose check has failed.
+// Finds backup targets that are missing or unusable, and repositories whose check has failed.
 
-import { failedChecks, targetProblem } from '../../model/volumes/targets.ts';
+import { absenceOf, failedChecks, failureOf } from '../../model/volumes/targets.ts';
 import type { Facts, Finding } from './finding.ts';
 import { builtInDelayMs } from './limits.ts';
 
@@ -8,14 +8,12 @@ export function* findTargets({ view }: Pick<Facts, 'view'>): Generator<Finding> 
   for (const target of view.table('backupTarget').values()) {
     const subject = target.metadata.name;
     const about = { kind: 'problem', subject, forMs: builtInDelayMs.brief } as const;
-    const problem = targetProblem(target);
-    if (problem !== undefined)
-      yield {
-        ...about,
-        alert: 'backup-target-missing',
-        severity: 'warning',
-        summary: `T${problem.slice(1)}.`,
-      };
+    const problems = {
+      'backup-target-missing': absenceOf(target),
+      'backup-target-unusable': failureOf(target),
+    };
+    for (const [alert, problem] of Object.entries(problems))
+      if (problem !== undefined) yield { ...about, alert, severity: 'warning', summary: `T${problem.slice(1)}.` };
     const failed = failedChecks(target).map(({ repository }) => repository);
     if (failed.length === 0) continue;
     const summary = `The check of the backups at ${subject} has failed for ${failed.join(', ')}: see \`orion describe backuptarget ${subject}\`.`;

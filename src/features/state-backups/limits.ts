@@ -14,6 +14,8 @@ export const stateBackupLimits = {
   periodMs: 24 * 60 * minuteMs,
   /** The first backup waits until the leader's process is this old, because a new cluster is still being set up. */
   settleMs: 15 * minuteMs,
+  /** The same after a takeover. Agents have connected by then. */
+  afterTakeoverMs: minuteMs,
   /** How often a peer looks for work, besides after each change of a backup. */
   lookMs: 10_000,
   retryMs: 10 * minuteMs,

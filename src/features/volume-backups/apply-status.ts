@@ -2,7 +2,7 @@
 
 import type { ApplyResult } from '../../model/command.ts';
 import type { BackupTarget } from '../../model/objects.ts';
-import { checkProblem, failedChecks, hasBackupAt, targetProblem } from '../../model/volumes/targets.ts';
+import { absenceOf, checkProblem, failedChecks, hasBackupAt, targetProblem } from '../../model/volumes/targets.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
 import { type CommandOf, notFound, stale } from '../../server/state/apply/validate.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
@@ -16,7 +16,9 @@ export function reportTarget(
   if (before?.spec.repository !== repository) return stale(['target-changed', name]);
   const { checkedUpTo, ...fields } = report;
   let status: BackupTarget['status'] = { ...before.status, ...fields };
-  if (fields.identity !== undefined) status = withField(status, 'problem', undefined);
+  // Each outcome of a search for the identity replaces the one before.
+  if ((fields.identity ?? fields.failure) !== undefined) status = withField(status, 'problem', undefined);
+  if ((fields.identity ?? fields.problem) !== undefined) status = withField(status, 'failure', undefined);
   if (status.missingOn?.length === 0) status = withField(status, 'missingOn', undefined);
   if (checkedUpTo !== undefined && checkedUpTo === status.checkRequest)
     status = withField(status, 'checkRequest', undefined);
@@ -24,7 +26,7 @@ export function reportTarget(
   overlay.put('backupTarget', after);
   const problem = targetProblem(after);
   if (problem !== undefined && problem !== targetProblem(before))
-    record(overlay, after, 'Warning', 'BackupTargetMissing', problem);
+    record(overlay, after, 'Warning', absenceOf(after) === undefined ? 'BackupTargetUnusable' : 'BackupTargetMissing', problem);
   for (const check of failedChecks(after)) {
     if (!failedChecks(before).some((one) => one.repository === check.repository))
       record(overlay, after, 'Warning', 'BackupCheckFailed', checkProblem(name, check));
@@ -41,7 +43,9 @@ export function acceptTarget(
   if (target.spec.repository !== repository) return stale(['target-changed', name]);
   // The same repositories are still damaged.
   const checks = identity.id === target.status.identity?.id ? target.status.checks : undefined;
-  overlay.put('backupTarget', { ...target, status: { identity, ...(checks && { checks }) } });
+  const { isDefault } = target.status;
+  const status = { identity, ...(checks && { checks }), ...(isDefault && { isDefault }) };
+  overlay.put('backupTarget', { ...target, status });
   doubtBackupsAt(overlay, name);
   record(
     overlay,

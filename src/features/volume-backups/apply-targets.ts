@@ -45,7 +45,7 @@ export const applyTargets: SectionApplier = (overlay, { manifests }) => {
         kind: 'BackupTarget',
         metadata,
         spec,
-        status: isInPlace ? existing.status : {},
+        status: isInPlace ? existing.status : { ...(existing?.status.isDefault && { isDefault: true }) },
       });
       if (!isInPlace && overlay.level >= targetLevel) doubtBackupsAt(overlay, name);
       const action = existing === undefined ? 'created' : isSame ? 'unchanged' : 'updated';
@@ -89,6 +89,7 @@ export function deleteTarget(overlay: Overlay, command: CommandOf<'backupTarget.
   if (target === undefined) return notFound('BackupTarget', name);
   const unmet = unmetPrecondition(command, target);
   if (unmet !== undefined) return unmet;
+  if (target.status.isDefault === true) return refused('CONFLICT', ['target-is-default', name]);
   const users = usersOf(overlay, name);
   if (users.length > 0) return refused('CONFLICT', ['target-in-use', name, ...users.slice(0, 10)]);
   const service = overlay.services().find(({ spec }) => {

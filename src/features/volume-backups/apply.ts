@@ -7,6 +7,7 @@ import { type CommandOf, stale } from '../../server/state/apply/validate.ts';
 import type { FeatureState } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { withField } from '../../server/state/with-field.ts';
+import { setDefault } from './apply-default.ts';
 import { acceptTarget, reportTarget, requestCheck } from './apply-status.ts';
 import { applyTargets, deleteTarget } from './apply-targets.ts';
 import type { BackupCommand } from './schema.ts';
@@ -17,6 +18,7 @@ export const backupState = {
     'backupTarget.report': reportTarget,
     'backupTarget.accept': acceptTarget,
     'backupTarget.check': requestCheck,
+    'backupTarget.default': setDefault,
     'backup.place': placeBackups,
     'backup.schedule': recordSchedules,
   },
@@ -25,6 +27,7 @@ export const backupState = {
     'backupTarget.delete': 'admin',
     'backupTarget.accept': 'admin',
     'backupTarget.check': 'admin',
+    'backupTarget.default': 'admin',
     'backupTarget.report': 'peer',
   },
 } satisfies FeatureState<BackupCommand>;

@@ -6,7 +6,7 @@
 // C2. The backups of a group that are requested together are placed together, and so show one point in time.
 // C3. A scheduled test waits for a backup that is due or in progress. It then tests that one, and does not hold back its retention.
 // C4. A backup goes to the first of the holders and the owner that sees its target, or fails. For backups that are placed
-//     together, a node that sees all their targets is preferred.
+//     together, a node that sees all their targets, and may open them, is preferred.
 // C5. A scheduled backup or its retry includes the volumes of its group whose schedules have the same tick, so their set is complete.
 
 import { messageOf } from '../../lib/errors.ts';
@@ -14,6 +14,7 @@ import type { CommandBody } from '../../model/command.ts';
 import { blockingHold } from '../../model/holds/admission.ts';
 import { scopeOfData } from '../../model/holds/scope.ts';
 import type { Event, Volume } from '../../model/objects.ts';
+import { trustHint } from '../../model/security/node-trust.ts';
 import {
   backupWarnings,
   copyIdOf,
@@ -33,6 +34,7 @@ import { groupsIn } from '../volumes/control/groups.ts';
 import type { VolumeStates } from '../volumes/control/states.ts';
 import { backupLimits } from './limits.ts';
 import { type BackupFacts, backupOrderOf, collapseOf, testOrderOf } from './orders.ts';
+import { mayOpen } from './repositories.ts';
 import { isDue, scheduleStateOf, sharesTick } from './schedules.ts';
 import { withTestIds } from './tested.ts';
 
@@ -162,8 +164,11 @@ export class BackupController extends LeaderLoop {
       );
     const usable = hasFailed ? [] : holders;
     if (usable.length > 0 && copies.includes(undefined)) return [];
-    const nodes = [...usable, group.node];
-    const targets = [...new Set(waiting.flatMap(({ volume }) => volume.spec.backup?.to ?? []))];
+    const candidates = [...usable, group.node];
+    const entrusted = candidates.filter((node) => waiting.every(({ volume }) => this.#mayBackUp(node, volume)));
+    const nodes = entrusted.length > 0 ? entrusted : candidates;
+    const together = entrusted.length > 0 ? waiting : [];
+    const targets = [...new Set(together.flatMap(({ volume }) => volume.spec.backup?.to ?? []))];
     const found = waiting.map(({ volume, task }) => ({
       id: task.id,
       search: this.#search(task, volume, { nodes, targets }),
@@ -177,16 +182,22 @@ export class BackupController extends LeaderLoop {
     });
   }
 
+  #mayBackUp(node: string, volume: Volume): boolean {
+    const { backup } = volume.spec;
+    return backup === undefined || mayOpen(this.#options.view, node, volume, backup.to);
+  }
+
   /** C4. Starts the search if there is none for this scope. */
-  #search({ id }: VolumeTask, { spec }: Volume, scope: SearchScope): Search {
+  #search({ id }: VolumeTask, volume: Volume, scope: SearchScope): Search {
     const { view } = this.#options;
+    const { spec } = volume;
     const [first = ''] = scope.nodes;
     if (spec.backup === undefined || view.level < targetLevel) return { node: first };
     const known = this.#searches.get(id);
     if (known !== undefined && (known.search === 'running' || same(known.scope, scope))) return known.search;
     const entry: { scope: SearchScope; search: Search } = { scope, search: 'running' };
     this.#searches.set(id, entry);
-    this.#reach(spec.backup.to, scope).then(
+    this.#reach(volume, spec.backup.to, scope).then(
       (node) => (entry.search = { node }),
       (error: unknown) => (entry.search = { error: messageOf(error) }),
     );
@@ -194,8 +205,14 @@ export class BackupController extends LeaderLoop {
   }
 
   /** C4. The first node that sees all targets, or else the first that sees `own`. */
-  async #reach(own: string, { nodes, targets: names }: SearchScope): Promise<string> {
+  async #reach(volume: Volume, own: string, scope: SearchScope): Promise<string> {
     const { targets } = this.#options;
+    const { targets: names } = scope;
+    const nodes = scope.nodes.filter((node) => this.#mayBackUp(node, volume));
+    if (nodes.length === 0)
+      throw new Error(
+        `only trusted nodes get the secrets of the default target, and none has its data: ${trustHint(scope.nodes)}, or give it \`backup: { to: ${own} }\``,
+      );
     for (const node of names.length > 1 ? nodes : []) {
       const reached = await Promise.allSettled(names.map((name) => targets.reach(name, [node])));
       if (reached.every(({ status }) => status === 'fulfilled')) return node;

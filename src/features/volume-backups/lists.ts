@@ -1,5 +1,5 @@
 // Lists the backups of a volume through an agent: peers need neither restic nor access to the target.
-// Owns: the pending requests, at most one for each volume.
+// Owns: the pending requests, at most one for each volume and target.
 
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import type { Volume } from '../../model/objects.ts';
@@ -9,7 +9,7 @@ import type { MemberSummary } from '../../model/volumes/version-schema.ts';
 import { listBackups, type Repository, slotWait, type Snapshot } from '../../protocol/agent/backup-orders.ts';
 import { noResponse } from '../../server/dispatcher/agent-calls.ts';
 import { sharedPart } from '../../server/feature.ts';
-import { identityOf, sealedRepository } from './repositories.ts';
+import { identityOf, mayOpen, sealedRepository } from './repositories.ts';
 import { BackupTargets, type BackupTargetsOptions } from './targets.ts';
 
 /** `reader`: the node that has listed it. */
@@ -37,7 +37,7 @@ export const backupListsOf = sharedPart(({ peer, agents, deliver }) => {
 export class BackupLists {
   readonly targets: BackupTargets;
   readonly #options: BackupTargetsOptions;
-  /** By the name of a volume. */
+  /** By the names of a volume and a target. */
   readonly #lists = new Map<string, Promise<readonly Backup[]>>();
 
   constructor(options: BackupTargetsOptions) {
@@ -45,13 +45,13 @@ export class BackupLists {
     this.targets = new BackupTargets(options);
   }
 
-  /** Newest first, with those of earlier volumes of its name. Empty without `spec.backup`. Rejects with CONFLICT and the reason. */
-  list(volume: Volume): Promise<readonly Backup[]> {
+  /** Newest first, with those of earlier volumes of its name. Empty for a deleted target. Rejects with CONFLICT and the reason. */
+  list(volume: Volume, target: string): Promise<readonly Backup[]> {
     const { name } = volume.metadata;
-    const target = volume.spec.backup?.to;
-    if (target === undefined) return Promise.resolve([]);
+    if (this.#options.view.table('backupTarget').get(target) === undefined) return Promise.resolve([]);
+    const key = `${name} ${target}`;
     const list =
-      this.#lists.get(name) ??
+      this.#lists.get(key) ??
       this.#list(volume, target)
         .catch((error: unknown) => {
           throw new OrionError(
@@ -59,8 +59,8 @@ export class BackupLists {
             `Cannot list the backups of "${name}" at "${target}": ${messageOf(error)}.`,
           );
         })
-        .finally(() => this.#lists.delete(name));
-    this.#lists.set(name, list);
+        .finally(() => this.#lists.delete(key));
+    this.#lists.set(key, list);
     return list;
   }
 
@@ -71,13 +71,15 @@ export class BackupLists {
     return repository;
   }
 
-  async #list({ metadata: { name }, status }: Volume, target: string): Promise<readonly Backup[]> {
+  async #list(volume: Volume, target: string): Promise<readonly Backup[]> {
     const { view } = this.#options;
-    const connected = this.targets.connected();
+    const { status } = volume;
+    const { name } = volume.metadata;
+    const connected = this.targets.connected().filter((node) => mayOpen(view, node, volume, target));
     const preferred = [status.node ?? [], status.holders ?? []].flat();
     const nodes = [...new Set([...preferred, ...connected])].filter((node) => connected.includes(node));
     const row = view.table('backupTarget').get(target);
-    if (nodes[0] === undefined) throw new Error('no node is connected');
+    if (nodes[0] === undefined) throw new Error('no node that may open it is connected');
     if (row === undefined || !isPath(row.spec.repository)) return this.#listOn(nodes[0], target, name);
     if (identityOf(row, view) !== undefined)
       return this.#listOn(await this.targets.reach(target, nodes), target, name);

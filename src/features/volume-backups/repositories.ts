@@ -1,8 +1,10 @@
 // Describes the repositories of a backup target to an agent, with secrets that only that agent can open.
 
 import { agentSupports } from '../../model/capabilities.ts';
-import type { BackupTarget } from '../../model/objects.ts';
+import type { BackupTarget, Volume } from '../../model/objects.ts';
+import { mayEntrust } from '../../model/security/node-trust.ts';
 import { backupUse } from '../../model/security/secret-uses.ts';
+import { lineageOf } from '../../model/takeover.ts';
 import { repositoryOf } from '../../model/volumes/backups.ts';
 import { hasBackupAt, identityRepository, targetLevel } from '../../model/volumes/targets.ts';
 import { stateRepository } from '../../platform/pki/sealed-backup.ts';
@@ -19,6 +21,16 @@ export interface RepositoryFacts {
 /** Whether the agent of `node` verifies targets, and keeps young backups. */
 export const verifiesTargets = (view: View, node: string): boolean =>
   view.level >= targetLevel && agentSupports(view.nodes.get(node), 'level4');
+
+/** Whether a user has sent the backups of the volume to this target, and so allows its nodes to have the secrets. */
+export const namesTarget = ({ spec: { backup } }: Volume, target: string): boolean =>
+  backup?.to === target && backup.isDefault !== true;
+
+/** Whether `node` may get the secrets of the target to back up the volume, or to list its backups (D3 of apply-default.ts). */
+export const mayOpen = (view: View, node: string, volume: Volume, target: string): boolean =>
+  namesTarget(volume, target) ||
+  mayEntrust(view, node) ||
+  view.table('backupTarget').get(target)?.status.identity?.node === node;
 
 /** A restored cluster has none until it has adopted one. */
 export const identityOf = ({ status: { identity } }: BackupTarget, view: View): string | undefined =>
@@ -55,8 +67,10 @@ export function sealedRepository(
   const id = identityOf(target, view);
   const row = view.table('volume').get(volume);
   const isKnown = row === undefined ? status.stateRepository === volume : hasBackupAt(row, name);
+  const lineage = agentSupports(view.nodes.get(node), 'level5') ? lineageOf(view.takeover?.own?.takeover) : [];
   return {
     ...repository,
+    ...(lineage.length > 0 && { lineage: [...lineage] }),
     ...(id !== undefined && { identity: { id, location: repositoryOf(target, identityRepository) } }),
     ...(isKnown && { isKnown }),
   };

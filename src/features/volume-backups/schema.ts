@@ -5,6 +5,7 @@
 //     `sftp:` and `rclone:`, and writes to local paths. The secrets also open the backups of privileged services.
 // B3. The secrets of a target, and a target that a volume names, cannot be deleted. Deleting a target never deletes a backup.
 // B4. From level 4, a target has an identity (src/features/volume-backups/target-survey.ts). Only a user or a new location replaces it.
+// B5. From level 5, one target may be the default (apply-default.ts).
 
 import { z } from 'zod';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
@@ -60,11 +61,14 @@ const statusSchema = z.strictObject({
     .optional()
     .describe('Tells the target from a share that is not mounted. Absent: it has not been used yet.'),
   problem: z.string().optional().describe('Why it could not get an identity.'),
+  failure: z.string().optional().describe('Why no node could look for its identity, such as without restic.'),
+  isDefault: z.literal(true).optional().describe('It gets the backups of volumes without `backup`.'),
   missingOn: z
     .array(
       z.strictObject({
         node: z.string().describe('Its name.'),
         reason: z.string().describe('What it found instead.'),
+        isFailure: z.literal(true).optional().describe('It could not look, so the target may be there.'),
       }),
     )
     .optional()
@@ -90,7 +94,7 @@ const statusSchema = z.strictObject({
 type TargetStatus = z.infer<typeof statusSchema>;
 
 /** The fields of the status that change. `checkedUpTo`: this request for a check is done. */
-export type TargetReport = Omit<TargetStatus, 'checkRequest'> & { readonly checkedUpTo?: number };
+export type TargetReport = Omit<TargetStatus, 'checkRequest' | 'isDefault'> & { readonly checkedUpTo?: number };
 
 const acceptTargetBodySchema = z.strictObject({
   node: nameSchema
@@ -98,9 +102,21 @@ const acceptTargetBodySchema = z.strictObject({
     .describe('The only node that sees the target. Absent: two nodes must see a path.'),
 });
 
+const testTargetBodySchema = z.strictObject({
+  isNew: z
+    .boolean()
+    .optional()
+    .describe('It was just added: its location must not have backups with another password. Needs level 5.'),
+});
+
+const defaultTargetBodySchema = z.strictObject({
+  isDefault: z.boolean().describe('false: the cluster has no default, if this target was it.'),
+});
+
 const targetTestSchema = z.strictObject({
   nodes: z.array(z.string()).describe('The tested nodes that can use the target.'),
   problems: z.array(z.string()).describe('Each cause of a failure, with a hint. Empty: it has passed.'),
+  warnings: z.array(z.string()).optional().describe('With `isNew`: risks that are no failure.'),
 });
 
 export type TargetTest = z.infer<typeof targetTestSchema>;
@@ -134,6 +150,7 @@ export type BackupCommand =
       readonly identity: NonNullable<TargetStatus['identity']>;
     }
   | { readonly kind: 'backupTarget.check'; readonly name: string }
+  | { readonly kind: 'backupTarget.default'; readonly name: string; readonly isDefault: boolean }
   /** Gives backup tasks the node that runs restic. */
   | (Fenced & { readonly kind: 'backup.place'; readonly ids: readonly string[]; readonly node: string })
   /** Replaces `status.schedules` of a volume. The leader computes them, because time zone rules of peers may differ. */
@@ -149,10 +166,11 @@ export const backupModel = {
     'backupTarget.report': 4,
     'backupTarget.accept': 4,
     'backupTarget.check': 4,
+    'backupTarget.default': 5,
     'backup.place': 3,
     'backup.schedule': 3,
   }),
-  bodies: { AcceptTargetBody: acceptTargetBodySchema },
+  bodies: { AcceptTargetBody: acceptTargetBodySchema, TestTargetBody: testTargetBodySchema, DefaultTargetBody: defaultTargetBodySchema },
   responses: { TargetTest: targetTestSchema },
   objects: { BackupTarget: targetSchema },
   sections: { backupTargets: { kind: 'BackupTarget' as const, level: 3, schema: targetsSchema } },
@@ -162,6 +180,8 @@ export const backupModel = {
       `The backup target "${name}" is in spec.imageVolumes of the service "${service}": remove \`backup\` there first.`,
     'target-in-use': (name: string, ...volumes: string[]) =>
       `The backup target "${name}" is used by the volumes ${volumes.join(', ')}: first give them another target, or backup: off.`,
+    'target-is-default': (name: string) =>
+      `The backup target "${name}" is the default: first run \`orion target default\` with another one, or with --none.`,
     'target-changed': (name: string) => `the backup target ${name} has changed meanwhile`,
   },
 } satisfies FeatureModel;

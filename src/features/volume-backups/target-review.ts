@@ -27,7 +27,7 @@ export class TargetReview extends LeaderLoop {
   protected next(): (() => Promise<unknown>) | undefined {
     const { view, targets, clock } = this.#options;
     const missing = [...view.table('backupTarget').values()].filter(
-      ({ status }) => (status.problem ?? status.missingOn) !== undefined,
+      ({ status }) => (status.problem ?? status.failure ?? status.missingOn) !== undefined,
     );
     const nowMs = clock.monotonicMs();
     const outage = missing.length === 0 ? undefined : (this.#outage ?? { sinceMs: nowMs, lookedMs: nowMs });

@@ -1,4 +1,4 @@
-// The routes that test a target, accept a replaced one, and request a check of its repositories.
+// The routes that test a target, make it the default, accept a replaced one, and request a check of its repositories.
 
 import { sendJson, sendObject } from '../../server/api/context.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
@@ -15,8 +15,18 @@ export const targetSpec = {
     description:
       'Nodes write a lock there, and try the password on the repositories of some volumes. A new target gets its identity.',
     headers: [],
+    body: { schema: 'TestTargetBody', required: false },
     responses: { 200: jsonResponse('TargetTest', 'the result, also of a test that has failed') },
     errors: ['NOT_FOUND', ...submitting.filter((code) => code !== 'OUTCOME_UNKNOWN')],
+  }),
+  setDefault: action('BackupTarget', 'default', {
+    access: 'admin',
+    tag: 'backups',
+    summary: 'Make a backup target the default, or end that',
+    description:
+      'Volumes without `backup` are backed up to the default, except caches and those of previews. Earlier backups stay in their history.',
+    body: { schema: 'DefaultTargetBody', required: true },
+    responses: { 200: objectResponse('BackupTarget', 'the target') },
   }),
   accept: action('BackupTarget', 'accept', {
     access: 'admin',
@@ -40,10 +50,20 @@ export const targetSpec = {
 export type TargetSurveys = Pick<BackupTargets, 'replacementOf' | 'test'>;
 
 export const targetRoutes = (targets: TargetSurveys): readonly Handler[] => [
-  handle(targetSpec.testTarget, async ({ context, reply, params, view, isLeader, forward }) => {
-    if (!isLeader()) return forward();
+  handle(targetSpec.testTarget, async (call) => {
+    const { context, reply, params, view } = call;
+    const { isNew } = await call.readBody();
+    if (!call.isLeader()) return call.forward();
     await context.controlPlane.readBarrier();
-    return sendJson(reply, 200, await targets.test(findObject(view, 'BackupTarget', params.name)));
+    return sendJson(reply, 200, await targets.test(findObject(view, 'BackupTarget', params.name), isNew));
+  }),
+
+  handle(targetSpec.setDefault, async (call) => {
+    const { name } = call.params;
+    const { isDefault } = await call.readBody();
+    if (!call.isLeader()) return call.forward();
+    await call.commit({ kind: 'backupTarget.default', name, isDefault });
+    return sendObject(call.reply, 200, findObject(call.view, 'BackupTarget', name));
   }),
 
   handle(targetSpec.accept, async (call) => {

@@ -5,6 +5,7 @@
 //     may name a single node instead.
 // I3. A target of 0.3.0 gets its identity where its last backups are, even if only one node sees them.
 // I4. A restored cluster creates none: its target has had one.
+// I5. A node that could not look, such as without restic or after a timeout, shows nothing about the target.
 
 import type { Sighting } from '../../protocol/agent/backup-orders.ts';
 
@@ -30,27 +31,42 @@ export interface Found {
 
 type Seen = Sighting & { readonly node: string };
 
+/** I5: why the outcome is unknown. */
+export interface Failed {
+  readonly failure: string;
+}
+
+/** I5. */
+export const hasFailed = ({ id, mayBeMissing }: Sighting): boolean => id === undefined && mayBeMissing !== true;
+
+function failureIn(seen: readonly Seen[]): Failed | undefined {
+  const failed = seen.find(hasFailed);
+  return failed && { failure: `on ${failed.node}, ${failed.error}` };
+}
+
 /** Or why there is none, with a hint. */
-export async function survey(options: Survey): Promise<Found | string> {
+export async function survey(options: Survey): Promise<Found | Failed | string> {
   const { target, nodes, witnesses, inherited, evidence, sight } = options;
   const look = (): Promise<readonly Seen[]> =>
     Promise.all(nodes.map(async (node) => ({ node, ...(await sight(node, false)) })));
   const accept = `\`orion target accept ${target}\``;
   const [first] = nodes;
-  if (first === undefined) return 'no node is connected to run restic';
+  if (first === undefined) return { failure: 'no node is connected to run restic' };
   let seen = await look();
   const known = foundIn(seen, inherited, 1);
   if (known !== undefined) return known;
-  if (inherited === undefined && evidence.length > 0) return surveyEarlier(options, look);
+  if (inherited === undefined && evidence.length > 0) return surveyEarlier(options, look, seen);
   const creator =
     inherited === undefined && agreedIn(seen, witnesses) === undefined ? creatorOf(seen) : undefined;
   if (creator !== undefined && nodes.length >= witnesses) {
-    const { error } = await sight(creator, true);
-    if (error !== undefined) return `on ${creator}, ${error}`;
+    const created = { node: creator, ...(await sight(creator, true)) };
+    if (created.error !== undefined) return failureIn([created]) ?? `on ${creator}, ${created.error}`;
     seen = await look();
   }
   const agreed = agreedIn(seen, witnesses);
   if (agreed !== undefined) return agreed;
+  const failed = failureIn(seen);
+  if (failed !== undefined) return failed;
   const seer = seen.find(({ id }) => id !== undefined)?.node;
   if (inherited !== undefined && seer === undefined)
     return `no node finds its identity (on ${first}, ${seen[0]?.error}): mount it, or if it was replaced, run ${accept}`;
@@ -65,7 +81,8 @@ export async function survey(options: Survey): Promise<Found | string> {
 async function surveyEarlier(
   { target, nodes, witnesses, evidence, sight }: Survey,
   look: () => Promise<readonly Seen[]>,
-): Promise<Found | string> {
+  seen: readonly Seen[],
+): Promise<Found | Failed | string> {
   for (const finds of evidence) {
     const results = await Promise.all(nodes.map((node) => finds(node)));
     const home = nodes[results.indexOf(true)];
@@ -76,7 +93,7 @@ async function surveyEarlier(
     const isConfirmed = found.seenBy.length >= witnesses;
     return { ...found, doubters: isConfirmed ? [] : nodes.filter((node) => !found.seenBy.includes(node)) };
   }
-  return `no node finds its earlier backups: mount it and check its secrets, or if it was replaced, run \`orion target accept ${target}\``;
+  return failureIn(seen) ?? `no node finds its earlier backups: mount it and check its secrets, or if it was replaced, run \`orion target accept ${target}\``;
 }
 
 function foundIn(seen: readonly Seen[], id: string | undefined, witnesses: number): Found | undefined {
@@ -91,7 +108,8 @@ const agreedIn = (seen: readonly Seen[], witnesses: number): Found | undefined =
     .toSorted((a, b) => b.seenBy.length - a.seenBy.length)[0];
 
 /** A node on which the path is most likely mounted. If such a node has an identity that no other sees, two others may still agree. */
-function creatorOf(seen: readonly Seen[]): string | undefined {
+function creatorOf(all: readonly Seen[]): string | undefined {
+  const seen = all.filter((one) => !hasFailed(one));
   const depth = Math.max(...seen.map(({ mountDepth }) => mountDepth));
   const likely = seen.filter(({ mountDepth }) => mountDepth === depth);
   const blank = likely.filter(({ id }) => id === undefined);

@@ -6,10 +6,15 @@ import type { BackupTarget } from '../../model/objects.ts';
 import { isPath, replacedHint } from '../../model/volumes/targets.ts';
 import type { Sighting } from '../../protocol/agent/backup-orders.ts';
 import type { TargetTest } from './schema.ts';
+import { hasFailed } from './target-survey.ts';
 
 interface Tested {
   readonly target: BackupTarget;
   readonly nodes: readonly string[];
+  /** It was just added, so its password has never been used. */
+  readonly isNew: boolean;
+  /** Looks at the repository of the password. Undefined if the agent is too old. */
+  readonly tryPassword: (node: string, create: boolean) => Promise<Sighting | undefined>;
   /** Those that may have a repository there. */
   readonly volumes: readonly string[];
   /** Resolves to the identity of the target, or rejects with the reason. */
@@ -23,14 +28,8 @@ type Seen = Sighting & { readonly node: string };
 
 const failed = (...problems: string[]): TargetTest => ({ nodes: [], problems });
 
-export async function testTarget({
-  target,
-  nodes,
-  volumes,
-  identify,
-  sight,
-  open,
-}: Tested): Promise<TargetTest> {
+export async function testTarget(tested: Tested): Promise<TargetTest> {
+  const { target, nodes, volumes, isNew, identify, sight, open } = tested;
   const look = (): Promise<readonly Seen[]> =>
     Promise.all(nodes.map(async (node) => ({ node, ...(await sight(node)) })));
   if (nodes.length === 0)
@@ -40,7 +39,8 @@ export async function testTarget({
   let seen = await look();
   const isBlank = seen.every(({ id }) => id === undefined);
   if (isBlank && !seen.some(({ mayBeMissing }) => mayBeMissing)) return failed(...problemsIn(target, seen));
-  if (isBlank && isOnSystemDisk(target, seen))
+  const isLocal = isBlank && isOnSystemDisk(target, seen);
+  if (isLocal && !isNew)
     return failed(
       `${target.spec.repository} is on the system disk of ${nodes[0]}: mount its disk or share there, or to use it as it is, run \`orion target accept ${target.metadata.name}\``,
     );
@@ -61,7 +61,24 @@ export async function testTarget({
     const error = reader && (await open(reader, volume));
     if (error !== undefined) return { nodes: [], problems: [...problems, error] };
   }
-  return { nodes: working, problems };
+  if (!isNew || reader === undefined) return { nodes: working, problems };
+  const { error, warnings } = await claim(tested, reader, isBlank || target.status.identity?.node !== undefined);
+  if (error !== undefined) return failed(...problems, error);
+  const local = `${target.spec.repository} is on the system disk of ${reader}, so these backups are lost with it: is its disk or share mounted?`;
+  return { nodes: working, problems, warnings: isLocal ? [...warnings, local] : warnings };
+}
+
+/** Keeps a location from getting backups with two passwords, also if this cluster has none of the volumes there. */
+async function claim(
+  { target, tryPassword }: Tested,
+  node: string,
+  isUnused: boolean,
+): Promise<{ readonly error?: string; readonly warnings: string[] }> {
+  const sighting = await tryPassword(node, isUnused);
+  if (sighting?.error === undefined) return { warnings: [] };
+  if (isUnused || hasFailed(sighting)) return { error: sighting.error, warnings: [] };
+  const { repository } = target.spec;
+  return { warnings: [`orion has used ${repository} before: if it has backups, only their password opens them`] };
 }
 
 /** Without a second node, only this shows that the disk of a new target is not mounted. */

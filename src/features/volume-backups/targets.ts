@@ -3,13 +3,14 @@
 // Owns: the order of the surveys of each target, and which repositories are being checked.
 
 import { OrionError } from '../../lib/errors.ts';
+import { agentSupports } from '../../model/capabilities.ts';
 import type { CommandBody } from '../../model/command.ts';
 import type { BackupTarget, Volume } from '../../model/objects.ts';
 import { mayEntrust } from '../../model/security/node-trust.ts';
 import { backupUse } from '../../model/security/secret-uses.ts';
 import { newestFirst, storedCopies } from '../../model/state-backups.ts';
 import { repositoryOf } from '../../model/volumes/backups.ts';
-import { hasBackupAt, identityRepository, isPath, targetProblem } from '../../model/volumes/targets.ts';
+import { hasBackupAt, defaultTargetLevel, identityRepository, isPath, passwordRepository, targetProblem } from '../../model/volumes/targets.ts';
 import {
   checkBackups,
   listBackups,
@@ -18,6 +19,7 @@ import {
   type Sighting,
   type SightManner,
   slotWait,
+  type TargetPlace,
 } from '../../protocol/agent/backup-orders.ts';
 import { noResponse } from '../../server/dispatcher/agent-calls.ts';
 import type { Agents } from '../../server/dispatcher/agents.ts';
@@ -25,19 +27,22 @@ import { same } from '../../server/state/same.ts';
 import { backupLimits } from './limits.ts';
 import {
   identityOf,
+  namesTarget,
   type RepositoryFacts,
   sealedRepository,
   stateRepositoryName,
   verifiesTargets,
 } from './repositories.ts';
 import type { TargetReport, TargetTest } from './schema.ts';
-import { type Found, survey, type Survey } from './target-survey.ts';
+import { type Found, hasFailed, survey, type Survey } from './target-survey.ts';
 import { testTarget } from './target-test.ts';
 
 export interface BackupTargetsOptions extends RepositoryFacts {
   readonly agents: Agents;
   readonly propose: (command: CommandBody) => Promise<unknown>;
 }
+
+type Miss = Omit<NonNullable<TargetReport['missingOn']>[number], 'node'>;
 
 /** Nodes that are asked for one use. Only paths differ much between nodes. */
 const nodesMax = { path: 8, remote: 3 };
@@ -82,15 +87,16 @@ export class BackupTargets {
       throw new Error(
         `only ${only} sees the backup target "${name}", and that node is not connected or lacks the data`,
       );
-    const reasons = new Map<string, string | undefined>();
+    const reasons = new Map<string, Miss | undefined>();
     for (const node of only === undefined ? this.#toAsk(target, capable) : [only]) {
       reasons.set(node, await this.#whyMissing(target, node));
       if (reasons.get(node) === undefined) break;
     }
     await this.#recordMissing(target, reasons, true);
-    const [node, reason] = [...reasons].at(-1) ?? [];
-    if (node !== undefined && reason === undefined) return node;
-    throw new Error(targetProblem(this.#target(name)) ?? `on ${node}, ${reason}`);
+    const [node, miss] = [...reasons].at(-1) ?? [];
+    if (node !== undefined && miss === undefined) return node;
+    const isMissing = [...reasons.values()].some((one) => one?.isFailure !== true);
+    throw new Error((isMissing ? targetProblem(this.#target(name)) : undefined) ?? `on ${node}, ${miss?.reason}`);
   }
 
   /** Looks again at a target that has a problem. */
@@ -100,7 +106,7 @@ export class BackupTargets {
     if (connected.length === 0) return;
     await this.#inTurn(name, () => this.#identify(this.#target(name), connected)).catch(() => {}); // Its status has the reason.
     const target = this.#target(name);
-    const reasons = new Map<string, string | undefined>();
+    const reasons = new Map<string, Miss | undefined>();
     for (const { node } of target.status.missingOn ?? []) {
       if (view.nodes.get(node) === undefined) reasons.set(node, undefined);
       else if (connected.includes(node)) reasons.set(node, await this.#whyMissing(target, node));
@@ -124,13 +130,15 @@ export class BackupTargets {
     const found = await this.#inTurn(name, () =>
       survey(only === undefined ? fresh : { ...fresh, nodes: [only], witnesses: 1 }),
     );
-    if (typeof found === 'string')
-      throw new OrionError('CONFLICT', `The backup target "${name}" cannot be used: ${found}.`);
+    if (typeof found === 'string' || 'failure' in found) {
+      const reason = typeof found === 'string' ? found : found.failure;
+      throw new OrionError('CONFLICT', `The backup target "${name}" cannot be used: ${reason}.`);
+    }
     return { ...this.#identityOf(found), ...(only !== undefined && { node: only }) };
   }
 
   /** See target-test.ts. */
-  test(target: BackupTarget): Promise<TargetTest> {
+  test(target: BackupTarget, isNew = false): Promise<TargetTest> {
     const { view, agents } = this.#options;
     const { name } = target.metadata;
     const { node: only } = target.status.identity ?? {};
@@ -141,6 +149,8 @@ export class BackupTargets {
     return testTarget({
       target,
       nodes,
+      isNew,
+      tryPassword: async (node, create) => agentSupports(view.nodes.get(node), 'level5') ? this.#sight(target, node, { create, isTest: true }, passwordRepository) : undefined,
       volumes: [...view.table('volume').values()]
         .sort((a, b) => isUser(b) - isUser(a))
         .slice(0, backupLimits.testedRepositoriesMax)
@@ -198,11 +208,13 @@ export class BackupTargets {
   async #identify(target: BackupTarget, preferred: readonly string[], isTest = false): Promise<void> {
     if (identityOf(target, this.#options.view) !== undefined) return;
     const found = await survey(this.#surveyOf(target, preferred, isTest));
-    if (typeof found === 'string') {
+    if (typeof found === 'string' || 'failure' in found) {
+      const reason = typeof found === 'string' ? found : found.failure;
+      const field = typeof found === 'string' || !this.#recordsFailures ? 'problem' : 'failure';
       // Reasons may have parts that differ each time, such as a port. So only a new hint is written.
-      const isSame = target.status.problem?.split(/[(:]/, 1)[0] === found.split(/[(:]/, 1)[0];
-      if (!isSame) await this.report(target, { problem: found });
-      throw new Error(`the backup target "${target.metadata.name}" cannot be used: ${found}`);
+      const isSame = target.status[field]?.split(/[(:]/, 1)[0] === reason.split(/[(:]/, 1)[0];
+      if (!isSame) await this.report(target, { [field]: reason });
+      throw new Error(`the backup target "${target.metadata.name}" cannot be used: ${reason}`);
     }
     const { id, node } = target.status.identity ?? {};
     const reason = `only ${found.seenBy.join(', ')} sees its backups`;
@@ -210,6 +222,11 @@ export class BackupTargets {
       identity: { ...this.#identityOf(found), ...(id === found.id && node !== undefined && { node }) },
       missingOn: found.doubters.map((one) => ({ node: one, reason })),
     });
+  }
+
+  /** Peers of earlier levels would call each failure a missing target. */
+  get #recordsFailures(): boolean {
+    return this.#options.view.level >= defaultTargetLevel;
   }
 
   #identityOf({ id, seenBy }: Found): NonNullable<TargetReport['identity']> {
@@ -237,7 +254,7 @@ export class BackupTargets {
   #toAsk({ metadata, spec }: BackupTarget, nodes: readonly string[]): readonly string[] {
     if (isPath(spec.repository)) return nodes.slice(0, nodesMax.path);
     const { view } = this.#options;
-    const volumes = [...view.table('volume').values()].filter((one) => one.spec.backup?.to === metadata.name);
+    const volumes = [...view.table('volume').values()].filter((one) => namesTarget(one, metadata.name));
     const hasVolume = (node: string): boolean =>
       volumes.some(({ status }) => status.node === node || status.holders?.includes(node) === true);
     return nodes
@@ -271,47 +288,57 @@ export class BackupTargets {
     return listed?.snapshots.some((one) => one.snapshot === (snapshot ?? one.snapshot)) === true;
   }
 
-  async #sight(target: BackupTarget, node: string, manner: SightManner): Promise<Sighting> {
+  /** Looks at the repository of the identity, or with the target's password at that of the password. */
+  async #sight(
+    target: BackupTarget,
+    node: string,
+    manner: SightManner,
+    repository: typeof identityRepository | typeof passwordRepository = identityRepository,
+  ): Promise<Sighting> {
     const { agents, deliver } = this.#options;
-    const name = target.spec.credentials;
-    const secret = name === undefined ? undefined : deliver(node, backupUse(name));
-    if (name !== undefined && secret === undefined)
-      return { error: `the secret "${name}" cannot be sent`, mountDepth: 0 };
-    const place = {
-      location: repositoryOf(target, identityRepository),
-      ...(secret && name !== undefined && { credentials: { ...secret, name } }),
-    };
+    const place: TargetPlace = { location: repositoryOf(target, repository) };
+    for (const field of ['credentials', 'password'] as const) {
+      const name = target.spec[field];
+      if (name === undefined || (field === 'password' && repository === identityRepository)) continue;
+      const secret = deliver(node, backupUse(name));
+      if (secret === undefined) return { error: `the secret "${name}" cannot be sent`, mountDepth: 0 };
+      place[field] = { ...secret, name };
+    }
     const response = await agents.call(node, sightBackupTarget, { place, ...manner }, slotWait.query);
     return response?.sighting ?? { error: noResponse, mountDepth: 0 };
   }
 
-  async #whyMissing(target: BackupTarget, node: string): Promise<string | undefined> {
+  async #whyMissing(target: BackupTarget, node: string): Promise<Miss | undefined> {
     const key = `${node} ${target.metadata.name} ${target.metadata.resourceVersion}`;
     const look =
       this.#looks.get(key) ??
       this.#sight(target, node, { create: false }).finally(() => this.#looks.delete(key));
     this.#looks.set(key, look);
-    const { id, error } = await look;
-    if (id === undefined) return error ?? noResponse;
+    const sighting = await look;
+    const { id, error = noResponse } = sighting;
+    if (id === undefined) return { reason: error, ...(hasFailed(sighting) && { isFailure: true }) };
     return id === target.status.identity?.id
       ? undefined
-      : `${target.spec.repository} has the identity of another target`;
+      : { reason: `${target.spec.repository} has the identity of another target` };
   }
 
-  /** `reasons`: by node; undefined for one that sees the target. A node keeps its first reason, so that retries write nothing. */
+  /** `reasons`: by node; undefined for one that sees the target. A node keeps its first reason of a kind, so that retries write nothing. */
   async #recordMissing(
     seen: BackupTarget,
-    reasons: ReadonlyMap<string, string | undefined>,
+    reasons: ReadonlyMap<string, Miss | undefined>,
     isSearch: boolean,
   ): Promise<void> {
     const target = this.#target(seen.metadata.name);
     const { identity, missingOn: before = [] } = target.status;
     if (identity === undefined || identity.id !== seen.status.identity?.id) return;
-    const staying = before.filter(({ node }) => !reasons.has(node) || reasons.get(node) !== undefined);
-    const added = [...reasons].flatMap(([node, reason]) =>
-      reason === undefined || reason === noResponse || before.some((one) => one.node === node)
-        ? []
-        : { node, reason },
+    const isRecorded = (miss: Miss): boolean =>
+      miss.reason !== noResponse && (miss.isFailure !== true || this.#recordsFailures);
+    const staying = before.filter(({ node, isFailure }) => {
+      const miss = reasons.get(node);
+      return miss === undefined ? !reasons.has(node) : !isRecorded(miss) || miss.isFailure === isFailure;
+    });
+    const added = [...reasons].flatMap(([node, miss]) =>
+      miss === undefined || !isRecorded(miss) || staying.some((one) => one.node === node) ? [] : { node, ...miss },
     );
     const missingOn = [...staying, ...added];
     if (missingOn.length + before.length === 0) return;

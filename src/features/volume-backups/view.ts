@@ -1,18 +1,18 @@
 // The view of backup targets.
 
 import type { BackupTarget } from '../../model/objects.ts';
-import { checkProblem, failedChecks, targetProblem } from '../../model/volumes/targets.ts';
+import { absenceOf, checkProblem, failedChecks, targetProblem } from '../../model/volumes/targets.ts';
 import { ageColumn, nameColumn } from '../../views/kinds/columns.ts';
 import type { KindView } from '../../views/kinds/kind-view.ts';
 import { span } from '../../views/model/cells.ts';
 import { deleteAction } from '../../views/model/questions.ts';
 import { timeText } from '../../views/time.ts';
 
-const tones = { ready: 'good', unknown: undefined, missing: 'warn', damaged: 'bad' } as const;
+const tones = { ready: 'good', unknown: undefined, missing: 'warn', unusable: 'warn', damaged: 'bad' } as const;
 
 function stateOf(target: BackupTarget): keyof typeof tones {
   if (failedChecks(target).length > 0) return 'damaged';
-  if (targetProblem(target) !== undefined) return 'missing';
+  if (targetProblem(target) !== undefined) return absenceOf(target) === undefined ? 'unusable' : 'missing';
   return target.status.identity === undefined ? 'unknown' : 'ready';
 }
 
@@ -38,10 +38,11 @@ export const backupTargetView: KindView<BackupTarget> = {
     description: 'where the backups of volumes are kept',
   },
   area: 'Data',
-  empty: 'no backup targets: add one to spec.backupTargets of a manifest',
+  empty: 'no backup targets: `orion target add NAME REPOSITORY --default` adds one',
   columns: [
     nameColumn,
     { title: 'STATE', cell: stateOf, tone: (target) => tones[stateOf(target)] },
+    { title: 'DEFAULT', cell: ({ status }) => (status.isDefault === true ? 'yes' : '') },
     { title: 'PASSWORD', cell: ({ spec }) => spec.password, leaves: 2 },
     { title: 'CREDENTIALS', cell: ({ spec }) => spec.credentials ?? '', leaves: 3 },
     { title: 'OWNER', cell: ({ metadata }) => metadata.owner ?? '', isWide: true, ui: { from: 100 } },
@@ -50,6 +51,7 @@ export const backupTargetView: KindView<BackupTarget> = {
   ],
   facts: (target) => [
     { title: 'Repository', value: target.spec.repository },
+    { title: 'Default', value: target.status.isDefault === true ? 'yes' : '' },
     { title: 'Password', value: `the secret ${target.spec.password}` },
     {
       title: 'Credentials',

@@ -53,7 +53,7 @@ export const appVolumeRoutes = (parts: HistoryParts): readonly Handler[] => [
       ),
       asOf: new Date(parts.clock.wallMs()).toISOString(),
       warnings: [
-        ...listed.flat().flatMap(({ error }) => error ?? []),
+        ...listed.flat().flatMap(({ error, warning }) => error ?? warning ?? []),
         ...silentNodeWarnings(parts.states, view),
       ],
     } satisfies AppHistory);
@@ -150,7 +150,7 @@ function groupsOfApp(view: View, name: string): Groups {
 function nothingToBackUp(app: string, volumes: readonly Volume[]): OrionError {
   const problem = volumes.some(({ spec }) => spec.backup !== undefined)
     ? 'has no data yet: start it'
-    : `has no volume with backups: add \`backup: { to: TARGET }\` to ${namesOf(volumes).join(', ')} in spec.volumes of its manifest, or to \`x-orion\` of its Compose file`;
+    : `has no volume with backups: set a default with \`orion target default NAME\`, or add \`backup: { to: TARGET }\` to ${namesOf(volumes).join(', ')} in spec.volumes of its manifest, or to \`x-orion\` of its Compose file`;
   return new OrionError('CONFLICT', `The app "${app}" ${problem}.`);
 }
 

@@ -9,6 +9,7 @@
 import type { ApplyResult } from '../../model/command.ts';
 import { isMountTarget, volumeMountsMax } from '../../model/manifest/mounts.ts';
 import type { Assignment, Service, Volume } from '../../model/objects.ts';
+import { settingsOf } from '../../model/volumes/backups.ts';
 import { markOf, previewAnnotation } from '../../model/preview-mark.ts';
 import { isBoundElsewhere, normalPath } from '../../model/services/binding.ts';
 import {
@@ -168,7 +169,7 @@ export function recordImageOrigins(overlay: Overlay): void {
       if (volume === undefined || volume.status.fromImage !== undefined) continue;
       overlay.put('volume', {
         ...volume,
-        spec: same(volume.spec, {}) ? specOf(spec.imageVolumes ?? {}, volume) : volume.spec,
+        spec: same(settingsOf(volume.spec), {}) ? specOf(spec.imageVolumes ?? {}, volume, overlay.level) : volume.spec,
         status: { ...volume.status, fromImage: { service: metadata.name, path } },
       });
     }

@@ -13,6 +13,7 @@ import { exactSize } from '../../model/quantity.ts';
 import { imageVolumesIn } from '../../model/services/image-volumes.ts';
 import { volumeNamesOf, writesVolume } from '../../model/services/volumes.ts';
 import type { VolumeSettings, VolumeSpec } from '../../model/volumes/spec-schema.ts';
+import { defaultTargetLevel } from '../../model/volumes/targets.ts';
 import { rootOf } from '../../server/state/apply/outcome.ts';
 import { type CommandOf, refused } from '../../server/state/apply/validate.ts';
 import type { SectionApplier } from '../../server/state/feature.ts';
@@ -123,17 +124,19 @@ function settingsIn(
 function updateSpecs(overlay: Overlay, specs: ReadonlyMap<string, VolumeSettings>): readonly string[] {
   return [...specs].flatMap(([name, listed]) => {
     const volume = overlay.get('volume', name);
-    const spec = specOf(listed, volume);
+    const spec = specOf(listed, volume, overlay.level);
     if (volume === undefined || same(volume.spec, spec)) return [];
     overlay.put('volume', { ...volume, spec });
-    return [name];
+    // Earlier levels did not record `backup: off`.
+    return same({ ...volume.spec, noBackup: true }, spec) ? [] : [name];
   });
 }
 
 /** Only `off` ends backups: the file does not know of those that were turned on in the dashboard. */
-export function specOf(settings: VolumeSettings, volume: Volume | undefined): VolumeSpec {
+export function specOf(settings: VolumeSettings, volume: Volume | undefined, level: number): VolumeSpec {
   const { backup = volume?.spec.backup, ...written } = settings;
   const rest = written.cache === true ? { ...written, copies: 0 } : written;
+  if (backup === 'off' && level >= defaultTargetLevel) return { ...rest, noBackup: true };
   return typeof backup === 'object' ? { ...rest, backup } : rest;
 }
 

@@ -1,6 +1,7 @@
 // The commands of volumes (V1 to V7 of schema.ts).
 
 import type { ApplyResult } from '../../model/command.ts';
+import { followDefaultTarget } from '../volume-backups/apply-default.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
 import type { CommandOf } from '../../server/state/apply/validate.ts';
 import type { FeatureState } from '../../server/state/feature.ts';
@@ -44,6 +45,7 @@ export const volumeState = {
   sections: { volumes: createVolumes },
   afterCommand: (overlay, before) => {
     recordImageOrigins(overlay);
+    followDefaultTarget(overlay);
     placeVolumes(overlay);
     protectLeftVolumes(overlay, before);
     fenceGroups(overlay);

@@ -56,7 +56,7 @@ export const historyRoutes = (parts: HistoryParts): readonly Handler[] => [
         entries,
         ...(view.level >= 4 && { asOf: new Date(parts.clock.wallMs()).toISOString() }),
         warnings: [
-          ...(backups.error === undefined ? [] : [backups.error]),
+          ...[backups.error ?? backups.warning ?? []].flat(),
           ...silentNodeWarnings(parts.states, view),
         ],
       });

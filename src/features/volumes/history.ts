@@ -3,12 +3,12 @@
 import { messageOf } from '../../lib/errors.ts';
 import { agentSupports } from '../../model/capabilities.ts';
 import type { Volume } from '../../model/objects.ts';
-import { doubtAboutNewest } from '../../model/volumes/backups.ts';
+import { doubtAboutNewest, targetsOf } from '../../model/volumes/backups.ts';
 import type { HistoryEntry } from '../../model/volumes/history-schema.ts';
 import type { DataSource } from '../../model/volumes/status-schema.ts';
 import type { MemberSummary } from '../../model/volumes/version-schema.ts';
 import type { View } from '../../server/state/view.ts';
-import type { BackupLists } from '../volume-backups/lists.ts';
+import type { Backup, BackupLists } from '../volume-backups/lists.ts';
 import { copyIn, type VolumeStates } from './control/states.ts';
 
 /** An entry, with how a node stages it, and the uid of the volume that had this data. */
@@ -27,6 +27,8 @@ export interface Backups {
   readonly entries: readonly Restorable[];
   /** Why they could not be listed. */
   readonly error?: string;
+  /** Why older ones, at a former target, could not be listed. */
+  readonly warning?: string;
   /** Why the newest one is no safe default. */
   readonly doubt?: string | undefined;
 }
@@ -66,27 +68,50 @@ export function entriesOnNodes(states: VolumeStates, { metadata, status }: Volum
   });
 }
 
+/** At all its targets. A former one that fails must not keep the backups at the others from being restored. */
 export async function listBackups(backups: Pick<BackupLists, 'list'>, volume: Volume): Promise<Backups> {
-  try {
-    const listed = await backups.list(volume);
-    const entries = listed.map(({ snapshot, uid, time, target, reader, version, summary }): Restorable => {
-      const source = { kind: 'backup', volume: volume.metadata.name, target, snapshot } as const;
-      return {
-        kind: 'backup',
-        id: snapshot.slice(0, 8),
-        uid,
-        time,
-        target,
-        source,
-        reader,
-        versionId: version,
-        summary,
-      };
-    });
-    return { entries, doubt: doubtAboutNewest(listed) };
-  } catch (error) {
-    return { entries: [], error: messageOf(error) };
-  }
+  const targets = targetsOf(volume);
+  const lists = await Promise.allSettled(targets.map((target) => backups.list(volume, target)));
+  const listed = lists.reduce<readonly Backup[]>(
+    (all, one) => (one.status === 'fulfilled' ? merged(all, one.value) : all),
+    [],
+  );
+  const failed = lists.findIndex(({ status }) => status === 'rejected');
+  const failure = lists[failed];
+  const problem = failure?.status === 'rejected' ? messageOf(failure.reason) : undefined;
+  const own = listed.filter(({ isOfOtherSide }) => isOfOtherSide !== true);
+  const mayHaveNewest = [volume.spec.backup?.to, volume.status.backup?.target].includes(targets[failed]);
+  const entries = listed.map((backup) => entryOf(volume, backup));
+  if (problem === undefined) return { entries, doubt: doubtAboutNewest(own) };
+  return own.length === 0 || mayHaveNewest
+    ? { entries, error: problem }
+    : { entries, doubt: doubtAboutNewest(own), warning: problem };
+}
+
+/** Newest first. Each list keeps its order, which is that of creation. */
+function merged(first: readonly Backup[], second: readonly Backup[]): readonly Backup[] {
+  const rest = [...second];
+  const all = first.flatMap((one) => {
+    const older = rest.findIndex(({ time }) => time <= one.time);
+    return [...rest.splice(0, older === -1 ? rest.length : older), one];
+  });
+  return [...all, ...rest];
+}
+
+function entryOf({ metadata }: Volume, backup: Backup): Restorable {
+  const { snapshot, uid, time, target, reader, version, summary, isOfOtherSide } = backup;
+  return {
+    kind: 'backup',
+    id: snapshot.slice(0, 8),
+    uid,
+    time,
+    target,
+    ...(isOfOtherSide && { isOfOtherSide }),
+    source: { kind: 'backup', volume: metadata.name, target, snapshot },
+    reader,
+    versionId: version,
+    summary,
+  };
 }
 
 export const withoutSource = ({

@@ -46,6 +46,7 @@ export const builtInNames = [
   'volume-filling',
   'volume-damaged',
   'backup-target-missing',
+  'backup-target-unusable',
   'backup-check-failed',
   'backup-retention-failed',
   'recovery-sheet-outdated',

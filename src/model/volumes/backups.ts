@@ -1,6 +1,7 @@
 // Facts about backups and their targets. Loads without zod.
 
 import type { BackupTarget, Volume } from '../objects.ts';
+import type { VolumeSettings, VolumeSpec } from './spec-schema.ts';
 import type { VolumeTask } from './status-schema.ts';
 
 export const scheduledKinds = ['backup', 'test'] as const;
@@ -11,6 +12,17 @@ export const repositoryOf = (
   { spec: { repository } }: { readonly spec: Pick<BackupTarget['spec'], 'repository'> },
   volume: string,
 ): string => (/[/:]$/.test(repository) ? `${repository}${volume}` : `${repository}/${volume}`);
+
+/** The targets that may have backups of the volume, the current one first. Former ones may have been deleted. */
+export const targetsOf = ({ spec, status }: Volume): readonly string[] => [
+  ...new Set([spec.backup?.to ?? [], status.formerTargets ?? []].flat()),
+];
+
+/** What a manifest says for this spec. */
+export function settingsOf({ backup, noBackup, ...others }: VolumeSpec): VolumeSettings {
+  if (noBackup === true) return { ...others, backup: 'off' };
+  return backup === undefined || backup.isDefault === true ? others : { ...others, backup };
+}
 
 /** Why a restore must not take the newest of `backups` unasked, with a hint. `backups`: newest first. */
 export function doubtAboutNewest(

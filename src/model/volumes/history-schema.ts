@@ -52,6 +52,10 @@ export const historyEntrySchema = z.discriminatedUnion('kind', [
     kind: z.literal('backup').describe('A backup.'),
     ...entryShape,
     target: z.string().describe('The backup target that has it.'),
+    isOfOtherSide: z
+      .literal(true)
+      .optional()
+      .describe('The other side of a takeover has made it. Only its id restores it.'),
   }),
   z.strictObject({
     kind: z.literal('kept').describe('Data that a node has kept or set aside.'),

@@ -22,6 +22,10 @@ export function inHistoryOrder<Entry extends Pick<HistoryEntry, 'kind' | 'time'>
 export const isWhole = (entry: { readonly id: string; readonly only?: string | undefined }): boolean =>
   entry.only === undefined;
 
+/** False for a backup by the other side of a takeover, which only its id selects (T2 of sides.ts). */
+export const isOwn = (entry: { readonly id: string; readonly isOfOtherSide?: true | undefined }): boolean =>
+  entry.isOfOtherSide !== true;
+
 /** Throws CONFLICT. */
 export function assertWhole(name: string, entry: Parameters<typeof isWhole>[0]): void {
   if (!isWhole(entry))
@@ -47,7 +51,7 @@ export function chooseEntry<Entry extends Pick<HistoryEntry, 'kind' | 'id' | 'ti
   };
   if (at === undefined)
     return found(
-      entries.find(({ kind }) => kind === 'backup'),
+      entries.find((entry) => entry.kind === 'backup' && isOwn(entry)),
       'no backup',
     );
   const lastMs = lastMsOf(at);
@@ -57,7 +61,7 @@ export function chooseEntry<Entry extends Pick<HistoryEntry, 'kind' | 'id' | 'ti
       `no entry with the id "${at}"`,
     );
   return found(
-    entries.find((entry) => isWhole(entry) && Date.parse(entry.time) <= lastMs),
+    entries.find((entry) => isWhole(entry) && isOwn(entry) && Date.parse(entry.time) <= lastMs),
     `no data from ${at} or earlier`,
   );
 }

@@ -10,8 +10,8 @@ import { OrionError } from '../../lib/errors.ts';
 import { fnv1a } from '../../lib/fnv.ts';
 import type { Node, Volume } from '../objects.ts';
 import type { AppHistory, HistoryEntry, Moment } from './history-schema.ts';
-import { assertWhole, isWhole, lastMsOf, newestFirst } from './history.ts';
-import { isAnchored, isCache, isExpendable } from './policy.ts';
+import { assertWhole, isOwn, isWhole, lastMsOf, newestFirst } from './history.ts';
+import { hasOwnBackup, isAnchored, isCache, isExpendable } from './policy.ts';
 
 /** M3. Longer than the usual grace periods of a stop. */
 const setAsideMs = 120_000;
@@ -28,7 +28,7 @@ export const leadOf = ({ entries }: Pick<Moment, 'entries'>): HistoryEntry =>
 
 /** Entries of one moment have the same key. */
 function keyOf({ status }: Volume, entry: HistoryEntry): string {
-  if (entry.kind === 'backup') return `backup ${entry.time}`; // M1
+  if (entry.kind === 'backup') return `backup ${entry.time} ${isOwn(entry)}`; // M1
   if (entry.kind === 'copy') return `copy ${entry.node} ${status.node}`; // M2
   if (!isWhole(entry)) return entry.id;
   const why = entry.cause ?? entry.reason;
@@ -68,7 +68,7 @@ export function momentsOf(
     used
       .filter(
         ({ volume, entries }) =>
-          volume.spec.backup === undefined && entries.every(({ kind }) => kind !== 'backup'),
+          !hasOwnBackup(volume) && !entries.some((one) => one.kind === 'backup' && isOwn(one)),
       )
       .map(({ volume }) => volume),
   );
@@ -156,7 +156,7 @@ export function chooseMoments(
     return [firstRestorable(named, `no moment with the id "${at}"`)];
   }
   const isWanted = (one: Moment): boolean =>
-    lastMs === undefined ? leadOf(one).kind === 'backup' : Date.parse(one.time) <= lastMs;
+    isOwn(leadOf(one)) && (lastMs === undefined ? leadOf(one).kind === 'backup' : Date.parse(one.time) <= lastMs);
   return groups.map((names) => {
     const subject = groups.length === 1 ? '' : ` of ${names.join(', ')}`;
     const missing = at === undefined ? `no backup${subject}` : `no data${subject} from ${at} or earlier`;
@@ -168,7 +168,7 @@ function incomplete(app: string, moment: Moment, ofGroup: readonly Moment[]): Or
   const [name] = Object.keys(moment.entries);
   const lead = leadOf(moment);
   const earlier = ofGroup.filter(({ time }) => time <= moment.time);
-  const other = [...earlier, ...ofGroup].find((one) => isRestorable(one) && leadOf(one).kind !== 'copy');
+  const other = [...earlier, ...ofGroup].find((one) => isRestorable(one) && leadOf(one).kind !== 'copy' && isOwn(leadOf(one)));
   const hints = [
     other && `\`orion volume restore app/${app} --at ${other.id}\` restores the app as of ${other.time}.`,
     // The data from before a rollout may be on a holder, for which one volume cannot leave its group.

@@ -5,7 +5,7 @@ import type { VolumeSpec } from './spec-schema.ts';
 
 export type VolumePolicy = {
   [
-    Field in Exclude<keyof VolumeSpec, 'backup' | 'cache' | 'disk' | 'manyWriters' | 'sync' | 'size'>
+    Field in Exclude<keyof VolumeSpec, 'backup' | 'noBackup' | 'cache' | 'disk' | 'manyWriters' | 'sync' | 'size'>
   ]-?: NonNullable<VolumeSpec[Field]>;
 };
 
@@ -32,9 +32,13 @@ export const lacksFailoverSetting = (spec: Omit<VolumeSpec, 'backup'>): boolean 
 /** Its data can be rebuilt. Only such a volume may be left behind, or be empty in a trial, while its node has the data. */
 export const isCache = ({ spec }: { readonly spec: VolumeSpec }): boolean => spec.cache === true;
 
-/** It starts empty without a question once its node or disk is lost, since no other place has its data. */
+/** Whether a user has given it backups, and not the default target. */
+export const hasOwnBackup = ({ spec }: { readonly spec: VolumeSpec }): boolean =>
+  spec.backup !== undefined && spec.backup.isDefault !== true;
+
+/** It starts empty without a question once its node or disk is lost, since no user has asked to keep its data elsewhere. */
 export const isExpendable = ({ spec }: { readonly spec: VolumeSpec }): boolean =>
-  spec.cache ?? (spec.copies === 0 && spec.backup === undefined);
+  spec.cache ?? (spec.copies === 0 && !hasOwnBackup({ spec }));
 
 /** Only its node has its data, and a restore or a trial needs it. */
 export const isAnchored = (volume: { readonly spec: VolumeSpec }): boolean =>

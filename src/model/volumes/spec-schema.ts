@@ -95,17 +95,23 @@ export const volumeSpecSchema = z.strictObject({
       'Each synced write is on two nodes, and a failover is automatic and loses none. Needs `size`. Default: false.',
     ),
   size: z.int().min(1).optional().describe('With `sync`: the bytes that both nodes reserve. It can grow.'),
-  backup: backupSpecSchema.optional().describe('Off-site backups by restic. Absent: none.'),
+  backup: backupSpecSchema
+    .extend({
+      isDefault: z.literal(true).optional().describe('No manifest has set it: it follows the default target.'),
+    })
+    .optional()
+    .describe('Off-site backups by restic. Absent: none.'),
+  noBackup: z.literal(true).optional().describe('It has `backup: off`, so the default target leaves it out.'),
 });
 
 /** As a manifest gives them. */
-export const volumeSettingsSchema = volumeSpecSchema.extend({
+export const volumeSettingsSchema = volumeSpecSchema.omit({ noBackup: true }).extend({
   backup: z
     .union([z.literal('off'), backupSpecSchema], {
       error: 'must be off, or { to: TARGET } with an optional schedule, keep and test',
     })
     .optional()
-    .describe('Off-site backups by restic, or `off`. Absent: the volume keeps the backups that it has.'),
+    .describe('Off-site backups by restic, or `off`. Absent: the volume keeps the backups that it has, or else gets those of the default target.'),
 });
 
 export type VolumeSettings = z.infer<typeof volumeSettingsSchema>;

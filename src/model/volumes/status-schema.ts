@@ -396,6 +396,10 @@ export const storedStatusShape = {
     })
     .optional()
     .describe('The last successful backup.'),
+  formerTargets: z
+    .array(z.string())
+    .optional()
+    .describe('The targets that it had by default before. Its history still lists the backups there.'),
   test: z
     .strictObject({ time: time.describe('When it ended.') })
     .optional()

@@ -1,12 +1,27 @@
 // Facts about the identity and the checks of backup targets. Loads without zod.
 
 import type { BackupTarget, Volume } from '../objects.ts';
+import { isOfPreview } from '../preview-mark.ts';
+import { hasOwnBackup, isCache } from './policy.ts';
 
 /** The feature level from which targets have an identity and checks. */
 export const targetLevel = 4;
 
 /** The repository whose id is the identity of its target. No volume can have this name. */
 export const identityRepository = '_target';
+
+/** The empty repository by which a new target tells whether its password is that of the backups there. */
+export const passwordRepository = '_password';
+
+/** The feature level from which a target can be the default. */
+export const defaultTargetLevel = 5;
+
+export const defaultTargetOf = (targets: Iterable<BackupTarget>): BackupTarget | undefined =>
+  [...targets].find(({ status }) => status.isDefault === true);
+
+/** Whether the default target, if there is one, gets its backups. */
+export const followsDefault = (volume: Volume): boolean =>
+  !hasOwnBackup(volume) && volume.spec.noBackup !== true && !isCache(volume) && !isOfPreview(volume);
 
 export const isPath = (location: string): boolean => location.startsWith('/');
 
@@ -18,8 +33,22 @@ export const replacedHint = (target: string): string =>
   `if the target was replaced or emptied, run \`orion target accept ${target}\``;
 
 /** Why nodes cannot use the target, with a hint. */
-export function targetProblem({ metadata: { name }, spec, status }: BackupTarget): string | undefined {
-  const { problem, identity, missingOn = [] } = status;
+export const targetProblem = (target: BackupTarget): string | undefined =>
+  absenceOf(target) ?? failureOf(target);
+
+/** Why nodes could not look at the target, which may well be there. */
+export function failureOf({ metadata: { name }, status }: BackupTarget): string | undefined {
+  const failures = status.missingOn?.filter(({ isFailure }) => isFailure) ?? [];
+  const [first] = failures;
+  if (first === undefined) return status.failure && `the backup target "${name}" cannot be used: ${status.failure}`;
+  const nodes = failures.filter(({ reason }) => reason === first.reason).map(({ node }) => node);
+  return `the backup target "${name}" cannot be used on ${nodes.join(', ')}: ${first.reason.replaceAll(';', ',')}`;
+}
+
+/** What nodes have found in place of the target, with a hint. */
+export function absenceOf({ metadata: { name }, spec, status }: BackupTarget): string | undefined {
+  const { problem, identity } = status;
+  const missingOn = status.missingOn?.filter(({ isFailure }) => isFailure !== true) ?? [];
   const [first] = missingOn;
   if (problem !== undefined) return `the backup target "${name}" cannot be used: ${problem}`;
   if (first === undefined) return undefined;

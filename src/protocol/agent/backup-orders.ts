@@ -18,10 +18,12 @@ export const repositorySchema = z.strictObject({
   identity: z.strictObject({ id: z.string(), location: z.string() }).optional(),
   /** It has had backups, so it must not be created. */
   isKnown: z.literal(true).optional(),
+  /** Only to agents with `level5`: the takeovers of this side, oldest first. */
+  lineage: z.array(z.strictObject({ id: z.string(), time: z.string() })).optional(),
 });
 
-/** The repository that is the identity of a target. */
-const placeSchema = repositorySchema.pick({ location: true, credentials: true });
+/** The repository that is the identity of a target. Only to agents with `level5`: with `password`, the one that verifies that. */
+const placeSchema = repositorySchema.pick({ location: true, credentials: true }).extend({ password: namedSecretSchema.optional() });
 
 const sightingSchema = z.strictObject({
   id: z.string().max(64).optional(),
@@ -142,12 +144,14 @@ const snapshotSchema = z.strictObject({
   isSuccessor: z.boolean(),
   /** Level 5. The id of the version that has run on its data. Absent: it is unknown. */
   version: versionIdSchema.optional(),
+  /** Level 5. The other side of a takeover has made it. */
+  isOfOtherSide: z.literal(true).optional(),
 });
 
 export const snapshotsMax = 4_096;
 
 export const backupOutcomeSchema = z.strictObject({
-  ...snapshotSchema.omit({ uid: true, version: true }).shape,
+  ...snapshotSchema.omit({ uid: true, version: true, isOfOtherSide: true }).shape,
   sizeBytes: z.number().min(0),
   target: z.string().max(253),
   isNewRepository: z.boolean(),

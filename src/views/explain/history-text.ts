@@ -22,8 +22,9 @@ const reasons: Readonly<Record<Kept['reason'] | KeptCause, string>> = {
 export function whatOf(entry: HistoryEntry): string {
   switch (entry.kind) {
     case 'copy':
-    case 'backup':
       return entry.kind;
+    case 'backup':
+      return entry.isOfOtherSide === true ? 'backup by the other side of a takeover' : entry.kind;
     case 'kept':
       if (entry.only !== undefined) return `only ${entry.only}, replaced by a restore`;
       return reasons[entry.cause ?? entry.reason];

@@ -50,6 +50,7 @@ const repeating: Readonly<Record<string, KindName>> = {
   'volume-no-holder': 'Volume',
   'volume-no-mirror': 'Volume',
   'backup-target-missing': 'BackupTarget',
+  'backup-target-unusable': 'BackupTarget',
   'backup-check-failed': 'BackupTarget',
   'route-broken': 'Route',
   'certificate-failing': 'Certificate',

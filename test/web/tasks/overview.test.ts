@@ -186,7 +186,7 @@ journey(
     });
 
     step.skipIf(!hasRestic)(
-      'six clicks correct a target, and schedule backups with its password',
+      'four clicks correct a target, and schedule backups with its password',
       async () => {
         const repository = join(rig.orion.cluster.directory, 'offsite');
         const { spec } = await rig.orion.volume('wiki-db');
@@ -202,13 +202,10 @@ journey(
           password = await page.getByLabel('Encryption password').inputValue();
           await button(page, 'Save').click();
           await see(page, 'The target offsite works on');
-          await see(stepOf(page, 'Backup target'), 'but no volume yet');
-          await button(page, 'Schedule backups').click();
-          await button(page, 'Save').click();
           await see(stepOf(page, 'Backup target'), /^Done$/);
         });
-        expect(clicks).toBe(6);
-        expect((await rig.orion.volume('wiki-db')).spec).toEqual({ ...spec, backup: { to: 'offsite' } });
+        expect(clicks).toBe(4);
+        expect((await rig.orion.volume('wiki-db')).spec).toEqual({ ...spec, backup: { to: 'offsite', isDefault: true } });
         expect((await rig.orion.cli('get', 'apps')).stdout).toContain(urls[0]);
         // The schedule may have started one already.
         await rig.orion.cluster.until(

@@ -2,16 +2,16 @@
 
 import { isOrionError } from '../../../src/lib/errors.ts';
 import { namePattern, nameRule } from '../../../src/model/names.ts';
+import { setupOwner } from '../../../src/model/volumes/target-logins.ts';
 import { store } from '../../live/store.ts';
 import { client } from '../../session/session.ts';
 
-const owner = 'cluster-setup';
 const sections = { Channel: 'channels', BackupTarget: 'backupTargets' } as const;
 
 /** Leaves space for the suffixes of its secrets. */
 export const nameCharsMax = 40;
 
-export const manifestText = (name: string, spec: object): string =>
+const manifestText = (name: string, spec: object): string =>
   JSON.stringify({ apiVersion: 'orion/v1', kind: 'Config', metadata: { name }, spec });
 
 /** As `save`, for a name that must be free. */
@@ -30,7 +30,7 @@ export async function save(
 ): Promise<void> {
   const values = Object.entries(secrets).map(([name, data]) => ({ kind: 'secret' as const, name, data }));
   try {
-    await client.deploy({ manifests: manifestText(owner, { [sections[kind]]: [entry] }), values });
+    await client.deploy({ manifests: manifestText(setupOwner, { [sections[kind]]: [entry] }), values });
   } catch (error) {
     if (!isOrionError(error) || error.issues.length === 0) throw error;
     // The user never sees the manifest, so a path in it would not help.

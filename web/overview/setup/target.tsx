@@ -3,6 +3,8 @@
 import type { VNode } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import { randomSecret } from '../../../src/lib/random-secret.ts';
+import { isLoginOptional, loginOf } from '../../../src/model/volumes/target-logins.ts';
+import { defaultTargetOf } from '../../../src/model/volumes/targets.ts';
 import { store } from '../../live/store.ts';
 import { client } from '../../session/session.ts';
 import { type Field, Form } from '../../ui/form.tsx';
@@ -11,23 +13,6 @@ import { toast } from '../../ui/toast.tsx';
 import { Input } from './input.tsx';
 import { create, nameCharsMax, save } from './save.ts';
 
-/** By the prefix of a repository: restic's variables, and their labels. The last one is the secret. */
-const logins = new Map<string | undefined, Readonly<Record<string, string>>>([
-  ['s3', { AWS_ACCESS_KEY_ID: 'Access key ID', AWS_SECRET_ACCESS_KEY: 'Secret access key' }],
-  ['b2', { B2_ACCOUNT_ID: 'Key ID', B2_ACCOUNT_KEY: 'Application key' }],
-  ['azure', { AZURE_ACCOUNT_NAME: 'Account name', AZURE_ACCOUNT_KEY: 'Account key' }],
-  ['gs', { GOOGLE_PROJECT_ID: 'Project ID', GOOGLE_ACCESS_TOKEN: 'Access token' }],
-  ['rest', { RESTIC_REST_USERNAME: 'Server user', RESTIC_REST_PASSWORD: 'Server password' }],
-  [
-    'swift',
-    {
-      OS_AUTH_URL: 'Authentication URL',
-      OS_APPLICATION_CREDENTIAL_ID: 'Credential ID',
-      OS_APPLICATION_CREDENTIAL_SECRET: 'Credential secret',
-    },
-  ],
-]);
-
 export function TargetForm(): VNode {
   const [generated] = useState(() => randomSecret({ random: 32 }));
   const [repository, setRepository] = useState('');
@@ -35,7 +20,7 @@ export function TargetForm(): VNode {
   const [isSaved, setSaved] = useState(false);
   const [isTesting, setTesting] = useState(false);
   const status = useRef<HTMLParagraphElement>(null);
-  const login = Object.entries(logins.get(repository.split(':')[0]) ?? {});
+  const login = loginOf(repository);
   const submit = async (field: Field): Promise<void> => {
     const name = field('name').trim();
     const lines = login.flatMap(([variable]) =>
@@ -60,9 +45,12 @@ export function TargetForm(): VNode {
       throw new Error(
         `The target is saved, but does not work yet: ${problems.join('; ')}. Then save it again.`,
       );
+    const isFirst = defaultTargetOf(store.world.objects.BackupTarget.values()) === undefined;
+    if (isFirst) await client.setDefaultTarget(name);
+    client.startBackup().catch(() => {}); // Otherwise the state follows with its daily backup.
     if (status.current?.isConnected === true) closeDialog(); // The user may have opened another one meanwhile.
     toast.set({
-      text: `The target ${name} works on ${nodes.join(', ')}. No volume is backed up to it yet.`,
+      text: `The target ${name} works on ${nodes.join(', ')}. ${isFirst ? 'All apps are backed up to it daily.' : 'No volume is backed up to it yet.'}`,
       tone: 'good',
     });
   };
@@ -84,7 +72,7 @@ export function TargetForm(): VNode {
           name={variable}
           label={label}
           {...(at === login.length - 1 ? { type: 'password' } : { type: 'text' })}
-          required={!repository.startsWith('rest:')}
+          required={!isLoginOptional(repository)}
         />
       ))}
       <Input

@@ -1,6 +1,7 @@
 // `orion cluster backup`, and the lines about backups in `orion cluster status`.
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { OrionClient } from '../../../client/index.ts';
 import type { Backup } from '../../../model/objects.ts';
 import { failuresOf, newestFirst, placeOf, storedCopies } from '../../../model/state-backups.ts';
 import { ageOf, printable } from '../../../views/text.ts';
@@ -22,13 +23,8 @@ export class ClusterBackupCommand extends OutputCommand {
   };
 
   protected override async run(): Promise<void> {
-    const client = this.client();
-    let backup = await client.startBackup();
+    const backup = await backUpState(this.client());
     const { name } = backup.metadata;
-    while (backup.status.state === 'running') {
-      await sleep(pollMs);
-      backup = await client.get('backups', name);
-    }
     const copies = storedCopies(backup).map(
       (copy) => `  ${printable(`${placeOf(copy)}: ${copy.location}`)}\n`,
     );
@@ -39,6 +35,16 @@ export class ClusterBackupCommand extends OutputCommand {
     for (const failure of failuresOf(backup)) this.say(printable(`backup failed for ${failure}`));
     if (backup.status.state !== 'complete') this.exitCode = exitFailed;
   }
+}
+
+/** Resolves when each copy is stored, or has failed. */
+export async function backUpState(client: OrionClient): Promise<Backup> {
+  let backup = await client.startBackup();
+  while (backup.status.state === 'running') {
+    await sleep(pollMs);
+    backup = await client.get('backups', backup.metadata.name);
+  }
+  return backup;
 }
 
 /** `last backup 3h ago: peer pi-1, target nas`, and the failures of the newest one. */

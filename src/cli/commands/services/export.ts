@@ -15,6 +15,7 @@ import { exactSize } from '../../../model/quantity.ts';
 import { secretsOf } from '../../../model/security/secret-references.ts';
 import { imageVolumesFor, withoutImageMounts } from '../../../model/services/image-volumes.ts';
 import { mountsVolume } from '../../../model/services/volumes.ts';
+import { settingsOf } from '../../../model/volumes/backups.ts';
 import { appNameIn, orApp, readApp } from '../../apps.ts';
 import { listIfKnown } from '../../connection/endpoints.ts';
 import { nameOfKind, parseName } from '../../kinds.ts';
@@ -128,14 +129,14 @@ interface Known {
 function sectionsOf(owner: string, workloads: readonly Workload[], known: Known): object {
   const entryOf = ({ metadata, spec }: Known['volumes'][number]): object =>
     metadata.owner === owner
-      ? { name: metadata.name, ...spec, ...(spec.size !== undefined && { size: exactSize(spec.size) }) }
+      ? { name: metadata.name, ...settingsOf(spec), ...(spec.size !== undefined && { size: exactSize(spec.size) }) }
       : { name: metadata.name, external: true };
   const { imageVolumes } = imageVolumesFor(workloads);
   // The volume for a VOLUME of an image is listed only if it has settings of its own.
   const isListed = ({ metadata, spec: settings }: Volume): boolean =>
     workloads.some(({ spec }) =>
       mountsVolume(
-        isDeepStrictEqual(settings, imageVolumes) ? withoutImageMounts(spec) : spec,
+        isDeepStrictEqual(settingsOf(settings), imageVolumes) ? withoutImageMounts(spec) : spec,
         metadata.name,
       ),
     );

@@ -19,9 +19,10 @@ import { ManifestFiles } from '../../../project/manifest-file.ts';
 import type { ApplyResponse } from '../../../protocol/api/api.ts';
 import { survivalLine } from '../../../views/apps/survival-line.ts';
 import { protectHint } from '../../../views/apps/survival.ts';
+import { backupLine } from '../../../views/apps/backup-line.ts';
 import { printable } from '../../../views/text.ts';
 import { confirm } from '../../confirm.ts';
-import { readEndpoints } from '../../connection/endpoints.ts';
+import { listIfKnown, readEndpoints } from '../../connection/endpoints.ts';
 import { objectName } from '../../kinds.ts';
 import { replicaUrl } from '../../project/replica-url.ts';
 import { objectsNow } from '../inspect/observe.ts';
@@ -163,6 +164,10 @@ export abstract class ImportingCommand extends FollowCommand {
     try {
       const app = await (settles ? settledApp(client, name, this.context.stderr) : client.app(name));
       this.say(printable(survivalLine(app).replace(protectHint, () => hint)));
+      const hasVolumes = app.status.volumes.length > 0;
+      const volumes = hasVolumes ? await listIfKnown(client, 'volumes') : [];
+      const backup = backupLine(app, volumes, hasVolumes ? await listIfKnown(client, 'backuptargets') : []);
+      if (backup !== undefined) this.say(printable(backup));
     } catch (error) {
       // The start has succeeded. A peer of 0.3.0 has no such route.
       if (!isOrionError(error)) throw error;

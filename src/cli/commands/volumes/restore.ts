@@ -8,7 +8,7 @@ import type { PathRestore } from '../../../model/volumes/files-schema.ts';
 import type { AppRestoreBody, HistoryEntry, Moment } from '../../../model/volumes/history-schema.ts';
 import { assertWhole, chooseEntry } from '../../../model/volumes/history.ts';
 import { chooseMoments, hasReachableCopy, leadOf } from '../../../model/volumes/moments.ts';
-import { isExpendable } from '../../../model/volumes/policy.ts';
+import { hasOwnBackup, isExpendable } from '../../../model/volumes/policy.ts';
 import {
   asEntry,
   describeEntry,
@@ -180,7 +180,7 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
       history.moments
         .filter((one) => leadOf(one).kind === 'backup')
         .flatMap(({ entries }) => Object.keys(entries))
-        .concat(volumes.flatMap(({ metadata, spec }) => (spec.backup === undefined ? [] : metadata.name))),
+        .concat(volumes.flatMap((one) => (hasOwnBackup(one) ? one.metadata.name : []))),
     );
     const needed = kept.filter((group) => at !== undefined || group.some((one) => backedUp.has(one)));
     const skipped = kept.filter((group) => !needed.includes(group)).flat();

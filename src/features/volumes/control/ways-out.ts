@@ -3,6 +3,7 @@
 
 import type { Volume } from '../../../model/objects.ts';
 import type { App } from '../../../model/scheduling/app.ts';
+import { targetsOf } from '../../../model/volumes/backups.ts';
 import { obstacleToBegin } from '../../../model/volumes/beginning.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
 import { isUnconfirmed } from '../../../model/volumes/inheritance.ts';
@@ -129,14 +130,14 @@ export function restoreSiteOf(
 /** For a volume that has no copy: the next step towards its backup or its kept data, or what is lost. */
 export function restoreHint(volume: Volume, site: RestoreSite | undefined, facts: VolumeFacts): string {
   const { view, states } = facts;
-  const { spec, status } = volume;
+  const { status } = volume;
   const { name, uid } = volume.metadata;
   const keeper = usableNodes(facts).find((node) =>
     states.current.get(node)?.kept.some((one) => one.uid === uid && one.only === undefined),
   );
   if (keeper !== undefined && status.backup === undefined)
     return `${keeper} has kept earlier data of ${name}: \`orion volume history ${name}\` lists what can be restored`;
-  if (spec.backup === undefined)
+  if (targetsOf(volume).length === 0)
     return `${name} has no backup either, so its data is lost unless ${status.node} or a copy returns`;
   // A restored cluster does not know the backups that were made after its own.
   if (status.backup === undefined && !isUnconfirmed(volume, view.clusterId))

@@ -1,0 +1,28 @@
+// The marks of takeovers at a target: snapshots in the repository of its identity (T3 of src/model/volumes/sides.ts).
+
+import * as fs from 'node:fs/promises';
+import { join } from 'node:path';
+import { sideTag } from '../../src/model/volumes/sides.ts';
+import { type Listed, type OpenRepository, readSnapshots, resticTime } from './repository.ts';
+
+const markFile = 'takeover-mark';
+
+export const readMarks = async ({ identity }: OpenRepository, signal: AbortSignal): Promise<readonly Listed[]> =>
+  identity === undefined ? [] : readSnapshots(identity, signal);
+
+/** Marks the latest takeover of this side, unless the target has its mark. `directory`: the agent's. */
+export async function markTakeover(
+  directory: string,
+  repository: OpenRepository,
+  signal: AbortSignal,
+): Promise<void> {
+  const takeover = repository.spec.lineage?.at(-1);
+  if (takeover === undefined || repository.identity === undefined) return;
+  const { id, time } = takeover;
+  if ((await readMarks(repository, signal)).some(({ side }) => side === id)) return;
+  await fs.writeFile(join(directory, markFile), `${id} ${time}\n`);
+  const about = ['--host', 'orion', '--tag', `${sideTag}${id}`, '--time', resticTime(time)];
+  await repository
+    .identity(['backup', '--quiet', '--no-cache', ...about, markFile], { signal, cwd: directory })
+    .finally(() => fs.rm(join(directory, markFile), { force: true }));
+}

@@ -1,0 +1,55 @@
+// The default target. Apply writes it into the spec of each volume that follows it, so all readers see the backups that a volume has.
+//
+// D1. Such a backup changes nothing else about a volume: it stays expendable (src/model/volumes/policy.ts).
+// D2. A volume remembers each default that it has left, so the backups there stay in its history. Retention leaves them alone.
+// D3. Nobody has chosen to give the secrets of the target to the volume's nodes, so only trusted ones get them (repositories.ts).
+
+import type { ApplyResult } from '../../model/command.ts';
+import type { Volume } from '../../model/objects.ts';
+import { hasOwnBackup } from '../../model/volumes/policy.ts';
+import { defaultTargetLevel, defaultTargetOf, followsDefault } from '../../model/volumes/targets.ts';
+import { type CommandOf, notFound } from '../../server/state/apply/validate.ts';
+import type { Overlay } from '../../server/state/overlay.ts';
+import { same } from '../../server/state/same.ts';
+import { withField } from '../../server/state/with-field.ts';
+import { backupLimits } from './limits.ts';
+
+export function setDefault(
+  overlay: Overlay,
+  { name, isDefault }: CommandOf<'backupTarget.default'>,
+): ApplyResult {
+  if (overlay.get('backupTarget', name) === undefined) return notFound('BackupTarget', name);
+  for (const target of overlay.backupTargets()) {
+    const isNamed = target.metadata.name === name;
+    if (!isNamed && !isDefault) continue;
+    const status = withField(target.status, 'isDefault', (isNamed && isDefault) || undefined);
+    overlay.put('backupTarget', { ...target, status });
+  }
+  return { kind: 'done' };
+}
+
+/** Runs after all else that a command does to the specs of volumes. */
+export function followDefaultTarget(overlay: Overlay): void {
+  if (overlay.level < defaultTargetLevel || overlay.sizeBefore('backupTarget') === 0) return;
+  const isChanged =
+    overlay.changes('backupTarget', ({ status }) => status.isDefault) ||
+    overlay.changes('volume', ({ metadata, spec }) => [spec, metadata.annotations]);
+  if (!isChanged) return;
+  const to = defaultTargetOf(overlay.backupTargets())?.metadata.name;
+  for (const volume of overlay.volumes()) {
+    const byDefault = to !== undefined && followsDefault(volume) ? ({ to, isDefault: true } as const) : undefined;
+    const spec = hasOwnBackup(volume) ? volume.spec : withField(volume.spec, 'backup', byDefault);
+    const next = withFormerTarget({ ...volume, spec }, overlay.before('volume', volume.metadata.name));
+    if (!same(next, volume)) overlay.put('volume', next);
+  }
+}
+
+/** D2. A restored cluster does not know of all backups, so `status.backup` does not decide. */
+function withFormerTarget(volume: Volume, before: Volume | undefined): Volume {
+  const { spec, status } = volume;
+  const left = before?.spec.backup;
+  const hasHadData = status.phase === 'ready' || status.backup !== undefined;
+  if (left?.isDefault !== true || left.to === spec.backup?.to || !hasHadData) return volume;
+  const formerTargets = [...new Set([left.to, ...(status.formerTargets ?? [])])];
+  return { ...volume, status: { ...status, formerTargets: formerTargets.slice(0, backupLimits.targetsMax) } };
+}

@@ -1,0 +1,36 @@
+// Says whether an app has a backup, after its start.
+
+import type { AppView } from '../../protocol/api/apps.ts';
+import type { BackupTarget, Volume } from '../../model/objects.ts';
+import { isCache } from '../../model/volumes/policy.ts';
+import { defaultTargetOf, followsDefault } from '../../model/volumes/targets.ts';
+import { namesText } from '../explain/loss.ts';
+
+/** Undefined if it stores no data. */
+export function backupLine(
+  { metadata: { name }, status }: AppView,
+  all: readonly Volume[],
+  targets: readonly BackupTarget[],
+): string | undefined {
+  const volumes = all.filter((one) => status.volumes.includes(one.metadata.name));
+  const covered = volumes.filter(({ spec }) => spec.backup !== undefined);
+  const left = volumes.filter((one) => !covered.includes(one) && !isCache(one));
+  const hasOtherData = status.obstacles.some(({ kind }) => kind === 'directory' || kind === 'image-volume');
+  const gaps = [
+    ...left.map(({ metadata }) => metadata.name),
+    ...(hasOtherData ? ['its data outside volumes'] : []),
+  ];
+  if (covered.length === 0) {
+    if (gaps.length === 0) return volumes.length === 0 ? undefined : `${name} has no backup: its volumes are caches.`;
+    if (left.length === 0) return `${name} has no backup: only volumes are backed up, and its data is not in one.`;
+    if (!left.some(followsDefault) || defaultTargetOf(targets) !== undefined) return `${name} has no backup: it is off.`;
+    const [first] = targets;
+    const command = first === undefined ? 'add NAME REPOSITORY --default' : `default ${first.metadata.name}`;
+    return `${name} has no backup: \`orion target ${command}\` backs up all apps.`;
+  }
+  const places = namesText([...new Set(covered.flatMap(({ spec }) => spec.backup?.to ?? []))]);
+  const except = gaps.length === 0 ? '' : `, except for ${namesText(gaps)}`;
+  return covered.every((one) => one.status.backup?.target === one.spec.backup?.to)
+    ? `${name} is backed up to ${places}${except}.`
+    : `${name} will be backed up to ${places}${except}: \`orion volume backup app/${name}\` makes the first backup now.`;
+}
