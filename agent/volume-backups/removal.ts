@@ -42,7 +42,11 @@ export async function removeBackups(
     const own = all.filter((one) => one.uid === uid && one.isOfOtherSide !== true);
     const surplus = choose(own);
     if (surplus.length === 0) return undefined;
-    const needed = neededByOtherSides(own, repository.spec.lineage ?? [], await readMarks(repository, signal));
+    const needed = neededByOtherSides(
+      own,
+      repository.spec.lineage ?? [],
+      await readMarks(repository, signal),
+    );
     const ids = surplus
       .filter((one) => !needed.has(one))
       .slice(-removedMax)

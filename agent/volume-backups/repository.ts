@@ -93,7 +93,9 @@ export async function openRepository(
 ): Promise<OpenRepository> {
   const verify = (limited: AbortSignal): Promise<void> => verifyTarget(directory, spec, limited);
   await verify(signal);
-  const identity = spec.identity && resticFor(directory, { location: spec.identity.location, credentials: spec.credentials });
+  const identity =
+    spec.identity &&
+    resticFor(directory, { location: spec.identity.location, credentials: spec.credentials });
   return { spec, restic: resticFor(directory, spec), identity, clock, verify };
 }
 

@@ -17,7 +17,14 @@ import type { ResultOf } from '../../src/protocol/agent/declare.ts';
 import { freeBytesIn } from '../sources/disk-space.ts';
 import type { LeaderClock } from '../volumes/clocks.ts';
 import { removeBackups } from './removal.ts';
-import { type Listed, nextNumberTag, openRepository, prepareRepository, resticTime, sideTags } from './repository.ts';
+import {
+  type Listed,
+  nextNumberTag,
+  openRepository,
+  prepareRepository,
+  resticTime,
+  sideTags,
+} from './repository.ts';
 import { inResticSlot } from './slots.ts';
 import { markTakeover } from './takeover-marks.ts';
 

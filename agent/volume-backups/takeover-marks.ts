@@ -7,8 +7,10 @@ import { type Listed, type OpenRepository, readSnapshots, resticTime } from './r
 
 const markFile = 'takeover-mark';
 
-export const readMarks = async ({ identity }: OpenRepository, signal: AbortSignal): Promise<readonly Listed[]> =>
-  identity === undefined ? [] : readSnapshots(identity, signal);
+export const readMarks = async (
+  { identity }: OpenRepository,
+  signal: AbortSignal,
+): Promise<readonly Listed[]> => (identity === undefined ? [] : readSnapshots(identity, signal));
 
 /** Marks the latest takeover of this side, unless the target has its mark. `directory`: the agent's. */
 export async function markTakeover(

@@ -23,7 +23,10 @@ const setDefault = ({ world }: BackupWorld, name: string, isDefault = true): Com
 
 const backupsIn = ({ world }: BackupWorld): object =>
   Object.fromEntries(
-    Array.from(world.facts.view.table('volume').values(), ({ metadata, spec }) => [metadata.name, spec.backup]),
+    Array.from(world.facts.view.table('volume').values(), ({ metadata, spec }) => [
+      metadata.name,
+      spec.backup,
+    ]),
   );
 
 /** With the targets `nas`, which is the default, and `usb`. */
@@ -50,7 +53,9 @@ test('it covers existing and later volumes, except caches, previews and those wi
   const volume = backups.world.row();
   const annotations = { [previewAnnotation]: 'shop#branch' };
   expect(followsDefault({ ...volume, metadata: { ...volume.metadata, annotations } })).toBe(false);
-  backups.world.run(shop({ data: { backup: 'off' }, later: { ...silent, cache: true }, cache: silent, off: silent }));
+  backups.world.run(
+    shop({ data: { backup: 'off' }, later: { ...silent, cache: true }, cache: silent, off: silent }),
+  );
   expect(backupsIn(backups)).toEqual({ cache: byDefault('nas'), off: byDefault('nas'), own: { to: 'usb' } });
 });
 

@@ -24,6 +24,7 @@ import {
 } from '../../agent/volume-backups/repository.ts';
 import { StateUpload } from '../../agent/volume-backups/state-upload.ts';
 import { LeaderClock } from '../../agent/volumes/clocks.ts';
+import { newestBackups, type StoredBackup } from '../../src/cli/install/state-repository.ts';
 import { newBoxKeys } from '../../src/platform/pki/sealing.ts';
 import { sealSecretFor } from '../../src/platform/pki/secrets.ts';
 import type { BackupOrder, BackupOutcome, Repository } from '../../src/protocol/agent/backup-orders.ts';
@@ -67,9 +68,13 @@ class Bench {
   }
 
   /** `day` is of January 2020. Returns the agent's response. */
-  async backUpState(day: number, reason: string, keep = 1): ReturnType<StateUpload['onStep']> {
+  async backUpState(
+    day: number,
+    reason: string,
+    keep = 1,
+    repository = this.repositoryWith(password),
+  ): ReturnType<StateUpload['onStep']> {
     const upload = new StateUpload(this.directory, this.clock);
-    const repository = this.repositoryWith(password);
     const order = { repository, clusterId: 'c', name: `${reason}-${day}`, reason, time: timeOf(day), keep };
     return upload.onStep({ offset: 0, order }, work.signal);
   }
@@ -400,6 +405,71 @@ test.skipIf(systemRestic === undefined)(
     expect(await bench.days()).toEqual([1]);
   },
 );
+
+describe.skipIf(systemRestic === undefined)('after a takeover on day 2', () => {
+  const lineage = [{ id: 'new', time: timeOf(2) }];
+
+  /** The repository `name` as each side gets it. */
+  async function sidesOf(bench: Bench, name: string): Promise<Record<'old' | 'taken', Repository>> {
+    const place = { location: join(bench.directory, '_target') };
+    const { id = '' } = await sightTarget(bench.directory, place, { create: true });
+    const old = {
+      ...bench.repositoryWith(password),
+      location: join(bench.directory, name),
+      identity: { id, ...place },
+    };
+    return { old, taken: { ...old, lineage } };
+  }
+
+  /** The days of its backups, negative for those of the other side. */
+  async function daysFor(bench: Bench, repository: Repository): Promise<number[]> {
+    const { snapshots } = await listRepository(bench, { repository }, work.signal);
+    return snapshots.map(({ time, isOfOtherSide }) => new Date(time).getUTCDate() * (isOfOtherSide ? -1 : 1));
+  }
+
+  test('each side removes only its own backups of a volume', { timeout: 240_000 }, async () => {
+    const bench = new Bench();
+    const { old, taken } = await sidesOf(bench, 'db');
+    const data = bench.data('n1', { rows: 'rows' });
+    await bench.backUp(data, 1, { repository: old });
+    // The new side has no backup of the volume yet, so only its mark saves the first one.
+    expect(await bench.backUpState(2, 'daily', 1, { ...taken, location: bench.location })).toEqual({});
+    await bench.backUp(data, 5, { repository: old });
+    await bench.backUp(data, 6, { repository: taken });
+    await bench.backUp(data, 10, { repository: old, keep });
+    expect(await daysFor(bench, old)).toEqual([10, -6, 1]);
+    await bench.backUp(data, 15, { repository: taken, keep });
+    expect(await daysFor(bench, taken)).toEqual([15, -10, 1]);
+  });
+
+  test('so it is with the state, even if the names of backups are equal', { timeout: 240_000 }, async () => {
+    const bench = new Bench();
+    const { old, taken } = await sidesOf(bench, 'state');
+    for (const [day, side] of [
+      [1, old],
+      [5, taken],
+      [5, old],
+      [10, old],
+    ] as const)
+      expect(await bench.backUpState(day, 'daily', 1, side)).toEqual({});
+    expect(await daysFor(bench, taken)).toEqual([-10, 5, 1]);
+  });
+});
+
+test('after a fire, the state is that of the latest takeover, and rivals are left to the user', () => {
+  const of = (side?: string, ...after: string[]): StoredBackup => ({
+    snapshot: '',
+    name: '',
+    clusterId: 'c',
+    time: '',
+    side,
+    after,
+  });
+  const sidesIn = (...backups: StoredBackup[]): unknown => newestBackups(backups).map(({ side }) => side);
+  expect(sidesIn(of(), of())).toEqual([undefined]);
+  expect(sidesIn(of(), of('a'), of('b', 'a'), of('b', 'a'))).toEqual(['b']);
+  expect(sidesIn(of('a'), of(), of('rival'))).toEqual(['a', 'rival']);
+});
 
 test('a missing restic, and a missing directory, are errors', async () => {
   const bench = new Bench();

@@ -106,9 +106,10 @@ journey(
 
     const usb = (): string => join(rig.cluster.directory, 'usb');
     const names = async (): Promise<string[]> =>
-      [...(await rig.client.listAll('secrets')).items, ...(await rig.client.listAll('backuptargets')).items].map(
-        ({ metadata }) => metadata.name,
-      );
+      [
+        ...(await rig.client.listAll('secrets')).items,
+        ...(await rig.client.listAll('backuptargets')).items,
+      ].map(({ metadata }) => metadata.name);
 
     step('`target add` leaves nothing behind if it fails', async () => {
       const before = await names();
@@ -126,10 +127,12 @@ journey(
     step('a default target gets the state and a later app, whose backup outlasts the default', async () => {
       const key = join(rig.cluster.directory, 'key');
       fs.writeFileSync(key, 'the-password-of-usb\n');
-      expect(await rig.cli('target', 'add', 'usb', usb(), '--default', '--password-file', key)).toMatchObject({
-        exitCode: 0,
-        stderr: expect.stringContaining('orion cluster recovery-sheet'),
-      });
+      expect(await rig.cli('target', 'add', 'usb', usb(), '--default', '--password-file', key)).toMatchObject(
+        {
+          exitCode: 0,
+          stderr: expect.stringContaining('orion cluster recovery-sheet'),
+        },
+      );
       expect((await rig.client.get('backuptargets', 'usb')).status.stateRepository).toBeDefined();
       await rig.apply('diary', [notesService('diary')]);
       await rig.untilCopied('diary');

@@ -2,13 +2,13 @@
 
 import './data.css';
 import type { VNode } from 'preact';
-import { followsDefault } from '../../src/model/volumes/targets.ts';
 import { useState } from 'preact/hooks';
 import type { OrionClient } from '../../src/client/client.ts';
 import { type AppMembers, volumesOfApp } from '../../src/model/apps.ts';
 import type { Volume } from '../../src/model/objects.ts';
 import type { AppHistory } from '../../src/model/volumes/history-schema.ts';
 import { leadOf, momentsOf } from '../../src/model/volumes/moments.ts';
+import { followsDefault } from '../../src/model/volumes/targets.ts';
 import { send, write } from '../../src/views/model/questions.ts';
 import { valueOf } from '../../src/views/model/response.ts';
 import { settle } from '../actions/settle.tsx';

@@ -62,7 +62,8 @@ function backupStep({ objects }: World, isSecure: boolean): Step {
   if (objects.BackupTarget.size === 0)
     return { text: 'A place for backups outside these machines.', next: setupCommands.target };
   const target = [...objects.BackupTarget.values()].find(({ status }) => status.isDefault);
-  if (target !== undefined) return { text: `Apps are backed up to ${target.metadata.name}, also later ones.` };
+  if (target !== undefined)
+    return { text: `Apps are backed up to ${target.metadata.name}, also later ones.` };
   return { text: 'No target is the default, so a new app has no backup.', next: setupCommands.volumes };
 }
 

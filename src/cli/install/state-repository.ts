@@ -65,7 +65,11 @@ export async function listBackups(target: Target): Promise<readonly StoredBackup
  */
 export function newestBackups(backups: readonly StoredBackup[]): readonly StoredBackup[] {
   const isLeftBehind = ({ clusterId, side }: StoredBackup): boolean =>
-    backups.some((one) => one.clusterId === clusterId && (side === undefined ? one.side !== undefined : one.after.includes(side)));
+    backups.some(
+      (one) =>
+        one.clusterId === clusterId &&
+        (side === undefined ? one.side !== undefined : one.after.includes(side)),
+    );
   const current = backups.filter((one) => !isLeftBehind(one));
   return current.filter(
     (one) => one === current.find(({ clusterId, side }) => clusterId === one.clusterId && side === one.side),

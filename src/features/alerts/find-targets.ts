@@ -13,7 +13,8 @@ export function* findTargets({ view }: Pick<Facts, 'view'>): Generator<Finding> 
       'backup-target-unusable': failureOf(target),
     };
     for (const [alert, problem] of Object.entries(problems))
-      if (problem !== undefined) yield { ...about, alert, severity: 'warning', summary: `T${problem.slice(1)}.` };
+      if (problem !== undefined)
+        yield { ...about, alert, severity: 'warning', summary: `T${problem.slice(1)}.` };
     const failed = failedChecks(target).map(({ repository }) => repository);
     if (failed.length === 0) continue;
     const summary = `The check of the backups at ${subject} has failed for ${failed.join(', ')}: see \`orion describe backuptarget ${subject}\`.`;

@@ -16,7 +16,11 @@ const ofVolume: readonly BuiltInName[] = [
   'backup-old',
 ];
 const ofNode: readonly BuiltInName[] = ['node-down', 'disk-unavailable'];
-const ofTarget: readonly BuiltInName[] = ['backup-target-missing', 'backup-target-unusable', 'backup-check-failed'];
+const ofTarget: readonly BuiltInName[] = [
+  'backup-target-missing',
+  'backup-target-unusable',
+  'backup-check-failed',
+];
 
 const about = (alerts: readonly BuiltInName[], subject = ''): readonly string[] =>
   alerts.map((alert) => `${alert}/${subject}`);

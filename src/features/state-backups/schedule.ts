@@ -19,7 +19,7 @@ export function isDue(view: View, wallMs: number, uptimeMs: number): boolean {
   const daily = backups.find(({ spec }) => spec.reason === 'daily');
   const isSettled = uptimeMs >= stateBackupLimits.settleMs;
   // This backup also tells the other side of a takeover what to keep (T3 of src/model/volumes/sides.ts).
-  const isTakenOver = view.takeover?.own?.takeover.clusterId === view.clusterId;
+  const isTakenOver = view.security.takeover?.own?.takeover.clusterId === view.clusterId;
   if (daily === undefined) return isSettled || (isTakenOver && uptimeMs >= stateBackupLimits.afterTakeoverMs);
   const hasNewTarget = [...view.table('backupTarget').values()].some(
     ({ metadata }) => !copies.some(({ kind, name }) => kind === 'target' && name === metadata.name),

@@ -37,7 +37,8 @@ export function followDefaultTarget(overlay: Overlay): void {
   if (!isChanged) return;
   const to = defaultTargetOf(overlay.backupTargets())?.metadata.name;
   for (const volume of overlay.volumes()) {
-    const byDefault = to !== undefined && followsDefault(volume) ? ({ to, isDefault: true } as const) : undefined;
+    const byDefault =
+      to !== undefined && followsDefault(volume) ? ({ to, isDefault: true } as const) : undefined;
     const spec = hasOwnBackup(volume) ? volume.spec : withField(volume.spec, 'backup', byDefault);
     const next = withFormerTarget({ ...volume, spec }, overlay.before('volume', volume.metadata.name));
     if (!same(next, volume)) overlay.put('volume', next);

@@ -2,7 +2,13 @@
 
 import type { ApplyResult } from '../../model/command.ts';
 import type { BackupTarget } from '../../model/objects.ts';
-import { absenceOf, checkProblem, failedChecks, hasBackupAt, targetProblem } from '../../model/volumes/targets.ts';
+import {
+  absenceOf,
+  checkProblem,
+  failedChecks,
+  hasBackupAt,
+  targetProblem,
+} from '../../model/volumes/targets.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
 import { type CommandOf, notFound, stale } from '../../server/state/apply/validate.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
@@ -26,7 +32,13 @@ export function reportTarget(
   overlay.put('backupTarget', after);
   const problem = targetProblem(after);
   if (problem !== undefined && problem !== targetProblem(before))
-    record(overlay, after, 'Warning', absenceOf(after) === undefined ? 'BackupTargetUnusable' : 'BackupTargetMissing', problem);
+    record(
+      overlay,
+      after,
+      'Warning',
+      absenceOf(after) === undefined ? 'BackupTargetUnusable' : 'BackupTargetMissing',
+      problem,
+    );
   for (const check of failedChecks(after)) {
     if (!failedChecks(before).some((one) => one.repository === check.repository))
       record(overlay, after, 'Warning', 'BackupCheckFailed', checkProblem(name, check));

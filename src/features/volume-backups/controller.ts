@@ -165,7 +165,9 @@ export class BackupController extends LeaderLoop {
     const usable = hasFailed ? [] : holders;
     if (usable.length > 0 && copies.includes(undefined)) return [];
     const candidates = [...usable, group.node];
-    const entrusted = candidates.filter((node) => waiting.every(({ volume }) => this.#mayBackUp(node, volume)));
+    const entrusted = candidates.filter((node) =>
+      waiting.every(({ volume }) => this.#mayBackUp(node, volume)),
+    );
     const nodes = entrusted.length > 0 ? entrusted : candidates;
     const together = entrusted.length > 0 ? waiting : [];
     const targets = [...new Set(together.flatMap(({ volume }) => volume.spec.backup?.to ?? []))];

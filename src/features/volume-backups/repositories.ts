@@ -67,7 +67,9 @@ export function sealedRepository(
   const id = identityOf(target, view);
   const row = view.table('volume').get(volume);
   const isKnown = row === undefined ? status.stateRepository === volume : hasBackupAt(row, name);
-  const lineage = agentSupports(view.nodes.get(node), 'level5') ? lineageOf(view.takeover?.own?.takeover) : [];
+  const lineage = agentSupports(view.nodes.get(node), 'level5')
+    ? lineageOf(view.security.takeover?.own?.takeover)
+    : [];
   return {
     ...repository,
     ...(lineage.length > 0 && { lineage: [...lineage] }),

@@ -94,7 +94,9 @@ const statusSchema = z.strictObject({
 type TargetStatus = z.infer<typeof statusSchema>;
 
 /** The fields of the status that change. `checkedUpTo`: this request for a check is done. */
-export type TargetReport = Omit<TargetStatus, 'checkRequest' | 'isDefault'> & { readonly checkedUpTo?: number };
+export type TargetReport = Omit<TargetStatus, 'checkRequest' | 'isDefault'> & {
+  readonly checkedUpTo?: number;
+};
 
 const acceptTargetBodySchema = z.strictObject({
   node: nameSchema
@@ -170,7 +172,11 @@ export const backupModel = {
     'backup.place': 3,
     'backup.schedule': 3,
   }),
-  bodies: { AcceptTargetBody: acceptTargetBodySchema, TestTargetBody: testTargetBodySchema, DefaultTargetBody: defaultTargetBodySchema },
+  bodies: {
+    AcceptTargetBody: acceptTargetBodySchema,
+    TestTargetBody: testTargetBodySchema,
+    DefaultTargetBody: defaultTargetBodySchema,
+  },
   responses: { TargetTest: targetTestSchema },
   objects: { BackupTarget: targetSchema },
   sections: { backupTargets: { kind: 'BackupTarget' as const, level: 3, schema: targetsSchema } },

@@ -37,7 +37,8 @@ export interface Failed {
 }
 
 /** I5. */
-export const hasFailed = ({ id, mayBeMissing }: Sighting): boolean => id === undefined && mayBeMissing !== true;
+export const hasFailed = ({ id, mayBeMissing }: Sighting): boolean =>
+  id === undefined && mayBeMissing !== true;
 
 function failureIn(seen: readonly Seen[]): Failed | undefined {
   const failed = seen.find(hasFailed);
@@ -93,7 +94,10 @@ async function surveyEarlier(
     const isConfirmed = found.seenBy.length >= witnesses;
     return { ...found, doubters: isConfirmed ? [] : nodes.filter((node) => !found.seenBy.includes(node)) };
   }
-  return failureIn(seen) ?? `no node finds its earlier backups: mount it and check its secrets, or if it was replaced, run \`orion target accept ${target}\``;
+  return (
+    failureIn(seen) ??
+    `no node finds its earlier backups: mount it and check its secrets, or if it was replaced, run \`orion target accept ${target}\``
+  );
 }
 
 function foundIn(seen: readonly Seen[], id: string | undefined, witnesses: number): Found | undefined {

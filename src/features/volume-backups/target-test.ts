@@ -62,7 +62,11 @@ export async function testTarget(tested: Tested): Promise<TargetTest> {
     if (error !== undefined) return { nodes: [], problems: [...problems, error] };
   }
   if (!isNew || reader === undefined) return { nodes: working, problems };
-  const { error, warnings } = await claim(tested, reader, isBlank || target.status.identity?.node !== undefined);
+  const { error, warnings } = await claim(
+    tested,
+    reader,
+    isBlank || target.status.identity?.node !== undefined,
+  );
   if (error !== undefined) return failed(...problems, error);
   const local = `${target.spec.repository} is on the system disk of ${reader}, so these backups are lost with it: is its disk or share mounted?`;
   return { nodes: working, problems, warnings: isLocal ? [...warnings, local] : warnings };
@@ -78,7 +82,9 @@ async function claim(
   if (sighting?.error === undefined) return { warnings: [] };
   if (isUnused || hasFailed(sighting)) return { error: sighting.error, warnings: [] };
   const { repository } = target.spec;
-  return { warnings: [`orion has used ${repository} before: if it has backups, only their password opens them`] };
+  return {
+    warnings: [`orion has used ${repository} before: if it has backups, only their password opens them`],
+  };
 }
 
 /** Without a second node, only this shows that the disk of a new target is not mounted. */

@@ -10,7 +10,14 @@ import { mayEntrust } from '../../model/security/node-trust.ts';
 import { backupUse } from '../../model/security/secret-uses.ts';
 import { newestFirst, storedCopies } from '../../model/state-backups.ts';
 import { repositoryOf } from '../../model/volumes/backups.ts';
-import { hasBackupAt, defaultTargetLevel, identityRepository, isPath, passwordRepository, targetProblem } from '../../model/volumes/targets.ts';
+import {
+  hasBackupAt,
+  defaultTargetLevel,
+  identityRepository,
+  isPath,
+  passwordRepository,
+  targetProblem,
+} from '../../model/volumes/targets.ts';
 import {
   checkBackups,
   listBackups,
@@ -96,7 +103,9 @@ export class BackupTargets {
     const [node, miss] = [...reasons].at(-1) ?? [];
     if (node !== undefined && miss === undefined) return node;
     const isMissing = [...reasons.values()].some((one) => one?.isFailure !== true);
-    throw new Error((isMissing ? targetProblem(this.#target(name)) : undefined) ?? `on ${node}, ${miss?.reason}`);
+    throw new Error(
+      (isMissing ? targetProblem(this.#target(name)) : undefined) ?? `on ${node}, ${miss?.reason}`,
+    );
   }
 
   /** Looks again at a target that has a problem. */
@@ -150,7 +159,10 @@ export class BackupTargets {
       target,
       nodes,
       isNew,
-      tryPassword: async (node, create) => agentSupports(view.nodes.get(node), 'level5') ? this.#sight(target, node, { create, isTest: true }, passwordRepository) : undefined,
+      tryPassword: async (node, create) =>
+        agentSupports(view.nodes.get(node), 'level5')
+          ? this.#sight(target, node, { create, isTest: true }, passwordRepository)
+          : undefined,
       volumes: [...view.table('volume').values()]
         .sort((a, b) => isUser(b) - isUser(a))
         .slice(0, backupLimits.testedRepositoriesMax)
@@ -338,7 +350,9 @@ export class BackupTargets {
       return miss === undefined ? !reasons.has(node) : !isRecorded(miss) || miss.isFailure === isFailure;
     });
     const added = [...reasons].flatMap(([node, miss]) =>
-      miss === undefined || !isRecorded(miss) || staying.some((one) => one.node === node) ? [] : { node, ...miss },
+      miss === undefined || !isRecorded(miss) || staying.some((one) => one.node === node)
+        ? []
+        : { node, ...miss },
     );
     const missingOn = [...staying, ...added];
     if (missingOn.length + before.length === 0) return;

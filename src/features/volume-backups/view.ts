@@ -8,7 +8,13 @@ import { span } from '../../views/model/cells.ts';
 import { deleteAction } from '../../views/model/questions.ts';
 import { timeText } from '../../views/time.ts';
 
-const tones = { ready: 'good', unknown: undefined, missing: 'warn', unusable: 'warn', damaged: 'bad' } as const;
+const tones = {
+  ready: 'good',
+  unknown: undefined,
+  missing: 'warn',
+  unusable: 'warn',
+  damaged: 'bad',
+} as const;
 
 function stateOf(target: BackupTarget): keyof typeof tones {
   if (failedChecks(target).length > 0) return 'damaged';

@@ -9,7 +9,6 @@
 import type { ApplyResult } from '../../model/command.ts';
 import { isMountTarget, volumeMountsMax } from '../../model/manifest/mounts.ts';
 import type { Assignment, Service, Volume } from '../../model/objects.ts';
-import { settingsOf } from '../../model/volumes/backups.ts';
 import { markOf, previewAnnotation } from '../../model/preview-mark.ts';
 import { isBoundElsewhere, normalPath } from '../../model/services/binding.ts';
 import {
@@ -21,6 +20,7 @@ import {
 } from '../../model/services/image-volumes.ts';
 import { isHeld, isLive } from '../../model/services/replica.ts';
 import type { VolumeMount } from '../../model/services/volume-schema.ts';
+import { settingsOf } from '../../model/volumes/backups.ts';
 import { askToStop } from '../../server/state/apply/assignment-stop.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
 import { hasSameRevision } from '../../server/state/apply/revision.ts';
@@ -169,7 +169,9 @@ export function recordImageOrigins(overlay: Overlay): void {
       if (volume === undefined || volume.status.fromImage !== undefined) continue;
       overlay.put('volume', {
         ...volume,
-        spec: same(settingsOf(volume.spec), {}) ? specOf(spec.imageVolumes ?? {}, volume, overlay.level) : volume.spec,
+        spec: same(settingsOf(volume.spec), {})
+          ? specOf(spec.imageVolumes ?? {}, volume, overlay.level)
+          : volume.spec,
         status: { ...volume.status, fromImage: { service: metadata.name, path } },
       });
     }

@@ -1,11 +1,11 @@
 // The commands of volumes (V1 to V7 of schema.ts).
 
 import type { ApplyResult } from '../../model/command.ts';
-import { followDefaultTarget } from '../volume-backups/apply-default.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
 import type { CommandOf } from '../../server/state/apply/validate.ts';
 import type { FeatureState } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
+import { followDefaultTarget } from '../volume-backups/apply-default.ts';
 import { acceptVolumes } from './apply-accept.ts';
 import { moveCopy } from './apply-copy-move.ts';
 import { failoverAppliers } from './apply-failover.ts';

@@ -81,7 +81,10 @@ function facts(volume: Volume, nowMs: number): readonly Fact[] {
     ...mirrorFacts(volume, nowMs),
     ...copyFacts(volume, nowMs),
     { title: 'Failover', value: failoverText(volume) },
-    { title: 'Backup to', value: `${spec.backup?.to ?? 'nowhere'}${spec.backup?.isDefault === true ? ' (default)' : ''}` },
+    {
+      title: 'Backup to',
+      value: `${spec.backup?.to ?? 'nowhere'}${spec.backup?.isDefault === true ? ' (default)' : ''}`,
+    },
     {
       title: 'Last backup',
       value: backup ? `${when(backup.time)}, ${formatBytes(backup.sizeBytes)}` : never,

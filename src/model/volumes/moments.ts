@@ -156,7 +156,8 @@ export function chooseMoments(
     return [firstRestorable(named, `no moment with the id "${at}"`)];
   }
   const isWanted = (one: Moment): boolean =>
-    isOwn(leadOf(one)) && (lastMs === undefined ? leadOf(one).kind === 'backup' : Date.parse(one.time) <= lastMs);
+    isOwn(leadOf(one)) &&
+    (lastMs === undefined ? leadOf(one).kind === 'backup' : Date.parse(one.time) <= lastMs);
   return groups.map((names) => {
     const subject = groups.length === 1 ? '' : ` of ${names.join(', ')}`;
     const missing = at === undefined ? `no backup${subject}` : `no data${subject} from ${at} or earlier`;
@@ -168,7 +169,9 @@ function incomplete(app: string, moment: Moment, ofGroup: readonly Moment[]): Or
   const [name] = Object.keys(moment.entries);
   const lead = leadOf(moment);
   const earlier = ofGroup.filter(({ time }) => time <= moment.time);
-  const other = [...earlier, ...ofGroup].find((one) => isRestorable(one) && leadOf(one).kind !== 'copy' && isOwn(leadOf(one)));
+  const other = [...earlier, ...ofGroup].find(
+    (one) => isRestorable(one) && leadOf(one).kind !== 'copy' && isOwn(leadOf(one)),
+  );
   const hints = [
     other && `\`orion volume restore app/${app} --at ${other.id}\` restores the app as of ${other.time}.`,
     // The data from before a rollout may be on a holder, for which one volume cannot leave its group.

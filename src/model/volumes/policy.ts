@@ -5,7 +5,10 @@ import type { VolumeSpec } from './spec-schema.ts';
 
 export type VolumePolicy = {
   [
-    Field in Exclude<keyof VolumeSpec, 'backup' | 'noBackup' | 'cache' | 'disk' | 'manyWriters' | 'sync' | 'size'>
+    Field in Exclude<
+      keyof VolumeSpec,
+      'backup' | 'noBackup' | 'cache' | 'disk' | 'manyWriters' | 'sync' | 'size'
+    >
   ]-?: NonNullable<VolumeSpec[Field]>;
 };
 

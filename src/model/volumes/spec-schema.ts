@@ -97,7 +97,10 @@ export const volumeSpecSchema = z.strictObject({
   size: z.int().min(1).optional().describe('With `sync`: the bytes that both nodes reserve. It can grow.'),
   backup: backupSpecSchema
     .extend({
-      isDefault: z.literal(true).optional().describe('No manifest has set it: it follows the default target.'),
+      isDefault: z
+        .literal(true)
+        .optional()
+        .describe('No manifest has set it: it follows the default target.'),
     })
     .optional()
     .describe('Off-site backups by restic. Absent: none.'),
@@ -111,7 +114,9 @@ export const volumeSettingsSchema = volumeSpecSchema.omit({ noBackup: true }).ex
       error: 'must be off, or { to: TARGET } with an optional schedule, keep and test',
     })
     .optional()
-    .describe('Off-site backups by restic, or `off`. Absent: the volume keeps the backups that it has, or else gets those of the default target.'),
+    .describe(
+      'Off-site backups by restic, or `off`. Absent: the volume keeps the backups that it has, or else gets those of the default target.',
+    ),
 });
 
 export type VolumeSettings = z.infer<typeof volumeSettingsSchema>;

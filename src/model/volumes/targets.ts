@@ -40,7 +40,8 @@ export const targetProblem = (target: BackupTarget): string | undefined =>
 export function failureOf({ metadata: { name }, status }: BackupTarget): string | undefined {
   const failures = status.missingOn?.filter(({ isFailure }) => isFailure) ?? [];
   const [first] = failures;
-  if (first === undefined) return status.failure && `the backup target "${name}" cannot be used: ${status.failure}`;
+  if (first === undefined)
+    return status.failure && `the backup target "${name}" cannot be used: ${status.failure}`;
   const nodes = failures.filter(({ reason }) => reason === first.reason).map(({ node }) => node);
   return `the backup target "${name}" cannot be used on ${nodes.join(', ')}: ${first.reason.replaceAll(';', ',')}`;
 }

@@ -23,7 +23,9 @@ export const repositorySchema = z.strictObject({
 });
 
 /** The repository that is the identity of a target. Only to agents with `level5`: with `password`, the one that verifies that. */
-const placeSchema = repositorySchema.pick({ location: true, credentials: true }).extend({ password: namedSecretSchema.optional() });
+const placeSchema = repositorySchema
+  .pick({ location: true, credentials: true })
+  .extend({ password: namedSecretSchema.optional() });
 
 const sightingSchema = z.strictObject({
   id: z.string().max(64).optional(),

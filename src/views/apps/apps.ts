@@ -124,5 +124,7 @@ function backupText(volumes: readonly Volume[]): string {
   const attached = volumes.filter(({ spec }) => spec.backup !== undefined);
   if (attached.length === 0) return 'no backup';
   if (attached.some(({ status }) => status.backup === undefined)) return 'no backup yet';
-  return volumes.some(({ spec }) => spec.backup === undefined && spec.cache !== true) ? 'partly backed up' : 'backed up';
+  return volumes.some(({ spec }) => spec.backup === undefined && spec.cache !== true)
+    ? 'partly backed up'
+    : 'backed up';
 }

@@ -1,9 +1,9 @@
 // Says whether an app has a backup, after its start.
 
-import type { AppView } from '../../protocol/api/apps.ts';
 import type { BackupTarget, Volume } from '../../model/objects.ts';
 import { isCache } from '../../model/volumes/policy.ts';
 import { defaultTargetOf, followsDefault } from '../../model/volumes/targets.ts';
+import type { AppView } from '../../protocol/api/apps.ts';
 import { namesText } from '../explain/loss.ts';
 
 /** Undefined if it stores no data. */
@@ -21,9 +21,12 @@ export function backupLine(
     ...(hasOtherData ? ['its data outside volumes'] : []),
   ];
   if (covered.length === 0) {
-    if (gaps.length === 0) return volumes.length === 0 ? undefined : `${name} has no backup: its volumes are caches.`;
-    if (left.length === 0) return `${name} has no backup: only volumes are backed up, and its data is not in one.`;
-    if (!left.some(followsDefault) || defaultTargetOf(targets) !== undefined) return `${name} has no backup: it is off.`;
+    if (gaps.length === 0)
+      return volumes.length === 0 ? undefined : `${name} has no backup: its volumes are caches.`;
+    if (left.length === 0)
+      return `${name} has no backup: only volumes are backed up, and its data is not in one.`;
+    if (!left.some(followsDefault) || defaultTargetOf(targets) !== undefined)
+      return `${name} has no backup: it is off.`;
     const [first] = targets;
     const command = first === undefined ? 'add NAME REPOSITORY --default' : `default ${first.metadata.name}`;
     return `${name} has no backup: \`orion target ${command}\` backs up all apps.`;

@@ -205,7 +205,10 @@ journey(
           await see(stepOf(page, 'Backup target'), /^Done$/);
         });
         expect(clicks).toBe(4);
-        expect((await rig.orion.volume('wiki-db')).spec).toEqual({ ...spec, backup: { to: 'offsite', isDefault: true } });
+        expect((await rig.orion.volume('wiki-db')).spec).toEqual({
+          ...spec,
+          backup: { to: 'offsite', isDefault: true },
+        });
         expect((await rig.orion.cli('get', 'apps')).stdout).toContain(urls[0]);
         // The schedule may have started one already.
         await rig.orion.cluster.until(

@@ -27,7 +27,9 @@ export function VolumesForm(): VNode {
           ))}
         </select>
       </label>
-      <p class="dim">It becomes the default for all apps, also later ones. Caches and previews are left out.</p>
+      <p class="dim">
+        It becomes the default for all apps, also later ones. Caches and previews are left out.
+      </p>
     </Form>
   );
 }

@@ -129,7 +129,11 @@ interface Known {
 function sectionsOf(owner: string, workloads: readonly Workload[], known: Known): object {
   const entryOf = ({ metadata, spec }: Known['volumes'][number]): object =>
     metadata.owner === owner
-      ? { name: metadata.name, ...settingsOf(spec), ...(spec.size !== undefined && { size: exactSize(spec.size) }) }
+      ? {
+          name: metadata.name,
+          ...settingsOf(spec),
+          ...(spec.size !== undefined && { size: exactSize(spec.size) }),
+        }
       : { name: metadata.name, external: true };
   const { imageVolumes } = imageVolumesFor(workloads);
   // The volume for a VOLUME of an image is listed only if it has settings of its own.

@@ -42,7 +42,9 @@ export class TargetAddCommand extends OutputCommand {
 
   name = Option.String({ name: 'NAME' });
   repository = Option.String({ name: 'REPOSITORY' });
-  isDefault = Option.Boolean('--default', false, { description: 'Back up all volumes without `backup` to it' });
+  isDefault = Option.Boolean('--default', false, {
+    description: 'Back up all volumes without `backup` to it',
+  });
   credentials = Option.String('--credentials', { description: 'File with lines NAME=VALUE' });
   passwordFile = Option.String('--password-file', {
     description: 'File with the password of the backups that are there',
@@ -68,9 +70,14 @@ export class TargetAddCommand extends OutputCommand {
       throw error;
     }
     const target = await (this.isDefault ? client.setDefaultTarget(name) : client.get('backuptargets', name));
-    await this.showOutcome(target, [objectName('backuptarget', name)], `added, and works on ${nodes.join(', ')}`);
+    await this.showOutcome(
+      target,
+      [objectName('backuptarget', name)],
+      `added, and works on ${nodes.join(', ')}`,
+    );
     if (this.isDefault) this.say(await coverageText(client));
-    else if (!hasDefault) this.say(`No volume is backed up to it yet: \`orion target default ${name}\` sends all.`);
+    else if (!hasDefault)
+      this.say(`No volume is backed up to it yet: \`orion target default ${name}\` sends all.`);
     await this.#backUpState(client);
     this.say('Without its password, no backup can be read. Print it, with all else that a recovery needs:');
     this.say('  orion cluster recovery-sheet');
@@ -80,7 +87,10 @@ export class TargetAddCommand extends OutputCommand {
   async #assertAddable(client: OrionClient): Promise<boolean> {
     const { name } = this;
     if (!namePattern.test(name) || name.length > nameCharsMax)
-      throw new OrionError('USAGE', `the name "${name}": ${nameRule}, and here at most ${nameCharsMax} characters`);
+      throw new OrionError(
+        'USAGE',
+        `the name "${name}": ${nameRule}, and here at most ${nameCharsMax} characters`,
+      );
     if (((await client.cluster()).level?.active ?? 1) < defaultTargetLevel)
       throw new OrionError('CONFLICT', 'This needs orion 0.5.0 on all machines: see `orion cluster status`.');
     const { items } = await client.listAll('backuptargets');
@@ -92,7 +102,10 @@ export class TargetAddCommand extends OutputCommand {
       );
     const twin = items.find(({ spec }) => withoutSlash(spec.repository) === withoutSlash(this.repository));
     if (twin !== undefined)
-      throw new OrionError('CONFLICT', `The backup target "${twin.metadata.name}" has this repository already.`);
+      throw new OrionError(
+        'CONFLICT',
+        `The backup target "${twin.metadata.name}" has this repository already.`,
+      );
     return defaultTargetOf(items) !== undefined;
   }
 
@@ -166,7 +179,9 @@ export class TargetAddCommand extends OutputCommand {
       return copy?.state === 'stored' ? undefined : (copy?.error ?? 'it was not stored');
     }, messageOf);
     if (error === undefined) return this.say("It has a backup of the cluster's state.");
-    this.say(printable(`the cluster's state was not backed up to it: ${error}; run \`orion cluster backup\``));
+    this.say(
+      printable(`the cluster's state was not backed up to it: ${error}; run \`orion cluster backup\``),
+    );
     this.exitCode = exitFailed;
   }
 }
@@ -174,7 +189,8 @@ export class TargetAddCommand extends OutputCommand {
 /** A test may take minutes. Ctrl-C then counts as its failure. */
 function unlessInterrupted<Result>(work: Promise<Result>): Promise<Result> {
   return new Promise((resolve, reject) => {
-    const interrupt = (): void => reject(new OrionError('CONFLICT', 'The target was not added: interrupted.'));
+    const interrupt = (): void =>
+      reject(new OrionError('CONFLICT', 'The target was not added: interrupted.'));
     for (const signal of signals) process.once(signal, interrupt);
     void work.then(resolve, reject).finally(() => signals.map((signal) => process.off(signal, interrupt)));
   });

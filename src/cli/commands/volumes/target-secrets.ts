@@ -30,7 +30,8 @@ export async function readCredentials(
     }
   } else if (missing.length > 0 && !isOptional) {
     const names = missing.map(([name]) => name).join(' and ');
-    const hint = 'run this in a terminal, set them as variables, or pass a file of NAME=VALUE with --credentials';
+    const hint =
+      'run this in a terminal, set them as variables, or pass a file of NAME=VALUE with --credentials';
     throw new OrionError('USAGE', `this repository needs ${names}: ${hint}`);
   }
   const lines = Object.entries(values).map(([name, value]) => `${name}="${value}"\n`);
