@@ -81,7 +81,7 @@ test('a volume without copies is backed up on schedule, and still holds up no fa
   expect([backups.runs, isExpendable(backups.world.row())]).toEqual([['backup data@n1'], true]);
 });
 
-test('its secrets go only to trusted nodes, unless the volume names the target', async () => {
+test('its secrets go to no node that an admin distrusts, unless the volume names the target', async () => {
   const backups = await withDefault();
   const { world, model } = backups;
   const trust = (trusted: readonly string[]): void =>

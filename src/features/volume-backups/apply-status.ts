@@ -1,4 +1,4 @@
-// Records the identity of a target, the nodes that miss it, and the checks of its repositories.
+// Records the identity of a target, the nodes that miss it, the checks of its repositories, and whether it is the default.
 
 import type { ApplyResult } from '../../model/command.ts';
 import type { BackupTarget } from '../../model/objects.ts';
@@ -73,6 +73,20 @@ export function requestCheck(overlay: Overlay, { name }: CommandOf<'backupTarget
   const target = overlay.get('backupTarget', name);
   if (target === undefined) return notFound('BackupTarget', name);
   overlay.put('backupTarget', { ...target, status: { ...target.status, checkRequest: overlay.index } });
+  return { kind: 'done' };
+}
+
+export function setDefault(
+  overlay: Overlay,
+  { name, isDefault }: CommandOf<'backupTarget.default'>,
+): ApplyResult {
+  if (overlay.get('backupTarget', name) === undefined) return notFound('BackupTarget', name);
+  for (const target of overlay.backupTargets()) {
+    const isNamed = target.metadata.name === name;
+    if (!isNamed && !isDefault) continue;
+    const status = withField(target.status, 'isDefault', (isNamed && isDefault) || undefined);
+    overlay.put('backupTarget', { ...target, status });
+  }
   return { kind: 'done' };
 }
 

@@ -7,8 +7,7 @@ import { type CommandOf, stale } from '../../server/state/apply/validate.ts';
 import type { FeatureState } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { withField } from '../../server/state/with-field.ts';
-import { setDefault } from './apply-default.ts';
-import { acceptTarget, reportTarget, requestCheck } from './apply-status.ts';
+import { acceptTarget, reportTarget, requestCheck, setDefault } from './apply-status.ts';
 import { applyTargets, deleteTarget } from './apply-targets.ts';
 import type { BackupCommand } from './schema.ts';
 

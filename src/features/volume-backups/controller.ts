@@ -34,7 +34,7 @@ import { groupsIn } from '../volumes/control/groups.ts';
 import type { VolumeStates } from '../volumes/control/states.ts';
 import { backupLimits } from './limits.ts';
 import { type BackupFacts, backupOrderOf, collapseOf, testOrderOf } from './orders.ts';
-import { mayOpen } from './repositories.ts';
+import { nodesToOpen } from './repositories.ts';
 import { isDue, scheduleStateOf, sharesTick } from './schedules.ts';
 import { withTestIds } from './tested.ts';
 
@@ -165,8 +165,9 @@ export class BackupController extends LeaderLoop {
     const usable = hasFailed ? [] : holders;
     if (usable.length > 0 && copies.includes(undefined)) return [];
     const candidates = [...usable, group.node];
-    const entrusted = candidates.filter((node) =>
-      waiting.every(({ volume }) => this.#mayBackUp(node, volume)),
+    const entrusted = waiting.reduce<readonly string[]>(
+      (left, { volume }) => this.#nodesFor(volume, left),
+      candidates,
     );
     const nodes = entrusted.length > 0 ? entrusted : candidates;
     const together = entrusted.length > 0 ? waiting : [];
@@ -184,9 +185,9 @@ export class BackupController extends LeaderLoop {
     });
   }
 
-  #mayBackUp(node: string, volume: Volume): boolean {
+  #nodesFor(volume: Volume, nodes: readonly string[]): readonly string[] {
     const { backup } = volume.spec;
-    return backup === undefined || mayOpen(this.#options.view, node, volume, backup.to);
+    return backup === undefined ? nodes : nodesToOpen(this.#options.view, nodes, volume, backup.to);
   }
 
   /** C4. Starts the search if there is none for this scope. */
@@ -210,10 +211,10 @@ export class BackupController extends LeaderLoop {
   async #reach(volume: Volume, own: string, scope: SearchScope): Promise<string> {
     const { targets } = this.#options;
     const { targets: names } = scope;
-    const nodes = scope.nodes.filter((node) => this.#mayBackUp(node, volume));
+    const nodes = this.#nodesFor(volume, scope.nodes);
     if (nodes.length === 0)
       throw new Error(
-        `only trusted nodes get the secrets of the default target, and none has its data: ${trustHint(scope.nodes)}, or give it \`backup: { to: ${own} }\``,
+        `only untrusted nodes have its data, and they get no secrets of the default target: ${trustHint(scope.nodes)}, or give it \`backup: { to: ${own} }\``,
       );
     for (const node of names.length > 1 ? nodes : []) {
       const reached = await Promise.allSettled(names.map((name) => targets.reach(name, [node])));

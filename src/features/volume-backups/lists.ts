@@ -9,7 +9,7 @@ import type { MemberSummary } from '../../model/volumes/version-schema.ts';
 import { listBackups, type Repository, slotWait, type Snapshot } from '../../protocol/agent/backup-orders.ts';
 import { noResponse } from '../../server/dispatcher/agent-calls.ts';
 import { sharedPart } from '../../server/feature.ts';
-import { identityOf, mayOpen, sealedRepository } from './repositories.ts';
+import { identityOf, nodesToOpen, sealedRepository } from './repositories.ts';
 import { BackupTargets, type BackupTargetsOptions } from './targets.ts';
 
 /** `reader`: the node that has listed it. */
@@ -75,9 +75,10 @@ export class BackupLists {
     const { view } = this.#options;
     const { status } = volume;
     const { name } = volume.metadata;
-    const connected = this.targets.connected().filter((node) => mayOpen(view, node, volume, target));
+    const connected = this.targets.connected();
     const preferred = [status.node ?? [], status.holders ?? []].flat();
-    const nodes = [...new Set([...preferred, ...connected])].filter((node) => connected.includes(node));
+    const usable = [...new Set([...preferred, ...connected])].filter((node) => connected.includes(node));
+    const nodes = nodesToOpen(view, usable, volume, target);
     const row = view.table('backupTarget').get(target);
     if (nodes[0] === undefined) throw new Error('no node that may open it is connected');
     if (row === undefined || !isPath(row.spec.repository)) return this.#listOn(nodes[0], target, name);

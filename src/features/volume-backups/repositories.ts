@@ -23,14 +23,21 @@ export const verifiesTargets = (view: View, node: string): boolean =>
   view.level >= targetLevel && agentSupports(view.nodes.get(node), 'level4');
 
 /** Whether a user has sent the backups of the volume to this target, and so allows its nodes to have the secrets. */
-export const namesTarget = ({ spec: { backup } }: Volume, target: string): boolean =>
+const namesTarget = ({ spec: { backup } }: Volume, target: string): boolean =>
   backup?.to === target && backup.isDefault !== true;
 
-/** Whether `node` may get the secrets of the target to back up the volume, or to list its backups (D3 of apply-default.ts). */
-export const mayOpen = (view: View, node: string, volume: Volume, target: string): boolean =>
-  namesTarget(volume, target) ||
-  mayEntrust(view, node) ||
-  view.table('backupTarget').get(target)?.status.identity?.node === node;
+/** Those of `nodes` that may get the secrets of the target for the volume, the preferred first (D3 of ../volumes/apply-default-target.ts). */
+export function nodesToOpen(
+  view: View,
+  nodes: readonly string[],
+  volume: Volume,
+  target: string,
+): readonly string[] {
+  if (namesTarget(volume, target)) return nodes;
+  return nodes
+    .filter((node) => view.nodes.get(node)?.spec.trusted !== false)
+    .toSorted((a, b) => Number(mayEntrust(view, b)) - Number(mayEntrust(view, a)));
+}
 
 /** A restored cluster has none until it has adopted one. */
 export const identityOf = ({ status: { identity } }: BackupTarget, view: View): string | undefined =>

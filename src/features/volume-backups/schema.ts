@@ -5,7 +5,7 @@
 //     `sftp:` and `rclone:`, and writes to local paths. The secrets also open the backups of privileged services.
 // B3. The secrets of a target, and a target that a volume names, cannot be deleted. Deleting a target never deletes a backup.
 // B4. From level 4, a target has an identity (src/features/volume-backups/target-survey.ts). Only a user or a new location replaces it.
-// B5. From level 5, one target may be the default (apply-default.ts).
+// B5. From level 5, one target may be the default (src/features/volumes/apply-default-target.ts).
 
 import { z } from 'zod';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';

@@ -34,7 +34,6 @@ import { same } from '../../server/state/same.ts';
 import { backupLimits } from './limits.ts';
 import {
   identityOf,
-  namesTarget,
   type RepositoryFacts,
   sealedRepository,
   stateRepositoryName,
@@ -266,7 +265,7 @@ export class BackupTargets {
   #toAsk({ metadata, spec }: BackupTarget, nodes: readonly string[]): readonly string[] {
     if (isPath(spec.repository)) return nodes.slice(0, nodesMax.path);
     const { view } = this.#options;
-    const volumes = [...view.table('volume').values()].filter((one) => namesTarget(one, metadata.name));
+    const volumes = [...view.table('volume').values()].filter((one) => one.spec.backup?.to === metadata.name);
     const hasVolume = (node: string): boolean =>
       volumes.some(({ status }) => status.node === node || status.holders?.includes(node) === true);
     return nodes

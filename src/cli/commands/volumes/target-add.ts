@@ -11,11 +11,11 @@ import { setupOwner } from '../../../model/volumes/target-logins.ts';
 import { defaultTargetLevel, defaultTargetOf } from '../../../model/volumes/targets.ts';
 import { printable } from '../../../views/text.ts';
 import { exitFailed } from '../../exit.ts';
+import { readCredentials, readPassword } from '../../install/target-secrets.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
 import { backUpState } from '../cluster/cluster-backup.ts';
 import { coverageText } from './target-default.ts';
-import { readCredentials, readPassword } from './target-secrets.ts';
 
 /** Leaves space for the suffixes of its secrets. */
 const nameCharsMax = 40;

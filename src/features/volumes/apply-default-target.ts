@@ -1,32 +1,16 @@
-// The default target. Apply writes it into the spec of each volume that follows it, so all readers see the backups that a volume has.
+// Writes the default backup target into the spec of each volume that follows it, so all readers see the backups that it has.
 //
 // D1. Such a backup changes nothing else about a volume: it stays expendable (src/model/volumes/policy.ts).
 // D2. A volume remembers each default that it has left, so the backups there stay in its history. Retention leaves them alone.
-// D3. Nobody has chosen to give the secrets of the target to the volume's nodes, so only trusted ones get them (repositories.ts).
+// D3. The secrets of a target open all its backups. So trusted nodes go first, and one that an admin distrusts makes no such backup.
 
-import type { ApplyResult } from '../../model/command.ts';
 import type { Volume } from '../../model/objects.ts';
 import { hasOwnBackup } from '../../model/volumes/policy.ts';
 import { defaultTargetLevel, defaultTargetOf, followsDefault } from '../../model/volumes/targets.ts';
-import { type CommandOf, notFound } from '../../server/state/apply/validate.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { same } from '../../server/state/same.ts';
 import { withField } from '../../server/state/with-field.ts';
-import { backupLimits } from './limits.ts';
-
-export function setDefault(
-  overlay: Overlay,
-  { name, isDefault }: CommandOf<'backupTarget.default'>,
-): ApplyResult {
-  if (overlay.get('backupTarget', name) === undefined) return notFound('BackupTarget', name);
-  for (const target of overlay.backupTargets()) {
-    const isNamed = target.metadata.name === name;
-    if (!isNamed && !isDefault) continue;
-    const status = withField(target.status, 'isDefault', (isNamed && isDefault) || undefined);
-    overlay.put('backupTarget', { ...target, status });
-  }
-  return { kind: 'done' };
-}
+import { backupLimits } from '../volume-backups/limits.ts';
 
 /** Runs after all else that a command does to the specs of volumes. */
 export function followDefaultTarget(overlay: Overlay): void {

@@ -2,12 +2,12 @@
 
 import { createInterface } from 'node:readline/promises';
 import { Writable } from 'node:stream';
-import { credentialNames, parseCredentials } from '../../../../agent/volume-backups/credentials.ts';
-import { messageOf, OrionError } from '../../../lib/errors.ts';
-import { isLoginOptional, loginOf } from '../../../model/volumes/target-logins.ts';
-import { textOfFile } from '../../../project/input-text.ts';
-import type { Context } from '../../context.ts';
-import { isTerminal } from '../../is-terminal.ts';
+import { credentialNames, parseCredentials } from '../../../agent/volume-backups/credentials.ts';
+import { messageOf, OrionError } from '../../lib/errors.ts';
+import { isLoginOptional, loginOf } from '../../model/volumes/target-logins.ts';
+import { textOfFile } from '../../project/input-text.ts';
+import type { Context } from '../context.ts';
+import { isTerminal } from '../is-terminal.ts';
 
 /** Lines NAME=VALUE. Undefined if the repository needs none. Throws USAGE. */
 export async function readCredentials(
