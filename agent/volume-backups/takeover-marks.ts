@@ -24,7 +24,9 @@ export async function markTakeover(
   if ((await readMarks(repository, signal)).some(({ side }) => side === id)) return;
   await fs.writeFile(join(directory, markFile), `${id} ${time}\n`);
   const about = ['--host', 'orion', '--tag', `${sideTag}${id}`, '--time', resticTime(time)];
-  await repository
-    .identity(['backup', '--quiet', '--no-cache', ...about, markFile], { signal, cwd: directory })
-    .finally(() => fs.rm(join(directory, markFile), { force: true }));
+  await repository.identity(['backup', '--quiet', '--no-cache', ...about, markFile], {
+    signal,
+    cwd: directory,
+  });
+  await fs.rm(join(directory, markFile));
 }

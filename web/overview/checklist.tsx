@@ -2,7 +2,6 @@
 
 import type { VNode } from 'preact';
 import { namesText } from '../../src/views/explain/loss.ts';
-import { plural } from '../../src/views/model/wording.ts';
 import type { World } from '../../src/views/model/world.ts';
 import { printable } from '../../src/views/text.ts';
 import type { Command } from '../actions/commands.ts';

@@ -34,6 +34,7 @@ import { same } from '../../server/state/same.ts';
 import { backupLimits } from './limits.ts';
 import {
   identityOf,
+  nodesToOpen,
   type RepositoryFacts,
   sealedRepository,
   stateRepositoryName,
@@ -267,7 +268,10 @@ export class BackupTargets {
     const { view } = this.#options;
     const volumes = [...view.table('volume').values()].filter((one) => one.spec.backup?.to === metadata.name);
     const hasVolume = (node: string): boolean =>
-      volumes.some(({ status }) => status.node === node || status.holders?.includes(node) === true);
+      volumes.some((volume) => {
+        const { node: owner = [], holders = [] } = volume.status;
+        return nodesToOpen(view, [owner, holders].flat(), volume, metadata.name).includes(node);
+      });
     return nodes
       .filter((node, at) => at === 0 || mayEntrust(view, node) || hasVolume(node))
       .slice(0, nodesMax.remote);
@@ -351,7 +355,7 @@ export class BackupTargets {
     const added = [...reasons].flatMap(([node, miss]) =>
       miss === undefined || !isRecorded(miss) || staying.some((one) => one.node === node)
         ? []
-        : { node, ...miss },
+        : Object.assign({ node }, miss),
     );
     const missingOn = [...staying, ...added];
     if (missingOn.length + before.length === 0) return;
