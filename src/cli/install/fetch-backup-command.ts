@@ -10,7 +10,7 @@ import { textOfFile } from '../../project/input-text.ts';
 import { printable } from '../../views/text.ts';
 import { timeText } from '../../views/time.ts';
 import { OrionCommand } from '../orion-command.ts';
-import { downloadBackup, lineOf, listBackups, type StoredBackup } from './state-repository.ts';
+import { downloadBackup, lineOf, listBackups, newestBackups, type StoredBackup } from './state-repository.ts';
 
 export class FetchBackupCommand extends OrionCommand {
   static override paths = [['cluster', 'fetch-backup']];
@@ -56,16 +56,14 @@ export class FetchBackupCommand extends OrionCommand {
   /** A restored cluster has the same key. Its backups must not hide those of the original. */
   #choose(backups: readonly StoredBackup[]): StoredBackup {
     const matches = backups.filter(({ name, snapshot }) => [undefined, name, snapshot].includes(this.at));
-    const newest = matches.filter(
-      (one) => one === matches.find(({ clusterId }) => clusterId === one.clusterId),
-    );
+    const newest = newestBackups(matches);
     if (newest[0] === undefined)
       throw new OrionError('NOT_FOUND', 'There is no such backup: leave out FILE to list them.');
     if (newest.length === 1) return newest[0];
     for (const one of newest) this.say(lineOf(one));
     throw new OrionError(
       'USAGE',
-      'Several clusters have this recovery key, and these are their newest backups. Choose one with --at.',
+      'Several clusters or rival takeovers have this recovery key, and these are their newest backups. Choose one with --at.',
     );
   }
 }

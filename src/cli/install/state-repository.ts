@@ -30,8 +30,10 @@ export interface StoredBackup {
   readonly after: readonly string[];
 }
 
-export const lineOf = ({ snapshot, time, clusterId, name }: StoredBackup): string =>
-  printable(`${snapshot}  ${time}  cluster ${clusterId.slice(0, 8)}  ${name}`);
+export const lineOf = ({ snapshot, time, clusterId, name, side }: StoredBackup): string =>
+  printable(
+    `${snapshot}  ${time}  cluster ${clusterId.slice(0, 8)}  ${name}${side === undefined ? '' : `  after takeover ${side.slice(0, 8)}`}`,
+  );
 
 /** Current versions of restic retry an unreachable target for 15 minutes. */
 const listMs = 60_000;
@@ -63,7 +65,7 @@ export async function listBackups(target: Target): Promise<readonly StoredBackup
  * The newest backup of each cluster that has this recovery key, and of each of its rival sides. A side that a takeover has left behind
  * does not count, even if its backups are later. `backups`: newest first.
  */
-export function newestBackups(backups: readonly StoredBackup[]): readonly StoredBackup[] {
+export function newestBackups<Stored extends StoredBackup>(backups: readonly Stored[]): readonly Stored[] {
   const isLeftBehind = ({ clusterId, side }: StoredBackup): boolean =>
     backups.some(
       (one) =>

@@ -4,9 +4,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { OrionClient } from '../../../client/index.ts';
 import { messageOf, OrionError } from '../../../lib/errors.ts';
 import type { Volume } from '../../../model/objects.ts';
+import { targetsOf } from '../../../model/volumes/backups.ts';
 import type { HistoryEntry } from '../../../model/volumes/history-schema.ts';
+import { isOwn } from '../../../model/volumes/history.ts';
 import { isUnconfirmed } from '../../../model/volumes/inheritance.ts';
-import { isExpendable } from '../../../model/volumes/policy.ts';
+import { hasOwnBackup, isExpendable } from '../../../model/volumes/policy.ts';
 import { versionChanges, versionWarnings } from '../../../views/explain/history-text.ts';
 import { timeText } from '../../../views/time.ts';
 
@@ -61,7 +63,7 @@ export async function* recoverVolumes(
       present.add(name);
       yield { name, node: status.node, time: backup?.time };
     } catch (error) {
-      if (volume.spec.backup !== undefined) failed.add(name);
+      if (hasOwnBackup(volume) || backup !== undefined) failed.add(name);
       yield { name, error: messageOf(error) };
     }
   }
@@ -71,22 +73,27 @@ export async function* recoverVolumes(
 async function newestFirst(client: OrionClient, volumes: readonly Volume[]): Promise<readonly Lost[]> {
   const lost: Lost[] = [];
   for (const volume of volumes) {
-    const { metadata, spec, status } = volume;
-    const isRestorable = status.lost === true && spec.backup !== undefined;
+    const { metadata, status } = volume;
+    const isRestorable = status.lost === true && targetsOf(volume).length > 0;
     const history = isRestorable ? await client.volume(metadata.name).history() : undefined;
-    lost.push({ volume, backup: history?.entries.find(({ kind }) => kind === 'backup') });
+    lost.push({ volume, backup: history?.entries.find((one) => one.kind === 'backup' && isOwn(one)) });
   }
-  return lost.toSorted((a, b) => (b.backup?.time ?? '').localeCompare(a.backup?.time ?? ''));
+  // Of a set, expendable volumes come first: the restore of another one would start them empty.
+  return lost
+    .toSorted((a, b) => Number(isExpendable(b.volume)) - Number(isExpendable(a.volume)))
+    .toSorted((a, b) => (b.backup?.time ?? '').localeCompare(a.backup?.time ?? ''));
 }
 
 async function restore(
   client: OrionClient,
-  { metadata: { name }, spec, status }: Volume,
+  volume: Volume,
   { say, signal, withVersion }: Recovering & { readonly withVersion: boolean },
 ): Promise<Volume> {
+  const { name } = volume.metadata;
+  const { status } = volume;
   if (status.lost !== true)
     throw new OrionError('CONFLICT', status.warnings?.[0] ?? 'not all nodes have reported; try again');
-  if (spec.backup === undefined) throw new OrionError('NOT_FOUND', 'it has no backup target');
+  if (targetsOf(volume).length === 0) throw new OrionError('NOT_FOUND', 'it has no backup target');
   const onStart = (entry: HistoryEntry): void => {
     const unknown = entry.version === undefined ? ', version unknown' : '';
     say(`restoring ${name} from its backup of ${timeText(entry.time)}${unknown}`);

@@ -3,7 +3,14 @@
 import { isOrionError, OrionError } from '../../../lib/errors.ts';
 import { saveBackupFile } from '../../../platform/fs/backup-file.ts';
 import { parseRecoveryKey } from '../../../platform/pki/recovery-key.ts';
-import { downloadBackup, lineOf, listBackups, type StoredBackup, type Target } from '../state-repository.ts';
+import {
+  downloadBackup,
+  lineOf,
+  listBackups,
+  newestBackups,
+  type StoredBackup,
+  type Target,
+} from '../state-repository.ts';
 import type { Dialogue } from './preparation.ts';
 import type { Sheet } from './sheet.ts';
 
@@ -41,21 +48,16 @@ export async function fetchState(
   await saveBackupFile(file, downloadBackup(chosen.target, chosen));
 }
 
-const newestBackups = (all: readonly StoredBackup[]): readonly StoredBackup[] =>
-  all.filter((one) => one === all.find(({ clusterId }) => clusterId === one.clusterId));
-
 /** A later backup of another cluster with the same key may be of an earlier recovery, or only of a rehearsal. */
 function choose(candidates: readonly Found[], clusterId: string, say: Dialogue['say']): Found {
-  const sorted = candidates.toSorted((a, b) => b.time.localeCompare(a.time));
+  const sorted = newestBackups(candidates.toSorted((a, b) => b.time.localeCompare(a.time)));
   const [newest] = sorted;
   if (newest === undefined)
     throw new OrionError(
       'NOT_FOUND',
       'No target of the sheet has such a backup of the state. If a target has moved, change its line "Repository", and leave out its check.',
     );
-  const hasRival = sorted.some(
-    (one) => one !== newest && one.target === newest.target && one.clusterId === newest.clusterId,
-  );
+  const hasRival = sorted.some((one) => one !== newest && one.clusterId === newest.clusterId);
   if (newest.clusterId.startsWith(clusterId) && !hasRival) return newest;
   for (const one of sorted) say(lineOf(one));
   throw new OrionError(
