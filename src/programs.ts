@@ -30,6 +30,7 @@ export async function main(mainFile: string): Promise<void> {
       checkBackup: async (files) => (await import('./server/offline/restore.ts')).checkBackup(files),
       restore: async (options) => (await import('./server/offline/restore.ts')).restoreBackup(options),
       recover: async (options) => (await import('./server/offline/recover.ts')).recover(options),
+      readLastState: async (peer) => (await import('./server/offline/last-state.ts')).readLastState(peer),
       startAgent: (options) =>
         withWatchdog('agent', async () => {
           const intercept = (await import('./platform/fs/interception.ts')).interceptFileCalls();

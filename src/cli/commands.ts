@@ -582,6 +582,10 @@ export const commands: readonly CommandEntry[] = [
   },
   { path: 'rehearse', load: async () => (await import('./commands/cluster/rehearse.ts')).RehearseCommand },
   {
+    path: 'cluster takeover',
+    load: async () => (await import('./install/takeover/command.ts')).ClusterTakeoverCommand,
+  },
+  {
     path: 'cluster recover',
     load: async () => (await import('./commands/cluster/cluster-recover.ts')).ClusterRecoverCommand,
   },

@@ -8,10 +8,12 @@ import type { Log } from '../lib/log.ts';
 import type {
   BackupFiles,
   CheckedBackup,
+  LastState,
   RecoverOptions,
   Recovery,
   Restored,
   RestoreOptions,
+  StoppedPeer,
 } from '../protocol/recovery.ts';
 
 interface PeerOptions {
@@ -77,6 +79,8 @@ export interface Programs {
   restore(options: RestoreOptions): Promise<Restored>;
   /** Inspects the directory of a stopped peer; with `apply`, makes the peer the only voter. */
   recover(options: RecoverOptions): Promise<Recovery>;
+  /** Reads the state with which that recovery would begin. */
+  readLastState(peer: StoppedPeer): Promise<LastState>;
   /**
    * `stop` leaves the services running, `stopAll` stops them too, and `shutDown` has other nodes replace
    * them.

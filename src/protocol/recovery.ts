@@ -1,5 +1,7 @@
 // Requests and results of the commands that work on a data directory while no peer runs on it.
 
+import type { AppMember } from '../model/apps.ts';
+import type { Assignment, Node, Volume } from '../model/objects.ts';
 import type { BackupHeader } from './backup.ts';
 
 /** The reason of a node's condition `Ready` from a restore until its agent connects. */
@@ -49,14 +51,17 @@ export interface Restored {
     | undefined;
 }
 
-export interface RecoverOptions {
+export interface StoppedPeer {
   readonly configFile: string;
   /** Which peer the directory belongs to. */
   readonly id: string;
   readonly dataDir: string;
+}
+
+export interface RecoverOptions extends StoppedPeer {
   /** False: report without changing anything. */
   readonly apply: boolean;
-  /** Makes it a takeover: the nodes that are given up. */
+  /** Makes it a takeover: the nodes whose machines the user has confirmed to be off. */
   readonly lost?: readonly string[] | undefined;
 }
 
@@ -76,6 +81,20 @@ export interface Survivor {
   readonly differs: boolean;
   /** Ids of the voters by its log, this peer among them or not. */
   readonly voters: readonly string[];
+}
+
+/** The state after the last entry of a stopped peer, whether that was committed or not. */
+export interface LastState {
+  readonly found: Survivor;
+  /** Of that entry. */
+  readonly timeMs: number;
+  readonly level: number;
+  /** Voters and learners. */
+  readonly peers: readonly { readonly id: string; readonly api: string }[];
+  readonly nodes: readonly Node[];
+  readonly members: readonly AppMember[];
+  readonly replicas: readonly Assignment[];
+  readonly volumes: readonly Volume[];
 }
 
 export interface Recovery {

@@ -1,6 +1,7 @@
 // Long leases, and the bound on lost writes, on the leader. test/sim/whole/volumes/leases.ts adds the nodes.
 
 import { describe, expect, test } from 'vitest';
+import { givingUp } from '../../src/server/offline/takeover-record.ts';
 import { CopyWorld, mounting } from './copy-world.ts';
 
 const appWith = (failover: unknown = 'auto', web: object = {}) => ({
@@ -60,6 +61,20 @@ test.each([false, true])(
       expect(JSON.stringify(world.lab.state.services.get(name)?.status.conditions)).toContain('lease of n1');
     await world.pass(7);
     expect([world.where(), world.lab.state.nodes.get('n1') === undefined]).toEqual([moved, isRemoved]);
+  },
+);
+
+test.each([1, 13])(
+  'after a takeover, no member waits for the lease of a node that was lost %s s before',
+  async (seconds) => {
+    const world = await start();
+    world.cut('n1');
+    await world.pass(seconds);
+    const { state, term } = world.lab;
+    for (const command of givingUp(state, ['n1'], { index: state.appliedIndex, term })) world.run(command);
+    expect(world.failOver()).toBeUndefined();
+    await world.pass(3);
+    expect(world.where()).toEqual(moved);
   },
 );
 

@@ -206,7 +206,7 @@ export class ClusterInitCommand extends InstalledCommand {
 
 function hasCluster({ cluster, role }: InstalledMachine): OrionError {
   const recover =
-    role === 'agent' ? '' : ' `orion cluster recover` continues from its own data, which may be newer.';
+    role === 'agent' ? '' : ' `orion cluster takeover` continues from its own data, which may be newer.';
   return new OrionError(
     'CONFLICT',
     `this machine belongs to cluster ${cluster}, and a restore overwrites nothing.${recover} To restore here, run \`orion uninstall --data\`, which keeps volumes and backups.`,

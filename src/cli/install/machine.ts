@@ -8,6 +8,7 @@
 //   peer/ agent/   data
 //   service-home/  home of the user that runs services (accounts.ts)
 //   logs/          logs of peer and agent when they run in a terminal
+//   terminal.sock  while they do: lets other commands pause the peer (peer-pause.ts)
 //   kept-backups/  backups of the state that `orion uninstall --data` has left
 //
 // B1. The file `unfinished` exists during setup. If a command finds it, an earlier one died, and its data is
@@ -21,6 +22,7 @@ import { messageOf, OrionError } from '../../lib/errors.ts';
 import { makeDirectories } from '../../platform/fs/directories.ts';
 import { removeTreeSync } from '../../platform/fs/remove-tree.ts';
 import { readOr } from '../../platform/process/proc-files.ts';
+import type { StoppedPeer } from '../../protocol/recovery.ts';
 import { withMovedPeer } from '../connection/moved-peer.ts';
 
 /** `founder` created the cluster, `member` joined it with a peer, and `agent` has no peer. */
@@ -54,7 +56,14 @@ export const keptBackupsDirectory = (directory: string): string => join(director
 export const restoredFile = (directory: string): string => join(directory, 'restored-from');
 export const fetchedFile = (directory: string): string => join(directory, 'fetched.backup');
 export const joiningKeysFile = (directory: string): string => join(directory, 'joining-keys');
+export const terminalSocket = (directory: string): string => join(directory, 'terminal.sock');
 const beginningFile = (directory: string): string => join(directory, 'unfinished');
+
+export const stoppedPeerOf = ({ name }: InstalledMachine, directory: string): StoppedPeer => ({
+  configFile: clusterFile(directory),
+  id: name,
+  dataDir: peerDirectory(directory),
+});
 
 /** Arguments of `orion` for its peer, as the unit has them. */
 export function peerArguments({ role, name, peers }: InstalledMachine, directory: string): readonly string[] {
@@ -217,7 +226,7 @@ export function keepBackups(directory: string): void {
 
 /** Removes the files that describe the machine, and its data except volumes. */
 export function clearMachine(directory: string): void {
-  const own = [clusterFile, variablesFile, restoredFile, homeDirectory, logDirectory];
+  const own = [clusterFile, variablesFile, restoredFile, homeDirectory, logDirectory, terminalSocket];
   for (const path of [
     ...own.map((pathIn) => pathIn(directory)),
     ...withEntries(peerDirectory(directory)),

@@ -36,18 +36,24 @@ export async function assertReady({ peers: [own = ''] }: InstalledMachine, direc
   if (status !== 200) throw new OrionError('NO_LEADER', text);
 }
 
+export type PeerState = 'ready' | 'leaderless' | 'silent';
+
+export const stateOfPeer = (url: string, directory: string): Promise<PeerState> =>
+  get(url, '/readyz', directory).then(
+    ({ status }) => (status === 200 ? 'ready' : 'leaderless'),
+    () => 'silent',
+  );
+
 /** Throws CONFLICT if the cluster has a quorum, or enough running peers for one. A recovery would split it. */
 export async function assertQuorumLost(machine: InstalledMachine, directory: string): Promise<void> {
   const urls = peersKnownTo(machine, directory);
-  const responses = await Promise.all(
-    urls.map((url) => get(url, '/readyz', directory).catch(() => undefined)),
-  );
-  const ready = urls.find((_, at) => responses[at]?.status === 200);
+  const states = await Promise.all(urls.map((url) => stateOfPeer(url, directory)));
+  const ready = urls[states.indexOf('ready')];
   if (ready !== undefined) {
     const hint = 'to bring a machine back, run the line of `orion cluster invite` on it';
     throw new OrionError('CONFLICT', `the cluster still has a quorum (${ready} is ready): ${hint}`);
   }
-  const others = urls.filter((url, at) => url !== machine.peers[0] && responses[at] !== undefined);
+  const others = urls.filter((url, at) => url !== machine.peers[0] && states[at] !== 'silent');
   if (others.length === 0 || (others.length + 1) * 2 <= urls.length) return;
   const hint = 'see `orion cluster status` while all of them run. To recover anyway, stop the others first';
   throw new OrionError('CONFLICT', `this peer can form a quorum with ${others.join(', ')}: ${hint}`);

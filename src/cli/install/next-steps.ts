@@ -9,6 +9,7 @@ import { openClient } from '../connection/open-client.ts';
 import type { Context } from '../context.ts';
 import { prepareInstaller } from './install-line.ts';
 import type { InstalledMachine } from './machine.ts';
+import type { Watched } from './runner.ts';
 import { casOf, isAccepted, type Site } from './set-up.ts';
 import { thisSystem } from './system.ts';
 import { callerOf, tokensOf } from './user.ts';
@@ -28,7 +29,7 @@ const tolerant = `Three peers vote: the cluster can now lose a machine. Next:
 /** Follows the plain join line with the install line, if the cluster has a release or this program is one. */
 export async function printInstallLine(
   context: Context,
-  site: Site,
+  site: Site<Watched>,
   machine: InstalledMachine,
   invitation: string,
 ): Promise<void> {
@@ -72,7 +73,7 @@ const hasThreeVoters = ({ leader, peers }: ClusterView): boolean =>
 /** With the token that the command has given its caller. */
 export async function clientOfCaller(
   { env }: Context,
-  site: Site,
+  site: Site<Watched>,
   machine: InstalledMachine,
 ): Promise<OrionClient> {
   for (const token of tokensOf(callerOf(env, thisSystem), casOf(site.directory), machine.peers)) {

@@ -4,6 +4,7 @@ import type { Context } from '../context.ts';
 import { clientOfPeer } from './cluster-facts.ts';
 import type { InstalledMachine } from './machine.ts';
 import { printInstallLine } from './next-steps.ts';
+import type { Watched } from './runner.ts';
 import { type Site, untilAvailable } from './set-up.ts';
 
 interface Situation {
@@ -15,7 +16,7 @@ interface Situation {
 
 export async function printRecoverySteps(
   context: Context,
-  site: Site,
+  site: Site<Watched>,
   machine: InstalledMachine,
 ): Promise<void> {
   const print = (text: string): unknown => context.stdout.write(`${text}\n\n`);
@@ -33,7 +34,7 @@ export async function printRecoverySteps(
 }
 
 /** Waits until the cluster has given up the lost machines, because only then can they join again. */
-function situationOf(site: Site, machine: InstalledMachine): Promise<Situation> {
+function situationOf(site: Site<Watched>, machine: InstalledMachine): Promise<Situation> {
   const client = clientOfPeer({ ...machine, peers: machine.peers.slice(0, 1) }, site.directory, machine.name);
   const ask = async (): Promise<Situation> => {
     const [{ cluster, nodes: connected }, { machines }, nodes, volumes] = await Promise.all([

@@ -13,3 +13,6 @@ export interface Runner {
   /** Stops both, and removes what `start` created. */
   remove(): Promise<void>;
 }
+
+/** What a command needs that only waits for the two. */
+export type Watched = Pick<Runner, 'failure' | 'logs'>;

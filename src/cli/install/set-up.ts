@@ -35,7 +35,7 @@ import {
 } from './machine.ts';
 import { assertReady } from './neighbours.ts';
 import { agentProcess } from './processes.ts';
-import type { Runner } from './runner.ts';
+import type { Runner, Watched } from './runner.ts';
 
 /** How long a new peer may take to become ready, even on a small, busy machine. */
 const responseMs = 120_000;
@@ -44,10 +44,10 @@ const pollMs = 250;
 /** An earlier date means that the clock has not been set since boot. */
 const earliest = '2025-01-01';
 
-export interface Site {
+export interface Site<Daemons extends Watched = Runner> {
   /** The machine's data directory. */
   readonly directory: string;
-  readonly runner: Runner;
+  readonly runner: Daemons;
 }
 
 export interface BootstrappedMachine {
@@ -184,7 +184,11 @@ export function casOf(directory: string): readonly string[] {
 }
 
 /** Whether the peer of this machine accepts `token` as an admin's. Throws what {@link untilAvailable} throws. */
-export async function isAccepted(site: Site, machine: InstalledMachine, token: string): Promise<boolean> {
+export async function isAccepted(
+  site: Site<Watched>,
+  machine: InstalledMachine,
+  token: string,
+): Promise<boolean> {
   await untilReady(site, machine);
   return openClient(machine.peers.slice(0, 1), { token, ca: caIn(token) })
     .whoami()
@@ -214,7 +218,7 @@ export function firstToken(site: Site, machine: InstalledMachine, user: string):
 }
 
 /** Resolves once the peer of an existing installation is ready. Throws what {@link untilAvailable} throws. */
-export const untilReady = (site: Site, machine: InstalledMachine): Promise<void> =>
+export const untilReady = (site: Site<Watched>, machine: InstalledMachine): Promise<void> =>
   untilAvailable(site, () => assertReady(machine, site.directory));
 
 /** Resolves once a restarted agent holds its directory. Throws what {@link untilAvailable} throws. */
@@ -232,7 +236,7 @@ export const untilAgentRuns = (runner: Runner, dataDir: string): Promise<void> =
  * timeout.
  */
 export async function untilAvailable<T>(
-  { runner }: Pick<Site, 'runner'>,
+  { runner }: Pick<Site<Watched>, 'runner'>,
   ask: () => Promise<T>,
   problem = 'the peer of this machine has not joined its cluster yet',
 ): Promise<T> {

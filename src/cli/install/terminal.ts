@@ -3,13 +3,16 @@
 // T1. Ctrl-C, or killing this process, stops both. Services keep running, and the next start adopts them.
 // T2. During setup, the exit of either is a failure. Later it is restarted, unless it was stopped
 //     deliberately.
+// T3. Another command may pause the peer, also while the setup waits for a leader (peer-pause.ts).
 
+import type { Server } from 'node:net';
 import { join } from 'node:path';
 import { limits } from '../../lib/limits.ts';
 import { boundLog } from '../../platform/fs/bound-log.ts';
 import { makeDirectories } from '../../platform/fs/directories.ts';
 import { Child } from '../dev/child.ts';
 import { agentArguments, type InstalledMachine, logDirectory, peerArguments } from './machine.ts';
+import { servePauses } from './peer-pause.ts';
 import type { Runner } from './runner.ts';
 
 const restartMs = 2_000;
@@ -35,8 +38,10 @@ export interface TerminalOptions {
 
 export class Terminal implements Runner {
   readonly #options: TerminalOptions;
-  readonly #timers = new Set<NodeJS.Timeout>();
+  readonly #restarts = new Map<Child, NodeJS.Timeout>();
   #children: readonly Child[] = [];
+  #paused: Child | undefined;
+  #pauses: Server | undefined;
   #failure: string | undefined;
   #state: 'beginning' | 'running' | 'stopping' = 'beginning';
   readonly #interrupted: Promise<void>;
@@ -60,11 +65,29 @@ export class Terminal implements Runner {
   async start(machine: InstalledMachine): Promise<void> {
     const { directory } = this.#options;
     makeDirectories(logDirectory(directory), 0o700);
+    const peer =
+      machine.role === 'agent' ? undefined : this.#child('peer', peerArguments(machine, directory));
     this.#children = [
-      ...(machine.role === 'agent' ? [] : [this.#child('peer', peerArguments(machine, directory))]),
+      ...(peer === undefined ? [] : [peer]),
       this.#child('agent', agentArguments(machine, directory)),
     ];
     for (const child of this.#children) child.start();
+    this.#pauses = peer && this.#servePauses(peer);
+  }
+
+  /** T3. */
+  #servePauses(peer: Child): Server {
+    return servePauses(this.#options.directory, {
+      pause: () => {
+        this.#paused = peer;
+        clearTimeout(this.#restarts.get(peer));
+        return peer.stopWithin(limits.stopMs);
+      },
+      resume: () => {
+        this.#paused = undefined;
+        if (this.#state !== 'stopping') peer.start();
+      },
+    });
   }
 
   failure(): string | undefined {
@@ -84,7 +107,8 @@ export class Terminal implements Runner {
 
   async remove(): Promise<void> {
     this.#state = 'stopping';
-    for (const timer of this.#timers) clearTimeout(timer);
+    this.#pauses?.close();
+    for (const timer of this.#restarts.values()) clearTimeout(timer);
     await Promise.all(this.#children.map((child) => child.stopWithin(limits.stopMs)));
   }
 
@@ -105,7 +129,7 @@ export class Terminal implements Runner {
 
   /** An exit fails the setup. After the setup, the child is restarted unless it was stopped deliberately (T2). */
   #onExit(child: Child, how: string): void {
-    if (this.#state === 'stopping') return;
+    if (this.#state === 'stopping' || child === this.#paused) return;
     if (this.#state === 'beginning') {
       this.#failure ??= `the ${child.id} ended (${how}). The end of its log:\n${child.logTail()}`;
       return;
@@ -115,10 +139,7 @@ export class Terminal implements Runner {
       `the ${child.id} ended (${how})${isMeant ? '' : ', and is started again'}: see ${child.logFile}`,
     );
     if (isMeant) return;
-    const timer = setTimeout(() => {
-      this.#timers.delete(timer);
-      child.start();
-    }, restartMs);
-    this.#timers.add(timer);
+    const timer = setTimeout(() => child.start(), restartMs);
+    this.#restarts.set(child, timer);
   }
 }

@@ -5,6 +5,7 @@ import { jobNameOf } from '../../model/jobs/jobs.ts';
 import type { Node } from '../../model/objects.ts';
 import { conditionOf } from '../../model/services/progress.ts';
 import { isEnded } from '../../model/services/replica.ts';
+import { isTakenOver, returnHint } from '../../model/taken-over.ts';
 import type { PeerView } from '../../protocol/api/api.ts';
 import { lists } from './causes.ts';
 import { type Facts, openIncident, type Problem } from './finding.ts';
@@ -64,13 +65,14 @@ function nodeDown(facts: Facts, node: Node, risk: Problem | undefined): Problem 
       sorted.filter((one) => one.startsWith(kind)),
     ),
   ];
+  const takeover = isTakenOver(node) ? `A takeover has left it behind: ${returnHint(name)}.` : undefined;
   return {
     kind: 'problem',
     alert: 'node-down',
     subject: name,
     node: name,
     severity: 'critical',
-    summary: sentences(`Node ${name} is down.`, quorum?.summary, affectedText(lost)),
+    summary: sentences(`Node ${name} is down.`, quorum?.summary, affectedText(lost), takeover),
     affected: [...(quorum ? [quorumObject] : []), ...lost].slice(0, alertLimits.affectedMax),
     forMs: node.status.state === 'down' ? delayOf(facts, name, builtInDelayMs.node) : Infinity,
   };

@@ -3,6 +3,9 @@
 import type { FailoverBody } from './copy-commands.ts';
 import type { FailoverPlan, FailoverTarget } from './status-schema.ts';
 
+/** In a volume's warning, before the name of a node: the plan may still get better targets. */
+export const awaitedReportText = 'waiting for the report of';
+
 /** A string says why there is no failover, with a hint. */
 export function chooseTarget(
   { targets, refusal }: FailoverPlan,

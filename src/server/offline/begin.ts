@@ -75,10 +75,10 @@ export async function bootstrapFrom(storage: Storage, beginning: Beginning): Pro
   return snapshot;
 }
 
-/** Appends commands to the log that {@link bootstrapFrom} began. The peer applies them before it serves a client or an agent. */
+/** Appends commands to a log that ends with `base`. After {@link bootstrapFrom}, the peer applies them before it serves a client or an agent. */
 export function appendCommands(
   { log, codec }: Storage,
-  base: Snapshot,
+  base: Pick<Snapshot, 'index' | 'term' | 'time'>,
   bodies: readonly CommandBody[],
 ): Promise<void> {
   const { term } = base;

@@ -5,9 +5,8 @@
 //     possibly unacknowledged ones.
 // Y4. A crash leaves a peer of either the old or the new cluster; running the same command again resumes.
 
-import { firstConfiguration } from '../../../raft/configurations.ts';
 import { membersOf, removedMax } from '../../../raft/membership.ts';
-import { asPeerId, type Configuration, type Genesis, type StoreId } from '../../../raft/types.ts';
+import { asPeerId, type Genesis, type StoreId } from '../../../raft/types.ts';
 import { present } from '../../lib/assert.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { loadCluster } from '../../platform/config/cluster.ts';
@@ -15,11 +14,11 @@ import type { RecoverOptions, Recovery } from '../../protocol/recovery.ts';
 import { namesOf } from '../peer/membership/member-note.ts';
 import type { RestoredLog } from '../peer/ports.ts';
 import { chunksOf } from '../peer/snapshots/ports.ts';
-import { openStorage, type Storage } from '../storage/open.ts';
+import { type Storage, withStorage } from '../storage/open.ts';
 import { bootstrapFrom } from './begin.ts';
 import { keepingOwner } from './owner.ts';
 import { replay } from './replay.ts';
-import { inspectSurvivor } from './survivor.ts';
+import { inspectSurvivor, newestConfiguration } from './survivor.ts';
 import { recordTakeover } from './takeover-record.ts';
 
 /**
@@ -39,24 +38,29 @@ async function recoverDirectory(options: RecoverOptions): Promise<Recovery> {
   const peerId = asPeerId(listed.id);
   const found = await inspectSurvivor(options.dataDir, listed.id);
   if (!options.apply) return { found, begun: undefined }; // Y1
-  const storage = await openStorage({ directory: options.dataDir, peerId });
-  try {
+  const { lost } = options;
+  const epoch = found.epoch + 1;
+  const place = { directory: options.dataDir, peerId };
+  await withStorage(place, async (storage) => {
+    await storage.log.raiseEpoch(epoch); // Y2
+    if (lost === undefined) return;
+    await recordTakeover(storage, { dataDir: options.dataDir, api: listed.api, listed: config.peers, lost });
+  });
+  return withStorage(place, async (storage) => {
     const { identity, restored } = storage.log;
     const genesis = present(restored.genesis, 'who has a cluster has its genesis');
-    const epoch = identity.epoch + 1;
-    await storage.log.raiseEpoch(epoch); // Y2
     const time = await replay(storage); // Y3
     if (storage.state.snapshot === undefined) await flushNothing(storage, genesis);
     const source = await storage.state.openSnapshot();
     try {
-      const base = await bootstrapFrom(storage, {
+      const { index } = await bootstrapFrom(storage, {
         genesis,
         voter: { storeId: identity.storeId, peerId, api: listed.api, raft: listed.raft },
         removed: removedBy(restored, genesis, identity.storeId),
         found: { index: restored.lastIndex, term: restored.hardState.term, time },
         inherited: { hash: source.snapshot.hash, chunks: () => chunksOf(source) },
         audit: {
-          path: 'orion cluster recover',
+          path: lost === undefined ? 'orion cluster recover' : 'orion cluster takeover',
           message: `${peerId} began anew behind index ${restored.lastIndex}, in epoch ${epoch}.`,
           members: {
             before: namesOf(newestConfiguration(restored, genesis)),
@@ -64,18 +68,11 @@ async function recoverDirectory(options: RecoverOptions): Promise<Recovery> {
           },
         },
       });
-      if (options.lost !== undefined) {
-        const members = membersOf(newestConfiguration(restored, genesis));
-        const formers = [...config.peers, ...members.map(({ peerId: id, api }) => ({ id, api }))];
-        await recordTakeover(storage, base, { ...options, lost: options.lost, api: listed.api, formers });
-      }
-      return { found, begun: { index: base.index, epoch } };
+      return { found, begun: { index, epoch } };
     } finally {
       await source.close();
     }
-  } finally {
-    await storage.close();
-  }
+  });
 }
 
 /** A state that never held an object was never flushed; this writes an empty one. */
@@ -84,10 +81,6 @@ function flushNothing({ log, state }: Storage, genesis: Genesis): Promise<void> 
   const configuration = newestConfiguration(log.restored, genesis);
   const { term } = present(termRuns.at(-1), 'a log that holds genesis has a term');
   return state.flush({ snapshot: { index, term, time: 0, configuration }, rows: new Map() });
-}
-
-function newestConfiguration({ configurations, base }: RestoredLog, genesis: Genesis): Configuration {
-  return configurations.at(-1) ?? base.configuration ?? firstConfiguration(genesis);
 }
 
 /** Every store that was ever a member, except this one. */

@@ -4,18 +4,39 @@ import { asIndex, type Entry } from '../../../raft/types.ts';
 import { present } from '../../lib/assert.ts';
 import { systemClock } from '../../lib/clock.ts';
 import { limits } from '../../lib/limits.ts';
-import { Applier } from '../peer/applier.ts';
+import { Applier, type ApplierStore } from '../peer/applier.ts';
 import { emptyStateHash } from '../state/state-hash.ts';
 import { State } from '../state/state.ts';
+import type { View } from '../state/view.ts';
 import type { Storage } from '../storage/open.ts';
+
+interface Replayed {
+  readonly view: View;
+  /** Of the last entry. */
+  readonly time: number;
+}
 
 /**
  * Flushes the state as of the last entry, and returns that entry's time. Throws `DISK_FAILED`, or
  * `FORMAT_TOO_NEW` for the log of a newer build.
  */
-export async function replay({ log, state: store, codec }: Storage): Promise<number> {
+export async function replay(storage: Storage): Promise<number> {
+  return (await applyAll(storage, storage.state)).time;
+}
+
+/** Like {@link replay}, but writes nothing: a peer that starts again must not find entries applied that were never committed. */
+export function replayInMemory(storage: Storage): Promise<Replayed> {
+  const { state } = storage;
+  return applyAll(storage, {
+    snapshot: state.snapshot,
+    flush: () => Promise.resolve(),
+    install: () => Promise.reject(new Error('a replay installs no snapshot')),
+  });
+}
+
+async function applyAll({ log, state, codec }: Storage, store: ApplierStore): Promise<Replayed> {
   const { lastIndex, base, genesis } = log.restored;
-  const { snapshot, rows } = await store.load();
+  const { snapshot, rows } = await state.load();
   const applied = snapshot?.index ?? 0;
   const hash = snapshot?.hash ?? emptyStateHash;
   const clusterId = applied === 0 ? '' : present(genesis, 'a state belongs to a cluster').clusterId;
@@ -47,5 +68,5 @@ export async function replay({ log, state: store, codec }: Storage): Promise<num
   }
   await applier.stop();
   for (const failure of failures) throw failure;
-  return time;
+  return { view: applier.state, time };
 }

@@ -4,10 +4,10 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { firstConfiguration } from '../../../raft/configurations.ts';
-import type { Genesis, Membership } from '../../../raft/types.ts';
+import type { Configuration, Genesis, Membership } from '../../../raft/types.ts';
 import { OrionError } from '../../lib/errors.ts';
 import type { Survivor } from '../../protocol/recovery.ts';
-import type { StoreIdentity } from '../peer/ports.ts';
+import type { RestoredLog, StoreIdentity } from '../peer/ports.ts';
 import { inspectLog } from '../storage/inspect.ts';
 import { lockDirectory } from '../storage/lock.ts';
 import { isMismatchFlagSet } from '../storage/mismatch-flag.ts';
@@ -83,6 +83,10 @@ async function survivorOf(directory: string, id: string): Promise<Survivor> {
     differs: isMismatchFlagSet(join(directory, 'state')),
     voters: [...new Set([...voters, ...outgoing].map(({ peerId }) => peerId))].toSorted(),
   };
+}
+
+export function newestConfiguration({ configurations, base }: RestoredLog, genesis: Genesis): Configuration {
+  return configurations.at(-1) ?? base.configuration ?? firstConfiguration(genesis);
 }
 
 const belongsToNone = (directory: string): OrionError =>

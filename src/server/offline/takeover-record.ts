@@ -1,53 +1,84 @@
-// The last step of a takeover: signs its record, and appends it to the new log.
+// What a takeover adds to a recovery: its signed record, and the lost nodes as down. No successor waits for their leases, because the
+// user has confirmed that they are off.
+// The commands end the old log, so they take effect in one step with the new configuration: no crash leaves a recovery without them.
 
-import type { Snapshot } from '../../../raft/types.ts';
+import { membersOf } from '../../../raft/membership.ts';
+import { asIndex } from '../../../raft/types.ts';
 import { present } from '../../lib/assert.ts';
-import type { Takeover, TakeoverRow } from '../../model/takeover.ts';
+import type { CommandBody } from '../../model/command.ts';
+import { openLeaseOf } from '../../model/services/leases.ts';
+import { takenOverReason } from '../../model/taken-over.ts';
 import { CredentialFile } from '../../platform/pki/credentials.ts';
 import { signTakeover } from '../../platform/pki/takeovers.ts';
-import { chunksOf } from '../peer/snapshots/ports.ts';
-import { takeoverKey } from '../state/row.ts';
+import type { View } from '../state/view.ts';
 import type { Storage } from '../storage/open.ts';
-import { readChunk } from '../storage/snapshot-chunk.ts';
 import { appendCommands } from './begin.ts';
+import { replayInMemory } from './replay.ts';
+import { newestConfiguration } from './survivor.ts';
 
 interface TakeoverFacts {
   readonly dataDir: string;
   readonly api: string;
-  /** Of two with the same id, the later one counts. */
-  readonly formers: readonly { readonly id: string; readonly api: string }[];
+  /** The peers in cluster.toml. Addresses in the log count more. */
+  readonly listed: readonly { readonly id: string; readonly api: string }[];
   readonly lost: readonly string[];
 }
 
-export async function recordTakeover(storage: Storage, base: Snapshot, facts: TakeoverFacts): Promise<void> {
-  const { peerId, storeId, clusterId, epoch } = storage.log.identity;
+/** The epoch must have been raised, so that no peer of the old cluster ever gets these entries. */
+export async function recordTakeover(storage: Storage, facts: TakeoverFacts): Promise<void> {
+  const { lastIndex, hardState } = storage.log.restored;
+  const { view, time } = await replayInMemory(storage);
+  const end = { index: asIndex(lastIndex), term: hardState.term, time };
+  await appendCommands(storage, end, [
+    ...givingUp(view, facts.lost, end),
+    signedRecord(storage, view, facts),
+  ]);
+}
+
+/** `end`: the commands follow this entry, in its term. */
+export function givingUp(
+  view: View,
+  lost: readonly string[],
+  end: { readonly index: number; readonly term: number },
+): readonly CommandBody[] {
+  const fence = { term: end.term };
+  const commands: CommandBody[] = [];
+  for (const node of lost.flatMap((name) => view.nodes.get(name) ?? [])) {
+    const { name, resourceVersion } = node.metadata;
+    const reason = takenOverReason;
+    commands.push({ kind: 'node.state', fence, node: name, resourceVersion, state: 'down', reason });
+    const downAt = end.index + commands.length;
+    const opened = view.assignmentsOfNode(name).flatMap((one) => openLeaseOf(one, node, downAt) ?? []);
+    const leases = [...(node.status.leases ?? []), ...opened].map(({ replica, since }) => ({
+      replica,
+      since,
+    }));
+    if (leases.length > 0) commands.push({ kind: 'node.endLeases', fence, node: name, leases });
+  }
+  return commands;
+}
+
+function signedRecord({ log }: Storage, view: View, facts: TakeoverFacts): CommandBody {
+  const { peerId, storeId, epoch } = log.identity;
+  const genesis = present(log.restored.genesis, 'a survivor has a genesis');
+  const members = membersOf(newestConfiguration(log.restored, genesis));
   const signed = signTakeover(
     {
-      clusterId: present(clusterId, 'a recovered peer has a cluster'),
+      clusterId: genesis.clusterId,
       epoch,
       peer: peerId,
       storeId,
       api: facts.api,
       time: new Date().toISOString(),
-      formers: facts.formers.map(({ id, api }) => ({ name: id, api })),
+      formers: [
+        ...facts.listed.map(({ id, api }) => ({ name: id, api })),
+        ...members.map(({ peerId: name, api }) => ({ name, api })),
+      ],
       lost: facts.lost,
       overrules: [],
     },
-    await previousTakeover(storage),
+    view.security.takeover?.own?.takeover,
     new CredentialFile(facts.dataDir).current,
   );
-  await appendCommands(storage, base, [{ kind: 'takeover.record', signed }]);
-}
-
-async function previousTakeover({ state }: Storage): Promise<Takeover | undefined> {
-  const source = await state.openSnapshot();
-  try {
-    for await (const chunk of chunksOf(source)) {
-      const text = readChunk(chunk).find(({ key }) => key === takeoverKey)?.text;
-      if (text !== undefined) return (JSON.parse(text.toString()) as TakeoverRow).own?.takeover;
-    }
-    return undefined;
-  } finally {
-    await source.close();
-  }
+  return { kind: 'takeover.record', signed };
 }

@@ -37,9 +37,11 @@ export interface ApplierEvents {
   onFatal(error: unknown): void;
 }
 
+export type ApplierStore = Pick<StateStore, 'snapshot' | 'flush' | 'install'>;
+
 export class Applier {
   readonly state: State;
-  readonly #store: StateStore;
+  readonly #store: ApplierStore;
   readonly #codec: CommandCodec;
   readonly #clock: Clock;
   readonly #events: ApplierEvents;
@@ -66,7 +68,7 @@ export class Applier {
 
   constructor(options: {
     state: State;
-    store: StateStore;
+    store: ApplierStore;
     codec: CommandCodec;
     clock: Clock;
     events: ApplierEvents;

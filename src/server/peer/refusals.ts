@@ -67,7 +67,7 @@ export function noLeader({ phase, core, links, alarms, self }: Lifecycle): Orion
   if (have < need) {
     return new OrionError(
       'NO_QUORUM',
-      `this peer reaches ${have} of ${voters} voters, and ${need} are needed: start the others, or fix the network`,
+      `this peer reaches ${have} of ${voters} voters, and ${need} are needed: start the others, or fix the network. If they are dead, run \`orion cluster takeover\` on a surviving machine`,
     );
   }
   const lost = alarms

@@ -130,3 +130,16 @@ export async function openStorage(options: StorageOptions): Promise<Storage> {
     throw error;
   }
 }
+
+/** Opens the storage for `work`, and closes it afterwards. */
+export async function withStorage<Result>(
+  options: Parameters<typeof openStorage>[0],
+  work: (storage: Storage) => Promise<Result>,
+): Promise<Result> {
+  const storage = await openStorage(options);
+  try {
+    return await work(storage);
+  } finally {
+    await storage.close();
+  }
+}

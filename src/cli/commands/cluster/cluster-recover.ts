@@ -2,13 +2,12 @@
 
 import { Option } from 'clipanion';
 import { OrionError } from '../../../lib/errors.ts';
-import type { RecoverOptions, Recovery, Survivor } from '../../../protocol/recovery.ts';
+import type { Recovery, StoppedPeer, Survivor } from '../../../protocol/recovery.ts';
 import { MachineCommand } from '../../install/machine-command.ts';
-import { clusterFile, type InstalledMachine, peerDirectory } from '../../install/machine.ts';
+import { stoppedPeerOf } from '../../install/machine.ts';
 import { assertQuorumLost } from '../../install/neighbours.ts';
+import { startedRunner, withPeerPaused } from '../../install/peer-pause.ts';
 import { printRecoverySteps } from '../../install/recovery-steps.ts';
-import { directoryOfServices, Services } from '../../install/services.ts';
-import { peerUnit } from '../../install/units.ts';
 
 export class ClusterRecoverCommand extends MachineCommand {
   static override paths = [['cluster', 'recover']];
@@ -16,7 +15,7 @@ export class ClusterRecoverCommand extends MachineCommand {
     category: 'Cluster',
     description: 'Recover the cluster from one peer after most disks were lost.',
     details:
-      'On an installed machine, the command needs no options, stops and starts the peer, and refuses while the cluster has a quorum. Otherwise stop the peer first. Without --yes the command only describes the directory. Run it on every remaining machine, then with --yes on the one whose last entry has the highest term, and then the highest index. Writes that only the lost disks had are lost, even if they were acknowledged.',
+      'On an installed machine, the command needs no options, stops and starts the peer, and refuses while the cluster has a quorum. It fails no app over: `orion cluster takeover` does both. Stop a peer that was set up by hand first. Without --yes the command only describes the directory. Run it on every remaining machine, then with --yes on the one whose last entry has the highest term, and then the highest index. Writes that only the lost disks had are lost, even if they were acknowledged.',
     examples: [
       ['Inspect this machine', '$0 cluster recover'],
       ['Recover from this machine', '$0 cluster recover --yes'],
@@ -62,28 +61,15 @@ export class ClusterRecoverCommand extends MachineCommand {
       'run this on a machine with a peer, or give --config, --id and --data-dir',
     );
     await assertQuorumLost(machine, directory);
-    const peer = { configFile: clusterFile(directory), id: machine.name, dataDir: peerDirectory(directory) };
-    if (directoryOfServices(system) === directory) return this.#recoverUnit(machine, peer);
-    await this.#recover(peer);
-    if (this.yes)
-      this.print(
+    const { isSupervised } = await withPeerPaused({ directory, system, starts: this.yes }, () =>
+      this.#recover(stoppedPeerOf(machine, directory)),
+    );
+    if (!this.yes) return;
+    if (!isSupervised)
+      return this.print(
         'Start this machine as before. Then run the line of `orion cluster invite` on each other one.\n',
       );
-  }
-
-  async #recoverUnit(machine: InstalledMachine, peer: StoppedPeer): Promise<void> {
-    const { directory, system } = this;
-    const wasStopped =
-      system.run('systemctl', 'show', '--value', '-p', 'ActiveState', peerUnit).trim() === 'inactive';
-    system.run('systemctl', 'stop', peerUnit);
-    try {
-      await this.#recover(peer);
-    } finally {
-      if (this.yes || !wasStopped) system.run('systemctl', 'start', peerUnit);
-    }
-    if (!this.yes) return;
-    const runner = new Services({ directory, mainFile: this.context.programs.mainFile, system });
-    await printRecoverySteps(this.context, { directory, runner }, machine);
+    await printRecoverySteps(this.context, { directory, runner: startedRunner }, machine);
   }
 
   async #recover(peer: StoppedPeer): Promise<Recovery> {
@@ -92,8 +78,6 @@ export class ClusterRecoverCommand extends MachineCommand {
     return recovery;
   }
 }
-
-type StoppedPeer = Omit<RecoverOptions, 'apply'>;
 
 function outcomeOf({ found, begun }: Recovery): string {
   if (begun !== undefined)

@@ -57,7 +57,7 @@ const isUncopied = ({ spec }: Volume): number => Number(spec.copies === 0);
  * One volume for each group, since a command acts on the whole group of the volume that it names. Volumes with copies are preferred.
  * Volumes without data are left out, unless the app has no others.
  */
-export function leadsOf({ volumes }: AppVolumes): readonly Volume[] {
+export function leadsOf({ volumes }: Pick<AppVolumes, 'volumes'>): readonly Volume[] {
   const ready = volumes.filter(({ status }) => status.phase === 'ready' || status.outage !== undefined);
   const leads: Volume[] = [];
   for (const volume of ready.toSorted((a, b) => isUncopied(a) - isUncopied(b)))

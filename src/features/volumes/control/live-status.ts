@@ -3,7 +3,7 @@
 import type { Volume } from '../../../model/objects.ts';
 import { secondsSince, secondsText } from '../../../model/volumes/ages.ts';
 import { backupWarnings } from '../../../model/volumes/backups.ts';
-import { chooseTarget } from '../../../model/volumes/failover-choice.ts';
+import { awaitedReportText, chooseTarget } from '../../../model/volumes/failover-choice.ts';
 import { compareGenerations } from '../../../model/volumes/generations.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
 import { crashedMirrorText } from '../../../model/volumes/mirrors.ts';
@@ -165,7 +165,7 @@ const isLost = (volume: Volume, facts: VolumeFacts): boolean =>
 function wayOut(volume: Volume, group: VolumeGroup, facts: VolumeFacts): string {
   const { name } = volume.metadata;
   const waiting = unreportedNodes(facts)[0];
-  if (waiting !== undefined) return `waiting for the report of ${waiting}`;
+  if (waiting !== undefined) return `${awaitedReportText} ${waiting}`;
   if (laterData(volume, facts)?.kind === 'directory') return 'it continues from that directory';
   const manual = manualWay(planFailover(group, name, facts), facts);
   const isFailed = isDown(group.node, facts.view) || diskFailedMs(group, facts) !== undefined;

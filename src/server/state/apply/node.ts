@@ -27,6 +27,7 @@ import type { MachineFacts } from '../../../model/scheduling/machine-facts.ts';
 import { failsOverEarly, isUnreachable, unreachableReason } from '../../../model/services/early-failover.ts';
 import { type OpenLease, openLeaseOf } from '../../../model/services/leases.ts';
 import { isEnded, isInterrupted, isTrial, isUnknown } from '../../../model/services/replica.ts';
+import { takenOverReason } from '../../../model/taken-over.ts';
 import { withConditions } from '../conditions.ts';
 import type { Overlay } from '../overlay.ts';
 import { withField } from '../with-field.ts';
@@ -292,7 +293,10 @@ function readyCondition(state: NodeState, reason: string): ConditionUpdate {
         type: 'Ready',
         status: 'False',
         reason,
-        message: 'its agent has not been heard for so long that its replicas run elsewhere',
+        message:
+          reason === takenOverReason
+            ? 'a user has confirmed in a takeover that it is off'
+            : 'its agent has not been heard for so long that its replicas run elsewhere',
       });
     default:
       return unreachable(state);

@@ -1,0 +1,195 @@
+// `orion cluster takeover`: `cluster recover` and the failover of every app in one.
+//
+// T1. Nothing changes before the user has seen what is lost, and has confirmed that the other machines are off.
+// T2. The recovery marks those machines as given up, in one step with the new configuration. Whatever is left to do follows from these
+//     marks, so the same command continues after an interruption.
+
+import { Option } from 'clipanion';
+import type { OrionClient } from '../../../client/client.ts';
+import { isOrionError, messageOf, OrionError, passingCodes } from '../../../lib/errors.ts';
+import type { Node, Volume } from '../../../model/objects.ts';
+import { isTakenOver } from '../../../model/taken-over.ts';
+import type { LastState } from '../../../protocol/recovery.ts';
+import { failedOverText, failoverWarning } from '../../../views/explain/volume-text.ts';
+import { confirm } from '../../confirm.ts';
+import { exitFailed } from '../../exit.ts';
+import { clientOfPeer } from '../cluster-facts.ts';
+import { MachineCommand } from '../machine-command.ts';
+import { type InstalledMachine, stoppedPeerOf } from '../machine.ts';
+import { stateOfPeer } from '../neighbours.ts';
+import { type Paused, startedRunner, withPeerPaused } from '../peer-pause.ts';
+import { untilAvailable } from '../set-up.ts';
+import { type Failover, failOver, groupNamesOf, isPromised, readRemainder } from './fail-over.ts';
+import { ownCopyTime } from './own-copies.ts';
+import { type Preview, previewOf } from './preview.ts';
+import { aftermath, warnings } from './report.ts';
+import { hasLeader, isMachineOn, type Survey, survey } from './survey.ts';
+
+type Promised = Preview['promised'];
+
+export class ClusterTakeoverCommand extends MachineCommand {
+  static override paths = [['cluster', 'takeover']];
+  static override usage = {
+    category: 'Cluster',
+    description: 'Continue the cluster and all apps on this machine after the loss of the quorum.',
+    details:
+      'Run it as root on a surviving machine with a peer. It shows what each app loses, and asks you to confirm that the lost machines are off: one that is only cut off keeps writing. Then this machine becomes the only voter, and all volumes of the lost machines fail over. It restores no backup. It refuses while a leader responds, or the machine of a silent peer. Repeat the command after an interruption.',
+    examples: [
+      ['After the first of two machines has died', '$0 cluster takeover'],
+      ['In a script', '$0 cluster takeover --yes'],
+    ] as [string, string][],
+  };
+
+  yes = Option.Boolean('--yes', false, { description: 'Confirm that the lost machines are off' });
+
+  protected override async run(): Promise<void> {
+    if (this.hasRunAsRoot()) return;
+    const machine = this.machineWithPeer(
+      'run this on a surviving machine with a peer; `orion cluster recover` serves peers that were set up by hand',
+    );
+    const [own = ''] = machine.peers;
+    const client = this.#clientOf(own, machine);
+    const nodes =
+      (await stateOfPeer(own, this.directory)) === 'ready' ? await nodesOfLeader(client) : undefined;
+    if (nodes === undefined) return this.#failOverAll(client, machine, await this.#recover(machine));
+    if (!nodes.some(isTakenOver)) throw hasLeader(own);
+    return this.#failOverAll(client, machine, undefined); // T2
+  }
+
+  /** Makes this peer the only voter, unless an interrupted command has done so. Returns what the user has accepted. */
+  async #recover(machine: InstalledMachine): Promise<Promised> {
+    const { directory, context } = this;
+    const peer = stoppedPeerOf(machine, directory);
+    const read = await this.#paused(() => context.programs.readLastState(peer));
+    const { result: state } = read;
+    const isBegun = state.found.voters.join() === machine.name && state.nodes.some(isTakenOver); // T2
+    if (isBegun) return assertRunning(read, new Map());
+    const found = await this.#survey(state, machine);
+    const { lines, promised } = previewOf({
+      state,
+      self: machine.name,
+      lost: found.lost,
+      copyTimeOf: (volume) => ownCopyTime(directory, volume),
+      nowMs: Date.now(),
+    });
+    this.print(paragraphs(lines, warnings(state, found)));
+    if (!this.yes) await this.#confirm(found, () => this.#survey(state, machine)); // T1
+    const begun = await this.#paused(() =>
+      context.programs.recover({ ...peer, apply: true, lost: found.lost }),
+    );
+    this.print(`${machine.name} is now the only voter.\n`);
+    return assertRunning(begun, promised);
+  }
+
+  #survey(state: LastState, machine: InstalledMachine): Promise<Survey> {
+    return survey(state, {
+      peer: (url) => stateOfPeer(url, this.directory),
+      commitIndex: (url) =>
+        this.#clientOf(url, machine)
+          .cluster()
+          .then(
+            ({ commitIndex }) => commitIndex,
+            () => 0,
+          ),
+      machine: isMachineOn,
+    });
+  }
+
+  #clientOf(url: string, machine: InstalledMachine): OrionClient {
+    return clientOfPeer({ ...machine, peers: [url] }, this.directory, machine.name);
+  }
+
+  /** A machine may return while the question is open. */
+  async #confirm({ lost }: Survey, surveyAgain: () => Promise<Survey>): Promise<void> {
+    const names = lost.length === 0 ? 'the other voters' : lost.join(' and ');
+    await confirm(this.context, `this assumes that ${names} ${lost.length === 1 ? 'is' : 'are'} turned off`);
+    if ((await surveyAgain()).lost.join() !== lost.join())
+      throw new OrionError(
+        'CONFLICT',
+        'other machines respond now, so nothing was changed: repeat the command',
+      );
+  }
+
+  async #paused<Result>(work: () => Promise<Result>): Promise<Paused<Result>> {
+    const { directory, system } = this;
+    try {
+      return await withPeerPaused({ directory, system, starts: true }, work);
+    } catch (error) {
+      if (!isOrionError(error, 'DIRECTORY_LOCKED')) throw error;
+      const message = 'the peer of this machine runs: stop orion with Ctrl-C, and repeat this command';
+      throw new OrionError('DIRECTORY_LOCKED', message, { cause: error });
+    }
+  }
+
+  /** `promised`: undefined if an earlier command has recovered the cluster. */
+  async #failOverAll(
+    client: OrionClient,
+    { name }: InstalledMachine,
+    promised: Promised | undefined,
+  ): Promise<void> {
+    const { lost, failovers, blocked } = await untilAvailable(
+      { runner: startedRunner },
+      () => readRemainder(client, name),
+      'the apps cannot fail over yet, so repeat this command',
+    );
+    await this.#confirmLosses(failovers.filter((one) => !isPromised(one, promised ?? new Map())));
+    for (const failover of failovers) await this.#failOver(client, failover);
+    for (const { volume, reason } of blocked)
+      this.print(`${subjectOf(volume)} cannot fail over: ${reason}\n`);
+    if (promised === undefined && failovers.length === 0)
+      this.print(
+        `${name} has taken over already: there is nothing ${blocked.length > 0 ? 'else ' : ''}to do.\n`,
+      );
+    this.print(paragraphs(...(await aftermath(client, lost))));
+  }
+
+  async #confirmLosses(failovers: readonly Failover[]): Promise<void> {
+    const facts = { nodeOf: () => undefined, nowMs: Date.now() };
+    for (const { volume, target } of failovers)
+      this.print(paragraphs(failoverWarning(volume, target, facts)));
+    if (failovers.length > 0 && !this.yes)
+      await confirm(this.context, 'this fails these volumes over, to finish the takeover');
+  }
+
+  /** One group's failure does not hold up the others. */
+  async #failOver(client: OrionClient, failover: Failover): Promise<void> {
+    const { volume, target } = failover;
+    try {
+      await failOver(client, failover);
+      this.print(
+        `${subjectOf(volume)} ${target.copy === undefined ? 'starts empty' : failedOverText(target)}\n`,
+      );
+    } catch (error) {
+      if (!isOrionError(error)) throw error;
+      this.exitCode = exitFailed;
+      this.say(`${subjectOf(volume)} did not fail over, so repeat this command: ${messageOf(error)}`);
+    }
+  }
+}
+
+/** Undefined if the leader is gone, which a peer takes a moment to notice. */
+async function nodesOfLeader(client: OrionClient): Promise<readonly Node[] | undefined> {
+  try {
+    return (await client.listAll('nodes')).items;
+  } catch (error) {
+    if (isOrionError(error, ...passingCodes)) return undefined;
+    throw error;
+  }
+}
+
+const subjectOf = (volume: Volume): string =>
+  groupNamesOf(volume)
+    .map((name) => `volume/${name}`)
+    .join(', ');
+
+const paragraphs = (...all: readonly (readonly string[])[]): string =>
+  all.map((lines) => (lines.length === 0 ? '' : `${lines.join('\n')}\n\n`)).join('');
+
+/** Returns `promised`. Throws UNREACHABLE if only the user can start the peer. */
+function assertRunning({ isSupervised }: Paused<unknown>, promised: Promised): Promised {
+  if (isSupervised) return promised;
+  throw new OrionError(
+    'UNREACHABLE',
+    'the apps have not failed over yet, because orion does not run here: start it as before, and repeat this command',
+  );
+}

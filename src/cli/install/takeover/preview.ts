@@ -1,0 +1,101 @@
+// What a takeover will do to each app, from the last state of this machine's peer and the copies on its disks. Pure.
+// The leader chooses the copies later. If one is worse than this has promised, the user is asked again (fail-over.ts).
+
+import {
+  type AppMembers,
+  appNamed,
+  appNamesOf,
+  membersOf,
+  serviceNameOfMember,
+  volumesOfApp,
+} from '../../../model/apps.ts';
+import type { Service, Volume } from '../../../model/objects.ts';
+import { activeBindings } from '../../../model/services/binding.ts';
+import { secondsSince, secondsText } from '../../../model/volumes/ages.ts';
+import { currentMirrorOf } from '../../../model/volumes/mirrors.ts';
+import { isExpendable } from '../../../model/volumes/policy.ts';
+import type { LastState } from '../../../protocol/recovery.ts';
+
+export interface Situation {
+  readonly state: Pick<LastState, 'nodes' | 'members' | 'replicas' | 'volumes'>;
+  readonly self: string;
+  readonly lost: readonly string[];
+  /** The moment that this machine's copy of a volume shows. */
+  readonly copyTimeOf: (volume: Volume) => string | undefined;
+  readonly nowMs: number;
+}
+
+export interface Preview {
+  readonly lines: readonly string[];
+  /** By volume: the user was told that it continues with the data of this moment, or with any if that is empty. */
+  readonly promised: ReadonlyMap<string, string>;
+}
+
+interface Fate {
+  readonly text: string;
+  readonly promise?: string;
+}
+
+export function previewOf(situation: Situation): Preview {
+  const { members, volumes } = situation.state;
+  const fates = new Map(
+    volumes
+      .filter(({ status }) => status.phase === 'ready' && situation.lost.includes(status.node ?? ''))
+      .map((volume) => [volume.metadata.name, fateOf(volume, situation)]),
+  );
+  const apps = appNamesOf(members).flatMap((name) => appNamed(name, members) ?? []);
+  const mounted = new Set(apps.flatMap(volumesOfApp));
+  const linesOf = (names: readonly string[]): readonly string[] =>
+    names.flatMap((name) => (fates.has(name) ? `volume/${name} ${fates.get(name)?.text}` : []));
+  const sectionOf = (app: AppMembers): readonly string[] => {
+    const data = [...linesOf(volumesOfApp(app)), ...directoryLines(app.services, situation.lost)];
+    if (data.length === 0 && wasOnLostNode(app, situation))
+      data.push('starts again on a surviving node, and loses no data');
+    return data.length === 0 ? [] : [`app/${app.name}`, ...data.map((line) => `  ${line}`)];
+  };
+  return {
+    lines: [...apps.flatMap(sectionOf), ...linesOf([...fates.keys()].filter((name) => !mounted.has(name)))],
+    promised: new Map(
+      [...fates].flatMap(([name, { promise }]) => (promise === undefined ? [] : [[name, promise]])),
+    ),
+  };
+}
+
+function fateOf(volume: Volume, { self, lost, copyTimeOf, nowMs, state }: Situation): Fate {
+  const { backup, holders = [], node } = volume.status;
+  const ageOf = (time: string): string => secondsText(secondsSince(time, nowMs));
+  const isUp = (name: string): boolean =>
+    !lost.includes(name) && state.nodes.some(({ metadata }) => metadata.name === name);
+  const time = copyTimeOf(volume);
+  const mirror = currentMirrorOf(volume);
+  if (mirror !== undefined && isUp(mirror)) {
+    const text = `continues from its mirror on ${mirror}, which has every synced write unless it lost power, too`;
+    return { text, ...(time !== undefined && { promise: time }) };
+  }
+  if (time !== undefined)
+    return { text: `continues from a copy that is ${ageOf(time)} old; later writes are lost`, promise: time };
+  const holder = holders.find((name) => name !== self && isUp(name));
+  if (holder !== undefined)
+    return { text: `continues from its copy on ${holder}, whose age is known after the takeover` };
+  if (isExpendable(volume)) return { text: 'has `copies: 0`, and STARTS EMPTY', promise: '' };
+  if (backup === undefined)
+    return { text: `STAYS DOWN: it has no copy and no backup, so only ${node} has its data` };
+  const command = `orion volume restore ${volume.metadata.name}`;
+  return {
+    text: `STAYS DOWN: it has only a backup, which is ${ageOf(backup.time)} old; \`${command}\` continues from it`,
+  };
+}
+
+/** One line for each service that is bound to a directory of a lost node. */
+export const directoryLines = (services: readonly Service[], lost: readonly string[]): readonly string[] =>
+  services.flatMap((service) => {
+    const { name } = service.metadata;
+    const node = activeBindings(service).find((one) => lost.includes(one.node))?.node;
+    if (node === undefined) return [];
+    return `service/${name} STAYS DOWN: it has data in a directory of ${node}, which orion does not copy; \`orion unbind ${name} --to NODE\` starts it with what NODE has there`;
+  });
+
+const wasOnLostNode = (app: AppMembers, { state, lost }: Situation): boolean =>
+  membersOf(app)
+    .map(serviceNameOfMember)
+    .some((name) => state.replicas.some(({ spec }) => spec.service === name && lost.includes(spec.node)));

@@ -1,0 +1,50 @@
+// What a takeover says before and after the changes, besides the fate of each volume.
+
+import type { OrionClient } from '../../../client/client.ts';
+import type { Node } from '../../../model/objects.ts';
+import { returnHint } from '../../../model/taken-over.ts';
+import type { Obstacle } from '../../../protocol/api/apps.ts';
+import type { LastState } from '../../../protocol/recovery.ts';
+import { timeText } from '../../../views/time.ts';
+import { directoryLines } from './preview.ts';
+import type { Survey } from './survey.ts';
+
+/** These keep an app down, too. */
+const blocking: ReadonlySet<Obstacle['kind']> = new Set(['no-node', 'no-restart']);
+
+export function warnings({ found, timeMs }: LastState, { lost, otherPeers }: Survey): readonly string[] {
+  const names = lost.length === 0 ? 'The other voters' : lost.join(', ');
+  const lines = [
+    `${names}: no response. A machine that is only cut off keeps running its apps, and KEEPS WRITING.`,
+    'Those writes are set aside when it returns, and are never merged. Make sure that it is off.',
+    `The last change of the cluster that ${found.id} knows is of ${timeText(timeMs)}. Later ones are lost.`,
+    (found.impaired || found.differs) &&
+      'The data of this peer is damaged: take over on another machine if you can.',
+    otherPeers.length > 0 &&
+      `${otherPeers.map(({ id }) => id).join(', ')}: responds, and keeps its apps. Its peer has to join again.`,
+  ];
+  return lines.filter((line) => typeof line === 'string');
+}
+
+/** The apps that stay down, and how the cluster gets its machines back. */
+export async function aftermath(
+  client: OrionClient,
+  lost: readonly Node[],
+): Promise<readonly (readonly string[])[]> {
+  const names = lost.map(({ metadata }) => metadata.name);
+  const [{ items: services }, apps] = await Promise.all([client.listAll('services'), client.apps()]);
+  const misfits = apps.flatMap(({ metadata, status }) =>
+    status.losses
+      .filter(({ node }) => names.includes(node))
+      .flatMap(({ obstacles }) => obstacles.filter(({ kind, isPassing }) => blocking.has(kind) && !isPassing))
+      .map(
+        ({ message, hint }) =>
+          `app/${metadata.name} STAYS DOWN: ${[message, hint].filter(Boolean).join('; ')}`,
+      ),
+  );
+  const steps = [
+    '`orion get services` shows the apps as they start.',
+    ...names.map((name) => `${name} is lost: ${returnHint(name)}.`),
+  ];
+  return [[...directoryLines(services, names), ...new Set(misfits)], steps];
+}

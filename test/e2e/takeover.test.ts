@@ -1,0 +1,67 @@
+// `orion cluster takeover` on the second of two machines that run with `--foreground`.
+
+import { randomInt } from 'node:crypto';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { stopAgent } from '../../agent/stopping.ts';
+import { currentBuild } from '../released/build.ts';
+import { accessTo, clientFor, invitationIn, Machine, orionOf } from '../released/installed.ts';
+import { tempDirectory } from '../storage/temp-directory.ts';
+import { until } from './until.ts';
+
+test('the second of two machines takes over, also after an interruption, and the app continues from its copy', async () => {
+  const root = await tempDirectory();
+  const orion = (...args: string[]): Promise<string> => orionOf(currentBuild, root, ...args);
+  const network = `127.86.${randomInt(256)}`;
+  const first = new Machine({ root, id: 'first', address: `${network}.1:16060` });
+  const second = new Machine({ root, id: 'second', address: `${network}.2:16060` });
+  const powerOff = async (machine: Machine): Promise<void> => {
+    await stopAgent(join(machine.directory, 'agent'), { services: true });
+    await machine.stop();
+  };
+  for (const machine of [first, second]) onTestFinished(() => powerOff(machine));
+  const takeover = (...args: string[]): Promise<string> =>
+    orion('cluster', 'takeover', '--data-dir', second.directory, ...args);
+
+  const joining = ['join', invitationIn(await first.start(currentBuild, ['init']))];
+  const script = 'echo start >> "$ORION_VOLUME_DIARY/starts"; exec sleep 9999';
+  const service = {
+    name: 'diary',
+    runtime: 'command',
+    command: ['sh', '-c', script],
+    mounts: [{ volume: 'diary' }],
+  };
+  const spec = { volumes: [{ name: 'diary' }], services: [service] };
+  writeFileSync(
+    join(root, 'diary.yaml'),
+    JSON.stringify({ apiVersion: 'orion/v1', kind: 'Config', metadata: { name: 'diary' }, spec }),
+  );
+  const startsOn = ({ directory }: Machine): string => {
+    const file = join(directory, 'agent/volumes/diary/data/starts');
+    return existsSync(file) ? readFileSync(file, 'utf8') : '';
+  };
+  await orion('apply', '-f', 'diary.yaml');
+  await until('the app has written', () => startsOn(first) === 'start\n');
+  await second.start(currentBuild, joining);
+  const client = clientFor(accessTo(root, [first, second]));
+  await until(
+    'the second has a copy',
+    async () => (await client.get('volumes', 'diary')).status.copies?.length === 1,
+  );
+  await expect(takeover('--yes')).rejects.toThrow('has a leader');
+
+  await powerOff(first);
+  await expect(takeover()).rejects.toMatchObject({
+    stdout: expect.stringMatching(/volume\/diary continues from a copy that is .* old[^]*KEEPS WRITING/),
+    stderr: expect.stringContaining('assumes that first is turned off'),
+  });
+
+  await second.stop();
+  await expect(takeover('--yes')).rejects.toThrow('start it as before, and repeat this command');
+  await second.start(currentBuild, joining);
+  await expect(takeover()).rejects.toThrow('pass --yes');
+  expect(await takeover('--yes')).toContain('volume/diary failed over to second');
+  await until('the app continues', () => startsOn(second) === 'start\nstart\n');
+  expect(await takeover()).toContain('there is nothing to do');
+});
