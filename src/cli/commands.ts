@@ -487,6 +487,11 @@ export const commands: readonly CommandEntry[] = [
     words: ['node'],
   },
   {
+    path: 'node witness',
+    load: async () => (await import('./commands/cluster/node.ts')).NodeWitnessCommand,
+    words: ['node'],
+  },
+  {
     path: 'node disk add',
     load: async () => (await import('./commands/cluster/node-disk.ts')).NodeDiskAddCommand,
     words: ['node'],

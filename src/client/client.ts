@@ -6,7 +6,6 @@
 
 import type { Silence, SilenceBody } from '../features/alerts/schema.ts';
 import type { CertificateBody } from '../features/certificates/schema.ts';
-import type { ClusterInvitation, Hub } from '../features/federation/schema.ts';
 import type { Queue } from '../features/queues/schema.ts';
 import type { CheckBody, Checked } from '../features/updates/schema.ts';
 import type { Upgrade, UpgradeBody } from '../features/upgrades/schema.ts';
@@ -270,15 +269,6 @@ export class OrionClient {
   /** Stores a certificate for route hosts and its private key, both PEM. Throws CONFLICT in an insecure cluster. */
   async putCertificate(name: string, files: CertificateBody, options: PutOptions = {}): Promise<Certificate> {
     return this.#write('PUT', objectPath('certificates', name), files, options);
-  }
-
-  /** Deletes the CAs for local names with their certificates. The cluster then creates new ones. */
-  async replaceLocalCas(options: WriteOptions = {}): Promise<void> {
-    await this.#connection.text({
-      method: 'DELETE',
-      path: '/api/security/local-authorities',
-      ...keyOf(options),
-    });
   }
 
   /** The queues that have messages. */
@@ -644,11 +634,6 @@ export class OrionClient {
     return this.#write('POST', '/api/releases', spec);
   }
 
-  /** The shell script that installs the build of a peer on a new machine. */
-  async installScript(): Promise<string> {
-    return this.#connection.text({ method: 'GET', path: '/api/install' });
-  }
-
   /** The cluster as seen by the first peer that responds. */
   async cluster(): Promise<ClusterView> {
     return this.#connection.view();
@@ -724,22 +709,8 @@ export class OrionClient {
   }
 
   /** A token with which one machine can join, as a peer or only as an agent. */
-  async invite({ role }: { readonly role: 'peer' | 'agent' }): Promise<InviteResponse> {
-    return this.#connection.json({ method: 'POST', path: '/api/invites', ...jsonBody({ role }) });
-  }
-
-  /** A token with which another cluster joins this hub as `name`. It dials `addresses` (`HOST:PORT`), or else the peers. */
-  async inviteCluster(name: string, addresses?: readonly string[]): Promise<ClusterInvitation> {
-    return this.#connection.json({ method: 'POST', path: '/api/clusters', ...jsonBody({ name, addresses }) });
-  }
-
-  /** Makes this cluster a member of the hub that issued `token`. Deleting the returned object ends the link. */
-  async joinHub(token: string, allow: Hub['spec']['allow'] = 'readonly'): Promise<Hub> {
-    return this.#connection.json({
-      method: 'POST',
-      path: '/api/hubs',
-      ...jsonBody({ token, allow }),
-    });
+  async invite(body: { readonly role: 'peer' | 'agent'; readonly witness?: true }): Promise<InviteResponse> {
+    return this.#connection.json({ method: 'POST', path: '/api/invites', ...jsonBody(body) });
   }
 
   /** Starts securing an insecure cluster. With `finish`, stops accepting plain text. */
@@ -755,15 +726,6 @@ export class OrionClient {
         tries += 1;
       }
     }
-  }
-
-  /** Rotates the cluster's CA. With `finish`, stops trusting earlier CAs. */
-  async rotateAuthority({ finish }: { readonly finish: boolean }): Promise<SecurityResponse> {
-    return this.#connection.json({
-      method: 'POST',
-      path: '/api/security/rotate',
-      ...jsonBody({ finish }),
-    });
   }
 
   /** Whether the first peer that responds is ready, and if not, why. */

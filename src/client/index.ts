@@ -1,8 +1,10 @@
 // `orion/client`: the client for Node programs, including the CLI and the terminal UI. It adds Node's HTTP transport to
 // client.ts, which browsers use directly.
 
+import type { ClusterInvitation, Hub } from '../features/federation/schema.ts';
 import type { RecoverySheet } from '../features/recovery-sheet/schema.ts';
 import type { Http } from '../lib/http.ts';
+import type { Node } from '../model/objects.ts';
 import { nodeHttp } from '../platform/net/node-http.ts';
 import { sealSecretFor } from '../platform/pki/secrets.ts';
 import { openTunnel, type Tunnel } from '../platform/tunnels/client-tunnel.ts';
@@ -10,12 +12,14 @@ import { sendFile, type UploadedFile } from '../platform/tunnels/file-upload.ts'
 import { type ExportOptions, receiveExport } from '../platform/tunnels/volume-export.ts';
 import type { TunnelRequest } from '../protocol/agent/tunnel.ts';
 import type { Ejection } from '../protocol/api/ejection.ts';
+import type { SecurityResponse } from '../protocol/api/machines.ts';
 import { problemError } from '../protocol/api/problem.ts';
 import type { ArchiveReading } from './archives.ts';
 import { AssistantClient } from './assistant.ts';
 import { OrionClient as Client } from './client.ts';
 import type { ConnectionOptions } from './connection.ts';
-import { appPath, keyOf, objectPath, queryText } from './request-parts.ts';
+import type { WriteOptions } from './options.ts';
+import { appPath, jsonBody, keyOf, objectPath, queryText } from './request-parts.ts';
 
 // The public API.
 export { isOrionError, OrionError } from '../lib/errors.ts';
@@ -129,6 +133,49 @@ export class OrionClient extends Client {
   async uploadFile(file: UploadedFile): Promise<void> {
     const path = `/api/files/${encodeURIComponent(file.sha256)}/upload${queryText({ bytes: file.bytes })}`;
     await sendFile(await this.#open(path), file);
+  }
+
+  /** Makes a node a witness, after a drain if it has work or data. False reverses that. */
+  async witness(node: string, isOn: boolean, options: WriteOptions = {}): Promise<Node> {
+    const path = `${objectPath('nodes', node)}/${isOn ? 'witness' : 'unwitness'}`;
+    return this.connection.json({ method: 'POST', path, ...jsonBody({}, options), ...keyOf(options) });
+  }
+
+  /** The shell script that installs the build of a peer on a new machine. */
+  async installScript(): Promise<string> {
+    return this.connection.text({ method: 'GET', path: '/api/install' });
+  }
+
+  /** A token with which another cluster joins this hub as `name`. It dials `addresses` (`HOST:PORT`), or else the peers. */
+  async inviteCluster(name: string, addresses?: readonly string[]): Promise<ClusterInvitation> {
+    return this.connection.json({ method: 'POST', path: '/api/clusters', ...jsonBody({ name, addresses }) });
+  }
+
+  /** Makes this cluster a member of the hub that issued `token`. Deleting the returned object ends the link. */
+  async joinHub(token: string, allow: Hub['spec']['allow'] = 'readonly'): Promise<Hub> {
+    return this.connection.json({
+      method: 'POST',
+      path: '/api/hubs',
+      ...jsonBody({ token, allow }),
+    });
+  }
+
+  /** Rotates the cluster's CA. With `finish`, stops trusting earlier CAs. */
+  async rotateAuthority({ finish }: { readonly finish: boolean }): Promise<SecurityResponse> {
+    return this.connection.json({
+      method: 'POST',
+      path: '/api/security/rotate',
+      ...jsonBody({ finish }),
+    });
+  }
+
+  /** Deletes the CAs for local names with their certificates. The cluster then creates new ones. */
+  async replaceLocalCas(options: WriteOptions = {}): Promise<void> {
+    await this.connection.text({
+      method: 'DELETE',
+      path: '/api/security/local-authorities',
+      ...keyOf(options),
+    });
   }
 
   #tunnel(service: string, request: TunnelRequest, { replica }: ReplicaOptions): Promise<Tunnel> {

@@ -250,6 +250,8 @@ export type CommandBody =
       readonly deadlineSeconds?: number | undefined;
     } & Preconditions)
   | ({ readonly kind: 'node.trust'; readonly name: string; readonly trusted: boolean } & Preconditions)
+  /** Makes the node a witness, after a drain if it has work or data. False also ends that drain. */
+  | ({ readonly kind: 'node.witness'; readonly name: string; readonly witness: boolean } & Preconditions)
   /** Sets user labels; null removes one. */
   | ({
       readonly kind: 'node.label';
@@ -563,6 +565,7 @@ export const commandLevels: Readonly<Record<CommandBody['kind'], number>> = {
   'service.unbind': 3,
   'node.label': 2,
   'node.trust': 4,
+  'node.witness': 5,
   'node.evict': 2,
   'node.drained': 2,
   'node.proxy': 2,

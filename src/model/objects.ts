@@ -405,9 +405,11 @@ const nodeSchema = z.strictObject({
           deadline: timestampSchema
             .optional()
             .describe('When remaining replicas are stopped. Absent: they run until they can move.'),
+          forWitness: z.literal(true).optional().describe('It becomes a witness once it is empty.'),
         })
         .optional()
         .describe('Its replicas move to other nodes. Absent: they stay.'),
+      witness: z.literal(true).optional().describe('Its machine only votes, and gets no work or data.'),
       trusted: z
         .boolean()
         .optional()

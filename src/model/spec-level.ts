@@ -168,6 +168,7 @@ export function levelOf(body: CommandBody): number {
   if (body.kind === 'service.restart' && body.pull === true) return pullLevel;
   if (body.kind === 'token.create' && body.role === 'model') return modelKeyLevel;
   if (body.kind === 'job.run' && body.input !== undefined) return runInputLevel;
+  if (body.kind === 'invite.create' && body.invite.isWitness === true) return commandLevels['node.witness'];
   if ('staged' in body) return stagedLevel;
   if ('emptied' in body) return emptiedLevel;
   if (body.kind === 'repository.put' && body.spec.files !== undefined) return repositoryFilesLevel;

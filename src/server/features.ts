@@ -35,3 +35,4 @@ export { updateFeature } from '../features/updates/feature.ts';
 export { upgradeFeature } from '../features/upgrades/feature.ts';
 export { volumeFeature } from '../features/volumes/feature.ts';
 export { webhookFeature } from '../features/webhooks/feature.ts';
+export { witnessFeature } from '../features/witnesses/feature.ts';

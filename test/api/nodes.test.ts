@@ -21,6 +21,8 @@ test.each([
   ['uncordon', {}, { kind: 'node.schedule', schedulable: true }],
   ['trust', {}, { kind: 'node.trust', trusted: true }],
   ['untrust', {}, { kind: 'node.trust', trusted: false }],
+  ['witness', {}, { kind: 'node.witness', witness: true }],
+  ['unwitness', {}, { kind: 'node.witness', witness: false }],
   ['drain', undefined, { kind: 'node.drain' }],
   ['drain', { deadlineSeconds: 600 }, { kind: 'node.drain', deadlineSeconds: 600 }],
   [

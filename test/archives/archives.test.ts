@@ -261,6 +261,42 @@ test('a learner may vote once it holds what the leader holds, with each new arch
   expect(first.promotable).toBeUndefined();
 });
 
+test('a witness takes no archive, but serves those that both other voters then hold', async () => {
+  first.becomeWitness();
+  const content = randomBytes(200_000);
+  const archive = archiveOf(content);
+  expect(await codeOf(cluster.client([first]).upload(archive))).toBe('STORE_FULL');
+  await cluster.client().upload(archive);
+  expect(statesOf(archive.digest)).toEqual(['absent', 'complete', 'complete']);
+  first.use(archive);
+  expect((await contentOf(cluster.client([first]).read(archive))).equals(content)).toBe(true);
+  expect(await first.archives.sort([archive])).toEqual({ here: [archive], lost: [] });
+  await Promise.all([second.stop(), third.stop()]);
+  expect(await codeOf(first.archives.sort([archive]))).toBe('BUSY');
+});
+
+test('with a witness, an upload waits for both other voters unless one is away', async () => {
+  first.becomeWitness();
+  await third.stop();
+  const archive = archiveOf(randomBytes(10));
+  await put(second, archive, 0, await contentOf(archive.read(0)));
+  expect(await second.archives.copy(archive, 300)).toMatchObject({ copies: 1, needed: 2 });
+  third.isAway = true;
+  expect(await first.archives.copy(archive, 20_000)).toMatchObject({ copies: 1, needed: 1 });
+});
+
+test('a new witness removes only the archives that two other voters have, and needs none to vote', async () => {
+  const [rare, common] = [archiveOf(randomBytes(10)), archiveOf(randomBytes(10))];
+  for (const peer of [first, second]) await put(peer, rare, 0, await contentOf(rare.read(0)));
+  for (const peer of cluster.peers) await put(peer, common, 0, await contentOf(common.read(0)));
+  first.becomeWitness();
+  await vi.waitUntil(() => statesOf(common.digest)[0] === 'absent', { timeout: 20_000 });
+  expect(statesOf(rare.digest)[0]).toBe('complete');
+  first.isVoter = false;
+  second.use(common);
+  await vi.waitUntil(() => second.promotable?.[0] === 'disk-pi-1', { timeout: 20_000 });
+});
+
 test('no backup calls files lost that another peer has', async () => {
   const archive = archiveOf(randomBytes(10));
   expect(await first.archives.sort([archive])).toEqual({ here: [], lost: [archive] });

@@ -15,7 +15,7 @@ import type { ClusterView } from '../../src/protocol/api/api.ts';
 import type { ArchiveName } from '../../src/protocol/api/archives.ts';
 import { FakeControlPlane } from '../api/fake-control-plane.ts';
 import { buildTestApi } from '../api/rig.ts';
-import { service } from '../cli/objects.ts';
+import { node, service } from '../cli/objects.ts';
 import { removeTestDirectory } from '../e2e/leftovers.ts';
 
 export class ArchivePeer {
@@ -26,6 +26,9 @@ export class ArchivePeer {
   archives!: PeerArchives;
   url = '';
   isVoter = true;
+  isWitness = false;
+  /** The others have no connection to it. */
+  isAway = false;
   /** What it says of itself. */
   alarm: string | undefined;
   /** Learners that may become voters when this peer leads. */
@@ -44,6 +47,7 @@ export class ArchivePeer {
     const log = (fields: object, message: string): void =>
       void this.logged.push(`${message} ${JSON.stringify(fields)}`);
     this.archives = await PeerArchives.open({
+      id: this.id,
       directory: this.directory,
       controlPlane,
       http: nodeHttp,
@@ -84,6 +88,11 @@ export class ArchivePeer {
     this.controlPlane.write({ before, after });
   }
 
+  becomeWitness(): void {
+    this.isWitness = true;
+    this.controlPlane.write({ before: undefined, after: { ...node(this.id, ''), spec: { witness: true } } });
+  }
+
   async stop(): Promise<void> {
     await this.#stop();
     this.#stop = async () => {};
@@ -120,11 +129,13 @@ export class ArchiveCluster {
   }
 
   #seenBy({ id: self }: ArchivePeer): ClusterView {
-    const peers = this.peers.map(({ id, url, isVoter }) => ({
+    const peers = this.peers.map(({ id, url, isVoter, isWitness, isAway }) => ({
       id,
       storeId: `disk-${id}`,
       api: url,
       voter: isVoter,
+      role: isAway ? 'unknown' : 'follower',
+      ...(isWitness && { witness: true }),
     }));
     return { self, peers } as unknown as ClusterView;
   }

@@ -17,6 +17,7 @@ test.each([
   [['uncordon', 'pi-1'], 'uncordon', {}, 'node/pi-1 takes replicas again\n'],
   [['trust', 'pi-1'], 'trust', {}, 'node/pi-1 is trusted\n'],
   [['untrust', 'pi-1'], 'untrust', {}, 'node/pi-1 is not trusted\n'],
+  [['witness', 'pi-1', '--off'], 'unwitness', {}, 'node/pi-1 is no witness\n'],
   [
     ['drain', 'pi-1', '--deadline', '10m'],
     'drain',

@@ -94,6 +94,8 @@ export function soundAsks(facts: {
     'post /api/nodes/{name}/uncordon': named(nodeName),
     'post /api/nodes/{name}/trust': named(nodeName),
     'post /api/nodes/{name}/untrust': named(nodeName),
+    'post /api/nodes/{name}/witness': named(nodeName),
+    'post /api/nodes/{name}/unwitness': named(nodeName),
     'post /api/nodes/{name}/drain': { ...named(nodeName), body: { deadlineSeconds: 600 } },
     'post /api/nodes/{name}/labels': { ...named(nodeName), body: { labels: { rack: 'a' } } },
     'get /api/settings/{name}': named(settingName),

@@ -259,9 +259,10 @@ journey('a cluster gives every response of its document', (step) => {
     await ask('post /api/services/{name}/rollout', '409 CONFLICT', { body: { action: 'promote' } }); // it has no canary
     await ask('post /api/services/{name}/rollout', '200');
     await ask('post /api/services/{name}/undo', '200');
-    for (const change of ['cordon', 'drain', 'uncordon', 'labels', 'untrust', 'trust']) {
+    for (const change of ['cordon', 'drain', 'uncordon', 'labels', 'untrust', 'trust', 'unwitness']) {
       await ask(`post /api/nodes/{name}/${change}`, '200');
     }
+    await ask('post /api/nodes/{name}/witness', '409 CONFLICT');
     await ask('delete /api/nodes/{name}', '409 CONFLICT');
     for (const name of contract.refusing('IDEMPOTENCY_MISMATCH')) {
       if (name.includes('/api/apps/')) continue; // an app has no version
@@ -489,8 +490,13 @@ journey('a cluster gives every response of its document', (step) => {
       'UNAUTHENTICATED',
     ] as const;
     // The first needs a leader of an earlier version, the second a quorum that is lost between a read and a write.
-    // The third needs a secret that the peer cannot decrypt.
-    const rare = new Set([`${usage} 404`, `${undoApp} 504`, 'get /api/apps/{name}/ejection 409']);
+    // The third needs a secret that the peer cannot decrypt, and the fourth a second node.
+    const rare = new Set([
+      `${usage} 404`,
+      `${undoApp} 504`,
+      'get /api/apps/{name}/ejection 409',
+      'post /api/nodes/{name}/witness 200',
+    ]);
     expect(contract.missing(elsewhere).filter((place) => !rare.has(place))).toEqual([]);
   });
 });

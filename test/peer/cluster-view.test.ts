@@ -39,6 +39,7 @@ function viewOf(
     addresses: new AddressBook(noPlaces),
     log: { base: 0, stats: () => ({ bytes: 0 }) },
     alarms: [],
+    isWitness: () => false,
     nowMs: 901_000,
     presentMs: 1_000,
   } as unknown as Parameters<typeof clusterView>[0]);

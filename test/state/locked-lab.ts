@@ -1,7 +1,7 @@
 // The state of a locked cluster, which keeps secrets.
 
 import type { CommandBody } from '../../src/model/command.ts';
-import type { JoinedMachine, MachineRole } from '../../src/model/security/security.ts';
+import type { JoinedMachine, MachineRole, NewInvite } from '../../src/model/security/security.ts';
 import { Lab } from './lab.ts';
 
 const founding: CommandBody = {
@@ -23,7 +23,12 @@ export function lockedLab(): Lab {
 }
 
 /** Lets a machine join under `name`: with its agent alone, or also with a peer that is not a voter yet. */
-export function joinMachine(lab: Lab, name: string, role: MachineRole = 'agent'): void {
+export function joinMachine(
+  lab: Lab,
+  name: string,
+  role: MachineRole = 'agent',
+  invite: Partial<NewInvite> = {},
+): void {
   const id = `invitation-${lab.state.appliedIndex}`;
   const machine = (part: MachineRole): JoinedMachine => ({
     role: part,
@@ -36,6 +41,6 @@ export function joinMachine(lab: Lab, name: string, role: MachineRole = 'agent')
     ...(part === 'peer' && { joins: { api: '', raft: '' } }),
   });
   const machines = role === 'peer' ? [machine('peer'), machine('agent')] : [machine('agent')];
-  lab.run({ kind: 'invite.create', invite: { id, role, seconds: 60 } });
+  lab.run({ kind: 'invite.create', invite: { id, role, seconds: 60, ...invite } });
   lab.run({ kind: 'machine.join', invite: id, machines, sealed: { 1: 'sealed' } });
 }

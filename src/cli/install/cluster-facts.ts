@@ -8,6 +8,7 @@ import type { Http, HttpRequest } from '../../lib/http.ts';
 import { servicePorts } from '../../model/network/published-ports.ts';
 import { addressName } from '../../model/network/shared-address.ts';
 import type { Node, Service, Volume } from '../../model/objects.ts';
+import { isWitness } from '../../model/scheduling/witness.ts';
 import { type OpenObject, openToDevelopers } from '../../model/security/privileges.ts';
 import { nodeHttp } from '../../platform/net/node-http.ts';
 import { CredentialFile } from '../../platform/pki/credentials.ts';
@@ -20,6 +21,8 @@ export interface ClusterFacts {
   /** As this machine's agent reported them. */
   readonly proxyProblems: readonly string[];
   readonly openToDevelopers: readonly OpenObject[];
+  /** This machine only votes, so it needs nothing that apps need. */
+  readonly isWitness?: boolean;
   readonly nodes?: readonly Node[];
   readonly volumes?: readonly Volume[];
   /** The ports of services and routes that this machine serves to others. */
@@ -40,7 +43,7 @@ export async function askCluster(
     const client = clientOfPeer(machine, directory);
     const [
       stats,
-      { status },
+      { spec, status },
       nodes,
       services,
       jobs,
@@ -72,6 +75,7 @@ export async function askCluster(
         ...(node?.proxy !== undefined && { proxy: node.proxy }),
       },
       proxyProblems: status.proxy?.problems ?? [],
+      isWitness: isWitness({ spec }),
       nodes: nodes.items,
       volumes: volumes?.items ?? [],
       published: publishedPorts(

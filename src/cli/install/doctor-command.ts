@@ -89,7 +89,9 @@ export class DoctorCommand extends MachineCommand {
         undefined,
         openPortsHint,
       )),
-      { check: 'sync', ...checkSync({ ...node?.status.sync, problem: syncProblem }, cluster?.volumes) },
+      cluster?.isWitness === true
+        ? { check: 'witness', ...good('this machine only votes, and needs no container engine') }
+        : { check: 'sync', ...checkSync({ ...node?.status.sync, problem: syncProblem }, cluster?.volumes) },
       ...examineProbes(cluster?.nodes),
       ...(await this.#examineUnits(cluster)),
       ...examineTrust(cluster?.nodes),

@@ -275,7 +275,9 @@ const roles: Check<Installation> = ({ cluster }) => {
 
 export const examineInstallation = (machine: Installation): Promise<readonly Finding[]> =>
   runChecks(
-    { users, home, npm, engine, git, restic, proxy, address, builds, shutdown, limits, roles },
+    machine.cluster?.isWitness === true
+      ? { users, home, proxy, builds, shutdown, limits, roles }
+      : { users, home, npm, engine, git, restic, proxy, address, builds, shutdown, limits, roles },
     machine,
     upgrade,
   );

@@ -2,6 +2,7 @@
 
 import { sharedAddressIn, specIdOf } from '../../model/network/shared-address.ts';
 import type { SharedAddress } from '../../model/objects.ts';
+import { isWitness } from '../../model/scheduling/witness.ts';
 import { LeaderLoop } from '../../server/control/leader-loop.ts';
 import type { ControlPlane } from '../../server/peer/control-plane.ts';
 import { same } from '../../server/state/same.ts';
@@ -45,11 +46,16 @@ export class AddressController extends LeaderLoop {
   }
 
   #plan(address: SharedAddress, isVacant: boolean): AddressPlan {
-    const nodes = [...this.#peer.view.nodes.values()].map(({ metadata: { name }, spec, status }) => ({
+    // A holder that has become a witness leaves like one that is drained.
+    const concerned = [...this.#peer.view.nodes.values()].filter(
+      (node) =>
+        !isWitness(node) || [address.status.holder, address.status.previous].includes(node.metadata.name),
+    );
+    const nodes = concerned.map(({ metadata: { name }, spec, status }) => ({
       name,
       address: status.address,
       isReady: status.state === 'ready',
-      isDraining: spec.drain !== undefined,
+      isDraining: spec.drain !== undefined || isWitness({ spec }),
       silentMs: this.#reports.silentMs(name),
       report: this.#reports.of(name, specIdOf(address)),
     }));

@@ -3,6 +3,7 @@
 import { OrionError } from '../../lib/errors.ts';
 import type { AddressSpec } from '../../model/network/address-schema.ts';
 import { addressName, sharedAddressIn } from '../../model/network/shared-address.ts';
+import { isWitness } from '../../model/scheduling/witness.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
 import { invalid } from '../../server/api/request.ts';
 import { handleDeletion } from '../../server/api/resources/writing.ts';
@@ -61,10 +62,12 @@ async function assertUsable(
   const owner = nodes.find(({ status }) => status.address === address);
   if (owner !== undefined) throw inUse(`the node ${owner.metadata.name}`);
   const results = await Promise.all(
-    nodes.map(async ({ metadata: { name } }) => ({
-      name,
-      result: await agents.probe(name, spec, addressLimits.inUseMs),
-    })),
+    nodes
+      .filter((node) => !isWitness(node))
+      .map(async ({ metadata: { name } }) => ({
+        name,
+        result: await agents.probe(name, spec, addressLimits.inUseMs),
+      })),
   );
   const [mac] = results.flatMap(({ result }) => result.mac ?? []);
   if (mac !== undefined && sharedAddressIn(view)?.spec.address !== address) throw inUse(`the device ${mac}`);

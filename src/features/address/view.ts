@@ -1,6 +1,7 @@
 // The view of the shared address.
 
 import type { SharedAddress } from '../../model/objects.ts';
+import { workersOf } from '../../model/scheduling/witness.ts';
 import { ageColumn, nameColumn } from '../../views/kinds/columns.ts';
 import type { KindView } from '../../views/kinds/kind-view.ts';
 import { span } from '../../views/model/cells.ts';
@@ -48,7 +49,8 @@ export const addressView: KindView<SharedAddress> = {
   actions: [{ ...deleteAction('Address', () => 'clients of the address lose the cluster'), role: 'admin' }],
   problem: (address, { nodes }) => {
     const { state, standby } = address.status;
-    if (state === 'active' && (standby.length > 0 || nodes.size === 1)) return undefined;
+    if (state === 'active' && (standby.length > 0 || workersOf(nodes.values()).length === 1))
+      return undefined;
     const tone = state === 'active' ? 'warn' : 'bad';
     const summary = state === 'active' ? 'no other node can take over' : 'no node holds it';
     return { tone, state: [span(state, tone)], why: [summary, ...problemsOf(address)].join('; ') };

@@ -52,7 +52,8 @@ function withSilence(
   const { subject, node } = incident;
   const silence = overlay.get('silence', alert) ?? overlay.get('silence', silenceName(alert, subject));
   const drain = node === undefined ? undefined : overlay.get('node', node)?.spec.drain;
-  return (silence ?? drain) === undefined ? incident : { ...incident, silenced: true };
+  const isMaintained = drain !== undefined && drain.forWitness !== true;
+  return silence !== undefined || isMaintained ? { ...incident, silenced: true } : incident;
 }
 
 function stateOf(incidents: readonly Incident[]): Alert['status']['state'] | undefined {

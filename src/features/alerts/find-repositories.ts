@@ -1,6 +1,7 @@
 // Finds followed repositories that cannot be read, whose last commit is not deployed, or whose forge refuses commit statuses.
 
 import type { Repository } from '../../model/objects.ts';
+import { workersOf } from '../../model/scheduling/witness.ts';
 import { shortCommit } from '../../views/commit-text.ts';
 import { deploymentOf } from '../git/state/deployments.ts';
 import { downNodes, type Facts, type Finding, withoutOutput } from './finding.ts';
@@ -24,7 +25,9 @@ function* ofPoll({ view, lastPoll }: Facts, { metadata: { name }, status }: Repo
   const poll = lastPoll(name);
   if (poll === undefined) yield { kind: 'unknown', ...reading };
   else if (poll.error !== undefined) {
-    const hasGit = [...view.nodes.values()].some((node) => node.status.state === 'ready' && node.status.git);
+    const hasGit = workersOf(view.nodes.values()).some(
+      (node) => node.status.state === 'ready' && node.status.git,
+    );
     yield {
       kind: 'problem',
       ...reading,

@@ -15,6 +15,7 @@ import {
   runningOriginals,
 } from '../../model/scheduling/node.ts';
 import { spreadType } from '../../model/scheduling/spread.ts';
+import { isWitness, workersOf } from '../../model/scheduling/witness.ts';
 import type { View } from '../../server/state/view.ts';
 import { missingTarget } from '../../views/explain/route-state.ts';
 import { isResting } from './find-services.ts';
@@ -80,8 +81,10 @@ export const statusFinders: readonly Finder[] = [
   ofNodes('proxy-failing', ({ status }) => failing(status.conditions, proxyType)?.message),
   ofNodes(
     'engine-failing',
-    ({ status: { engineProblem } }, view) =>
-      engineProblem && hasContainers(view) ? engineProblem : undefined,
+    (node, view) =>
+      node.status.engineProblem && !isWitness(node) && hasContainers(view)
+        ? node.status.engineProblem
+        : undefined,
     usersOfEngine,
   ),
   ofNodes('path-unresponsive', ({ status }) => {
@@ -134,7 +137,7 @@ export const statusFinders: readonly Finder[] = [
     return { summary, severity: 'critical', causes: reasons.length === 0 ? downNodes(view) : [] };
   }),
   ofEach('address', 'address-no-standby', builtInDelayMs.planned, ({ spec, status }, view) => {
-    const inService = [...view.nodes.values()].filter((node) => node.spec.schedulable !== false);
+    const inService = workersOf(view.nodes.values()).filter((node) => node.spec.schedulable !== false);
     if (status.state !== 'active' || status.standby.length > 0 || inService.length < 2) return undefined;
     const summary = `No other node can take over the shared address ${spec.address}: see \`orion get addresses -o yaml\`.`;
     return { summary, causes: downNodes(view) };

@@ -1,9 +1,13 @@
 // The archives of one peer: its store, copying from other peers, and replication to them.
+//
+// A witness takes no archives. It reads them from the other peers, so that it can still serve downloads and backups.
 
 import { ArchiveClient, tooFewCopies } from '../../client/archives.ts';
 import type { ApiEndpoint, Security } from '../../lib/endpoint.ts';
 import { OrionError } from '../../lib/errors.ts';
 import type { Http } from '../../lib/http.ts';
+import { isWitnessNamed } from '../../model/scheduling/witness.ts';
+import type { PeerView } from '../../protocol/api/api.ts';
 import type { ArchiveCopies, ArchiveName, Archives, ArchiveStatus } from '../../protocol/api/archives.ts';
 import type { ControlPlane } from '../../server/peer/control-plane.ts';
 import { RateLimiter } from '../../server/peer/rate-limiter.ts';
@@ -18,6 +22,8 @@ export interface PeerArchivesOptions extends Pick<
   'directory' | 'clock' | 'report' | 'bytesMax' | 'freeBytes'
 > {
   readonly controlPlane: Pick<ControlPlane, 'view' | 'cluster' | 'peerApis' | 'onChanges' | 'onReset'>;
+  /** Of this peer. */
+  readonly id: string;
   readonly http: Http;
   /** The TLS settings for requests to other peers. */
   readonly security: () => Security | undefined;
@@ -29,6 +35,8 @@ export class PeerArchives implements Archives {
   readonly fetcher: Fetcher;
   readonly #options: PeerArchivesOptions;
   readonly #others: ArchiveClient;
+  /** A client of the peers that are no witnesses. */
+  readonly #source: ArchiveClient;
   readonly #rate: RateLimiter;
   readonly #unsubscribe: readonly (() => void)[];
   #reads = 0;
@@ -39,6 +47,7 @@ export class PeerArchives implements Archives {
     this.store = store;
     this.names = named;
     this.#others = new ArchiveClient(http, this.#otherPeers);
+    this.#source = new ArchiveClient(http, () => this.#workers().map(({ api }) => this.#endpointAt(api)));
     this.fetcher = new Fetcher({ store, others: this.#others, report });
     this.#rate = new RateLimiter({ clock, bytesPerSecond: archiveLimits.archiveBytesPerSecond });
     this.#unsubscribe = [
@@ -58,6 +67,11 @@ export class PeerArchives implements Archives {
     await this.fetcher.stop();
   }
 
+  get isWitness(): boolean {
+    const { controlPlane, id } = this.#options;
+    return isWitnessNamed(controlPlane.view, id);
+  }
+
   list(): readonly ArchiveStatus[] {
     return this.store.list();
   }
@@ -72,22 +86,44 @@ export class PeerArchives implements Archives {
     return this.#others.listAt(this.#endpointAt(api));
   }
 
-  append(archive: ArchiveName, offset: number, body: AsyncIterable<Uint8Array>): Promise<ArchiveStatus> {
+  async append(
+    archive: ArchiveName,
+    offset: number,
+    body: AsyncIterable<Uint8Array>,
+  ): Promise<ArchiveStatus> {
+    this.#assertStoring();
     return this.store.append(archive, offset, body);
   }
 
   async read(digest: string, offset: number): Promise<AsyncIterable<Uint8Array>> {
     const isComplete = this.store.status(digest).state === 'complete';
-    if (!isComplete && (this.fetcher.isFetching(digest) || this.names.has(digest))) {
+    const isRelayed = !isComplete && this.isWitness;
+    if (!isComplete && !isRelayed && (this.fetcher.isFetching(digest) || this.names.has(digest))) {
       throw new OrionError('BUSY', 'this peer is still copying the archive; retry, or try another peer');
     }
     if (this.#reads >= archiveLimits.archiveReadsMax) {
       throw new OrionError('BUSY', 'this peer is sending too many archives; retry, or try another peer');
     }
-    return this.#paced(await this.store.read(digest, offset));
+    return this.#paced(await (isRelayed ? this.#relay(digest, offset) : this.store.read(digest, offset)));
+  }
+
+  async #relay(digest: string, offset: number): Promise<AsyncIterable<Uint8Array>> {
+    const { state, received: bytes } = await this.#source.status(digest).catch(() => this.status(digest));
+    if (state === 'complete') return this.#source.read({ digest, bytes, offset });
+    throw new OrionError('BUSY', 'this peer is a witness, and reaches no peer that has the archive; retry');
+  }
+
+  #assertStoring(): void {
+    if (!this.isWitness) return;
+    const others = this.#workers().map(({ api }) => api);
+    throw new OrionError(
+      'STORE_FULL',
+      `This peer is a witness, and stores no files: use ${others.join(' or ')}.`,
+    );
   }
 
   obtain(archive: ArchiveName): ArchiveStatus {
+    this.#assertStoring();
     const { digest } = archive;
     const failure = this.fetcher.isFetching(digest) ? undefined : this.fetcher.failureOf(digest);
     this.fetcher.obtain(archive);
@@ -102,9 +138,11 @@ export class PeerArchives implements Archives {
       clock,
       members: () => {
         const { self, peers } = controlPlane.cluster();
-        return peers.map(({ id, voter, api }) => ({
+        return peers.map(({ id, voter, witness, role, api }) => ({
           id,
-          isVoter: voter,
+          voter,
+          witness,
+          isAway: role === 'unknown',
           endpoint: id === self ? undefined : this.#endpointAt(api),
         }));
       },
@@ -134,22 +172,40 @@ export class PeerArchives implements Archives {
     const here = archives.filter(isHere);
     const lost = archives.filter((archive) => !isHere(archive));
     const elsewhere = lost.length > 0 ? await this.#heldByOthers() : new Set<string>();
+    if (this.isWitness) {
+      const isLost = (archive: ArchiveName): boolean => !isHere(archive) && !elsewhere.has(archive.digest);
+      return { here: archives.filter((archive) => !isLost(archive)), lost: archives.filter(isLost) };
+    }
     if (lost.some(({ digest }) => elsewhere.has(digest))) {
       throw new OrionError('BUSY', 'this peer is still copying service files; retry, or try another peer');
     }
     return { here, lost };
   }
 
-  /** Digests of the complete archives on the peers that respond. */
+  /** Digests of the complete archives on the peers that respond. Throws BUSY on a witness if none does. */
   async #heldByOthers(): Promise<ReadonlySet<string>> {
     const lists = await Promise.all(
-      this.#otherPeers().map((peer) => this.#others.listAt(peer).catch((): readonly ArchiveStatus[] => [])),
+      this.#otherPeers().map((peer) => this.#others.listAt(peer).catch(() => undefined)),
     );
-    return new Set(lists.flat().flatMap(({ digest, state }) => (state === 'complete' ? [digest] : [])));
+    if (this.isWitness && lists.every((list) => list === undefined))
+      throw new OrionError('BUSY', 'this peer is a witness, and reaches no peer that has files; retry');
+    return new Set(
+      lists
+        .flatMap((list) => list ?? [])
+        .flatMap(({ digest, state }) => (state === 'complete' ? [digest] : [])),
+    );
   }
 
-  readonly #otherPeers = (): readonly ApiEndpoint[] =>
-    this.#options.controlPlane.peerApis().slice(1).map(this.#endpointAt);
+  #workers(): readonly PeerView[] {
+    return this.#options.controlPlane.cluster().peers.filter(({ witness }) => witness !== true);
+  }
+
+  /** Witnesses come last: they would only relay the others. */
+  readonly #otherPeers = (): readonly ApiEndpoint[] => {
+    const workers = new Set(this.#workers().map(({ api }) => api));
+    const others = this.#options.controlPlane.peerApis().slice(1);
+    return others.toSorted((a, b) => Number(workers.has(b)) - Number(workers.has(a))).map(this.#endpointAt);
+  };
 
   readonly #endpointAt = (target: string): ApiEndpoint => ({ target, security: this.#options.security() });
 

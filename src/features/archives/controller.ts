@@ -4,9 +4,11 @@
 // K2. A learner may become a voter only after it has reported all archives that the leader has. So that no leader misses one,
 //     every peer restarts this check when the state refers to a new archive.
 // K3. The controller removes unused archives, and verifies every file periodically.
+// K4. A witness copies nothing. It removes an archive from its time as an ordinary peer once two others have it.
 
 import type { Clock } from '../../lib/clock.ts';
 import type { Log } from '../../lib/log.ts';
+import { storingPeers } from '../../model/scheduling/witness.ts';
 import { archivesOf } from '../../model/services/mounted-files.ts';
 import type { ArchiveName, ArchiveStatus } from '../../protocol/api/archives.ts';
 import type { ControlPlane } from '../../server/peer/control-plane.ts';
@@ -16,7 +18,7 @@ import type { PeerArchives } from './archives.ts';
 import { archiveLimits } from './limits.ts';
 
 export interface ArchiveControllerOptions {
-  readonly archives: Pick<PeerArchives, 'store' | 'names' | 'fetcher' | 'listAt'>;
+  readonly archives: Pick<PeerArchives, 'store' | 'names' | 'fetcher' | 'listAt' | 'isWitness'>;
   readonly controlPlane: Pick<ControlPlane, 'cluster' | 'controlTerm' | 'onChanges' | 'onReset'>;
   readonly clock: Clock;
   /** Raises or clears the alarm of this peer. */
@@ -38,6 +40,8 @@ export class ArchiveController {
   #reported: string | undefined;
   /** Incremented when the state refers to a new archive. */
   #edition = 0;
+  /** When a witness next asks the others for their archives. */
+  #handOverMs = Number.NEGATIVE_INFINITY;
   #isVerifying = false;
   #isAsking = false;
   #cancel: (() => void) | undefined;
@@ -75,6 +79,7 @@ export class ArchiveController {
     this.#cancel = clock.after(archiveLimits.archiveLookMs, () => this.#tick(), 'periodic');
     this.#copyMissing();
     void this.#askLearners();
+    void this.#handOver().catch((error: unknown) => this.#reportError(error));
     void archives.store.removeUnused().catch((error: unknown) => this.#reportError(error));
     void this.#verifyNext();
   }
@@ -83,7 +88,8 @@ export class ArchiveController {
   #copyMissing(): void {
     const { archives, clock, alarm } = this.#options;
     const nowMs = clock.monotonicMs();
-    const missing = [...archives.names.all().values()].filter(({ digest }) => !this.#holds(digest));
+    const wanted = archives.isWitness ? [] : [...archives.names.all().values()]; // K4
+    const missing = wanted.filter(({ digest }) => !this.#holds(digest));
     for (const archive of missing.slice(0, archiveLimits.archivesWaitingMax / 2)) {
       const triedMs = this.#tried.get(archive.digest) ?? Number.NEGATIVE_INFINITY;
       if (nowMs - triedMs < archiveLimits.archiveRetryMs || archives.fetcher.isFetching(archive.digest))
@@ -102,6 +108,24 @@ export class ArchiveController {
     }
     this.#lackingSinceMs ??= nowMs;
     if (nowMs - this.#lackingSinceMs >= archiveLimits.archiveAlarmMs) alarm(this.#trouble(missing));
+  }
+
+  /** K4. */
+  async #handOver(): Promise<void> {
+    const { archives, controlPlane, clock } = this.#options;
+    if (!archives.isWitness || clock.monotonicMs() < this.#handOverMs) return;
+    const own = archives.store.list();
+    if (own.length === 0) return;
+    this.#handOverMs = clock.monotonicMs() + archiveLimits.archiveRetryMs;
+    const others = storingPeers(controlPlane.cluster().peers);
+    const held = await Promise.all(others.map(({ api }) => this.#completeAt(api)));
+    for (const { digest } of own)
+      if (held.filter((digests) => digests.has(digest)).length >= 2) await archives.store.remove(digest);
+  }
+
+  async #completeAt(api: string): Promise<ReadonlySet<string>> {
+    const held = await this.#options.archives.listAt(api).catch((): readonly ArchiveStatus[] => []);
+    return new Set(held.flatMap(({ state, digest }) => (state === 'complete' ? [digest] : [])));
   }
 
   #trouble(missing: readonly ArchiveName[]): string {
@@ -133,13 +157,16 @@ export class ArchiveController {
     if (controlPlane.controlTerm() === undefined) return this.#confirm([]);
     this.#isAsking = true;
     const edition = this.#edition;
-    const needed = [...archives.names.all().keys()].filter((digest) => this.#holds(digest));
+    // A witness has none to compare with.
+    const needed = [...archives.names.all().keys()].filter(
+      (digest) => archives.isWitness || this.#holds(digest),
+    );
     const learners = controlPlane.cluster().peers.filter(({ voter }) => !voter);
     const ready = await Promise.all(
-      learners.map(async ({ api, storeId }): Promise<readonly string[]> => {
-        const held = await archives.listAt(api).catch((): readonly ArchiveStatus[] => []);
-        const complete = new Set(held.flatMap(({ state, digest }) => (state === 'complete' ? [digest] : [])));
-        return storeId !== null && needed.every((digest) => complete.has(digest)) ? [storeId] : [];
+      learners.map(async ({ api, storeId, witness }): Promise<readonly string[]> => {
+        const complete = await this.#completeAt(api);
+        const isReady = witness === true || needed.every((digest) => complete.has(digest));
+        return storeId !== null && isReady ? [storeId] : [];
       }),
     );
     this.#isAsking = false;

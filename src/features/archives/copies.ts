@@ -2,10 +2,13 @@
 //
 // C1. Once any peer has the whole archive, the peer that got the request makes each voter copy it, and counts the copies.
 // C2. Unresponsive peers cause no delay while the others are a majority.
+// C3. A witness holds nothing, and counts only in place of a voter that is away. So as many peers as a majority hold the archive
+//     while that many are there, and writes go on as long as there is a quorum.
 
 import type { Clock } from '../../lib/clock.ts';
 import type { ApiEndpoint } from '../../lib/endpoint.ts';
 import { messageOf } from '../../lib/errors.ts';
+import { storingPeers } from '../../model/scheduling/witness.ts';
 import type { ArchiveCopies, ArchiveName, ArchiveStatus } from '../../protocol/api/archives.ts';
 
 export interface CopiesOptions {
@@ -22,12 +25,24 @@ export interface CopiesOptions {
 
 interface CopyingPeer {
   readonly id: string;
-  readonly isVoter: boolean;
+  readonly voter: boolean;
+  readonly witness: true | undefined;
+  /** This peer has no connection to it. */
+  readonly isAway: boolean;
   readonly endpoint: ApiEndpoint | undefined;
 }
 
 /** Polling interval per peer. */
 const askAgainMs = 100;
+
+/** C3. */
+function copiesNeeded(members: readonly CopyingPeer[]): number {
+  const voters = members.filter(({ voter }) => voter);
+  const majority = Math.floor(voters.length / 2) + 1;
+  const witnesses = voters.filter(({ witness }) => witness).length;
+  const present = storingPeers(members).filter(({ isAway }) => !isAway).length;
+  return Math.max(1, majority - witnesses, Math.min(majority, present));
+}
 
 /** Resolves once a majority has the archive, once it is clear that no peer has it, or after `withinMs`. */
 export async function copyToMajority(
@@ -35,12 +50,12 @@ export async function copyToMajority(
   withinMs: number,
   { clock, members, ask }: CopiesOptions,
 ): Promise<ArchiveCopies> {
-  const peers = members();
-  const needed = Math.floor(peers.filter(({ isVoter }) => isVoter).length / 2) + 1;
+  const peers = members().filter(({ witness }) => !witness);
+  const storing = storingPeers(members());
   const found = new Map<string, ArchiveStatus>();
   const problems = new Map<string, string>();
   const holds = ({ id }: CopyingPeer): boolean => found.get(id)?.state === 'complete';
-  const copies = (): number => peers.filter((peer) => peer.isVoter && holds(peer)).length;
+  const copies = (): number => storing.filter(holds).length;
   await new Promise<void>((resolve) => {
     const over = new AbortController();
     const end = (): void => {
@@ -58,12 +73,13 @@ export async function copyToMajority(
           problems.set(peer.id, `${peer.id}: ${messageOf(error)}`);
         }
         const isNowhere = found.size === peers.length && !peers.some(holds);
-        if (copies() >= needed || isNowhere) return end();
+        if (copies() >= copiesNeeded(members()) || isNowhere) return end();
         await new Promise<void>((wake) => void clock.after(askAgainMs, wake));
       }
     };
     for (const peer of peers) void follow(peer);
   });
+  const needed = copiesNeeded(members());
   const isSilent = ({ id }: CopyingPeer): boolean => !found.has(id) && !problems.has(id);
   const silent = copies() < needed ? peers.filter(isSilent) : [];
   return {

@@ -15,6 +15,7 @@ export const archiveFeature = {
     const { peer, dataDir, onStop, clock, log } = host;
     const archives = await PeerArchives.open({
       directory: join(dataDir, 'archives'),
+      id: host.id,
       controlPlane: peer,
       http: nodeHttp,
       security: host.securityToPeers,

@@ -150,6 +150,11 @@ export class ArchiveStore {
     }
   }
 
+  /** Removes the archive even if the state refers to it. Throws BUSY. */
+  remove(digest: string): Promise<void> {
+    return this.#inTurn(digest, () => this.#remove(digest));
+  }
+
   #unused(unusedMs: number): readonly string[] {
     const { clock, isNamed } = this.#options;
     const untilMs = clock.monotonicMs() - unusedMs;

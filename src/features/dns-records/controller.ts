@@ -14,6 +14,7 @@ import { eventLimits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
 import { dnsSetting, type DnsZone, zoneOf } from '../../model/network/dns-zones.ts';
 import type { Event } from '../../model/objects.ts';
+import { workersOf } from '../../model/scheduling/witness.ts';
 import { clusterPrefixOf } from '../../model/uid.ts';
 import type { Controller } from '../../server/control/leader-loop.ts';
 import type { Ports } from '../../server/ports.ts';
@@ -140,7 +141,7 @@ export class DnsRecordController implements Controller {
   #maybeCheck(run: Run, zone: DnsZone, hosts: ReadonlySet<string>): void {
     if (!('options' in zone)) return;
     const { view, nowMs } = this.#options;
-    const addresses = addressesFor(zone.options.addresses, view.nodes.values());
+    const addresses = addressesFor(zone.options.addresses, workersOf(view.nodes.values()));
     const secret = zone.secret === undefined ? undefined : view.table('secret').get(zone.secret);
     const access = JSON.stringify([zone, secret?.metadata.resourceVersion]);
     const wanted = JSON.stringify([[...hosts].toSorted(), addresses]);

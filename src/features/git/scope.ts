@@ -3,6 +3,7 @@
 import { present } from '../../lib/assert.ts';
 import { isOrionError, messageOf, passingCodes } from '../../lib/errors.ts';
 import type { GitRemote } from '../../model/git-remote.ts';
+import { workersOf } from '../../model/scheduling/witness.ts';
 import { mayEntrust, trustHint } from '../../model/security/node-trust.ts';
 import type { GitFailure } from '../../protocol/agent/git.ts';
 import type { Archives } from '../../protocol/api/archives.ts';
@@ -32,7 +33,9 @@ export class InterruptedError extends GitError {}
 const isFailure = (result: { readonly kind: string }): result is GitFailure => result.kind === 'failed';
 
 const nodesWithGit = ({ peer, git }: GitHost): readonly string[] =>
-  [...peer.view.nodes.values()].map(({ metadata }) => metadata.name).filter((node) => git.canUse(node));
+  workersOf(peer.view.nodes.values())
+    .map(({ metadata }) => metadata.name)
+    .filter((node) => git.canUse(node));
 
 /** The nodes that may do `work`, the trusted ones first. */
 export function gitNodesOf(host: GitHost, work: GitWork): readonly string[] {

@@ -1,5 +1,6 @@
 // The metrics of nodes and their GPUs.
 
+import { isWitness } from '../../model/scheduling/witness.ts';
 import { isReserving } from '../../model/services/replica.ts';
 import type { NodeUsage } from '../../protocol/agent/usage.ts';
 import type { FleetUsage } from '../../server/dispatcher/usage.ts';
@@ -35,8 +36,8 @@ export function nodeMetrics(
     perNode('node_down', '1 if the node was declared down.', ({ status }) => status.state === 'down'),
     perNode(
       'node_schedulable',
-      '0 if the node is cordoned or drained.',
-      ({ spec }) => spec.schedulable !== false,
+      '0 if the node is cordoned, drained or a witness.',
+      ({ spec }) => spec.schedulable !== false && !isWitness({ spec }),
     ),
     perNode('node_cpu_capacity_cores', 'CPU capacity.', ({ status }) => status.capacity.cpu),
     perNode('node_cpu_reserved_cores', 'CPU reserved by replicas.', ({ status }) => status.allocated.cpu),

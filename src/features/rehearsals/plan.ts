@@ -6,6 +6,7 @@
 import type { AppMembers } from '../../model/apps.ts';
 import { agentSupports } from '../../model/capabilities.ts';
 import type { Service } from '../../model/objects.ts';
+import { workersOf } from '../../model/scheduling/witness.ts';
 import { holdersOf, type VolumeGroup } from '../../model/volumes/groups.ts';
 import { isAnchored } from '../../model/volumes/policy.ts';
 import { directoryObstacles } from '../apps/control/directories.ts';
@@ -111,7 +112,7 @@ function obstacleInApp(
   services: readonly Service[],
   { view }: VolumeFacts,
 ): string | undefined {
-  if (view.nodes.size < 2) return `there is no other node: ${addMachineHint}`;
+  if (workersOf(view.nodes.values()).length < 2) return `there is no other node: ${addMachineHint}`;
   if (!app.services.some(isOn)) return `it is stopped: run \`orion start app/${app.name}\``;
   if (services.length === 0)
     return 'none of its services can run in isolation, which needs containers without devices, or a single program';

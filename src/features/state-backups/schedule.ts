@@ -3,6 +3,7 @@
 import { hash128 } from '../../lib/hash.ts';
 import { type TableName, tableNames } from '../../model/kinds.ts';
 import type { Backup } from '../../model/objects.ts';
+import { storingPeers } from '../../model/scheduling/witness.ts';
 import { newestFirst } from '../../model/state-backups.ts';
 import type { ControlPlane } from '../../server/peer/control-plane.ts';
 import type { CommandOf } from '../../server/state/apply/validate.ts';
@@ -46,7 +47,8 @@ export function beginCommand(
 ): CommandOf<'stateBackup.begin'> {
   const { peers } = peer.cluster();
   // The second of two machines does not vote, but is the only other place.
-  const voters = peers.flatMap(({ id, voter }) => (voter || peers.length === 2 ? [id] : [])).toSorted();
+  const places = peers.length === 2 ? peers.filter(({ witness }) => !witness) : storingPeers(peers);
+  const voters = places.map(({ id }) => id).toSorted();
   const { view } = peer;
   const definitions = view.level >= 5 && { definitions: definitionsOf(view) };
   return {

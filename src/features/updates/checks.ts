@@ -5,6 +5,7 @@ import type { Clock } from '../../lib/clock.ts';
 import { groupBy } from '../../lib/group-by.ts';
 import { appNameOf } from '../../model/apps.ts';
 import type { Service } from '../../model/objects.ts';
+import { workersOf } from '../../model/scheduling/witness.ts';
 import { mayEntrust } from '../../model/security/node-trust.ts';
 import { parseImageName } from '../../model/services/image-name.ts';
 import { isLive } from '../../model/services/replica.ts';
@@ -136,7 +137,7 @@ export class RegistryChecks {
       .assignmentsOfService(metadata.name)
       .filter(isLive)
       .map((one) => one.spec.node);
-    const others = [...view.nodes.values()]
+    const others = workersOf(view.nodes.values())
       .filter(({ status }) => status.runtimes.includes('container'))
       .map((one) => one.metadata.name)
       .filter((node) => spec.container?.credentials === undefined || mayEntrust(view, node));

@@ -7,6 +7,7 @@
 import type { AppMembers } from '../../model/apps.ts';
 import { agentSupports } from '../../model/capabilities.ts';
 import type { Service } from '../../model/objects.ts';
+import { workersOf } from '../../model/scheduling/witness.ts';
 import { activeBindings } from '../../model/services/binding.ts';
 import { partsOfImage, activeUpdate } from '../../model/services/updates.ts';
 import type { VolumeId } from '../../model/services/volume-schema.ts';
@@ -76,7 +77,7 @@ export function trialNodes(facts: VolumeFacts, app: AppMembers): readonly string
       ? groups.filter((group) => group.node === node).length
       : Number(running.every(({ spec }) => spec.node !== node));
   const capability = triedServices(app, 'older').length === services.length ? 'level4' : 'level5';
-  return [...view.nodes.values()]
+  return workersOf(view.nodes.values())
     .filter((node) => agentSupports(node, capability) && node.status.runtimes.includes('container'))
     .filter(({ status }) => status.state === 'ready')
     .map(({ metadata }) => metadata.name)

@@ -6,6 +6,7 @@ import { OrionError } from '../../lib/errors.ts';
 import { agentSupports } from '../../model/capabilities.ts';
 import type { CommandBody } from '../../model/command.ts';
 import type { BackupTarget, Volume } from '../../model/objects.ts';
+import { workersOf } from '../../model/scheduling/witness.ts';
 import { mayEntrust } from '../../model/security/node-trust.ts';
 import { backupUse } from '../../model/security/secret-uses.ts';
 import { newestFirst, storedCopies } from '../../model/state-backups.ts';
@@ -379,4 +380,4 @@ export class BackupTargets {
 }
 
 const namesOfNodes = (view: RepositoryFacts['view']): readonly string[] =>
-  Array.from(view.nodes.values(), ({ metadata }) => metadata.name);
+  workersOf(view.nodes.values()).map(({ metadata }) => metadata.name);

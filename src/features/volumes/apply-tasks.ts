@@ -5,6 +5,7 @@ import type { ApplyResult } from '../../model/command.ts';
 import { blockingHold } from '../../model/holds/admission.ts';
 import type { Volume } from '../../model/objects.ts';
 import type { Reason } from '../../model/refusals/reason.ts';
+import { isWitness } from '../../model/scheduling/witness.ts';
 import type { ScheduledKind } from '../../model/volumes/backups.ts';
 import { groupOf, groupsOf, holdersOf } from '../../model/volumes/groups.ts';
 import { policyOf } from '../../model/volumes/policy.ts';
@@ -58,6 +59,7 @@ export function startTasks(
 function obstacleOnNode(overlay: Overlay, name: string): Reason | undefined {
   const node = overlay.get('node', name);
   if (node === undefined || node.status.state === 'down') return ['task-node-down', name];
+  if (isWitness(node)) return ['node-is-witness', name];
   return agentSupports(node, 'level3') ? undefined : ['agent-too-old', name];
 }
 

@@ -5,6 +5,7 @@ import { agentSupports } from '../../model/capabilities.ts';
 import { dataLevel } from '../../model/data-facts.ts';
 import { firstLevel } from '../../model/level.ts';
 import { nameSchema } from '../../model/name-schema.ts';
+import { workersOf } from '../../model/scheduling/witness.ts';
 import type { Former } from '../../model/volumes/conversion-schema.ts';
 import { recognitionLevel } from '../../model/volumes/conversion.ts';
 import { surveyOriginals } from '../../protocol/agent/survey.ts';
@@ -87,14 +88,13 @@ export const conversionRoutes = ({ agents, states, spareBytesOf }: ConversionPar
       // An agent reconnects after each election.
       if (found === undefined) throw new OrionError('BUSY', `The agent of ${name} has not responded.`);
       const { findings, isMeasuring, spareBytes, leftovers, recognised } = found;
-      const others = [...view.nodes.values()].flatMap(({ metadata }) =>
-        metadata.name === name ? [] : (spareBytesOf(metadata.name) ?? []),
+      const otherNodes = workersOf(view.nodes.values()).flatMap(({ metadata }) =>
+        metadata.name === name ? [] : metadata.name,
       );
+      const others = otherNodes.flatMap((other) => spareBytesOf(other) ?? []);
       const holder = others.length > 0 && { holderBytes: Math.max(...others) };
       const disks = states.current.get(name)?.space?.map(({ disk, spareBytes: own }) => {
-        const spare = [...states.current.keys()].flatMap((other) =>
-          other === name ? [] : (spareBytesOn(disk, other, states) ?? []),
-        );
+        const spare = otherNodes.flatMap((other) => spareBytesOn(disk, other, states) ?? []);
         return { disk, spareBytes: own, holderBytes: spare.length > 0 ? Math.max(...spare) : undefined };
       });
       return sendJson(reply, 200, {

@@ -191,6 +191,15 @@ export const coreRefusals = {
     const force = level < 4 ? '' : ` \`orion node remove ${name} --force\` throws it out now.`;
     return `The node "${name}" is ${state}, and only one that is down can be deleted: ${drain}stop its agent.${force}`;
   },
+  'node-is-witness': (name: string) => `"${name}" is a witness, and only votes: choose another node.`,
+  'witness-without-peer': (name: string) =>
+    `"${name}" has no peer, so it cannot vote: uninstall it, and join it with \`orion cluster invite --witness\`.`,
+  'witness-last-node': (name: string) =>
+    `"${name}" is the last node that can run apps: add another one first.`,
+  'witness-needed-for-copy': (name: string, volume: string, needed: number, left: number) =>
+    `The volume "${volume}" and its copies need ${needed} machines, and without "${name}" there would be ${left}: add a machine, or lower its \`copies\`.`,
+  'witness-has-data': (name: string, service: string) =>
+    `The service "${service}" has data on "${name}" that no drain moves: see \`orion why ${service}\`, and put the data into a volume, or run \`orion unbind ${service}\` to leave it behind.`,
 
   // Settings and secrets.
   'secret-name-reserved': () => 'That is not the name of a secret.',
@@ -228,6 +237,8 @@ export const coreRefusals = {
   'invitation-used': () => `This invitation was used: ${inviteHint}.`,
   'invitation-for-agent': () =>
     'This invitation is for an agent alone: `orion cluster invite` makes one for a peer.',
+  'invitation-for-witness': () =>
+    'This invitation is for a witness, which needs a peer and an agent of one name.',
   'cluster-not-locking': (role: string, name: string) =>
     `This cluster is not being locked: the ${role} "${name}" joins with \`orion cluster join\`.`,
   'machine-key-unknown': (role: string, name: string) =>

@@ -20,6 +20,7 @@ import { isolationProblemOf, obstacleToIsolation } from './isolation.ts';
 import { diskProblem, isSchedulable } from './node.ts';
 import { isUnreported, requiredPaths, unmetPaths, unmetPathText } from './paths.ts';
 import { hasAllLabels, missingLabels, unmetTerms } from './placement.ts';
+import { isWitness } from './witness.ts';
 
 /** The free capacity of a node. May be negative: a returning node can have more assigned than it offers. */
 export interface FreeCapacity {
@@ -63,6 +64,13 @@ const isReady: FitFilter = {
   check: (_service, node) => node.status.state === 'ready',
   explain: (count) => `${count} node(s) are not ready`,
   detail: (_service, node) => `is ${node.status.state}`,
+};
+const isWorker: FitFilter = {
+  name: 'witness',
+  concerns: (_service, node) => isWitness(node),
+  check: (_service, node) => !isWitness(node),
+  explain: (count) => (count === 1 ? '1 node is a witness' : `${count} nodes are witnesses`),
+  detail: (_service, node) => (isWitness(node) ? 'only votes' : 'is no witness'),
 };
 const takesReplicas: FitFilter = {
   name: 'usable',
@@ -311,6 +319,7 @@ const isApart: FitFilter = {
 
 /** Whether the labels of `node` permit an existing replica to stay. */
 export const meetsPlacement = (spec: ServiceSpec, node: Node): boolean =>
+  !isWitness(node) &&
   hasAllLabels(spec.placement, node.metadata.labels) &&
   unmetTerms(spec.placement, node.metadata.labels).length === 0;
 
@@ -351,6 +360,7 @@ const canBeTold: FitFilter = {
 
 /** In order of relevance to the user: the first that fails is the reported reason. */
 const fitFilters: readonly FitFilter[] = [
+  isWorker,
   isReady,
   takesReplicas,
   runsJobs,

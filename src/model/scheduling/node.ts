@@ -2,6 +2,7 @@
 
 import type { Condition } from '../metadata.ts';
 import type { Node, NodeState, Service } from '../objects.ts';
+import { isWitness, workersOf } from './witness.ts';
 
 /** The node condition that reports the progress of a drain. */
 export const drainedType = 'Drained';
@@ -44,6 +45,7 @@ export const runningOriginals = ({ status }: Node): string | undefined =>
  * runs on nodes that take no others.
  */
 export const isSchedulable = (node: Node, service: Candidate): boolean =>
+  !isWitness(node) &&
   node.status.leaving !== true &&
   (node.spec.schedulable !== false || service.spec.everyNode === true || mayResume(node, service));
 
@@ -67,6 +69,9 @@ export function shownNodeState({ spec, status }: Node): ShownNodeState {
   return spec.schedulable === false ? 'cordoned' : 'ready';
 }
 
+/** Whether the node is up, and takes new work. */
+export const isOpenNode = (node: Node): boolean => !isWitness(node) && shownNodeState(node) === 'ready';
+
 /** True while there are no nodes, because the first may have one. */
 export const mayHaveEngine = (nodes: readonly Node[]): boolean =>
-  nodes.length === 0 || nodes.some(({ status }) => status.runtimes.includes('container'));
+  nodes.length === 0 || workersOf(nodes).some(({ status }) => status.runtimes.includes('container'));

@@ -89,6 +89,8 @@ export interface CredentialRow extends IssuedCertificate {
   readonly isWaiting?: true;
   /** An agent that joined alone under the name of a peer. Its machine need not be that peer's. */
   readonly isNamesake?: true;
+  /** A peer that was invited as a witness, so its node is created as one. */
+  readonly isWitness?: true;
 }
 
 export interface JoiningPeer {
@@ -108,6 +110,8 @@ export interface InviteRow {
   /** SHA-256 of its secret, in hex. */
   readonly id: string;
   readonly role: MachineRole;
+  /** Its machine joins as a witness. */
+  readonly isWitness?: true;
   /** RFC 3339. */
   readonly expires: string;
   /** Keys of the machines that joined with it. They may retry if they got no response. */
@@ -148,7 +152,7 @@ export type JoinedMachine = Omit<CredentialRow, 'kind' | 'since'> & {
   readonly replaces?: string | undefined;
 };
 
-export type NewInvite = Pick<InviteRow, 'id' | 'role'> & {
+export type NewInvite = Pick<InviteRow, 'id' | 'role' | 'isWitness'> & {
   /** How long it is valid. */
   readonly seconds: number;
 };

@@ -22,6 +22,7 @@
 
 import { agentSupports } from '../capabilities.ts';
 import type { Node, Volume } from '../objects.ts';
+import { obstacleInWitness } from '../scheduling/witness.ts';
 import { isExpendable } from './policy.ts';
 
 export const mirrorLimits = {
@@ -63,7 +64,11 @@ export const canWriteThrough = (node: Node, level: number): boolean =>
   node.status.sync?.weakness === undefined;
 
 /** Why the node can be neither the owner nor the mirror of a synchronous volume. */
-export function obstacleToSync({ metadata: { name }, status: { sync } }: Node): string | undefined {
+export function obstacleToSync(node: Node): string | undefined {
+  const { sync } = node.status;
   const problem = sync === undefined ? 'its agent is too old; upgrade it' : sync.problem;
-  return problem && `${name} cannot have synchronous volumes: ${problem}`;
+  return (
+    obstacleInWitness(node) ??
+    (problem && `${node.metadata.name} cannot have synchronous volumes: ${problem}`)
+  );
 }

@@ -24,6 +24,7 @@ import {
 } from '../scheduling/app.ts';
 import { freeCapacityOf } from '../scheduling/fit.ts';
 import { shownNodeState } from '../scheduling/node.ts';
+import { isWitness, obstacleInWitness } from '../scheduling/witness.ts';
 import { activeBindings, dataMountsOf } from '../services/binding.ts';
 import { isHeld, isReserving } from '../services/replica.ts';
 import { activeUpdate } from '../services/updates.ts';
@@ -151,6 +152,7 @@ export const isAlive = (name: string | undefined, rows: OperationRows): boolean 
 export function obstacleOnNode(name: string, rows: OperationRows): string | undefined {
   const node = rows.get('node', name);
   if (node === undefined) return `there is no node "${name}"`;
+  if (isWitness(node)) return obstacleInWitness(node);
   if (node.status.state !== 'ready') return `${name} is ${node.status.state}`;
   if (placeProblem(node) !== undefined)
     return `${name} has no working disk for volumes: see \`orion describe node ${name}\``;

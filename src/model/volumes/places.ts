@@ -6,6 +6,7 @@
 
 import { agentSupports } from '../capabilities.ts';
 import type { Node, Volume } from '../objects.ts';
+import { workersOf } from '../scheduling/witness.ts';
 import type { Place, RecordedPlace } from './place-schema.ts';
 
 export const defaultPlace = 'default';
@@ -59,7 +60,7 @@ export function obstacleInDisks(node: Node | undefined, disks: readonly string[]
 
 /** For volumes that lack a holder: what another node lacks in named disks. */
 export const holderDiskHint = (volumes: readonly Volume[], nodes: Iterable<Node>): string | undefined =>
-  [...nodes]
+  workersOf(nodes)
     .filter(({ metadata, status }) => status.state === 'ready' && metadata.name !== volumes[0]?.status.node)
     .map((node) => obstacleInDisks(node, disksOf(volumes)))
     .find((obstacle) => obstacle !== undefined);

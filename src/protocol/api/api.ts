@@ -235,6 +235,7 @@ const peerViewSchema = z.strictObject({
   raft: z.string(),
   role: z.enum(['leader', 'follower', 'candidate', 'learner', 'unknown']),
   voter: z.boolean(),
+  witness: z.literal(true).exactOptional().describe('its machine only votes'),
   match: z.int().min(0).nullable().describe("leader only: how far its log is known to equal the leader's"),
   replication: z
     .enum(['probe', 'replicate', 'snapshot'])

@@ -96,9 +96,15 @@ export const renewResponseSchema = z.strictObject({
 export type RenewResponse = z.infer<typeof renewResponseSchema>;
 
 /** `POST /api/invites`. */
-export const inviteBodySchema = z.strictObject({
-  role: roleSchema.default('peer').describe('peer: a machine with peer and agent'),
-});
+export const inviteBodySchema = z
+  .strictObject({
+    role: roleSchema.default('peer').describe('peer: a machine with peer and agent'),
+    witness: z.boolean().default(false).describe('the machine only votes; needs the role peer'),
+  })
+  .refine(({ role, witness }) => role === 'peer' || !witness, {
+    path: ['witness'],
+    message: 'a witness needs a peer',
+  });
 
 export const inviteResponseSchema = z.strictObject({
   token: z.string().describe('for orion cluster join; it is valid once'),

@@ -96,7 +96,7 @@ interface TunnelSource {
 /** Admits machines (security/registrar.ts). */
 export interface Registrar {
   status(): SecurityResponse;
-  invite(role: MachineRole, origin: Origin): Promise<InviteResponse>;
+  invite(role: MachineRole, origin: Origin, isWitness?: boolean): Promise<InviteResponse>;
   join(body: JoinBody, origin: Origin): Promise<JoinResponse>;
   /** Renews the certificate of the machine at the other end of `socket`. */
   renew(

@@ -26,6 +26,7 @@ import { limits } from '../../lib/limits.ts';
 import { asService, jobNameOf, serviceNameOf } from '../../model/jobs/jobs.ts';
 import type { Node } from '../../model/objects.ts';
 import { leadOf } from '../../model/scheduling/app.ts';
+import { isWitness } from '../../model/scheduling/witness.ts';
 import { isReserving, priorityOf } from '../../model/services/replica.ts';
 import { sharersOf, stoppedFor } from '../../model/volumes/operations.ts';
 import { Privileges } from '../state/privileged.ts';
@@ -126,7 +127,9 @@ const amountOf = ({ node, service: { spec } }: Claim): object => [
 /** Whether its replicas may have to leave it, or no longer have to. */
 function mayMoveReplicas(before: Node, after: Node): boolean {
   const isDrainNew = (before.spec.drain === undefined) !== (after.spec.drain === undefined);
-  return isDrainNew || before.metadata.labels !== after.metadata.labels;
+  return (
+    isDrainNew || isWitness(before) !== isWitness(after) || before.metadata.labels !== after.metadata.labels
+  );
 }
 
 /** K10: attempts that are planned but not yet applied also reserve capacity. */

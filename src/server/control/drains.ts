@@ -6,6 +6,7 @@
 // D2. After the deadline the remaining replicas are asked to stop, in one entry. Those that an update has restarted follow when it has ended.
 // D3. The Drained condition is written only when its content changes: a waiting drain writes nothing.
 // D4. A drain is `Blocked` if it needs a user or its deadline, and `Waiting` if only holds and programs that run once have yet to end.
+// D5. A node that is to become a witness waits for the successor of every copy and mirror, whatever the deadline.
 
 import type { ConditionUpdate } from '../../model/conditions.ts';
 import { type Action, blockingHold } from '../../model/holds/admission.ts';
@@ -20,6 +21,7 @@ import { isLive, isReserving, isTrial } from '../../model/services/replica.ts';
 import { hasFailed } from '../../model/services/rollout.ts';
 import { isFailedTrial, trialFailure } from '../../model/services/trials.ts';
 import { usersAsApp, usersOf } from '../../model/volumes/operations.ts';
+import { hasRoleIn } from '../state/apply/witness.ts';
 import { lastGoodOf } from '../state/last-good.ts';
 import { rowsOf } from '../state/rows.ts';
 import type { View } from '../state/view.ts';
@@ -64,7 +66,12 @@ export function stepOfDrain(node: Node, draining: Draining): DrainCommand | unde
   if (isOver && left.some(isDue)) {
     return { kind: 'node.evict', node: name, cause: 'deadline' }; // D2
   }
-  const condition = conditionOf(left, isOver ? [] : evacuation.copiesToHandOver(node, view), node, draining);
+  const copies = (): readonly string[] => {
+    if (drain.forWitness !== true) return isOver ? [] : evacuation.copiesToHandOver(node, view);
+    const held = [...view.table('volume').values()].filter((volume) => hasRoleIn(volume, name)); // D5
+    return held.map(({ metadata }) => metadata.name);
+  };
+  const condition = conditionOf(left, copies(), node, draining);
   const existing = node.status.conditions.find(({ type }) => type === drainedType);
   if (existing?.status === condition.status && existing.message === condition.message) return undefined; // D3
   return { kind: 'node.drained', node: name, resourceVersion, condition };

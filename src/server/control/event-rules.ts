@@ -9,6 +9,7 @@ import { orderedType } from '../../model/network/acme-options.ts';
 import type { Assignment, Certificate, Event, Job, Node, Run, Service } from '../../model/objects.ts';
 import { shownNodeState } from '../../model/scheduling/node.ts';
 import { type SpreadReason, spreadType } from '../../model/scheduling/spread.ts';
+import { isWitness } from '../../model/scheduling/witness.ts';
 import { isUnreachable } from '../../model/services/early-failover.ts';
 import { isRevert, progressingType } from '../../model/services/progress.ts';
 import { isLive } from '../../model/services/replica.ts';
@@ -241,6 +242,10 @@ function ofProxy(before: Node, after: Node): readonly EventSpec[] {
 function ofMaintenance(before: Node, after: Node): readonly EventSpec[] {
   const subject = about(after, 'node');
   const state = shownNodeState(after);
+  if (isWitness(before) !== isWitness(after))
+    return [
+      normal(subject, 'RoleChanged', isWitness(after) ? 'it is a witness' : 'it is no longer a witness'),
+    ];
   if (shownNodeState(before) === state) return [];
   switch (state) {
     case 'leaving':

@@ -28,6 +28,7 @@ export interface ClusterFacts {
   readonly addresses: AddressBook;
   readonly log: Pick<LogStore, 'base' | 'stats'>;
   readonly alarms: ClusterView['alarms'];
+  readonly isWitness: (peer: PeerId) => boolean;
   readonly nowMs: number;
   /** A voter counts as present if it sent a message within this time, in milliseconds. */
   readonly presentMs: number;
@@ -84,6 +85,7 @@ function memberView(facts: ClusterFacts, status: RaftStatus, member: Member): Pe
     raft,
     role: isLearner ? 'learner' : roleOf(status, member.storeId, isSelf, link !== undefined),
     voter: !isLearner,
+    ...(facts.isWitness(member.peerId) && { witness: true }),
     match: leads ? (isSelf ? status.durable : (status.progress.get(member.storeId)?.match ?? 0)) : null,
     replication: leads && !isSelf ? (status.progress.get(member.storeId)?.kind ?? null) : null,
     lastContactMs: isSelf ? 0 : hears ? since(links.lastHeardMs(member.storeId), nowMs) : null,

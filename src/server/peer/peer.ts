@@ -11,6 +11,7 @@ import { assert, unreachable } from '../../lib/assert.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import { type Command, type CommandBody, commandSchemaVersion, type Origin } from '../../model/command.ts';
+import { isWitnessNamed } from '../../model/scheduling/witness.ts';
 import { levelOf } from '../../model/spec-level.ts';
 import type { MemberRequest, MembersResponse, TransferResponse } from '../../protocol/api/api.ts';
 import type { LeaderStats } from '../../protocol/api/watch.ts';
@@ -294,6 +295,7 @@ export class Peer implements ControlPlane {
           clock.wallMs(),
         ),
       ],
+      isWitness: (id) => isWitnessNamed(this.#state, id),
       nowMs: clock.monotonicMs(),
       presentMs: raftConfig.electionMaxMs,
     });

@@ -127,9 +127,10 @@ export class Registrar {
     return { generation: current.generation, publicKey: current.keys.box.publicKey };
   }
 
-  async invite(role: MachineRole, origin: Origin): Promise<InviteResponse> {
+  async invite(role: MachineRole, origin: Origin, isWitness = false): Promise<InviteResponse> {
     const invitation = this.#newInvitation(role, this.#signer());
-    await this.#propose({ kind: 'invite.create', invite: inviteOf(invitation) }, origin);
+    const invite = { ...inviteOf(invitation), ...(isWitness && { isWitness }) };
+    await this.#propose({ kind: 'invite.create', invite }, origin);
     const expiresMs = this.#options.wallMs() + limits.inviteSeconds * 1_000;
     return { token: encodeInvitation(invitation), expires: new Date(expiresMs).toISOString() };
   }

@@ -90,6 +90,7 @@ export const coreRoles: CommandRoles<Exclude<CommandBody, FeatureCommand>> = {
   'node.drain': 'admin',
   'node.label': 'admin',
   'node.trust': 'admin',
+  'node.witness': 'admin',
   'leadership.moved': 'admin',
   'invite.create': 'admin',
   'security.lock': 'admin',

@@ -6,6 +6,7 @@ import type { Assignment, Node, Service } from '../../model/objects.ts';
 import { askedOf } from '../../model/scheduling/every-node.ts';
 import { allocated } from '../../model/scheduling/fit.ts';
 import { nodesFor } from '../../model/scheduling/node-indexes.ts';
+import { isWitness } from '../../model/scheduling/witness.ts';
 import { stoppedReason } from '../../model/services/progress.ts';
 import { isCompleted, isLive, isReady } from '../../model/services/replica.ts';
 import { isAsleep, sleepingReason, sleepText } from '../../model/services/sleep.ts';
@@ -134,6 +135,7 @@ function available({
 export const isSameForServices = (before: Node | undefined, after: Node | undefined): boolean =>
   before?.status.state === after?.status.state &&
   before?.status.leaving === after?.status.leaving &&
+  isWitness(before) === isWitness(after) &&
   same(before?.metadata.labels, after?.metadata.labels);
 
 export function withNodeStatus(node: Node, assignments: readonly Assignment[]): Node {

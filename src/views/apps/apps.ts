@@ -4,6 +4,7 @@ import { groupBy } from '../../lib/group-by.ts';
 import { appNameOf } from '../../model/apps.ts';
 import { asService } from '../../model/jobs/jobs.ts';
 import type { Service, Volume } from '../../model/objects.ts';
+import { workersOf } from '../../model/scheduling/witness.ts';
 import { activeBindings } from '../../model/services/binding.ts';
 import { isHeldByUpdate } from '../../model/services/updates.ts';
 import { volumeNamesOf } from '../../model/services/volumes.ts';
@@ -100,7 +101,9 @@ function protectionOf(services: readonly Service[], world: World): Span {
   const isMirrored = losslessTargetOf(volumes) !== undefined;
   const copied = isCopied ? 'copied' : 'no copy';
   const text = `${isMirrored ? 'mirrored' : copied}, ${backup}`;
-  const isAlone = world.nodes.size === 1 && volumes.every(({ status }) => status.warnings === undefined);
+  const isAlone =
+    workersOf(world.nodes.values()).length === 1 &&
+    volumes.every(({ status }) => status.warnings === undefined);
   if (!isCopied && !isMirrored && !isAlone) return span(text, 'warn');
   if (volumes.some(({ status }) => status.warnings !== undefined)) return span(`${text}, at risk`, 'warn');
   return span(text, backup === 'backed up' ? 'good' : 'plain');

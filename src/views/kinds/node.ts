@@ -1,7 +1,7 @@
 // The view of nodes: their capacity, reservations and actual usage.
 
 import type { Assignment, Node } from '../../model/objects.ts';
-import { blockedPorts, diskProblem, runningOriginals, shownNodeState } from '../../model/scheduling/node.ts';
+import { blockedPorts, diskProblem, runningOriginals } from '../../model/scheduling/node.ts';
 import { shownState, isReserving } from '../../model/services/replica.ts';
 import { runtimesText } from '../../model/services/runtime-versions.ts';
 import { placeHint, placeNamesOf, placeOf, placeProblem } from '../../model/volumes/places.ts';
@@ -37,7 +37,12 @@ export const nodeView: KindView<Node> = {
   empty: 'no nodes: orion agent start',
   columns: [
     nameColumn,
-    { title: 'STATE', cell: shownNodeState, tone: (one) => nodeSpan(one).tone, ui: { rigid: true } },
+    {
+      title: 'STATE',
+      cell: (one) => nodeSpan(one).text,
+      tone: (one) => nodeSpan(one).tone,
+      ui: { rigid: true },
+    },
     {
       title: 'REPL',
       ui: { cell: (one, context) => String(replicaCount(one, context)), sort: replicaCount, align: 'right' },

@@ -22,7 +22,7 @@ export const peerView: KindView<PeerView> = {
   columns: [
     { title: 'PEER', cell: (peer) => peer.id, ui: { max: 24 } },
     { title: 'ROLE', cell: (peer) => peer.role, tone: (peer) => roleSpan(peer).tone },
-    { title: 'VOTER', cell: (peer) => (peer.voter ? 'yes' : 'no') },
+    { title: 'VOTER', cell: (peer) => voteText(peer) },
     { title: 'API', cell: (peer) => peer.api, leaves: 1, ui: { from: 120 } },
     { title: 'RAFT', cell: (peer) => peer.raft, leaves: 6, ui: { from: 150 } },
     {
@@ -106,6 +106,9 @@ export function absenceOf({ role, voter, lastContactMs }: PeerView): string | un
   return voter && role === 'unknown' ? 'not connected' : undefined;
 }
 
+const voteText = ({ voter, witness }: PeerView): string =>
+  `${voter ? 'yes' : 'no'}${witness ? ' (witness)' : ''}`;
+
 const statText = (value: number | null): string => (value === null ? '-' : grouped(value));
 
 const sizeText = (bytes: number | null | undefined): string =>
@@ -141,7 +144,7 @@ function peerFacts(peer: PeerView, { cluster }: KindContext): readonly Fact[] {
   const contact = peer.lastContactMs === null ? '' : `${Math.round(peer.lastContactMs)} ms ago${observer}`;
   return [
     { title: 'Role', value: peer.role, tone: roleSpan(peer).tone },
-    { title: 'Votes', value: peer.voter ? 'yes' : 'no' },
+    { title: 'Votes', value: voteText(peer) },
     { title: 'API', value: peer.api },
     { title: 'Raft', value: peer.raft },
     { title: 'Version', value: peer.version ?? 'unknown' },

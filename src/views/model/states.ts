@@ -2,6 +2,7 @@
 
 import type { Node } from '../../model/objects.ts';
 import { shownNodeState } from '../../model/scheduling/node.ts';
+import { isWitness } from '../../model/scheduling/witness.ts';
 import type { Span, Tone } from './cells.ts';
 
 export const stateTones = {
@@ -48,4 +49,7 @@ export type State = keyof typeof stateTones;
 
 export const stateSpan = (state: State): Span => ({ text: state, tone: stateTones[state] });
 
-export const nodeSpan = (node: Node): Span => stateSpan(shownNodeState(node));
+export function nodeSpan(node: Node): Span {
+  const state = stateSpan(shownNodeState(node));
+  return isWitness(node) ? { ...state, text: `${state.text} (witness)` } : state;
+}

@@ -1,12 +1,14 @@
 // `orion cert status|rotate` and `orion cluster invite`: certificates of a secure cluster, and join tokens.
 
 import { Option } from 'clipanion';
+import { OrionError } from '../../../lib/errors.ts';
 import type { SecurityResponse } from '../../../protocol/api/machines.ts';
 import { prepareInstaller } from '../../install/install-line.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
 import { type Column, renderTable, type TableStyle } from '../../output/table.ts';
 import { listViews } from '../inspect/kind-command.ts';
+import { onceLevelRises } from '../services/rising-level.ts';
 
 type Machine = SecurityResponse['machines'][number];
 
@@ -89,17 +91,28 @@ export class ClusterInviteCommand extends OutputCommand {
       ['Invite a machine that runs a peer', '$0 cluster invite'],
       ['Invite a machine that has no orion yet', '$0 cluster invite --install'],
       ['Invite a machine that only runs services', '$0 cluster invite --agent'],
+      ['Invite a small third machine that only votes', '$0 cluster invite --witness'],
     ] as [string, string][],
   };
 
   isForAgent = Option.Boolean('--agent', false, { description: 'The machine runs no peer' });
+  witness = Option.Boolean('--witness', false, {
+    description: 'The machine only votes: it gets no apps or data, and needs no container engine',
+  });
   install = Option.Boolean('--install', false, {
     description: 'Print a line that also downloads orion from a peer; it needs sh and curl',
   });
 
   protected override async run(): Promise<void> {
+    if (this.witness && this.isForAgent)
+      throw new OrionError(
+        'USAGE',
+        'a witness votes, and an agent alone does not: leave --agent or --witness out',
+      );
     const client = this.client();
-    const response = await client.invite({ role: this.isForAgent ? 'agent' : 'peer' });
+    const response = this.witness
+      ? await onceLevelRises(client, () => client.invite({ role: 'peer', witness: true }))
+      : await client.invite({ role: this.isForAgent ? 'agent' : 'peer' });
     if (this.install) {
       const { command, architectures } = await prepareInstaller(client, this.context.programs.mainFile);
       const line = `${command} ${response.token}`;

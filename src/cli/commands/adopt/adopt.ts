@@ -10,6 +10,7 @@ import type { OrionClient } from '../../../client/index.ts';
 import { validName } from '../../../importing/compose/translate/names.ts';
 import { editsOf } from '../../../importing/draft.ts';
 import { isOrionError, messageOf, OrionError } from '../../../lib/errors.ts';
+import { workersOf } from '../../../model/scheduling/witness.ts';
 import { engineSocket } from '../../../platform/engine/engine-socket.ts';
 import { Engine } from '../../../platform/engine/engine.ts';
 import { printable } from '../../../views/text.ts';
@@ -142,7 +143,7 @@ export class AdoptCommand extends ImportingCommand {
         client.cluster(),
       ]);
       const hasVote = peers.some(({ id, voter }) => voter && id === localNode);
-      const isReplaceable = nodes.length > 1 && (!hasVote || cluster.data?.keepsQuorum === true);
+      const isReplaceable = workersOf(nodes).length > 1 && (!hasVote || cluster.data?.keepsQuorum === true);
       if (this.dryRun) return { cluster, localNode, isReplaceable };
       if (localNode === undefined)
         throw new OrionError(

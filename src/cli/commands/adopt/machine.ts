@@ -7,7 +7,7 @@ import { hostsIn, keptPortsOf } from '../../../model/network/hosts.ts';
 import { hostsSetting } from '../../../model/network/setting-names.ts';
 import type { Node } from '../../../model/objects.ts';
 import { missingDevices } from '../../../model/scheduling/devices.ts';
-import { shownNodeState } from '../../../model/scheduling/node.ts';
+import { isOpenNode } from '../../../model/scheduling/node.ts';
 import { conversionLimits, type Finding } from '../../../model/volumes/conversion-schema.ts';
 import { readDiskSpace } from '../../../platform/fs/disk-space.ts';
 import { fileSystemOf, isNetwork, readMountTable } from '../../../platform/fs/mount-table.ts';
@@ -80,9 +80,7 @@ async function readOthers(
       },
     };
   };
-  return Promise.all(
-    items.filter((one) => one.metadata.name !== localNode && shownNodeState(one) === 'ready').map(read),
-  );
+  return Promise.all(items.filter((one) => one.metadata.name !== localNode && isOpenNode(one)).map(read));
 }
 
 /** The findings by path. Undefined if the node cannot be asked, as by a user who is no admin. */

@@ -5,6 +5,7 @@ import type { Alert } from '../../../features/alerts/schema.ts';
 import { unreachable } from '../../../lib/assert.ts';
 import { isOrionError } from '../../../lib/errors.ts';
 import type { Node } from '../../../model/objects.ts';
+import { workersOf } from '../../../model/scheduling/witness.ts';
 import { secondMachineHint, thirdMachineHint } from '../../../model/small-cluster.ts';
 import { sheetCommand } from '../../../model/volumes/recovery-sheet.ts';
 import type { ClusterView } from '../../../protocol/api/api.ts';
@@ -74,7 +75,7 @@ function renderSize({ peers, leader, level }: ClusterView, nodes: readonly Node[
   const isComplete =
     leader !== null && nodes.length === peers.length && nodes.every(({ status }) => status.state === 'ready');
   if (!isComplete || (level?.active ?? 1) < 5) return '';
-  if (nodes.length === 1) return `one machine: ${secondMachineHint}\n`;
+  if (workersOf(nodes).length === 1) return `one machine: ${secondMachineHint}\n`;
   const voters = peers
     .filter(({ voter }) => voter)
     .map(({ id }) => id)

@@ -2,6 +2,7 @@
 
 import { OrionError } from '../../../lib/errors.ts';
 import { blockedReason, drainedType, partsOfDrain } from '../../../model/scheduling/node.ts';
+import { isWitness } from '../../../model/scheduling/witness.ts';
 import { observe, type ObjectSource } from '../inspect/observe.ts';
 import type { LeavingVolumes } from './drain-volumes.ts';
 
@@ -42,7 +43,7 @@ export async function followDrain(
     })) {
       const node = objects.get('Node', name);
       if (node === undefined) throw new OrionError('NOT_FOUND', `node/${name} is gone`);
-      if (node.spec.drain === undefined) return 'cancelled';
+      if (node.spec.drain === undefined) return isWitness(node) ? 'drained' : 'cancelled';
       const drained = node.status.conditions.find(({ type }) => type === drainedType);
       if (drained === undefined) continue;
       if (drained.message !== reported) {

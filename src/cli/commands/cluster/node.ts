@@ -1,8 +1,10 @@
 // `orion node …`: maintenance of one node.
 
 import { Option } from 'clipanion';
+import type { OrionClient } from '../../../client/index.ts';
 import { parseDuration } from '../../../lib/duration.ts';
 import type { Node, Service } from '../../../model/objects.ts';
+import { isWitness } from '../../../model/scheduling/witness.ts';
 import { activeBindings, unbindHint } from '../../../model/services/binding.ts';
 import { parseLabelChanges } from '../../../views/explain/label-changes.ts';
 import { exitFailed, exitInterrupted } from '../../exit.ts';
@@ -19,6 +21,37 @@ abstract class NodeCommand extends OutputCommand {
   /** `outcome` is the text after the node's name. */
   protected async report(write: Promise<Node>, outcome: string): Promise<void> {
     await this.showOutcome(await write, [objectName('node', this.name)], outcome);
+  }
+
+  /** Shows the progress of the node's drain, and returns whether it has finished. `command` follows it again. */
+  protected async followDrain(client: OrionClient, command: string, timeout?: string): Promise<boolean> {
+    const timeoutMs = timeout === undefined ? undefined : parseDuration(timeout, '--timeout');
+    const { stderr } = this.context;
+    const lines = new LiveLines(stderr);
+    const say = (text: string): void => lines.note(text);
+    const volumes = new LeavingVolumes(client, { node: this.name, lines, steps: progressSteps(stderr) });
+    const end = await interruptible(async (stop) => {
+      const timer = timeoutMs === undefined ? undefined : setTimeout(() => stop.abort('late'), timeoutMs);
+      try {
+        const outcome = await followDrain(client, this.name, { signal: stop.signal, say, volumes });
+        return outcome === 'stopped' && stop.signal.reason === 'late' ? 'late' : outcome;
+      } finally {
+        clearTimeout(timer);
+        volumes.close();
+      }
+    });
+    if (end === 'drained') return true;
+    this.exitCode = end === 'stopped' ? exitInterrupted : exitFailed;
+    const drain = `the drain of ${objectName('node', this.name)}`;
+    const follow = `Follow it: ${command}`;
+    const messages = {
+      stopped: `detached; the drain continues. ${follow}`,
+      late: `error: ${drain} is not done within ${timeout}, and continues. ${follow}`,
+      blocked: `error: ${drain} is blocked by what is listed above, and continues once that is resolved`,
+      cancelled: `error: ${drain} was cancelled: it takes replicas again`,
+    };
+    this.say(messages[end]);
+    return false;
   }
 }
 
@@ -84,31 +117,7 @@ export class NodeDrainCommand extends NodeCommand {
     const drained = client.drain(this.name, { deadlineSeconds });
     await this.report(drained, `is being drained${more}`);
     if (!waits) return this.#listBound(services, await drained);
-    const { stderr } = this.context;
-    const lines = new LiveLines(stderr);
-    const say = (text: string): void => lines.note(text);
-    const volumes = new LeavingVolumes(client, { node: this.name, lines, steps: progressSteps(stderr) });
-    const end = await interruptible(async (stop) => {
-      const timer = timeoutMs === undefined ? undefined : setTimeout(() => stop.abort('late'), timeoutMs);
-      try {
-        const outcome = await followDrain(client, this.name, { signal: stop.signal, say, volumes });
-        return outcome === 'stopped' && stop.signal.reason === 'late' ? 'late' : outcome;
-      } finally {
-        clearTimeout(timer);
-        volumes.close();
-      }
-    });
-    if (end === 'drained') return;
-    this.exitCode = end === 'stopped' ? exitInterrupted : exitFailed;
-    const drain = `the drain of ${objectName('node', this.name)}`;
-    const follow = `Follow it: orion node drain ${this.name} --wait`;
-    const messages = {
-      stopped: `detached; the drain continues. ${follow}`,
-      late: `error: ${drain} is not done within ${this.timeout}, and continues. ${follow}`,
-      blocked: `error: ${drain} is blocked by what is listed above, and continues once that is resolved`,
-      cancelled: `error: ${drain} was cancelled: it takes replicas again`,
-    };
-    this.say(messages[end]);
+    await this.followDrain(client, `orion node drain ${this.name} --wait`, this.timeout);
   }
 
   #listBound(services: readonly Service[], drained: Node): void {
@@ -168,5 +177,32 @@ export class NodeUntrustCommand extends NodeCommand {
 
   protected override async run(): Promise<void> {
     await this.report(this.client().untrust(this.name), 'is not trusted');
+  }
+}
+
+export class NodeWitnessCommand extends NodeCommand {
+  static override paths = [['node', 'witness']];
+  static override usage = {
+    category: 'Cluster',
+    description: 'Let a machine only vote.',
+    details:
+      'A witness gets no replicas, copies, builds or shared address, stores no images, and needs no container engine. A node that has apps or copies is drained first, and this command waits for that. It is refused if the other machines are too few for the copies of a volume.',
+    examples: [
+      ['pi-3 is too small for apps', '$0 node witness pi-3'],
+      ['Use it for apps again', '$0 node witness pi-3 --off'],
+    ] as [string, string][],
+  };
+
+  off = Option.Boolean('--off', false, { description: 'Make it an ordinary node again' });
+
+  protected override async run(): Promise<void> {
+    const client = this.client();
+    if (this.off) return this.report(client.witness(this.name, false), 'is no witness');
+    const node = await client.witness(this.name, true);
+    if (!isWitness(node)) {
+      this.say(`${objectName('node', this.name)} is drained first; \`--off\` cancels that`);
+      if (!(await this.followDrain(client, `orion node witness ${this.name}`))) return;
+    }
+    await this.report(client.get('nodes', this.name), 'is a witness');
   }
 }

@@ -5,6 +5,7 @@ import type { OrionClient } from '../../../client/index.ts';
 import { imagePushSchema } from '../../../features/images/schema.ts';
 import { OrionError } from '../../../lib/errors.ts';
 import type { Image } from '../../../model/objects.ts';
+import { workersOf } from '../../../model/scheduling/witness.ts';
 import { namesPushed } from '../../../model/services/image-name.ts';
 import type { StoredImage } from '../../../model/services/stored-image.ts';
 import type { BlobUpload } from '../../../platform/engine/store-image.ts';
@@ -51,7 +52,7 @@ async function notesOn(
 ): Promise<readonly string[]> {
   const [nodes, replicas] = await Promise.all([client.listAll('nodes'), client.listAll('assignments')]);
   const notes = new Set<string>();
-  for (const { arch = pushed.arch, runtimes } of nodes.items.map(({ status }) => status)) {
+  for (const { arch = pushed.arch, runtimes } of workersOf(nodes.items).map(({ status }) => status)) {
     if (arch === pushed.arch || !runtimes.includes('container')) continue;
     notes.add(
       spec.variants.some((one) => one.arch === arch)

@@ -16,6 +16,7 @@ import { asService } from '../../../model/jobs/jobs.ts';
 import { stackFactsOf } from '../../../model/network/stack-facts.ts';
 import type { Node, Volume } from '../../../model/objects.ts';
 import { keptProjectLevel } from '../../../model/pasted-form.ts';
+import { workersOf } from '../../../model/scheduling/witness.ts';
 import { imageMountsOf } from '../../../model/services/image-volumes.ts';
 import { recognitionLevel } from '../../../model/volumes/conversion.ts';
 import { describeHolder } from '../../../platform/net/port-holder.ts';
@@ -359,7 +360,7 @@ export async function readCluster(client: OrionClient): Promise<ClusterState> {
       listIfKnown(client, 'volumes'),
       listIfKnown(client, 'jobs'),
     ]);
-  const local = localNodesOf(nodes);
+  const local = localNodesOf(workersOf(nodes));
   const [name] = local;
   const cluster: Cluster = {
     isSecure: mode === 'locked',
@@ -369,7 +370,7 @@ export async function readCluster(client: OrionClient): Promise<ClusterState> {
     localNodes:
       name === undefined
         ? { kind: 'none' }
-        : local.length === nodes.length
+        : local.length === workersOf(nodes).length
           ? { kind: 'all' }
           : { kind: 'some', name },
     stacks: stackFactsOf(await readStackSource(client, mode === 'locked'), services, nodes, settings.items),

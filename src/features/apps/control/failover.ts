@@ -3,6 +3,7 @@
 
 import { present } from '../../../lib/assert.ts';
 import type { Volume } from '../../../model/objects.ts';
+import { workersOf } from '../../../model/scheduling/witness.ts';
 import { mountsVolume } from '../../../model/services/volumes.ts';
 import { chooseTarget } from '../../../model/volumes/failover-choice.ts';
 import type { VolumeGroup } from '../../../model/volumes/groups.ts';
@@ -216,7 +217,9 @@ function noCopy(
   }
   const hint =
     holderDiskHint(volumes, view.nodes.values()) ??
-    (view.nodes.size > 1 ? 'bring another node back, or free space on its disk' : addMachineHint);
+    (workersOf(view.nodes.values()).length > 1
+      ? 'bring another node back, or free space on its disk'
+      : addMachineHint);
   return { kind, message: `no other node can keep a copy of ${volumesText(copied)}`, hint };
 }
 

@@ -2,6 +2,7 @@
 
 import { agentSupports } from '../../../model/capabilities.ts';
 import type { Service } from '../../../model/objects.ts';
+import { workersOf } from '../../../model/scheduling/witness.ts';
 import type { RevisionPin } from '../../../model/services/image-pin.ts';
 import { registryDigestsOf } from '../../../model/services/same-image.ts';
 import { soughtImagesMax } from '../../../protocol/agent/images.ts';
@@ -62,7 +63,7 @@ export function imageFinder(
   const inFlight = new Map<string, Promise<SurvivalFacts['images']>>();
   const ask = async (sought: string[]): Promise<SurvivalFacts['images']> => {
     const images = new Map<string, ReadonlySet<string>>();
-    const nodes = [...view.nodes.values()].filter(
+    const nodes = workersOf(view.nodes.values()).filter(
       ({ status }) => sought.length > 0 && status.state !== 'down',
     );
     await Promise.all(

@@ -9,8 +9,9 @@ import {
   type FitVerdict,
   freeCapacityOf,
 } from '../../../model/scheduling/fit.ts';
-import { shownNodeState } from '../../../model/scheduling/node.ts';
+import { isOpenNode } from '../../../model/scheduling/node.ts';
 import { isUnreported, unmetPaths, unmetPathText, withoutAppPaths } from '../../../model/scheduling/paths.ts';
+import { workersOf } from '../../../model/scheduling/witness.ts';
 import { normalPath } from '../../../model/services/binding.ts';
 import {
   misfitAfterFailover,
@@ -27,9 +28,7 @@ import { appOfMember, asStarted, type Unit } from './units.ts';
 
 /** The nodes that take new replicas. */
 export const openNodes = ({ view }: Pick<SurvivalFacts, 'view'>): readonly string[] =>
-  [...view.nodes.values()]
-    .filter((node) => shownNodeState(node) === 'ready')
-    .map(({ metadata }) => metadata.name);
+  [...view.nodes.values()].filter(isOpenNode).map(({ metadata }) => metadata.name);
 
 /**
  * The unit to check against `node`. Independent replicas are placed one by one, so only one of them must fit. A path that the node
@@ -95,7 +94,7 @@ const countLasting = (obstacles: readonly Obstacle[]): number =>
   obstacles.filter(({ isPassing }) => isPassing !== true).length;
 
 function noOtherNode({ view }: SurvivalFacts): Obstacle {
-  return view.nodes.size > 1
+  return workersOf(view.nodes.values()).length > 1
     ? {
         kind: 'no-node',
         message: 'no other node takes replicas',

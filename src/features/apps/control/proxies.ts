@@ -12,6 +12,7 @@ import { servicePorts } from '../../../model/network/published-ports.ts';
 import { hostsSetting } from '../../../model/network/setting-names.ts';
 import { joinsEngine, networkNamesOf } from '../../../model/network/shared-networks.ts';
 import type { Route, Service } from '../../../model/objects.ts';
+import { workersOf } from '../../../model/scheduling/witness.ts';
 import { parseImageName } from '../../../model/services/image-name.ts';
 import type { Obstacle } from '../../../protocol/api/apps.ts';
 import type { View } from '../../../server/state/view.ts';
@@ -38,7 +39,7 @@ export function frontsIn(view: View): (app: string, services: readonly Service[]
   const all = [...view.services.values()];
   const proxies = all.filter((one) => proxyKindOf(imageOf(one)) !== undefined);
   const isServed = ({ spec }: Route): boolean =>
-    [...view.nodes.values()].some(
+    workersOf(view.nodes.values()).some(
       ({ metadata }) =>
         !kept.some(({ node, port }) => node === metadata.name && port === (spec.tls === 'off' ? 80 : 443)),
     );

@@ -1,6 +1,7 @@
 // The obstacles that follow from the cluster's voters. On one or two machines they are no faults, and have the mark `smallCluster`.
 
 import type { Volume } from '../../../model/objects.ts';
+import { workersOf } from '../../../model/scheduling/witness.ts';
 import { secondMachineHint, thirdMachineHint, tolerantVoters } from '../../../model/small-cluster.ts';
 import type { Obstacle } from '../../../protocol/api/apps.ts';
 import { quorumWithout, runsOn } from '../../../server/control/machine-loss.ts';
@@ -45,7 +46,9 @@ export function quorumObstacles(name: string, facts: SurvivalFacts): readonly Ob
     return [
       { kind: 'quorum', message, hint: 'have a working voter on three machines: see `orion cluster status`' },
     ];
-  const hasSurvivor = cluster.peers.some((peer) => !runsOn(peer, node) && absenceOf(peer) === undefined);
+  const hasSurvivor = cluster.peers.some(
+    (peer) => !peer.witness && !runsOn(peer, node) && absenceOf(peer) === undefined,
+  );
   return [view.level >= 5 && hasSurvivor ? takeover : fewVoters(message, facts)];
 }
 
@@ -71,7 +74,9 @@ export function withSizeOnce(
   if (!obstacles.some(({ kind }) => kind === 'quorum')) return obstacles;
   const found = obstacles.filter((one) => one !== suspendedFailover);
   const isAlone =
-    view.nodes.size === 1 && cluster.peers.length === 1 && !volumes.some((one) => expectsHolder(one, view));
+    workersOf(view.nodes.values()).length === 1 &&
+    cluster.peers.filter(({ witness }) => !witness).length === 1 &&
+    !volumes.some((one) => expectsHolder(one, view));
   if (!isAlone) return found;
   return [oneMachine, ...found.filter(({ kind, hint }) => kind !== 'quorum' && hint !== addMachineHint)];
 }

@@ -5,6 +5,7 @@ import type { Assignment, Node, Volume } from '../../../model/objects.ts';
 import type { Fenced } from '../../../model/preconditions.ts';
 import { freeCapacityOf, lastingFilters, misfit } from '../../../model/scheduling/fit.ts';
 import { assumingPaths } from '../../../model/scheduling/paths.ts';
+import { isWitness, workersOf } from '../../../model/scheduling/witness.ts';
 import type { VolumeEpoch } from '../../../model/services/volume-schema.ts';
 import type { CopyCommand } from '../../../model/volumes/copy-commands.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
@@ -38,12 +39,13 @@ export const isCopied = ({ spec }: Volume): boolean => policyOf(spec).copies > 0
 
 /** On a single machine the default of one copy cannot be met. That is no fault, unless the volume has had a holder. */
 export const expectsHolder = ({ spec, status }: Volume, view: View): boolean =>
-  view.nodes.size > 1 || (status.hadHolder ?? status.holders ?? spec.copies) !== undefined;
+  workersOf(view.nodes.values()).length > 1 ||
+  (status.hadHolder ?? status.holders ?? spec.copies) !== undefined;
 
 export const copiesWanted = ({ volumes }: VolumeGroup): number =>
   Math.max(...volumes.map(({ spec }) => policyOf(spec).copies));
 
-export const canCopy = (node: Node): boolean => agentSupports(node, 'level3');
+export const canCopy = (node: Node): boolean => !isWitness(node) && agentSupports(node, 'level3');
 
 /** Also true for a node that was deleted. */
 export const isDown = (node: string, view: View): boolean =>

@@ -11,6 +11,7 @@ import { blockingHold } from '../../../model/holds/admission.ts';
 import { scopeOfVolumes } from '../../../model/holds/scope.ts';
 import type { Assignment, Node } from '../../../model/objects.ts';
 import { runsOnce } from '../../../model/scheduling/app.ts';
+import { workersOf } from '../../../model/scheduling/witness.ts';
 import { holdsSlot, isEnded } from '../../../model/services/replica.ts';
 import { obstacleToBegin } from '../../../model/volumes/beginning.ts';
 import { holdersOf } from '../../../model/volumes/groups.ts';
@@ -66,7 +67,7 @@ export function outlookOf(volumes: Moving, source: Node, view: View): Outlook {
     (once && `it waits for the end of ${once.spec.service}`) ??
     uncheckedMove(volumes, source, replicas);
   if (obstacle !== undefined) return { kind: 'blocked', obstacle };
-  const others = [...view.nodes.values()]
+  const others = workersOf(view.nodes.values())
     .filter((node) => node !== source)
     .map(({ metadata: { name: to } }) => ({
       to,

@@ -4,6 +4,7 @@ import { MiB } from '../../../lib/limits.ts';
 import { agentSupports } from '../../../model/capabilities.ts';
 import type { Volume } from '../../../model/objects.ts';
 import { exactSize } from '../../../model/quantity.ts';
+import { workersOf } from '../../../model/scheduling/witness.ts';
 import { chooseTarget } from '../../../model/volumes/failover-choice.ts';
 import type { VolumeGroup } from '../../../model/volumes/groups.ts';
 import {
@@ -72,7 +73,7 @@ export function mirrorGapOf(volume: Volume, facts: VolumeFacts): MirrorGap | und
 /** For each node without a role: why it cannot be the mirror, apart from its free space. */
 function obstaclesOfOthers(volume: Volume, { view }: VolumeFacts): readonly (string | undefined)[] {
   const disks = disksOf(groupIn(view, volume).volumes);
-  return [...view.nodes.values()]
+  return workersOf(view.nodes.values())
     .filter(({ metadata: { name } }) => name !== volume.status.node && name !== volume.status.mirror?.node)
     .map((node) => {
       const { name } = node.metadata;

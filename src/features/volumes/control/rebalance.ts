@@ -9,7 +9,7 @@ import { obstacleInHolds } from '../../../model/holds/admission.ts';
 import { scopeOfVolumes } from '../../../model/holds/scope.ts';
 import type { Assignment, Node, Volume } from '../../../model/objects.ts';
 import { type App, appOf, runsOnce } from '../../../model/scheduling/app.ts';
-import { shownNodeState } from '../../../model/scheduling/node.ts';
+import { isOpenNode } from '../../../model/scheduling/node.ts';
 import { isActiveReplica, isReady } from '../../../model/services/replica.ts';
 import { obstacleToBegin } from '../../../model/volumes/beginning.ts';
 import { copyCommandLevels } from '../../../model/volumes/copy-commands.ts';
@@ -65,7 +65,7 @@ export function* planDataMoves(
   if (groupsIn(view).length === 0) return {};
   const sites = sitesAfter(earlier, facts);
   const open = [...sites.values()].filter(
-    ({ name, node }) => shownNodeState(node) === 'ready' && facts.states.current.has(name),
+    ({ name, node }) => isOpenNode(node) && facts.states.current.has(name),
   );
   const tenants = groupsIn(view).flatMap((group): Tenant[] => {
     const owner = sites.get(group.node);

@@ -2,6 +2,7 @@
 
 import { OrionError } from '../../../lib/errors.ts';
 import { sharedAddressIn, sharedApiOf } from '../../../model/network/shared-address.ts';
+import { isWitnessNamed } from '../../../model/scheduling/witness.ts';
 import { holdsLastAdminToken } from '../../../model/security/machine-tokens.ts';
 import type { ClusterView, MembersResponse, ReadyResponse } from '../../../protocol/api/api.ts';
 import type { View } from '../../state/view.ts';
@@ -46,8 +47,10 @@ export const clusterRoutes: readonly Handler[] = [
     return sendJson(reply, 200, await context.controlPlane.changeMembers({ kind: 'promote', id }, origin));
   }),
 
-  handleKeyless(memberSpec.transfer, async ({ context, reply, readFields }, origin) => {
+  handleKeyless(memberSpec.transfer, async ({ context, reply, view, readFields }, origin) => {
     const to = parseTarget((await readFields()).to);
+    if (to !== undefined && isWitnessNamed(view, to))
+      throw new OrionError('CONFLICT', `${to} is a witness, and leads only while no other voter can`);
     return sendJson(reply, 200, await context.controlPlane.transferLeadership(to, origin));
   }),
 

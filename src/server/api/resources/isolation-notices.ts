@@ -15,6 +15,7 @@ import { hostOfService, routedAddressOf, urlVariableOf } from '../../../model/ne
 import { canShare, lowerCase } from '../../../model/network/shared-networks.ts';
 import type { Node, Service } from '../../../model/objects.ts';
 import { obstacleToIsolation } from '../../../model/scheduling/isolation.ts';
+import { workersOf } from '../../../model/scheduling/witness.ts';
 import { joinedServiceOf } from '../../../model/services/container-options.ts';
 import { isLive } from '../../../model/services/replica.ts';
 import type { IsolationNotice as Notice } from '../../../protocol/api/isolation.ts';
@@ -39,7 +40,7 @@ export function isolationNotices(view: View): readonly Notice[] {
     ...services.flatMap(unpublishedPorts),
     ...namesBehind(barriers, view),
     ...privateRoutes(view),
-    ...[...view.nodes.values()].flatMap(unableNode),
+    ...workersOf(view.nodes.values()).flatMap(unableNode),
     ...refusalsAt(barriers, view),
     ...segments.flatMap((segment) => separationsOf(segment, segments)),
   ];

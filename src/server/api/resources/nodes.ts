@@ -1,4 +1,4 @@
-// Node maintenance: cordon, drain, labels, trust, and the plans for the loss of a node and for rebalancing.
+// Node maintenance: cordon, drain, labels, trust, witnesses, and the plans for the loss of a node and for rebalancing.
 
 import type { ClusterView, LossResponse } from '../../../protocol/api/api.ts';
 import type { RebalanceResponse } from '../../../protocol/api/rebalance.ts';
@@ -43,6 +43,8 @@ export const nodeRoutes: readonly Handler[] = [
   handleMark(nodeSpec.uncordon, { kind: 'node.schedule', schedulable: true }),
   handleMark(nodeSpec.trust, { kind: 'node.trust', trusted: true }),
   handleMark(nodeSpec.untrust, { kind: 'node.trust', trusted: false }),
+  handleMark(nodeSpec.witness, { kind: 'node.witness', witness: true }),
+  handleMark(nodeSpec.unwitness, { kind: 'node.witness', witness: false }),
 
   handle(nodeSpec.drain, async ({ params, readPreconditions, readBody, write }) => {
     const target = { name: params.name, ...readPreconditions() };
@@ -70,7 +72,8 @@ export const nodeRoutes: readonly Handler[] = [
 
 type Mark =
   | { readonly kind: 'node.schedule'; readonly schedulable: boolean }
-  | { readonly kind: 'node.trust'; readonly trusted: boolean };
+  | { readonly kind: 'node.trust'; readonly trusted: boolean }
+  | { readonly kind: 'node.witness'; readonly witness: boolean };
 
 function handleMark(route: NamedRoute<'CordonBody'>, mark: Mark): Handler {
   return handle(route, async ({ params, readPreconditions, readFields, write }) => {

@@ -92,8 +92,8 @@ export const securityRoutes: readonly Handler[] = [
   handle(securitySpec.status, async ({ context, reply }) => sendJson(reply, 200, context.registrar.status())),
 
   handleKeyless(securitySpec.invite, async ({ context, reply, readBody }, origin) => {
-    const { role } = await readBody();
-    return sendJson(reply, 201, await context.registrar.invite(role, origin));
+    const { role, witness } = await readBody();
+    return sendJson(reply, 201, await context.registrar.invite(role, origin, witness));
   }),
 
   handleKeyless(securitySpec.join, async ({ context, reply, readBody }, origin) => {

@@ -332,6 +332,18 @@ export const nodeSpec = {
     description: 'This also overrides the default for a voter.',
     body: { schema: 'CordonBody', required: false },
   }),
+  witness: update('Node', 'witness', {
+    access: 'admin',
+    summary: 'Make a node a witness',
+    description: 'It then only votes. A node with replicas, volumes or copies is drained first.',
+    body: { schema: 'CordonBody', required: false },
+  }),
+  unwitness: update('Node', 'unwitness', {
+    access: 'admin',
+    summary: 'Let a witness take work and data',
+    description: 'This also ends the drain of a node that is to become a witness.',
+    body: { schema: 'CordonBody', required: false },
+  }),
   labels: update('Node', 'labels', {
     access: 'admin',
     summary: 'Set and remove labels of a node',

@@ -13,6 +13,7 @@
 
 import type { Assignment, Node, Service } from '../../../model/objects.ts';
 import { meetsPlacement } from '../../../model/scheduling/fit.ts';
+import { isWitness } from '../../../model/scheduling/witness.ts';
 import { boundNode, isBoundElsewhere, sharesData } from '../../../model/services/binding.ts';
 import { isEnded, isReady, isServing } from '../../../model/services/replica.ts';
 import { rolloutRules } from '../../../model/services/rollout-policy.ts';
@@ -45,6 +46,7 @@ export function isMisplaced(service: Service, current: Assignment, view: Pick<Vi
 
 /** A relative clause that follows the node's name. */
 export function reasonToLeave(service: Service, { spec }: Assignment, node: Node | undefined): string {
+  if (isWitness(node)) return 'which is a witness';
   if (node?.spec.drain !== undefined) return 'which is drained';
   return isBoundElsewhere(service, spec) ? 'to which it is not bound' : 'which its placement does not permit';
 }

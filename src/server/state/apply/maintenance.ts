@@ -22,6 +22,7 @@ import { withField } from '../with-field.ts';
 import { askToStop } from './assignment-stop.ts';
 import { preemptUpdates } from './preemption.ts';
 import { type CommandOf, notFound, refused, stale, unmetPrecondition } from './validate.ts';
+import { towardsWitness } from './witness.ts';
 
 /**
  * In the entry that activates level 2: existing nodes get the fields that `registerNode` writes from then on.
@@ -188,6 +189,12 @@ export function setDrained(overlay: Overlay, command: CommandOf<'node.drained'>)
   const node = overlay.get('node', command.node);
   if (node?.metadata.resourceVersion !== command.resourceVersion) {
     return stale(`node "${command.node}" has changed`);
+  }
+  if (node.spec.drain?.forWitness === true && command.condition.status === 'True') {
+    const witness = towardsWitness(overlay, node);
+    if (witness === node) return stale(`node "${command.node}" is not empty`);
+    overlay.put('node', witness);
+    return { kind: 'done' };
   }
   const conditions = withConditions(node.status.conditions, [command.condition], overlay.time);
   overlay.put('node', { ...node, status: { ...node.status, conditions } });

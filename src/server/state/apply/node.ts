@@ -7,7 +7,7 @@
 // N4. From level 2 on, a lost replica that runs at most once outlives its node's row, and stays when its node
 //     returns without it, because a replacement would run it again. Its agent is asked to stop it, and
 //     reports how it ended.
-// N5. A node's cordon, drain and labels (maintenance.ts) survive a new registration.
+// N5. A node's cordon, drain and labels (maintenance.ts) survive a new registration, and a witness stays one.
 // N6. A node's architecture is its label `arch`, unless its agent or an operator sets another value.
 // N7. A replica that should stop is removed if the node registers without it. But its agent may be starting
 //     it, so from level 2 on it stays until the agent reports (A3 of assignment.ts).
@@ -56,7 +56,9 @@ export function registerNode(overlay: Overlay, command: CommandOf<'node.register
   const isPlain = overlay.level < 2;
   // The proxy keeps running without its agent, which reports any changes.
   const proxy = listsCapability(capabilities, 'level2') ? existing?.status.proxy : undefined;
-  const spec: Node['spec'] = isPlain ? {} : { schedulable: true, ...existing?.spec }; // N5
+  const isInvited = overlay.security.credential('peer', name)?.isWitness === true;
+  const kept = existing?.spec ?? (isInvited && { witness: true as const });
+  const spec: Node['spec'] = isPlain ? {} : { schedulable: true, ...kept }; // N5
   const allLabels = { ...labels, ...spec.labels };
   const wasLost = existing !== undefined && (existing.status.state === 'down' || isUnreachable(existing));
   const returnedAt = wasLost ? overlay.time : existing?.status.returnedAt;

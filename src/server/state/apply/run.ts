@@ -47,6 +47,7 @@ import { deleteSetting, putSetting } from './setting.ts';
 import { startService, stopService } from './stopping.ts';
 import { createToken, deleteToken } from './token.ts';
 import { stale } from './validate.ts';
+import { setWitness } from './witness.ts';
 
 /** The result of `command`. Its writes are in `overlay`, and are kept unless it is refused. */
 export function runCommand(overlay: Overlay, command: Command, term: number): ApplyResult {
@@ -138,6 +139,8 @@ export function runCommand(overlay: Overlay, command: Command, term: number): Ap
       return labelNode(overlay, command);
     case 'node.trust':
       return trustNode(overlay, command);
+    case 'node.witness':
+      return setWitness(overlay, command);
     case 'node.evict':
       return evictReplicas(overlay, command);
     case 'node.proxy':

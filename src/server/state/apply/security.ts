@@ -29,6 +29,7 @@ import { inheritAtLock } from './privileges.ts';
 import { revokeMachineTokens, revokeToken, tokensBefore } from './token.ts';
 import { inheritTrust, reviewTrust } from './trust.ts';
 import { type CommandOf, refused, stale } from './validate.ts';
+import { towardsWitness } from './witness.ts';
 
 const done: ApplyResult = { kind: 'done' };
 
@@ -92,6 +93,8 @@ export function joinMachines(overlay: Overlay, command: CommandOf<'machine.join'
   if (invite.role === 'agent' && machines.some(({ role }) => role !== 'agent'))
     return refused('FORBIDDEN', ['invitation-for-agent']);
   const peers = machines.filter(({ role }) => role === 'peer');
+  if (invite.isWitness === true && machines.some(({ name }) => name !== peers[0]?.name))
+    return refused('FORBIDDEN', ['invitation-for-witness']);
   const generations = cluster.secrets.map(({ generation }) => generation);
   if (peers.length > 0 && !generations.every((generation) => sealed[generation] !== undefined)) {
     return stale(['cluster-secret-changed']);
@@ -110,11 +113,18 @@ export function joinMachines(overlay: Overlay, command: CommandOf<'machine.join'
       overlay.level >= 4 &&
       invite.role === 'agent' &&
       security.credential('peer', machine.name) !== undefined;
-    security.put({ ...credentialOf(overlay, machine, before), ...(isNamesake && { isNamesake }) });
+    const isWitness = machine.role === 'peer' && (invite.isWitness ?? before?.isWitness) === true;
+    security.put({
+      ...credentialOf(overlay, machine, before),
+      ...(isNamesake && { isNamesake }),
+      ...(isWitness && { isWitness }),
+    });
     reviewTrust(overlay, machine.name, {
       hasNewKey: machine.role === 'agent' && before?.key !== machine.key,
     });
   }
+  const former = invite.isWitness && overlay.get('node', peers[0]?.name ?? '');
+  if (former !== undefined) overlay.put('node', towardsWitness(overlay, former));
   sealFor(
     overlay,
     peers.map(({ name }) => name),
@@ -318,9 +328,9 @@ function credentialOf(
   };
 }
 
-function putInvite(overlay: Overlay, { id, role, seconds }: NewInvite): void {
+function putInvite(overlay: Overlay, { id, role, isWitness, seconds }: NewInvite): void {
   const expires = timestamp(overlay.timeMs + seconds * 1_000);
-  overlay.security.put({ kind: 'Invite', id, role, expires });
+  overlay.security.put({ kind: 'Invite', id, role, ...(isWitness && { isWitness }), expires });
 }
 
 function deleteExpiredInvites({ security, timeMs }: Overlay): void {

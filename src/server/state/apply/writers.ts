@@ -8,6 +8,7 @@
 import type { ApplyResult, Manifest } from '../../../model/command.ts';
 import { programsIn } from '../../../model/jobs/jobs.ts';
 import type { Job, Service, ServiceSpec, Volume } from '../../../model/objects.ts';
+import { workersOf } from '../../../model/scheduling/witness.ts';
 import { imageMountsOf } from '../../../model/services/image-volumes.ts';
 import { isHeld, isLive } from '../../../model/services/replica.ts';
 import { writesVolume } from '../../../model/services/volumes.ts';
@@ -96,9 +97,9 @@ export function refusedSharing(
   const { metadata, spec } = service;
   const directory = sharedDirectoryOf(spec);
   if (overlay.level < writersLevel || directory === undefined || spec.replicas > 1) return undefined;
-  const usable = overlay
-    .nodes()
-    .filter((node) => node.status.state === 'ready' && node.spec.schedulable !== false);
+  const usable = workersOf(overlay.nodes()).filter(
+    (node) => node.status.state === 'ready' && node.spec.schedulable !== false,
+  );
   const nodes = (spec.app ?? spec.volumes) === undefined ? usable.length : 1;
   if (replicas <= Math.max(1, nodes)) return undefined;
   return refused('CONFLICT', ['directory-shared', metadata.name, directory]);
