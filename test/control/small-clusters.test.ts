@@ -158,7 +158,8 @@ test('an app that fits on no later machine gets no fence', async () => {
 });
 
 test.each<[string, boolean, ClusterView, object]>([
-  ['a manifest on the only voter', false, two, {}],
+  ['a manifest on the only voter', true, two, {}],
+  ['a manifest on one of two voters', false, clusterOf(['n1', 'n2']), {}],
   ['a manifest on the second machine', true, twoReversed, {}],
   ['a protected app on a node of a single peer', true, clusterOf(['n2']), isProtected],
 ])('%s is fenced: %s', async (_name, isFenced, cluster, service) => {

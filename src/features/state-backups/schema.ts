@@ -10,7 +10,7 @@ import { commandSet, type FeatureModel } from '../../model/feature.ts';
 import { objectHead } from '../../model/metadata.ts';
 
 const copySchema = z.strictObject({
-  kind: z.enum(['peer', 'target']).describe('The disk of a voter, or a backup target.'),
+  kind: z.enum(['peer', 'target']).describe('The disk of a peer, or a backup target.'),
   name: z.string().describe('Of the peer or the target.'),
   state: z.enum(['pending', 'stored', 'failed']).describe('A failed copy of the newest backup is retried.'),
   location: z.string().optional().describe('The file, or the repository and the node that wrote to it.'),
@@ -42,7 +42,7 @@ const backupSchema = z.strictObject({
         .enum(['running', 'complete', 'partial', 'failed'])
         .describe('`partial`: some copies are stored, and the others have failed.'),
       isNewest: z.boolean().describe('No backup was started after it.'),
-      copies: z.array(copySchema).describe('One for each voter and each target.'),
+      copies: z.array(copySchema).describe('One for each target and each voter, or for both of two peers.'),
     })
     .describe('Where it is.'),
 });

@@ -210,8 +210,7 @@ function obstacleToAutomatic(group: VolumeGroup, facts: VolumeFacts): string | u
 /** A3 */
 function obstacleInFence({ node, volumes }: VolumeGroup): string | undefined {
   if (losslessTargetOf(volumes) !== undefined) return undefined;
-  if (isFailoverSuspended(volumes))
-    return 'that begins once the cluster has three voters, and another node can take it';
+  if (isFailoverSuspended(volumes)) return 'it needs three voters, and another node that can take it';
   const isFenced = volumes.every(({ status }) => status.fence?.acknowledged === true);
   return isFenced ? undefined : `${node} has not acknowledged that it stops the services when it is cut off`;
 }

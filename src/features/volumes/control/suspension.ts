@@ -1,7 +1,8 @@
 // Suspends automatic failover while the cluster is too small for it, because the fence would then stop apps for nothing. Pure.
 //
-// S1. With fewer than three voters, no group fails over from the machine of a voter: the quorum is lost with it. A protected app does not
-//     from any machine of a small cluster, or the loss of the only voter would stop it, too.
+// S1. With fewer than three voters, a protected app is suspended on a voter's machine, whose loss ends the quorum, and on every machine
+//     of a small cluster, where the loss of a voter would stop it. Any other group is suspended only on one of two
+//     voters: the only voter cannot be cut off from itself, and its fence still serves a failover from a failed disk.
 // S2. A suspension ends only once a failover would succeed. The wish was stored without knowledge of the later machines.
 // S3. Nothing changes while the owner is away. It cannot hear of it, so the leases in the log must stay those that it has.
 
@@ -34,9 +35,7 @@ export function lacksVoters({ node, users }: VolumeGroup, peers: Peers, { level,
   const voters = peers.filter(({ voter }) => voter);
   const owner = nodes.get(node);
   if (level < 5 || voters.length >= tolerantVoters || owner === undefined) return false;
-  return (
-    voters.some((peer) => runsOn(peer, owner)) ||
-    (users.some(({ metadata }) => protectLabel in metadata.labels) &&
-      isSmallCluster({ voters: voters.length, peers: peers.length, nodes: nodes.size }))
-  );
+  const isOnVoter = voters.some((peer) => runsOn(peer, owner));
+  if (!users.some(({ metadata }) => protectLabel in metadata.labels)) return isOnVoter && voters.length > 1;
+  return isOnVoter || isSmallCluster({ voters: voters.length, peers: peers.length, nodes: nodes.size });
 }
