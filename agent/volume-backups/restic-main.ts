@@ -7,6 +7,7 @@ import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { setPriority } from 'node:os';
 import { isErrno, messageOf } from '../../src/lib/errors.ts';
+import { identityPassword } from '../../src/model/volumes/targets.ts';
 import type { Credentials } from '../../src/platform/pki/credentials.ts';
 import { openSecret } from '../../src/platform/pki/secrets.ts';
 import { lineOf } from '../secrets/opened.ts';
@@ -17,8 +18,6 @@ import type { ResticReport, ResticRequest } from './restic.ts';
 const graceMs = 10_000;
 const reportMs = 1_000;
 const errorCharsMax = 16_384;
-/** Of the identity of a target, which has no data. */
-const publicPassword = 'orion';
 
 const report = (message: ResticReport, then = (): void => {}): void => void process.send?.(message, then);
 const fail = (message: string): void => report({ kind: 'failed', message }, () => process.exit(1));
@@ -34,7 +33,7 @@ process.once('message', (request: ResticRequest) => {
 function run({ keyFile, repository: { location, password, credentials }, args }: ResticRequest): void {
   const { box } = JSON.parse(readFileSync(keyFile, 'utf8')) as Credentials;
   const key =
-    password === undefined ? publicPassword : lineOf(openSecret(password.name, password, box)).toString();
+    password === undefined ? identityPassword : lineOf(openSecret(password.name, password, box)).toString();
   if (key === '' || /[\0\ufffd]/.test(key))
     throw new Error(`the secret "${password?.name}" must be a text to serve as a password`);
   const variables =

@@ -5,10 +5,12 @@ import { textOfSheet } from '../../src/cli/install/sheet/fields.ts';
 import { gapsOf, type Holdings } from '../../src/cli/install/sheet/gaps.ts';
 import { labelsToInherit } from '../../src/cli/install/sheet/inheriting.ts';
 import { keyIdOf, parseSheet, type Sheet, writeSheet } from '../../src/cli/install/sheet/sheet.ts';
+import { findSheet } from '../../src/features/alerts/find-sheet.ts';
 import type { BackupTarget, Node, Secret, Service } from '../../src/model/objects.ts';
 import { sheetFingerprint, sheetProblem } from '../../src/model/volumes/recovery-sheet.ts';
 import { newRecoveryKey } from '../../src/platform/pki/recovery-key.ts';
 import { stateRepository } from '../../src/platform/pki/sealed-backup.ts';
+import type { View } from '../../src/server/state/view.ts';
 
 const key = newRecoveryKey();
 const sheet: Sheet = {
@@ -119,6 +121,16 @@ test('a sheet is missing once there are backups, and outdated after a change of 
   expect(cases.map((one) => sheetProblem(one)?.kind ?? 'fine').join(' ')).toBe(
     'fine missing fine outdated outdated outdated',
   );
+});
+
+test('an outdated sheet gives an alert of the lowest severity', () => {
+  const sheetOf = { time: '2027-01-04T00:00:00Z', fingerprint: 'earlier' };
+  const table = (name: string): Map<string, unknown> =>
+    new Map(name === 'secret' ? [] : [['nas', targetAt('/nas', { sheet: sheetOf })]]);
+  const findAt = (level: number): unknown =>
+    findSheet({ view: { clusterId: 'a', level, table } as unknown as View });
+  expect(findAt(5)).toMatchObject([{ alert: 'recovery-sheet-outdated', severity: 'info' }]);
+  expect(findAt(4)).toEqual([]);
 });
 
 test('the new node inherits only the labels that placements ask for, and none that excludes it', () => {

@@ -106,6 +106,7 @@ test.skipIf(rclone === undefined || systemRestic === undefined)(
     await machine.stop();
     const repeated = await restore();
     expect(repeated).toMatch(/^app\/unsaved +not back/m);
+    expect(repeated).toContain(/^volume\/saved +back +\S+ \S+/m.exec(table)?.[0]);
     expect(repeated).not.toContain('restoring');
     expect([startsOf('saved'), startsOf('unsaved')]).toEqual(['v1\nv1\n', 'v1\n']);
   },

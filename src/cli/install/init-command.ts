@@ -144,7 +144,7 @@ export class ClusterInitCommand extends InstalledCommand {
     const client = await clientOfCaller(context, site, machine);
     const rows = await finishRecovery(
       site,
-      { client, node: machine.name, say: (text) => this.say(text) },
+      { client, node: machine.name, env: context.env, say: (text) => this.say(text) },
       sheet,
     );
     this.print(`\nCluster ${machine.cluster} runs again.\n\n${renderRows(rows, this.tableStyle('table'))}\n`);

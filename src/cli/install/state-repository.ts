@@ -8,6 +8,7 @@ import { OrionError } from '../../lib/errors.ts';
 import { repositoryOf } from '../../model/volumes/backups.ts';
 import { inOrderOfCreation } from '../../model/volumes/retention.ts';
 import { afterTag, sideTag } from '../../model/volumes/sides.ts';
+import { identityPassword, identityRepository } from '../../model/volumes/targets.ts';
 import { sealedBackupFile, stateRepository, unsealBackup } from '../../platform/pki/sealed-backup.ts';
 import type { BoxKeys } from '../../platform/pki/sealing.ts';
 import { bulkTool, RunError, streamOutput } from '../../platform/process/run.ts';
@@ -19,6 +20,8 @@ export interface Target {
   /** For restic, with the credentials. */
   readonly env: Readonly<Record<string, string | undefined>>;
 }
+
+type Repository = Omit<Target, 'keys'> & Readonly<Record<'name' | 'password', string>>;
 
 export interface StoredBackup {
   readonly snapshot: string;
@@ -44,7 +47,9 @@ const listSchema = z
 
 /** Newest first. */
 export async function listBackups(target: Target): Promise<readonly StoredBackup[]> {
-  const listed = listSchema.parse(JSON.parse(await text(restic(target, ['snapshots', '--json'], listMs))));
+  const listed = listSchema.parse(
+    JSON.parse(await text(restic(stateAt(target), ['snapshots', '--json'], listMs))),
+  );
   const backups = (listed ?? []).map(({ id, time, tags }) => {
     const tag = (prefix: string): string =>
       tags?.find((one) => one.startsWith(prefix))?.slice(prefix.length) ?? '';
@@ -79,14 +84,30 @@ export function newestBackups<Stored extends StoredBackup>(backups: readonly Sto
 }
 
 export const downloadBackup = (target: Target, { snapshot }: StoredBackup): AsyncIterable<Uint8Array> =>
-  unsealBackup(target.keys, restic(target, ['dump', snapshot, `/${sealedBackupFile}`], bulkTool.timeoutMs));
+  unsealBackup(
+    target.keys,
+    restic(stateAt(target), ['dump', snapshot, `/${sealedBackupFile}`], bulkTool.timeoutMs),
+  );
+
+/** Whether a target of orion is at this location, and accepts these credentials. */
+export const isTargetAt = (place: Omit<Target, 'keys'>): Promise<boolean> =>
+  text(
+    restic({ ...place, name: identityRepository, password: identityPassword }, ['cat', 'config'], listMs),
+  ).then(
+    () => true,
+    () => false,
+  );
+
+const stateAt = ({ keys, ...place }: Target): Repository => ({
+  ...place,
+  ...stateRepository(keys.publicKey),
+});
 
 async function* restic(
-  { repository, keys, env }: Target,
+  { repository, name, password, env }: Repository,
   args: readonly string[],
   timeoutMs: number,
 ): AsyncGenerator<Buffer, void, undefined> {
-  const { name, password } = stateRepository(keys.publicKey);
   const location = repositoryOf({ spec: { repository } }, name);
   const output = streamOutput(['restic', ...args, '--quiet', '--no-lock', '--no-cache'], {
     env: {

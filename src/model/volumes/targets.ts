@@ -23,6 +23,9 @@ export const defaultTargetOf = (targets: Iterable<BackupTarget>): BackupTarget |
 export const followsDefault = (volume: Volume): boolean =>
   !hasOwnBackup(volume) && volume.spec.noBackup !== true && !isCache(volume) && !isOfPreview(volume);
 
+/** Of that repository, which has no data. */
+export const identityPassword = 'orion';
+
 export const isPath = (location: string): boolean => location.startsWith('/');
 
 /** Whether the target should have a repository with the last backup of the volume. */

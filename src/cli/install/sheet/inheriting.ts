@@ -8,12 +8,15 @@ import type { BackupTarget, Node } from '../../../model/objects.ts';
 import { type LabelTerm, parseLabelSelector } from '../../../model/scheduling/label-selector.ts';
 import { attachments, isNeighbour } from '../../../platform/discovery/machine-addresses.ts';
 import { restoredReason } from '../../../protocol/recovery.ts';
+import { isTargetAt, type Target } from '../state-repository.ts';
 import type { SheetTarget } from './sheet.ts';
 
 export interface Heir {
   readonly client: OrionClient;
   /** The name of this machine. */
   readonly node: string;
+  /** For restic. */
+  readonly env: Target['env'];
   readonly say: (text: string) => void;
 }
 
@@ -121,14 +124,19 @@ export async function reachTargets(heir: Heir, listed: readonly SheetTarget[]): 
 }
 
 async function reach(
-  { client, node, say }: Heir,
+  { client, node, env, say }: Heir,
   { metadata: { name, owner = name }, spec, status }: BackupTarget,
   listed: SheetTarget | undefined,
 ): Promise<readonly string[]> {
   let { problems } = await client.testTarget(name);
   const { repository = spec.repository, credentials = {} } = listed ?? {};
   const lines = Object.entries(credentials).map(([key, value]) => `${key}="${value}"\n`);
-  if (problems.length > 0 && (repository !== spec.repository || lines.length > 0)) {
+  // An outdated sheet must not replace the settings of a target that is only down.
+  const isSheetRight =
+    problems.length > 0 &&
+    listed !== undefined &&
+    (await isTargetAt({ repository, env: { ...env, ...credentials } }));
+  if (isSheetRight && (repository !== spec.repository || lines.length > 0)) {
     say(`target ${name} gets the location and the credentials of the sheet`);
     const secret = lines.length === 0 ? spec.credentials : (spec.credentials ?? `${name}-credentials`);
     if (secret !== undefined && lines.length > 0) await client.putSecret(secret, lines.join(''));

@@ -3,6 +3,8 @@
 import type { OrionClient } from '../../../client/index.ts';
 import { type AppMembers, appNamed, appNamesOf, membersOf, volumesOfApp } from '../../../model/apps.ts';
 import type { Volume } from '../../../model/objects.ts';
+import { targetsOf } from '../../../model/volumes/backups.ts';
+import { isCache } from '../../../model/volumes/policy.ts';
 import type { JobObjects } from '../../../views/explain/why-job.ts';
 import { whyApp } from '../../../views/explain/why-members.ts';
 import type { State } from '../../../views/model/states.ts';
@@ -44,10 +46,11 @@ const columns: readonly Column<Row>[] = [
 export const renderRows = (rows: readonly Row[], style: TableStyle): string =>
   renderTable(columns, rows, style);
 
-/** `outcomes`: of this run of the command, by volume. */
+/** `outcomes`: by volume. Until `isSettled`, an app that does not run counts as starting. */
 export async function readRows(
   client: OrionClient,
   outcomes: ReadonlyMap<string, VolumeOutcome>,
+  isSettled: boolean,
 ): Promise<readonly Row[]> {
   const [services, jobs, nodes, assignments, volumes] = await Promise.all([
     client.listAll('services'),
@@ -70,25 +73,29 @@ export async function readRows(
     ...volumes.items.map((one) => volumeRow(one, outcomes.get(one.metadata.name))),
     ...appNamesOf(members)
       .flatMap((name) => appNamed(name, members) ?? [])
-      .map((app) => appRow(app, objects)),
+      .map((app) => appRow(app, objects, isSettled)),
   ];
 }
 
-function volumeRow({ metadata: { name }, spec, status }: Volume, outcome: VolumeOutcome | undefined): Row {
+function volumeRow(volume: Volume, outcome: VolumeOutcome | undefined): Row {
+  const { status } = volume;
+  const { name } = volume.metadata;
   const what = `volume/${name}`;
   if (status.outage !== undefined) {
     const note =
-      spec.backup === undefined
+      targetsOf(volume).length === 0
         ? `it has no backup: \`orion volume import ${name} --from NODE:/PATH\` fills it from a directory, which may be empty`
         : `${outcome?.error ?? 'it is unavailable'}; this command or \`orion volume recover\` tries again`;
     return { what, state: 'not back', note };
   }
-  if (status.results?.some(({ kind, error }) => kind === 'restore' && error === undefined) === true)
-    return { what, state: 'back', time: outcome?.time ?? status.backup?.time };
-  return { what, state: 'empty', note: 'it is a cache, or had no data yet' };
+  if (outcome?.time !== undefined) return { what, state: 'back', time: outcome.time };
+  if (isCache(volume)) return { what, state: 'empty', note: 'it is a cache' };
+  return status.phase === 'ready'
+    ? { what, state: 'back' }
+    : { what, state: 'empty', note: 'it has no data yet' };
 }
 
-function appRow(app: AppMembers, objects: JobObjects): Row {
+function appRow(app: AppMembers, objects: JobObjects, isSettled: boolean): Row {
   const what = `app/${app.name}`;
   const lost = objects.volumes?.find(
     ({ metadata, status }) => status.outage !== undefined && volumesOfApp(app).includes(metadata.name),
@@ -96,7 +103,7 @@ function appRow(app: AppMembers, objects: JobObjects): Row {
   if (lost !== undefined)
     return { what, state: 'not back', note: `it waits for volume/${lost.metadata.name}` };
   const paths = membersOf(app)
-    .filter((one) => one.kind === 'Job' || one.spec.stopped === true)
+    .filter((one) => (one.kind === 'Job' ? one.status.stopped : one.spec.stopped) !== undefined)
     .flatMap(({ status }) => status.bindings ?? [])
     .flatMap(({ mounts, imageVolumes }) =>
       mounts.concat(imageVolumes.map((one) => `${one} of its container`)),
@@ -111,5 +118,5 @@ function appRow(app: AppMembers, objects: JobObjects): Row {
     return { what, state: 'back', note: isStopped ? 'stopped, as it was before' : undefined };
   }
   const note = `${problem.cause || problem.state}; ${problem.next ?? `see \`orion why ${what}\``}`;
-  return { what, state: transient.has(problem.state) ? 'starting' : 'not back', note };
+  return { what, state: !isSettled || transient.has(problem.state) ? 'starting' : 'not back', note };
 }

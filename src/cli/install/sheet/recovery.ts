@@ -6,8 +6,9 @@
 
 import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { messageOf, OrionError } from '../../../lib/errors.ts';
+import { isOrionError, messageOf, OrionError } from '../../../lib/errors.ts';
 import type { Volume } from '../../../model/objects.ts';
+import { isOwn } from '../../../model/volumes/history.ts';
 import { isUnconfirmed } from '../../../model/volumes/inheritance.ts';
 import { isCache } from '../../../model/volumes/policy.ts';
 import { readOr } from '../../../platform/process/proc-files.ts';
@@ -20,6 +21,8 @@ import type { Sheet } from './sheet.ts';
 
 /** How long the table waits for apps, which may have to fetch their images. */
 const startMs = 180_000;
+/** A new node first reports its engine and its paths, so an app may seem stuck for this long. */
+const settleMs = 15_000;
 const pollMs = 500;
 const replaced = 'replaced\n';
 
@@ -36,26 +39,27 @@ export async function finishRecovery(site: Site, heir: Heir, sheet: Sheet): Prom
   };
   await untilAvailable(site, isReady, 'the agent of this machine does not start');
   const origin = readOr(restoredFile(site.directory));
+  const [, stateTime = ''] = origin.split('\n');
   if (!origin.endsWith(replaced)) {
     await replaceLostNodes(heir); // R1
     writeFileSync(restoredFile(site.directory), replaced, { flag: 'a', flush: true });
   }
   const outcomes = await restoreVolumes(site, heir, sheet);
-  const deadlineMs = performance.now() + startMs;
+  const { items: volumes } = await client.listAll('volumes');
+  for (const volume of volumes.filter(({ metadata }) => !outcomes.has(metadata.name)))
+    outcomes.set(volume.metadata.name, await earlierOutcome(heir, volume, stateTime));
+  const sinceMs = performance.now();
   say('waiting for the apps');
   for (;;) {
-    const rows = await readRows(client, outcomes);
-    if (rows.every(({ state }) => state !== 'starting') || performance.now() > deadlineMs)
-      return [{ what: 'settings and secrets', state: 'back', time: origin.split('\n')[1] }, ...rows];
+    const waitedMs = performance.now() - sinceMs;
+    const rows = await readRows(client, outcomes, waitedMs >= settleMs);
+    if (rows.every(({ state }) => state !== 'starting') || waitedMs > startMs)
+      return [{ what: 'settings and secrets', state: 'back', time: stateTime }, ...rows];
     await pause(site);
   }
 }
 
-async function restoreVolumes(
-  site: Site,
-  heir: Heir,
-  sheet: Sheet,
-): Promise<ReadonlyMap<string, VolumeOutcome>> {
+async function restoreVolumes(site: Site, heir: Heir, sheet: Sheet): Promise<Map<string, VolumeOutcome>> {
   const { client, say } = heir;
   const { clusterId } = await client.cluster();
   const isInherited = (one: Volume): boolean => isUnconfirmed(one, clusterId ?? ''); // R2
@@ -70,17 +74,36 @@ async function restoreVolumes(
     await pause(site);
   const stopping = new AbortController();
   const watch = setInterval(() => site.runner.failure() === undefined || stopping.abort(), pollMs);
+  const outcomes = new Map<string, VolumeOutcome>();
   try {
-    const outcomes = new Map<string, VolumeOutcome>();
     for await (const outcome of recoverVolumes(client, { say, only: isInherited, signal: stopping.signal })) {
       assertRuns(site);
       outcomes.set(outcome.name, outcome);
     }
     await startCaches(heir, await inherited());
-    return outcomes;
+  } catch (error) {
+    // A machine that has joined since is down. This one must start anyway (R1).
+    if (!isOrionError(error, 'CONFLICT')) throw error;
+    say(`warning: ${error.message}`);
   } finally {
     clearInterval(watch);
   }
+  return outcomes;
+}
+
+/** Of a volume that an interrupted command has restored. `since`: the time of the backup of the state. */
+async function earlierOutcome(
+  { client }: Heir,
+  { metadata: { name }, status }: Volume,
+  since: string,
+): Promise<VolumeOutcome> {
+  const result = status.results?.find(
+    ({ kind, error, time }) => kind === 'restore' && error === undefined && time > since,
+  );
+  if (result === undefined) return { name };
+  const { entries } = await client.volume(name).history();
+  const backup = entries.find((one) => one.kind === 'backup' && isOwn(one) && one.time < result.time);
+  return { name, time: backup?.time };
 }
 
 /** A cache follows the restore of its group, unless that has nothing else. */
