@@ -6,6 +6,7 @@ import { isOrionError, messageOf } from '../../../lib/errors.ts';
 import type { AppMember } from '../../../model/apps.ts';
 import type { BackupTarget, Node } from '../../../model/objects.ts';
 import { type LabelTerm, parseLabelSelector } from '../../../model/scheduling/label-selector.ts';
+import { isWitness } from '../../../model/scheduling/witness.ts';
 import { attachments, isNeighbour } from '../../../platform/discovery/machine-addresses.ts';
 import { restoredReason } from '../../../protocol/recovery.ts';
 import { isTargetAt, type Target } from '../state-repository.ts';
@@ -30,6 +31,8 @@ export async function replaceLostNodes(heir: Heir): Promise<void> {
   const { items: nodes } = await client.listAll('nodes');
   const members = [...(await client.listAll('services')).items, ...(await client.listAll('jobs')).items];
   const own = await client.get('nodes', node);
+  // Under the name of a lost machine, it has that machine's row.
+  if (isWitness(own)) await client.witness(node, false);
   if (own.spec.schedulable === false) await client.uncordon(node);
   const labels = labelsToInherit(own, nodes.filter(isLost), members);
   if (Object.keys(labels).length > 0) await client.label(node, labels);
