@@ -54,7 +54,7 @@ export async function createComponents(
     onChange: () => session.reopen('the runtimes or hardware of this node have changed'),
     onDevices: (devices) => session.send({ type: 'devices', devices }),
   });
-  await inventory.start();
+  await Promise.all([inventory.start(), shared.side.start()]);
   const sessionParts = createSessionParts(options, shared, () => agent);
   const { session, renewal } = sessionParts;
   const host: ModuleHost = {
@@ -81,7 +81,7 @@ function createSessionParts(
   shared: SharedParts,
   agent: () => Components,
 ): Pick<Components, 'session' | 'departure' | 'renewal' | 'discovery'> {
-  const { peers, lookup, credentials, proxyCredentials, desired, lease, clock, log } = shared;
+  const { peers, lookup, credentials, proxyCredentials, desired, side, lease, clock, log } = shared;
   const measure = createLoadMeter();
   let hasLocalPeers = hasOnlyLocalPeers(options.peers);
   let retirement: Promise<void> | undefined;
@@ -99,7 +99,9 @@ function createSessionParts(
       return buildHello(options, agent(), localAddress);
     },
     heartbeat: () => ({ type: 'heartbeat', timestamp: Date.now(), metrics: measure() }),
-    onWelcome: ({ clusterId }) => desired.refuseCluster(clusterId) ?? reportEverything(agent()),
+    onWelcome: (welcome) =>
+      desired.refuseCluster(welcome.clusterId) ?? side.onWelcome(welcome) ?? reportEverything(agent()),
+    onTakeover: (signed) => side.consider(signed),
     onAcknowledged: (sentSeconds) => {
       lease.renew(sentSeconds);
       for (const module of agent().modules.lifecycles) module.onAcknowledged?.(sentSeconds);
@@ -107,7 +109,10 @@ function createSessionParts(
     onClosed: () => {
       for (const module of agent().modules.lifecycles) module.onSessionEnd?.();
     },
-    onUnauthenticated: () => renewal.hurry(),
+    onUnauthenticated: () => {
+      renewal.hurry();
+      void side.ask(); // The side that has taken over may not know this node.
+    },
     onRemoved,
     log,
   });

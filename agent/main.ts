@@ -11,7 +11,7 @@ import { agentLimits } from './limits.ts';
 import type { AgentOptions } from './options.ts';
 import { delegateShareCalls } from './shares/delegation.ts';
 import { endOldGuards } from './users/memory-directory.ts';
-import { resolveUsers } from './users/users.ts';
+import { resolveUsers, type Users } from './users/users.ts';
 
 export interface Agent {
   /** Stops the agent and leaves its services running. */
@@ -33,16 +33,41 @@ export async function startAgent(
   checkNames(options);
   intercept?.(delegateShareCalls(resolve(options.dataDir)));
   const users = resolveUsers(options);
+  let current = open(options, users);
+  let isEnding = false;
+  const startOverOnLeaving = async ({ components, end }: Opened): Promise<void> => {
+    await components.side.left;
+    if (isEnding) return;
+    current = end(stopAll).then(() => open(options, users));
+    return startOverOnLeaving(await current);
+  };
+  // A failure ends the process, and its supervisor starts it again.
+  void startOverOnLeaving(await current);
+  const ending = (how: Ending) => async (): Promise<void> => {
+    isEnding = true;
+    await (await current).end(how);
+  };
+  return { stop: ending(stop), stopAll: ending(stopAll), shutDown: ending(shutDown) };
+}
+
+type Ending = (agent: Components) => Promise<void>;
+
+interface Opened {
+  readonly components: Components;
+  readonly end: (how: Ending) => Promise<void>;
+}
+
+async function open(options: AgentOptions, users: Users): Promise<Opened> {
   const directory = openDirectory(resolve(options.dataDir), users.workloads);
   try {
-    const agent = await createComponents(options, directory, users);
-    await start(agent);
-    const closing = (end: (agent: Components) => Promise<void>) => async (): Promise<void> => {
-      await end(agent);
-      close(agent);
+    const components = await createComponents(options, directory, users);
+    await start(components);
+    const end = async (how: Ending): Promise<void> => {
+      await how(components);
+      close(components);
       directory.release();
     };
-    return { stop: closing(stop), stopAll: closing(stopAll), shutDown: closing(shutDown) };
+    return { components, end };
   } catch (error) {
     directory.release();
     throw error;
@@ -102,6 +127,7 @@ async function shutDown({ modules, departure, supervisor, masking, session }: Co
 
 function close(agent: Components): void {
   for (const module of agent.modules.lifecycles.toReversed()) module.close?.();
+  agent.side.close();
   agent.inventory.close();
   agent.renewal.stop();
   agent.discovery.stop();

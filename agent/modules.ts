@@ -50,6 +50,7 @@ export function createModules(host: ModuleHost, core: CoreNeeds) {
     pausing,
     members,
     isUsed: (name) => volumes.isUsed(name),
+    isDeleted: (uid) => volumes.isDeleted(uid),
     onPlace: () => volumes.onPlace(),
   });
   const volumes = new Volumes({ ...host, orders: reconciler });

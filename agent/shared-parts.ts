@@ -29,6 +29,7 @@ import { Masking } from './secrets/masking.ts';
 import { SecretOpening } from './secrets/opening.ts';
 import { DesiredSet } from './session/desired.ts';
 import { PeerBook } from './session/peers.ts';
+import { Side } from './session/side.ts';
 import { type AgentTiming, defaultTiming } from './timing.ts';
 import { openMemoryDirectory } from './users/memory-directory.ts';
 import { withEnvironment } from './users/split-directory.ts';
@@ -55,6 +56,7 @@ export interface SharedParts {
   readonly peers: PeerBook;
   readonly archives: ArchiveClient;
   readonly desired: DesiredSet;
+  readonly side: Side;
   /** It returns undefined until the agent has joined a cluster. */
   readonly clusterId: () => string | undefined;
   readonly logs: Logs;
@@ -98,6 +100,7 @@ export function createSharedParts(
     peers.anyFirst.map((target) => ({ target, security: credentials.current })),
   );
   const desired = new DesiredSet(directory, options.acceptCluster);
+  const side = new Side({ nodeId, directory, desired, credentials, peers, lookup, timing, log });
   const clusterId = (): string | undefined => desired.clusterId;
   const logs = new Logs({
     directory,
@@ -137,6 +140,6 @@ export function createSharedParts(
     prng,
     fraction: () => prng.fraction(),
   };
-  const forSessions = { lookups, lookup, credentials, proxyCredentials, peers, desired, clusterId };
+  const forSessions = { lookups, lookup, credentials, proxyCredentials, peers, desired, side, clusterId };
   return { ...facts, ...forSessions, ...forRuntimes, logs, records, lease, masking, runtimes };
 }

@@ -20,6 +20,8 @@ export interface AgentTiming extends ReplicaTiming {
    * machine that boots without any peer must still serve.
    */
   readonly launchHoldMs: number;
+  /** How long a starting agent waits for a silent peer, which may have taken over. */
+  readonly takeoverWaitMs: number;
   /** How long a replica waits before its status reports the wait. */
   readonly reportWaitMs: number;
   /** After this long without progress, a download, pull or build counts towards the rollout's deadline again. */
@@ -50,6 +52,7 @@ export const defaultTiming: AgentTiming = {
   stoppingPollMs: 50,
   drainMs: 2_500,
   launchHoldMs: 15_000,
+  takeoverWaitMs: 1_500,
   reportWaitMs: 2_000,
   stallMs: 5_000,
   lease: { overMs: agentLimits.leaseMs, killMs: agentLimits.leaseKillMs },

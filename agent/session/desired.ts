@@ -93,6 +93,13 @@ export class DesiredSet {
     if (last !== undefined && last.set.length > 0) this.#unsaved = { ...last, set: [] };
   }
 
+  /** Durably drops the set and its version, so that any leader from this epoch on is accepted. Throws on I/O errors. */
+  startOver(epoch: number): void {
+    if (this.#desired === undefined) return;
+    this.#desired = { ...this.#desired, version: { epoch, term: 0, version: 0 }, set: [] };
+    writeWhole(this.#path, this.#desired);
+  }
+
   /** Makes the accepted set durable. Throws on I/O errors, and may be retried. */
   save(): void {
     if (this.#unsaved === undefined) return;

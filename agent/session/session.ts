@@ -26,6 +26,7 @@ import {
   relayHeader,
 } from '../../src/model/capabilities.ts';
 import { supportedLevel } from '../../src/model/level.ts';
+import type { SignedTakeover } from '../../src/model/takeover.ts';
 import { version } from '../../src/model/version.ts';
 import { buildOf } from '../../src/platform/build.ts';
 import { openWebSocket } from '../../src/platform/net/peer-sockets.ts';
@@ -59,6 +60,8 @@ export interface SessionOptions {
   readonly heartbeat: () => AgentUp;
   /** The session is open. Returns a reason to refuse this leader, if any. */
   readonly onWelcome: (welcome: MessageOf<'welcome'>) => string | undefined;
+  /** A peer has given way to this takeover. */
+  readonly onTakeover: (signed: SignedTakeover) => void;
   /** The leader has received the message sent at this time, in seconds since boot. */
   readonly onAcknowledged: (sentSeconds: number) => void;
   readonly onClosed: () => void;
@@ -280,7 +283,8 @@ export class Session {
       this.#leave('the leader has another address now', this.#options.peers.redirected(current, peers));
   }
 
-  #onRedirect({ leader, peers }: MessageOf<'redirect'>): undefined {
+  #onRedirect({ leader, peers, takeover }: MessageOf<'redirect'>): undefined {
+    if (takeover !== undefined) this.#options.onTakeover(takeover);
     this.#leave('this peer is not the leader', this.#options.peers.redirected(leader, peers));
   }
 

@@ -139,6 +139,10 @@ export class Volumes implements Lifecycle {
     this.#removeUnused();
   }
 
+  isDeleted(uid: string): boolean {
+    return this.#deleted.has(uid);
+  }
+
   onStatus({ state }: Status, replica: Assigned | undefined): void {
     if (replica?.workload.volumes === undefined) return;
     this.#options.orders.onUse(replica);
@@ -350,8 +354,9 @@ export class Volumes implements Lifecycle {
       const isUsed = this.#options
         .assigned()
         .some(({ volumes }) => volumes?.some(({ uid }) => uid === volume.uid));
-      if (deletion.state !== 'waiting' || isUsed || this.#options.orders.namedDisks.withholds(volume.uid))
-        continue;
+      const { orders } = this.#options;
+      const isWithheld = orders.namedDisks.withholds(volume.uid) || orders.isUndecided(volume.uid);
+      if (deletion.state !== 'waiting' || isUsed || isWithheld) continue;
       deletion.state = 'removing';
       void this.#remove(volume).then((isRemoved) => {
         deletion.state = isRemoved ? 'removed' : 'waiting'; // The next session tries again.

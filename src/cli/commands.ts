@@ -585,6 +585,10 @@ export const commands: readonly CommandEntry[] = [
     load: async () => (await import('./commands/cluster/cluster-transfer.ts')).ClusterTransferCommand,
     words: ['peer'],
   },
+  {
+    path: 'cluster prevail',
+    load: async () => (await import('./commands/cluster/cluster-prevail.ts')).ClusterPrevailCommand,
+  },
   { path: 'rehearse', load: async () => (await import('./commands/cluster/rehearse.ts')).RehearseCommand },
   {
     path: 'cluster takeover',

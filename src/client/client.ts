@@ -32,6 +32,7 @@ import type {
 import { keepsNoSecrets } from '../model/security/security.ts';
 import type { Rehearsal } from '../model/services/rehearsal-schema.ts';
 import type { StoredImage } from '../model/services/stored-image.ts';
+import type { SignedTakeover } from '../model/takeover.ts';
 import type { ConvertBody, Survey, SurveyBody } from '../model/volumes/conversion-schema.ts';
 import { loggedAppOf, type LogLine, logSubjectOf } from '../protocol/agent/logs.ts';
 import type { NodeHistory, ServiceUsage, Usage, UsageRange } from '../protocol/agent/usage.ts';
@@ -696,6 +697,11 @@ export class OrionClient {
   /** Transfers leadership to the voter `to`, or to the most up-to-date one. */
   async transferLeadership(to?: string): Promise<TransferResponse> {
     return this.#connection.json({ method: 'POST', path: '/api/cluster/transfer', ...jsonBody({ to }) });
+  }
+
+  /** Keeps this side of two rival takeovers. Throws CONFLICT if there is no rival. */
+  async prevail(): Promise<SignedTakeover> {
+    return this.#connection.json({ method: 'POST', path: '/api/takeover/prevail' });
   }
 
   /** Freezes the leader, which resumes by itself. Throws QUORUM_AT_RISK unless the cluster can do without it. */

@@ -14,8 +14,8 @@ export interface Takeover {
   readonly time: string;
   /** The peers that were left behind. */
   readonly formers: readonly FormerPeer[];
-  /** The nodes that were given up. Other nodes keep their apps. */
-  readonly lost: readonly string[];
+  /** The nodes that keep their apps. All others give way, also those that have joined the other side later. */
+  readonly staying: readonly string[];
   /** This side's earlier takeovers. */
   readonly follows: Lineage;
   /** The ids of the rivals that a user has decided against. */
@@ -42,8 +42,8 @@ export interface TakeoverRow {
   readonly kind: 'Takeover';
   /** The latest one of this side. */
   readonly own?: SignedTakeover;
-  /** The names of the former peers that have given way to it. */
-  readonly gaveWay: readonly string[];
+  /** Its former peers that have not rejoined. */
+  readonly away: readonly (FormerPeer & { readonly gaveWayAt?: string })[];
   /** It waits for a user's decision. */
   readonly rival?: Takeover;
 }
@@ -53,3 +53,35 @@ export const takeoverListMax = 64;
 
 export const lineageOf = (takeover: Takeover | undefined): Lineage =>
   takeover === undefined ? [] : [...takeover.follows, { id: takeover.id, time: takeover.time }];
+
+/** Where a peer or an agent is. */
+export interface Standing {
+  readonly clusterId: string | undefined;
+  readonly epoch: number;
+  /** The latest takeover of its side. */
+  readonly own: Takeover | undefined;
+}
+
+/**
+ * - `past`: of another cluster, or one that this side has followed or overruled.
+ * - `continues`: of this side, and in no later epoch, so nothing was left behind.
+ * - `supersedes`: this side has to give way.
+ * - `rival`: neither side descends from the other.
+ */
+export type Relation = 'past' | 'continues' | 'supersedes' | 'rival';
+
+export function relationOf(other: Takeover, { clusterId, epoch, own }: Standing): Relation {
+  const isIn = (lineage: Lineage, id: string): boolean => lineage.some((one) => one.id === id);
+  if (other.clusterId !== clusterId) return 'past';
+  if (own?.clusterId === clusterId) {
+    if (isIn(lineageOf(own), other.id) || own.overrules.includes(other.id)) return 'past';
+    if (other.overrules.includes(own.id)) return 'supersedes';
+    if (!isIn(other.follows, own.id)) return 'rival';
+  }
+  return other.epoch > epoch ? 'supersedes' : 'continues';
+}
+
+/** The same words in logs, errors and `orion doctor`. */
+export const gaveWayText = ({ peer, api, time }: Takeover): string =>
+  `this peer has given way, because ${peer} (${api}) took over the cluster at ${time}: ` +
+  `run \`orion cluster invite\` on ${peer}, and the \`orion cluster join\` that it prints on this machine`;

@@ -31,6 +31,7 @@ export { recoverySheetFeature } from '../features/recovery-sheet/feature.ts';
 export { rehearsalFeature } from '../features/rehearsals/feature.ts';
 export { releaseFeature } from '../features/releases/feature.ts';
 export { stateBackupFeature } from '../features/state-backups/feature.ts';
+export { takeoverFeature } from '../features/takeovers/feature.ts';
 export { updateFeature } from '../features/updates/feature.ts';
 export { upgradeFeature } from '../features/upgrades/feature.ts';
 export { volumeFeature } from '../features/volumes/feature.ts';

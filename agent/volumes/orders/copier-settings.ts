@@ -37,16 +37,19 @@ export function configureCopier(
     {
       owned,
       held,
-      discard,
+      discard: discard.filter(({ uid }) => !orders.abandoned.includes(uid)),
       keptTransfers: takesCopies ? keptTransfers : [],
       unready: held.flatMap(({ volumes }) =>
-        volumes.flatMap((one) => (ownership.mayBecomeCopy(one) ? one.uid : [])),
+        volumes.flatMap((one) =>
+          ownership.mayBecomeCopy(one) || orders.abandoned.includes(one.uid) ? one.uid : [],
+        ),
       ),
       placements: placementsIn(orders.current).map(({ name, uid, disk }) => ({ name, uid, disk })),
       awaited: elsewhere.flatMap(({ volumes }) => volumes.map(({ uid }) => uid)),
       stamps: Object.fromEntries(owned.flatMap((group) => Object.entries(faults.stampsOf(group) ?? {}))),
       handedOver: [
         ...directories.list().flatMap(({ uid, handedOver }) => (handedOver ? uid : [])),
+        ...orders.abandoned,
         ...unusable.flatMap(({ volumes }) => volumes.map(({ uid }) => uid)),
       ],
       credentials: credentials.current,

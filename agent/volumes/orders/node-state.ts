@@ -38,7 +38,9 @@ export function buildNodeState(
   const faulty = faults.state();
   const unusable = faulty.map(({ name, uid, epoch }) => ({ name, uid, epoch }));
   // A leader before 0.4.0 knows no faults. It must not take such a volume for a served one.
-  const listed = directories.filter(({ uid }) => isKnown || faulty.every((one) => one.uid !== uid));
+  const listed = directories
+    .filter(({ uid }) => isKnown || faulty.every((one) => one.uid !== uid))
+    .filter(({ uid }) => !orders.abandoned.includes(uid));
   // An older leader would take a part for a whole entry. Parts are last, since a long list is cut.
   const kept = [...all.filter(isWhole), ...all.filter((one) => isKnown && !isWhole(one))];
   const devices = work.flatMap((one) => one.devices ?? []);
@@ -53,7 +55,7 @@ export function buildNodeState(
     ...(isKnown && { places, faults: faulty }),
     ...(isKnown && disks.places.length > 0 && { space: disks.space() }),
     copies: (copier?.copies ?? []).flatMap((copy) => {
-      if (!contents.copies.has(copy.uid)) return [];
+      if (!contents.copies.has(copy.uid) || orders.abandoned.includes(copy.uid)) return [];
       const disk = contents.copies.get(copy.uid);
       return isKnown && disk !== undefined ? Object.assign({ disk }, copy) : copy;
     }),

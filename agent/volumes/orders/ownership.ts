@@ -41,6 +41,8 @@ export interface OwnershipOptions {
   readonly layout: VolumeLayout;
   readonly directories: VolumeDirectories;
   readonly orders: () => VolumeOrders;
+  /** Whether the data of this uid is from a side that has given way (abandoned.ts). */
+  readonly isAbandoned: (uid: string) => boolean;
   /** Whether a program runs on the directory of this name, or is about to. */
   readonly isUsed: (name: string) => boolean;
   /** Undefined while the copier has yet to tell. */
@@ -72,7 +74,10 @@ export class Ownership {
   }
 
   get owned(): readonly GroupOrder[] {
-    return this.#options.orders().groups.filter(({ owner }) => owner === this.#options.nodeId);
+    const { orders, nodeId, isAbandoned } = this.#options;
+    return orders().groups.filter(
+      ({ owner, volumes }) => owner === nodeId && !volumes.some(({ uid }) => isAbandoned(uid)),
+    );
   }
 
   /** Returns the owned group that has the volume, if any. */
@@ -152,7 +157,15 @@ export class Ownership {
       for (const volume of isConfirmed ? volumes : []) this.#try(volume, () => this.#takeBack(volume));
     }
     for (const directory of this.#options.directories.list())
-      this.#try(directory, () => this.#retireIfOutdated(directory));
+      if (!this.#options.isAbandoned(directory.uid))
+        this.#try(directory, () => this.#retireIfOutdated(directory));
+  }
+
+  /** Keeps a directory, whatever the orders say of it. False while it cannot be moved (W1, W5). */
+  setAside({ name, ...marker }: VolumeMarker & VolumeId): boolean {
+    const volume = { name, uid: marker.uid, epoch: marker.epoch };
+    if (this.#isFree(volume)) this.#try(volume, () => this.#retire(volume, marker));
+    return this.#markerOf(name)?.uid !== marker.uid;
   }
 
   close(): void {

@@ -33,6 +33,7 @@ import { NamedDisks } from '../places/named-disks.ts';
 import { Place } from '../places/place.ts';
 import type { JobInput, JobName, JobOutput, Work } from '../replication/jobs.ts';
 import { spareBytesIn } from '../space.ts';
+import { Abandoned } from './abandoned.ts';
 import { type Contents, readContents, refreshLineages } from './contents.ts';
 import { CopierClient } from './copier-client.ts';
 import { configureCopier } from './copier-settings.ts';
@@ -57,6 +58,8 @@ interface ReconcilerOptions extends ModuleHost {
   readonly members: () => Members | undefined;
   /** Whether a program runs on the volume of this name, or is about to. */
   readonly isUsed: (name: string) => boolean;
+  /** Whether the leader has sent the deletion of the volume with this uid. */
+  readonly isDeleted: (uid: string) => boolean;
   /** The place may have become usable. */
   readonly onPlace: () => void;
 }
@@ -73,6 +76,7 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
   readonly #orders: SavedOrders;
   readonly #copier: CopierClient;
   readonly #ownership: Ownership;
+  readonly #abandoned: Abandoned;
   readonly #tasks: Tasks;
   readonly #sizes: Sizes;
   readonly #reporter: Reporter;
@@ -131,6 +135,7 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
       layout: this.layout,
       directories: this.directories,
       orders: () => this.orders(),
+      isAbandoned: (uid) => this.#orders.abandoned.includes(uid),
       isUsed,
       copies: () => (this.#copier.problem === undefined ? this.#copier.state?.copies : undefined),
       take: (volumes, use) =>
@@ -154,6 +159,13 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
       copier: this.#copier,
       sizes: this.#sizes,
     };
+    this.#abandoned = new Abandoned(this.#parts, {
+      ...options,
+      onDone: () => {
+        options.onPlace();
+        onChange();
+      },
+    });
     this.#watch = new Watch(this.#parts, { onChange, onSpace: () => this.#scheduleUpdate() });
     this.withGenerations = createGenerationReader(this.#parts, (name, input, work) =>
       this.run(name, input, work),
@@ -252,8 +264,9 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
   #onOrders(message: Extract<AgentDown, { type: 'volumes.orders' }>): string | undefined {
     const clusterId = this.#options.clusterId() ?? '';
     const { type: _type, version, wallMs, places, witnesses = [], devices = [], ...orders } = message;
-    const last = [this.#source, this.orders(), this.#identities, this.synchronous.orders];
-    if (!this.#orders.accept({ clusterId, version, orders }))
+    const last = [this.#source, this.#orders.side, this.orders(), this.#identities, this.synchronous.orders];
+    const { nodeId, side } = this.#options;
+    if (!this.#orders.accept({ clusterId, version, orders }, { nodeId, takeover: side.takeover }))
       return 'the orders about volumes are older than those already accepted';
     const isFirst = this.#source === 'disk';
     this.layout.clock.onLeaderTime(wallMs);
@@ -264,10 +277,10 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
     this.place.onOrders(places);
     this.namedDisks.onOrders(places);
     // A regular copy is a witness for a moment, if its holder reports it first.
-    if (isDeepStrictEqual(last, [this.#source, orders, places, devices]))
+    if (isDeepStrictEqual(last, [this.#source, this.#orders.side, orders, places, devices]))
       this.#onCopied(witnesses.flatMap(({ uid }) => this.#ownership.ordered(uid)?.name ?? []));
     else this.#review();
-    if (isFirst) this.#options.onPlace();
+    if (isFirst || side.takeover !== undefined) this.#options.onPlace();
     for (const extension of this.#extensions) extension.onOrders?.(orders);
     return undefined;
   }
@@ -314,6 +327,17 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
 
   orders(): VolumeOrders {
     return this.#orders.current;
+  }
+
+  /** Whether this node's data of the volume is, or may be, from a side that has given way (A1 of abandoned.ts). */
+  isUndecided(uid: string): boolean {
+    return this.#isParting || this.#orders.abandoned.includes(uid);
+  }
+
+  /** The first orders after a takeover have yet to arrive. */
+  get #isParting(): boolean {
+    const { takeover } = this.#options.side;
+    return takeover !== undefined && takeover.id !== this.#orders.side;
   }
 
   async run<Name extends JobName>(name: Name, input: JobInput<Name>, work: Work): Promise<JobOutput<Name>> {
@@ -381,6 +405,7 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
   startBlocker(claim: VolumeClaim): string | undefined {
     const { name, uid, epoch } = claim;
     const ownership = this.#ownership;
+    if (this.isUndecided(uid)) return `the leader to confirm that its volume ${name} is on this node`;
     if (this.startError(claim) !== undefined) return undefined;
     const group = ownership.groupOf(uid);
     const awaited = group && this.#faults.startBlocker(group, claim);
@@ -467,6 +492,7 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
       this.#retry = setTimeout(() => this.#review(), retryMs);
       return;
     }
+    this.#abandoned.review();
     if (this.place.problem === undefined) this.#ownership.review(isConfirmed);
     this.#faults.review(isConfirmed);
     this.synchronous.review();
@@ -479,7 +505,7 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
 
   #report(contents: Contents): void {
     const isKnown = this.#copier.state !== undefined || !this.#isCopierWanted; // C5
-    if (!isKnown || this.synchronous.isLoading) return;
+    if (!isKnown || this.synchronous.isLoading || this.#isParting) return;
     const work = [this.#tasks.state(), ...this.#extensions.map((one) => one.state?.() ?? {})];
     this.#reporter.report(buildNodeState(this.#parts, contents, work, this.#options));
   }

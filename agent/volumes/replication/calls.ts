@@ -93,6 +93,8 @@ export interface CopierCalls {
   adopt(copy: VolumeId & { readonly generation: Generation }): Promise<void>;
   /** Turns the copy back to the thin kept data `id`, and renames its files to `to`, as the data of this epoch. */
   revert(request: VolumeEpoch & Readonly<Record<'id' | 'to', string>>): Promise<void>;
+  /** Turns a copy into kept data, unless it was never whole. */
+  setAside(copy: Pick<VolumeId, 'uid'>): Promise<void>;
   /** Removes the copy of a deleted volume. */
   remove(volume: VolumeId): Promise<void>;
 }

@@ -226,6 +226,12 @@ export class Holding {
     }
   }
 
+  async setAside(uid: string): Promise<void> {
+    this.#endLoans(uid, 'the copy is set aside');
+    this.#forget(uid);
+    await this.#options.copies.giveUp(uid, () => 'superseded').finally(this.#options.onChange);
+  }
+
   async remove(uid: string): Promise<void> {
     this.#endLoans(uid, 'the volume was deleted');
     this.#forget(uid);

@@ -183,6 +183,7 @@ const link: Link<CopierCalls, AgentCalls> = new Link<CopierCalls, AgentCalls>(
           moveDurably(copy.data, to),
         );
       }),
+    setAside: ({ uid }) => holding.setAside(uid),
     remove: ({ uid }) => holding.remove(uid),
   },
 );

@@ -8,6 +8,7 @@ import { OrionError } from '../../lib/errors.ts';
 import type { Node } from '../../model/objects.ts';
 import { blockedPorts } from '../../model/scheduling/node.ts';
 import { isTrusted } from '../../model/security/node-trust.ts';
+import { gaveWayText } from '../../model/takeover.ts';
 import { findProxies } from '../../platform/process/proxy-processes.ts';
 import { confirm } from '../confirm.ts';
 import { ClusterAccess } from '../connection/cluster-access.ts';
@@ -23,7 +24,7 @@ import { examineInstallation } from './installed-checks.ts';
 import { examineIsolation } from './isolation-check.ts';
 import { MachineCommand } from './machine-command.ts';
 import { isSetUpByHand, locateMachine } from './machine.ts';
-import { askNeighbours } from './neighbours.ts';
+import { askNeighbours, takeoverGivenWayTo } from './neighbours.ts';
 import { agentProcess } from './processes.ts';
 import { directoryOfServices } from './services.ts';
 import { examineSheet } from './sheet/check.ts';
@@ -82,7 +83,11 @@ export class DoctorCommand extends MachineCommand {
     const node = cluster?.nodes?.find(({ metadata }) => metadata.name === machine?.name);
     // The agent may be root although this command is not.
     const syncProblem = await findSyncProblem(node?.status.lacks === undefined);
+    const takeover = machine && (await takeoverGivenWayTo(machine, directory));
     const findings = [
+      ...(takeover === undefined
+        ? []
+        : [{ check: 'takeover', ...wrong(`${takeover.peer} has taken over`, gaveWayText(takeover)) }]),
       ...(isByHand ? [] : await examine({ machine, directory, neighbours, system })),
       ...(await runChecks(
         { firewall: () => checkFirewall(host(), cluster?.published) },

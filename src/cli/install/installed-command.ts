@@ -4,6 +4,7 @@
 import { Option } from 'clipanion';
 import { addressOfUrl } from '../../lib/address.ts';
 import { isOrionError, messageOf, OrionError } from '../../lib/errors.ts';
+import { gaveWayText } from '../../model/takeover.ts';
 import { agrees } from '../confirm.ts';
 import { isTerminal } from '../is-terminal.ts';
 import { dataDiskHint, dataDiskProblem } from './data-disk.ts';
@@ -11,11 +12,11 @@ import { fixHint, offerRules, openPortsHint } from './firewall/firewall.ts';
 import { placeOfMachine } from './firewall/needs.ts';
 import { MachineCommand } from './machine-command.ts';
 import type { InstalledMachine, Place } from './machine.ts';
-import { isPeerHere } from './neighbours.ts';
+import { assertReady, isPeerHere, takeoverGivenWayTo } from './neighbours.ts';
 import { rejoin } from './rejoin.ts';
 import type { Runner } from './runner.ts';
 import { assertUsable, directoryOfServices, Services } from './services.ts';
-import { casOf, firstToken, isAccepted, type Site, untilReady } from './set-up.ts';
+import { casOf, firstToken, isAccepted, type Site, untilAvailable } from './set-up.ts';
 import { Terminal } from './terminal.ts';
 import { peerUnit } from './units.ts';
 import { addContext, callerOf, tokensOf } from './user.ts';
@@ -95,11 +96,19 @@ export abstract class InstalledCommand extends MachineCommand {
     const members = machine.peers.map((url) => addressOfUrl(url).host);
     await this.openFirewall(placeOfMachine(machine, directory), members);
     await site.runner.start(machine);
-    if (machine.role !== 'agent') {
-      await untilReady(site, machine);
-      await this.openAccess(site, machine);
-    }
+    if (machine.role !== 'agent') await this.#openAccessUnlessGivenWay(site, machine);
     await this.stay();
+  }
+
+  /** The peer may learn of a takeover at any moment of its start, and is then never ready. */
+  async #openAccessUnlessGivenWay(site: Site, machine: InstalledMachine): Promise<void> {
+    const takeover = await untilAvailable(site, async () => {
+      const found = await takeoverGivenWayTo(machine, site.directory);
+      if (found === undefined) await assertReady(machine, site.directory);
+      return found;
+    });
+    if (takeover === undefined) await this.openAccess(site, machine);
+    else this.say(`warning: ${gaveWayText(takeover)}`);
   }
 
   /** Like `continueMachine`, for a cluster that may have been restored or recovered without this machine. */
@@ -124,10 +133,11 @@ export abstract class InstalledCommand extends MachineCommand {
   /** Throws CONFLICT if this machine runs in another terminal. */
   protected async assertNotInTerminal(machine: InstalledMachine, directory: string): Promise<void> {
     if (this.isAboutServices || !(await isPeerHere(machine, directory))) return;
-    throw new OrionError(
-      'CONFLICT',
-      `${machine.name} in cluster ${machine.cluster} runs already: check it with \`orion doctor\``,
-    );
+    const hint =
+      (await takeoverGivenWayTo(machine, directory)) === undefined
+        ? 'check it with `orion doctor`'
+        : 'stop it with Ctrl-C, and repeat this command';
+    throw new OrionError('CONFLICT', `${machine.name} in cluster ${machine.cluster} runs already: ${hint}`);
   }
 
   /** Gives the caller a context with a token, unless it has a valid one. Throws what {@link firstToken} throws. */

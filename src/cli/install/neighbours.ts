@@ -4,8 +4,10 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { textOf } from '../../lib/http.ts';
+import type { Takeover } from '../../model/takeover.ts';
 import { nodeHttp } from '../../platform/net/node-http.ts';
 import { CredentialFile } from '../../platform/pki/credentials.ts';
+import { compareTakeovers } from '../../platform/pki/takeover-call.ts';
 import { rememberedPeersSchema } from '../../protocol/agent/agent-directory.ts';
 import { agentDirectory, type InstalledMachine } from './machine.ts';
 
@@ -43,6 +45,17 @@ export const stateOfPeer = (url: string, directory: string): Promise<PeerState> 
     ({ status }) => (status === 200 ? 'ready' : 'leaderless'),
     () => 'silent',
   );
+
+/** The takeover to which the peer of this machine has given way, if it runs. */
+export async function takeoverGivenWayTo(
+  { role, peers: [own = ''] }: InstalledMachine,
+  directory: string,
+): Promise<Takeover | undefined> {
+  if (role === 'agent') return undefined;
+  const { current: security } = new CredentialFile(agentDirectory(directory));
+  const reply = await compareTakeovers(own, { security });
+  return reply?.hasGivenWay === true ? reply.signed?.takeover : undefined;
+}
 
 /** Throws CONFLICT if the cluster has a quorum, or enough running peers for one. A recovery would split it. */
 export async function assertQuorumLost(machine: InstalledMachine, directory: string): Promise<void> {

@@ -1,14 +1,16 @@
-// `orion cluster join` on a machine that has survived a restore or a recovery of its cluster.
+// `orion cluster join` on a machine that has survived a restore, a recovery or a takeover of its cluster.
 //
-// J1. Only a peer or agent whose key the cluster refuses gets a new one, so a repeated command uses no invitation.
+// J1. Only a peer or agent whose key the cluster refuses, or a peer that a takeover has left behind, gets a new one, so a repeated command uses no invitation.
 // J2. Nothing changes before the cluster has admitted the machine. The old data of its peer is set aside, and the agent keeps everything.
 
 import { existsSync, mkdtempSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { allowClusterChange } from '../../../agent/session/cluster-change.ts';
+import { readSide, writeSide } from '../../../agent/session/side-file.ts';
 import { parseAddress } from '../../lib/address.ts';
 import { present } from '../../lib/assert.ts';
 import { isOrionError } from '../../lib/errors.ts';
+import { relationOf, type SignedTakeover } from '../../model/takeover.ts';
 import { loadCluster } from '../../platform/config/cluster.ts';
 import { removeTreeSync } from '../../platform/fs/remove-tree.ts';
 import { CredentialFile } from '../../platform/pki/credentials.ts';
@@ -16,6 +18,7 @@ import { parseInvitation } from '../../platform/pki/invitation.ts';
 import { joinCluster, type JoiningMachine } from '../../platform/pki/joining.ts';
 import { ownAddresses } from '../../platform/pki/own-addresses.ts';
 import { requestRenewal } from '../../platform/pki/renewal-call.ts';
+import { compareTakeovers } from '../../platform/pki/takeover-call.ts';
 import {
   agentDirectory,
   clusterFile,
@@ -50,8 +53,10 @@ export async function rejoin(before: InstalledMachine, options: RejoinOptions): 
     say(`warning: no response from ${urls.join(', ')}, so the token was not used`);
     return { machine: before, invitation: undefined };
   }
-  const [isNewPeer, isNewAgent] = refusals; // J1
   const { name } = before;
+  const takeover = before.role === 'agent' ? undefined : await takeoverWithout(name, urls, directory);
+  const [isPeerRefused, isNewAgent] = refusals;
+  const isNewPeer = isPeerRefused === true || takeover !== undefined; // J1
   const staging = mkdtempSync(join(directory, 'joining-'));
   try {
     const joining: JoiningMachine[] = [];
@@ -75,7 +80,14 @@ export async function rejoin(before: InstalledMachine, options: RejoinOptions): 
     const { current } = new CredentialFile(agentDirectory(staging));
     if (current !== undefined) new CredentialFile(agentDirectory(directory)).replace(current);
     allowClusterChange(agentDirectory(directory));
+    if (takeover !== undefined && isRival(takeover, agentDirectory(directory)))
+      writeSide(agentDirectory(directory), { signed: takeover, isLeaving: true });
     return { machine, invitation: response?.next };
+  } catch (error) {
+    // A machine in a terminal is started with the command, and so the token, with which it first joined.
+    if (takeover === undefined || isPeerRefused === true || !isOrionError(error, 'FORBIDDEN')) throw error;
+    say(`warning: the peer of this machine has not rejoined: ${error.message}`);
+    return { machine: before, invitation: undefined };
   } finally {
     removeTreeSync(staging);
   }
@@ -95,6 +107,23 @@ async function isRefused(
   } catch (error) {
     return (error as AggregateError).errors.some((one) => isOrionError(one, 'FORBIDDEN')) ? true : undefined;
   }
+}
+
+/** The takeover of the cluster at `urls`, if it has left the peer `name` behind. */
+async function takeoverWithout(
+  name: string,
+  urls: readonly string[],
+  directory: string,
+): Promise<SignedTakeover | undefined> {
+  const { current: security } = new CredentialFile(agentDirectory(directory));
+  const replies = await Promise.all(urls.map((url) => compareTakeovers(url, { security })));
+  return replies.find((reply) => reply?.away.includes(name) === true)?.signed;
+}
+
+/** An agent follows any other takeover by itself. */
+function isRival({ takeover }: SignedTakeover, directory: string): boolean {
+  const own = readSide(directory)?.signed.takeover;
+  return own !== undefined && relationOf(takeover, { ...own, own }) === 'rival';
 }
 
 function placeOf(name: string, directory: string): { readonly api: string; readonly raft: string } {

@@ -20,6 +20,7 @@ import { findServices } from './find-services.ts';
 import { findSheet } from './find-sheet.ts';
 import { findStateBackup, findStateRetention } from './find-state-backup.ts';
 import { findStuckJobs } from './find-stuck-jobs.ts';
+import { findTakeovers } from './find-takeovers.ts';
 import { findTargets } from './find-targets.ts';
 import { findUpdates } from './find-updates.ts';
 import { findVolumeWarnings } from './find-volume-warnings.ts';
@@ -56,6 +57,7 @@ const finders: readonly ((facts: Facts) => Iterable<Finding>)[] = [
   findSheet,
   findRepositories,
   findMembers,
+  findTakeovers,
   findRehearsals,
   (facts) => builtInRules.flatMap((rule) => evaluateRule(facts, rule).findings),
 ];

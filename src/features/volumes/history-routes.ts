@@ -13,6 +13,7 @@ import { callerOf } from '../../server/api/callers.ts';
 import { sendJson } from '../../server/api/context.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
 import { findObject } from '../../server/api/resources/reading.ts';
+import { viewerOf } from '../../server/api/resources/visible.ts';
 import { originOf } from '../../server/api/submit.ts';
 import type { Agents } from '../../server/dispatcher/agents.ts';
 import type { View } from '../../server/state/view.ts';
@@ -47,7 +48,7 @@ export const historyRoutes = (parts: HistoryParts): readonly Handler[] => [
     async ({ context, request, reply, params: { name }, view, isLeader, forward }) => {
       if (!isLeader()) return forward();
       await context.controlPlane.readBarrier();
-      const volume = findObject(view, 'Volume', name);
+      const volume = volumeWithHistory(parts.states, view, request, name);
       const backups = await listBackups(parts.backups, volume);
       const onNodes = visibleEntries(view, request, volume, entriesOnNodes(parts.states, volume));
       const all = inHistoryOrder([...onNodes, ...backups.entries]);
@@ -68,7 +69,7 @@ export const historyRoutes = (parts: HistoryParts): readonly Handler[] => [
     const { name, id } = call.params;
     if (!call.isLeader()) return call.forward();
     await context.controlPlane.readBarrier();
-    const volume = findObject(view, 'Volume', name);
+    const volume = volumeWithHistory(parts.states, view, request, name);
     assertUnprotected(context.unredactedView, request.raw, volume);
     const entry = entriesOnNodes(parts.states, volume).find((one) => one.id === id);
     if (entry?.kind !== 'kept')
@@ -100,7 +101,7 @@ export const historyRoutes = (parts: HistoryParts): readonly Handler[] => [
     const { context, request, reply, params, view } = call;
     if (!call.isLeader()) return call.forward();
     await context.controlPlane.readBarrier();
-    const volume = findObject(view, 'Volume', params.name);
+    const volume = volumeWithHistory(parts.states, view, request, params.name);
     const { at, as, withVersion = false } = await call.readBody();
     if (withVersion && as !== undefined)
       throw new OrionError(
@@ -152,6 +153,34 @@ export const historyRoutes = (parts: HistoryParts): readonly Handler[] => [
     return sendJson(reply, 202, { id });
   }),
 ];
+
+/**
+ * The cluster has no row of a volume that only the side which gave way to a takeover had. An admin gets its kept data as that of an
+ * earlier volume, and a restore creates the row. Throws NOT_FOUND.
+ */
+function volumeWithHistory(states: VolumeStates, view: View, request: FastifyRequest, name: string): Volume {
+  const metadata = {
+    name,
+    uid: '',
+    labels: {},
+    annotations: {},
+    resourceVersion: '0',
+    generation: 1,
+    createdAt: '',
+    updatedAt: '',
+  };
+  const unknown: Volume = {
+    kind: 'Volume',
+    metadata,
+    spec: {},
+    status: { phase: 'pending', epoch: 0, usedBy: [] },
+  };
+  const isOnlyKept =
+    view.table('volume').get(name) === undefined &&
+    viewerOf(request.raw).role === 'admin' &&
+    entriesOnNodes(states, unknown).length > 0;
+  return isOnlyKept ? unknown : findObject(view, 'Volume', name);
+}
 
 /** An id on a node needs no list of backups, which is slow and may fail. Anything else might get the wrong entry without it. */
 export async function entryAt(

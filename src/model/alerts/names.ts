@@ -78,6 +78,8 @@ export const builtInNames = [
   'update-failed',
   'rehearsal-failed',
   'original-running',
+  'takeover-rival',
+  'peer-gave-way',
 ] as const;
 
 export type BuiltInName = (typeof builtInNames)[number];

@@ -169,6 +169,10 @@ export const savedOrdersSchema = z.strictObject({
   clusterId: z.string(),
   version: setVersionSchema,
   orders: z.strictObject(volumeOrdersShape),
+  /** The id of the takeover that their leader followed. */
+  side: z.string().optional(),
+  /** The uids of the volumes whose data is from another side, and has yet to be set aside. */
+  abandoned: z.array(z.string()).optional(),
 });
 
 export type SavedOrdersRecord = z.infer<typeof savedOrdersSchema>;

@@ -5,6 +5,7 @@ import { labelsSchema } from '../../model/metadata.ts';
 import { nameSchema } from '../../model/name-schema.ts';
 import { resourcesSchema, runtimeSchema } from '../../model/objects.ts';
 import { machineFactsSchema } from '../../model/scheduling/machine-facts.ts';
+import { signedTakeoverSchema } from '../../model/takeover-schema.ts';
 import { newMachineSchema, nonceSchema } from '../api/machines.ts';
 import { setVersionSchema } from './assigned-schema.ts';
 import { agentMessage } from './declare.ts';
@@ -61,10 +62,22 @@ export const sessionOrders = [
       heartbeatMs: z.int(),
       /** URLs of every peer's API, to be kept for the next connection. */
       peers: z.array(z.string()),
+      /** To agents with `level5`, unless it is 0. */
+      epoch: z.int().optional(),
+      /** The latest takeover of the leader's side. */
+      takeover: signedTakeoverSchema.optional(),
     },
   }),
   /** This peer does not lead: go there (URL), or ask another when it is null. The connection is closed after it. */
-  agentMessage({ type: 'redirect', body: { leader: z.string().nullable(), peers: z.array(z.string()) } }),
+  agentMessage({
+    type: 'redirect',
+    body: {
+      leader: z.string().nullable(),
+      peers: z.array(z.string()),
+      /** This peer has given way to it. */
+      takeover: signedTakeoverSchema.optional(),
+    },
+  }),
   /** It replaces the URLs of the welcome when a peer was added or has moved. */
   agentMessage({ type: 'peers', capability: 'level2', body: { peers: z.array(z.string()) } }),
   /** This agent cannot be served: another holds its node id, or it speaks another protocol. Closed after it. */

@@ -277,7 +277,13 @@ export class Session implements AgentSession {
     this.#closed();
     pacer.take(() => {
       const leader = controlPlane.leaderApi() ?? null;
-      this.send({ type: 'redirect', leader, peers: [...controlPlane.peerApis()] });
+      const takeover = controlPlane.gaveWayTo;
+      this.send({
+        type: 'redirect',
+        leader,
+        peers: [...controlPlane.peerApis()],
+        ...(takeover && { takeover }),
+      });
       this.end('another peer leads');
     });
   }
@@ -499,8 +505,9 @@ export class Session implements AgentSession {
   #welcome(agent: AgentIdentity, reports: ReportQueue): void {
     const { controlPlane } = this.#host;
     if (controlPlane.controlTerm() !== this.term) return this.redirect(); // S1
-    const { view } = controlPlane;
+    const { view, epoch } = controlPlane;
     const peers = [...controlPlane.peerApis()];
+    const takeover = view.security.takeover?.own;
     const state: Live = {
       kind: 'live',
       agent,
@@ -516,6 +523,8 @@ export class Session implements AgentSession {
       clusterId: view.clusterId,
       heartbeatMs: limits.agentHeartbeatMs,
       peers,
+      ...(epoch > 0 && this.capabilities.has('level5') && { epoch }),
+      ...(takeover && { takeover }),
     });
     for (const listener of this.#host.agents.sessionListeners) listener.onStart?.(agent.nodeId, this);
     this.#sendSet(state); // S2

@@ -74,7 +74,9 @@ function signedRecord({ log }: Storage, view: View, facts: TakeoverFacts): Comma
         ...facts.listed.map(({ id, api }) => ({ name: id, api })),
         ...members.map(({ peerId: name, api }) => ({ name, api })),
       ],
-      lost: facts.lost,
+      staying: [...view.nodes.values()]
+        .map(({ metadata }) => metadata.name)
+        .filter((name) => !facts.lost.includes(name)),
       overrules: [],
     },
     view.security.takeover?.own?.takeover,

@@ -1,6 +1,7 @@
 // The interface of a peer. The API, the dispatcher and controllers use only this and the view.
 
 import type { CommandBody, CommandResult, Origin } from '../../model/command.ts';
+import type { SignedTakeover } from '../../model/takeover.ts';
 import type {
   ClusterView,
   MemberRequest,
@@ -45,6 +46,8 @@ export interface ControlPlane {
   readonly view: View;
   /** The cluster's epoch, raised by each recovery. */
   readonly epoch: number;
+  /** The takeover that has ended this peer's part in the cluster. */
+  readonly gaveWayTo?: SignedTakeover | undefined;
 
   /**
    * Applies a user's command through the leader within `withinMs` (default `limits.requestMs`), at most once

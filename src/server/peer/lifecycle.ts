@@ -11,13 +11,14 @@
 // E3. A peer that sees a higher epoch of its cluster stops participating, unless it has promised nothing yet:
 //     then it joins that epoch.
 // E4. A peer whose disk was rolled back (disk-rollback.ts) closes all links permanently, also after a
-//     restart.
+//     restart. So does one that gives way to a takeover.
 
 import { membersOf } from '../../../raft/membership.ts';
 import { Raft } from '../../../raft/raft.ts';
 import { asIndex, type Genesis, type Member, type PeerId, type StoreId } from '../../../raft/types.ts';
 import { present, unreachable } from '../../lib/assert.ts';
 import { limits } from '../../lib/limits.ts';
+import { gaveWayText, type SignedTakeover } from '../../model/takeover.ts';
 import type { State } from '../state/state.ts';
 import { Alarms } from './alarms.ts';
 import { Core, type CoreOptions } from './core.ts';
@@ -57,7 +58,10 @@ interface Running {
 }
 
 /** Events for the peer around this lifecycle. */
-type LifecycleEvents = Pick<CoreOptions, 'onChanges' | 'onReset' | 'onCall'>;
+type LifecycleEvents = Pick<CoreOptions, 'onChanges' | 'onReset' | 'onCall'> & {
+  /** The peer with the API at this URL has made this one leave. */
+  readonly onLeft: (api: string) => void;
+};
 
 export class Lifecycle {
   readonly links = new Links();
@@ -78,6 +82,7 @@ export class Lifecycle {
   #promotable: readonly StoreId[] | undefined;
   /** The genesis of a leader that sends to this store although it has no log yet. */
   #followed: Genesis | undefined;
+  #gaveWayTo: SignedTakeover | undefined;
 
   constructor(options: { peer: PeerOptions; state: State; events: LifecycleEvents }) {
     this.#options = options.peer;
@@ -161,7 +166,22 @@ export class Lifecycle {
     return committedRemovals(this.core?.status).includes(this.self.storeId);
   }
 
+  get gaveWayTo(): SignedTakeover | undefined {
+    return this.#gaveWayTo;
+  }
+
+  /** Stops leading and serving (E4). It may be called before the start. */
+  giveWay(signed: SignedTakeover): void {
+    const reason = gaveWayText(signed.takeover);
+    this.#gaveWayTo = signed;
+    if (this.#phase.kind === 'running') return this.#leave(reason);
+    if (this.#phase.kind === 'stopped') return;
+    this.#phase = { kind: 'superseded', reason };
+    this.#options.logger({}, reason);
+  }
+
   async start(): Promise<void> {
+    if (this.#gaveWayTo !== undefined) return;
     const { log, transport } = this.#options;
     const { genesis } = log.restored;
     if (log.identity.retired) return void (this.#phase = { kind: 'superseded', reason: diskRollbackReason }); // E4
@@ -209,6 +229,7 @@ export class Lifecycle {
   #run(genesis: Genesis, restored: RestoredLog): void {
     const { log, stateStore, mismatchFlag, codec, transport, clock, raftConfig, seed, compaction, logger } =
       this.#options;
+    const { onLeft: _onLeft, ...events } = this.#events;
     const raft = new Raft({
       storeId: this.self.storeId,
       config: raftConfig,
@@ -235,7 +256,7 @@ export class Lifecycle {
         this.leadership.onStatus(status);
         this.roster.onConfiguration(status.configuration, genesis);
       },
-      ...this.#events,
+      ...events,
       onTrusted: (isTrusted) => this.leadership.onTrusted(isTrusted),
       onStall: (ms) => logger({ ms }, 'this process was paused'),
       logger,
@@ -311,16 +332,17 @@ export class Lifecycle {
 
   #refusal(identity: PeerIdentity): string | undefined {
     const reason = refusalOf(factsOf(this.#options, this), identity);
-    if (reason === supersededReason) this.#onSuperseded(identity.epoch);
+    if (reason === supersededReason) this.#onSuperseded(identity);
     return reason;
   }
 
   /** Joins the higher epoch if this peer has promised nothing yet, and otherwise leaves (E3). */
-  #onSuperseded(epoch: number): void {
+  #onSuperseded({ epoch, api }: PeerIdentity): void {
     const phase = this.#phase;
     if (phase.kind !== 'running' || this.#writing !== undefined) return;
     if (isPristine(phase.core.status)) return void this.#adoptGenesis(phase.genesis, epoch);
     this.#leave(supersededReason);
+    this.#events.onLeft(api);
   }
 
   #onRefused(peer: PeerId | undefined, reason: string, identity: PeerIdentity | undefined): void {

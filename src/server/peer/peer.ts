@@ -13,6 +13,7 @@ import { limits } from '../../lib/limits.ts';
 import { type Command, type CommandBody, commandSchemaVersion, type Origin } from '../../model/command.ts';
 import { isWitnessNamed } from '../../model/scheduling/witness.ts';
 import { levelOf } from '../../model/spec-level.ts';
+import type { SignedTakeover } from '../../model/takeover.ts';
 import type { MemberRequest, MembersResponse, TransferResponse } from '../../protocol/api/api.ts';
 import type { LeaderStats } from '../../protocol/api/watch.ts';
 import { emptyStateHash } from '../state/state-hash.ts';
@@ -69,6 +70,7 @@ export class Peer implements ControlPlane {
   readonly #leaderCalls: LeaderCalls;
   readonly #changeListeners = new Set<ChangeListener>();
   readonly #resetListeners = new Set<ResetListener>();
+  #onLeft: (api: string) => void = () => {};
   #readNodes: () => LeaderStats['nodes'] = () => ({});
 
   private constructor(options: PeerOptions, state: State) {
@@ -84,6 +86,7 @@ export class Peer implements ControlPlane {
         onReset: (index) => {
           for (const listener of this.#resetListeners) listener(index);
         },
+        onLeft: (api) => this.#onLeft(api),
         onCall: (request) => this.#leaderCalls.perform(request),
       },
     });
@@ -150,6 +153,31 @@ export class Peer implements ControlPlane {
   /** Raises the alarm that this peer lacks service files, or clears it. */
   setLack(message: string | undefined): void {
     this.#life.alarms.set('archives', this.#life.self.peerId, message);
+  }
+
+  /** Sets the listener that learns the URL of the peer whose later epoch has made this one leave. */
+  onLeft(listener: (api: string) => void): void {
+    this.#onLeft = listener;
+  }
+
+  /** Stops leading and serving. The caller makes that durable, and repeats it before each start. */
+  giveWay(signed: SignedTakeover): void {
+    this.#life.giveWay(signed);
+  }
+
+  get gaveWayTo(): SignedTakeover | undefined {
+    return this.#life.gaveWayTo;
+  }
+
+  /** Undefined until this disk has entries of its cluster. */
+  get clusterId(): string | undefined {
+    return this.#options.log.restored.lastIndex > 1
+      ? this.#options.log.identity.clusterId
+      : this.#state.clusterId || undefined;
+  }
+
+  hasRemoved(storeId: string): boolean {
+    return this.#life.core?.status.configuration.removed.includes(asStoreId(storeId)) === true;
   }
 
   get view(): View {

@@ -12,9 +12,10 @@ import { busy } from './writer.ts';
 
 const removedReason = 'this peer was removed from the cluster: stop it, and ask another one';
 
-/** Throws NO_LEADER while this peer's state differs from the others'. */
-export function assertReadable({ core }: Lifecycle): void {
-  const differs = core?.refusesAll;
+/** Throws NO_LEADER while this peer's state differs from the others', or once it has given way to a takeover. */
+export function assertReadable(life: Lifecycle): void {
+  if (life.gaveWayTo !== undefined) throw noLeader(life);
+  const differs = life.core?.refusesAll;
   if (differs !== undefined) throw differs;
 }
 

@@ -1,0 +1,29 @@
+// Finds a rival takeover, and former peers that have given way and wait to rejoin.
+
+import type { Facts, Finding } from './finding.ts';
+
+export function* findTakeovers({ view }: Pick<Facts, 'view'>): Generator<Finding> {
+  const { own, rival, away = [] } = view.security.takeover ?? {};
+  if (rival?.clusterId === view.clusterId) {
+    yield {
+      kind: 'problem',
+      alert: 'takeover-rival',
+      subject: rival.peer,
+      severity: 'critical',
+      summary: `${rival.peer} has taken over at ${rival.time}, and runs the apps, too: run \`orion cluster prevail\` on the side that is to stay`,
+      forMs: 0,
+    };
+  }
+  for (const { name, gaveWayAt } of own?.takeover.clusterId === view.clusterId ? away : []) {
+    // A user who has removed the node does not want it back.
+    if (gaveWayAt === undefined || view.nodes.get(name) === undefined) continue;
+    yield {
+      kind: 'problem',
+      alert: 'peer-gave-way',
+      subject: name,
+      severity: 'warning',
+      summary: `${name} is back, and has given way to the takeover. Its later data is in \`orion volume history\`. To let it rejoin, run the line of \`orion cluster invite\` on it`,
+      forMs: 0,
+    };
+  }
+}

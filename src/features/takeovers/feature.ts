@@ -1,0 +1,41 @@
+// Takeovers: former members give way to them, and rivals wait for a user.
+
+import { CredentialFile } from '../../platform/pki/credentials.ts';
+import { compareTakeovers } from '../../platform/pki/takeover-call.ts';
+import type { Feature } from '../../server/feature.ts';
+import { offerMs, ReturnController } from './controller.ts';
+import { readMarker, writeMarker } from './marker.ts';
+import { takeoverRoutes, takeoverSpec } from './routes.ts';
+import { Sides } from './sides.ts';
+
+export const takeoverFeature = {
+  spec: takeoverSpec,
+  start: ({ peer, dataDir, securityToPeers, lookup, clock, onStop, log, logError }) => {
+    const onError = logError('failed to compare takeovers with another peer');
+    const sides = new Sides({
+      peer,
+      credentials: () => new CredentialFile(dataDir).current,
+      save: (signed) => writeMarker(dataDir, peer.epoch, signed),
+      compare: (api, offered) => compareTakeovers(api, { security: securityToPeers(), offered, lookup }),
+      clock,
+      log,
+    });
+    const saved = readMarker(dataDir, peer.epoch);
+    if (saved !== undefined) peer.giveWay(saved);
+    // The other side offers its takeover only at the addresses that it knows.
+    let cancel: (() => void) | undefined = () => {};
+    const ask = async (api: string): Promise<void> => {
+      const reply = await sides.compareWith(api).catch(onError);
+      if (reply === undefined && cancel !== undefined) cancel = clock.after(offerMs, () => void ask(api));
+    };
+    peer.onLeft((api) => void ask(api));
+    onStop(async () => {
+      cancel?.();
+      cancel = undefined;
+    });
+    return {
+      controllers: [new ReturnController({ peer, sides, clock, onError })],
+      routes: takeoverRoutes(sides),
+    };
+  },
+} satisfies Feature;

@@ -1,0 +1,119 @@
+// Decides what a peer does about the takeover of another side (docs/internals/takeover.md).
+//
+// S1. Only a takeover with the signature of a peer counts, however it has arrived.
+// S2. The takeover is on the disk before the peer stops, and before any other machine hears that it has given way.
+// S3. A peer that this side has removed supersedes nothing. Its takeover is a rival, or any old disk could end a healthy cluster.
+
+import type { Clock } from '../../lib/clock.ts';
+import { OrionError } from '../../lib/errors.ts';
+import type { Log } from '../../lib/log.ts';
+import type { TakeoverReply } from '../../model/takeover-schema.ts';
+import {
+  lineageOf,
+  type Relation,
+  relationOf,
+  type SignedTakeover,
+  type Takeover,
+} from '../../model/takeover.ts';
+import type { Credentials } from '../../platform/pki/credentials.ts';
+import { forgeryOf, signTakeover } from '../../platform/pki/takeovers.ts';
+import type { Peer } from '../../server/peer/peer.ts';
+
+export interface SidesOptions {
+  readonly peer: Peer;
+  readonly credentials: () => Pick<Credentials, 'certificates' | 'privateKey' | 'authorities'> | undefined;
+  /** Durably notes that this peer has given way. */
+  readonly save: (signed: SignedTakeover) => void;
+  /** Undefined if the peer at `api` does not respond. */
+  readonly compare: (api: string, offered: SignedTakeover | undefined) => Promise<TakeoverReply | undefined>;
+  readonly clock: Clock;
+  readonly log: Log;
+}
+
+export class Sides {
+  readonly #options: SidesOptions;
+
+  constructor(options: SidesOptions) {
+    this.#options = options;
+  }
+
+  /** Undefined also in a restored cluster, which has no former members. */
+  get own(): SignedTakeover | undefined {
+    const { view, clusterId } = this.#options.peer;
+    const own = view.security.takeover?.own;
+    return own?.takeover.clusterId === clusterId ? own : undefined;
+  }
+
+  reply(): TakeoverReply {
+    const { gaveWayTo, view } = this.#options.peer;
+    if (gaveWayTo !== undefined) return { signed: gaveWayTo, hasGivenWay: true, away: [] };
+    const away = this.own && view.security.takeover?.away;
+    return { signed: this.own, hasGivenWay: false, away: away?.map(({ name }) => name) ?? [] };
+  }
+
+  /** Offers this side's takeover to the peer at `api`, and considers the one in its reply. */
+  async compareWith(api: string): Promise<TakeoverReply | undefined> {
+    const reply = await this.#options.compare(api, this.own);
+    if (reply?.signed !== undefined) await this.consider(reply.signed);
+    return reply;
+  }
+
+  /** Throws FORBIDDEN (S1), or what a write throws. */
+  async consider(signed: SignedTakeover): Promise<void> {
+    const { peer, credentials, save, log } = this.#options;
+    const { takeover } = signed;
+    const forgery = forgeryOf(signed, credentials());
+    if (forgery !== undefined)
+      throw new OrionError('FORBIDDEN', `No peer of this cluster has signed this takeover: ${forgery}.`);
+    if (peer.gaveWayTo !== undefined) return;
+    const relation = this.#relationOf(takeover);
+    if (relation === 'supersedes') {
+      save(signed); // S2
+      return peer.giveWay(signed);
+    }
+    // One rival at a time, so that several do not keep replacing each other.
+    const known = peer.view.security.takeover?.rival;
+    const isNews = known === undefined || takeover.follows.some(({ id }) => id === known.id);
+    if (relation !== 'rival' || !isNews) return;
+    await peer.propose({ kind: 'takeover.rival', rival: takeover }, undefined);
+    log(
+      { peer: takeover.peer, time: takeover.time },
+      'another peer has taken over, too: a user has to choose',
+    );
+  }
+
+  /** Signs the takeover to which the rival gives way. Throws CONFLICT if there is none. */
+  overrule(): SignedTakeover {
+    const { peer, credentials, clock } = this.#options;
+    const { own, rival } = peer.view.security.takeover ?? {};
+    const { self, peers } = peer.cluster();
+    const { storeId, api } = peers.find(({ id }) => id === self) ?? {};
+    if (rival === undefined || typeof storeId !== 'string' || api === undefined)
+      throw new OrionError(
+        'CONFLICT',
+        'This cluster knows of no rival takeover, so there is nothing to decide.',
+      );
+    const shared = new Set(lineageOf(own?.takeover).map(({ id }) => id));
+    const nodes = [...peer.view.nodes.values()].filter(({ status }) => status.state !== 'down');
+    const facts = {
+      clusterId: peer.view.clusterId,
+      epoch: peer.epoch,
+      peer: self,
+      storeId,
+      api,
+      time: new Date(clock.wallMs()).toISOString(),
+      formers: [{ name: rival.peer, api: rival.api }],
+      staying: nodes.map(({ metadata }) => metadata.name),
+      overrules: lineageOf(rival).flatMap(({ id }) => (shared.has(id) ? [] : id)),
+    };
+    return signTakeover(facts, own?.takeover, credentials());
+  }
+
+  #relationOf(other: Takeover): Relation {
+    const { peer } = this.#options;
+    const own = this.own?.takeover;
+    const relation = relationOf(other, { clusterId: peer.clusterId, epoch: peer.epoch, own });
+    const hasUserChosen = own !== undefined && other.overrules.includes(own.id);
+    return relation === 'supersedes' && !hasUserChosen && peer.hasRemoved(other.storeId) ? 'rival' : relation; // S3
+  }
+}
