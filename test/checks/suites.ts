@@ -269,6 +269,7 @@ export const groups: readonly Group[] = [
     { ...program('package', 'package/main.js'), usesRegistry: true },
     { ...tests('release', filesIn('release', 'files')), usesRegistry: true },
     tests('install', filesIn('hosts', 'install'), 2), // four machines boot at once
+    tests('takeover', filesIn('hosts', 'takeover'), 2),
     needing('arm64 compose kubernetes podman', {
       ...tests('release-platforms', filesIn('release', 'arm64 containers kube-apiserver')),
       usesRegistry: true,
