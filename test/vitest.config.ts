@@ -14,7 +14,7 @@ const long = [
   'test/raft/*-chaos.test.ts',
   'test/wasm/*.test.ts',
   'test/sim/{exhaustive,mutations,sim}.test.ts',
-  'test/sim/whole/{alerts,apps,failover,mutations,schedules,survival,whole}.test.ts',
+  'test/sim/whole/{alerts,apps,failover,mutations,schedules,survival,takeover,whole}.test.ts',
   'test/storage/state-{crash,damage}.test.ts',
   'test/vscode/editor.test.ts',
 ];

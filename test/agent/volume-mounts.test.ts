@@ -43,6 +43,7 @@ function formerOwner(mount: string): { layout: VolumeLayout; ownership: Ownershi
     layout,
     directories,
     orders: () => orders,
+    isAbandoned: () => false,
     isUsed: () => false,
     copies: () => [],
     take: () => Promise.resolve(),

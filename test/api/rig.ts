@@ -23,6 +23,7 @@ import { rehearsalRoutes } from '../../src/features/rehearsals/routes.ts';
 import { installRoutes } from '../../src/features/releases/install-routes.ts';
 import { releaseRoutes } from '../../src/features/releases/routes.ts';
 import { stateBackupRoutes } from '../../src/features/state-backups/routes.ts';
+import { takeoverRoutes } from '../../src/features/takeovers/routes.ts';
 import { updateRoutes } from '../../src/features/updates/routes.ts';
 import { upgradeRoutes } from '../../src/features/upgrades/routes.ts';
 import { backupRoutes } from '../../src/features/volume-backups/routes.ts';
@@ -131,6 +132,7 @@ export function buildTestApi(options: TestApiOptions): Api {
       ...releaseRoutes(() => ports),
       ...installRoutes(() => ports),
       ...stateBackupRoutes(),
+      ...takeoverRoutes({ consider: unused, reply: unused, overrule: unused }),
       ...upgradeRoutes(noAgents),
       ...volumeRoutes({
         states,

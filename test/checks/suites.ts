@@ -107,7 +107,7 @@ export const groups: readonly Group[] = [
       tests('simulators', [
         ...filesIn('raft', 'members-chaos mending-chaos snapshot-chaos'),
         ...filesIn('sim', 'exhaustive mutations sim'),
-        ...filesIn('sim/whole', 'alerts apps failover mutations schedules survival whole'),
+        ...filesIn('sim/whole', 'alerts apps failover mutations schedules survival takeover whole'),
       ]),
     ),
     search('mutants-whole', 'sim/gate-main.js --only whole:'),

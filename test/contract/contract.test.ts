@@ -54,7 +54,7 @@ beforeAll(async () => {
   const { body } = await request<OpenApiDocument>(`${await anyApi()}/api/openapi.json`);
   // Tunnels are no requests: test/e2e/tunnels.test.ts. test/triggers checks queues and hooks against the document,
   // test/api the work on the data of volumes, test/volumes the backups, test/apps the updates,
-  // test/e2e the releases and upgrades, test/models the usage of models, and test/hosts the shared address and links.
+  // test/e2e the releases and upgrades, test/models the usage of models, and test/hosts the shared address, links and takeovers.
   const elsewhere = new Set([
     'tunnels',
     'queues',
@@ -66,6 +66,7 @@ beforeAll(async () => {
     'modelusages',
     'backups',
     'updates',
+    'takeovers',
     ...lockedTags,
   ]);
   contract = new Contract(

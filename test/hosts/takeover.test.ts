@@ -2,7 +2,8 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect } from 'vitest';
-import type { Alert, Volume } from '../../src/model/objects.ts';
+import type { Alert } from '../../src/features/alerts/schema.ts';
+import type { Volume } from '../../src/model/objects.ts';
 import type { VolumeHistory } from '../../src/model/volumes/history-schema.ts';
 import type { ClusterView } from '../../src/protocol/api/api.ts';
 import { until } from '../e2e/until.ts';

@@ -4,9 +4,7 @@ import type { Clock } from '../../lib/clock.ts';
 import type { TakeoverRow } from '../../model/takeover.ts';
 import { LeaderLoop } from '../../server/control/leader-loop.ts';
 import type { Peer } from '../../server/peer/peer.ts';
-import type { Sides } from './sides.ts';
-
-export const offerMs = 3_000;
+import { compareMs, type Sides } from './sides.ts';
 
 interface Options {
   readonly peer: Peer;
@@ -29,7 +27,7 @@ export class ReturnController extends LeaderLoop {
     const row = peer.view.security.takeover;
     if (row === undefined || row.away.length === 0 || sides.own === undefined) return undefined;
     if (clock.monotonicMs() < this.#dueMs) return undefined;
-    this.#dueMs = clock.monotonicMs() + offerMs;
+    this.#dueMs = clock.monotonicMs() + compareMs;
     return () => Promise.all(row.away.map((former) => this.attempt(() => this.#follow(term, former))));
   }
 

@@ -3,7 +3,7 @@
 import { CredentialFile } from '../../platform/pki/credentials.ts';
 import { compareTakeovers } from '../../platform/pki/takeover-call.ts';
 import type { Feature } from '../../server/feature.ts';
-import { offerMs, ReturnController } from './controller.ts';
+import { ReturnController } from './controller.ts';
 import { readMarker, writeMarker } from './marker.ts';
 import { takeoverRoutes, takeoverSpec } from './routes.ts';
 import { Sides } from './sides.ts';
@@ -20,19 +20,7 @@ export const takeoverFeature = {
       clock,
       log,
     });
-    const saved = readMarker(dataDir, peer.epoch);
-    if (saved !== undefined) peer.giveWay(saved);
-    // The other side offers its takeover only at the addresses that it knows.
-    let cancel: (() => void) | undefined = () => {};
-    const ask = async (api: string): Promise<void> => {
-      const reply = await sides.compareWith(api).catch(onError);
-      if (reply === undefined && cancel !== undefined) cancel = clock.after(offerMs, () => void ask(api));
-    };
-    peer.onLeft((api) => void ask(api));
-    onStop(async () => {
-      cancel?.();
-      cancel = undefined;
-    });
+    onStop(sides.start(readMarker(dataDir, peer.epoch), onError));
     return {
       controllers: [new ReturnController({ peer, sides, clock, onError })],
       routes: takeoverRoutes(sides),

@@ -16,7 +16,7 @@ export const takeoverSpec = {
     method: 'post',
     path: '/api/takeover/compare',
     access: 'public',
-    tag: 'cluster',
+    tag: 'takeovers',
     summary: 'Offer a takeover to a peer, and get the one that it follows',
     description:
       'The peer gives way if a peer of its cluster has signed the offer. In a secure cluster, the caller needs the certificate of a machine, which may be from an earlier CA.',
@@ -28,14 +28,14 @@ export const takeoverSpec = {
     method: 'post',
     path: '/api/takeover/prevail',
     access: 'admin',
-    tag: 'cluster',
+    tag: 'takeovers',
     summary: 'Keep this side of two rival takeovers',
     responses: { 200: jsonResponse('SignedTakeover', 'the takeover to which the other side gives way') },
     errors: submitting,
   },
 } as const satisfies Spec;
 
-export const takeoverRoutes = (sides: Sides): readonly Handler[] => [
+export const takeoverRoutes = (sides: Pick<Sides, 'consider' | 'reply' | 'overrule'>): readonly Handler[] => [
   handle(takeoverSpec.compare, async ({ context, request, reply, readBody }) => {
     if (!isMachine(request.raw.socket, context.unredactedView))
       throw new OrionError('FORBIDDEN', 'Only the machines of this cluster compare their takeovers.');

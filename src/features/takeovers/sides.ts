@@ -19,7 +19,10 @@ import type { Credentials } from '../../platform/pki/credentials.ts';
 import { forgeryOf, signTakeover } from '../../platform/pki/takeovers.ts';
 import type { Peer } from '../../server/peer/peer.ts';
 
-export interface SidesOptions {
+/** Between two comparisons with the same peer. */
+export const compareMs = 3_000;
+
+interface SidesOptions {
   readonly peer: Peer;
   readonly credentials: () => Pick<Credentials, 'certificates' | 'privateKey' | 'authorities'> | undefined;
   /** Durably notes that this peer has given way. */
@@ -35,6 +38,23 @@ export class Sides {
 
   constructor(options: SidesOptions) {
     this.#options = options;
+  }
+
+  /** Call it before the peer starts, with what `save` has noted. Returns the function that stops it. */
+  start(saved: SignedTakeover | undefined, onError: (error: unknown) => void): () => Promise<void> {
+    const { peer, clock } = this.#options;
+    if (saved !== undefined) peer.giveWay(saved);
+    let cancel: (() => void) | undefined = () => {};
+    // The other side offers its takeover only at the addresses that it knows, so a peer that meets a later epoch asks for it.
+    const ask = async (api: string): Promise<void> => {
+      const reply = await this.compareWith(api).catch(onError);
+      if (reply === undefined && cancel !== undefined) cancel = clock.after(compareMs, () => void ask(api));
+    };
+    peer.onLeft((api) => void ask(api));
+    return async () => {
+      cancel?.();
+      cancel = undefined;
+    };
   }
 
   /** Undefined also in a restored cluster, which has no former members. */

@@ -38,15 +38,31 @@ async function recoverDirectory(options: RecoverOptions): Promise<Recovery> {
   const peerId = asPeerId(listed.id);
   const found = await inspectSurvivor(options.dataDir, listed.id);
   if (!options.apply) return { found, begun: undefined }; // Y1
-  const { lost } = options;
-  const epoch = found.epoch + 1;
-  const place = { directory: options.dataDir, peerId };
-  await withStorage(place, async (storage) => {
+  const open: OpenStorage = (work) => withStorage({ directory: options.dataDir, peerId }, work);
+  const facts = { ...options, epoch: found.epoch + 1, self: listed, listed: config.peers };
+  return { found, begun: await recoverStorage(open, facts) };
+}
+
+type OpenStorage = <Result>(work: (storage: Storage) => Promise<Result>) => Promise<Result>;
+
+interface RecoveryFacts extends Pick<RecoverOptions, 'dataDir' | 'lost'> {
+  readonly epoch: number;
+  readonly self: ListedPeer;
+  readonly listed: readonly ListedPeer[];
+}
+
+type ListedPeer = Readonly<Record<'id' | 'api' | 'raft', string>>;
+
+/** The changes of {@link recover}, on any disk. */
+export async function recoverStorage(open: OpenStorage, facts: RecoveryFacts): Promise<Recovery['begun']> {
+  const { dataDir, lost, epoch, self, listed } = facts;
+  const peerId = asPeerId(self.id);
+  await open(async (storage) => {
     await storage.log.raiseEpoch(epoch); // Y2
     if (lost === undefined) return;
-    await recordTakeover(storage, { dataDir: options.dataDir, api: listed.api, listed: config.peers, lost });
+    await recordTakeover(storage, { dataDir, api: self.api, listed, lost });
   });
-  return withStorage(place, async (storage) => {
+  return open(async (storage) => {
     const { identity, restored } = storage.log;
     const genesis = present(restored.genesis, 'who has a cluster has its genesis');
     const time = await replay(storage); // Y3
@@ -55,7 +71,7 @@ async function recoverDirectory(options: RecoverOptions): Promise<Recovery> {
     try {
       const { index } = await bootstrapFrom(storage, {
         genesis,
-        voter: { storeId: identity.storeId, peerId, api: listed.api, raft: listed.raft },
+        voter: { storeId: identity.storeId, peerId, api: self.api, raft: self.raft },
         removed: removedBy(restored, genesis, identity.storeId),
         found: { index: restored.lastIndex, term: restored.hardState.term, time },
         inherited: { hash: source.snapshot.hash, chunks: () => chunksOf(source) },
@@ -68,7 +84,7 @@ async function recoverDirectory(options: RecoverOptions): Promise<Recovery> {
           },
         },
       });
-      return { found, begun: { index, epoch } };
+      return { index, epoch };
     } finally {
       await source.close();
     }

@@ -32,7 +32,7 @@ export interface AgentSessionOptions {
   readonly remembered: readonly string[];
   readonly dial: Dial;
   readonly hello: () => AgentUp;
-  readonly onWelcome: () => void;
+  readonly onWelcome: (welcome: Extract<AgentDown, { type: 'welcome' }>) => void;
   /** Answers why the session cannot go on, or undefined. */
   readonly onAssignments: (message: Extract<AgentDown, { type: 'assignments' }>) => string | undefined;
   /** The leader knows that the machine shuts down. */
@@ -139,7 +139,7 @@ export class AgentSession {
       case 'welcome':
         this.#isLive = true;
         this.#book.welcomed(message.peers);
-        this.#options.onWelcome();
+        this.#options.onWelcome(message);
         return this.#beatLater(message.heartbeatMs);
       case 'redirect':
         return this.#leave(this.#book.redirected(message.leader, message.peers));

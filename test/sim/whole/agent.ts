@@ -12,6 +12,7 @@ import type { Prng } from '../../../src/lib/prng.ts';
 import { parseCapabilities } from '../../../src/model/capabilities.ts';
 import type { MachineProbe, ProbeOutcome } from '../../../src/model/network/machine-probe.ts';
 import type { MachineFacts } from '../../../src/model/scheduling/machine-facts.ts';
+import type { Takeover } from '../../../src/model/takeover.ts';
 import type { Replica } from '../../../src/protocol/agent/agent-directory.ts';
 import {
   agentProtocolVersion,
@@ -41,7 +42,7 @@ export interface AgentVolumes {
     readonly assigned: () => readonly Assigned[];
   }): void;
   stop(): void;
-  onWelcome(): void;
+  onWelcome(takeover: Takeover | undefined): void;
   onMessage(message: AgentDown): void;
   /** False while a replica has to wait for its volumes. */
   mayStart(assigned: Assigned): boolean;
@@ -150,10 +151,10 @@ export class SimAgent {
       remembered: this.#remembered,
       dial: this.#dial,
       hello: () => this.#hello(),
-      onWelcome: () => {
+      onWelcome: ({ takeover }) => {
         if (this.#isLeaving) session.send({ type: 'shutdown' });
         for (const status of supervisor.statuses) session.send(status);
-        volumes?.onWelcome();
+        volumes?.onWelcome(takeover?.takeover);
         if (probe !== undefined) session.send({ type: 'proxy', proxy: { port: 8_060 } });
       },
       onOther: (message) => {

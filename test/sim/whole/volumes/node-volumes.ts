@@ -5,9 +5,12 @@
 // N1. A program starts only on directories with the uid and epoch of its claims.
 // N2. The owner makes the directory of a new epoch from its origin. A directory of an older epoch is set aside once no program uses it.
 // N3. After a move, the directory of the former owner becomes its copy.
+// N4. After a takeover, the data of the other side is set aside. Until then it is not used, and the node reports nothing.
 
 import { causeToKeepDiscarded } from '../../../../agent/volumes/copier/succession.ts';
+import { abandonedVolumes } from '../../../../agent/volumes/orders/parting.ts';
 import type { Prng } from '../../../../src/lib/prng.ts';
+import type { Takeover } from '../../../../src/model/takeover.ts';
 import { compareGenerations } from '../../../../src/model/volumes/generations.ts';
 import { isAhead, offeredTo } from '../../../../src/model/volumes/lineage.ts';
 import type { AgentDown, AgentUp, Assigned } from '../../../../src/protocol/agent/agent.ts';
@@ -45,6 +48,10 @@ export class NodeVolumes implements AgentVolumes {
   #agent: Parameters<AgentVolumes['start']>[0] | undefined;
   #stagings: VolumeState['results'] = [];
   #reported = '';
+  /** N4: of the last leader, and the id of the one that the orders are from. */
+  #takeover: Takeover | undefined;
+  #side: string | undefined;
+  #abandoned: readonly string[] = [];
 
   constructor(options: NodeVolumesOptions) {
     this.#options = options;
@@ -54,7 +61,7 @@ export class NodeVolumes implements AgentVolumes {
       node: options.box.name,
       place,
       wallMs: () => this.#wallMs(),
-      groups: () => this.#orders.groups,
+      groups: () => (this.#isParting ? [] : this.#orders.groups),
       onChange: () => this.#report(),
     }));
     this.#faults = new OwnerFaults({
@@ -72,6 +79,10 @@ export class NodeVolumes implements AgentVolumes {
     return this.#owned().some(({ uid, epoch }) => this.place.disk.directories.get(uid)?.epoch !== epoch);
   }
 
+  get #isParting(): boolean {
+    return this.#side !== this.#takeover?.id || this.#abandoned.length > 0;
+  }
+
   start(agent: Parameters<AgentVolumes['start']>[0]): void {
     this.#agent = agent;
     this.copier.start();
@@ -83,13 +94,19 @@ export class NodeVolumes implements AgentVolumes {
     this.copier.stop();
   }
 
-  onWelcome(): void {
+  onWelcome(takeover?: Takeover): void {
+    this.#takeover = takeover ?? this.#takeover;
     this.#reported = '';
     this.#report();
   }
 
   onMessage(message: AgentDown): void {
     if (message.type !== 'volumes.orders') return;
+    const [takeover, nodeId] = [this.#takeover, this.#options.box.name];
+    const before = { orders: this.#orders, side: this.#side };
+    if (takeover !== undefined && takeover.id !== this.#side)
+      this.#abandoned = abandonedVolumes({ nodeId, before, after: message, takeover });
+    this.#side = takeover?.id;
     this.#orders = message;
     this.place.onOrders(message.places, () => this.#options.ledger.lostData());
     for (const witness of message.witnesses ?? []) {
@@ -100,12 +117,13 @@ export class NodeVolumes implements AgentVolumes {
     }
     // At once, so that the ledger checks the order against the copies that exist when it is given.
     const disk = this.place.writable;
-    if (disk !== undefined) this.#discard(disk);
+    if (disk !== undefined && !this.#isParting) this.#discard(disk);
   }
 
   /** N1. */
   mayStart({ workload, volumes: claims = [] }: Assigned): boolean {
     if (workload.volumes === undefined) return true;
+    if (this.#isParting) return false;
     const { directories } = this.place.disk;
     const created = claims.filter(({ isNew }) => isNew).map(({ name, uid, epoch }) => ({ name, uid, epoch }));
     for (const { name, uid, epoch } of created)
@@ -177,7 +195,14 @@ export class NodeVolumes implements AgentVolumes {
 
   /** N2. */
   #follow(disk: VolumeDisk): void {
-    const { directories, copies, staged } = disk;
+    const { directories, copies, staged, kept } = disk;
+    // N4
+    for (const uid of this.#abandoned) {
+      kept.push(...[directories.get(uid), copies.get(uid)].flatMap((one) => (one ? { ...one, uid } : [])));
+      directories.delete(uid);
+      copies.delete(uid);
+    }
+    this.#abandoned = [];
     const { groups, discard } = this.#orders;
     const owned = this.#owned();
     this.#discard(disk);
@@ -249,6 +274,7 @@ export class NodeVolumes implements AgentVolumes {
   }
 
   #report(): void {
+    if (this.#isParting) return;
     const { box, time } = this.#options;
     const { directories, copies, kept } = this.place.readable ?? emptyDisk(undefined);
     const isFenced =
