@@ -126,6 +126,9 @@ switch (verb) {
   case 'is-active':
     process.exitCode = names.every((name) => supervisorOf(name) !== undefined) ? 0 : 3;
     break;
+  case 'show': // Only ActiveState.
+    process.stdout.write(supervisorOf(names.at(-1) ?? '') === undefined ? 'inactive\n' : 'active\n');
+    break;
   case 'boot':
     readdirSync(enabled).forEach(start);
     break;

@@ -1,6 +1,6 @@
 // Which takeovers make a peer or an agent give way: real certificates, a real peer and its API, and records that no peer has signed.
 
-import { writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { DesiredSet } from '../../agent/session/desired.ts';
@@ -59,7 +59,7 @@ describe('a signature', () => {
     expect(by(await cluster.credentialsOf({ role: 'peer', name: 'pi-3' }))).toContain(
       'that of the peer pi-3',
     );
-    expect(by(await namesake.credentialsOf({ role: 'peer', name: 'pi-2' }))).toContain('CA');
+    expect(by(await namesake.credentialsOf({ role: 'peer', name: 'pi-2' }))).toContain('not signed by');
     expect(by({ ...peer, privateKey: agent.privateKey })).toBe('its signature is wrong');
     expect(by({ ...peer, certificates: ['nonsense'] })).toBe('its certificate cannot be read');
   });
@@ -185,6 +185,7 @@ test('a peer refuses forged takeovers, ignores replayed ones, and gives way for 
     configFile,
     `[cluster]\nname = "home"\ndiscovery = false\n[[peer]]\nid = "pi-1"\napi = "${api}"\nraft = "127.0.0.1:${raftPort}"\n`,
   );
+  for (const directory of [dataDir, agentDir]) mkdirSync(directory);
   await foundCluster({
     peer: { name: 'pi-1', directory: dataDir },
     agent: { name: 'pi-1', directory: agentDir },
