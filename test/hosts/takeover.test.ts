@@ -69,10 +69,10 @@ const volumes = '/var/lib/orion/agent/volumes';
 const directoriesOn = (machine: Machine): readonly string[] =>
   machine.files(volumes).filter((name) => !name.startsWith('.'));
 
-const untilCopied = (machine: Machine, holder: string): Promise<unknown> =>
+const untilCopied = (machine: Machine, holder: string, volume = 'notes'): Promise<unknown> =>
   eventually(`${holder} has a copy`, async () => {
-    await type(machine, 'orion volume copy notes');
-    return (await read<Volume>(machine, 'get volume notes')).status.copies?.some(
+    await type(machine, `orion volume copy ${volume}`);
+    return (await read<Volume>(machine, `get volume ${volume}`)).status.copies?.some(
       ({ node }) => node === holder,
     );
   });
@@ -147,17 +147,19 @@ journey(
       await eventually('it moves', () => type(first, 'orion volume move notes worker'));
       await eventually('it moves back', () => type(first, 'orion volume move notes pi-1'));
       expect(await write(first, 'notes', 'x')).toBe('ax');
-      await untilCopied(first, 'worker');
-      await type(first, 'orion node cordon worker && orion apply -f later.json --wait');
+      await type(
+        first,
+        'orion node cordon pi-1 && orion apply -f later.json --wait && orion node uncordon pi-1',
+      );
       expect(await write(first, 'later', 'y')).toBe('y');
+      await untilCopied(first, 'pi-1', 'later');
     });
 
     step('the old side gives way when the network returns, and its data is set aside', async () => {
       heal();
       await until('pi-1 has no volumes', () => directoriesOn(first).length === 0);
       expect(await setAside(second, 'notes', first)).toContain('ax');
-      expect(await setAside(second, 'notes', worker)).toContain('ax');
-      expect(await setAside(second, 'later', first)).toEqual(['y']);
+      for (const machine of [worker, first]) expect(await setAside(second, 'later', machine)).toEqual(['y']);
       for (const machine of [first, second, worker]) expect(await write(machine, 'notes', '')).toBe('ab');
       expect([first, second, worker].map(({ box }) => hasAddress(box))).toEqual([false, true, false]);
     });
