@@ -4,6 +4,7 @@
 // T2. Giving way is durable before anything stops. The agent then starts over without the assignments and rows of the old side.
 // T3. The leader of a rival or overruled side is refused. Only a takeover on this very machine replaces the side without a decision.
 
+import { once } from 'node:events';
 import { rmSync } from 'node:fs';
 import type { LookupFunction } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -37,7 +38,7 @@ export class Side {
   readonly #options: SideOptions;
   #signed: SignedTakeover | undefined;
   #isLeaving: boolean;
-  #leaving = newSignal();
+  #leaving = new AbortController();
   #asking: Promise<unknown> | undefined;
 
   /** Throws CONFIG_INVALID if its file is damaged. */
@@ -49,8 +50,9 @@ export class Side {
   }
 
   /** Resolves when the agent has to stop everything, and start over (T2). */
-  get left(): Promise<void> {
-    return this.#leaving.promise;
+  get left(): Promise<unknown> {
+    const { signal } = this.#leaving;
+    return signal.aborted ? Promise.resolve() : once(signal, 'abort');
   }
 
   /** The latest takeover of this side. */
@@ -75,7 +77,7 @@ export class Side {
     peers.learn([signed.takeover.api, ...peers.urls]);
     writeSide(directory, { signed });
     this.#isLeaving = false;
-    this.#leaving = newSignal();
+    this.#leaving = new AbortController();
   }
 
   /** Compares takeovers with all known peers. Never rejects. */
@@ -146,13 +148,7 @@ export class Side {
     if (!isLeaving) return undefined;
     log({ peer, time }, `${leavingReason}: its apps stop, and their data is set aside`);
     this.#isLeaving = true;
-    this.#leaving.resolve();
+    this.#leaving.abort();
     return leavingReason;
   }
-}
-
-function newSignal(): { readonly promise: Promise<void>; readonly resolve: () => void } {
-  let settle = (): void => {};
-  const promise = new Promise<void>((resolve) => (settle = resolve));
-  return { promise, resolve: () => settle() };
 }

@@ -25,7 +25,7 @@ export interface Takeover {
 /** The takeovers of one side, oldest first. */
 export type Lineage = readonly { readonly id: string; readonly time: string }[];
 
-export interface FormerPeer {
+interface FormerPeer {
   readonly name: string;
   readonly api: string;
 }

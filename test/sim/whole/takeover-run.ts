@@ -97,7 +97,12 @@ export class TakeoverRun {
     const peers = founders.map(
       (self) =>
         new WholePeer({
-          ...{ self, founders, time, plan, links, situations },
+          self,
+          founders,
+          time,
+          plan,
+          links,
+          situations,
           prng: fork(),
           parts: {
             ...soundWholeParts,
@@ -105,7 +110,10 @@ export class TakeoverRun {
           },
           trace: new Trace(undefined),
           nextDrive: () => (drives += 1),
-          ...{ observe: ignore, onChanges: ignore, onReset: ignore, onRun: ignore },
+          observe: ignore,
+          onChanges: ignore,
+          onReset: ignore,
+          onRun: ignore,
           onCrash: () => time.after(1, () => this.machines.forEach(({ agent }) => agent.onProcessEnd())),
           onBroken: this.#onBroken,
         }),
@@ -114,7 +122,10 @@ export class TakeoverRun {
       const { name } = peer;
       const box = new SimBox({ name, time, prng: fork(), witness: { onStart: ignore } });
       const volumes = new NodeVolumes({
-        ...{ box, time, prng: fork(), ledger: this.rows },
+        box,
+        time,
+        prng: fork(),
+        ledger: this.rows,
         guard: (check) => check(),
         reach: (node) => {
           const { copier } = this.machine(node).volumes;
@@ -122,8 +133,16 @@ export class TakeoverRun {
         },
       });
       const agent = new SimAgent({
-        ...{ box, time, prng: fork(), peers, links, situations, volumes },
-        ...{ note: ignore, hasEngine: false, probe: undefined },
+        box,
+        time,
+        prng: fork(),
+        peers,
+        links,
+        situations,
+        volumes,
+        note: ignore,
+        hasEngine: false,
+        probe: undefined,
       });
       peer.start();
       return { name, peer, agent, volumes };
@@ -200,7 +219,10 @@ export class TakeoverRun {
     const watch = { issued: ignore, synced: ignore, cutting: ignore, cutEnded: ignore, cut: ignore };
     const open = async <Result>(work: (storage: Storage) => Promise<Result>): Promise<Result> => {
       const stores = await openWatchedStores({
-        ...{ drive, disk: drive.disk, peerId: asPeerId(name), clock: systemClock },
+        drive,
+        disk: drive.disk,
+        peerId: asPeerId(name),
+        clock: systemClock,
         watch: { ...watch, opened: () => ({ tail: Infinity }) },
       });
       const result = await work({ ...stores, codec: createCommandCodec() } as unknown as Storage);
@@ -240,7 +262,9 @@ export class TakeoverRun {
   /** As src/features/takeovers/feature.ts does it. */
   #wire(name: string, peer: Peer, clock: Clock): ReturnController {
     const sides = new Sides({
-      ...{ peer, clock, log: ignore },
+      peer,
+      clock,
+      log: ignore,
       credentials: () => undefined,
       save: (signed) => this.#markers.set(name, signed),
       compare: (api, offered) => this.#compare(name, api, offered, clock),

@@ -198,7 +198,7 @@ export class NodeVolumes implements AgentVolumes {
     const { directories, copies, staged, kept } = disk;
     // N4
     for (const uid of this.#abandoned) {
-      kept.push(...[directories.get(uid), copies.get(uid)].flatMap((one) => (one ? { ...one, uid } : [])));
+      for (const data of [directories.get(uid), copies.get(uid)]) if (data) kept.push({ ...data, uid });
       directories.delete(uid);
       copies.delete(uid);
     }
