@@ -14,7 +14,7 @@ import type { Cluster } from './cluster.ts';
 import { type Mark, type Receipt, search, secretParts } from './marks/marks.ts';
 import { Mocks } from './marks/mocks.ts';
 import { credentialsIn, keysOf } from './marks/own-keys.ts';
-import { isDeveloper, main, pluginConfig, Scene } from './marks/scene.ts';
+import { isEjected, isDeveloper, main, pluginConfig, Scene } from './marks/scene.ts';
 import { type Caller, operations, type Response, sweep } from './marks/sweep.ts';
 import { freePorts } from './ports.ts';
 
@@ -183,7 +183,9 @@ const placeOf = ({ who, what }: Receipt): string => `${who}: ${what}`;
 
 test('no mark is where it may not be', () => {
   const leaks = [...found].flatMap(([{ name, isAllowed }, receipts]) =>
-    receipts.filter((one) => !isAllowed(one)).map((one) => `${name} → ${placeOf(one)}`),
+    receipts
+      .filter((one) => !isAllowed(one) && !isEjected(name, one))
+      .map((one) => `${name} → ${placeOf(one)}`),
   );
   expect([...new Set(leaks)]).toEqual([]);
 });

@@ -16,6 +16,12 @@ const isAssistant = ({ what }: Receipt): boolean => what.includes('/assistant/')
 const isLog = (receipt: Receipt): boolean =>
   receipt.who === 'otlp' || (isDeveloper(receipt) && receipt.what.endsWith('/logs'));
 
+/** The secrets of the app `main`, which an admin gets for `orion eject`. */
+const appSecrets: ReadonlySet<string> = new Set(['printed', 'crashed', 'hooked', 'generated']);
+
+export const isEjected = (mark: string, { who, what }: Receipt): boolean =>
+  appSecrets.has(mark) && who === 'admin' && what === 'get /api/apps/{name}/ejection';
+
 const forDevelopers = (what: string): readonly string[] => [
   `developer: ${what}`,
   `developer via hub: ${what}`,
