@@ -72,6 +72,18 @@ describe('the survey', () => {
     expect((await surveyOf(learners, { 'pi-3': 'leaderless' })).lost).toEqual(['pi-1']);
   });
 
+  test('never chooses a witness, even if it has later changes', async () => {
+    const withWitness = (name: string): LastState => ({
+      ...five,
+      nodes: five.nodes.with(
+        five.nodes.findIndex(({ metadata }) => metadata.name === name),
+        { ...node(name, name), spec: { witness: true } },
+      ),
+    });
+    await expect(surveyOf(withWitness('pi-2'), {})).rejects.toThrow('pi-2 is a witness');
+    expect((await surveyOf(withWitness('pi-5'), { 'pi-5': 'leaderless' }, 60)).lost).toHaveLength(3);
+  });
+
   test.each<[string, () => Promise<Survey>]>([
     ['has a leader', () => surveyOf(two, { 'pi-1': 'ready' })],
     ['pi-1 can elect a leader', () => surveyOf(two, { 'pi-1': 'leaderless' })],

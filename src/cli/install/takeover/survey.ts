@@ -3,12 +3,13 @@
 // S1. A machine is lost only if nothing on it responds. Its kernel refuses a connection even if orion does not run, and its apps may.
 // S2. A machine that responds while its peer does not is no case for a takeover: its peer may return at any time, and its apps still write.
 // S3. A machine without a peer that responds is a survivor. It keeps its apps, and its agent finds the new leader.
-// S4. Of several surviving peers, one that lacks committed entries of another does not take over.
+// S4. Of several surviving peers, one that lacks committed entries of another does not take over. A witness never does: it has no data.
 
 import { lookup } from 'node:dns';
 import { addressOfUrl, type Address, isLoopback } from '../../../lib/address.ts';
 import { OrionError } from '../../../lib/errors.ts';
 import type { Node } from '../../../model/objects.ts';
+import { isWitness } from '../../../model/scheduling/witness.ts';
 import { probePort } from '../../../platform/net/machine-probe.ts';
 import { ownAddresses } from '../../../platform/pki/own-addresses.ts';
 import type { LastState } from '../../../protocol/recovery.ts';
@@ -85,14 +86,22 @@ export async function survey(state: LastState, probes: Probes): Promise<Survey> 
 
 /** S4. */
 async function assertBestSurvivor(
-  { found }: LastState,
+  { found, nodes }: LastState,
   otherPeers: Survey['otherPeers'],
   probes: Probes,
 ): Promise<void> {
-  const indexes = await Promise.all(otherPeers.map(({ api }) => probes.commitIndex(api)));
+  const witnesses = new Set(nodes.filter(isWitness).map(nameOf));
+  if (witnesses.has(found.id)) {
+    throw new OrionError(
+      'CONFLICT',
+      `${found.id} is a witness, and has no data of apps: start another machine. If all are lost, run \`orion cluster init --restore SHEET\` on a new one`,
+    );
+  }
+  const rivals = otherPeers.filter(({ id }) => !witnesses.has(id));
+  const indexes = await Promise.all(rivals.map(({ api }) => probes.commitIndex(api)));
   const highest = Math.max(...indexes);
   if (highest <= found.lastIndex) return;
-  const best = otherPeers[indexes.indexOf(highest)]?.id;
+  const best = rivals[indexes.indexOf(highest)]?.id;
   throw new OrionError('CONFLICT', `${best} has later changes than ${found.id}: run this command there`);
 }
 
