@@ -75,6 +75,17 @@ test('it changes no service, leaves a manifest unchanged, and is not exported', 
   expect(settings).toEqual([{}, { backup: 'off' }]);
 });
 
+test('`backup: off` of an earlier level counts from its next apply, which is unchanged', async () => {
+  const app = { data: { backup: 'off' } };
+  const backups = await BackupWorld.with(app);
+  for (const level of [4, 5]) backups.world.lab.raiseLevel(level);
+  expect(backups.world.run(shop(app))).toMatchObject({
+    changes: [{ action: 'unchanged' }, { action: 'unchanged' }],
+  });
+  setDefault(backups, 'nas');
+  expect(backupsIn(backups)).toEqual({});
+});
+
 test('a volume without copies is backed up on schedule, and still holds up no failover', async () => {
   const backups = await withDefault({ data: { ...silent, copies: 0 } });
   await backups.at('02T03:00');

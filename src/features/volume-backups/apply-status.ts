@@ -55,8 +55,13 @@ export function acceptTarget(
   if (target.spec.repository !== repository) return stale(['target-changed', name]);
   // The same repositories are still damaged.
   const checks = identity.id === target.status.identity?.id ? target.status.checks : undefined;
-  const { isDefault } = target.status;
-  const status = { identity, ...(checks && { checks }), ...(isDefault && { isDefault }) };
+  const { isDefault, sheet } = target.status;
+  const status = {
+    identity,
+    ...(checks && { checks }),
+    ...(isDefault && { isDefault }),
+    ...(sheet && { sheet }),
+  };
   overlay.put('backupTarget', { ...target, status });
   doubtBackupsAt(overlay, name);
   record(

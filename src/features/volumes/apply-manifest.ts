@@ -12,6 +12,7 @@ import type { ServiceSpec, Volume } from '../../model/objects.ts';
 import { exactSize } from '../../model/quantity.ts';
 import { imageVolumesIn } from '../../model/services/image-volumes.ts';
 import { volumeNamesOf, writesVolume } from '../../model/services/volumes.ts';
+import { settingsOf } from '../../model/volumes/backups.ts';
 import type { VolumeSettings, VolumeSpec } from '../../model/volumes/spec-schema.ts';
 import { defaultTargetLevel } from '../../model/volumes/targets.ts';
 import { rootOf } from '../../server/state/apply/outcome.ts';
@@ -106,18 +107,23 @@ function settingsIn(
     for (const { name, spec } of services) {
       const { imageVolumes: settings } = spec;
       // Unchanged settings are skipped, so that editing one service does not reset a volume that its manifest lists.
-      if (
-        settings === undefined ||
-        (!prune && same(overlay.get('service', name)?.spec.imageVolumes, settings))
-      )
-        continue;
-      for (const { volume } of imageVolumesIn(overlay.volumes(), name, owner)) specs.set(volume, settings);
+      if (settings === undefined) continue;
+      const isChanged = prune || !same(overlay.get('service', name)?.spec.imageVolumes, settings);
+      for (const { volume } of imageVolumesIn(overlay.volumes(), name, owner))
+        if (isChanged || lacksOnlyOff(overlay, volume, settings)) specs.set(volume, settings);
     }
   }
   for (const { name, external, ...spec } of manifests.flatMap(({ sections }) => sections?.volumes ?? [])) {
     if (external !== true) specs.set(name, spec);
   }
   return specs;
+}
+
+/** Earlier levels did not record `backup: off`. */
+function lacksOnlyOff(overlay: Overlay, name: string, settings: VolumeSettings): boolean {
+  const volume = overlay.get('volume', name);
+  if (volume === undefined || settings.backup !== 'off' || overlay.level < defaultTargetLevel) return false;
+  return same({ ...settingsOf(volume.spec), noBackup: true }, specOf(settings, volume, overlay.level));
 }
 
 /** Returns the names of the volumes that it has changed. */
@@ -127,7 +133,7 @@ function updateSpecs(overlay: Overlay, specs: ReadonlyMap<string, VolumeSettings
     const spec = specOf(listed, volume, overlay.level);
     if (volume === undefined || same(volume.spec, spec)) return [];
     overlay.put('volume', { ...volume, spec });
-    // Earlier levels did not record `backup: off`.
+    // To record a `backup: off` of an earlier level is no change.
     return same({ ...volume.spec, noBackup: true }, spec) ? [] : [name];
   });
 }
