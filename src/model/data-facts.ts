@@ -9,7 +9,8 @@ import { activeBindings, keptVolumesOf } from './services/binding.ts';
 import { hasOneReplica } from './services/image-volumes.ts';
 import { volumeNamesOf } from './services/volumes.ts';
 import { isSmallCluster, tolerantVoters } from './small-cluster.ts';
-import { adoptedLabel, protectLabel } from './volumes/conversion.ts';
+import { isTakenOver } from './taken-over.ts';
+import { adoptedLabel, impliedFailoverLabel, protectLabel } from './volumes/conversion.ts';
 import { failsOverByItself } from './volumes/policy.ts';
 
 /** The label with which `orion start` of 0.3.0 kept an app on the node that has its files. Its value is the name of that node. */
@@ -44,6 +45,7 @@ const serviceFactsSchema = z.object({
   /** The node that has its data. */
   node: z.string().optional(),
   isProtected: z.boolean(),
+  isFailoverImplied: z.literal(true).optional(),
   adoptedOn: z.string().optional(),
   optionalDevices: z.array(z.string()).optional(),
   sharesGpu: z.literal(true).optional(),
@@ -114,9 +116,10 @@ export function dataFactsOf(
 ): DataFacts | undefined {
   if (level < dataLevel) return undefined;
   const imported = new Set(services.filter(({ metadata }) => importLabel in metadata.labels).map(appNameOf));
+  const size = { voters, peers, nodes: nodes.filter((node) => !isTakenOver(node)).length };
   return {
     keepsQuorum: voters >= tolerantVoters,
-    ...(level >= 5 && isSmallCluster({ voters, peers, nodes: nodes.length }) && { isSmall: true }),
+    ...(level >= 5 && isSmallCluster(size) && { isSmall: true }),
     level,
     services: services.filter((one) => app === undefined || appNameOf(one) === app).map(serviceFactsOf),
     volumes: volumes.map((one) => volumeFactsOf(one, imported)),
@@ -139,6 +142,7 @@ function serviceFactsOf(service: Service): ServiceFacts {
     ...(typeof labelledNode === 'string' && { labelledNode }),
     ...(typeof node === 'string' && { node }),
     isProtected: protectLabel in metadata.labels,
+    ...(impliedFailoverLabel in metadata.labels && { isFailoverImplied: true }),
     ...(adoptedLabel in metadata.labels && { adoptedOn: metadata.labels[adoptedLabel] }),
     ...(spec.devices && {
       optionalDevices: spec.devices.filter(({ optional }) => optional).map(({ source }) => source),

@@ -3,20 +3,23 @@
 import { expect, test } from 'vitest';
 import { surveyApps } from '../../src/features/apps/control/survival.ts';
 import { present } from '../../src/lib/assert.ts';
-import { protectLabel } from '../../src/model/volumes/conversion.ts';
+import { dataFactsOf } from '../../src/model/data-facts.ts';
+import { impliedFailoverLabel, protectLabel } from '../../src/model/volumes/conversion.ts';
 import { placeOf } from '../../src/model/volumes/places.ts';
 import type { ClusterView } from '../../src/protocol/api/api.ts';
 import type { AppView } from '../../src/protocol/api/apps.ts';
 import { planLoss } from '../../src/server/control/scheduler/loss.ts';
+import { givingUp } from '../../src/server/offline/takeover-record.ts';
 import { survivalLine } from '../../src/views/apps/survival-line.ts';
 import { survivalTone } from '../../src/views/apps/survival.ts';
+import { quorumText } from '../../src/views/explain/loss.ts';
 import { joinMachine } from '../state/locked-lab.ts';
 import { type CopyWorld, mounting } from './copy-world.ts';
 import { finish } from './finish.ts';
 import { clusterWith, HintWorld } from './hint-world.ts';
 
 const automatic = { name: 'data', failover: { afterSeconds: 10 } };
-const isProtected = { labels: { [protectLabel]: 'true' } };
+const isProtected = { labels: { [protectLabel]: 'true', [impliedFailoverLabel]: 'true' } };
 
 function clusterOf(voters: readonly string[], learners: readonly string[] = []): ClusterView {
   const { peers } = clusterWith([...voters, ...learners]);
@@ -110,6 +113,24 @@ test.each([
   expect(survivalLine(app)).toContain(command);
 });
 
+test('the plan for the loss of the first of two machines names the takeover', async () => {
+  const { obstacles } = appIn(await worldOf(two, { without: ['n3'] }), two).status;
+  const app = { name: 'shop', node: 'n1', to: [], survives: 'manual' as const, obstacles };
+  const quorum = { outcome: 'lost', left: 0, need: 1, voters: 1 } as const;
+  expect(quorumText({ placement: [], quorum, apps: [app] })).toContain('orion cluster takeover');
+});
+
+test('a cluster is small again after a takeover', async () => {
+  const { lab } = await worldOf(one, { without: ['n3'] });
+  const isSmall = (): unknown =>
+    dataFactsOf({ level: 5, voters: 1, nodes: [...lab.state.nodes.values()], services: [], volumes: [] })
+      ?.isSmall;
+  expect(isSmall()).toBeUndefined();
+  for (const command of givingUp(lab.state, ['n2'], { index: lab.state.appliedIndex, term: lab.term }))
+    lab.run(command);
+  expect(isSmall()).toBe(true);
+});
+
 test('the fence follows the voters without a restart, and each one is acknowledged anew', async () => {
   const world = await worldOf(two);
   const [[replica] = []] = replicasOf(world);
@@ -161,6 +182,8 @@ test.each<[string, boolean, ClusterView, object]>([
   ['a manifest on the only voter', true, two, {}],
   ['a manifest on one of two voters', false, clusterOf(['n1', 'n2']), {}],
   ['a manifest on the second machine', true, twoReversed, {}],
+  ['a protected app on the second machine', false, twoReversed, isProtected],
+  ['the same with a written failover', true, twoReversed, { labels: { [protectLabel]: 'true' } }],
   ['a protected app on a node of a single peer', true, clusterOf(['n2']), isProtected],
 ])('%s is fenced: %s', async (_name, isFenced, cluster, service) => {
   const world = await worldOf(cluster, { service });

@@ -7,7 +7,7 @@ import { OrionClient } from '../../src/client/index.ts';
 import { startLocked, tokenFor } from './locked.ts';
 import { until } from './until.ts';
 
-test('an upgrade needs admin, a quorum that survives it, and installed machines', async () => {
+test('an upgrade needs admin and installed machines', async () => {
   const { cluster } = await startLocked({ peers: 1, agents: 1 });
   onTestFinished(() => cluster.stop());
   await cluster.atHighestLevel();
@@ -25,11 +25,8 @@ test('an upgrade needs admin, a quorum that survives it, and installed machines'
 
   await expect(developer.upgrade({ digests })).rejects.toMatchObject({ code: 'FORBIDDEN' });
   await expect(admin.upgrade({})).rejects.toMatchObject({ code: 'INVALID' });
-  await expect(admin.upgrade({ digests })).rejects.toMatchObject({ code: 'QUORUM_AT_RISK' });
   await until('the agent has connected, and refuses', async () => {
-    await expect(admin.upgrade({ digests, force: true })).rejects.toThrow(
-      'does not run as root in orion-agent',
-    );
+    await expect(admin.upgrade({ digests })).rejects.toThrow('does not run as root in orion-agent');
     return true;
   });
   cluster.agents[0]!.pause();

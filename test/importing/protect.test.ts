@@ -468,7 +468,11 @@ describe('x-orion', () => {
 
   test('is suggested for a database without sync, if two nodes can keep the whole promise', () => {
     const nodeWith = (status: object): Node =>
-      ({ metadata: { name: 'pi' }, status: { sync: {}, capabilities: ['level5'], ...status } }) as Node;
+      ({
+        metadata: { name: 'pi' },
+        spec: {},
+        status: { sync: {}, capabilities: ['level5'], ...status },
+      }) as Node;
     const node = nodeWith({});
     const suggestion = (
       image: string,
@@ -507,6 +511,21 @@ describe('x-orion', () => {
     expect(failoverOf({}, protectedOne(true), false)).toEqual(expect.any(Object));
     expect(failoverOf({}, protectedOne(false), false)).toBeUndefined();
     expect(failoverOf({}, protectedOne(false), true)).toEqual(expect.any(Object));
+  });
+
+  test('only a failover that protection sets at level 5 is marked as implied', () => {
+    const isMarked = (extension: object, services: ServiceFacts[], level = 5): boolean =>
+      started(
+        withExtension(extension),
+        { level, services },
+        { isAsked: true, isAutomatic: true },
+      ).text.includes('orion/implied-failover');
+    const earlier = serviceFacts({ isProtected: true, imageVolumes: { isAutomatic: true } });
+    expect(isMarked({}, [])).toBe(true);
+    expect(isMarked({}, [{ ...earlier, isFailoverImplied: true }])).toBe(true);
+    expect(isMarked({ failover: 'auto' }, [{ ...earlier, isFailoverImplied: true }])).toBe(false);
+    expect(isMarked({}, [earlier])).toBe(false);
+    expect(isMarked({}, [], 4)).toBe(false);
   });
 
   test('decides over the failover that --protect would set', () => {

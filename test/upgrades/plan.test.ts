@@ -40,6 +40,7 @@ function fleet() {
   const peer = (name: string, change: Partial<PeerView>) =>
     Object.assign(peers.find(({ id }) => id === name) ?? {}, change);
   return {
+    peers,
     reports,
     replica,
     peer,
@@ -93,6 +94,22 @@ test('no voter stops if that would end the quorum, at the start or later', () =>
   at.start({ digests: ['x'], skip: ['nas'], force: true });
   at.step();
   expect(at.step().current?.name).toBe('b');
+});
+
+test('one or two machines need no force, but a single peer for several nodes does', () => {
+  const fleetOf = (peers: number, nodes: number): ReturnType<typeof fleet> => {
+    const at = fleet();
+    at.peer('b', { voter: false });
+    at.peers.splice(peers);
+    for (const name of [...at.reports.keys()].slice(nodes)) at.reports.delete(name);
+    return at;
+  };
+  expect(fleetOf(2, 2).start().machines).toHaveLength(2);
+  expect(() => fleetOf(1, 2).start()).toThrow('fewer than three voters');
+  const at = fleetOf(1, 1);
+  at.start();
+  at.step();
+  expect(at.step().current?.name).toBe('a');
 });
 
 test('a replica that stops being ready fails the upgrade; a repeated request keeps the way back', () => {

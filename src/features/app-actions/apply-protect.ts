@@ -2,7 +2,7 @@
 
 import { type AppMembers, volumesOfApp } from '../../model/apps.ts';
 import type { ApplyResult, ObjectChange } from '../../model/command.ts';
-import { protectLabel } from '../../model/volumes/conversion.ts';
+import { impliedFailoverLabel, protectLabel } from '../../model/volumes/conversion.ts';
 import { automaticFailover, lacksFailoverSetting } from '../../model/volumes/policy.ts';
 import type { VolumeSettings } from '../../model/volumes/spec-schema.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
@@ -20,12 +20,21 @@ export function protectApp(overlay: Overlay, app: AppMembers): ApplyResult {
     overlay.put('volume', { ...volume, spec: withFailover(volume.spec) });
     changes.push({ kind: 'Volume', name, action: 'updated' });
   }
-  // The next import of its Compose file recognises the protection by these two marks.
+  const isImplied =
+    changes.length > 0 ||
+    app.services.some(
+      ({ spec }) => spec.imageVolumes !== undefined && lacksFailoverSetting(spec.imageVolumes),
+    );
+  const labels = {
+    [protectLabel]: 'true',
+    ...(overlay.level >= 5 && isImplied && { [impliedFailoverLabel]: 'true' }),
+  };
+  // The next import of its Compose file recognises the protection by these marks.
   for (const service of app.services.filter(({ spec }) => spec.app !== undefined)) {
     const { metadata, spec } = service;
     const marked = {
       ...service,
-      metadata: { ...metadata, labels: { ...metadata.labels, [protectLabel]: 'true' } },
+      metadata: { ...metadata, labels: { ...metadata.labels, ...labels } },
       spec: withField(spec, 'imageVolumes', spec.imageVolumes && withFailover(spec.imageVolumes)),
     };
     if (same(marked, service)) continue;

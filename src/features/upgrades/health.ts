@@ -1,5 +1,6 @@
 // The checks of an upgrade, from the leader's view of the cluster. Each returns a problem, or undefined.
 
+import { isSmallCluster } from '../../model/small-cluster.ts';
 import type { UpgradeReport } from '../../model/upgrade.ts';
 import type { ClusterView, PeerView } from '../../protocol/api/api.ts';
 import { alertNameOf } from '../../views/explain/alert-text.ts';
@@ -30,7 +31,7 @@ function peerProblem({ cluster }: Fleet, { id, lastContactMs, match }: PeerView)
     : undefined;
 }
 
-/** Whether the other voters are a majority while the machine restarts. */
+/** Whether the other voters are a majority while the machine restarts. In a small cluster they never are, so they only have to work. */
 export function quorumProblem(fleet: Fleet, name: string): string | undefined {
   if (peerOf(fleet, name)?.voter !== true) return undefined;
   const voters = fleet.cluster.peers.filter(({ voter }) => voter);
@@ -38,6 +39,8 @@ export function quorumProblem(fleet: Fleet, name: string): string | undefined {
     const problem = peer.id === name ? undefined : peerProblem(fleet, peer);
     return problem === undefined ? [] : `${peer.id} ${problem}`;
   });
+  const size = { voters: voters.length, peers: fleet.cluster.peers.length, nodes: fleet.reports.size };
+  if (problems.length === 0 && isSmallCluster(size)) return undefined;
   if (voters.length - 1 - problems.length > voters.length / 2) return undefined;
   return `stopping ${name} would end the quorum: ${problems.join(', ') || 'the cluster has fewer than three voters'}`;
 }

@@ -7,7 +7,7 @@
 
 import { basename, dirname } from '../../lib/posix-path.ts';
 import type { StoredValue, UnsetUse } from '../../model/commit-plan.ts';
-import { adoptedLabel, protectLabel } from '../../model/volumes/conversion.ts';
+import { adoptedLabel, impliedFailoverLabel, protectLabel } from '../../model/volumes/conversion.ts';
 import { Findings, type ManifestDraft } from '../draft.ts';
 import { validated } from '../validation.ts';
 import { costOfText } from './load/budget.ts';
@@ -42,7 +42,7 @@ import { addTraefikRoutes } from './translate/traefik.ts';
 import { checkTunnel } from './translate/tunnels.ts';
 import { unsetUsesOf } from './translate/unset-uses.ts';
 import { withoutUpdaters } from './translate/updaters.ts';
-import { volumeOptionsOf, type VolumeOptions } from './translate/volume-options.ts';
+import { isFailoverImplied, volumeOptionsOf, type VolumeOptions } from './translate/volume-options.ts';
 
 export interface ComposeDraft extends ManifestDraft {
   readonly stored: readonly StoredValue[];
@@ -175,6 +175,8 @@ function translate(app: App, unset: UnsetVariables): VolumeOptions {
     findings.note('All services run on one node. Every node serves their published ports.');
   }
   const volumeOptions = volumeOptionsOf(app);
+  if (isFailoverImplied(app, volumeOptions))
+    for (const { draft } of members) draft.label(impliedFailoverLabel, 'true');
   for (const key of ['version', 'name', 'include', 'services']) project.model.get(key)?.accept();
   // Compose, too, ignores a definition that no service uses.
   for (const key of ['volumes', 'networks', 'secrets', 'configs']) {

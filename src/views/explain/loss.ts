@@ -2,6 +2,7 @@
 
 import type { LossResponse } from '../../protocol/api/api.ts';
 import type { PlannedVolume } from '../../protocol/api/dry-run.ts';
+import { needsTakeover } from '../apps/survival.ts';
 import type { Tone } from '../model/cells.ts';
 
 export const answerTones = {
@@ -69,13 +70,14 @@ export function verdictOf(plan: LossResponse): Verdict {
   return { answer: 'yes', reason: isMirrored ? `${reason}; the failover loses nothing` : reason };
 }
 
-export function quorumText({ quorum }: LossResponse): string {
+export function quorumText({ quorum, apps = [] }: LossResponse): string {
   if (quorum === undefined) return 'not checked';
+  const mayTakeOver = apps.some(({ obstacles }) => obstacles.some(needsTakeover));
   const { outcome, left, voters, need } = quorum;
   const count = `${left} of ${voters} voters left, ${need} needed`;
   return {
     holds: `holds (${count})`,
-    lost: `lost (${count}), so nothing moves or fails over until it returns`,
+    lost: `lost (${count}), so nothing moves or fails over until it returns${mayTakeOver ? ', or you run `orion cluster takeover` on the other machine' : ''}`,
     unknown: 'lost if a voter runs on this machine; give each node the name of its peer',
   }[outcome];
 }

@@ -23,7 +23,7 @@ import { describeHolder } from '../../../platform/net/port-holder.ts';
 import { lineOf } from '../../../project/import/command-line.ts';
 import { importCompose } from '../../../project/import/compose/compose.ts';
 import { localDisk } from '../../../project/import/compose/local-disk.ts';
-import { blocksFailover } from '../../../views/apps/survival.ts';
+import { blockerAmong, blocksFailover } from '../../../views/apps/survival.ts';
 import { printable } from '../../../views/text.ts';
 import { agrees, confirm } from '../../confirm.ts';
 import { listIfKnown } from '../../connection/endpoints.ts';
@@ -181,7 +181,9 @@ export class ComposeStart {
   async withFailover(): Promise<ComposeDraft | undefined> {
     if (!this.draft.data.isProtected) return undefined;
     const { obstacles } = (await readAppStatus(this.#client, this.draft.name)).status;
-    if (obstacles.some(blocksFailover)) return undefined;
+    // A plain start stores no wish for later machines, so that an unchanged project stays unchanged.
+    const blocker = this.draft.data.reviewsAll ? blockerAmong(obstacles) : obstacles.find(blocksFailover);
+    if (blocker !== undefined) return undefined;
     const automatic = this.#import({ isAutomatic: true });
     return settingsOf(automatic) === settingsOf(this.draft) ? undefined : automatic;
   }

@@ -1,13 +1,13 @@
 // Suspends automatic failover while the cluster is too small for it, because the fence would then stop apps for nothing. Pure.
 //
-// S1. With fewer than three voters, a protected app is suspended on a voter's machine, whose loss ends the quorum, and on every machine
-//     of a small cluster, where the loss of a voter would stop it. Any other group is suspended only on one of two
-//     voters: the only voter cannot be cut off from itself, and its fence still serves a failover from a failed disk.
+// S1. With fewer than three voters, a failover that protection has implied is suspended on a voter's machine, whose loss ends the
+//     quorum, and on every machine of a small cluster, where the loss of a voter would stop the app. One that a user wrote is suspended
+//     only on one of two voters: the only voter cannot be cut off from itself, and its fence still serves a failover from a failed disk.
 // S2. A suspension ends only once a failover would succeed. The wish was stored without knowledge of the later machines.
 // S3. Nothing changes while the owner is away. It cannot hear of it, so the leases in the log must stay those that it has.
 
 import { isSmallCluster, tolerantVoters } from '../../../model/small-cluster.ts';
-import { protectLabel } from '../../../model/volumes/conversion.ts';
+import { impliedFailoverLabel } from '../../../model/volumes/conversion.ts';
 import type { VolumeGroup } from '../../../model/volumes/groups.ts';
 import { automaticFailoverOf, isFailoverSuspended } from '../../../model/volumes/policy.ts';
 import type { ClusterView } from '../../../protocol/api/api.ts';
@@ -36,6 +36,7 @@ export function lacksVoters({ node, users }: VolumeGroup, peers: Peers, { level,
   const owner = nodes.get(node);
   if (level < 5 || voters.length >= tolerantVoters || owner === undefined) return false;
   const isOnVoter = voters.some((peer) => runsOn(peer, owner));
-  if (!users.some(({ metadata }) => protectLabel in metadata.labels)) return isOnVoter && voters.length > 1;
+  if (!users.some(({ metadata }) => impliedFailoverLabel in metadata.labels))
+    return isOnVoter && voters.length > 1;
   return isOnVoter || isSmallCluster({ voters: voters.length, peers: peers.length, nodes: nodes.size });
 }

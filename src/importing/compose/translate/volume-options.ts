@@ -1,5 +1,6 @@
 // The settings of an app's volumes: `x-orion` has the defaults, and `x-orion.volumes` overrides them for single volumes.
 
+import type { ServiceFacts } from '../../../model/data-facts.ts';
 import type { Device } from '../../../model/services/container-schema.ts';
 import type { VolumeSettings } from '../extension.ts';
 import type { App, Member } from './app.ts';
@@ -52,6 +53,18 @@ export function volumeOptionsOf(app: App): VolumeOptions {
     services.length === 0 || storage.isProtected || services.some((one) => one.imageVolumes !== undefined);
   return { listed, ofImages: storage.hasLevel4 && hasImageVolumes ? settingsOf({}) : undefined };
 }
+
+/** Whether the app gets `impliedFailoverLabel`. One that has had automatic failover without it stays as it is. */
+export function isFailoverImplied({ storage }: App, { ofImages }: VolumeOptions): boolean {
+  const { extension, services, hasLevel5 } = storage;
+  const isWritten =
+    extension.failover !== undefined ||
+    Object.values(extension.volumes ?? {}).some(({ failover = 'manual' }) => failover !== 'manual');
+  if (!hasLevel5 || isWritten || ofImages?.failover === undefined) return false;
+  return services.some((one) => one.isFailoverImplied) || !services.some(hasAutomaticFailover);
+}
+
+const hasAutomaticFailover = ({ imageVolumes }: ServiceFacts): boolean => imageVolumes?.isAutomatic === true;
 
 /** The defaults without those that contradict what a volume says about itself. */
 function inheritedBy(own: VolumeSettings, defaults: VolumeSettings): VolumeSettings {
@@ -109,7 +122,7 @@ const needsDevice = ({ draft, placement }: Member): boolean =>
 function isAutomatic({ cluster, members, storage }: App): boolean {
   if (!storage.isProtected) return false;
   if (cluster?.data?.isSmall === true && storage.reviewsAll) return true;
-  const wasAutomatic = storage.services.some(({ imageVolumes }) => imageVolumes?.isAutomatic === true);
+  const wasAutomatic = storage.services.some(hasAutomaticFailover);
   if (wasAutomatic || storage.protection !== undefined)
     return wasAutomatic || storage.protection?.isAutomatic === true;
   return (
