@@ -7,6 +7,7 @@ import { isOrionError } from '../../../lib/errors.ts';
 import type { Node } from '../../../model/objects.ts';
 import { workersOf } from '../../../model/scheduling/witness.ts';
 import { secondMachineHint, thirdMachineHint } from '../../../model/small-cluster.ts';
+import { isTakenOver, returnHint } from '../../../model/taken-over.ts';
 import { sheetCommand } from '../../../model/volumes/recovery-sheet.ts';
 import type { ClusterView } from '../../../protocol/api/api.ts';
 import type { SecurityResponse } from '../../../protocol/api/machines.ts';
@@ -46,6 +47,7 @@ export class ClusterStatusCommand extends OutputCommand {
       table: (value, style) =>
         renderCluster(value, style) +
         renderSize(value, nodes?.items ?? []) +
+        renderLost(nodes?.items ?? [], style) +
         renderAlerts(value, alerts?.items ?? [], style) +
         renderBackups(backups?.items, style) +
         (sheet === undefined ? '' : `${sheet.message}: run \`${sheetCommand}\`\n`) +
@@ -69,6 +71,14 @@ function renderCluster(view: ClusterView, style: TableStyle): string {
   ];
   return `${renderTable(columnsOf('Peer', Date.now), view.peers, style)}\n${lines.join('\n')}\n`;
 }
+
+/** A takeover has removed their peers, so the table lacks them. */
+const renderLost = (nodes: readonly Node[], style: TableStyle): string =>
+  nodes
+    .filter(isTakenOver)
+    .map(({ metadata: { name } }) => `${name} was lost in a takeover: ${returnHint(name)}`)
+    .map((text) => `${style.paint(text, 'warning')}\n`)
+    .join('');
 
 /** What more machines would add to one or two. Nothing is said while a machine is missing. */
 function renderSize({ peers, leader, level }: ClusterView, nodes: readonly Node[]): string {

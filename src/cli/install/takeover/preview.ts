@@ -13,7 +13,7 @@ import type { Service, Volume } from '../../../model/objects.ts';
 import { activeBindings } from '../../../model/services/binding.ts';
 import { secondsSince, secondsText } from '../../../model/volumes/ages.ts';
 import { currentMirrorOf } from '../../../model/volumes/mirrors.ts';
-import { isExpendable } from '../../../model/volumes/policy.ts';
+import { isExpendable, policyOf } from '../../../model/volumes/policy.ts';
 import type { LastState } from '../../../protocol/recovery.ts';
 
 export interface Situation {
@@ -48,7 +48,9 @@ export function previewOf(situation: Situation): Preview {
   const linesOf = (names: readonly string[]): readonly string[] =>
     names.flatMap((name) => (fates.has(name) ? `volume/${name} ${fates.get(name)?.text}` : []));
   const sectionOf = (app: AppMembers): readonly string[] => {
-    const data = [...linesOf(volumesOfApp(app)), ...directoryLines(app.services, situation.lost)];
+    const [bound, own] = [directoryLines(app.services, situation.lost), linesOf(volumesOfApp(app))];
+    const order = bound.length > 0 && own.length > 0 ? ['after that, repeat this command:'] : [];
+    const data = [...bound, ...order, ...own];
     if (data.length === 0 && wasOnLostNode(app, situation))
       data.push('starts again on a surviving node, and loses no data');
     return data.length === 0 ? [] : [`app/${app.name}`, ...data.map((line) => `  ${line}`)];
@@ -66,7 +68,8 @@ function fateOf(volume: Volume, { self, lost, copyTimeOf, nowMs, state }: Situat
   const ageOf = (time: string): string => secondsText(secondsSince(time, nowMs));
   const isUp = (name: string): boolean =>
     !lost.includes(name) && state.nodes.some(({ metadata }) => metadata.name === name);
-  const time = copyTimeOf(volume);
+  const isCopied = policyOf(volume.spec).copies > 0;
+  const time = isCopied ? copyTimeOf(volume) : undefined;
   const mirror = currentMirrorOf(volume);
   if (mirror !== undefined && isUp(mirror)) {
     const text = `continues from its mirror on ${mirror}, which has every synced write unless it lost power, too`;
@@ -74,7 +77,7 @@ function fateOf(volume: Volume, { self, lost, copyTimeOf, nowMs, state }: Situat
   }
   if (time !== undefined)
     return { text: `continues from a copy that is ${ageOf(time)} old; later writes are lost`, promise: time };
-  const holder = holders.find((name) => name !== self && isUp(name));
+  const holder = holders.find((name) => isCopied && name !== self && isUp(name));
   if (holder !== undefined)
     return { text: `continues from its copy on ${holder}, whose age is known after the takeover` };
   if (isExpendable(volume)) return { text: 'has `copies: 0`, and STARTS EMPTY', promise: '' };
