@@ -1,6 +1,7 @@
 // Built-in alerts, and one message per cause. test/sim/whole/alerts.test.ts has the faults of whole peers and agents.
 
 import { expect, test } from 'vitest';
+import { givingUp } from '../../src/server/offline/takeover-record.ts';
 import { repositoryBodySchema } from '../../src/features/git/schema.ts';
 import { volumeEpoch } from '../../src/features/volumes/control/copies.ts';
 import { present } from '../../src/lib/assert.ts';
@@ -95,6 +96,16 @@ test('a node that stays down hides neither the later loss of its peer nor a cras
   it.deadPeers.add('n1');
   crash(it, 'web');
   expect(await it.after(100)).toEqual(['firing crash-loop web', 'firing peer-down n1']);
+});
+
+test('the alert of a node that a takeover has given up says how to bring it back', async () => {
+  const it = await AlertWorld.with({ services: { web: {} } });
+  await it.after(20);
+  it.world.kill('n1');
+  const { state, term } = it.world.lab;
+  for (const command of givingUp(state, ['n1'], { index: state.appliedIndex, term })) it.world.run(command);
+  expect(await it.after(60)).toEqual(['firing node-down n1']);
+  expect(it.transcript.lastSummary).toMatch(/A takeover has left it behind: .*`orion cluster invite`/);
 });
 
 test('a volume that fails over before the alert fires is still listed', async () => {

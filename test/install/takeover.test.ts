@@ -143,7 +143,7 @@ test('the preview says for each app what it loses, and promises only what this m
     expect.stringMatching(/service\/bound STAYS DOWN: .* directory of pi-1.*`orion unbind bound --to NODE`/),
     'app/photos',
     '  volume/cache has `copies: 0`, and STARTS EMPTY',
-    '  volume/db continues from a copy that is 40 s old; later writes are lost',
+    '  volume/db continues from a copy that is at most 40 s old; later writes are lost',
     'app/web',
     expect.stringContaining('loses no data'),
     expect.stringContaining('volume/synced continues from its mirror on pi-2'),

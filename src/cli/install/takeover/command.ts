@@ -10,7 +10,7 @@ import { isOrionError, messageOf, OrionError, passingCodes } from '../../../lib/
 import type { Node, Volume } from '../../../model/objects.ts';
 import { isTakenOver } from '../../../model/taken-over.ts';
 import type { LastState } from '../../../protocol/recovery.ts';
-import { failedOverText, failoverWarning } from '../../../views/explain/volume-text.ts';
+import { failoverWarning } from '../../../views/explain/volume-text.ts';
 import { confirm } from '../../confirm.ts';
 import { exitFailed } from '../../exit.ts';
 import { clientOfPeer } from '../cluster-facts.ts';
@@ -22,7 +22,7 @@ import { untilAvailable } from '../set-up.ts';
 import { type Failover, failOver, groupNamesOf, isPromised, readRemainder } from './fail-over.ts';
 import { ownCopyTime } from './own-copies.ts';
 import { type Preview, previewOf } from './preview.ts';
-import { aftermath, warnings } from './report.ts';
+import { aftermath, outcomeText, warnings } from './report.ts';
 import { hasLeader, isMachineOn, type Survey, survey } from './survey.ts';
 
 type Promised = Preview['promised'];
@@ -156,9 +156,7 @@ export class ClusterTakeoverCommand extends MachineCommand {
     const { volume, target } = failover;
     try {
       await failOver(client, failover);
-      this.print(
-        `${subjectOf(volume)} ${target.copy === undefined ? 'starts empty' : failedOverText(target)}\n`,
-      );
+      this.print(`${subjectOf(volume)} ${outcomeText(target)}\n`);
     } catch (error) {
       if (!isOrionError(error)) throw error;
       this.exitCode = exitFailed;

@@ -7,7 +7,7 @@ import { unlessUnreadable } from '../../../../agent/volumes/directories.ts';
 import type { Volume } from '../../../model/objects.ts';
 import { volumeRoots, volumesDirectory } from '../machine.ts';
 
-/** The moment that this machine's whole copy of `volume` shows. Undefined without one. */
+/** Undefined without a whole copy. One that has not changed may be current up to an hour later (R2 of agent/volumes/copier/receiver.ts). */
 export function ownCopyTime(directory: string, { metadata }: Volume): string | undefined {
   const notes = new Notes(join(volumesDirectory(directory), '.copies'));
   return volumeRoots(directory)

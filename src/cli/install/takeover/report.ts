@@ -3,8 +3,10 @@
 import type { OrionClient } from '../../../client/client.ts';
 import type { Node } from '../../../model/objects.ts';
 import { returnHint } from '../../../model/taken-over.ts';
+import type { FailoverTarget } from '../../../model/volumes/status-schema.ts';
 import type { Obstacle } from '../../../protocol/api/apps.ts';
 import type { LastState } from '../../../protocol/recovery.ts';
+import { failedOverText } from '../../../views/explain/volume-text.ts';
 import { timeText } from '../../../views/time.ts';
 import { directoryLines } from './preview.ts';
 import type { Survey } from './survey.ts';
@@ -24,6 +26,13 @@ export function warnings({ found, timeMs }: LastState, { lost, otherPeers }: Sur
       `${otherPeers.map(({ id }) => id).join(', ')}: responds, and keeps its apps. Its peer has to join again.`,
   ];
   return lines.filter((line) => typeof line === 'string');
+}
+
+export function outcomeText(target: FailoverTarget): string {
+  const { copy, mirror } = target;
+  if (copy === undefined) return 'starts empty';
+  const isLossless = mirror === 'current' || mirror === 'crashed';
+  return `${failedOverText(target)}${isLossless ? '' : `, with its data of ${timeText(copy.time)}`}`;
 }
 
 /** The apps that stay down, and how the cluster gets its machines back. */
