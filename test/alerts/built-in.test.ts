@@ -1,11 +1,11 @@
 // Built-in alerts, and one message per cause. test/sim/whole/alerts.test.ts has the faults of whole peers and agents.
 
 import { expect, test } from 'vitest';
-import { givingUp } from '../../src/server/offline/takeover-record.ts';
 import { repositoryBodySchema } from '../../src/features/git/schema.ts';
 import { volumeEpoch } from '../../src/features/volumes/control/copies.ts';
 import { present } from '../../src/lib/assert.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
+import { givingUp } from '../../src/server/offline/takeover-record.ts';
 import { BackupWorld, manifest } from '../control/backup-world.ts';
 import { CopyWorld, mounting } from '../control/copy-world.ts';
 import { addMirrors, synchronous } from '../control/mirror-world.ts';

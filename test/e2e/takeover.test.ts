@@ -64,5 +64,5 @@ test('the second of two machines takes over, also after an interruption, and the
   expect(await takeover('--yes')).toContain('volume/diary failed over to second');
   await until('the app continues', () => startsOn(second) === 'start\nstart\n');
   expect(await takeover()).toContain('there is nothing to do');
-  expect(await orion('cluster', 'status', '--peers', second.api)).toContain('first was lost in a takeover');
+  expect(await orion('cluster', 'status')).toContain('first was lost in a takeover');
 });

@@ -72,16 +72,19 @@ describe('the survey', () => {
     expect((await surveyOf(learners, { 'pi-3': 'leaderless' })).lost).toEqual(['pi-1']);
   });
 
-  test('never chooses a witness, even if it has later changes', async () => {
-    const withWitness = (name: string): LastState => ({
-      ...five,
-      nodes: five.nodes.with(
-        five.nodes.findIndex(({ metadata }) => metadata.name === name),
+  test('lets a witness take over only as the last peer, for surviving workers', async () => {
+    const withWitness = (state: LastState, name: string): LastState => ({
+      ...state,
+      nodes: state.nodes.with(
+        state.nodes.findIndex(({ metadata }) => metadata.name === name),
         { ...node(name, name), spec: { witness: true } },
       ),
     });
-    await expect(surveyOf(withWitness('pi-2'), {})).rejects.toThrow('pi-2 is a witness');
-    expect((await surveyOf(withWitness('pi-5'), { 'pi-5': 'leaderless' }, 60)).lost).toHaveLength(3);
+    const other = { 'pi-5': 'leaderless' } as const;
+    await expect(surveyOf(withWitness(five, 'pi-2'), other)).rejects.toThrow('run this command on pi-5');
+    await expect(surveyOf(withWitness(three, 'pi-2'), {})).rejects.toThrow('start another machine');
+    expect((await surveyOf(withWitness(three, 'pi-2'), { worker: 'silent' })).lost).toEqual(['pi-1', 'pi-3']);
+    expect((await surveyOf(withWitness(five, 'pi-5'), other, 60)).lost).toHaveLength(3);
   });
 
   test.each<[string, () => Promise<Survey>]>([

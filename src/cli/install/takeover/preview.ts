@@ -76,7 +76,10 @@ function fateOf(volume: Volume, { self, lost, copyTimeOf, nowMs, state }: Situat
     return { text, ...(time !== undefined && { promise: time }) };
   }
   if (time !== undefined)
-    return { text: `continues from a copy that is at most ${ageOf(time)} old; later writes are lost`, promise: time };
+    return {
+      text: `continues from a copy that is at most ${ageOf(time)} old; later writes are lost`,
+      promise: time,
+    };
   const holder = holders.find((name) => isCopied && name !== self && isUp(name));
   if (holder !== undefined)
     return { text: `continues from its copy on ${holder}, whose age is known after the takeover` };

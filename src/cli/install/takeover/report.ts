@@ -2,6 +2,7 @@
 
 import type { OrionClient } from '../../../client/client.ts';
 import type { Node } from '../../../model/objects.ts';
+import { isWitness } from '../../../model/scheduling/witness.ts';
 import { returnHint } from '../../../model/taken-over.ts';
 import type { FailoverTarget } from '../../../model/volumes/status-schema.ts';
 import type { Obstacle } from '../../../protocol/api/apps.ts';
@@ -14,7 +15,10 @@ import type { Survey } from './survey.ts';
 /** These keep an app down, too. */
 const blocking: ReadonlySet<Obstacle['kind']> = new Set(['no-node', 'no-restart']);
 
-export function warnings({ found, timeMs }: LastState, { lost, otherPeers }: Survey): readonly string[] {
+export function warnings(
+  { found, timeMs, nodes }: LastState,
+  { lost, otherPeers }: Survey,
+): readonly string[] {
   const names = lost.length === 0 ? 'The other voters' : lost.join(', ');
   const lines = [
     `${names}: no response. A machine that is only cut off keeps running its apps, and KEEPS WRITING.`,
@@ -22,6 +26,8 @@ export function warnings({ found, timeMs }: LastState, { lost, otherPeers }: Sur
     `The last change of the cluster that ${found.id} knows is of ${timeText(timeMs)}. Later ones are lost.`,
     (found.impaired || found.differs) &&
       'The data of this peer is damaged: take over on another machine if you can.',
+    isWitness(nodes.find(({ metadata }) => metadata.name === found.id)) &&
+      `${found.id} is a witness, and has no uploaded files or images: apps that need them must be started again from their files.`,
     otherPeers.length > 0 &&
       `${otherPeers.map(({ id }) => id).join(', ')}: responds, and keeps its apps. Its peer has to join again.`,
   ];

@@ -3,13 +3,14 @@
 // S1. A machine is lost only if nothing on it responds. Its kernel refuses a connection even if orion does not run, and its apps may.
 // S2. A machine that responds while its peer does not is no case for a takeover: its peer may return at any time, and its apps still write.
 // S3. A machine without a peer that responds is a survivor. It keeps its apps, and its agent finds the new leader.
-// S4. Of several surviving peers, one that lacks committed entries of another does not take over. A witness never does: it has no data.
+// S4. Of several surviving peers, one that lacks committed entries of another does not take over.
+// S5. A witness has no data and no archives, so it takes over only as the last peer, and only for machines that can run the apps.
 
 import { lookup } from 'node:dns';
 import { addressOfUrl, type Address, isLoopback } from '../../../lib/address.ts';
 import { OrionError } from '../../../lib/errors.ts';
 import type { Node } from '../../../model/objects.ts';
-import { isWitness } from '../../../model/scheduling/witness.ts';
+import { isWitness, workersOf } from '../../../model/scheduling/witness.ts';
 import { probePort } from '../../../platform/net/machine-probe.ts';
 import { ownAddresses } from '../../../platform/pki/own-addresses.ts';
 import type { LastState } from '../../../protocol/recovery.ts';
@@ -79,25 +80,28 @@ export async function survey(state: LastState, probes: Probes): Promise<Survey> 
       `a takeover needs orion 0.5.0 on all peers, and this cluster is at feature level ${state.level}. Make sure that the lost machines are off. Then run \`orion cluster recover\`, and \`orion volume failover app/NAME\` for each app`,
     );
   }
-  await assertBestSurvivor(state, otherPeers, probes);
   const isLost = (name: string): boolean => name !== self && on.every((one) => one.name !== name); // S3
-  return { lost: state.nodes.map(nameOf).filter(isLost), otherPeers };
+  const result = { lost: state.nodes.map(nameOf).filter(isLost), otherPeers };
+  await assertBestSurvivor(state, result, probes);
+  return result;
 }
 
-/** S4. */
+/** S4, S5. */
 async function assertBestSurvivor(
   { found, nodes }: LastState,
-  otherPeers: Survey['otherPeers'],
+  { lost, otherPeers }: Survey,
   probes: Probes,
 ): Promise<void> {
   const witnesses = new Set(nodes.filter(isWitness).map(nameOf));
-  if (witnesses.has(found.id)) {
-    throw new OrionError(
-      'CONFLICT',
-      `${found.id} is a witness, and has no data of apps: start another machine. If all are lost, run \`orion cluster init --restore SHEET\` on a new one`,
-    );
-  }
   const rivals = otherPeers.filter(({ id }) => !witnesses.has(id));
+  if (witnesses.has(found.id)) {
+    if (rivals.length === 0 && workersOf(nodes).some((node) => !lost.includes(nameOf(node)))) return;
+    const hint =
+      rivals[0] === undefined
+        ? 'start another machine, and run this command there. If all are lost, run `orion cluster init --restore SHEET` on a new one'
+        : `run this command on ${rivals[0].id}`;
+    throw new OrionError('CONFLICT', `${found.id} is a witness, and has no data of apps: ${hint}`);
+  }
   const indexes = await Promise.all(rivals.map(({ api }) => probes.commitIndex(api)));
   const highest = Math.max(...indexes);
   if (highest <= found.lastIndex) return;
