@@ -1,7 +1,7 @@
 // The user who ran the command, also through `sudo`, and who gets a context with an access token.
 
 import { userInfo } from 'node:os';
-import { type Environment, readContexts } from '../connection/context-file.ts';
+import { type Environment, readContexts, writeContexts } from '../connection/context-file.ts';
 import { caIn, credentialsFor } from '../connection/credentials.ts';
 import { keepAccess } from '../connection/keep-access.ts';
 import type { System } from './system.ts';
@@ -72,5 +72,18 @@ export function addContext(caller: Caller, { cluster, peers, token }: Access): s
     for (let next = 2; isOther(known.get(name)); next += 1) name = `${cluster}-${next}`;
     keepAccess(name, { peers, credentials: { token } }, caller.env);
     return name;
+  });
+}
+
+/** Puts `url` first in the caller's contexts that have one of `peers`, but lack it. Throws CONFIG_INVALID. */
+export function addToContexts(caller: Caller, url: string, peers: readonly string[]): void {
+  caller.as(() => {
+    const contexts = readContexts(caller.env);
+    const changed = new Map(contexts.peers);
+    const lacking = [...changed].filter(
+      ([, urls]) => !urls.includes(url) && urls.some((one) => peers.includes(one)),
+    );
+    for (const [name, urls] of lacking) changed.set(name, [url, ...urls]);
+    if (lacking.length > 0) writeContexts(caller.env, { ...contexts, peers: changed });
   });
 }

@@ -19,6 +19,7 @@ import { type InstalledMachine, stoppedPeerOf } from '../machine.ts';
 import { stateOfPeer } from '../neighbours.ts';
 import { type Paused, startedRunner, withPeerPaused } from '../peer-pause.ts';
 import { untilAvailable } from '../set-up.ts';
+import { addToContexts, callerOf } from '../user.ts';
 import { type Failover, failOver, groupNamesOf, isPromised, readRemainder } from './fail-over.ts';
 import { ownCopyTime } from './own-copies.ts';
 import { type Preview, previewOf } from './preview.ts';
@@ -124,9 +125,10 @@ export class ClusterTakeoverCommand extends MachineCommand {
   /** `promised`: undefined if an earlier command has recovered the cluster. */
   async #failOverAll(
     client: OrionClient,
-    { name }: InstalledMachine,
+    { name, peers }: InstalledMachine,
     promised: Promised | undefined,
   ): Promise<void> {
+    this.#updateContexts(peers);
     const { lost, failovers, blocked } = await untilAvailable(
       { runner: startedRunner },
       () => readRemainder(client, name),
@@ -141,6 +143,15 @@ export class ClusterTakeoverCommand extends MachineCommand {
         `${name} has taken over already: there is nothing ${blocked.length > 0 ? 'else ' : ''}to do.\n`,
       );
     this.print(paragraphs(...(await aftermath(client, lost))));
+  }
+
+  /** A context from before this machine joined names only the lost ones. */
+  #updateContexts([own = '', ...others]: InstalledMachine['peers']): void {
+    try {
+      addToContexts(callerOf(this.context.env, this.system), own, others);
+    } catch (error) {
+      this.say(`warning: ${messageOf(error)}; \`orion login ${own}\` gives you access`);
+    }
   }
 
   async #confirmLosses(failovers: readonly Failover[]): Promise<void> {
