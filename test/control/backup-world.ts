@@ -49,6 +49,8 @@ export class BackupWorld {
   /** What restic finds. */
   sizeBytes = 1e6;
   error: string | undefined;
+  /** It does not fit into a local copy, which fails all backups that a node has at the same time. */
+  tooLarge: string | undefined;
   /** The agents do not end their backups and tests. */
   isSlow = false;
   /** `kind volume@node` of each order that an agent has ended. */
@@ -143,10 +145,15 @@ export class BackupWorld {
 
   #resultsOf(node: string): VolumeState['results'] {
     const { backups = [], tests = [] } = this.isSlow ? {} : (this.orders(node) ?? {});
-    return [...backups, ...tests].map((order) => this.#resultOf(order, node));
+    const error = backups.some(({ volume }) => volume.name === this.tooLarge) ? 'no space' : this.error;
+    return [...backups, ...tests].map((order) => this.#resultOf(order, node, error));
   }
 
-  #resultOf(order: BackupOrder | TestOrder, node: string): VolumeState['results'][number] {
+  #resultOf(
+    order: BackupOrder | TestOrder,
+    node: string,
+    error: string | undefined,
+  ): VolumeState['results'][number] {
     const { id, volume } = order;
     const known = this.#results.get(id);
     if (known !== undefined) return known;
@@ -160,7 +167,7 @@ export class BackupWorld {
       isNewRepository: false,
     };
     this.model.at(node).snapshots.push(backup.snapshot);
-    const ending = this.error === undefined ? !('service' in order) && { backup } : { error: this.error };
+    const ending = error === undefined ? !('service' in order) && { backup } : { error };
     const result = { id, uid: volume.uid, ...ending };
     this.#results.set(id, result);
     return result;

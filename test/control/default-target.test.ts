@@ -10,6 +10,7 @@ import { settingsOf } from '../../src/model/volumes/backups.ts';
 import { chooseEntry } from '../../src/model/volumes/history.ts';
 import { chooseMoments, momentsOf } from '../../src/model/volumes/moments.ts';
 import { isExpendable } from '../../src/model/volumes/policy.ts';
+import { sheetFingerprint, sheetProblem, type SheetSources } from '../../src/model/volumes/recovery-sheet.ts';
 import { followsDefault } from '../../src/model/volumes/targets.ts';
 import { BackupWorld, manifest, nas, shop } from './backup-world.ts';
 import { nodes } from './data-world.ts';
@@ -92,6 +93,16 @@ test('a volume without copies is backed up on schedule, and still holds up no fa
   expect([backups.runs, isExpendable(backups.world.row())]).toEqual([['backup data@n1'], true]);
 });
 
+test('a volume that is too large for it does not end the backups of the others in its group', async () => {
+  const backups = await withDefault({ data: {}, films: { ...silent, copies: 0 } });
+  backups.tooLarge = 'films';
+  await backups.at('02T03:00');
+  await backups.at('02T03:05');
+  await backups.pass(6);
+  expect(backups.world.status().backup).toMatchObject({ target: 'nas' });
+  expect(backups.runs.at(-1)).toBe('backup films@n1');
+});
+
 test('its secrets go to no node that an admin distrusts, unless the volume names the target', async () => {
   const backups = await withDefault();
   const { world, model } = backups;
@@ -119,6 +130,22 @@ test('it survives a move of its target, which cannot be deleted', async () => {
   setDefault(backups, 'usb', false);
   expect(backupsIn(backups)).toEqual({ data: byDefault('nas') });
   expect(backups.world.run({ kind: 'backupTarget.delete', name: 'nas' })).toMatchObject({ kind: 'refused' });
+});
+
+test('the recovery sheet outlasts the acceptance of a target, and is outdated by its move', async () => {
+  const { world } = await withDefault();
+  world.run({ kind: 'backupTarget.delete', name: 'usb' });
+  const sources = (): SheetSources => {
+    const { view } = world.facts;
+    return { clusterId: view.clusterId, targets: [...view.table('backupTarget').values()], secrets: [] };
+  };
+  const fingerprint = sheetFingerprint(sources());
+  world.run({ kind: 'recoverySheet.print', fingerprint, by: 'ada' });
+  const identity = { id: 'new', seenBy: ['n1'], clusterId: sources().clusterId };
+  world.run({ kind: 'backupTarget.accept', name: 'nas', repository: nas.repository, identity });
+  expect(sources().targets).toMatchObject([{ status: { identity, sheet: { fingerprint } } }]);
+  world.run(manifest({ backupTargets: [{ ...nas, repository: '/mnt/moved' }] }, 'targets'));
+  expect(sheetProblem(sources())?.kind).toBe('outdated');
 });
 
 const backupOf = (target: string, day: number, changes: Partial<Backup> = {}): Backup => ({

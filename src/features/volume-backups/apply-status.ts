@@ -55,13 +55,7 @@ export function acceptTarget(
   if (target.spec.repository !== repository) return stale(['target-changed', name]);
   // The same repositories are still damaged.
   const checks = identity.id === target.status.identity?.id ? target.status.checks : undefined;
-  const { isDefault, sheet } = target.status;
-  const status = {
-    identity,
-    ...(checks && { checks }),
-    ...(isDefault && { isDefault }),
-    ...(sheet && { sheet }),
-  };
+  const status = { identity, ...(checks && { checks }), ...lastingStatus(target) };
   overlay.put('backupTarget', { ...target, status });
   doubtBackupsAt(overlay, name);
   record(
@@ -94,6 +88,12 @@ export function setDefault(
   }
   return { kind: 'done' };
 }
+
+/** What stays when the target becomes another place. */
+export const lastingStatus = ({ status: { isDefault, sheet } }: BackupTarget): BackupTarget['status'] => ({
+  ...(isDefault && { isDefault }),
+  ...(sheet && { sheet }),
+});
 
 /** The target is another place now, so the repositories of its volumes may be created again. */
 export function doubtBackupsAt(overlay: Overlay, target: string): void {

@@ -10,7 +10,7 @@ import { type CommandOf, notFound, refused, unmetPrecondition } from '../../serv
 import type { SectionApplier } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { same } from '../../server/state/same.ts';
-import { doubtBackupsAt } from './apply-status.ts';
+import { doubtBackupsAt, lastingStatus } from './apply-status.ts';
 import { backupLimits } from './limits.ts';
 
 /** Sections are applied in any order, so what the request lists counts as existing. */
@@ -45,7 +45,7 @@ export const applyTargets: SectionApplier = (overlay, { manifests }) => {
         kind: 'BackupTarget',
         metadata,
         spec,
-        status: isInPlace ? existing.status : { ...(existing?.status.isDefault && { isDefault: true }) },
+        status: isInPlace ? existing.status : { ...(existing && lastingStatus(existing)) },
       });
       if (!isInPlace && overlay.level >= targetLevel) doubtBackupsAt(overlay, name);
       const action = existing === undefined ? 'created' : isSame ? 'unchanged' : 'updated';

@@ -8,6 +8,8 @@
 // C4. A backup goes to the first of the holders and the owner that sees its target, or fails. For backups that are placed
 //     together, a node that sees all their targets, and may open them, is preferred.
 // C5. A scheduled backup or its retry includes the volumes of its group whose schedules have the same tick, so their set is complete.
+// C6. A default backup that has only ever failed waits for the others of its group. Its volume may be too large for the local copy,
+//     and would otherwise end the backups that worked before.
 
 import { messageOf } from '../../lib/errors.ts';
 import type { CommandBody } from '../../model/command.ts';
@@ -52,6 +54,12 @@ type Step = () => Promise<unknown>;
 type SearchScope = Readonly<Record<'nodes' | 'targets', readonly string[]>>;
 type Search = 'running' | { readonly node: string } | { readonly error: string };
 type Ending = { readonly error: string } | { readonly backup?: BackupOutcome | undefined };
+
+/** C6. */
+const hasOnlyFailed = ({ spec, status }: Volume): boolean =>
+  spec.backup?.isDefault === true &&
+  status.backup === undefined &&
+  status.results?.some(({ kind }) => kind === 'backup') === true;
 
 const hasTask = ({ status }: Volume, kind: ScheduledKind): boolean =>
   status.tasks?.some((one) => one.kind === kind) === true;
@@ -148,7 +156,8 @@ export class BackupController extends LeaderLoop {
   /** Places the waiting backups of a group together, on a holder with a fresh copy or else on the owner (C1, C2). */
   #placement(group: VolumeGroup, term: number): CommandBody[] {
     const { states, wallMs } = this.#options;
-    const waiting = group.volumes.flatMap((volume) => {
+    const first = group.volumes.filter((one) => hasTask(one, 'backup') && !hasOnlyFailed(one)); // C6
+    const waiting = (first.length > 0 ? first : group.volumes).flatMap((volume) => {
       const task = volume.status.tasks?.find(({ kind, isPlaced }) => kind === 'backup' && isPlaced !== true);
       return task === undefined ? [] : [{ volume, task }];
     });
