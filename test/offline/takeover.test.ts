@@ -52,6 +52,18 @@ test('the first snapshot of the new cluster has the lost nodes as down, and the 
   expect(rows.find((row) => row.kind === 'Takeover')).toMatchObject({ own: { takeover: { epoch: 1 } } });
 });
 
+test('a clock that is behind does not date the takeover before the last entry', async () => {
+  const time = Date.now() + 86_400_000;
+  await onStorage((storage) => {
+    const end = { index: asIndex(storage.log.restored.lastIndex), term: asTerm(6), time };
+    return appendCommands(storage, end, [{ kind: 'node.trust', name: 'pi-1', trusted: true }]);
+  });
+  await recover({ ...peer, apply: true, lost: ['pi-2'] });
+  const { rows } = await look(peer.dataDir);
+  const takeover = { time: new Date(time).toISOString() };
+  expect(rows.find((row) => row.kind === 'Takeover')).toMatchObject({ own: { takeover } });
+});
+
 test('an interruption before that snapshot leaves the old voters, and the takeover can be repeated', async () => {
   await onStorage(async (storage) => {
     await storage.log.raiseEpoch(1);

@@ -10,7 +10,7 @@ import { State } from '../state/state.ts';
 import type { View } from '../state/view.ts';
 import type { Storage } from '../storage/open.ts';
 
-interface Replayed {
+export interface Replayed {
   readonly view: View;
   /** Of the last entry. */
   readonly time: number;

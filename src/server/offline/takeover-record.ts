@@ -13,7 +13,7 @@ import { signTakeover } from '../../platform/pki/takeovers.ts';
 import type { View } from '../state/view.ts';
 import type { Storage } from '../storage/open.ts';
 import { appendCommands } from './begin.ts';
-import { replayInMemory } from './replay.ts';
+import { type Replayed, replayInMemory } from './replay.ts';
 import { newestConfiguration } from './survivor.ts';
 
 interface TakeoverFacts {
@@ -31,7 +31,7 @@ export async function recordTakeover(storage: Storage, facts: TakeoverFacts): Pr
   const end = { index: asIndex(lastIndex), term: hardState.term, time };
   await appendCommands(storage, end, [
     ...givingUp(view, facts.lost, end),
-    signedRecord(storage, view, facts),
+    signedRecord(storage, { view, time }, facts),
   ]);
 }
 
@@ -58,7 +58,7 @@ export function givingUp(
   return commands;
 }
 
-function signedRecord({ log }: Storage, view: View, facts: TakeoverFacts): CommandBody {
+function signedRecord({ log }: Storage, { view, time }: Replayed, facts: TakeoverFacts): CommandBody {
   const { peerId, storeId, epoch } = log.identity;
   const genesis = present(log.restored.genesis, 'a survivor has a genesis');
   const members = membersOf(newestConfiguration(log.restored, genesis));
@@ -69,7 +69,8 @@ function signedRecord({ log }: Storage, view: View, facts: TakeoverFacts): Comma
       peer: peerId,
       storeId,
       api: facts.api,
-      time: new Date().toISOString(),
+      // A clock that is behind must not turn this side's last backups into those of the other side.
+      time: new Date(Math.max(time, Date.now())).toISOString(),
       formers: [
         ...facts.listed.map(({ id, api }) => ({ name: id, api })),
         ...members.map(({ peerId: name, api }) => ({ name, api })),
