@@ -11,7 +11,7 @@
 // R6. Nothing is read or written at a target without its identity, and a repository that has had backups is never created again.
 // R7. A new repository is created also if restic's message is unknown. `restic init` refuses one that exists.
 // R8. The snapshots of one generation, a *set*, have the same time to the millisecond. Each has the names of the others as tags.
-// R9. The two sides of a takeover may share a repository (src/model/volumes/sides.ts).
+// R9. Two sides, such as those of a takeover, may share a repository (src/model/volumes/sides.ts).
 
 import * as fs from 'node:fs';
 import { basename, dirname, join } from 'node:path';
@@ -19,7 +19,7 @@ import { z } from 'zod';
 import { parseJson } from '../../src/lib/json.ts';
 import { mebibytes } from '../../src/model/quantity.ts';
 import { type BackupReason, inOrderOfCreation } from '../../src/model/volumes/retention.ts';
-import { isOfOtherSide, sideTag } from '../../src/model/volumes/sides.ts';
+import { clusterTag, isOfOtherSide, ofOtherClusters, sideTag } from '../../src/model/volumes/sides.ts';
 import { replacedHint } from '../../src/model/volumes/targets.ts';
 import { removeTree } from '../../src/platform/fs/remove-tree.ts';
 import type {
@@ -71,6 +71,7 @@ export interface Listed extends Snapshot {
   readonly others: readonly string[];
   /** R9. */
   readonly side: string | undefined;
+  readonly clusterId: string | undefined;
   readonly tags: readonly string[];
 }
 
@@ -104,8 +105,10 @@ export const nextNumberTag = (earlier: readonly Listed[] = []): string =>
   `${numberTag}${earlier.reduce((last, { number = 0 }) => Math.max(last, number), 0) + 1}`;
 
 /** R9: the tags of a snapshot of this side. */
-export const sideTags = ({ lineage = [] }: Repository): readonly string[] =>
-  lineage.slice(-1).map(({ id }) => `${sideTag}${id}`);
+export const sideTags = ({ clusterId, lineage = [] }: Repository): readonly string[] => [
+  ...(clusterId === undefined ? [] : [`${clusterTag}${clusterId}`]),
+  ...lineage.slice(-1).map(({ id }) => `${sideTag}${id}`),
+];
 
 /** As restic's `--time` takes it. */
 export const resticTime = (time: string): string => time.replace('T', ' ').replace('Z', '');
@@ -124,8 +127,12 @@ export async function listSnapshots(
   signal: AbortSignal,
 ): Promise<readonly Listed[] | undefined> {
   try {
-    return inOrderOfCreation(await readSnapshots(restic, signal), clock.nowMs()).map((one) =>
-      isOfOtherSide(one, spec.lineage ?? []) ? Object.assign(one, { isOfOtherSide: true } as const) : one,
+    const snapshots = inOrderOfCreation(await readSnapshots(restic, signal), clock.nowMs());
+    const foreign = ofOtherClusters(snapshots, spec.clusterId);
+    return snapshots.map((one) =>
+      foreign.has(one) || isOfOtherSide(one, spec.lineage ?? [])
+        ? Object.assign(one, { isOfOtherSide: true } as const)
+        : one,
     );
   } catch (error) {
     if (!(error instanceof ResticFailure) || error.kind !== 'missing') throw error;
@@ -154,6 +161,7 @@ function listedOf({ id, time, tags: written }: NonNullable<z.infer<typeof listSc
         : undefined,
     others: tags.filter((tag) => tag.startsWith(withTag)).map((tag) => tag.slice(withTag.length)),
     side: tags.find((tag) => tag.startsWith(sideTag))?.slice(sideTag.length),
+    clusterId: tags.find((tag) => tag.startsWith(clusterTag))?.slice(clusterTag.length),
     tags,
   };
 }

@@ -49,6 +49,16 @@ test('only the newest backup of a group brings its version', async () => {
   });
 });
 
+test('a later backup by the other side of a takeover is named, and not restored', async () => {
+  const entries = [
+    { id: '22222222', kind: 'backup', time: '2001-06-01T00:00:00.000Z', isOfOtherSide: true },
+    { id: '11111111', kind: 'backup', time: '2001-01-02T00:00:00.000Z' },
+  ];
+  const { stderr, restores } = await recover({ 'GET /api/volumes/db/history': { body: { entries } } });
+  expect(stderr).toContain('`orion volume restore db --at 22222222`');
+  expect(JSON.stringify(restores)).not.toContain('22222222');
+});
+
 test('if that one fails, no earlier version takes its place', async () => {
   expect(await recover({ 'POST /api/volumes/db/restore': problem(409, 'CONFLICT', 'no space') })).toEqual({
     exitCode: 1,

@@ -454,6 +454,18 @@ describe.skipIf(systemRestic === undefined)('after a takeover on day 2', () => {
       expect(await bench.backUpState(day, 'daily', 1, side)).toEqual({});
     expect(await daysFor(bench, taken)).toEqual([-10, 5, 1]);
   });
+
+  test('and with a rehearsed recovery, while the original lives', { timeout: 240_000 }, async () => {
+    const bench = new Bench();
+    const of = (clusterId: string): Repository => ({ ...bench.repositoryWith(password), clusterId });
+    const data = bench.data('n1', { rows: 'rows' });
+    await bench.backUp(data, 1, { repository: of('original') });
+    await bench.backUp(data, 2, { repository: of('rehearsal') });
+    expect(await daysFor(bench, of('original'))).toEqual([-2, 1]);
+    await bench.backUp(data, 5, { repository: of('original') });
+    await bench.backUp(data, 10, { repository: of('rehearsal'), keep });
+    expect(await daysFor(bench, of('original'))).toEqual([-10, 5]);
+  });
 });
 
 test('after a fire, the state is that of the latest takeover, and rivals are left to the user', () => {
@@ -461,7 +473,7 @@ test('after a fire, the state is that of the latest takeover, and rivals are lef
     snapshot: '',
     name: '',
     clusterId: 'c',
-    time: '',
+    time: timeOf(1),
     side,
     after,
   });
@@ -469,6 +481,8 @@ test('after a fire, the state is that of the latest takeover, and rivals are lef
   expect(sidesIn(of(), of())).toEqual([undefined]);
   expect(sidesIn(of(), of('a'), of('b', 'a'), of('b', 'a'))).toEqual(['b']);
   expect(sidesIn(of('a'), of(), of('rival'))).toEqual(['a', 'rival']);
+  expect(sidesIn({ ...of(), time: timeOf(2) }, of('a'))).toEqual(['a']);
+  expect(sidesIn({ ...of(), time: timeOf(20) }, of('given up'))).toEqual([undefined, 'given up']);
 });
 
 test('a missing restic, and a missing directory, are errors', async () => {

@@ -41,6 +41,9 @@ export const lineOf = ({ snapshot, time, clusterId, name, side }: StoredBackup):
 /** Current versions of restic retry an unreachable target for 15 minutes. */
 const listMs = 60_000;
 
+/** A side whose backups go on for this much longer than those of the side that took over may be the one that the user has kept. */
+const outlivedMs = 2 * 86_400_000;
+
 const listSchema = z
   .array(z.object({ id: z.string(), time: z.string(), tags: z.array(z.string()).nullish() }))
   .nullable();
@@ -68,13 +71,14 @@ export async function listBackups(target: Target): Promise<readonly StoredBackup
 
 /**
  * The newest backup of each cluster that has this recovery key, and of each of its rival sides. A side that a takeover has left behind
- * does not count, even if its backups are later. `backups`: newest first.
+ * does not count, even if its backups are later, unless it has outlived the new side. `backups`: newest first.
  */
 export function newestBackups<Stored extends StoredBackup>(backups: readonly Stored[]): readonly Stored[] {
-  const isLeftBehind = ({ clusterId, side }: StoredBackup): boolean =>
+  const isLeftBehind = ({ clusterId, side, time }: StoredBackup): boolean =>
     backups.some(
       (one) =>
         one.clusterId === clusterId &&
+        Date.parse(time) - Date.parse(one.time) < outlivedMs &&
         (side === undefined ? one.side !== undefined : one.after.includes(side)),
     );
   const current = backups.filter((one) => !isLeftBehind(one));

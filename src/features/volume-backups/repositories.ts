@@ -74,12 +74,12 @@ export function sealedRepository(
   const id = identityOf(target, view);
   const row = view.table('volume').get(volume);
   const isKnown = row === undefined ? status.stateRepository === volume : hasBackupAt(row, name);
-  const lineage = agentSupports(view.nodes.get(node), 'level5')
-    ? lineageOf(view.security.takeover?.own?.takeover)
-    : [];
+  const knowsSides = agentSupports(view.nodes.get(node), 'level5');
+  const lineage = lineageOf(view.security.takeover?.own?.takeover);
   return {
     ...repository,
-    ...(lineage.length > 0 && { lineage: [...lineage] }),
+    ...(knowsSides && { clusterId: view.clusterId }),
+    ...(knowsSides && lineage.length > 0 && { lineage: [...lineage] }),
     ...(id !== undefined && { identity: { id, location: repositoryOf(target, identityRepository) } }),
     ...(isKnown && { isKnown }),
   };

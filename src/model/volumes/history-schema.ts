@@ -55,7 +55,7 @@ export const historyEntrySchema = z.discriminatedUnion('kind', [
     isOfOtherSide: z
       .literal(true)
       .optional()
-      .describe('The other side of a takeover has made it. Only its id restores it.'),
+      .describe('The other side of a takeover or of a cluster restore has made it. Only its id restores it.'),
   }),
   z.strictObject({
     kind: z.literal('kept').describe('Data that a node has kept or set aside.'),

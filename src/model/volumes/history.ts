@@ -22,7 +22,7 @@ export function inHistoryOrder<Entry extends Pick<HistoryEntry, 'kind' | 'time'>
 export const isWhole = (entry: { readonly id: string; readonly only?: string | undefined }): boolean =>
   entry.only === undefined;
 
-/** False for a backup by the other side of a takeover, which only its id selects (T2 of sides.ts). */
+/** False for a backup by another side, which only its id selects (T2 and T5 of sides.ts). */
 export const isOwn = (entry: { readonly id: string; readonly isOfOtherSide?: true | undefined }): boolean =>
   entry.isOfOtherSide !== true;
 

@@ -1,10 +1,13 @@
-// Tells the backups of the two sides of a takeover apart. Both may write to the same repositories. Pure, and loads without zod.
+// Tells the backups of two sides apart: those of a takeover, or a cluster and one that was restored from it. Both may write to the same
+// repositories. Pure, and loads without zod.
 //
 // T1. A backup has the id of its side's latest takeover, or none before any.
 // T2. The backups from before a takeover belong to both sides. A side neither removes the other's later ones, nor restores them unasked.
 // T3. A side that takes over leaves a mark at each target. The other side may never hear of it otherwise, and then removes nothing
 //     from before that mark.
 // T4. The side that has taken over keeps the last backup from before, for the other one.
+// T5. A restored cluster has the uids of the original, which may live on, as in a rehearsal. So a backup also has the id of its cluster.
+//     Once a cluster has backed a volume up, later backups of that volume by other clusters are of another side.
 
 import type { Lineage } from '../takeover.ts';
 
@@ -14,7 +17,14 @@ interface Sided {
   readonly side?: string | undefined;
 }
 
+interface Authored {
+  readonly uid: string;
+  /** T5. Absent before 0.5.0. */
+  readonly clusterId?: string | undefined;
+}
+
 export const sideTag = 'side:';
+export const clusterTag = 'cluster:';
 /** On backups of the state, one for each earlier takeover of the side. */
 export const afterTag = 'after:';
 
@@ -27,6 +37,21 @@ export function isOfOtherSide(backup: Sided, lineage: Lineage): boolean {
   if (backup.side !== undefined && at === -1) return true;
   const next = lineage[at + 1];
   return next !== undefined && !isBefore(backup, next);
+}
+
+/** T5. `backups`: in the order of their creation, newest first. */
+export function ofOtherClusters<Backup extends Authored>(
+  backups: readonly Backup[],
+  own: string | undefined,
+): ReadonlySet<Backup> {
+  const begun = new Set<string>();
+  const foreign = new Set<Backup>();
+  for (const backup of backups.toReversed()) {
+    if (backup.clusterId === undefined) continue;
+    if (backup.clusterId === own) begun.add(backup.uid);
+    else if (begun.has(backup.uid)) foreign.add(backup);
+  }
+  return foreign;
 }
 
 /** T3, T4: those that another side may need. `backups`: of one volume or cluster on this side, newest first. */

@@ -18,7 +18,9 @@ export const repositorySchema = z.strictObject({
   identity: z.strictObject({ id: z.string(), location: z.string() }).optional(),
   /** It has had backups, so it must not be created. */
   isKnown: z.literal(true).optional(),
-  /** Only to agents with `level5`: the takeovers of this side, oldest first. */
+  /** Only to agents with `level5`, as the next one. */
+  clusterId: z.string().optional(),
+  /** The takeovers of this side, oldest first. */
   lineage: z.array(z.strictObject({ id: z.string(), time: z.string() })).optional(),
 });
 
@@ -146,7 +148,7 @@ const snapshotSchema = z.strictObject({
   isSuccessor: z.boolean(),
   /** Level 5. The id of the version that has run on its data. Absent: it is unknown. */
   version: versionIdSchema.optional(),
-  /** Level 5. The other side of a takeover has made it. */
+  /** Level 5. Another side has made it (src/model/volumes/sides.ts). */
   isOfOtherSide: z.literal(true).optional(),
 });
 

@@ -24,7 +24,7 @@ export function whatOf(entry: HistoryEntry): string {
     case 'copy':
       return entry.kind;
     case 'backup':
-      return entry.isOfOtherSide === true ? 'backup by the other side of a takeover' : entry.kind;
+      return entry.isOfOtherSide === true ? 'backup by the other side of a takeover or restore' : entry.kind;
     case 'kept':
       if (entry.only !== undefined) return `only ${entry.only}, replaced by a restore`;
       return reasons[entry.cause ?? entry.reason];

@@ -19,6 +19,8 @@ const pollMs = 500;
 interface Lost {
   readonly volume: Volume;
   readonly backup: HistoryEntry | undefined;
+  /** The newest backup, if it is of another side. */
+  readonly passedOver: HistoryEntry | undefined;
 }
 
 interface Recovering {
@@ -48,8 +50,12 @@ export async function* recoverVolumes(
     all.filter((one) => one.status.lost !== true && !isExpendable(one)).map(({ metadata }) => metadata.name),
   );
   const failed = new Set<string>();
-  for (const { volume, backup } of await newestFirst(client, volumes)) {
+  for (const { volume, backup, passedOver } of await newestFirst(client, volumes)) {
     const { name } = volume.metadata;
+    if (passedOver !== undefined)
+      options.say(
+        `warning: the newest backup of ${name}, of ${timeText(passedOver.time)}, is by the other side of a takeover: only \`orion volume restore ${name} --at ${passedOver.id}\` restores it`,
+      );
     const isFirstOfGroup = volume.status.groupedWith?.some((one) => present.has(one)) !== true;
     const blocker = volume.status.groupedWith?.find((one) => failed.has(one));
     try {
@@ -76,7 +82,9 @@ async function newestFirst(client: OrionClient, volumes: readonly Volume[]): Pro
     const { metadata, status } = volume;
     const isRestorable = status.lost === true && targetsOf(volume).length > 0;
     const history = isRestorable ? await client.volume(metadata.name).history() : undefined;
-    lost.push({ volume, backup: history?.entries.find((one) => one.kind === 'backup' && isOwn(one)) });
+    const backups = history?.entries.filter(({ kind }) => kind === 'backup') ?? [];
+    const backup = backups.find(isOwn);
+    lost.push({ volume, backup, passedOver: backups[0] === backup ? undefined : backups[0] });
   }
   // Of a set, expendable volumes come first: the restore of another one would start them empty.
   return lost
