@@ -38,7 +38,7 @@ export async function startAgent(
   const startOverOnLeaving = async ({ components, end }: Opened): Promise<void> => {
     await components.side.left;
     if (isEnding) return;
-    current = end(stopAll).then(() => open(options, users));
+    current = end(giveWay).then(() => open(options, users));
     return startOverOnLeaving(await current);
   };
   // A failure ends the process, and its supervisor starts it again.
@@ -104,6 +104,12 @@ async function stopAll({ modules, session, supervisor }: Components): Promise<vo
   await git.finished();
   await supervisor.stopAll({ isReplaced: false });
   await network.leave();
+}
+
+/** The other side holds the address and runs the apps already, so nothing is handed over. */
+async function giveWay(agent: Components): Promise<void> {
+  await agent.modules.network.address.leave({ keepsServing: false, waitMs: 0 });
+  await stopAll(agent);
 }
 
 async function shutDown({ modules, departure, supervisor, masking, session }: Components): Promise<void> {

@@ -85,8 +85,14 @@ export class SharedAddress implements Lifecycle {
    * Hands the address over before the agent stops. If that is impossible and the proxy `keepsServing`, the address stays until it
    * expires, so that a restarted agent can adopt it.
    */
-  async leave({ keepsServing }: { readonly keepsServing: boolean }): Promise<void> {
-    this.#leaving ??= { untilMs: performance.now() + holderLimits.leaveMs, keepsServing };
+  async leave({
+    keepsServing,
+    waitMs = holderLimits.leaveMs,
+  }: {
+    readonly keepsServing: boolean;
+    readonly waitMs?: number;
+  }): Promise<void> {
+    this.#leaving ??= { untilMs: performance.now() + waitMs, keepsServing };
     this.#wake();
     await this.#running;
   }

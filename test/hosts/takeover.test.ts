@@ -166,6 +166,7 @@ journey(
 
     step('both sides say what has happened, also after a reboot', async () => {
       await untilFires(second, 'peer-gave-way');
+      expect(await type(second, 'orion cluster status')).toContain('pi-1 is back, and has given way');
       await second.crash();
       await first.crash();
       await first.boot();

@@ -20,7 +20,6 @@ import { findServices } from './find-services.ts';
 import { findSheet } from './find-sheet.ts';
 import { findStateBackup, findStateRetention } from './find-state-backup.ts';
 import { findStuckJobs } from './find-stuck-jobs.ts';
-import { findTakeovers } from './find-takeovers.ts';
 import { findTargets } from './find-targets.ts';
 import { findUpdates } from './find-updates.ts';
 import { findVolumeWarnings } from './find-volume-warnings.ts';
@@ -57,7 +56,6 @@ const finders: readonly ((facts: Facts) => Iterable<Finding>)[] = [
   findSheet,
   findRepositories,
   findMembers,
-  findTakeovers,
   findRehearsals,
   (facts) => builtInRules.flatMap((rule) => evaluateRule(facts, rule).findings),
 ];

@@ -5,6 +5,7 @@ import { blockagesOf } from '../../model/jobs/blocked.ts';
 import { serviceNameOf } from '../../model/jobs/jobs.ts';
 import { expiringCertificates } from '../../server/peer/certificate-alarms.ts';
 import { isPeerDown, nodeOfPeer } from './find-machines.ts';
+import { findTakeovers } from './find-takeovers.ts';
 import { type Facts, type Finding, isNodeReady, type Problem } from './finding.ts';
 import { builtInDelayMs } from './limits.ts';
 
@@ -15,6 +16,7 @@ export const findInCluster = (facts: ClusterFacts): readonly Finding[] => [
   ...ofCertificates(facts),
   ...ofBlockedJobs(facts),
   ...ofChannels(facts),
+  ...findTakeovers(facts),
 ];
 
 function* ofPeers(facts: ClusterFacts): Generator<Finding> {

@@ -268,6 +268,7 @@ const alarmViewSchema = z.strictObject({
     'archives',
     'certificate',
     'job-blocked',
+    'gave-way',
   ]),
   message: z.string().describe('what happened, and what to do'),
   sinceMs: z.number().min(0).describe('since when, in milliseconds since 1970'),

@@ -13,7 +13,7 @@ import { limits } from '../../lib/limits.ts';
 import { type Command, type CommandBody, commandSchemaVersion, type Origin } from '../../model/command.ts';
 import { isWitnessNamed } from '../../model/scheduling/witness.ts';
 import { levelOf } from '../../model/spec-level.ts';
-import type { SignedTakeover } from '../../model/takeover.ts';
+import { gaveWayText, type SignedTakeover } from '../../model/takeover.ts';
 import type { MemberRequest, MembersResponse, TransferResponse } from '../../protocol/api/api.ts';
 import type { LeaderStats } from '../../protocol/api/watch.ts';
 import { emptyStateHash } from '../state/state-hash.ts';
@@ -316,6 +316,7 @@ export class Peer implements ControlPlane {
       addresses: this.#life.addresses,
       log: this.#options.log,
       alarms: [
+        ...this.#takeoverAlarms(),
         ...this.#life.alarms.list(),
         ...jobAlarms(this.#state),
         ...certificateAlarms(
@@ -327,6 +328,20 @@ export class Peer implements ControlPlane {
       nowMs: clock.monotonicMs(),
       presentMs: raftConfig.electionMaxMs,
     });
+  }
+
+  #takeoverAlarms(): ClusterView['alarms'] {
+    const { self, gaveWayTo } = this.#life;
+    if (gaveWayTo === undefined) return [];
+    const { takeover } = gaveWayTo;
+    return [
+      {
+        peer: self.peerId,
+        kind: 'gave-way',
+        message: gaveWayText(takeover),
+        sinceMs: Date.parse(takeover.time),
+      },
+    ];
   }
 
   notReady(): readonly string[] {

@@ -9,6 +9,7 @@ type PeerProblem = ClusterView['alarms'][number];
 const alertNames: Readonly<Partial<Record<PeerProblem['kind'], BuiltInName>>> = {
   ...peerAlertNames,
   certificate: 'certificate-expiring',
+  'gave-way': 'peer-gave-way',
 };
 
 /** The built-in alert for an entry of `alarms`. Peers report those even without a leader. */
