@@ -78,6 +78,7 @@ export const coverage: readonly Entry[] = [
   alerted('peer=state-differs', 'peer-state-differs'),
   alerted('peer=outdated', 'peer-outdated'),
   alerted('peer=archives', 'peer-files-missing'),
+  alerted('peer=gave-way', 'peer-gave-way'),
   alerted('peer=job-blocked', 'job-blocked'),
   alerted('peer=certificate Certificate.notAfter', 'certificate-expiring'),
   alerted(

@@ -65,4 +65,23 @@ test('the second of two machines takes over, also after an interruption, and the
   await until('the app continues', () => startsOn(second) === 'start\nstart\n');
   expect(await takeover()).toContain('there is nothing to do');
   expect(await orion('cluster', 'status')).toContain('first was lost in a takeover');
+
+  // The first returns with the command that has always started it, and rejoins without a stop.
+  expect(await first.start(currentBuild, ['init'])).toContain('has given way, because second');
+  const onSecond = ['--peers', second.api];
+  const rejoin = (token: string): Promise<string> =>
+    orion('cluster', 'join', token, '--foreground', '--data-dir', first.directory);
+  await expect(rejoin(joining[1] ?? '')).rejects.toThrow('has not rejoined');
+  await rejoin((await orion('cluster', 'invite', ...onSecond)).trim());
+  await until(
+    'the first has a copy',
+    async () => (await client.get('volumes', 'diary')).status.copies?.[0]?.node === 'first',
+  );
+  expect(await orion('volume', 'history', 'diary')).toContain('set aside after a failover');
+  expect(startsOn(first)).toBe('');
+
+  // The token with which the second is started is used up.
+  await powerOff(second);
+  await orion('cluster', 'takeover', '--yes', '--data-dir', first.directory);
+  expect(await second.start(currentBuild, joining)).toContain('has given way, because first');
 });

@@ -5,14 +5,16 @@ import { Option } from 'clipanion';
 import { addressOfUrl } from '../../lib/address.ts';
 import { isOrionError, messageOf, OrionError } from '../../lib/errors.ts';
 import { gaveWayText } from '../../model/takeover.ts';
+import { CredentialFile } from '../../platform/pki/credentials.ts';
 import { agrees } from '../confirm.ts';
 import { isTerminal } from '../is-terminal.ts';
 import { dataDiskHint, dataDiskProblem } from './data-disk.ts';
 import { fixHint, offerRules, openPortsHint } from './firewall/firewall.ts';
 import { placeOfMachine } from './firewall/needs.ts';
 import { MachineCommand } from './machine-command.ts';
-import type { InstalledMachine, Place } from './machine.ts';
+import { agentDirectory, type InstalledMachine, type Place } from './machine.ts';
 import { assertReady, isPeerHere, takeoverGivenWayTo } from './neighbours.ts';
+import { startedRunner, withPeerPaused } from './peer-pause.ts';
 import { rejoin } from './rejoin.ts';
 import type { Runner } from './runner.ts';
 import { assertUsable, directoryOfServices, Services } from './services.ts';
@@ -114,30 +116,47 @@ export abstract class InstalledCommand extends MachineCommand {
   /** Like `continueMachine`, for a cluster that may have been restored or recovered without this machine. */
   protected async rejoinMachine(existing: InstalledMachine, token: string): Promise<void> {
     const { directory, system } = this;
-    await this.assertNotInTerminal(existing, directory);
     const stopPeer = (): void => {
       if (this.isAboutServices && directoryOfServices(system) === directory)
         system.run('systemctl', 'stop', peerUnit);
     };
-    const { machine, invitation } = await rejoin(existing, {
-      token,
-      directory,
-      stopPeer,
-      say: (text) => this.say(text),
-    });
-    if (invitation !== undefined)
-      this.print(`On the next machine, within 15 minutes:\n\n  orion cluster join ${invitation}\n\n`);
-    await this.continueMachine(machine, directory);
+    const prepare = async (): Promise<InstalledMachine> => {
+      await this.assertNotInTerminal(existing, directory);
+      const { machine, invitation } = await rejoin(existing, {
+        token,
+        directory,
+        stopPeer,
+        say: (text) => this.say(text),
+      });
+      if (invitation !== undefined)
+        this.print(`On the next machine, within 15 minutes:\n\n  orion cluster join ${invitation}\n\n`);
+      return machine;
+    };
+    if (this.isAboutServices || (await takeoverGivenWayTo(existing, directory)) === undefined)
+      return this.continueMachine(await prepare(), directory);
+    // The machine runs in another terminal, which starts its peer again.
+    const agentKey = (): string | undefined =>
+      new CredentialFile(agentDirectory(directory)).current?.privateKey;
+    const keyBefore = agentKey();
+    const { result: machine } = await withPeerPaused({ directory, system, starts: true }, prepare);
+    if (machine === existing)
+      throw new OrionError(
+        'CONFLICT',
+        `${machine.name} has not rejoined: make a new token with \`orion cluster invite\``,
+      );
+    await untilAvailable({ runner: startedRunner }, () => assertReady(machine, directory));
+    this.say(`${machine.name} has rejoined cluster ${machine.cluster}, and runs in its terminal`);
+    if (agentKey() !== keyBefore)
+      this.say('its agent has a new key: stop orion with Ctrl-C, and start it again');
   }
 
   /** Throws CONFLICT if this machine runs in another terminal. */
   protected async assertNotInTerminal(machine: InstalledMachine, directory: string): Promise<void> {
     if (this.isAboutServices || !(await isPeerHere(machine, directory))) return;
-    const hint =
-      (await takeoverGivenWayTo(machine, directory)) === undefined
-        ? 'check it with `orion doctor`'
-        : 'stop it with Ctrl-C, and repeat this command';
-    throw new OrionError('CONFLICT', `${machine.name} in cluster ${machine.cluster} runs already: ${hint}`);
+    throw new OrionError(
+      'CONFLICT',
+      `${machine.name} in cluster ${machine.cluster} runs already: check it with \`orion doctor\``,
+    );
   }
 
   /** Gives the caller a context with a token, unless it has a valid one. Throws what {@link firstToken} throws. */

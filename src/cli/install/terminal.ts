@@ -11,7 +11,13 @@ import { limits } from '../../lib/limits.ts';
 import { boundLog } from '../../platform/fs/bound-log.ts';
 import { makeDirectories } from '../../platform/fs/directories.ts';
 import { Child } from '../dev/child.ts';
-import { agentArguments, type InstalledMachine, logDirectory, peerArguments } from './machine.ts';
+import {
+  agentArguments,
+  type InstalledMachine,
+  logDirectory,
+  peerArguments,
+  readMachine,
+} from './machine.ts';
 import { servePauses } from './peer-pause.ts';
 import type { Runner } from './runner.ts';
 
@@ -65,11 +71,14 @@ export class Terminal implements Runner {
   async start(machine: InstalledMachine): Promise<void> {
     const { directory } = this.#options;
     makeDirectories(logDirectory(directory), 0o700);
+    // A founder that rejoins while its peer is paused becomes a member.
     const peer =
-      machine.role === 'agent' ? undefined : this.#child('peer', peerArguments(machine, directory));
+      machine.role === 'agent'
+        ? undefined
+        : this.#child('peer', () => peerArguments(readMachine(directory) ?? machine, directory));
     this.#children = [
       ...(peer === undefined ? [] : [peer]),
-      this.#child('agent', agentArguments(machine, directory)),
+      this.#child('agent', () => agentArguments(machine, directory)),
     ];
     for (const child of this.#children) child.start();
     this.#pauses = peer && this.#servePauses(peer);
@@ -112,13 +121,15 @@ export class Terminal implements Runner {
     await Promise.all(this.#children.map((child) => child.stopWithin(limits.stopMs)));
   }
 
-  #child(id: 'peer' | 'agent', args: readonly string[]): Child {
+  #child(id: 'peer' | 'agent', args: () => readonly string[]): Child {
     const { directory, mainFile } = this.#options;
     const logFile = join(logDirectory(directory), `${id}.log`);
     const child: Child = new Child({
       id,
       mainFile,
-      args,
+      get args() {
+        return args();
+      },
       env: daemonVariables(id, process.env),
       dataDir: join(directory, id),
       logFile,
