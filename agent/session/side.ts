@@ -39,6 +39,7 @@ export class Side {
   #signed: SignedTakeover | undefined;
   #isLeaving: boolean;
   #leaving = new AbortController();
+  readonly #closing = new AbortController();
   #asking: Promise<unknown> | undefined;
 
   /** Throws CONFIG_INVALID if its file is damaged. */
@@ -84,7 +85,7 @@ export class Side {
   async ask(): Promise<void> {
     const { desired, peers, credentials, lookup } = this.#options;
     if (desired.clusterId === undefined) return;
-    const call = { security: credentials.current, lookup };
+    const call = { security: credentials.current, lookup, signal: this.#closing.signal };
     this.#asking ??= Promise.all(
       peers.urls.map(async (url) => this.consider((await compareTakeovers(url, call))?.signed)),
     );
@@ -121,6 +122,7 @@ export class Side {
 
   /** The agent has stopped, and its directory may belong to the next one. */
   close(): void {
+    this.#closing.abort();
     this.#isLeaving = true;
   }
 

@@ -68,11 +68,10 @@ test('the second of two machines takes over, also after an interruption, and the
 
   // The first returns with the command that has always started it, and rejoins without a stop.
   expect(await first.start(currentBuild, ['init'])).toContain('has given way, because second');
-  const onSecond = ['--peers', second.api];
   const rejoin = (token: string): Promise<string> =>
     orion('cluster', 'join', token, '--foreground', '--data-dir', first.directory);
   await expect(rejoin(joining[1] ?? '')).rejects.toThrow('has not rejoined');
-  await rejoin((await orion('cluster', 'invite', ...onSecond)).trim());
+  await rejoin((await orion('cluster', 'invite')).trim());
   await until(
     'the first has a copy',
     async () => (await client.get('volumes', 'diary')).status.copies?.[0]?.node === 'first',

@@ -172,9 +172,8 @@ journey(
       await first.boot();
       const said = /has given way, because pi-2 \S+ took over the cluster at .*orion cluster join/s;
       await eventually('doctor says it', async () => said.test((await first.type('orion doctor')).stdout));
-      const own = `--peers https://${first.box.address}:6060`;
       for (const words of ['get services', 'cluster status']) {
-        const { stdout, stderr } = await first.type(`orion ${words} ${own}`);
+        const { stdout, stderr } = await first.type(`orion ${words}`);
         expect(stdout + stderr).toMatch(said);
       }
       await second.boot();

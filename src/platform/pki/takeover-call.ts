@@ -14,13 +14,18 @@ export interface TakeoverCall {
   /** The takeover that the caller follows. */
   readonly offered?: SignedTakeover | undefined;
   readonly lookup?: LookupFunction;
+  readonly signal?: AbortSignal;
 }
 
 /** Undefined if the peer does not respond, or is of an earlier release. */
 export async function compareTakeovers(
   target: string,
-  { security, offered, lookup }: TakeoverCall,
+  { security, offered, lookup, signal }: TakeoverCall,
 ): Promise<TakeoverReply | undefined> {
+  const ending = new AbortController();
+  const end = (): void => ending.abort();
+  const timer = setTimeout(end, responseMs);
+  signal?.addEventListener('abort', end);
   try {
     const { body } = await nodeHttp.text(
       { target, security },
@@ -29,12 +34,15 @@ export async function compareTakeovers(
         path: '/api/takeover/compare',
         headers: { 'content-type': 'application/json', connection: 'close' },
         body: JSON.stringify({ offered }),
-        signal: AbortSignal.timeout(responseMs),
+        signal: ending.signal,
         ...(lookup && { lookup }),
       },
     );
     return takeoverReplySchema.safeParse(parseJson(body)).data;
   } catch {
     return undefined;
+  } finally {
+    clearTimeout(timer);
+    signal?.removeEventListener('abort', end);
   }
 }
