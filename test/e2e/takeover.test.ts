@@ -71,12 +71,13 @@ test('the second of two machines takes over, also after an interruption, and the
   const rejoin = (token: string): Promise<string> =>
     orion('cluster', 'join', token, '--foreground', '--data-dir', first.directory);
   await expect(rejoin(joining[1] ?? '')).rejects.toThrow('has not rejoined');
-  await rejoin((await orion('cluster', 'invite')).trim());
+  await rejoin((await client.invite({ role: 'peer' })).token);
   await until(
     'the first has a copy',
     async () => (await client.get('volumes', 'diary')).status.copies?.[0]?.node === 'first',
   );
-  expect(await orion('volume', 'history', 'diary')).toContain('set aside after a failover');
+  const { entries } = await client.volume('diary').history();
+  expect(entries).toContainEqual(expect.objectContaining({ node: 'first', reason: 'failover' }));
   expect(startsOn(first)).toBe('');
 
   // The token with which the second is started is used up.

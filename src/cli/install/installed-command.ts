@@ -4,7 +4,7 @@
 import { Option } from 'clipanion';
 import { addressOfUrl } from '../../lib/address.ts';
 import { isOrionError, messageOf, OrionError } from '../../lib/errors.ts';
-import { gaveWayText } from '../../model/takeover.ts';
+import { gaveWayText, type Takeover } from '../../model/takeover.ts';
 import { CredentialFile } from '../../platform/pki/credentials.ts';
 import { agrees } from '../confirm.ts';
 import { isTerminal } from '../is-terminal.ts';
@@ -16,7 +16,7 @@ import { agentDirectory, type InstalledMachine, type Place } from './machine.ts'
 import { assertReady, isPeerHere, takeoverGivenWayTo } from './neighbours.ts';
 import { startedRunner, withPeerPaused } from './peer-pause.ts';
 import { rejoin } from './rejoin.ts';
-import type { Runner } from './runner.ts';
+import type { Runner, Watched } from './runner.ts';
 import { assertUsable, directoryOfServices, Services } from './services.ts';
 import { casOf, firstToken, isAccepted, type Site, untilAvailable } from './set-up.ts';
 import { Terminal } from './terminal.ts';
@@ -98,19 +98,24 @@ export abstract class InstalledCommand extends MachineCommand {
     const members = machine.peers.map((url) => addressOfUrl(url).host);
     await this.openFirewall(placeOfMachine(machine, directory), members);
     await site.runner.start(machine);
-    if (machine.role !== 'agent') await this.#openAccessUnlessGivenWay(site, machine);
+    if (machine.role !== 'agent') {
+      const takeover = await this.#untilDecided(site, machine);
+      if (takeover === undefined) await this.openAccess(site, machine);
+      else this.say(`warning: ${gaveWayText(takeover)}`);
+    }
     await this.stay();
   }
 
-  /** The peer may learn of a takeover at any moment of its start, and is then never ready. */
-  async #openAccessUnlessGivenWay(site: Site, machine: InstalledMachine): Promise<void> {
-    const takeover = await untilAvailable(site, async () => {
-      const found = await takeoverGivenWayTo(machine, site.directory);
-      if (found === undefined) await assertReady(machine, site.directory);
-      return found;
+  /** Waits until the peer is ready, or has given way to the takeover that it returns. It may learn of one at any moment of its start. */
+  #untilDecided(
+    site: { readonly directory: string; readonly runner: Watched },
+    machine: InstalledMachine,
+  ): Promise<Takeover | undefined> {
+    return untilAvailable(site, async () => {
+      const takeover = await takeoverGivenWayTo(machine, site.directory);
+      if (takeover === undefined) await assertReady(machine, site.directory);
+      return takeover;
     });
-    if (takeover === undefined) await this.openAccess(site, machine);
-    else this.say(`warning: ${gaveWayText(takeover)}`);
   }
 
   /** Like `continueMachine`, for a cluster that may have been restored or recovered without this machine. */
@@ -139,12 +144,11 @@ export abstract class InstalledCommand extends MachineCommand {
       new CredentialFile(agentDirectory(directory)).current?.privateKey;
     const keyBefore = agentKey();
     const { result: machine } = await withPeerPaused({ directory, system, starts: true }, prepare);
-    if (machine === existing)
+    if ((await this.#untilDecided({ directory, runner: startedRunner }, machine)) !== undefined)
       throw new OrionError(
         'CONFLICT',
         `${machine.name} has not rejoined: make a new token with \`orion cluster invite\``,
       );
-    await untilAvailable({ runner: startedRunner }, () => assertReady(machine, directory));
     this.say(`${machine.name} has rejoined cluster ${machine.cluster}, and runs in its terminal`);
     if (agentKey() !== keyBefore)
       this.say('its agent has a new key: stop orion with Ctrl-C, and start it again');

@@ -44,16 +44,17 @@ export class Sides {
   start(saved: SignedTakeover | undefined, onError: (error: unknown) => void): () => Promise<void> {
     const { peer, clock } = this.#options;
     if (saved !== undefined) peer.giveWay(saved);
-    let cancel: (() => void) | undefined = () => {};
+    let cancel: (() => void) | undefined;
+    let isStopped = false;
     // The other side offers its takeover only at the addresses that it knows, so a peer that meets a later epoch asks for it.
     const ask = async (api: string): Promise<void> => {
       const reply = await this.compareWith(api).catch(onError);
-      if (reply === undefined && cancel !== undefined) cancel = clock.after(compareMs, () => void ask(api));
+      if (reply === undefined && !isStopped) cancel = clock.after(compareMs, () => void ask(api));
     };
     peer.onLeft((api) => void ask(api));
     return async () => {
+      isStopped = true;
       cancel?.();
-      cancel = undefined;
     };
   }
 
