@@ -40,7 +40,8 @@ export async function verifyTarget(
   const id = await within(signal, openMs, late, (limited) => readIdentity(restic, limited)).catch(
     (cause: unknown) => {
       if (signal.aborted) throw cause;
-      const state = cause instanceof ResticFailure && cause.mayBeMissing ? 'is missing' : 'cannot be used';
+      const state =
+        cause instanceof ResticFailure && cause.kind === 'missing' ? 'is missing' : 'cannot be used';
       throw new Error(`the backup target "${target}" ${state}: ${messageOf(cause)}`, { cause });
     },
   );
@@ -52,7 +53,7 @@ export async function verifyTarget(
 export async function sightTarget(
   directory: string,
   place: TargetPlace,
-  { create, isTest = false }: SightManner,
+  { create, isTest = false, isKnown = false }: SightManner,
   session?: AbortSignal,
 ): Promise<Sighting> {
   const restic = resticFor(directory, place);
@@ -72,7 +73,9 @@ export async function sightTarget(
     (id) => ({ id }),
     (error: unknown) => ({
       error: messageOf(error).slice(0, 1_000),
-      ...(error instanceof ResticFailure && { mayBeMissing: error.mayBeMissing }),
+      ...(error instanceof ResticFailure && {
+        mayBeMissing: isKnown ? error.kind === 'missing' : error.mayBeMissing,
+      }),
     }),
   );
   return { ...seen, mountDepth: isPath(place.location) ? mountDepthOf(place.location) : 0 };

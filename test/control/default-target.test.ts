@@ -74,6 +74,8 @@ test('it changes no service, leaves a manifest unchanged, and is not exported', 
   expect(world.facts.view.services.get('db')).toEqual(service);
   const settings = Array.from(world.facts.view.table('volume').values(), ({ spec }) => settingsOf(spec));
   expect(settings).toEqual([{}, { backup: 'off' }]);
+  const exportedByOldCli = shop({ data: { backup: byDefault('usb') }, off: { ...silent, noBackup: true } });
+  expect(exportedByOldCli).toEqual(shop(volumes));
 });
 
 test('`backup: off` of an earlier level counts from its next apply, which is unchanged', async () => {

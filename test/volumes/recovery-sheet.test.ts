@@ -72,6 +72,7 @@ test.skipIf(rclone === undefined || systemRestic === undefined)(
     await deploy('saved', 'v1', saved);
     await deploy('unsaved', 'v1');
     await orion('volume', 'backup', 'saved');
+    expect((await client.listAll('backups')).items).toMatchObject([{ status: { state: 'complete' } }]);
     await deploy('saved', 'v2', saved);
     await orion('cluster', 'backup');
 

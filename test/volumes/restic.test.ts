@@ -30,6 +30,7 @@ import { sealSecretFor } from '../../src/platform/pki/secrets.ts';
 import type { BackupOrder, BackupOutcome, Repository } from '../../src/protocol/agent/backup-orders.ts';
 import { temporaryDirectory } from '../agent/rig.ts';
 import { canMountTmpfs, mountTmpfs } from '../e2e/mounts.ts';
+import { freePorts } from '../e2e/ports.ts';
 import { until } from '../e2e/until.ts';
 import {
   currentRestic,
@@ -287,6 +288,16 @@ describe.for([
         /^restic \w+ failed.*(signature|denied)/i,
       );
       expect(await sight(s3Credentials)).toHaveProperty('id');
+      const mayBeMissing = async (location: string, lines = s3Credentials): Promise<boolean | undefined> => {
+        const place = { location, credentials: bench.repositoryWith(lines).password };
+        const manner = { create: false, isTest: true, isKnown: true };
+        return (await sightTarget(bench.directory, place, manner)).mayBeMissing;
+      };
+      expect(await mayBeMissing(`${s3.repository}/gone`)).toBe(true);
+      expect(await mayBeMissing(`${s3.repository}/_target`, s3Credentials.replace(secretKey, 'old'))).toBe(
+        false,
+      );
+      expect(await mayBeMissing(`rest:http://127.0.0.1:${(await freePorts(1))[0]}/_target`)).toBe(false);
       vi.stubEnv('PATH', bench.directory);
       expect(await sight(s3Credentials)).toEqual({
         error: expect.stringContaining('apt install restic'),

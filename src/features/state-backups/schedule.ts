@@ -70,7 +70,10 @@ const derivedTables: ReadonlySet<TableName> = new Set([
   'silence',
 ]);
 
-/** Covers what users have defined, the images of revisions, and where the volumes are. No backup, job or autoscaling changes it. */
+/**
+ * Covers what users have defined, the images of revisions, and where the volumes and their backups are. No job, autoscaling or
+ * further backup changes it.
+ */
 function definitionsOf(view: View): string {
   const objects = tableNames
     .filter((name) => name !== 'service' && !derivedTables.has(name))
@@ -83,8 +86,11 @@ function definitionsOf(view: View): string {
     status.revision,
     view.revisionsOf(metadata.name).at(-1)?.image?.id,
   ]);
-  const epochs = Array.from(view.table('volume').values(), ({ status }) => status.epoch);
-  return hash128(JSON.stringify([objects, services, epochs]));
+  const places = Array.from(view.table('volume').values(), ({ status }) => [
+    status.epoch,
+    status.backup?.target,
+  ]);
+  return hash128(JSON.stringify([objects, services, places]));
 }
 
 /** Leaves out what elections and backups themselves write: the log index, events, the audit and the backups. */

@@ -172,7 +172,7 @@ export class BackupTargets {
         await this.#inTurn(name, () => this.#identify(this.#target(name), nodes, true));
         return this.#target(name).status.identity?.id;
       },
-      sight: (node) => this.#sight(target, node, { create: false, isTest: true }),
+      sight: (node) => this.#sight(target, node, { ...this.#lookAt(target, node), isTest: true }),
       open: async (node, volume) => {
         const repository = sealedRepository(this.#options, { node, target: name, volume });
         const listed = repository && (await agents.call(node, listBackups, { repository }, slotWait.query));
@@ -324,11 +324,17 @@ export class BackupTargets {
     return response?.sighting ?? { error: noResponse, mountDepth: 0 };
   }
 
+  #lookAt({ status }: BackupTarget, node: string): SightManner {
+    const isKnown =
+      status.identity !== undefined && agentSupports(this.#options.view.nodes.get(node), 'level5');
+    return { create: false, ...(isKnown && { isKnown }) };
+  }
+
   async #whyMissing(target: BackupTarget, node: string): Promise<Miss | undefined> {
     const key = `${node} ${target.metadata.name} ${target.metadata.resourceVersion}`;
     const look =
       this.#looks.get(key) ??
-      this.#sight(target, node, { create: false }).finally(() => this.#looks.delete(key));
+      this.#sight(target, node, this.#lookAt(target, node)).finally(() => this.#looks.delete(key));
     this.#looks.set(key, look);
     const sighting = await look;
     const { id, error = noResponse } = sighting;

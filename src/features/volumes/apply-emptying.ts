@@ -1,6 +1,7 @@
 // Starts a volume without copies again, empty, when the others of its group leave its node (V8 of schema.ts).
 
 import type { Volume } from '../../model/objects.ts';
+import { targetsOf } from '../../model/volumes/backups.ts';
 import { isUnconfirmed } from '../../model/volumes/inheritance.ts';
 import { type Intent, isAlive, isStranded, volumesLeftBehind } from '../../model/volumes/operations.ts';
 import { hasFailedPlace } from '../../model/volumes/places.ts';
@@ -57,7 +58,7 @@ export function volumesToEmpty(overlay: Overlay, intent: Intent): readonly Volum
     hasFailedPlace(overlay.get('node', one.status.node ?? ''), [one]);
   // After a restore of the cluster, its backup is restored next.
   const awaitsBackup = (one: Volume): boolean =>
-    one.spec.backup !== undefined && isUnconfirmed(one, overlay.clusterId);
+    targetsOf(one).length > 0 && isUnconfirmed(one, overlay.clusterId);
   const expendable = stranded.filter(
     (one) => isCache(one) || (isExpendable(one) && isLost(one) && !awaitsBackup(one)) || isGivenUp(one),
   );

@@ -45,7 +45,7 @@ import {
   restoreStartedSchema,
   volumeHistorySchema,
 } from '../../model/volumes/history-schema.ts';
-import { listedVolumeSchema } from '../../model/volumes/manifest-schema.ts';
+import { listedVolumeSchema, withoutStoredFields } from '../../model/volumes/manifest-schema.ts';
 import {
   moveBodySchema,
   type OperationCommand,
@@ -74,9 +74,10 @@ const volumeSchema = z.strictObject({
     .describe('The observed state.'),
 });
 
-const volumesSchema = namedList(listedVolumeSchema, volumeLimits.volumesMax).describe(
-  'Volumes. Optional: a mount is enough to create one. --prune never deletes them.',
-);
+const volumesSchema = namedList(
+  z.preprocess(withoutStoredFields, listedVolumeSchema),
+  volumeLimits.volumesMax,
+).describe('Volumes. Optional: a mount is enough to create one. --prune never deletes them.');
 
 export type VolumeCommand =
   | OperationCommand

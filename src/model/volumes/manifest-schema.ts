@@ -4,8 +4,14 @@ import { z } from 'zod';
 import { scheduleProblem } from '../jobs/schedule.ts';
 import { sizeSchema } from '../manifest/values.ts';
 import { nameSchema } from '../name-schema.ts';
+import { settingsOf } from './backups.ts';
 import { automaticFailover, policyOf } from './policy.ts';
-import { automaticFailoverSchema, type VolumeSettings, volumeSettingsSchema } from './spec-schema.ts';
+import {
+  automaticFailoverSchema,
+  type VolumeSettings,
+  volumeSettingsSchema,
+  type VolumeSpec,
+} from './spec-schema.ts';
 
 const [sizeBytesMin, sizeBytesMax] = [64 * 1024 ** 2, 8 * 1024 ** 4];
 
@@ -53,6 +59,12 @@ export const listedVolumeSchema = z
       context.addIssue({ code: 'custom', path: [field], message });
     checkSettings(spec, context);
   });
+
+/** `orion export` of 0.4.0 prints a volume's spec as it is stored, which from level 5 has fields that no manifest has. */
+export function withoutStoredFields(written: unknown): unknown {
+  const spec = written as VolumeSpec | null | undefined;
+  return spec?.noBackup === true || spec?.backup?.isDefault === true ? settingsOf(spec) : written;
+}
 
 export type ListedVolume = z.infer<typeof listedVolumeSchema>;
 

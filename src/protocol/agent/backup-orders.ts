@@ -44,6 +44,8 @@ const sightMannerSchema = z.strictObject({
   create: z.boolean(),
   /** restic also writes a lock, and retries nothing. */
   isTest: z.boolean().optional(),
+  /** Only to agents with `level5`. It has had an identity, so it is missing only if restic says so, and not if it refuses credentials. */
+  isKnown: z.boolean().optional(),
 });
 
 /** The leader waits this long for a list of backups. The agent gives restic less. */

@@ -154,7 +154,7 @@ export class TargetAddCommand extends OutputCommand {
         .replace(/, or if the target was replaced.*/, '')
         .replace(
           /the secret "[^"]+" is not the password of .*/,
-          'it has backups with another password: pass that with --password-file, or choose an empty location',
+          'it has backups with another password: pass that with --password-file, or choose an empty location. If an earlier attempt has left a wrong one, delete `_password` there',
         ),
     );
     if (nodes.length === 0)

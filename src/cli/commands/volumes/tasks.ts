@@ -5,10 +5,11 @@ import type { VolumeClient, WaitOptions } from '../../../client/volume.ts';
 import { isOrionError, OrionError } from '../../../lib/errors.ts';
 import type { Volume } from '../../../model/objects.ts';
 import type { AppWork } from '../../../model/volumes/history-schema.ts';
-import { formatBytes } from '../../../views/text.ts';
+import { formatBytes, printable } from '../../../views/text.ts';
 import { timeText } from '../../../views/time.ts';
 import { objectName } from '../../kinds.ts';
 import { type AppVolumes, leadsOf } from './app-volumes.ts';
+import { awaitState } from './following-state.ts';
 import { VolumeOrAppCommand } from './volume-command.ts';
 
 /** Work on the whole group of a volume. The groups of an app are handled one after another. */
@@ -121,7 +122,11 @@ export class VolumeBackupCommand extends VolumeOrAppCommand {
   };
 
   protected override async runOnVolume(): Promise<void> {
-    await this.follow((options) => this.client().volume(this.name).backup(options), backedUp);
+    await this.follow(async (options) => {
+      const volume = await this.client().volume(this.name).backup(options);
+      await this.#awaitState([volume]);
+      return volume;
+    }, backedUp);
   }
 
   protected override async runOnApp(app: AppVolumes): Promise<void> {
@@ -129,7 +134,18 @@ export class VolumeBackupCommand extends VolumeOrAppCommand {
       for (const line of skippedLines(app, started, 'is not backed up')) this.say(line);
     };
     const client = this.client().appVolumes(app.name);
-    await this.followApp(app, (options) => client.backup({ ...options, onStart }), backedUp);
+    const work = async (options: WaitOptions): Promise<readonly Volume[]> => {
+      const volumes = await client.backup({ ...options, onStart });
+      await this.#awaitState(volumes);
+      return volumes;
+    };
+    await this.followApp(app, work, backedUp);
+  }
+
+  async #awaitState(volumes: readonly Volume[]): Promise<void> {
+    const problem = await awaitState(this.client(), volumes);
+    if (problem !== undefined)
+      this.say(printable(`warning: the target lacks the last backup of the cluster's state: ${problem}`));
   }
 }
 

@@ -1,6 +1,6 @@
 // Lets one new machine take the place of all lost ones. Each step can be repeated.
 
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, statSync } from 'node:fs';
 import type { OrionClient } from '../../../client/index.ts';
 import { isOrionError, messageOf } from '../../../lib/errors.ts';
 import type { AppMember } from '../../../model/apps.ts';
@@ -78,6 +78,8 @@ async function inheritDisks({ client, node, say }: Heir, own: Node, nodes: reado
       mkdirSync(path, { recursive: true });
       await client.addDisk(node, name, path);
       say(`the disk ${name} is now the directory ${path} of this machine`);
+      if (statSync(path).dev === statSync('/').dev)
+        say(`warning: no disk is mounted at ${path}, so its volumes are restored to the system disk`);
     } catch (error) {
       say(`warning: the disk ${name} cannot be at ${path}: ${messageOf(error)}`);
     }
