@@ -85,8 +85,7 @@ export async function rejoin(before: InstalledMachine, options: RejoinOptions): 
     return { machine, invitation: response?.next };
   } catch (error) {
     // A machine in a terminal is started with the command, and so the token, with which it first joined.
-    if (takeover === undefined || isPeerRefused === true || !isOrionError(error, 'FORBIDDEN', 'CONFLICT'))
-      throw error;
+    if (takeover === undefined || !isOrionError(error, 'FORBIDDEN')) throw error;
     say(`warning: the peer of this machine has not rejoined: ${error.message}`);
     return { machine: before, invitation: undefined };
   } finally {
