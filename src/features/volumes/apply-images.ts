@@ -20,7 +20,7 @@ import {
 } from '../../model/services/image-volumes.ts';
 import { isHeld, isLive } from '../../model/services/replica.ts';
 import type { VolumeMount } from '../../model/services/volume-schema.ts';
-import { settingsOf } from '../../model/volumes/backups.ts';
+import { settingsOf } from '../../model/volumes/policy.ts';
 import { askToStop } from '../../server/state/apply/assignment-stop.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
 import { hasSameRevision } from '../../server/state/apply/revision.ts';

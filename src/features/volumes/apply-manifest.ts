@@ -12,7 +12,7 @@ import type { ServiceSpec, Volume } from '../../model/objects.ts';
 import { exactSize } from '../../model/quantity.ts';
 import { imageVolumesIn } from '../../model/services/image-volumes.ts';
 import { volumeNamesOf, writesVolume } from '../../model/services/volumes.ts';
-import { settingsOf } from '../../model/volumes/backups.ts';
+import { settingsOf } from '../../model/volumes/policy.ts';
 import type { VolumeSettings, VolumeSpec } from '../../model/volumes/spec-schema.ts';
 import { defaultTargetLevel } from '../../model/volumes/targets.ts';
 import { rootOf } from '../../server/state/apply/outcome.ts';

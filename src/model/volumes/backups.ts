@@ -1,7 +1,6 @@
 // Facts about backups and their targets. Loads without zod.
 
 import type { BackupTarget, Volume } from '../objects.ts';
-import type { VolumeSettings, VolumeSpec } from './spec-schema.ts';
 import type { VolumeTask } from './status-schema.ts';
 
 export const scheduledKinds = ['backup', 'test'] as const;
@@ -17,12 +16,6 @@ export const repositoryOf = (
 export const targetsOf = ({ spec, status }: Volume): readonly string[] => [
   ...new Set([spec.backup?.to ?? [], status.formerTargets ?? []].flat()),
 ];
-
-/** What a manifest says for this spec. */
-export function settingsOf({ backup, noBackup, ...others }: VolumeSpec): VolumeSettings {
-  if (noBackup === true) return { ...others, backup: 'off' };
-  return backup === undefined || backup.isDefault === true ? others : { ...others, backup };
-}
 
 /** Why a restore must not take the newest of `backups` unasked, with a hint. `backups`: newest first. */
 export function doubtAboutNewest(

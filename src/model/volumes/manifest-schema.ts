@@ -4,8 +4,7 @@ import { z } from 'zod';
 import { scheduleProblem } from '../jobs/schedule.ts';
 import { sizeSchema } from '../manifest/values.ts';
 import { nameSchema } from '../name-schema.ts';
-import { settingsOf } from './backups.ts';
-import { automaticFailover, policyOf } from './policy.ts';
+import { automaticFailover, policyOf, settingsOf } from './policy.ts';
 import {
   automaticFailoverSchema,
   type VolumeSettings,

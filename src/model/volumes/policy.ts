@@ -1,7 +1,7 @@
 // The defaults of a volume's spec. Loads without zod.
 
 import { limits } from '../../lib/limits.ts';
-import type { VolumeSpec } from './spec-schema.ts';
+import type { VolumeSettings, VolumeSpec } from './spec-schema.ts';
 
 export type VolumePolicy = {
   [
@@ -34,6 +34,12 @@ export const lacksFailoverSetting = (spec: Omit<VolumeSpec, 'backup'>): boolean 
 
 /** Its data can be rebuilt. Only such a volume may be left behind, or be empty in a trial, while its node has the data. */
 export const isCache = ({ spec }: { readonly spec: VolumeSpec }): boolean => spec.cache === true;
+
+/** What a manifest says for this spec. */
+export function settingsOf({ backup, noBackup, ...others }: VolumeSpec): VolumeSettings {
+  if (noBackup === true) return { ...others, backup: 'off' };
+  return backup === undefined || backup.isDefault === true ? others : { ...others, backup };
+}
 
 /** Whether a user has given it backups, and not the default target. */
 export const hasOwnBackup = ({ spec }: { readonly spec: VolumeSpec }): boolean =>

@@ -15,7 +15,7 @@ import { exactSize } from '../../../model/quantity.ts';
 import { secretsOf } from '../../../model/security/secret-references.ts';
 import { imageVolumesFor, withoutImageMounts } from '../../../model/services/image-volumes.ts';
 import { mountsVolume } from '../../../model/services/volumes.ts';
-import { settingsOf } from '../../../model/volumes/backups.ts';
+import { settingsOf } from '../../../model/volumes/policy.ts';
 import { appNameIn, orApp, readApp } from '../../apps.ts';
 import { listIfKnown } from '../../connection/endpoints.ts';
 import { nameOfKind, parseName } from '../../kinds.ts';
