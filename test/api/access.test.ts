@@ -112,6 +112,7 @@ test('without a token there is nothing but health, releases, and what has a proo
     '/api/clusters/{name}/enrol',
     '/api/join',
     '/api/security/offer',
+    '/api/takeover/compare',
   ];
   const releases = ['/api/install', '/api/install/{name}'];
   const health = ['/health', '/livez', '/ready', '/readyz'];

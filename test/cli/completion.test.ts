@@ -26,7 +26,7 @@ async function offered(...words: string[]): Promise<readonly string[]> {
 
 test.each([
   ['the first word', ['des'], ['describe']],
-  ['the second word', ['cluster', 'r'], ['remove', 'recover']],
+  ['the second word', ['cluster', 'r'], ['remove', 'recover', 'recovery-sheet']],
   ['a kind', ['get', 's'], ['services', 'settings', 'secrets', 'silences']],
   ['a name of that kind', ['get', 'svc', 'h'], ['hello', 'hi']],
   ['a name of a kind with options between', ['get', '-o', 'json', 'no', ''], ['pi-1']],

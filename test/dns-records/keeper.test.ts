@@ -35,6 +35,7 @@ function cluster() {
     nodes: {
       values: () =>
         [...nodes.values()].map((address) => ({
+          spec: {},
           status: { state: 'ready', address, proxy: { port: 8060 } },
         })),
     },
