@@ -136,7 +136,7 @@ export function buildTestApi(options: TestApiOptions): Api {
       ...upgradeRoutes(noAgents),
       ...volumeRoutes({
         states,
-        backups: { repositoryFor: unused, ...backups },
+        backups: { existingTargets: () => ['nas'], repositoryFor: unused, ...backups },
         agents: agents as typeof noAgents,
         tunnels: { ...tunnels, ...options.streams },
         onEvent: () => {},

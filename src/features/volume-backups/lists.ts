@@ -4,6 +4,7 @@
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import type { Volume } from '../../model/objects.ts';
 import { mayEntrust } from '../../model/security/node-trust.ts';
+import { targetsOf } from '../../model/volumes/backups.ts';
 import { isPath } from '../../model/volumes/targets.ts';
 import type { MemberSummary } from '../../model/volumes/version-schema.ts';
 import { listBackups, type Repository, slotWait, type Snapshot } from '../../protocol/agent/backup-orders.ts';
@@ -45,10 +46,16 @@ export class BackupLists {
     this.targets = new BackupTargets(options);
   }
 
-  /** Newest first, with those of earlier volumes of its name. Empty for a deleted target. Rejects with CONFLICT and the reason. */
+  /** Where it may have backups. A former target may have been deleted. */
+  existingTargets(volume: Volume): readonly string[] {
+    return targetsOf(volume).filter(
+      (name) => this.#options.view.table('backupTarget').get(name) !== undefined,
+    );
+  }
+
+  /** Newest first, with those of earlier volumes of its name. Rejects with CONFLICT and the reason. */
   list(volume: Volume, target: string): Promise<readonly Backup[]> {
     const { name } = volume.metadata;
-    if (this.#options.view.table('backupTarget').get(target) === undefined) return Promise.resolve([]);
     const key = `${name} ${target}`;
     const list =
       this.#lists.get(key) ??

@@ -16,7 +16,7 @@ import type { Restorable } from './history.ts';
 import { volumeLimits } from './limits.ts';
 
 export interface FileParts extends HistoryParts {
-  readonly backups: Pick<BackupLists, 'list' | 'repositoryFor'>;
+  readonly backups: Pick<BackupLists, 'existingTargets' | 'list' | 'repositoryFor'>;
   readonly tunnels: Pick<Tunnels, 'assertReachable' | 'openStream'>;
 }
 

@@ -37,7 +37,7 @@ import { versionLeftOut, versionToRestore, withVersions } from './versions/entri
 
 export interface HistoryParts {
   readonly states: VolumeStates;
-  readonly backups: Pick<BackupLists, 'list' | 'repositoryFor'>;
+  readonly backups: Pick<BackupLists, 'existingTargets' | 'list' | 'repositoryFor'>;
   readonly agents: Pick<Agents, 'send' | 'call'>;
   readonly clock: Clock;
 }

@@ -3,7 +3,7 @@
 import { messageOf } from '../../lib/errors.ts';
 import { agentSupports } from '../../model/capabilities.ts';
 import type { Volume } from '../../model/objects.ts';
-import { doubtAboutNewest, targetsOf } from '../../model/volumes/backups.ts';
+import { doubtAboutNewest } from '../../model/volumes/backups.ts';
 import type { HistoryEntry } from '../../model/volumes/history-schema.ts';
 import type { DataSource } from '../../model/volumes/status-schema.ts';
 import type { MemberSummary } from '../../model/volumes/version-schema.ts';
@@ -69,8 +69,11 @@ export function entriesOnNodes(states: VolumeStates, { metadata, status }: Volum
 }
 
 /** At all its targets. A former one that fails must not keep the backups at the others from being restored. */
-export async function listBackups(backups: Pick<BackupLists, 'list'>, volume: Volume): Promise<Backups> {
-  const targets = targetsOf(volume);
+export async function listBackups(
+  backups: Pick<BackupLists, 'existingTargets' | 'list'>,
+  volume: Volume,
+): Promise<Backups> {
+  const targets = backups.existingTargets(volume);
   const lists = await Promise.allSettled(targets.map((target) => backups.list(volume, target)));
   const listed = lists.reduce<readonly Backup[]>(
     (all, one) => (one.status === 'fulfilled' ? merged(all, one.value) : all),
