@@ -1,22 +1,27 @@
 // Which takeovers make a peer or an agent give way: real certificates, a real peer and its API, and records that no peer has signed.
 
+import { createPublicKey } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { DesiredSet } from '../../agent/session/desired.ts';
 import { PeerBook } from '../../agent/session/peers.ts';
 import { Side } from '../../agent/session/side.ts';
+import { Sides } from '../../src/features/takeovers/sides.ts';
+import { systemClock } from '../../src/lib/clock.ts';
 import { Prng } from '../../src/lib/prng.ts';
 import { relationOf, type SignedTakeover, type Takeover } from '../../src/model/takeover.ts';
 import { nodeHttp } from '../../src/platform/net/node-http.ts';
 import { foundCluster } from '../../src/platform/pki/bootstrap.ts';
 import { issueHere } from '../../src/platform/pki/certificate.ts';
 import { CredentialFile, type Credentials } from '../../src/platform/pki/credentials.ts';
+import { keyHashOf } from '../../src/platform/pki/public-key.ts';
 import { newRecoveryKey } from '../../src/platform/pki/recovery-key.ts';
 import { compareTakeovers } from '../../src/platform/pki/takeover-call.ts';
 import { forgeryOf, signTakeover } from '../../src/platform/pki/takeovers.ts';
 import { startPeer } from '../../src/server/main.ts';
 import { recover } from '../../src/server/offline/recover.ts';
+import type { Peer } from '../../src/server/peer/peer.ts';
 import { freePorts } from '../e2e/ports.ts';
 import { until } from '../e2e/until.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
@@ -101,6 +106,46 @@ test('a side gives way only to a descendant in a later epoch, or to a rival that
     seenBy(rivalAgain, chosen),
     seenBy(chosen, chosenToo),
   ]).toEqual(Array(4).fill('rival'));
+});
+
+test.for([
+  ['gives way to a member', {}, 'gives way'],
+  ['goes on if it has removed the disk', { removed: facts.storeId }, 'takeover.rival'],
+  ['goes on if it has revoked the key, whichever disk that names', { isMember: false }, 'takeover.rival'],
+  ['trusts a key that may be new while it has no leader', { isMember: false, isLed: false }, 'gives way'],
+  [
+    'reports a takeover in the epoch of its own recovery',
+    { epoch: 1, removed: facts.storeId },
+    'takeover.rival',
+  ],
+] as const)('a peer %s', async ([, changes, expected]) => {
+  const { epoch, removed, isMember, isLed } = {
+    epoch: 0,
+    removed: '',
+    isMember: true,
+    isLed: true,
+    ...changes,
+  };
+  const credential = { key: keyHashOf(createPublicKey(peer.privateKey)) };
+  const acts: string[] = [];
+  const own = {
+    clusterId: facts.clusterId,
+    epoch,
+    view: { security: { cluster: {}, credential: () => (isMember ? credential : undefined) } },
+    cluster: () => ({ leader: isLed ? 'pi-1' : null }),
+    hasRemoved: (storeId: string) => storeId === removed,
+    giveWay: () => acts.push('gives way'),
+    propose: ({ kind }: { kind: string }) => acts.push(kind),
+  };
+  await new Sides({
+    peer: own as unknown as Peer,
+    credentials: () => agent,
+    save: () => {},
+    compare: async () => undefined,
+    clock: systemClock,
+    log: () => {},
+  }).consider(sign());
+  expect(acts).toEqual([expected]);
 });
 
 describe('an agent', () => {

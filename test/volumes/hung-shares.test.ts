@@ -269,6 +269,7 @@ test.each([
     ...(await placeIn()),
     hangs: () => hangs,
     isBarred: () => true,
+    isAbandoned: () => false,
     isCutOff: () => false,
     setPaused: () => {},
     onChange: () => {},

@@ -8,6 +8,7 @@
 //     to continue alone, and freezes only if the answer is late (K3 of drbd.ts).
 // D4. A mirror that has been cut off for long says so for a while. Its owner may have been cut off, too, and is then about to return.
 // D5. While its place hangs, a device stays as it is, and so does its answer. The pool may only be slow.
+// D6. An image of a side that has given way is set aside whatever the orders say. That side may have written to it under the same id.
 
 import { messageOf } from '../../../src/lib/errors.ts';
 import type { Log } from '../../../src/lib/log.ts';
@@ -45,6 +46,8 @@ export interface DeviceHost extends ContentsHost {
   readonly hangs: (uid: string) => boolean;
   /** Whether its directory is about to get the epoch of the orders. */
   readonly isAccepted: (uid: string) => boolean;
+  /** D6. */
+  readonly isAbandoned: (uid: string) => boolean;
   readonly isCutOff: () => boolean;
   /** Kills the replicas on a device, and returns whether any still runs or starts. */
   readonly evict: (name: string) => boolean;
@@ -225,7 +228,8 @@ export class Device {
     if (this.#isPaused && this.isShuttingDown && kernel !== undefined) return close; // D2
     if (this.#host.hangs(uid)) return undefined; // D5
     if (this.image.isHalfOpen) return close;
-    if (order === undefined) return 'idle';
+    const isAbandoned = this.#host.isAbandoned(uid);
+    if (order === undefined && !isAbandoned) return 'idle';
     if (isBarred(uid)) {
       if (kernel?.disk === 'failed' && this.image.record?.isWhole === true && this.image.record.isComplete)
         return ['spoil', this.#linker.actions.spoil];
@@ -234,17 +238,29 @@ export class Device {
       return 'failed';
     }
     const marker = unlessUnreadable(() => directories.markerOf(name));
+    const hasFiles = directories.isOnDevice(name) && (marker?.uid ?? uid) === uid;
+    if (order === undefined || isAbandoned) return this.#stepOfAbandoned(hasFiles);
     const epoch = marker?.uid === uid ? marker.epoch : 0;
     if (epoch > order.epoch) return 'idle';
     const isLost = order.owner === nodeId && order.device?.isCurrent === true && epoch < order.epoch;
     if (isLost) return kernel === undefined ? 'failed' : close;
-    if (directories.isOnDevice(name) && (marker?.uid ?? uid) === uid) {
+    if (hasFiles) {
       if (epoch < order.epoch) return this.#stepOfFormerOwner(order);
       if (order.owner !== nodeId) return 'idle';
       return order.device === undefined ? this.#stepOutOfImage() : this.#stepOfOwner(order);
     }
     if (order.owner !== nodeId) return this.#stepOfMirror(order);
     return epoch === order.epoch ? this.#stepIntoImage(order) : 'idle';
+  }
+
+  /** D6. `hasFiles`: those of the volume's directory, which is set aside once they are back in it. */
+  #stepOfAbandoned(hasFiles: boolean): Step | Phase {
+    const { record, kernel } = this.image;
+    if (kernel !== undefined) return ['close', () => this.image.close()];
+    if (record === undefined) return hasFiles ? ['create', () => this.#create()] : 'idle';
+    if (!hasFiles) return ['remove', () => this.#giveUp(record.isWhole)];
+    if (this.#host.isUsed(this.volume.name)) return 'idle';
+    return ['set aside', () => this.#leaveImage((work) => this.#contents.salvage(work))];
   }
 
   #stepOfFormerOwner({ owner, device, promotes }: DeviceOrder): Step | Phase {
@@ -419,10 +435,15 @@ export class Device {
   }
 
   /** Removes an image that is not in use. One that may have the last writes before a restore or a failover becomes kept data. */
-  async #retire({ device, epoch }: DeviceOrder): Promise<void> {
+  #retire({ device, epoch }: DeviceOrder): Promise<void> {
     const { record } = this.image;
-    if (record?.isWhole === true && record.id !== device?.id && record.epoch < (device?.keepsBefore ?? epoch))
-      await this.#contents.setAside(this.#work());
+    return this.#giveUp(
+      record?.isWhole === true && record.id !== device?.id && record.epoch < (device?.keepsBefore ?? epoch),
+    );
+  }
+
+  async #giveUp(isKept: boolean): Promise<void> {
+    if (isKept) await this.#contents.setAside(this.#work());
     await this.remove();
   }
 

@@ -9,6 +9,7 @@ import { dirname } from 'node:path';
 import { messageOf } from '../../../src/lib/errors.ts';
 import { hash128 } from '../../../src/lib/hash.ts';
 import type { Log } from '../../../src/lib/log.ts';
+import { readImageRecord } from '../devices/record.ts';
 import { keptRecordSchema, writeKeptRecord } from '../layout.ts';
 import type { VolumeParts } from './parts.ts';
 
@@ -39,6 +40,7 @@ export class Abandoned {
     for (const uid of orders.abandoned) {
       const directory = directories.list().find((one) => one.uid === uid);
       if (directory !== undefined && !ownership.setAside(directory)) continue;
+      if (readImageRecord(layout.pathOf('devices', uid)) !== undefined) continue; // D6 of devices/device.ts
       if (layout.entriesOf('copies').includes(uid)) void this.#setCopyAside(uid);
       else if (areDisksHere) this.#finish(uid);
     }

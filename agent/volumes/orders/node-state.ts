@@ -43,7 +43,9 @@ export function buildNodeState(
     .filter(({ uid }) => !orders.abandoned.includes(uid));
   // An older leader would take a part for a whole entry. Parts are last, since a long list is cut.
   const kept = [...all.filter(isWhole), ...all.filter((one) => isKnown && !isWhole(one))];
-  const devices = work.flatMap((one) => one.devices ?? []);
+  const devices = work
+    .flatMap((one) => one.devices ?? [])
+    .filter(({ uid }) => !orders.abandoned.includes(uid));
   const notices = [...states.flatMap((one) => one.notices ?? []), ...collapseNotices(kept)];
   states.push({
     warnings: notices.filter(({ kind }) => kind !== 'repair').map(({ uid, message }) => ({ uid, message })),

@@ -96,7 +96,7 @@ export class Synchronous implements VolumeExtension {
   }
 
   #host(): DevicesHost {
-    const { place, disks, layout, directories, ownership, faults, copier } = this.#parts;
+    const { place, disks, layout, directories, orders, ownership, faults, copier } = this.#parts;
     const { directory, credentials, members, insecure, lease, supervisor, isUsed, pausing, log } =
       this.#options;
     return {
@@ -108,6 +108,7 @@ export class Synchronous implements VolumeExtension {
       isCutOff: () => lease.isOver,
       isAccepted: (uid) =>
         ownership.groupOf(uid) !== undefined && ownership.ordered(uid)?.origin?.kind === 'directory',
+      isAbandoned: (uid) => orders.abandoned.includes(uid),
       hangs: (uid) => this.#hangs(uid),
       isBarred: (uid) =>
         place.problem !== undefined ||

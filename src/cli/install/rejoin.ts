@@ -80,7 +80,7 @@ export async function rejoin(before: InstalledMachine, options: RejoinOptions): 
     const { current } = new CredentialFile(agentDirectory(staging));
     if (current !== undefined) new CredentialFile(agentDirectory(directory)).replace(current);
     allowClusterChange(agentDirectory(directory));
-    if (takeover !== undefined && isRival(takeover, agentDirectory(directory)))
+    if (takeover !== undefined && hasToLeave(name, takeover, agentDirectory(directory)))
       writeSide(agentDirectory(directory), { signed: takeover, isLeaving: true });
     return { machine, invitation: response?.next };
   } catch (error) {
@@ -120,10 +120,11 @@ async function takeoverWithout(
   return replies.find((reply) => reply?.away.includes(name) === true)?.signed;
 }
 
-/** An agent follows any other takeover by itself. */
-function isRival({ takeover }: SignedTakeover, directory: string): boolean {
+/** By itself, an agent follows neither a rival, nor a takeover in an epoch that a plain recovery has given its side, too. */
+function hasToLeave(name: string, { takeover }: SignedTakeover, directory: string): boolean {
   const own = readSide(directory)?.signed.takeover;
-  return own !== undefined && relationOf(takeover, { ...own, own }) === 'rival';
+  if (own === undefined) return !takeover.staying.includes(name);
+  return relationOf(takeover, { ...own, own }) === 'rival';
 }
 
 function placeOf(name: string, directory: string): { readonly api: string; readonly raft: string } {

@@ -5,12 +5,18 @@ import type { Facts, Finding } from './finding.ts';
 export function* findTakeovers({ view }: Pick<Facts, 'view'>): Generator<Finding> {
   const { own, rival, away = [] } = view.security.takeover ?? {};
   if (rival?.clusterId === view.clusterId) {
+    // A side that descends from this one sees no rival, so it cannot prevail.
+    const isOneSided =
+      own?.takeover.clusterId !== view.clusterId || rival.follows.some(({ id }) => id === own.takeover.id);
+    const hint = isOneSided
+      ? `run \`orion cluster prevail\` here to keep this side, or else the line of \`orion cluster invite\` from ${rival.peer} on each machine of this side`
+      : 'run `orion cluster prevail` on the side that is to stay';
     yield {
       kind: 'problem',
       alert: 'takeover-rival',
       subject: rival.peer,
       severity: 'critical',
-      summary: `${rival.peer} has taken over at ${rival.time}, and runs the apps, too: run \`orion cluster prevail\` on the side that is to stay`,
+      summary: `${rival.peer} has taken over at ${rival.time}, and runs the apps, too: ${hint}`,
       forMs: 0,
     };
   }

@@ -1,6 +1,7 @@
 // Records this side's takeover, its rival, and the return of its former peers.
 
 import type { ApplyResult } from '../../model/command.ts';
+import { lineageOf } from '../../model/takeover.ts';
 import type { CommandOf } from '../../server/state/apply/validate.ts';
 import type { FeatureState } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
@@ -22,7 +23,9 @@ function recordTakeover({ security }: Overlay, { signed }: CommandOf<'takeover.r
 
 function recordRival({ security }: Overlay, { rival }: CommandOf<'takeover.rival'>): ApplyResult {
   const row = security.takeover ?? { kind: 'Takeover', away: [] };
-  if (row.own?.takeover.overrules.includes(rival.id) !== true) security.put({ ...row, rival });
+  const own = row.own?.takeover;
+  const settled = [...lineageOf(own).map(({ id }) => id), ...(own?.overrules ?? [])];
+  if (!settled.includes(rival.id)) security.put({ ...row, rival });
   return { kind: 'done' };
 }
 

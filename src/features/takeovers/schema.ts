@@ -11,7 +11,7 @@ import type { SignedTakeover, Takeover } from '../../model/takeover.ts';
 export type TakeoverCommand =
   /** This side begins with this takeover, or has prevailed with it. */
   | { readonly kind: 'takeover.record'; readonly signed: SignedTakeover }
-  /** Ignored if this side has overruled it meanwhile. */
+  /** Ignored if this side has followed or overruled it, which a peer that lags may not know. */
   | { readonly kind: 'takeover.rival'; readonly rival: Takeover }
   | { readonly kind: 'takeover.return'; readonly peer: string; readonly step: 'gave-way' | 'rejoined' };
 

@@ -3,20 +3,15 @@
 // S1. Only a takeover with the signature of a peer counts, however it has arrived.
 // S2. The takeover is on the disk before the peer stops, and before any other machine hears that it has given way.
 // S3. A peer that this side has removed supersedes nothing. Its takeover is a rival, or any old disk could end a healthy cluster.
+//     A removed peer can name any disk, so its key must be a member's, too. Without a leader, a peer may not know the newest members.
 
 import type { Clock } from '../../lib/clock.ts';
 import { OrionError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
 import type { TakeoverReply } from '../../model/takeover-schema.ts';
-import {
-  lineageOf,
-  type Relation,
-  relationOf,
-  type SignedTakeover,
-  type Takeover,
-} from '../../model/takeover.ts';
+import { lineageOf, type Relation, relationOf, type SignedTakeover } from '../../model/takeover.ts';
 import type { Credentials } from '../../platform/pki/credentials.ts';
-import { forgeryOf, signTakeover } from '../../platform/pki/takeovers.ts';
+import { forgeryOf, signerKeyOf, signTakeover } from '../../platform/pki/takeovers.ts';
 import type { Peer } from '../../server/peer/peer.ts';
 
 /** Between two comparisons with the same peer. */
@@ -87,7 +82,7 @@ export class Sides {
     if (forgery !== undefined)
       throw new OrionError('FORBIDDEN', `No peer of this cluster has signed this takeover: ${forgery}.`);
     if (peer.gaveWayTo !== undefined) return;
-    const relation = this.#relationOf(takeover);
+    const relation = this.#relationOf(signed);
     if (relation === 'supersedes') {
       save(signed); // S2
       return peer.giveWay(signed);
@@ -130,11 +125,21 @@ export class Sides {
     return signTakeover(facts, own?.takeover, credentials());
   }
 
-  #relationOf(other: Takeover): Relation {
+  #relationOf(signed: SignedTakeover): Relation {
     const { peer } = this.#options;
+    const other = signed.takeover;
     const own = this.own?.takeover;
     const relation = relationOf(other, { clusterId: peer.clusterId, epoch: peer.epoch, own });
     const hasUserChosen = own !== undefined && other.overrules.includes(own.id);
-    return relation === 'supersedes' && !hasUserChosen && peer.hasRemoved(other.storeId) ? 'rival' : relation; // S3
+    if (relation === 'past' || hasUserChosen) return relation;
+    // S3. A plain recovery removes the other peers, too, and may reach the same epoch.
+    return peer.hasRemoved(other.storeId) || this.#isOfStranger(signed) ? 'rival' : relation;
+  }
+
+  #isOfStranger(signed: SignedTakeover): boolean {
+    const { peer } = this.#options;
+    const { security } = peer.view;
+    if (security.cluster === undefined || peer.cluster().leader === null) return false;
+    return security.credential('peer', signed.takeover.peer)?.key !== signerKeyOf(signed);
   }
 }

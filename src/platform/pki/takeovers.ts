@@ -4,7 +4,7 @@ import { X509Certificate } from 'node:crypto';
 import { randomId } from '../../lib/hash.ts';
 import { lineageOf, type SignedTakeover, type Takeover, takeoverListMax } from '../../model/takeover.ts';
 import type { Credentials } from './credentials.ts';
-import { isSignatureOf, signatureOf } from './public-key.ts';
+import { isSignatureOf, keyHashOf, signatureOf } from './public-key.ts';
 import { Trust } from './trust.ts';
 
 type NewTakeover = Omit<Takeover, 'id' | 'follows'>;
@@ -52,6 +52,10 @@ export function forgeryOf(
     return 'its certificate cannot be read';
   }
 }
+
+/** As in the credentials of members. Empty if it is not signed. Throws if its certificate cannot be read. */
+export const signerKeyOf = ({ certificates: [leaf] }: SignedTakeover): string =>
+  leaf === undefined ? '' : keyHashOf(new X509Certificate(leaf).publicKey);
 
 /** Independent of the order of keys. The prefix keeps it apart from all else that a peer's key signs. */
 function signedText(takeover: Takeover): string {
