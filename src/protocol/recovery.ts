@@ -2,6 +2,7 @@
 
 import type { AppMember } from '../model/apps.ts';
 import type { Assignment, Node, Volume } from '../model/objects.ts';
+import type { Takeover } from '../model/takeover.ts';
 import type { BackupHeader } from './backup.ts';
 
 /** The reason of a node's condition `Ready` from a restore until its agent connects. */
@@ -89,7 +90,9 @@ export interface LastState {
   /** Of that entry. */
   readonly timeMs: number;
   readonly level: number;
-  /** Voters and learners. */
+  /** The takeover that this peer has given way to, and knows nothing since. */
+  readonly gaveWayTo?: Takeover | undefined;
+  /** Voters and learners, and the peer that it has given way to. */
   readonly peers: readonly { readonly id: string; readonly api: string }[];
   readonly nodes: readonly Node[];
   readonly members: readonly AppMember[];

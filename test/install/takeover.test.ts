@@ -4,10 +4,12 @@ import { describe, expect, test } from 'vitest';
 import type { PeerState } from '../../src/cli/install/neighbours.ts';
 import { failOver, isPromised, readRemainder } from '../../src/cli/install/takeover/fail-over.ts';
 import { previewOf } from '../../src/cli/install/takeover/preview.ts';
+import { warnings as warningsOf } from '../../src/cli/install/takeover/report.ts';
 import { type Survey, survey } from '../../src/cli/install/takeover/survey.ts';
 import { OrionClient } from '../../src/client/index.ts';
 import type { Node, Service, Volume } from '../../src/model/objects.ts';
 import { takenOverReason } from '../../src/model/taken-over.ts';
+import type { Takeover } from '../../src/model/takeover.ts';
 import type { FailoverPlan } from '../../src/model/volumes/status-schema.ts';
 import type { LastState } from '../../src/protocol/recovery.ts';
 import { type Canned, FakeApi, problem } from '../cli/fake-api.ts';
@@ -58,6 +60,14 @@ function surveyOf(state: LastState, on: Record<string, PeerState>, commitIndex =
     machine: async ({ host }) => host in on,
   });
 }
+
+test('a former only voter that has given way can take over once its successor is dead', async () => {
+  const state = { ...stateOf(['pi-2'], ['pi-1']), gaveWayTo: { peer: 'pi-1' } as Takeover };
+  await expect(surveyOf(state, { 'pi-1': 'ready' })).rejects.toThrow('has a leader');
+  const found = await surveyOf(state, {});
+  expect(found.lost).toEqual(['pi-1']);
+  expect(warningsOf(state, found).join()).toContain('pi-2 has given way to pi-1');
+});
 
 describe('the survey', () => {
   test('gives up the machines that do not respond, and no survivor', async () => {

@@ -4,11 +4,13 @@ import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { asIndex, asPeerId, asTerm } from '../../raft/types.ts';
 import { isTakenOver } from '../../src/model/taken-over.ts';
+import { signTakeover } from '../../src/platform/pki/takeovers.ts';
 import type { StoppedPeer } from '../../src/protocol/recovery.ts';
 import { appendCommands } from '../../src/server/offline/begin.ts';
 import { readLastState } from '../../src/server/offline/last-state.ts';
 import { recover } from '../../src/server/offline/recover.ts';
 import { recordTakeover } from '../../src/server/offline/takeover-record.ts';
+import { writeMarker } from '../../src/server/peer/gave-way.ts';
 import { type Storage, withStorage } from '../../src/server/storage/open.ts';
 import { Lab } from '../state/lab.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
@@ -42,6 +44,21 @@ test('the preview sees the whole log, and applies none of it', async () => {
   const state = await readLastState(peer);
   expect([state.level, state.nodes.length, state.peers.length]).toEqual([5, 2, 3]);
   expect(await look(peer.dataDir)).toMatchObject({ rows: [], identity: { epoch: 0 } });
+});
+
+test('a peer that has given way names its successor, until it takes over itself', async () => {
+  const successor = {
+    peer: 'pi-4',
+    storeId: 'disk-4',
+    api: 'http://pi-4:6060',
+    time: '2027-01-01T00:00:00Z',
+  };
+  const facts = { ...successor, clusterId: 'home', epoch: 1, formers: [], staying: [], overrules: [] };
+  writeMarker(peer.dataDir, 0, signTakeover(facts, undefined, undefined));
+  const { gaveWayTo, peers } = await readLastState(peer);
+  expect([gaveWayTo?.peer, peers.at(-1)]).toEqual(['pi-4', { id: 'pi-4', api: successor.api }]);
+  await recover({ ...peer, apply: true, lost: ['pi-2'] });
+  expect((await readLastState(peer)).gaveWayTo).toBeUndefined();
 });
 
 test('the first snapshot of the new cluster has the lost nodes as down, and the record', async () => {

@@ -5,6 +5,7 @@ import { membersOf } from '../../../raft/membership.ts';
 import { asPeerId } from '../../../raft/types.ts';
 import { present } from '../../lib/assert.ts';
 import type { LastState, StoppedPeer } from '../../protocol/recovery.ts';
+import { readMarker } from '../peer/gave-way.ts';
 import { withStorage } from '../storage/open.ts';
 import { keepingOwner } from './owner.ts';
 import { replayInMemory } from './replay.ts';
@@ -18,14 +19,16 @@ export const readLastState = ({ dataDir, id }: StoppedPeer): Promise<LastState> 
       const { restored } = storage.log;
       const genesis = present(restored.genesis, 'a survivor has a genesis');
       const { view, time } = await replayInMemory(storage);
+      const gaveWayTo = readMarker(dataDir, found.epoch)?.takeover;
+      const members = membersOf(newestConfiguration(restored, genesis));
+      const apis = new Map<string, string>(members.map(({ peerId, api }) => [peerId, api]));
+      if (gaveWayTo !== undefined) apis.set(gaveWayTo.peer, gaveWayTo.api);
       return {
         found,
         timeMs: time,
         level: view.level,
-        peers: membersOf(newestConfiguration(restored, genesis)).map(({ peerId, api }) => ({
-          id: peerId,
-          api,
-        })),
+        gaveWayTo,
+        peers: [...apis].map(([name, api]) => ({ id: name, api })),
         nodes: [...view.nodes.values()],
         members: [...view.services.values(), ...view.table('job').values()],
         replicas: [...view.assignments.values()],

@@ -64,7 +64,7 @@ export class ClusterTakeoverCommand extends MachineCommand {
     const read = await this.#paused(() => context.programs.readLastState(peer));
     const { result: state } = read;
     const isBegun = state.found.voters.join() === machine.name && state.nodes.some(isTakenOver); // T2
-    if (isBegun) return assertRunning(read, new Map());
+    if (isBegun && state.gaveWayTo === undefined) return assertRunning(read, new Map());
     const found = await this.#survey(state, machine);
     const { lines, promised } = previewOf({
       state,

@@ -16,7 +16,7 @@ import type { Survey } from './survey.ts';
 const blocking: ReadonlySet<Obstacle['kind']> = new Set(['no-node', 'no-restart']);
 
 export function warnings(
-  { found, timeMs, nodes }: LastState,
+  { found, timeMs, nodes, gaveWayTo }: LastState,
   { lost, otherPeers }: Survey,
 ): readonly string[] {
   const names = lost.length === 0 ? 'The other voters' : lost.join(', ');
@@ -24,6 +24,8 @@ export function warnings(
     `${names}: no response. A machine that is only cut off keeps running its apps, and KEEPS WRITING.`,
     'Those writes are set aside when it returns, and are never merged. Make sure that it is off.',
     `The last change of the cluster that ${found.id} knows is of ${timeText(timeMs)}. Later ones are lost.`,
+    gaveWayTo !== undefined &&
+      `${found.id} has given way to ${gaveWayTo.peer}, and has not rejoined. Volumes that have changed their node since then STAY DOWN until you choose their data: see \`orion volume history NAME\`.`,
     (found.impaired || found.differs) &&
       'The data of this peer is damaged: take over on another machine if you can.',
     isWitness(nodes.find(({ metadata }) => metadata.name === found.id)) &&

@@ -65,7 +65,8 @@ export async function survey(state: LastState, probes: Probes): Promise<Survey> 
   if (ready !== undefined) throw hasLeader(ready.api);
   const otherPeers = peers.filter((peer) => peer.state === 'leaderless').map(({ id, api }) => ({ id, api }));
   const isUp = (name: string): boolean => name === self || otherPeers.some(({ id }) => id === name);
-  if (voters.filter(isUp).length * 2 > voters.length) throw hasQuorum(voters.filter(isUp));
+  if (state.gaveWayTo === undefined && voters.filter(isUp).length * 2 > voters.length)
+    throw hasQuorum(voters.filter(isUp));
   const on = machines.filter(({ name, at }) => at !== undefined || isUp(name));
   const stalled = on.find(({ name }) => !isUp(name) && others.some(({ id }) => id === name)); // S2
   if (stalled !== undefined) {
