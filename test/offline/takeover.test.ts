@@ -10,7 +10,7 @@ import { appendCommands } from '../../src/server/offline/begin.ts';
 import { readLastState } from '../../src/server/offline/last-state.ts';
 import { recover } from '../../src/server/offline/recover.ts';
 import { recordTakeover } from '../../src/server/offline/takeover-record.ts';
-import { writeMarker } from '../../src/server/peer/gave-way.ts';
+import { writeMarker } from '../../src/server/storage/gave-way.ts';
 import { type Storage, withStorage } from '../../src/server/storage/open.ts';
 import { Lab } from '../state/lab.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';

@@ -3,9 +3,11 @@
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { type ImageRecord, recordFileIn } from '../../agent/volumes/devices/record.ts';
 import { onDeviceName } from '../../agent/volumes/paths.ts';
+import { hash128 } from '../../src/lib/hash.ts';
+import { removeTree } from '../../src/platform/fs/remove-tree.ts';
 import { signTakeover } from '../../src/platform/pki/takeovers.ts';
 import type { GroupOrder, VolumeOrders } from '../../src/protocol/agent/volume-orders.ts';
 import { script, temporaryDirectory } from '../agent/rig.ts';
@@ -59,6 +61,7 @@ test.skipIf(!canMount('ext4')).for([
 ] as [string, string, VolumeOrders][])('an image is set aside on %s', async ([, owner, after]) => {
   const rig = await VolumeRig.start();
   const { leader } = rig;
+  onTestFinished(() => removeTree(`/run/orion-devices-${hash128(rig.dataDir)}`));
   const ordersOf = (orders: VolumeOrders) => {
     const { epoch, term, version } = leader;
     return { type: 'volumes.orders' as const, version: { epoch, term, version }, ...orders };
@@ -95,9 +98,8 @@ test.skipIf(!canMount('ext4')).for([
   };
   leader.drop();
 
-  await until('the agent has neither', () => !fs.existsSync(rig.path) && !fs.existsSync(image), 60_000);
-  const kept = fs.globSync('.kept/*/data/rows', { cwd: join(rig.dataDir, 'volumes') });
-  expect(kept.map((path) => fs.readFileSync(join(rig.dataDir, 'volumes', path), 'utf8'))).toEqual([
-    'written while cut off',
-  ]);
+  await until('the agent has neither', () => !fs.existsSync(rig.path) && !fs.existsSync(image));
+  const kept = join(rig.dataDir, 'volumes', '.kept');
+  const rows = fs.readdirSync(kept).map((id) => fs.readFileSync(join(kept, id, 'data', 'rows'), 'utf8'));
+  expect(rows).toEqual(['written while cut off']);
 });

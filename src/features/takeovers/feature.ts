@@ -3,7 +3,7 @@
 import { CredentialFile } from '../../platform/pki/credentials.ts';
 import { compareTakeovers } from '../../platform/pki/takeover-call.ts';
 import type { Feature } from '../../server/feature.ts';
-import { readMarker, writeMarker } from '../../server/peer/gave-way.ts';
+import { readMarker, writeMarker } from '../../server/storage/gave-way.ts';
 import { ReturnController } from './controller.ts';
 import { takeoverRoutes, takeoverSpec } from './routes.ts';
 import { Sides } from './sides.ts';

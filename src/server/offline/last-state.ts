@@ -5,7 +5,7 @@ import { membersOf } from '../../../raft/membership.ts';
 import { asPeerId } from '../../../raft/types.ts';
 import { present } from '../../lib/assert.ts';
 import type { LastState, StoppedPeer } from '../../protocol/recovery.ts';
-import { readMarker } from '../peer/gave-way.ts';
+import { readMarker } from '../storage/gave-way.ts';
 import { withStorage } from '../storage/open.ts';
 import { keepingOwner } from './owner.ts';
 import { replayInMemory } from './replay.ts';
