@@ -110,7 +110,7 @@ test('without a voter, the first connected learner names it and the takeover, an
   await world.pass(200, ...watches);
   expect(world.received).toEqual(['a: firing p2']);
   expect(incidentFile(join(directory, 'p2'), log).load()[0]?.summary).toMatch(
-    /Unreachable: p1\..*orion cluster takeover/,
+    /no quorum\. Unreachable: p1\..*orion cluster takeover/,
   );
   linked = all;
   await world.pass(10, ...watches);

@@ -10,6 +10,7 @@ import {
   assertWritable,
   noLeader,
   notReady,
+  quorumProblem,
   tooBusy,
 } from '../../src/server/peer/refusals.ts';
 import { like } from '../wording.ts';
@@ -64,6 +65,12 @@ test('too much at once is BUSY; disks of a majority that are full are NO_QUORUM,
 test('while the disks of a majority are full nothing is written, not even where there is room', () => {
   expect(() => assertWritable(lifeWith({ full: ['b'] }))).not.toThrow();
   expect(() => assertWritable(lifeWith({ full: ['b', 'c'] }))).toThrow('the disks of b, c are full');
+});
+
+test('a peer that has given way to a takeover reports no lost quorum', () => {
+  const life = lifeWith({ linked: [] });
+  expect(quorumProblem(life, false)).toContain('reaches 1 of 3 voters');
+  expect(quorumProblem(Object.assign(life, { gaveWayTo: {} }), false)).toBeUndefined();
 });
 
 test('in a joint configuration both sets of voters must be reached', () => {

@@ -15,7 +15,7 @@ import { MachineCommand } from './machine-command.ts';
 import { agentDirectory, type InstalledMachine, type Place } from './machine.ts';
 import { assertReady, isPeerHere, takeoverGivenWayTo } from './neighbours.ts';
 import { startedRunner, withPeerPaused } from './peer-pause.ts';
-import { rejoin } from './rejoin.ts';
+import { rejoin, type Rejoined } from './rejoin.ts';
 import type { Runner, Watched } from './runner.ts';
 import { assertUsable, directoryOfServices, Services } from './services.ts';
 import { casOf, firstToken, isAccepted, type Site, untilAvailable } from './set-up.ts';
@@ -91,10 +91,14 @@ export abstract class InstalledCommand extends MachineCommand {
   ): Promise<void> {
     if (cluster !== machine.cluster) throw this.belongsTo(machine);
     await this.assertNotInTerminal(machine, directory);
-    const site = { directory, runner: this.runner(directory) };
     this.say(
       `this machine belongs to cluster ${machine.cluster} already, as ${machine.name}: starting what it runs`,
     );
+    await this.#startAgain(machine, directory);
+  }
+
+  async #startAgain(machine: InstalledMachine, directory: string): Promise<void> {
+    const site = { directory, runner: this.runner(directory) };
     const members = machine.peers.map((url) => addressOfUrl(url).host);
     await this.openFirewall(placeOfMachine(machine, directory), members);
     await site.runner.start(machine);
@@ -125,25 +129,30 @@ export abstract class InstalledCommand extends MachineCommand {
       if (this.isAboutServices && directoryOfServices(system) === directory)
         system.run('systemctl', 'stop', peerUnit);
     };
-    const prepare = async (): Promise<InstalledMachine> => {
+    const prepare = async (): Promise<Rejoined> => {
       await this.assertNotInTerminal(existing, directory);
-      const { machine, invitation } = await rejoin(existing, {
+      const rejoined = await rejoin(existing, {
         token,
         directory,
         stopPeer,
         say: (text) => this.say(text),
       });
+      const { invitation } = rejoined;
       if (invitation !== undefined)
         this.print(`On the next machine, within 15 minutes:\n\n  orion cluster join ${invitation}\n\n`);
-      return machine;
+      return rejoined;
     };
-    if (this.isAboutServices || (await takeoverGivenWayTo(existing, directory)) === undefined)
-      return this.continueMachine(await prepare(), directory);
+    if (this.isAboutServices || (await takeoverGivenWayTo(existing, directory)) === undefined) {
+      const { machine, isAdmitted } = await prepare();
+      if (isAdmitted !== true) return this.continueMachine(machine, directory);
+      this.say(`this machine rejoins cluster ${machine.cluster} as ${machine.name}`);
+      return this.#startAgain(machine, directory);
+    }
     // The machine runs in another terminal, which starts its peer again.
     const agentKey = (): string | undefined =>
       new CredentialFile(agentDirectory(directory)).current?.privateKey;
     const keyBefore = agentKey();
-    const { result: machine } = await withPeerPaused({ directory, system, starts: true }, prepare);
+    const { machine } = (await withPeerPaused({ directory, system, starts: true }, prepare)).result;
     if ((await this.#untilDecided({ directory, runner: startedRunner }, machine)) !== undefined)
       throw new OrionError(
         'CONFLICT',

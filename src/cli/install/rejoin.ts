@@ -39,8 +39,13 @@ export interface RejoinOptions {
   readonly say: (text: string) => void;
 }
 
+export interface Rejoined extends JoinedMachine {
+  /** Whether the machine has used the token, and has new keys. */
+  readonly isAdmitted?: boolean;
+}
+
 /** Prepares the files; the caller restarts peer and agent. Changes nothing if no peer of the token is reachable. */
-export async function rejoin(before: InstalledMachine, options: RejoinOptions): Promise<JoinedMachine> {
+export async function rejoin(before: InstalledMachine, options: RejoinOptions): Promise<Rejoined> {
   const { token, directory, say } = options;
   const urls = parseInvitation(token)
     .peers.flatMap((text) => parseAddress(text) ?? [])
@@ -82,7 +87,7 @@ export async function rejoin(before: InstalledMachine, options: RejoinOptions): 
     allowClusterChange(agentDirectory(directory));
     if (takeover !== undefined && hasToLeave(name, takeover, agentDirectory(directory)))
       writeSide(agentDirectory(directory), { signed: takeover, isLeaving: true });
-    return { machine, invitation: response?.next };
+    return { machine, invitation: response?.next, isAdmitted: response !== undefined };
   } catch (error) {
     // A machine in a terminal is started with the command, and so the token, with which it first joined.
     if (takeover === undefined || !isOrionError(error, 'FORBIDDEN')) throw error;

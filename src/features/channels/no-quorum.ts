@@ -87,15 +87,15 @@ export class QuorumWatch {
     if (this.#downMs < (isBooting ? quorumLimits.bootMs : quorumLimits.fireMs) || this.#isSilenced()) return;
     const missing = voters.filter(({ role }) => role === 'unknown').map((one) => one.id);
     const unreachable = missing.length === 0 ? '' : ` Unreachable: ${missing.join(', ')}.`;
-    const isMajorityMissing = view.level >= 5 && missing.length * 2 >= voters.length;
-    const hint = isMajorityMissing ? takeoverHint(missing) : '';
+    const isMajorityMissing = view.level >= 5 && missing.length > 0 && missing.length * 2 >= voters.length;
+    const [cause, hint] = isMajorityMissing ? ['', takeoverHint(missing)] : [` (${problem})`, ''];
     const sinceMs = clock.wallMs() - this.#downMs;
     const incident: Incident = {
       id: `${alert}-${id}-${sinceMs}`,
       subject: id,
       state: 'firing',
       severity: 'critical',
-      summary: `${id} has no quorum (${problem}).${unreachable} Deployments, failovers and other alerts need a quorum.${hint}`,
+      summary: `${id} has no quorum${cause}.${unreachable} Deployments, failovers and other alerts need a quorum.${hint}`,
       since: new Date(sinceMs).toISOString(),
     };
     this.#store([...this.#incidents, incident].slice(-quorumLimits.incidentsMax));

@@ -49,7 +49,7 @@ export function assertWritable(life: Lifecycle): void {
 
 /** Why the cluster cannot commit, as far as this peer knows. `isLed`: it had recent contact with a leader. */
 export function quorumProblem(life: Lifecycle, isLed: boolean): string | undefined {
-  if (life.isRemoved) return undefined;
+  if (life.isRemoved || life.gaveWayTo !== undefined) return undefined; // The cluster goes on without it.
   return (writeRefusal(life) ?? (isLed ? undefined : noLeader(life)))?.message;
 }
 
@@ -68,7 +68,7 @@ export function noLeader({ phase, core, links, alarms, self }: Lifecycle): Orion
   if (have < need) {
     return new OrionError(
       'NO_QUORUM',
-      `this peer reaches ${have} of ${voters} voters, and ${need} are needed: start the others, or fix the network. If they are dead, run \`orion cluster takeover\` on a surviving machine`,
+      `this peer reaches ${have} of ${voters} voters, and ${need} ${need === 1 ? 'is' : 'are'} needed: start the others, or fix the network. If they are dead, run \`orion cluster takeover\` on a surviving machine`,
     );
   }
   const lost = alarms

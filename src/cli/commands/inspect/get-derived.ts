@@ -9,7 +9,12 @@ import { listFailedChecks } from '../../../views/apps/failed-checks.ts';
 import { type ListedModel, modelColumns, modelsOf } from '../../../views/apps/models.ts';
 import { rehearsalLine } from '../../../views/apps/rehearsal.ts';
 import { obstacleText, survivalLine } from '../../../views/apps/survival-line.ts';
-import { readSurvival, survivalText, survivalTone } from '../../../views/apps/survival.ts';
+import {
+  allowsManualFailover,
+  readSurvival,
+  survivalText,
+  survivalTone,
+} from '../../../views/apps/survival.ts';
 import { stateTones } from '../../../views/model/states.ts';
 import { printable } from '../../../views/text.ts';
 import { readEndpoints } from '../../connection/endpoints.ts';
@@ -38,10 +43,12 @@ const appColumns: readonly Column<App>[] = [
   { title: 'OBSTACLE', cell: obstacleCell, isMessage: true },
 ];
 
+/** Names an obstacle that explains the verdict. */
 function obstacleCell({ view }: App): string {
-  const [first, ...others] = view?.status.obstacles ?? [];
-  if (first === undefined) return '';
-  return others.length === 0 ? first.message : `${first.message} (and ${others.length} more)`;
+  const obstacles = view?.status.obstacles ?? [];
+  const named = obstacles.find((one) => !allowsManualFailover(one)) ?? obstacles[0];
+  if (named === undefined) return '';
+  return obstacles.length === 1 ? named.message : `${named.message} (and ${obstacles.length - 1} more)`;
 }
 
 function appDetails({ view }: App): string {
