@@ -287,7 +287,10 @@ export const groups: readonly Group[] = [
     needing('compose docker', machines('machines-protect', 'protect protect-podman')),
     needing('docker', machines('machines-everyday', 'everyday firewalls')),
     machines('machines-networks', 'networks'),
-    machines('getting-started', 'getting-started'),
+    needing(
+      'compose docker real-apps registry restic-current',
+      machines('getting-started', 'getting-started'),
+    ),
     needing('debootstrap docker postgres uml', machines('kernel', 'kernel', allCores)),
   ]),
 ];

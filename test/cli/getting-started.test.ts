@@ -5,8 +5,6 @@ import { findCommand } from '../../src/cli/commands.ts';
 import type { Programs } from '../../src/cli/context.ts';
 import { OrionCli } from '../../src/cli/orion-cli.ts';
 import { present } from '../../src/lib/assert.ts';
-import { Passwords } from '../../src/model/templates/passwords.ts';
-import { templates } from '../../src/model/templates/templates.ts';
 import { guideCommands, guideText, stepTitles } from '../machines/guide.ts';
 
 const matchesOf = (text: string, pattern: RegExp): string[] => [...new Set(text.match(pattern))];
@@ -30,12 +28,4 @@ test.each(matchesOf(script, /(?<=\borion(?:\.run)? ).+?(?= > |$)/gm))(
 
 test.each(matchesOf(guideText, /(?<=`orion )[^`]+/g))('the text names orion %s, which exists', (line) => {
   expect(findCommand(line.split(' '))).toBeDefined();
-});
-
-test('the page uses the volume and the first command of its template', () => {
-  const { manifest, next } = templates.gitea.write({ passwords: new Passwords({ areSecrets: true }) });
-  expect(script).toContain(next);
-  const [volume, ...others] = matchesOf(script, /(?<=orion volume \w+ )\S+/g);
-  expect(manifest).toContain(`volume: ${volume}, target: /var/lib/postgresql/data`);
-  expect(others).toEqual([]);
 });

@@ -30,33 +30,47 @@ const manifest = {
   spec: { channels: [{ name: 'hook', webhook: '${secrets.hook-url}' }] },
 };
 
+export type UntilSent = (alert: string, subject: Machine, state: 'firing' | 'resolved') => Promise<Message>;
+
+/** Starts the webhook, and adds it to the cluster as a channel. Each message is printed. */
+export async function addWebhook(): Promise<{ untilSent: UntilSent; stop: () => void }> {
+  const messages: Message[] = [];
+  const child = spawnInNetwork(process.execPath, '-e', receiver);
+  createInterface(child.stdout).on('line', (line) => {
+    const message = JSON.parse(line) as Message;
+    messages.push(message);
+    process.stdout.write(`  ${message.alert} ${message.state}: ${message.summary}\n`);
+  });
+  await first.type(`echo http://${hostAddress}:${port}/ | orion secret set hook-url -f -`);
+  await first.type(`echo '${JSON.stringify(manifest)}' | orion apply -f -`);
+  return {
+    untilSent: (alert, { name }, state) =>
+      until(
+        `${alert} of ${name} is ${state}`,
+        () =>
+          messages.find((one) => one.alert === alert && one.subject === name && one.state === state) ??
+          assert.fail(JSON.stringify(messages)),
+        600_000,
+      ),
+    stop: () => child.stdin.end(),
+  };
+}
+
 /** `lose` takes the machine down, and `recover` brings it back. */
 export async function assertReported(
   machine: Machine,
   { lose, recover }: Record<'lose' | 'recover', () => Promise<unknown>>,
 ): Promise<void> {
-  const messages: Message[] = [];
-  const child = spawnInNetwork(process.execPath, '-e', receiver);
-  createInterface(child.stdout).on('line', (line) => messages.push(JSON.parse(line) as Message));
-  const untilSent = (state: string): Promise<Message> =>
-    until(
-      `node-down is ${state}`,
-      () =>
-        messages.find(
-          (one) => one.alert === 'node-down' && one.subject === machine.name && one.state === state,
-        ) ?? assert.fail(JSON.stringify(messages)),
-      600_000,
-    );
+  const { untilSent, stop } = await addWebhook();
   try {
-    await first.type(`echo http://${hostAddress}:${port}/ | orion secret set hook-url -f -`);
-    await first.type(`echo '${JSON.stringify(manifest)}' | orion apply -f -`);
     await lose();
-    assert.match((await untilSent('firing')).summary, /one more loss ends the quorum.*service db/);
+    assert.match(
+      (await untilSent('node-down', machine, 'firing')).summary,
+      /one more loss ends the quorum.*service db/,
+    );
     await recover();
-    await untilSent('resolved');
-    for (const { alert, state, summary } of messages)
-      process.stdout.write(`  ${alert} ${state}: ${summary}\n`);
+    await untilSent('node-down', machine, 'resolved');
   } finally {
-    child.stdin.end();
+    stop();
   }
 }

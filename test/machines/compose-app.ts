@@ -11,9 +11,7 @@ import {
 import { importOptions } from '../apps/images.ts';
 import { until } from '../e2e/until.ts';
 import { first, machines, onAll, replicasOf, second } from './fleet.ts';
-import { control, type Machine } from './machine.ts';
-
-const quoted = (word: string): string => `'${word}'`;
+import { control, type Machine, quoted } from './machine.ts';
 
 /** A visit through `machine`. Resolves with the rows in PostgreSQL. */
 export const visitApp = ({ address }: Pick<Machine, 'address'>): Promise<number> =>

@@ -1,171 +1,203 @@
-// The scenario `getting-started`: types each command of docs/getting-started.md once, on three machines and on a fourth as the
-// reader's computer. Their network has no route out, so the Debian packages are preinstalled, and the images are those of
-// test/apps/images.ts.
+// The scenario `getting-started`: follows docs/getting-started.md with Gitea on PostgreSQL, from one machine to two and a witness,
+// and back from the loss of all. After each step, a client that knows only the shared address verifies the app's version and data,
+// and writes more.
 
 import assert from 'node:assert/strict';
-import { join } from 'node:path';
-import type { Volume } from '../../src/model/objects.ts';
-import type { VolumeHistory } from '../../src/model/volumes/history-schema.ts';
-import { giteaImage, importOptions, packImage, postgresImage } from '../apps/images.ts';
+import type { ClusterView } from '../../src/protocol/api/api.ts';
+import type { AppView } from '../../src/protocol/api/apps.ts';
 import { until } from '../e2e/until.ts';
-import { computer, first, machines, onAll, untilDoctorIsContent } from './fleet.ts';
-import { guideCommands, type StepTitle, stepTitles } from './guide.ts';
-import { control, type Machine, share } from './machine.ts';
-import { installLineIn } from './release-install.ts';
+import type { Site } from '../real-apps/app.ts';
+import { locate, requestJson } from '../real-apps/clients.ts';
+import { gitea } from '../real-apps/gitea/app.ts';
+import { Ledger } from '../real-apps/ledger.ts';
+import { addWebhook, type UntilSent } from './alerts.ts';
+import { computer, faultsOf, first, onAll, second, third } from './fleet.ts';
+import { guideText, type StepTitle, stepTitles } from './guide.ts';
+import * as homelab from './homelab.ts';
+import { type Machine, quoted } from './machine.ts';
+import { follow } from './reader.ts';
+import { releaseFile } from './release-install.ts';
 import type { Scenario } from './scenarios.ts';
-import { supplyReleaseFiles } from './supplies.ts';
 
-const sharedAddress = '10.77.0.200';
-const images = {
-  'docker.io/library/postgres:17': postgresImage,
-  'docker.io/gitea/gitea:1-rootless': giteaImage,
-};
+const { newMachine, sharedAddresses } = homelab;
 
-/** Follows the page, and replaces only the words that it asks a reader to replace. */
-class Reader {
-  readonly replacements = new Map([
-    ['192.168.1.10', sharedAddress],
-    ['x64', process.arch],
-  ]);
+/** The image's tag moves on to `newer` early, so a machine that pulls by tag would show. */
+const versions = { running: '1.25.4', newer: '1.25.5' };
 
-  /** The machine that the page calls `name`. */
-  machine(name: string): Machine {
-    return machines.find((machine) => machine.name === this.#replaced(name)) ?? assert.fail(name);
-  }
+const ledger = new Ledger();
+let recoveryKey: string;
+let untilSent: UntilSent;
 
-  /** Returns the output of the step's commands. Throws if one fails. */
-  async follow(title: StepTitle): Promise<string> {
-    const outputs: string[] = [];
-    for (const { place, line } of guideCommands.filter(({ step }) => step === title)) {
-      const typed = line === 'INSTALL_LINE' ? installLineIn(outputs.at(-1) ?? '') : this.#replaced(line);
-      for (const machine of this.#machinesAt(place)) {
-        const output = await machine.type(`exec 2>&1; ${typed}`);
-        process.stdout.write(`${machine.name}$ ${typed}\n${output}\n`);
-        outputs.push(output);
-      }
-    }
-    return outputs.join('\n');
-  }
+/** The computer logs in once, at the shared address. */
+const orion = (words: string): Promise<string> => computer.type(`orion/bin/orion ${words}`);
 
-  #machinesAt(place: string): readonly Machine[] {
-    if (place === 'every machine') return machines;
-    return [place === 'your computer' ? computer : this.machine(place)];
-  }
+const orionJson = async <T>(words: string): Promise<T> => JSON.parse(await orion(`${words} -o json`)) as T;
 
-  #replaced(text: string): string {
-    return text.replaceAll(
-      new RegExp([...this.replacements.keys()].join('|'), 'g'),
-      (word) => this.replacements.get(word) ?? word,
-    );
-  }
+const siteAt = (address: string): Site => ({
+  address,
+  exec: (service, script) => orion(`exec gitea-${service} -- sh -ec ${quoted(script)}`),
+});
+
+/** Adds `batch` afterwards. */
+async function assertIntact(batch: string, site = siteAt(sharedAddresses.home)): Promise<void> {
+  await ledger.assertIntact(gitea, site);
+  assert.deepEqual(await requestJson(locate(site, 3_000, '/api/v1/version')), { version: versions.running });
+  await ledger.write(gitea, site, batch);
 }
 
-async function boot(): Promise<void> {
-  await supplyReleaseFiles();
-  await control('wipe', '1', '2', '3', '4');
-  await control('up', '1', '2', '3', '4');
-  await computer.type('ln -s /share/release release');
-  await allowSsh();
-  for (const [name, image] of Object.entries(images)) {
-    packImage(image, join(share, 'image.tar'));
-    const options = importOptions(image)
-      .map((word) => `'${word}'`)
-      .join(' ');
-    await onAll((machine) => machine.root(`podman import -q ${options} /share/image.tar ${name}`));
-  }
+/** With the CA that the computer got on the first day. */
+async function assertHttps(): Promise<void> {
+  const request = 'curl -fsS -m 5 --cacert orion.pem https://git.home.arpa/api/healthz';
+  assert.match(await until('the route responds', () => computer.type(request)), /"pass"/);
 }
 
-async function allowSsh(): Promise<void> {
-  const key = await computer.type(
-    `ssh-keygen -q -t ed25519 -N '' -f ~/.ssh/id_ed25519 && cat ~/.ssh/id_ed25519.pub`,
-  );
-  await onAll(async (machine) => {
-    await machine.type(`mkdir -m 700 .ssh && echo '${key}' > .ssh/authorized_keys`);
-    const hostKey = await machine.root(
-      'systemctl -q enable --now ssh; cat /etc/ssh/ssh_host_ed25519_key.pub',
-    );
-    await computer.root(`echo '${machine.address} ${machine.name}' >> /etc/hosts
-      echo '${machine.name} ${hostKey}' >> /etc/ssh/ssh_known_hosts`);
+const untilApp = (machine: Machine, survives: AppView['status']['survives']): Promise<unknown> =>
+  until(`the app runs on ${machine.name}, and "survives" is ${survives}`, async () => {
+    const { status } = await orionJson<AppView>('get app gitea');
+    assert.ok(status.nodes.join() === machine.name && status.survives === survives, JSON.stringify(status));
+    return true;
   });
-}
 
-async function databaseNode(asked: Machine): Promise<string> {
-  const { status } = JSON.parse(await asked.type('orion get volume gitea-db-data -o json')) as Volume;
-  return status.node ?? assert.fail('the volume has no node');
-}
-
-const untilSetAside = (asked: Machine): Promise<unknown> =>
-  until('the machine is back, and has set its data aside', async () => {
-    const { entries } = JSON.parse(
-      await asked.type('orion volume history gitea-db-data -o json'),
-    ) as VolumeHistory;
-    return entries.some((entry) => entry.kind === 'kept' && entry.reason === 'failover');
+const untilHealthy = (machines: readonly Machine[]): Promise<unknown> =>
+  until('neither status nor doctor finds a problem', async () => {
+    assert.doesNotMatch(await orion('cluster status'), /problem|outdated/i);
+    for (const machine of machines) assert.deepEqual(await faultsOf(machine), {});
+    return true;
   });
+
+const untilSetAside = ({ name }: Machine): Promise<unknown> =>
+  until(`${name} has set its data aside`, async () => {
+    return new RegExp(`${name} +set aside`).test(await orion('volume history app/gitea'));
+  });
+
+const containersOn = (machine: Machine): Promise<string> => machine.root('docker ps -q');
+
+/** The copy stands for the minute between two copies. The programs keep running, so they will start with their crash recovery. */
+async function pullAfterCopy(machine: Machine): Promise<void> {
+  await orion('volume copy app/gitea');
+  await machine.power('pull');
+}
 
 /** What the reader does around the commands of each step, and what the page promises. */
-const steps: Record<StepTitle, (follow: () => Promise<string>, reader: Reader) => Promise<void>> = {
-  'Prepare the machines': async (follow) => {
-    await boot();
-    await follow();
-    await onAll((machine) => machine.root('! command -v node && ! command -v orion'));
+const steps: Record<StepTitle, (type: () => Promise<string>) => Promise<void>> = {
+  'Prepare the machine': async (type) => {
+    await homelab.startHomelab(versions.running);
+    await homelab.bootServer(first);
+    await ledger.begin(gitea, await homelab.startUnderCompose(first), 'compose');
+    await homelab.releaseGitea(versions.newer);
+    await type();
   },
 
-  'Create the cluster': async (follow) => {
-    assert.match(await follow(), /recovery key.*can now lose a machine/is);
-  },
-
-  'Deploy the app': async (follow, { replacements }) => {
-    const output = await follow();
-    replacements.set('PASSWORD', /password is '(.+)'/.exec(output)?.[1] ?? assert.fail(output));
-  },
-
-  'Open it': async (follow) => {
-    assert.match(await follow(), /"clone_url":"https:\/\/git\.home\.arpa\/owner\/notes\.git"/);
-    const withoutCa = await computer.attempt('curl -sS https://git.home.arpa');
-    assert.match(withoutCa.stderr, /SSL certificate problem/);
-  },
-
-  'Check the copy': async (follow, { replacements }) => {
-    const node = await databaseNode(first);
-    replacements.set(first.name, node).set(node, first.name);
-    assert.match(await follow(), /gitea-db-data fails over/);
-  },
-
-  'Pull the plug': async (follow, reader) => {
-    const [lost, survivor] = [reader.machine('pi-1'), reader.machine('pi-2')];
-    assert.equal(await databaseNode(survivor), lost.name);
-    await lost.power('pull');
-    assert.match(await follow(), /"description":"Written before the plug was pulled"/);
-    assert.notEqual(await databaseNode(survivor), lost.name);
-    assert.match(
-      await survivor.type('orion exec gitea -- find /var/lib/gitea -name HEAD'),
-      /owner\/notes\.git/,
+  'Create the cluster': async (type) => {
+    const output = await type();
+    recoveryKey = /\w{7}(-\w{7}){7}/.exec(output)?.[0] ?? assert.fail(output);
+    const token = await first.type('orion token create --role admin --name laptop');
+    await computer.type(`tar -xzf ${releaseFile('tar.gz')}`);
+    await until('the computer logs in', () =>
+      computer.type(`echo ${token} | orion/bin/orion login https://${sharedAddresses.home}:6060`),
     );
   },
 
-  'Plug it back in': async (follow, reader) => {
-    const [returned, survivor] = [reader.machine('pi-1'), reader.machine('pi-2')];
-    await returned.power('up');
-    await untilSetAside(survivor);
-    assert.match(await follow(), /set aside after a failover/);
-    await untilDoctorIsContent();
-    assert.notEqual(await databaseNode(survivor), returned.name);
+  'Move your app in': async (type) => {
+    await type();
+    await assertIntact('moved-in');
   },
 
-  'Open the dashboard': async (follow) => {
-    const output = await follow();
-    const link = new URL(/^https:\S+/m.exec(output)?.[0] ?? assert.fail(output));
-    assert.equal(link.hostname, sharedAddress);
+  'Back it up': async (type) => {
+    await type();
+    await computer.type(`sed -i -E 's/_{5,}/${recoveryKey}/' sheet.txt`);
+    await assertIntact('backed-up');
+    await untilHealthy([first]);
+  },
+
+  'Open it with HTTPS': async (type) => {
+    const key = /^ {4}x-orion: .*/m.exec(guideText)?.[0] ?? assert.fail('the page gives no host name');
+    await first.type(`sed -i 's/^  server:$/&\\n${key}/' gitea/compose.yaml`);
+    const output = await type();
+    const link = new URL(/^https:\S+:6060\S+/m.exec(output)?.[0] ?? assert.fail(output));
+    assert.equal(link.hostname, sharedAddresses.home);
+    const dashboard = await computer.type(`curl -fsSL --compressed --cacert cluster.pem '${link.href}'`);
+    assert.match(dashboard, /<title>orion/);
+    await assertHttps();
     assert.match(
-      await computer.type(`curl -fsSL --compressed --cacert cluster.pem '${link.href}'`),
-      /<title>orion/,
+      (await computer.attempt('curl -sS https://git.home.arpa')).stderr,
+      /SSL certificate problem/,
     );
+    ({ untilSent } = await addWebhook());
+    await assertIntact('named');
+  },
+
+  'Add a second machine': async (type) => {
+    await homelab.bootServer(second);
+    await type();
+    await untilApp(first, 'manual');
+    await assertIntact('two-machines');
+    await untilHealthy([first, second]);
+  },
+
+  'Take over': async (type) => {
+    await pullAfterCopy(first);
+    assert.match((await untilSent('no-quorum', second, 'firing')).summary, /pi-1.*orion cluster takeover/);
+    await type();
+    await assertIntact('taken-over');
+    await assertHttps();
+  },
+
+  'Bring the first machine back': async (type) => {
+    await first.power('up');
+    await untilSetAside(first);
+    await assertIntact('returned');
+    assert.match(await type(), /set aside/);
+    await untilApp(second, 'manual');
+    assert.equal(await containersOn(first), '');
+    await assertIntact('rejoined');
+    await untilHealthy([first, second]);
+  },
+
+  'Add a witness or a third machine': async (type) => {
+    await homelab.bootWithoutEngine(third);
+    await type();
+    await untilApp(second, 'yes');
+    const { peers } = await orionJson<ClusterView>('cluster status');
+    assert.equal(peers.filter(({ voter }) => voter).length, 3);
+    await assertIntact('witnessed');
+    await untilHealthy([first, second, third]);
+  },
+
+  'Pull the plug': async (type) => {
+    await pullAfterCopy(second);
+    assert.match(await type(), /"pass"/);
+    await assertIntact('failed-over');
+    await untilSent('node-down', second, 'firing');
+    await second.power('up');
+    await untilSetAside(second);
+    await untilApp(first, 'yes');
+    await assertIntact('plugged-in');
+    await untilHealthy([first, second, third]);
+    assert.equal(await third.root('find /var/lib/orion -name PG_VERSION'), '');
+  },
+
+  'After a fire': async (type) => {
+    // In place of the night.
+    await orion('volume backup app/gitea');
+    await orion('cluster backup');
+    await onAll((machine) => machine.power('wipe'));
+    await homelab.bootServer(newMachine);
+    await homelab.moveToOtherNetwork([newMachine, computer]);
+    await computer.type(
+      `scp sheet.txt ${newMachine.name}: && scp ${releaseFile('run')} ${newMachine.name}:orion.run`,
+    );
+    await type();
+    await until('the computer finds the cluster', () =>
+      orion(`context add home https://${sharedAddresses.elsewhere}:6060 --replace`),
+    );
+    const site = siteAt(sharedAddresses.elsewhere);
+    await assertIntact('restored', site);
+    await assertHttps();
+    await orion('volume backup app/gitea');
+    await ledger.assertIntact(gitea, site);
   },
 };
 
-export const gettingStarted: Scenario = () => {
-  const reader = new Reader();
-  return Object.fromEntries(
-    stepTitles.map((title) => [title, () => steps[title](() => reader.follow(title), reader)]),
-  );
-};
+export const gettingStarted: Scenario = () =>
+  Object.fromEntries(stepTitles.map((title) => [title, () => steps[title](() => follow(title))]));

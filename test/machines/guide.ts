@@ -7,21 +7,24 @@ import { projectRoot } from '../e2e/program.ts';
 
 /** The headings of the page's numbered steps. */
 export const stepTitles = [
-  'Prepare the machines',
+  'Prepare the machine',
   'Create the cluster',
-  'Deploy the app',
-  'Open it',
-  'Check the copy',
+  'Move your app in',
+  'Back it up',
+  'Open it with HTTPS',
+  'Add a second machine',
+  'Take over',
+  'Bring the first machine back',
+  'Add a witness or a third machine',
   'Pull the plug',
-  'Plug it back in',
-  'Open the dashboard',
+  'After a fire',
 ] as const;
 
 export type StepTitle = (typeof stepTitles)[number];
 
 export interface GuideCommand {
   readonly step: string;
-  /** `every machine`, `your computer`, or the name of a machine. */
+  /** `your computer`, `the new machine`, or the name of a machine. */
   readonly place: string;
   readonly line: string;
 }
@@ -35,7 +38,7 @@ export const guideCommands: readonly GuideCommand[] = guideText
     return [...section.matchAll(/^```sh\n(.*?)\n```/gms)].flatMap(([, block = '']) => {
       const [comment = '', ...lines] = block.replaceAll('\\\n', '').split('\n');
       const place =
-        /^# on (every machine|your computer|pi-[123])$/.exec(comment)?.[1] ??
+        /^# on (your computer|the new machine|pi-[123])$/.exec(comment)?.[1] ??
         assert.fail(`a block in "${step}" does not start with a comment such as "# on pi-1"`);
       return lines.map((line) => ({ step, place, line }));
     });

@@ -1,8 +1,9 @@
 // A machine with a real systemd (machines.sh), and programs of the host in the machines' network.
 
-import { type ChildProcessWithoutNullStreams, execFile, spawn } from 'node:child_process';
+import { type ChildProcess, type ChildProcessWithoutNullStreams, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
+import { stripVTControlCharacters } from 'node:util';
 import { projectRoot } from '../e2e/program.ts';
 
 const script = join(projectRoot, 'test/machines/machines.sh');
@@ -18,6 +19,12 @@ export interface Outcome {
   readonly stdout: string;
   readonly stderr: string;
 }
+
+/** What a user types when the last line of the terminal matches. */
+export type Answers = readonly (readonly [question: RegExp, answer: string])[];
+
+/** `word` as one word of a shell. */
+export const quoted = (word: string): string => `'${word.replaceAll("'", `'\\''`)}'`;
 
 /** Only ends a command that hangs. */
 const timeout = 15 * 60_000;
@@ -46,8 +53,18 @@ export const control = (...args: readonly string[]): Promise<string> => run(scri
 /** Runs the program that follows it in the machines' network. */
 export const inNetwork = [script, 'lan'] as const;
 
-export const spawnInNetwork = (...argv: readonly string[]): ChildProcessWithoutNullStreams =>
-  spawn(script, ['lan', ...argv]);
+const servers: ChildProcess[] = [];
+
+/** The program runs until `stopServers` at the latest. */
+export function spawnInNetwork(...argv: readonly string[]): ChildProcessWithoutNullStreams {
+  const server = spawn(script, ['lan', ...argv]);
+  servers.push(server);
+  return server;
+}
+
+export function stopServers(): void {
+  for (const server of servers.splice(0)) server.kill();
+}
 
 /** Whether `runContained` has started this program. */
 export const isContained = process.env['MACHINES_CONTAINED'] !== undefined;
@@ -91,5 +108,26 @@ export class Machine {
   /** Like `type`, for a line that may fail. */
   attempt(line: string): Promise<Outcome> {
     return attempt(script, ['user', this.#number, line]);
+  }
+
+  /** Like `type`, in a terminal. Returns what that shows. */
+  async converse(line: string, answers: Answers): Promise<string> {
+    const inTerminal = `script -qefc ${quoted(`stty cols 160 rows 50; ${line}`)} /dev/null`;
+    const child = spawn(script, ['user', this.#number, inTerminal], { timeout });
+    let screen = '';
+    let answeredLength = 0;
+    const show = (text: string): void => {
+      screen += text;
+      const prompt = stripVTControlCharacters(screen.slice(answeredLength)).split('\n').at(-1) ?? '';
+      const answer = answers.find(([question]) => question.test(prompt));
+      if (answer === undefined) return;
+      answeredLength = screen.length;
+      child.stdin.write(`${answer[1]}\r`);
+    };
+    for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').on('data', show);
+    await once(child, 'close');
+    const shown = stripVTControlCharacters(screen).replaceAll(/\r+\n/g, '\n').trim();
+    if (child.exitCode !== 0) throw new Error(`${line} failed on ${this.name}:\n${shown.slice(-3_000)}`);
+    return shown;
   }
 }

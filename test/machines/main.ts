@@ -1,6 +1,6 @@
 // Installs orion on three machines with a real systemd, and runs an Express app, PostgreSQL and a Compose app on them:
 //   npm run test:machines [-- fresh | upgrade | release | previous | protect | protect-podman | everyday | firewalls | networks | getting-started | kernel] [--keep]
-// Needs root, and the Debian packages debootstrap and postgresql; `kernel` also needs `.ci/install uml`.
+// Needs root, and the Debian packages debootstrap and postgresql; test/checks/suites.ts says what else `.ci/install` must add for a scenario.
 // `--keep` leaves the machines on, for test/machines/machines.sh.
 // Ends with a line "N passed, N failed", and exits with status 1 after a failure.
 
@@ -12,7 +12,15 @@ import { firewalls } from './firewalls.ts';
 import { databasePort, writerAt } from './fleet.ts';
 import { gettingStarted } from './getting-started.ts';
 import { kernel } from './kernel.ts';
-import { control, directory, hostAddress, isContained, runContained, spawnInNetwork } from './machine.ts';
+import {
+  control,
+  directory,
+  hostAddress,
+  isContained,
+  runContained,
+  spawnInNetwork,
+  stopServers,
+} from './machine.ts';
 import { networks } from './networks.ts';
 import { previous } from './previous.ts';
 import { protect } from './protect.ts';
@@ -53,7 +61,7 @@ if (['getting-started', 'kernel'].includes(positionals.join()))
   mkdirSync(registryDirectory, { recursive: true });
 else await prepareSupplies({ needsReleaseAndApp: !isOnlyCompose });
 // `npm ci` asks a registry only for the tarballs in its lock file.
-const registry = spawnInNetwork(
+spawnInNetwork(
   join(directory, 'base/bin/busybox'),
   'httpd',
   '-f',
@@ -79,6 +87,6 @@ try {
     if (positionals.length === 0 || positionals.includes(title)) await play(title, scenario);
   }
 } finally {
-  registry.kill();
+  stopServers();
 }
 finish();

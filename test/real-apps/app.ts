@@ -65,6 +65,3 @@ export const digestOf = (content: string): string => createHash('sha256').update
 /** A shell command that overwrites 64 bytes of `file`. */
 export const overwrite = (file: string, offset: number): string =>
   `printf %064d 0 | tr 0 X | dd of=${file} bs=1 seek=${offset} conv=notrunc`;
-
-/** `word` as one word of a shell. */
-export const quoted = (word: string): string => `'${word.replaceAll("'", `'\\''`)}'`;

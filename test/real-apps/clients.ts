@@ -4,8 +4,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { computer } from '../machines/fleet.ts';
-import { control } from '../machines/machine.ts';
-import { quoted, type Site } from './app.ts';
+import { control, quoted } from '../machines/machine.ts';
+import type { Site } from './app.ts';
 import type { Image } from './images/image.ts';
 import { registryAddress } from './images/registry.ts';
 

@@ -6,11 +6,10 @@
 
 import { parseArgs } from 'node:util';
 import { computer, machines } from '../machines/fleet.ts';
-import { isContained, runContained } from '../machines/machine.ts';
+import { isContained, runContained, stopServers } from '../machines/machine.ts';
 import { finish, playSteps, writeJournals } from '../machines/steps.ts';
 import { adoption } from './adoption.ts';
 import { composeOnly } from './compose-only.ts';
-import { stopRegistry } from './images/registry.ts';
 import { journey } from './journey.ts';
 import { labSteps, writeContainerLogs } from './lab.ts';
 
@@ -30,5 +29,5 @@ if (values.keep !== true && !isContained) process.exit(await runContained());
 
 if (await playSteps('lab', labSteps, explainComputer))
   for (const { title, steps, explain } of scenarios) await playSteps(title, steps, explain);
-stopRegistry();
+stopServers();
 finish();

@@ -1,7 +1,7 @@
 // The two ways in which an app runs: as a project of Docker Compose on one machine, and under orion.
 
-import type { Machine } from '../machines/machine.ts';
-import { quoted, type RealApp, type Site } from './app.ts';
+import { type Machine, quoted } from '../machines/machine.ts';
+import type { RealApp, Site } from './app.ts';
 
 /** The app's directory in the home of a machine's user. */
 export class ComposeProject implements Site {

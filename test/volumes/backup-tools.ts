@@ -23,7 +23,7 @@ export const systemRestic = findProgram('restic');
 export const currentRestic = fromConda('restic');
 export const rclone = fromConda('rclone');
 
-const accessKey = 'orion-tests';
+export const accessKey = 'orion-tests';
 export const secretKey = 'the-secret-key-of-s3';
 export const s3Credentials = `AWS_ACCESS_KEY_ID=${accessKey}\nAWS_SECRET_ACCESS_KEY=${secretKey}\n`;
 

@@ -1,6 +1,5 @@
 // A real registry in the machines' network, with TLS. An image is published by writing to its storage, which links to the cached layers.
 
-import type { ChildProcess } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -18,8 +17,6 @@ export const trustRegistry = `install -D /share/images/registry.crt /etc/docker/
 const home = join(share, 'images');
 const storage = join(home, 'docker/registry/v2');
 
-let server: ChildProcess | undefined;
-
 export async function startRegistry(): Promise<void> {
   const [certificate, key] = [join(home, 'registry.crt'), join(home, 'registry.key')];
   fs.mkdirSync(home, { recursive: true });
@@ -36,7 +33,6 @@ export async function startRegistry(): Promise<void> {
     'serve',
     join(home, 'config.yml'),
   );
-  server = child;
   child.stdout.resume();
   child.stderr.resume();
   const url = `https://${registryAddress}/v2/`;
@@ -45,10 +41,6 @@ export async function startRegistry(): Promise<void> {
     () => control('lan', 'curl', '-fsS', '--noproxy', '*', '--cacert', certificate, url),
     30_000,
   );
-}
-
-export function stopRegistry(): void {
-  server?.kill();
 }
 
 /** Builds `image` unless it is cached, and serves it under its name. */

@@ -1,6 +1,7 @@
 // MongoDB. It gets documents in a collection with an index through Python's driver.
 
-import { contentOf, type Data, digestOf, overwrite, quoted, type RealApp, type Site } from '../app.ts';
+import { quoted } from '../../machines/machine.ts';
+import { contentOf, type Data, digestOf, overwrite, type RealApp, type Site } from '../app.ts';
 import { request, runClient } from '../clients.ts';
 import { mongo } from './images.ts';
 
