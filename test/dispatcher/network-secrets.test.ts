@@ -18,7 +18,7 @@ const route = (name: string, auth: string): Route => ({
 });
 
 function start() {
-  const agents = { box: 'first', seals: 0 };
+  const agents = { box: 'first', seals: 0, canSeal: true };
   const peer = new FakeControlPlane();
   const versions = new Map([
     ['users', 'v1'],
@@ -46,6 +46,7 @@ function start() {
       dispatcherLimits.agentTurnMs,
     ),
     deliver: (node, { secret: name }) => {
+      if (!agents.canSeal) return undefined;
       agents.seals += 1;
       return { version: versions.get(name) ?? '', data: name, key: `for ${node}` };
     },
@@ -83,6 +84,18 @@ test('each agent gets the secrets that routes need, sealed for it, and again whe
     { secrets: { users: sealed('n1', 'v2') } },
     { secrets: { users: sealed('n2', 'v2') } },
   ]);
+});
+
+test('a secret that cannot be sealed yet follows once it can, without another change', () => {
+  const { clock, agents, take } = start();
+  agents.canSeal = false;
+  clock.advance(dispatcherLimits.networkCollectMs);
+  expect(take()).toEqual(['n1', 'n2'].map(() => ({ type: 'network.secrets', secrets: {} })));
+  agents.canSeal = true;
+  clock.advance(1_000);
+  expect(take()).toMatchObject(['n1', 'n2'].map((node) => ({ secrets: { users: { key: `for ${node}` } } })));
+  clock.advance(dispatcherLimits.secretRetryMaxMs);
+  expect(take()).toEqual([]);
 });
 
 test('a secret is sealed once for each agent, and again for a new key of the agent', () => {

@@ -15,6 +15,9 @@ export const dispatcherLimits = {
    * milliseconds.
    */
   networkCollectMs: 50,
+  /** Bounds of the delay before a secret for a proxy that could not be sealed is tried again, in milliseconds. */
+  secretRetryMinMs: 500,
+  secretRetryMaxMs: 300_000,
   /** Minimum interval between commands about one node's proxy, in milliseconds. */
   proxyReportMs: 1_000,
   /** Timeout of the closing handshake of a session, in milliseconds. */

@@ -4,6 +4,7 @@
 // N1. Sealing costs CPU time, so each version of a secret is sealed once per session, a few secrets at a time (G6 of
 //     dispatcher.ts). Meanwhile, proxies keep using the secrets that they have.
 // N2. A session under backpressure waits for its turn.
+// N3. A secret that cannot be sealed is tried again, less and less often. After a restore, agents connect before the peer has its keys.
 
 import type { Clock } from '../../lib/clock.ts';
 import { limits } from '../../lib/limits.ts';
@@ -36,6 +37,7 @@ interface Delivery {
   /** The agent's public key at that time. */
   box: string | undefined;
   readonly secrets: Map<string, DeliveredSecret>;
+  isComplete: boolean;
 }
 
 export class NetworkSecrets {
@@ -49,6 +51,8 @@ export class NetworkSecrets {
   #sent = '';
   #cancel: (() => void) | undefined;
   #isSending = false;
+  #cancelRetry: (() => void) | undefined;
+  #retryMs: number = dispatcherLimits.secretRetryMinMs;
 
   constructor(options: NetworkSecretsOptions) {
     this.#options = options;
@@ -56,7 +60,7 @@ export class NetworkSecrets {
 
   begin(session: Recipient, node: string): void {
     if (this.#options.controlPlane.view.security.cluster === undefined) return; // An insecure cluster has no secrets.
-    this.#deliveries.set(session, { node, box: undefined, secrets: new Map() });
+    this.#deliveries.set(session, { node, box: undefined, secrets: new Map(), isComplete: false });
     this.#waiting.add(session);
     this.#pumpLater();
   }
@@ -75,6 +79,9 @@ export class NetworkSecrets {
   reset(): void {
     this.#cancel?.();
     this.#cancel = undefined;
+    this.#cancelRetry?.();
+    this.#cancelRetry = undefined;
+    this.#retryMs = dispatcherLimits.secretRetryMinMs;
     this.#sent = '';
     this.#wanted = undefined;
     this.#deliveries.clear();
@@ -86,6 +93,16 @@ export class NetworkSecrets {
     this.#cancel ??= this.#options.clock.after(delayMs, () => {
       this.#cancel = undefined;
       this.#pump();
+    });
+  }
+
+  /** N3. */
+  #retryLater(): void {
+    this.#cancelRetry ??= this.#options.clock.after(this.#retryMs, () => {
+      this.#cancelRetry = undefined;
+      this.#retryMs = Math.min(2 * this.#retryMs, dispatcherLimits.secretRetryMaxMs);
+      for (const [session, { isComplete }] of this.#deliveries) if (!isComplete) this.#waiting.add(session);
+      this.#pumpLater();
     });
   }
 
@@ -128,6 +145,8 @@ export class NetworkSecrets {
       if (this.#options.controlPlane.controlTerm() === undefined) return; // S1 of session.ts
       if (box !== this.#boxOf(node) || !session.isWritable || !this.#waiting.delete(session)) continue;
       session.send({ type: 'network.secrets', secrets: Object.fromEntries(secrets) });
+      delivery.isComplete = secrets.size === wanted.size;
+      if (!delivery.isComplete) this.#retryLater();
       yield;
     }
   }
