@@ -98,7 +98,7 @@ export const groups: readonly Group[] = [
       'recovery',
       filesIn(
         'e2e',
-        'damaged-log differing disaster disk-faults old-copy own-log quorum rehearse rotten-bits watchdog',
+        'damaged-log differing disaster disk-faults old-copy own-log quorum rehearse rotten-bits takeover watchdog',
       ),
     ),
     tests('peers', filesIn('e2e', 'failover idle joining members restored-machine snapshots')),
