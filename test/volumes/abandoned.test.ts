@@ -61,7 +61,7 @@ test.skipIf(!canMount('ext4')).for([
 ] as [string, string, VolumeOrders][])('an image is set aside on %s', async ([, owner, after]) => {
   const rig = await VolumeRig.start();
   const { leader } = rig;
-  onTestFinished(() => removeTree(`/run/orion-devices-${hash128(rig.dataDir)}`));
+  onTestFinished(async () => void (await removeTree(`/run/orion-devices-${hash128(rig.dataDir)}`)));
   const ordersOf = (orders: VolumeOrders) => {
     const { epoch, term, version } = leader;
     return { type: 'volumes.orders' as const, version: { epoch, term, version }, ...orders };
