@@ -70,8 +70,9 @@ export interface Standing {
  */
 export type Relation = 'past' | 'continues' | 'supersedes' | 'rival';
 
+const isIn = (lineage: Lineage, id: string): boolean => lineage.some((one) => one.id === id);
+
 export function relationOf(other: Takeover, { clusterId, epoch, own }: Standing): Relation {
-  const isIn = (lineage: Lineage, id: string): boolean => lineage.some((one) => one.id === id);
   if (other.clusterId !== clusterId) return 'past';
   if (own?.clusterId === clusterId) {
     if (isIn(lineageOf(own), other.id) || own.overrules.includes(other.id)) return 'past';
