@@ -343,6 +343,23 @@ describe('after a restore of the cluster', () => {
     expect([world.where(), world.status().warnings]).toEqual([where, warnings]);
   });
 
+  test.each([
+    [['n2', 'n3'], undefined],
+    [['n2'], [expect.stringMatching(/no other node can keep a copy|its holder n3 is down/)]],
+  ])('one machine that has given up %j has the warnings %j', async (givenUp, warnings) => {
+    const world = await CopyWorld.with();
+    world.lab.raiseLevel(5);
+    const restore = world.backUp();
+    for (const node of nodes) world.kill(node);
+    restore([]);
+    await world.pass(60);
+    for (const name of givenUp) world.run({ kind: 'node.delete', name });
+    world.connect('n1');
+    await world.pass(60);
+    expect(world.status().confirmedIn).toBe(world.lab.state.clusterId);
+    expect(world.status().warnings).toEqual(warnings);
+  });
+
   test('a volume that the state has as pending waits for a node that is down', async () => {
     const world = await CopyWorld.with({ services: { web: {} }, volumes: [{ name: 'data' }] });
     const restore = world.backUp();
