@@ -6,7 +6,7 @@ import { OrionError } from '../../lib/errors.ts';
 import { parseInvitation } from '../../platform/pki/invitation.ts';
 import { InstalledCommand } from './installed-command.ts';
 import { readMachine } from './machine.ts';
-import { printFaultTolerance, printInstallLine } from './next-steps.ts';
+import { printFaultTolerance, printInstallLine, printWitness } from './next-steps.ts';
 import { ownName, ownPlace } from './own-name.ts';
 import { casOf, joinMachine, removeUnfinished } from './set-up.ts';
 
@@ -53,7 +53,10 @@ export class ClusterJoinCommand extends InstalledCommand {
       say: (text) => this.say(text),
     });
     this.say(`this machine joined cluster ${machine.cluster} as ${name}`);
-    if (place !== undefined) await this.openAccess(site, machine);
+    if (place !== undefined) {
+      await this.openAccess(site, machine);
+      await printWitness(this.context, site, machine);
+    }
     if (invitation !== undefined) {
       this.print(`On the next machine, within 15 minutes:\n\n  orion cluster join ${invitation}\n\n`);
       await printInstallLine(this.context, site, machine, invitation);

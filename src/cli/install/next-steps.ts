@@ -46,6 +46,15 @@ export async function printInstallLine(
   }
 }
 
+/** A join token does not show whether it is for a witness, so this asks the peer. */
+export async function printWitness(context: Context, site: Site, machine: InstalledMachine): Promise<void> {
+  const view = await clientOfCaller(context, site, machine)
+    .then((client) => client.cluster())
+    .catch(() => undefined);
+  if (view?.peers.some(({ id, witness }) => id === machine.name && witness) === true)
+    context.stderr.write(`${machine.name} joined as a witness: it only votes, and gets no apps or copies\n`);
+}
+
 /** On the third machine, waits until the cluster survives the loss of one. */
 export async function printFaultTolerance(
   context: Context,

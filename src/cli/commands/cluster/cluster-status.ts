@@ -43,12 +43,16 @@ export class ClusterStatusCommand extends OutputCommand {
     const mayBeSmall = hasKinds && view.peers.length <= 2;
     const nodes = mayBeSmall ? await client.list('nodes', stale).catch(() => undefined) : undefined;
     const sheet = hasKinds ? await askSheetProblem(client) : undefined;
+    // The sheet has a line of its own.
+    const shownAlerts = (alerts?.items ?? []).filter(
+      ({ metadata }) => sheet === undefined || metadata.name !== 'recovery-sheet-outdated',
+    );
     await this.show(view, {
       table: (value, style) =>
         renderCluster(value, style) +
         renderSize(value, nodes?.items ?? []) +
         renderLost(nodes?.items ?? [], style) +
-        renderAlerts(value, alerts?.items ?? [], style) +
+        renderAlerts(value, shownAlerts, style) +
         renderBackups(backups?.items, style) +
         (sheet === undefined ? '' : `${sheet.message}: run \`${sheetCommand}\`\n`) +
         renderSecurity(security, style),
