@@ -286,6 +286,10 @@ export const commands: readonly CommandEntry[] = [
     words: ['target'],
   },
   {
+    path: 'status',
+    load: async () => (await import('./commands/inspect/status.ts')).StatusCommand,
+  },
+  {
     path: 'get',
     load: async () => (await import('./commands/inspect/get.ts')).GetCommand,
     words: ['kind', 'name'],

@@ -5,8 +5,9 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { stopAgent } from '../../agent/stopping.ts';
+import { orion as runCli } from '../cli/terminal.ts';
 import { currentBuild } from '../released/build.ts';
-import { accessTo, clientFor, invitationIn, Machine, orionOf } from '../released/installed.ts';
+import { accessTo, clientFor, eventually, invitationIn, Machine, orionOf } from '../released/installed.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
 import { until } from './until.ts';
 
@@ -50,8 +51,18 @@ test('the second of two machines takes over, also after an interruption, and the
     async () => (await client.get('volumes', 'diary')).status.copies?.length === 1,
   );
   await expect(takeover('--yes')).rejects.toThrow('has a leader');
+  const { token } = JSON.parse(await orion('token', 'create', '--role', 'readonly', '-o', 'json')) as {
+    token: string;
+  };
+  const untilStatus = (machine: Machine, exitCode: number, text: RegExp): Promise<unknown> =>
+    eventually(`the status on ${machine.id} is ${text.source}`, async () => {
+      const outcome = await runCli(['status', '--peers', machine.api], { HOME: root, ORION_TOKEN: token });
+      return outcome.exitCode === exitCode && text.test(outcome.stdout);
+    });
+  await untilStatus(second, 0, /all is well \(2 machines, 1 app\)/);
 
   await powerOff(first);
+  await untilStatus(second, 1, /1 problem[^]*no leader, because first does not respond/);
   await expect(takeover()).rejects.toMatchObject({
     stdout: expect.stringMatching(/volume\/diary continues from a copy that is .* old[^]*KEEPS WRITING/),
     stderr: expect.stringContaining('assumes that first is turned off'),
@@ -65,9 +76,11 @@ test('the second of two machines takes over, also after an interruption, and the
   await until('the app continues', () => startsOn(second) === 'start\nstart\n');
   expect(await takeover()).toContain('there is nothing to do');
   expect(await orion('cluster', 'status')).toContain('first was lost in a takeover');
+  await untilStatus(second, 1, /1 problem[^]*orion node remove first --force/);
 
   // The first returns with the command that has always started it, and rejoins without a stop.
   expect(await first.start(currentBuild, ['init'])).toContain('has given way, because second');
+  await untilStatus(first, 1, /1 problem[^]*first has given way to a takeover/);
   const rejoin = (token: string): Promise<string> =>
     orion('cluster', 'join', token, '--foreground', '--data-dir', first.directory);
   await expect(rejoin(joining[1] ?? '')).rejects.toThrow('has not rejoined');

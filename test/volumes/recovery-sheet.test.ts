@@ -84,6 +84,10 @@ test.skipIf(rclone === undefined || systemRestic === undefined)(
     expect(await orion('cluster', 'status')).not.toContain('recovery sheet');
     await client.putSecret('nas-s3', 'AWS_ACCESS_KEY_ID=expired\nAWS_SECRET_ACCESS_KEY=expired');
     expect(await orion('cluster', 'status')).toContain('is outdated');
+    await expect(orion('status')).rejects.toMatchObject({
+      code: 1,
+      stdout: expect.stringContaining('The recovery sheet is outdated'),
+    });
 
     writeFileSync(
       at('sheet.txt'),

@@ -2,6 +2,7 @@
 
 import { networkInterfaces } from 'node:os';
 import type { OrionClient } from '../../client/index.ts';
+import type { ListOptions } from '../../client/options.ts';
 import { isOrionError } from '../../lib/errors.ts';
 import type { Collection, Collections } from '../../model/kinds.ts';
 import { Endpoints } from '../../views/apps/endpoints.ts';
@@ -13,9 +14,10 @@ export const isLocalAddress = (address: string): boolean =>
 export async function listIfKnown<Name extends Collection>(
   client: OrionClient,
   collection: Name,
+  options: Pick<ListOptions, 'consistency'> = {},
 ): Promise<readonly Collections[Name][]> {
   try {
-    return (await client.listAll(collection)).items;
+    return (await client.listAll(collection, options)).items;
   } catch (error) {
     if (isOrionError(error, 'NOT_FOUND')) return [];
     throw error;

@@ -1,4 +1,4 @@
-// Finds the problems that `orion status` also shows, and channels that fail.
+// Finds the problems that `orion cluster status` also shows, and channels that fail.
 
 import { peerAlertNames } from '../../model/alerts/names.ts';
 import { blockagesOf } from '../../model/jobs/blocked.ts';

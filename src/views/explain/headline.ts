@@ -51,5 +51,5 @@ function appOf(ref: Ref, world: World): string | undefined {
   return object?.kind === 'Service' || object?.kind === 'Job' ? appNameOf(object) : undefined;
 }
 
-const affectedApps = (cause: Cause, world: World): readonly string[] =>
+export const affectedApps = (cause: Cause, world: World): readonly string[] =>
   [...new Set([cause, ...cause.effects].flatMap(({ ref }) => appOf(ref, world) ?? []))].sort();

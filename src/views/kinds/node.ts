@@ -138,7 +138,8 @@ const faultOf = (node: Node): string | undefined =>
     .find(Boolean) ??
   diskProblem(node) ??
   runningOriginals(node) ??
-  blockedPorts(node)?.message;
+  blockedPorts(node)?.message ??
+  node.status.proxy?.problems?.[0];
 
 function isDraining({ world }: ViewContext): boolean {
   return [...world.nodes.values()].some(({ spec }) => spec.drain !== undefined);

@@ -173,10 +173,12 @@ function suspectsOfService(service: Service, world: World): readonly Ref[] {
   ];
 }
 
-/** Its warnings are sentences, which name the node or the backup target that they are about. */
+/** Its warnings are sentences, which name the node or the backup target that they are about. Any lost node explains a lack of holders. */
 function suspectsOfVolume({ spec, status }: Volume, why: string, world: World): readonly Ref[] {
   const words = why.split(/[^\w-]+/);
-  const named = words.filter((word) => world.nodes.has(word));
+  const named = why.startsWith('no other node')
+    ? world.nodes.keys()
+    : words.filter((word) => world.nodes.has(word));
   const target = words.find((word) => word === spec.backup?.to);
   const owner = world.nodes.get(status.node ?? '');
   const lacksDisk = owner !== undefined && placeNamesOf(owner).some((place) => placeProblem(owner, place));

@@ -1,0 +1,63 @@
+// Renders the status of a cluster on one screen. `-o wide` leaves nothing out.
+
+import type { Status, StatusProblem } from '../../views/explain/status.ts';
+import { clean, cut, span, widthOf, wrapWords } from '../../views/model/cells.ts';
+import { plural } from '../../views/model/wording.ts';
+import { withLocalTimes } from '../../views/time.ts';
+import type { TableStyle } from './table.ts';
+
+/** A terminal of 24 rows also shows the command and the next prompt. */
+const screen = { rows: 22, cells: 80 };
+/** For the detail of a problem, and for its apps. */
+const paragraphRowsMax = 3;
+
+export function renderStatus(status: Status, style: TableStyle): string {
+  const { cluster, ok, machines, apps, problems, inProgress } = status;
+  const verdict = ok ? 'all is well' : plural(problems.length, 'problem');
+  const size = machines === 0 ? '' : ` (${plural(machines, 'machine')}, ${plural(apps, 'app')})`;
+  const lines = [
+    `${clean(cluster)}: ${style.paint(verdict, ok ? 'good' : 'bad')}${size}`,
+    ...(inProgress.length === 0 ? [] : paragraph(`In progress: ${inProgress.join(', ')}`, '', style)),
+  ];
+  for (const [at, problem] of problems.entries()) {
+    const block = ['', ...problemLines(problem, style)];
+    const rest = ['', `and ${problems.length - at} more: orion status -o wide`];
+    const rows = lines.length + block.length + (at === problems.length - 1 ? 0 : rest.length);
+    const fits = style.isWide || at === 0 || rows <= screen.rows;
+    lines.push(...(fits ? block : rest));
+    if (!fits) break;
+  }
+  return lines.map((line) => `${line}\n`).join('');
+}
+
+function problemLines(problem: StatusProblem, style: TableStyle): readonly string[] {
+  const { severity, summary, detail, apps, steps } = problem;
+  const { paint } = style;
+  const tone = severity === 'critical' ? 'bad' : 'warning';
+  const isNamed = apps.every((app) => summary.includes(app));
+  return [
+    ...paragraph(`${summary}.`, '', style).map((line) => paint(line, tone)),
+    ...(detail === '' ? [] : paragraph(withLocalTimes(detail), '  ', style)),
+    ...(isNamed ? [] : paragraph(`Apps: ${apps.join(', ')}`, '  ', style)),
+    // A command is never broken, so that it can be pasted with its note.
+    ...steps.flatMap(({ command, note }) => {
+      const line = `  ${clean(command)}`;
+      if (note === undefined) return line;
+      return widthOf(`${line}  # ${note}`) <= cellsOf(style)
+        ? `${line}  ${paint(`# ${clean(note)}`, 'faint')}`
+        : paragraph(note, '  # ', style)
+            .map((one) => paint(one, 'faint'))
+            .concat(line);
+    }),
+  ];
+}
+
+const cellsOf = ({ cells = screen.cells }: TableStyle): number => cells;
+
+function paragraph(text: string, margin: string, style: TableStyle): readonly string[] {
+  if (style.isWide) return [margin + clean(text)];
+  const cells = cellsOf(style) - margin.length;
+  const rows = wrapWords([span(clean(text))], cells, 0).map((line) => line.map((one) => one.text).join(''));
+  const last = cut(rows.slice(paragraphRowsMax - 1).join(''), cells, '…');
+  return [...rows.slice(0, paragraphRowsMax - 1), last].filter(Boolean).map((row) => margin + row.trimEnd());
+}

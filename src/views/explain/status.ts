@@ -1,0 +1,207 @@
+// Answers "is all well?": the causes of the dashboard's overview, what the peers report, and the recovery sheet, each with its commands.
+
+import { groupBy } from '../../lib/group-by.ts';
+import { appNamesOf } from '../../model/apps.ts';
+import type { Service } from '../../model/objects.ts';
+import { activeBindings } from '../../model/services/binding.ts';
+import { isTakenOver } from '../../model/taken-over.ts';
+import { sheetCommand, type SheetProblem } from '../../model/volumes/recovery-sheet.ts';
+import type { ClusterView } from '../../protocol/api/api.ts';
+import { listed } from '../apps/survival.ts';
+import { absenceOf } from '../kinds/peer.ts';
+import { type Cause, causesOf } from '../model/causes.ts';
+import { refOf, refText } from '../model/refs.ts';
+import type { World } from '../model/world.ts';
+import { alertNameOf } from './alert-text.ts';
+import { isExpected } from './expected.ts';
+import { affectedApps, headlineOf } from './headline.ts';
+
+interface Step {
+  readonly command: string;
+  /** Where, when or why to run it. */
+  readonly note?: string;
+}
+
+export interface StatusProblem {
+  /** `KIND/NAME`, or `cluster`. */
+  readonly object: string;
+  readonly severity: 'critical' | 'warning';
+  readonly summary: string;
+  /** May be empty. */
+  readonly detail: string;
+  readonly apps: readonly string[];
+  readonly steps: readonly Step[];
+}
+
+export interface Status {
+  readonly cluster: string;
+  /** Nothing needs a user. */
+  readonly ok: boolean;
+  /** Null without a quorum. Everything else is then the last that one peer knows. */
+  readonly leader: string | null;
+  readonly machines: number;
+  readonly apps: number;
+  /** The most important first. */
+  readonly problems: readonly StatusProblem[];
+  /** The apps that are starting, updating or being copied. */
+  readonly inProgress: readonly string[];
+}
+
+export interface StatusFacts {
+  readonly cluster: ClusterView;
+  readonly world: World;
+  readonly sheet: SheetProblem | undefined;
+  readonly wallMs: number;
+}
+
+type Alarm = ClusterView['alarms'][number];
+
+/** Only a leader knows how many voters respond. */
+export const hasQuorum = ({ quorum }: ClusterView): boolean => (quorum.have ?? 0) >= quorum.need;
+
+export const gaveWay = ({ alarms, self }: ClusterView): Alarm | undefined =>
+  alarms.find(({ kind, peer }) => kind === 'gave-way' && peer === self);
+
+export function statusOf({ cluster, world, sheet, wallMs }: StatusFacts): Status {
+  const causes = causesOf(world, wallMs);
+  const isCalm = (cause: Cause): boolean => [cause, ...cause.effects].every((one) => isExpected(one, world));
+  const alarms = cluster.alarms.filter(({ kind }) => kind !== 'job-blocked'); // The job has that problem.
+  const reported = new Set(alarms.map((one) => `alert/${alertNameOf(one)}`));
+  const found = [
+    ...alarms.map(ofAlarm),
+    ...causes
+      .filter((one) => !isCalm(one) && !reported.has(refText(one.ref)))
+      .map((one) => ofCause(one, world)),
+    ...(sheet === undefined ? [] : [ofSheet(sheet)]),
+  ].sort((a, b) => Number(b.severity === 'critical') - Number(a.severity === 'critical'));
+  const problems = hasQuorum(cluster) || gaveWay(cluster) ? found : withLostQuorum(found, cluster, world);
+  return {
+    cluster: cluster.name,
+    ok: problems.length === 0,
+    leader: hasQuorum(cluster) ? cluster.leader : null,
+    machines: world.nodes.size,
+    apps: appNamesOf([...world.services.values(), ...world.objects.Job.values()]).length,
+    problems,
+    inProgress: [...new Set(causes.filter(isCalm).flatMap((one) => affectedApps(one, world)))].sort(),
+  };
+}
+
+const sentence = (text: string): string => text.replace(/^./, (first) => first.toUpperCase());
+
+const revive = (machines: string): Step => ({
+  command: 'orion doctor',
+  note: `on ${machines}, after checking power and network`,
+});
+
+/** Those of its replicas and its data. */
+const nodesOf = (service: Service, world: World): readonly (string | undefined)[] => [
+  ...world
+    .assignmentsOfService(service.metadata.name)
+    .flatMap(({ spec }) => (spec.desired === 'running' ? spec.node : [])),
+  ...[...activeBindings(service), ...(service.status.volumes ?? [])].map(({ node }) => node),
+];
+
+/** The voters that are missing, and their services, are part of this cause. */
+function withLostQuorum(
+  found: readonly StatusProblem[],
+  cluster: ClusterView,
+  world: World,
+): readonly StatusProblem[] {
+  const absent = cluster.peers.filter((one) => one.voter && absenceOf(one) !== undefined).map(({ id }) => id);
+  const stranded = [...world.services.values()].filter((one) =>
+    nodesOf(one, world).some((node) => absent.includes(node ?? '')),
+  );
+  const own = new Set([
+    ...absent.flatMap((id) => [`peer/${id}`, `node/${id}`]),
+    ...stranded.map((one) => refText(refOf(one))),
+  ]);
+  const parts = groupBy(found, ({ object }) => own.has(object));
+  const apps = [...(parts.get(true) ?? []).flatMap((one) => one.apps), ...appNamesOf(stranded)];
+  const names = listed(absent, 'and');
+  const because = `, because ${names} ${absent.length === 1 ? 'does' : 'do'} not respond`;
+  const takeover = {
+    command: 'orion cluster takeover',
+    note: `as root on ${cluster.self}, if ${names} will stay off`,
+  };
+  const problem: StatusProblem = {
+    object: 'cluster',
+    severity: 'critical',
+    summary: `The cluster has no leader${absent.length === 0 ? '' : because}`,
+    detail: `Nothing can change or fail over. This is the last that ${cluster.self} knows.`,
+    apps: [...new Set(apps)].sort(),
+    steps: absent.length === 0 ? [{ command: 'orion cluster status' }] : [revive(names), takeover],
+  };
+  return [problem, ...(parts.get(false) ?? [])];
+}
+
+function ofAlarm(alarm: Alarm): StatusProblem {
+  const { peer, kind, message } = alarm;
+  const rejoin = [
+    { command: 'orion cluster invite', note: 'on the machine that took over' },
+    { command: 'orion cluster join TOKEN', note: `on ${peer}` },
+  ];
+  const isReplaced = kind === 'gave-way';
+  return {
+    object: `alert/${alertNameOf(alarm)}`,
+    severity: kind === 'archives' || kind === 'certificate' ? 'warning' : 'critical',
+    summary: `The machine ${peer} ${isReplaced ? 'has given way to a takeover' : `reports ${alertNameOf(alarm)}`}`,
+    detail: sentence(message),
+    apps: [],
+    steps: isReplaced ? rejoin : [{ command: 'orion doctor', note: `on ${peer}` }],
+  };
+}
+
+const ofSheet = ({ kind, message }: SheetProblem): StatusProblem => ({
+  object: 'alert/recovery-sheet-outdated',
+  severity: 'warning',
+  summary: `The recovery sheet is ${kind}`,
+  detail: sentence(message),
+  apps: [],
+  steps: [{ command: sheetCommand }],
+});
+
+function ofCause(cause: Cause, world: World): StatusProblem {
+  const { ref, tone, why } = cause;
+  const summary = headlineOf(cause, world);
+  const isLost =
+    ref.kind === 'Peer' || (ref.kind === 'Node' && world.nodes.get(ref.name)?.status.state !== 'ready');
+  const detail = ref.kind === 'Alert' ? why.slice(summary.length + 2) : why; // The summary is its first sentence.
+  const explain = { Service: `orion why ${ref.name}`, Job: `orion why job/${ref.name}` } as Partial<
+    Record<string, string>
+  >;
+  return {
+    object: refText(ref),
+    severity: tone === 'bad' ? 'critical' : 'warning',
+    summary,
+    detail: isLost ? '' : sentence(detail),
+    apps: affectedApps(cause, world),
+    steps: [
+      ...(isLost
+        ? stepsForMachine(ref.name, world)
+        : [{ command: explain[ref.kind] ?? `orion describe ${refText(ref)}` }]),
+      ...failoverStep(cause, world),
+    ],
+  };
+}
+
+function stepsForMachine(name: string, world: World): readonly Step[] {
+  const node = world.nodes.get(name);
+  if (node === undefined || !isTakenOver(node)) return [revive(name)];
+  return [
+    { command: 'orion cluster invite', note: `prints the line that brings ${name} back` },
+    { command: `orion node remove ${name} --force`, note: 'gives it up' },
+  ];
+}
+
+/** For the apps whose volumes could continue on another node. */
+function failoverStep(cause: Cause, world: World): readonly Step[] {
+  const subjects = [cause, ...cause.effects].flatMap(({ ref }) => {
+    const volume = ref.kind === 'Volume' ? world.objects.Volume.get(ref.name) : undefined;
+    if (!volume?.status.failover?.targets.length) return [];
+    return volume.metadata.owner === undefined ? ref.name : `app/${volume.metadata.owner}`;
+  });
+  const [first, ...others] = new Set(subjects.sort());
+  if (first === undefined) return [];
+  const more = others.length === 0 ? '' : `; likewise for ${others.length} more`;
+  return [{ command: `orion volume failover ${first}`, note: `continues from a copy${more}` }];
+}

@@ -1,0 +1,140 @@
+// `orion status`. test/e2e/takeover.test.ts runs it on real machines.
+
+import { expect, test } from 'vitest';
+import { collectionOf, objectKinds } from '../../src/model/kinds.ts';
+import type { OrionObject, Service } from '../../src/model/objects.ts';
+import { ago, metadata, node, replica, service } from '../tui/demo.ts';
+import { FakeApi } from './fake-api.ts';
+import { orion, type Outcome } from './terminal.ts';
+
+const peer = (id: string, role = 'follower'): object => ({ id, role, voter: true, lastContactMs: null });
+
+async function status(items: readonly OrionObject[], view: object = {}, ...args: string[]): Promise<Outcome> {
+  const quorum = { need: 1, have: 1, voters: 1 };
+  const body = {
+    name: 'home',
+    self: 'pi-1',
+    leader: 'pi-1',
+    peers: [peer('pi-1')],
+    alarms: [],
+    quorum,
+    ...view,
+  };
+  const query = body.leader === null ? '?consistency=stale' : '';
+  const lists = objectKinds.map((kind) => [
+    `GET /api/${collectionOf(kind)}${query}`,
+    { body: { items: items.filter((one) => one.kind === kind), resourceVersion: '7' } },
+  ]);
+  const api = await FakeApi.start({ 'GET /api/cluster': { body }, ...Object.fromEntries(lists) });
+  return orion(['status', '--peers', api.url, ...args]);
+}
+
+function app(
+  name: string,
+  failing: Record<string, string> = {},
+  more: Partial<Service['spec']> = {},
+): Service {
+  const conditions = Object.entries(failing).map(([type, reason]) => ({
+    type,
+    reason,
+    status: type === 'Progressing' ? ('True' as const) : ('False' as const),
+    message: reason,
+    lastTransitionTime: ago(1),
+  }));
+  const ready = conditions.length === 0 ? 1 : 0;
+  const row = service(name, { replicas: 1, ready, running: ready, revision: 1, conditions, more });
+  return { ...row, metadata: metadata(name, { owner: name }) };
+}
+
+const volume = (name: string, more: object): OrionObject => ({
+  kind: 'Volume',
+  metadata: metadata(name, { owner: name }),
+  spec: {},
+  status: { phase: 'ready', epoch: 1, usedBy: [name], node: 'pi-1', ...more },
+});
+
+const names = Array.from({ length: 40 }, (_, at) => `application-${at + 10}`);
+const crashing = (name: string): OrionObject[] => [
+  app(name, { Available: 'NoReplicas' }),
+  replica(name, 0, { node: 'pi-1', state: 'failed', message: 'exited with code 1' }),
+];
+
+function expectOneScreen({ stdout }: Outcome): void {
+  expect(stdout.trimEnd().split('\n').length).toBeLessThanOrEqual(22);
+  expect(stdout.split('\n').filter((line) => line.length > 80)).toEqual([]);
+}
+
+test('a start, an update, a first copy and a stopped app need no user', async () => {
+  const route = { kind: 'Route', metadata: metadata('old'), spec: { service: 'old' }, status: {} };
+  const outcome = await status([
+    node('pi-1'),
+    app('db', { Available: 'NoReplicas', Progressing: 'RollingOut' }),
+    app('web', { Progressing: 'DependencyMissing' }, { dependsOn: ['db'] }),
+    app('wiki', { Progressing: 'RollingOut' }),
+    app('photos'),
+    volume('photos', { warnings: ['pi-2 has no whole copy yet'] }),
+    app('old', {}, { stopped: true }),
+    route as OrionObject,
+  ]);
+  expect(outcome).toEqual({
+    exitCode: 0,
+    stdout: 'home: all is well (1 machine, 5 apps)\nIn progress: db, photos, web, wiki\n',
+    stderr: '',
+  });
+});
+
+test('the wait for a stopped dependency needs a user', async () => {
+  const web = app('web', { Progressing: 'DependencyMissing' }, { dependsOn: ['db'] });
+  const outcome = await status([node('pi-1'), app('db', {}, { stopped: true }), web], {}, '-o', 'name');
+  expect(outcome).toMatchObject({ exitCode: 1, stdout: 'service/web\n' });
+});
+
+test('a dead machine with 40 apps is one cause, before the others', async () => {
+  const stranded = { node: 'pi-2', outage: 'its node is down', failover: { targets: [{ node: 'pi-1' }] } };
+  const items = [
+    node('pi-1'),
+    node('pi-2', { state: 'down' }),
+    ...crashing('api'),
+    volume('api', { warnings: ['no other node can keep a copy: add a node'] }),
+    ...names.flatMap((name) => [
+      app(name, { Placed: 'NoNode' }, { volumes: [{ volume: name }] }),
+      volume(name, stranded),
+    ]),
+  ];
+  const outcome = await status(items);
+  expectOneScreen(outcome);
+  expect(outcome.exitCode).toBe(1);
+  expect(outcome.stdout).toMatch(
+    /^home: 2 problems.*\n\nThe machine pi-2 is down, which affects 41 apps\.\n[^]*orion volume failover app\/application-10[^]*orion why api\n$/,
+  );
+  expect(JSON.parse((await status(items, {}, '-o', 'json')).stdout)).toMatchObject({
+    ok: false,
+    problems: [{ object: 'node/pi-2', apps: ['api', ...names] }, { object: 'service/api' }],
+  });
+});
+
+test('40 causes fit one screen, and -o wide has them all', async () => {
+  const items = [node('pi-1'), ...names.flatMap(crashing)];
+  const outcome = await status(items);
+  expectOneScreen(outcome);
+  expect(outcome.stdout).toMatch(/\nand 36 more: orion status -o wide\n$/);
+  expect((await status(items, {}, '-o', 'wide')).stdout.match(/orion why/g)).toHaveLength(40);
+});
+
+test('a lost quorum is one cause with the peers that are missing', async () => {
+  const peers = [peer('pi-1'), peer('pi-2', 'unknown'), peer('pi-3', 'unknown')];
+  const view = { leader: null, peers, quorum: { need: 2, have: null, voters: 3 } };
+  const items = [node('pi-1'), node('pi-2'), node('pi-3'), app('web'), replica('web', 0, { node: 'pi-2' })];
+  const outcome = await status(items, view);
+  expectOneScreen(outcome);
+  expect(outcome.exitCode).toBe(1);
+  expect(outcome.stdout).toMatch(
+    /1 problem[^]*pi-2 and pi-3 do not respond[^]*Apps: web[^]*orion cluster takeover/,
+  );
+});
+
+test('the report of a peer comes before a warning', async () => {
+  const alarms = [{ peer: 'pi-1', kind: 'disk-full', message: 'its disk is full', sinceMs: 0 }];
+  const items = [node('pi-1'), volume('web', { warnings: ['the last backup failed'] })];
+  expect((await status(items, { alarms }, '-o', 'name')).stdout).toBe('alert/peer-disk-full\nvolume/web\n');
+});
