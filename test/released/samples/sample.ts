@@ -41,12 +41,18 @@ export async function apply(site: Site, build: Build, name: string, spec: object
   await site.orion(build, 'apply', '-f', `${name}/orion.json`, '--no-wait');
 }
 
+/** A start tries a failed service again, and all containers fail in a cluster without an engine. So only there, repeats do not count. */
+async function specsOfRevisions({ client, engine }: Site, service: string): Promise<readonly unknown[]> {
+  const { items } = await client.revisions(service);
+  return items.filter(({ repeats }) => engine !== undefined || repeats === undefined).map(({ spec }) => spec);
+}
+
 /** Starts APP/compose.yaml again, with this build. */
 export async function assertStartChangesNothing(site: Site, app: string): Promise<void> {
   const read = async (): Promise<unknown> => {
     const { services, volumes } = (await site.client.app(app)).status;
     return Promise.all([
-      ...services.map(async (name) => (await site.client.revisions(name)).items.map(({ spec }) => spec)),
+      ...services.map((name) => specsOfRevisions(site, name)),
       ...volumes.map(async (name) => (await site.client.get('volumes', name)).spec),
     ]);
   };
