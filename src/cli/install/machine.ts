@@ -129,7 +129,7 @@ export function beginMachine(directory: string): void {
     throw new OrionError('CONFLICT', message);
   }
   makeDataDirectory(directory, () => {
-    writeFileSync(beginningFile(directory), 'a command that sets this box up runs, or was killed\n');
+    writeFileSync(beginningFile(directory), 'a command that sets this machine up runs, or was killed\n');
     for (const own of [peerDirectory(directory), agentDirectory(directory)]) makeDirectories(own, 0o700);
   });
 }
