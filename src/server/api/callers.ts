@@ -27,7 +27,7 @@ import {
 } from './dashboard/credentials.ts';
 import { apiLimits, servingLimits } from './limits.ts';
 import type { Guard } from './spec/route.ts';
-import { TokenConnections, type TokenSubject } from './token-connections.ts';
+import { isLimited, TokenConnections, type TokenSubject } from './token-connections.ts';
 
 export type Caller =
   | {
@@ -140,11 +140,11 @@ export class Callers {
       return this.#refuse(request, error);
     }
     admitAs(request, caller, access);
-    if (grantsAccess && caller.kind === 'person' && caller.token?.parent !== undefined)
+    if (grantsAccess && caller.kind === 'person' && caller.token !== undefined && isLimited(caller.token))
       // L6
       throw new OrionError(
         'FORBIDDEN',
-        'Another session logged this one in, so it cannot give access that outlives it. Do this there, or in the CLI.',
+        'A session from a QR code or from single sign-on cannot give access that outlives it. Log in with a token, or use the CLI.',
       );
   }
 

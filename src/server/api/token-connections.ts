@@ -17,6 +17,9 @@ export interface TokenSubject {
   readonly parent?: Session;
 }
 
+/** Whether it must not create a token, an invitation or a device, which would outlive it. */
+export const isLimited = ({ parent }: TokenSubject): boolean => parent !== undefined;
+
 interface Socket {
   once(event: 'close', listener: () => void): unknown;
   destroy(): unknown;
