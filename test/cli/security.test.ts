@@ -88,3 +88,26 @@ test.each([
   expect(body).not.toContain('hunter2');
   expect(openSecret('db', JSON.parse(body).sealed, keys).toString()).toBe('hunter2');
 });
+
+test.each([
+  ['git.lan', 0, 'the CA\n'],
+  ['git.example.org', 1, ''],
+])(
+  'cert authority waits for the CA only if the new route %s is about to get one',
+  async (host, exitCode, stdout) => {
+    const list = (...items: object[]) => ({ body: { items, resourceVersion: '9' } });
+    const issued = { spec: { hosts: [host], issuer: 'local' }, status: { notAfter: day('2036-01-01') } };
+    let looks = 0;
+    const api = await apiWith({
+      'GET /api/routes': list({ spec: { host, tls: 'auto' } }),
+      get 'GET /api/certificates'() {
+        looks += 1;
+        return looks > 1 ? list(issued) : list();
+      },
+      get 'GET /api/security'() {
+        return { body: { ...locked, localAuthorities: looks > 1 ? ['the CA'] : [] } };
+      },
+    });
+    expect(await orion(['cert', 'authority', '--peers', api.url])).toMatchObject({ exitCode, stdout });
+  },
+);

@@ -113,11 +113,7 @@ const steps: Record<StepTitle, (type: () => Promise<string>) => Promise<void>> =
   'Open it with HTTPS': async () => {
     const key = /^ {4}x-orion: .*/m.exec(guideText)?.[0] ?? assert.fail('the page gives no host name');
     await first.type(`sed -i 's/^  server:$/&\\n${key}/' gitea/compose.yaml`);
-    // A start that only adds a route returns before the leader has made its certificate, and with it the CA.
-    const output = await follow('Open it with HTTPS', async (line) => {
-      if (line.endsWith('> orion.pem'))
-        await until('there is a local CA', () => first.type('orion cert authority'));
-    });
+    const output = await follow('Open it with HTTPS');
     const link = new URL(/^https:\S+:6060\S+/m.exec(output)?.[0] ?? assert.fail(output));
     assert.equal(link.hostname, sharedAddresses.home);
     const dashboard = await computer.type(`curl -fsSL --compressed --cacert cluster.pem '${link.href}'`);

@@ -32,13 +32,12 @@ function typedFor(line: string, lastOutput: string): string {
   return Object.entries(replacements).reduce((text, [from, to]) => text.replaceAll(from, to), line);
 }
 
-/** Types the step's commands, and returns their output. Throws if one fails. `before` may wait for what a person is too slow to miss. */
-export async function follow(title: StepTitle, before?: (line: string) => Promise<void>): Promise<string> {
+/** Types the step's commands, and returns their output. Throws if one fails. */
+export async function follow(title: StepTitle): Promise<string> {
   const outputs: string[] = [];
   for (const { place, line } of guideCommands.filter(({ step }) => step === title)) {
     const machine = places[place] ?? assert.fail(place);
     const typed = typedFor(line, outputs.at(-1) ?? '');
-    await before?.(line);
     write(`${place}$ ${typed}`);
     const output = await machine.converse(typed, answers);
     write([...new Set(output.split('\n'))].join('\n')); // A terminal redraws progress many times.

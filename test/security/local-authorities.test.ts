@@ -3,13 +3,8 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import {
-  caFor,
-  isLocalHost,
-  issueLocal,
-  type LocalCa,
-  newLocalCa,
-} from '../../src/features/certificates/local-cas.ts';
+import { caFor, issueLocal, type LocalCa, newLocalCa } from '../../src/features/certificates/local-cas.ts';
+import { isLocalHost } from '../../src/model/network/private-hosts.ts';
 import { issueHere } from '../../src/platform/pki/certificate.ts';
 
 const options = { cluster: 'home', nowMs: Date.now(), issue: issueHere };

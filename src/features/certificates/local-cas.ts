@@ -25,9 +25,6 @@ export interface LocalCa extends Authority {
   readonly permitted: Permitted;
 }
 
-export const isLocalHost = (host: string): boolean =>
-  isIP(host) !== 0 || !host.includes('.') || permits({ names: localNames, addresses: [] }, host);
-
 /** Oldest first. */
 export function readLocalCas(texts: Pick<KeptTexts, 'open'>): readonly LocalCa[] {
   const text = texts.open(localCasSecret);

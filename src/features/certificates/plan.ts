@@ -4,10 +4,10 @@
 // P2. A certificate is renewed when its CA suggests (renewal-checks.ts), or else after a third of its lifetime.
 // P3. An unused certificate is not renewed. It is kept for a while: the name may return, and CAs limit the certificates per name.
 
+import { isLocalHost } from '../../model/network/private-hosts.ts';
 import { nameOfRoute } from '../../model/network/route-names.ts';
 import type { Certificate, Route } from '../../model/objects.ts';
 import { certificateLimits } from './limits.ts';
-import { isLocalHost } from './local-cas.ts';
 
 export type Step =
   | { readonly kind: 'want'; readonly name: string; readonly host: string; readonly issuer: 'acme' | 'local' }

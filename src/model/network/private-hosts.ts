@@ -18,6 +18,10 @@ export const localAddresses = [
   'fe80::/10',
 ];
 
+/** Whether a local CA signs for `host`, and not a public one: an address, a name without a dot, or a local name. */
+export const isLocalHost = (host: string): boolean =>
+  /^[\d.]+$|:|^[^.]*$/.test(host) || localNames.some((name) => host.endsWith(`.${name}`));
+
 /** The local CA cannot take the further ones, since browsers already trust it for a fixed list. */
 const privateDomains = [...localNames, 'home', 'corp', 'intranet', 'private', 'localdomain', 'fritz.box'];
 

@@ -2,7 +2,10 @@
 
 import { Option } from 'clipanion';
 import { readFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { OrionClient } from '../../../client/index.ts';
 import { messageOf, OrionError } from '../../../lib/errors.ts';
+import { isLocalHost } from '../../../model/network/private-hosts.ts';
 import { unreadable } from '../../../project/input-text.ts';
 import type { SecurityResponse } from '../../../protocol/api/machines.ts';
 import { confirm } from '../../confirm.ts';
@@ -10,6 +13,10 @@ import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
 
 const category = 'Settings';
+
+/** How long the leader may take to make a local CA. */
+const caWaitMs = 30_000;
+const pollMs = 250;
 
 export class CertSetCommand extends OutputCommand {
   static override paths = [['cert', 'set']];
@@ -61,7 +68,13 @@ export class CertCaCommand extends OutputCommand {
 
   protected override async run(): Promise<void> {
     if (this.replace) return this.#replace();
-    const security = await this.client().security();
+    const client = this.client();
+    const deadlineMs = performance.now() + caWaitMs;
+    let security = await client.security();
+    if (!this.isCluster && security.mode !== 'open') {
+      while (performance.now() < deadlineMs && (await awaitsLocalCertificate(client))) await sleep(pollMs);
+      security = await client.security();
+    }
     await this.show(this.isCluster ? clusterCas(security) : localCas(security), {
       table: (all) => all.map((pem) => `${pem.trimEnd()}\n`).join(''),
       names: (all) => all,
@@ -83,6 +96,25 @@ export class CertCaCommand extends OutputCommand {
       'The old CAs are deleted: remove them from your browsers. Once `orion get certificates` shows the new certificates, `orion cert authority` prints the new CAs.',
     );
   }
+}
+
+/** A start returns before the leader has made the first certificate of a new route, and with it any CA that its host needs. */
+async function awaitsLocalCertificate(client: OrionClient): Promise<boolean> {
+  const [routes, certificates] = await Promise.all([
+    client.listAll('routes'),
+    client.listAll('certificates'),
+  ]);
+  const settled = new Set(
+    certificates.items
+      .filter(
+        ({ spec, status }) => spec.issuer !== 'file' && (status.notAfter ?? status.retryAt) !== undefined,
+      )
+      .flatMap(({ spec }) => spec.hosts),
+  );
+  return routes.items.some(
+    ({ spec: { tls, host } }) =>
+      tls === 'auto' && host !== undefined && isLocalHost(host) && !settled.has(host),
+  );
 }
 
 /** There are two during a rotation. */
