@@ -94,12 +94,15 @@ test('one machine has no warning and a single, calm obstacle', async () => {
   expect([status.survives, survivalTone(status)]).toEqual(['no', 'plain']);
 });
 
-test('a machine that has lost the others is not one healthy machine', async () => {
+test('a machine is alone and healthy only once the others are removed', async () => {
   const world = await worldOf(three);
+  for (const node of ['n2', 'n3']) world.kill(node);
+  await world.pass(30);
+  expect(world.status().warnings).toBeDefined();
   await remove(world, 'n2', 'n3');
   await resize(world, one);
-  expect(world.status().warnings).toEqual([expect.stringContaining('no other node can keep a copy')]);
-  expect(survivalTone(appIn(world, one).status)).toBe('bad');
+  expect(world.status().warnings).toBeUndefined();
+  expect(survivalTone(appIn(world, one).status)).not.toBe('bad');
 });
 
 test.each([

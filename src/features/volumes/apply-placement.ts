@@ -9,12 +9,10 @@
 
 import { asService } from '../../model/jobs/jobs.ts';
 import type { Assignment, Job, Service, Volume } from '../../model/objects.ts';
-import { workersOf } from '../../model/scheduling/witness.ts';
 import { bindingOf } from '../../model/services/binding.ts';
 import { isFaultOfNode, isLive } from '../../model/services/replica.ts';
 import type { VolumeClaim } from '../../model/services/volume-schema.ts';
 import { mountsVolume, volumeNamesOf } from '../../model/services/volumes.ts';
-import { isUnconfirmed } from '../../model/volumes/inheritance.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { same } from '../../server/state/same.ts';
 import { withField } from '../../server/state/with-field.ts';
@@ -63,12 +61,11 @@ export function placeVolumes(overlay: Overlay): void {
       for (const name of group.names) sites.set(name, site);
     }
     const usedBy = (users.get(metadata.name) ?? []).map((one) => one.metadata.name);
-    const placed = {
+    const next = {
       ...(status.phase === 'ready' ? status : moved(status, sites.get(metadata.name)?.node)),
       usedBy,
       ...(hasLostHolders(overlay, volume) && { hadHolder: true as const }),
     };
-    const next = isRestoredAlone(overlay, volume) ? withoutHolders(placed) : placed;
     if (!same(status, next)) overlay.put('volume', { ...volume, status: next });
   }
   for (const owner of owners) {
@@ -79,27 +76,9 @@ export function placeVolumes(overlay: Overlay): void {
 }
 
 const hasLostHolders = (overlay: Overlay, { metadata, status }: Volume): boolean =>
-  overlay.level >= 4 &&
+  overlay.level === 4 &&
   status.holders === undefined &&
   overlay.before('volume', metadata.name)?.status.holders !== undefined;
-
-/** It gets its first data in a restored cluster of one machine. That is a new and healthy cluster, which has lost no holder. */
-function isRestoredAlone(overlay: Overlay, volume: Volume): boolean {
-  const before = overlay.before('volume', volume.metadata.name);
-  return (
-    overlay.level >= 5 &&
-    before !== undefined &&
-    isUnconfirmed(before, overlay.clusterId) &&
-    !isUnconfirmed(volume, overlay.clusterId) &&
-    workersOf(overlay.nodes()).length === 1
-  );
-}
-
-const withoutHolders = ({
-  holders: _holders,
-  hadHolder: _hadHolder,
-  ...status
-}: Volume['status']): Volume['status'] => status;
 
 /** P4. Most reports of a replica change none of the inputs. */
 function concernsVolumes(overlay: Overlay): boolean {
