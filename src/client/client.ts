@@ -9,7 +9,7 @@ import type { CertificateBody } from '../features/certificates/schema.ts';
 import type { Queue } from '../features/queues/schema.ts';
 import type { CheckBody, Checked } from '../features/updates/schema.ts';
 import type { Upgrade, UpgradeBody } from '../features/upgrades/schema.ts';
-import type { TargetTest } from '../features/volume-backups/schema.ts';
+import type { TargetTest, TestTargetBody } from '../features/volume-backups/schema.ts';
 import { isOrionError, OrionError } from '../lib/errors.ts';
 import { fetchHttp, type Http } from '../lib/http.ts';
 import type { RolloutAction } from '../model/command.ts';
@@ -562,7 +562,7 @@ export class OrionClient {
   }
 
   /** Tests whether nodes can write to a backup target. It has passed if there are no `problems`. */
-  async testTarget(name: string, body?: { isNew: boolean }): Promise<TargetTest> {
+  async testTarget(name: string, body?: TestTargetBody): Promise<TargetTest> {
     const path = `${objectPath('backuptargets', name)}/test`;
     return this.#connection.json({ method: 'POST', path, ...(body && jsonBody(body, {})) });
   }

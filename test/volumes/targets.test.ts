@@ -149,6 +149,43 @@ journey(
       const { entries } = await rig.client.volume('diary').history();
       expect(entries.filter(({ kind }) => kind === 'backup')).toHaveLength(1);
     });
+
+    step(
+      'the same command finishes an earlier one, and names each volume that it begins to back up',
+      async () => {
+        for (const name of ['films', 'music', 'scans']) await rig.apply(name, [], { volumes: [{ name }] });
+        const { exitCode, stderr } = await rig.cli('target', 'add', 'usb', usb(), '--default');
+        expect([exitCode, stderr]).toEqual([
+          0,
+          expect.stringMatching(/diary, films, music, scans.*\n.*`backup: off`/),
+        ]);
+        await rig.cli('target', 'default', '--none');
+      },
+    );
+
+    step('it finds the password among those that earlier targets of its name have left', async () => {
+      const [location, key] = [`${usb()}-2`, join(rig.cluster.directory, 'key-2')];
+      fs.writeFileSync(key, 'the-second-password\n');
+      for (const flags of [['--password-file', key], []]) {
+        await rig.client.delete('backuptargets', 'usb');
+        expect(await rig.cli('target', 'add', 'usb', location, ...flags)).toMatchObject({ exitCode: 0 });
+      }
+      expect((await rig.client.get('backuptargets', 'usb')).spec.password).toBe('usb-backup-password-2');
+    });
+
+    step('--node gives a password only to a location that was never used', async () => {
+      const node = (await rig.volume('notes')).status.node ?? '';
+      const addOn = async (name: string, location: string): Promise<boolean> => {
+        expect(await rig.cli('target', 'add', name, location, '--node', node)).toMatchObject({ exitCode: 0 });
+        expect((await rig.client.get('backuptargets', name)).status.identity?.node).toBe(node);
+        return fs.existsSync(join(location, '_password'));
+      };
+      fs.cpSync(at('_target'), join(`${usb()}-used`, '_target'), { recursive: true });
+      expect([await addOn('used', `${usb()}-used`), await addOn('new', `${usb()}-new`)]).toEqual([
+        false,
+        true,
+      ]);
+    });
   },
   { skip: systemRestic === undefined },
 );

@@ -109,7 +109,10 @@ const testTargetBodySchema = z.strictObject({
     .boolean()
     .optional()
     .describe('It was just added: its location must not have backups with another password. Needs level 5.'),
+  node: nameSchema.optional().describe('For a target without an identity: the only node that sees it.'),
 });
+
+export type TestTargetBody = z.infer<typeof testTargetBodySchema>;
 
 const defaultTargetBodySchema = z.strictObject({
   isDefault: z.boolean().describe('false: the cluster has no default, if this target was it.'),

@@ -52,10 +52,10 @@ export type TargetSurveys = Pick<BackupTargets, 'replacementOf' | 'test'>;
 export const targetRoutes = (targets: TargetSurveys): readonly Handler[] => [
   handle(targetSpec.testTarget, async (call) => {
     const { context, reply, params, view } = call;
-    const { isNew } = await call.readBody();
+    const manner = await call.readBody();
     if (!call.isLeader()) return call.forward();
     await context.controlPlane.readBarrier();
-    return sendJson(reply, 200, await targets.test(findObject(view, 'BackupTarget', params.name), isNew));
+    return sendJson(reply, 200, await targets.test(findObject(view, 'BackupTarget', params.name), manner));
   }),
 
   handle(targetSpec.setDefault, async (call) => {

@@ -62,11 +62,7 @@ export async function testTarget(tested: Tested): Promise<TargetTest> {
     if (error !== undefined) return { nodes: [], problems: [...problems, error] };
   }
   if (!isNew || reader === undefined) return { nodes: working, problems };
-  const { error, warnings } = await claim(
-    tested,
-    reader,
-    isBlank || target.status.identity?.node !== undefined,
-  );
+  const { error, warnings } = await claim(tested, reader, isBlank);
   if (error !== undefined) return failed(...problems, error);
   const local = `${target.spec.repository} is on the system disk of ${reader}, so these backups are lost with it: is its disk or share mounted?`;
   return { nodes: working, problems, warnings: isLocal ? [...warnings, local] : warnings };

@@ -41,7 +41,7 @@ import {
   stateRepositoryName,
   verifiesTargets,
 } from './repositories.ts';
-import type { TargetReport, TargetTest } from './schema.ts';
+import type { TargetReport, TargetTest, TestTargetBody } from './schema.ts';
 import { type Found, hasFailed, survey, type Survey } from './target-survey.ts';
 import { testTarget } from './target-test.ts';
 
@@ -148,10 +148,11 @@ export class BackupTargets {
   }
 
   /** See target-test.ts. */
-  test(target: BackupTarget, isNew = false): Promise<TargetTest> {
+  test(target: BackupTarget, { isNew = false, node: sole }: TestTargetBody = {}): Promise<TargetTest> {
     const { view, agents } = this.#options;
     const { name } = target.metadata;
-    const { node: only } = target.status.identity ?? {};
+    const { identity } = target.status;
+    const only = identity === undefined ? sole : identity.node;
     const nodes = this.#surveyOf(target, only === undefined ? [] : [only]).nodes.filter(
       (one) => one === (only ?? one),
     );
@@ -169,7 +170,9 @@ export class BackupTargets {
         .slice(0, backupLimits.testedRepositoriesMax)
         .map(({ metadata }) => metadata.name),
       identify: async () => {
-        await this.#inTurn(name, () => this.#identify(this.#target(name), nodes, true));
+        if (identity === undefined && only !== undefined)
+          await this.report(target, { identity: await this.replacementOf(target, only) });
+        else await this.#inTurn(name, () => this.#identify(this.#target(name), nodes, true));
         return this.#target(name).status.identity?.id;
       },
       sight: (node) => this.#sight(target, node, { ...this.#lookAt(target, node), isTest: true }),

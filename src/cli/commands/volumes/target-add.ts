@@ -1,12 +1,16 @@
 // `orion target add NAME REPOSITORY`: sets up a backup target without a manifest.
 //
-// It only creates: no target and no secret is replaced. So a failure can remove all that it has made.
+// A1. It only creates: no target and no secret is replaced.
+// A2. A failure removes what it has made, except a password that the location may have got.
+// A3. Without a given password, it tries those that earlier targets and attempts of this name have left.
+// A4. If the target exists with this repository, it only does the remaining steps. So the same command finishes an interrupted one.
 
 import { Option } from 'clipanion';
 import type { OrionClient } from '../../../client/index.ts';
 import { isOrionError, messageOf, OrionError } from '../../../lib/errors.ts';
 import { randomSecret } from '../../../lib/random-secret.ts';
 import { namePattern, nameRule } from '../../../model/names.ts';
+import type { BackupTarget } from '../../../model/objects.ts';
 import { setupOwner } from '../../../model/volumes/target-logins.ts';
 import { defaultTargetLevel, defaultTargetOf } from '../../../model/volumes/targets.ts';
 import { printable } from '../../../views/text.ts';
@@ -22,6 +26,11 @@ const nameCharsMax = 40;
 
 const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
+const wrongPassword = /the secret "[^"]+" is not the password of .*/;
+
+/** The location has backups with another password. */
+class WrongPassword extends OrionError {}
+
 interface Made {
   readonly collection: 'secrets' | 'backuptargets';
   readonly name: string;
@@ -33,7 +42,7 @@ export class TargetAddCommand extends OutputCommand {
     category: 'Volumes',
     description: 'Add a backup target, test it, and back up the state of the cluster to it.',
     details:
-      "REPOSITORY is a directory, or a location of restic. The command asks for credentials that are not in restic's variables, such as AWS_ACCESS_KEY_ID. It makes a password unless RESTIC_PASSWORD has one. If the test fails, nothing is saved.",
+      "REPOSITORY is a directory, or a location of restic. The command asks for credentials that are not in restic's variables, such as AWS_ACCESS_KEY_ID. It makes a password unless RESTIC_PASSWORD has one. If the test fails, the target is not saved. After an interruption, run the same command again.",
     examples: [
       ['Back up every app to a bucket', '$0 target add offsite s3:https://s3.example.org/orion --default'],
       ['Use backups that exist', '$0 target add nas /mnt/nas/orion --password-file restic-key'],
@@ -54,21 +63,12 @@ export class TargetAddCommand extends OutputCommand {
   });
 
   protected override async run(): Promise<void> {
-    const { name, repository, context } = this;
+    const { name } = this;
     const client = this.client();
-    const hasDefault = await this.#assertAddable(client);
-    const password = readPassword(context, this.passwordFile);
-    const credentials = await readCredentials(context, repository, this.credentials);
-    const made: Made[] = [];
-    let nodes: readonly string[];
-    try {
-      await this.#save(client, { password, credentials }, made);
-      this.say(`testing ${objectName('backuptarget', name)}`);
-      nodes = await unlessInterrupted(this.#test(client));
-    } catch (error) {
-      await this.#remove(client, made);
-      throw error;
-    }
+    const targets = await this.#assertAddable(client);
+    const hasDefault = defaultTargetOf(targets) !== undefined;
+    const existing = targets.find(({ metadata }) => metadata.name === name);
+    const nodes = await (existing === undefined ? this.#add(client) : this.#resume(client, existing));
     const target = await (this.isDefault ? client.setDefaultTarget(name) : client.get('backuptargets', name));
     await this.showOutcome(
       target,
@@ -83,8 +83,8 @@ export class TargetAddCommand extends OutputCommand {
     this.say('  orion cluster recovery-sheet');
   }
 
-  /** Returns whether the cluster has a default target. */
-  async #assertAddable(client: OrionClient): Promise<boolean> {
+  /** Returns the targets that exist. */
+  async #assertAddable(client: OrionClient): Promise<readonly BackupTarget[]> {
     const { name } = this;
     if (!namePattern.test(name) || name.length > nameCharsMax)
       throw new OrionError(
@@ -95,40 +95,105 @@ export class TargetAddCommand extends OutputCommand {
       throw new OrionError('CONFLICT', 'This needs orion 0.5.0 on all machines: see `orion cluster status`.');
     const { items } = await client.listAll('backuptargets');
     const existing = items.find(({ metadata }) => metadata.name === name);
+    const twin = items.find(({ spec }) => withoutSlash(spec.repository) === withoutSlash(this.repository));
+    if (existing !== undefined && existing === twin) return items; // A4
     if (existing !== undefined)
       throw new OrionError(
         'CONFLICT',
         `The backup target "${name}" exists already, and keeps its password: choose another name, or run \`orion target default ${name}\`.`,
       );
-    const twin = items.find(({ spec }) => withoutSlash(spec.repository) === withoutSlash(this.repository));
     if (twin !== undefined)
       throw new OrionError(
         'CONFLICT',
         `The backup target "${twin.metadata.name}" has this repository already.`,
       );
-    return defaultTargetOf(items) !== undefined;
+    return items;
   }
 
-  async #save(
+  /** A4. Returns the nodes that can use it. */
+  #resume(client: OrionClient, { spec }: BackupTarget): Promise<readonly string[]> {
+    this.say(
+      `note: it exists already, and keeps its credentials and the password in secret/${spec.password}. For others, first run \`orion delete backuptarget ${this.name}\`.`,
+    );
+    return this.#test(client, 'does not work');
+  }
+
+  /** Returns the nodes that can use it. */
+  async #add(client: OrionClient): Promise<readonly string[]> {
+    const { name, repository, context } = this;
+    const given = readPassword(context, this.passwordFile);
+    const credentials = await readCredentials(context, repository, this.credentials);
+    const taken = (await client.listAll('secrets')).items.map(({ metadata }) => metadata.name);
+    const isOfName = (secret: string): boolean =>
+      new RegExp(`^${name}-backup-password(-\\d+)?$`).test(secret);
+    const left = given === undefined ? taken.filter(isOfName) : [];
+    for (const secret of left) {
+      this.say(
+        `note: trying the password in secret/${secret}, which exists already; --password-file sets another`,
+      );
+      try {
+        return await this.#attempt(client, { password: { secret }, credentials, taken }); // A3
+      } catch (error) {
+        if (!(error instanceof WrongPassword) || secret === left.at(-1)) throw error;
+      }
+    }
+    const value = given ?? randomSecret({ random: 32 });
+    return this.#attempt(client, { password: { value }, credentials, taken });
+  }
+
+  /** Saves and tests the target. `taken`: the names of all secrets. */
+  async #attempt(
     client: OrionClient,
-    given: Readonly<Record<'password' | 'credentials', string | undefined>>,
-    made: Made[],
-  ): Promise<void> {
-    const { name, repository } = this;
-    const taken = new Set((await client.listAll('secrets')).items.map(({ metadata }) => metadata.name));
+    given: {
+      readonly password: { readonly secret: string } | { readonly value: string };
+      readonly credentials: string | undefined;
+      readonly taken: readonly string[];
+    },
+  ): Promise<readonly string[]> {
+    const { name } = this;
+    const made: Made[] = [];
     const create = async (usual: string, value: string): Promise<string> => {
       let secret = usual;
-      for (let number = 2; taken.has(secret); number += 1) secret = `${usual}-${number}`;
+      for (let number = 2; given.taken.includes(secret); number += 1) secret = `${usual}-${number}`;
       await client.putSecret(secret, value, { ifNoneMatch: true });
       made.push({ collection: 'secrets', name: secret });
       return secret;
     };
-    const usual = `${name}-backup-password`;
-    // A deleted target of this name has left it, and it opens the backups of that one.
-    const isLeft = given.password === undefined && taken.has(usual);
-    if (isLeft) this.say(`note: the password is that in secret/${usual}`);
-    const password = isLeft ? usual : await create(usual, given.password ?? randomSecret({ random: 32 }));
-    const credentials = given.credentials && (await create(`${name}-backup-credentials`, given.credentials));
+    let kept: string | undefined;
+    try {
+      const password =
+        'secret' in given.password
+          ? given.password.secret
+          : await create(`${name}-backup-password`, given.password.value);
+      const credentials =
+        given.credentials && (await create(`${name}-backup-credentials`, given.credentials));
+      await this.#save(client, password, credentials);
+      made.push({ collection: 'backuptargets', name });
+      kept = password; // A2
+      return await unlessInterrupted(
+        this.#test(client, 'was not added').catch(async (error: unknown) => {
+          // Nothing is written to a target without an identity.
+          const { identity } = (await client.get('backuptargets', name)).status;
+          if (error instanceof WrongPassword || (identity === undefined && isOrionError(error, 'CONFLICT')))
+            kept = undefined;
+          throw error;
+        }),
+      );
+    } catch (error) {
+      if (kept !== undefined)
+        this.say(
+          `note: secret/${kept} stays, since the location may have that password by now. The same command uses it again.`,
+        );
+      await this.#remove(
+        client,
+        made.filter((one) => one.collection !== 'secrets' || one.name !== kept),
+      );
+      throw error;
+    }
+  }
+
+  async #save(client: OrionClient, password: string, credentials: string | undefined): Promise<void> {
+    const { name, repository } = this;
     const spec = { backupTargets: [{ name, repository, password, credentials }] };
     const manifest = { apiVersion: 'orion/v1', kind: 'Config', metadata: { name: setupOwner }, spec };
     try {
@@ -139,26 +204,25 @@ export class TargetAddCommand extends OutputCommand {
       const problems = error.issues.map(({ path, message }) => `${path.split('.').at(-1)}: ${message}`);
       throw new OrionError('USAGE', problems.join('; '), { cause: error });
     }
-    made.push({ collection: 'backuptargets', name });
   }
 
   /** Returns the nodes that can use it. Throws CONFLICT if there is none. */
-  async #test(client: OrionClient): Promise<readonly string[]> {
+  async #test(client: OrionClient, failure: string): Promise<readonly string[]> {
     const { name, node } = this;
-    if (node !== undefined) await client.acceptTarget(name, node);
-    const { nodes, problems, warnings = [] } = await client.testTarget(name, { isNew: true });
+    this.say(`testing ${objectName('backuptarget', name)}`);
+    const { nodes, problems, warnings = [] } = await client.testTarget(name, { isNew: true, node });
     // The usual hints are for a target that stays.
     const reasons = problems.map((problem) =>
       problem
         .replace(`run \`orion target accept ${name} --node`, 'add `--node')
         .replace(/, or if the target was replaced.*/, '')
         .replace(
-          /the secret "[^"]+" is not the password of .*/,
-          'it has backups with another password: pass that with --password-file, or choose an empty location. If an earlier attempt has left a wrong one, delete `_password` there',
+          wrongPassword,
+          'it has backups with another password: pass that with --password-file, use the name that its target had in this cluster, or choose an empty location. If only its `_password` has another one, delete that directory',
         ),
     );
-    if (nodes.length === 0)
-      throw new OrionError('CONFLICT', `The target was not added: ${reasons.join('; ')}.`);
+    const Failure = problems.some((one) => wrongPassword.test(one)) ? WrongPassword : OrionError;
+    if (nodes.length === 0) throw new Failure('CONFLICT', `The target ${failure}: ${reasons.join('; ')}.`);
     for (const warning of [...reasons, ...warnings]) this.say(`warning: ${printable(warning)}`);
     return nodes;
   }

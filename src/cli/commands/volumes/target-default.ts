@@ -50,6 +50,8 @@ const volumesOnDefault = async (client: OrionClient): Promise<readonly string[]>
 /** What the default target gets. */
 export async function coverageText(client: OrionClient): Promise<string> {
   const covered = await volumesOnDefault(client);
-  const existing = covered.length === 0 ? '' : `${namesText(covered)}, and of `;
-  return `It gets daily backups of ${existing}each new volume without \`backup\`.`;
+  const existing = covered.length === 0 ? '' : `${covered.join(', ')}, and of `;
+  const exclusion =
+    'To exclude a volume, give it `backup: off` in spec.volumes or `x-orion`, and start its file again, even if orion 0.4.0 has applied that already.';
+  return `It gets daily backups of ${existing}each new volume without \`backup\`.\n${exclusion}`;
 }
