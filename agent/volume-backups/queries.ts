@@ -36,12 +36,13 @@ export async function listRepository(
       newest.flatMap(({ version, tags }) => (version === undefined ? [] : [[version, tags] as const])),
     );
     return {
-      snapshots: newest.map(({ snapshot, time, uid, isSuccessor, version, isOfOtherSide }) => ({
+      snapshots: newest.map(({ snapshot, time, uid, isSuccessor, version, lossTime, isOfOtherSide }) => ({
         snapshot,
         time,
         uid,
         isSuccessor,
         version,
+        lossTime,
         isOfOtherSide,
       })),
       versions: boundedSummaries(Array.from(tagsByVersion, ([id, tags]) => [id, summaryIn(tags)])),

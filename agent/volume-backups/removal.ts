@@ -1,7 +1,7 @@
 // Removes the backups that retention gives up (src/model/volumes/retention.ts). A failure here never fails a backup.
 
 import { messageOf } from '../../src/lib/errors.ts';
-import { hasCollapsed } from '../../src/model/volumes/backups.ts';
+import { backupsBefore, hasCollapsed } from '../../src/model/volumes/losses.ts';
 import { type SetTimes, surplusOfSets } from '../../src/model/volumes/retention.ts';
 import { neededByOtherSides } from '../../src/model/volumes/sides.ts';
 import type { BackupOrder, BackupOutcome } from '../../src/protocol/agent/backup-orders.ts';
@@ -15,18 +15,21 @@ const removalMs = 6 * 3_600_000;
 const removedMax = 1_000;
 
 /**
- * Touches only the backups of this volume, and none after its size has collapsed. `timesOf`: of the volumes that were backed up with it.
- * Returns why it has failed.
+ * Touches only the backups of this volume, none after its size has collapsed, and never the last one before a loss.
+ * `timesOf`: of the volumes that were backed up with it. Returns why it has failed.
  */
 export async function applyRetention(
   repository: OpenRepository,
-  { volume, keep, expectedBytes, groupedWith = [] }: BackupOrder,
+  { volume, keep, expectedBytes, groupedWith = [], losses = [] }: BackupOrder,
   { sizeBytes, time, signal }: Pick<BackupOutcome, 'sizeBytes' | 'time'> & { readonly signal: AbortSignal },
   timesOf: SetTimes = new Map(),
 ): Promise<string | undefined> {
   if (keep === undefined || hasCollapsed(expectedBytes, sizeBytes)) return undefined;
-  const surplus = (snapshots: readonly Listed[]): readonly Listed[] =>
-    surplusOfSets(snapshots, { keep, nowMs: Date.parse(time), groupedWith, timesOf });
+  const surplus = (snapshots: readonly Listed[]): readonly Listed[] => {
+    const lastGood = new Set(losses.flatMap((loss) => backupsBefore(loss, snapshots)));
+    const rules = { keep, nowMs: Date.parse(time), groupedWith, timesOf };
+    return surplusOfSets(snapshots, rules).filter((one) => !lastGood.has(one));
+  };
   return removeBackups(repository, volume.uid, surplus, signal);
 }
 

@@ -44,10 +44,13 @@ const host = 'orion';
 const uidTag = 'uid:';
 const numberTag = 'number:';
 const withTag = 'with:';
+const lossTag = 'after-loss:';
 const successorTag = 'successor';
 
 /** A backup that has read nothing for this long is given up. */
 export const stalledMs = 30 * 60_000;
+
+const lossTimeSchema = z.iso.datetime();
 
 const listSchema = z
   .array(z.object({ id: z.string(), time: z.string(), tags: z.array(z.string()).nullish() }))
@@ -153,6 +156,8 @@ function listedOf({ id, time, tags: written }: NonNullable<z.infer<typeof listSc
     uid: tags.find((tag) => tag.startsWith(uidTag))?.slice(uidTag.length, 64) ?? '',
     isSuccessor: tags.includes(successorTag),
     version: versionIdIn(tags),
+    lossTime: lossTimeSchema.safeParse(tags.find((tag) => tag.startsWith(lossTag))?.slice(lossTag.length))
+      .data,
     number: Number.isSafeInteger(number) ? number : undefined,
     reason: tags.includes('manual')
       ? 'manual'
@@ -223,6 +228,7 @@ export async function writeSnapshot(
   for (const name of others) args.push('--tag', `${withTag}${name}`); // R8
   for (const tag of sideTags(order.repository)) args.push('--tag', tag);
   if (isSuccessor) args.push('--tag', successorTag);
+  if (order.lossTime !== undefined) args.push('--tag', `${lossTag}${order.lossTime}`);
   // A snapshot of btrfs keeps inodes and times, by which restic would skip a file that was changed through mmap.
   if (order.isOnOwner) args.push('--force');
   const versionTags = prepareVersion(dirname(data), version);

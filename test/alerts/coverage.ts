@@ -95,7 +95,7 @@ export const coverage: readonly Entry[] = [
   alerted('Volume.mirror Volume.mirror.state Volume.device', 'volume-no-mirror'),
   alerted('Volume.usedPercent', 'volume-filling'),
   alerted('Volume.copies', 'volume-copy-old'),
-  alerted('Volume.warnings Volume.backup.retentionError', 'volume-at-risk', 'volume-damaged'),
+  alerted('Volume.warnings Volume.losses Volume.backup.retentionError', 'volume-at-risk', 'volume-damaged'),
   alerted(
     `Volume.schedules Backup.state=running Backup.state=partial Backup.state=failed Backup.copies.state=pending
      Backup.copies.state=failed Backup.copies.error`,

@@ -345,6 +345,7 @@ test.each([
   { kind: 'volume.moveCopy', name: 'data' },
   { kind: 'volume.failover', volumes: [{ name: 'data' }] },
   { kind: 'volume.accept', volumes: [{ name: 'data' }] },
+  { kind: 'volume.acceptLosses', name: 'data' },
   { kind: 'volume.delete', name: 'data' },
 ])('%j needs admin if a privileged service has the volume', (command) => {
   const refusals = [raised, {}].map((fields) => {

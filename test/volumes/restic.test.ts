@@ -25,6 +25,8 @@ import {
 import { StateUpload } from '../../agent/volume-backups/state-upload.ts';
 import { LeaderClock } from '../../agent/volumes/clocks.ts';
 import { newestBackups, type StoredBackup } from '../../src/cli/install/state-repository.ts';
+import type { Volume } from '../../src/model/objects.ts';
+import { doubtAfterLoss } from '../../src/model/volumes/losses.ts';
 import { newBoxKeys } from '../../src/platform/pki/sealing.ts';
 import { sealSecretFor } from '../../src/platform/pki/secrets.ts';
 import type { BackupOrder, BackupOutcome, Repository } from '../../src/protocol/agent/backup-orders.ts';
@@ -218,6 +220,33 @@ describe.for([
       /the secret "key" is not the password of/,
     );
   });
+
+  test.skipIf(program === undefined)(
+    'keeps the last backup before a loss, and marks the later ones',
+    async () => {
+      const bench = new Bench(program);
+      const rows = bench.data('n1', { rows: 'all rows' });
+      await bench.backUp(rows, 1);
+      const { snapshot } = await bench.backUp(rows, 2);
+      // As in a restored cluster, which knows only the time.
+      const lossTime = timeOf(3);
+      const empty = bench.data('n2', {});
+      await bench.backUp(empty, 20, { keep, losses: [{ time: lossTime }], lossTime });
+      expect(await bench.days()).toEqual([20, 2]);
+
+      // After a fire, the repository alone shows it.
+      const { snapshots } = await listRepository(
+        bench,
+        { repository: bench.repositoryWith(password) },
+        work.signal,
+      );
+      const unaware = { metadata: { name: 'db' }, status: {} } as Volume;
+      expect(doubtAfterLoss(unaware, snapshots)).toContain(`--at ${snapshot}\` for the last one before`);
+
+      await bench.backUp(empty, 30, { keep });
+      expect(await bench.days()).toEqual([30]);
+    },
+  );
 
   test.skipIf(program === undefined)(
     'keeps young backups of the state, and all while the clocks differ',

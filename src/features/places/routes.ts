@@ -16,7 +16,7 @@ import { isHeldBack } from '../volumes/control/faults.ts';
 import { groupIn } from '../volumes/control/groups.ts';
 import { directoryIn, type VolumeStates } from '../volumes/control/states.ts';
 
-type Acceptance = Extract<CommandBody, { kind: 'volume.accept' }>;
+type Acceptance = Extract<CommandBody, { kind: 'volume.accept' | 'volume.acceptLosses' }>;
 
 const systemDirectories =
   'bin boot dev etc lib lib32 lib64 proc run sbin sys usr var/run var/lib/containers var/lib/docker var/lib/orion'.split(
@@ -46,9 +46,9 @@ export const placeSpec = {
   }),
   acceptVolume: action('Volume', 'accept', {
     linked: true,
-    summary: 'Release a volume that is held back',
+    summary: 'Release a volume that is held back, or accept its losses',
     description:
-      'It continues with the files on its node, which then replace its copies. So do the other volumes of its group that are held back.',
+      'It continues with the files on its node, which then replace its copies. So do the other volumes of its group that are held back. If none is, this ends `status.losses`, and the backups from before them expire as usual.',
     body: { schema: 'AcceptVolumeBody', required: false },
     responses: { 200: objectResponse('Volume', 'the volume') },
   }),
@@ -152,6 +152,7 @@ export function planAcceptance(
   });
   const isAsSeen = (seenEpoch ?? status.epoch) === status.epoch;
   if (volumes.length > 0 && isAsSeen) return { kind: 'volume.accept', volumes };
+  if (status.losses !== undefined && isAsSeen) return { kind: 'volume.acceptLosses', ...volumeEpoch(volume) };
   throw new OrionError(
     'CONFLICT',
     `The volume "${metadata.name}" ${isAsSeen ? 'is not held back' : 'has changed'}: see \`orion describe volume ${metadata.name}\`.`,

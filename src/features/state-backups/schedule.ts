@@ -71,8 +71,8 @@ const derivedTables: ReadonlySet<TableName> = new Set([
 ]);
 
 /**
- * Covers what users have defined, the images of revisions, and where the volumes and their backups are. No job, autoscaling or
- * further backup changes it.
+ * Covers what users have defined, the images of revisions, where the volumes and their backups are, and their losses. No job,
+ * autoscaling or further backup changes it.
  */
 function definitionsOf(view: View): string {
   const objects = tableNames
@@ -89,6 +89,7 @@ function definitionsOf(view: View): string {
   const places = Array.from(view.table('volume').values(), ({ status }) => [
     status.epoch,
     status.backup?.target,
+    ...(status.losses ?? []),
   ]);
   return hash128(JSON.stringify([objects, services, places]));
 }

@@ -17,14 +17,9 @@ import { blockingHold } from '../../model/holds/admission.ts';
 import { scopeOfData } from '../../model/holds/scope.ts';
 import type { Event, Volume } from '../../model/objects.ts';
 import { trustHint } from '../../model/security/node-trust.ts';
-import {
-  backupWarnings,
-  copyIdOf,
-  hasCollapsed,
-  type ScheduledKind,
-  scheduledKinds,
-} from '../../model/volumes/backups.ts';
+import { backupWarnings, copyIdOf, type ScheduledKind, scheduledKinds } from '../../model/volumes/backups.ts';
 import { holdersOf, type VolumeGroup } from '../../model/volumes/groups.ts';
+import { hasCollapsed } from '../../model/volumes/losses.ts';
 import type { VolumeTask } from '../../model/volumes/status-schema.ts';
 import { hasBackupAt, targetLevel } from '../../model/volumes/targets.ts';
 import type { BackupOutcome } from '../../protocol/agent/backup-orders.ts';

@@ -3,10 +3,13 @@
 // O1. A node gets the secrets of a target only while it has work there.
 // O2. Restores, tests and checks take no lock on a repository. So no backup is removed while one of them reads it.
 // O3. An agent of 0.3.0 would remove young backups, so from level 4 it removes none.
+// O4. The backups before the losses of a group stay as a set. An agent that knows no losses removes no backup of that group.
 
+import { agentSupports } from '../../model/capabilities.ts';
 import type { Volume } from '../../model/objects.ts';
 import { mountsVolume } from '../../model/services/volumes.ts';
 import { wasFilled } from '../../model/volumes/backups.ts';
+import { openLossOf } from '../../model/volumes/losses.ts';
 import type { VolumeTask } from '../../model/volumes/status-schema.ts';
 import { targetLevel } from '../../model/volumes/targets.ts';
 import type { Assigned, DeliveredSecret } from '../../protocol/agent/agent.ts';
@@ -69,12 +72,19 @@ export function backupOrderOf(
   if (repository === undefined) return unsealed(spec.backup.to, node);
   const { keep = defaultKeep } = spec.backup;
   const isCurrent = verifiesTargets(facts.view, node);
+  const group = groupIn(facts.view, volume).volumes;
+  const losses = group
+    .flatMap((one) => one.status.losses ?? [])
+    .map(({ time, snapshot }) => ({ time, snapshot }));
+  const knowsLosses = agentSupports(facts.view.nodes.get(node), 'level5');
+  const lossTime = openLossOf(status)?.time;
   const mayRemove =
+    (knowsLosses || losses.length === 0) &&
     (isCurrent || facts.view.level < targetLevel) &&
     !isRead(facts.view, name) &&
-    !facts.targets.isChecked(repository.location); // O2, O3
-  const groupedWith = groupIn(facts.view, volume)
-    .volumes.filter((one) => one.metadata.name !== name && one.spec.backup !== undefined)
+    !facts.targets.isChecked(repository.location); // O2 to O4
+  const groupedWith = group
+    .filter((one) => one.metadata.name !== name && one.spec.backup !== undefined)
     .map((one) => one.metadata.name);
   return {
     id,
@@ -82,6 +92,7 @@ export function backupOrderOf(
     repository,
     ...(isCurrent && { reason: isScheduled === true ? 'scheduled' : 'manual' }),
     ...(isCurrent && groupedWith.length > 0 && { groupedWith }),
+    ...(knowsLosses && losses.length > 0 && { losses, lossTime }),
     ...(mayRemove &&
       keep !== 'off' && {
         keep: { daily: keep.daily ?? 0, weekly: keep.weekly ?? 0, monthly: keep.monthly ?? 0 },

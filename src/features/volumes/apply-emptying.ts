@@ -3,11 +3,13 @@
 import type { Volume } from '../../model/objects.ts';
 import { targetsOf } from '../../model/volumes/backups.ts';
 import { isUnconfirmed } from '../../model/volumes/inheritance.ts';
+import { afterEmptying, type Loss, lossLevel } from '../../model/volumes/losses.ts';
 import { type Intent, isAlive, isStranded, volumesLeftBehind } from '../../model/volumes/operations.ts';
 import { hasFailedPlace } from '../../model/volumes/places.ts';
 import { isCache, isExpendable } from '../../model/volumes/policy.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
+import { withField } from '../../server/state/with-field.ts';
 import { withoutWork } from './apply-epoch.ts';
 import { volumeLimits } from './limits.ts';
 import { withoutDevice } from './state/devices.ts';
@@ -26,7 +28,7 @@ export function startEmpty(overlay: Overlay, volume: Volume, cause: string): voi
   overlay.put('volume', {
     ...volume,
     status: {
-      ...status,
+      ...withField(status, 'losses', lossesOf(overlay, volume)),
       ...(isFirstAfterRestore && { confirmedIn: overlay.clusterId }),
       phase: 'pending',
       epoch,
@@ -40,6 +42,15 @@ export function startEmpty(overlay: Overlay, volume: Volume, cause: string): voi
     message: `it has ${volume.spec.copies === 0 ? '`copies: 0`' : 'no copy'}, and starts empty after ${cause}; ${node} sets its directory aside`,
     source: 'scheduler',
   });
+}
+
+/** A restored cluster does not know of the backups that followed its state. */
+function lossesOf({ level, clusterId, time }: Overlay, volume: Volume): Loss[] {
+  const { losses = [], backup } = volume.status;
+  if (level < lossLevel) return losses;
+  if (isUnconfirmed(volume, clusterId) && targetsOf(volume).length > 0)
+    return afterEmptying(losses, { sizeBytes: backup?.sizeBytes ?? 0 }, time);
+  return backup === undefined ? losses : afterEmptying(losses, backup, time);
 }
 
 /**

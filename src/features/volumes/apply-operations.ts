@@ -3,13 +3,14 @@
 import { agentSupports } from '../../model/capabilities.ts';
 import type { ApplyResult } from '../../model/command.ts';
 import { obstacleInHolds } from '../../model/holds/admission.ts';
-import { holdsOn } from '../../model/holds/hold.ts';
+import { type Hold, holdsOn } from '../../model/holds/hold.ts';
 import { scopeOfVolumes } from '../../model/holds/scope.ts';
 import { attemptOf } from '../../model/holds/undo-restores.ts';
 import type { Service, Volume } from '../../model/objects.ts';
 import { holdsSlot, isEnded, isHeld } from '../../model/services/replica.ts';
 import { obstacleToBegin } from '../../model/volumes/beginning.ts';
 import { groupOf, groupsOf } from '../../model/volumes/groups.ts';
+import { afterRestore } from '../../model/volumes/losses.ts';
 import { currentMirrorOf } from '../../model/volumes/mirrors.ts';
 import type { OperationStep } from '../../model/volumes/operation-commands.ts';
 import {
@@ -37,6 +38,7 @@ import { resumeApp, suspendApp } from '../../server/state/apply/suspension.ts';
 import { type CommandOf, notFound, refused, stale } from '../../server/state/apply/validate.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { trialFor, versionToStart } from '../../server/state/trials.ts';
+import { withField } from '../../server/state/with-field.ts';
 import { switchToVolumes } from './apply-conversion.ts';
 import { startEmpty, volumesToEmpty } from './apply-emptying.ts';
 import { commitEpoch, mirrorOriginOf } from './apply-epoch.ts';
@@ -86,7 +88,7 @@ function beginOperation(overlay: Overlay, command: CommandOf<'volume.begin'>): A
   const outage = overlay.level >= 4 ? outageOf(command) : {};
   const intent = { kind, to, volumes: kind === 'move' ? movedWith(volume, overlay) : filled, ...outage };
   const scope = scopeOfVolumes(intent.volumes, overlay);
-  const undo = holdsOn(scope).find((hold) => hold.kind === 'undo' && attemptOf(hold.id, id) !== undefined);
+  const undo = undoOf(overlay, intent.volumes, id);
   const changes = (command.operation === 'move' || overlay.level < 5 ? undefined : command.version) ?? [];
   const obstacle = obstacleToBegin(intent, overlay, undo?.id) ?? obstacleToVersion(overlay, changes);
   if (obstacle !== undefined)
@@ -271,6 +273,17 @@ function finish(overlay: Overlay, running: Running): ApplyResult {
   return enter(overlay, running, 'finishing');
 }
 
+/** The undo of an update that has begun the restore `id`. */
+const undoOf = (overlay: Overlay, volumes: readonly Volume[], id: string): Hold | undefined =>
+  holdsOn(scopeOfVolumes(volumes, overlay)).find(
+    (hold) => hold.kind === 'undo' && attemptOf(hold.id, id) !== undefined,
+  );
+
+const withLossesRestored = (volume: Volume): Volume => ({
+  ...volume,
+  status: withField(volume.status, 'losses', afterRestore(volume.status.losses ?? [])),
+});
+
 /** Ends the operation in one entry that raises the epoch (X1 of src/model/volumes/operations.ts). */
 function commit(overlay: Overlay, running: Running, command: CommandOf<'volume.commit'>): ApplyResult {
   const { generations } = command;
@@ -281,6 +294,8 @@ function commit(overlay: Overlay, running: Running, command: CommandOf<'volume.c
   if (obstacle !== undefined) return abort(overlay, running, obstacle);
   const app = convertedAppOf(volumes);
   if (app !== undefined && step !== 'finishing') return stale('the conversion has no final copy');
+  // An undo may run without a user.
+  const isUsersChoice = kind !== 'move' && undoOf(overlay, volumes, id) === undefined;
   for (const left of volumesToEmpty(overlay, running)) startEmpty(overlay, left, `a ${kind} on ${to}`);
   for (const volume of volumes) {
     const { name } = volume.metadata;
@@ -295,7 +310,10 @@ function commit(overlay: Overlay, running: Running, command: CommandOf<'volume.c
         return stale(`volume "${name}" has no final copy`);
       origin = { kind: 'copy', generation };
     }
-    commitEpoch(overlay, withOtherVersion(volume), { node: to, origin });
+    commitEpoch(overlay, withOtherVersion(isUsersChoice ? withLossesRestored(volume) : volume), {
+      node: to,
+      origin,
+    });
     const where = kind === 'move' ? `from ${volume.status.node} to ${to}` : `on ${to}`;
     report(overlay, volume, {
       type: 'Normal',

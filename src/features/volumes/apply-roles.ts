@@ -53,6 +53,7 @@ export const volumeRoles: CommandRoles<VolumeCommand> = {
     isForced: 'developer',
   },
   'volume.accept': { volumes: ({ volumes }, privileges) => each(volumes, privileges) },
+  'volume.acceptLosses': { name: volume, uid: 'developer', epoch: 'developer' },
   'volume.startTask': {
     name: volume,
     id: 'developer',

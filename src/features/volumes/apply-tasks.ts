@@ -8,6 +8,7 @@ import type { Reason } from '../../model/refusals/reason.ts';
 import { isWitness } from '../../model/scheduling/witness.ts';
 import type { ScheduledKind } from '../../model/volumes/backups.ts';
 import { groupOf, groupsOf, holdersOf } from '../../model/volumes/groups.ts';
+import { afterBackup, lossLevel } from '../../model/volumes/losses.ts';
 import { policyOf } from '../../model/volumes/policy.ts';
 import type { VolumeResult, VolumeTask } from '../../model/volumes/status-schema.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
@@ -115,8 +116,12 @@ function recordSuccess(
   const { time } = overlay;
   const { schedules } = volume.status;
   const state = schedules?.[kind];
+  const losses =
+    backup === undefined || overlay.level < lossLevel
+      ? volume.status.losses
+      : afterBackup(volume.status, backup);
   const status = {
-    ...volume.status,
+    ...withField(volume.status, 'losses', losses),
     ...(kind === 'test' ? { test: { time } } : backup && { backup }),
     ...(state && { schedules: { ...schedules, [kind]: { ...state, since: time, isOverdue: false } } }),
   };

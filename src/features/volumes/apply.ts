@@ -5,7 +5,7 @@ import { recordEvent } from '../../server/state/apply/event.ts';
 import type { CommandOf } from '../../server/state/apply/validate.ts';
 import type { FeatureState } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
-import { acceptVolumes } from './apply-accept.ts';
+import { acceptLosses, acceptVolumes } from './apply-accept.ts';
 import { moveCopy } from './apply-copy-move.ts';
 import { followDefaultTarget } from './apply-default-target.ts';
 import { failoverAppliers } from './apply-failover.ts';
@@ -31,6 +31,7 @@ export const volumeState = {
     ...integrityAppliers,
     ...mirrorAppliers,
     'volume.accept': acceptVolumes,
+    'volume.acceptLosses': acceptLosses,
     'volume.acknowledge': acknowledgeFence,
     'volume.checkVersion': checkVersion,
     'volume.delete': deleteVolume,

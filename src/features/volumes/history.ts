@@ -5,6 +5,7 @@ import { agentSupports } from '../../model/capabilities.ts';
 import type { Volume } from '../../model/objects.ts';
 import { doubtAboutNewest } from '../../model/volumes/backups.ts';
 import type { HistoryEntry } from '../../model/volumes/history-schema.ts';
+import { doubtAfterLoss } from '../../model/volumes/losses.ts';
 import type { DataSource } from '../../model/volumes/status-schema.ts';
 import type { MemberSummary } from '../../model/volumes/version-schema.ts';
 import type { View } from '../../server/state/view.ts';
@@ -85,10 +86,11 @@ export async function listBackups(
   const own = listed.filter(({ isOfOtherSide }) => isOfOtherSide !== true);
   const mayHaveNewest = [volume.spec.backup?.to, volume.status.backup?.target].includes(targets[failed]);
   const entries = listed.map((backup) => entryOf(volume, backup));
-  if (problem === undefined) return { entries, doubt: doubtAboutNewest(own) };
+  const doubt = doubtAboutNewest(own) ?? doubtAfterLoss(volume, own);
+  if (problem === undefined) return { entries, doubt };
   return own.length === 0 || mayHaveNewest
     ? { entries, error: problem }
-    : { entries, doubt: doubtAboutNewest(own), warning: problem };
+    : { entries, doubt, warning: problem };
 }
 
 /** Newest first. Each list keeps its order, which is that of creation. */

@@ -87,6 +87,7 @@ export type VolumeCommand =
       readonly kind: 'volume.accept';
       readonly volumes: readonly (VolumeEpoch & { readonly directoryEpoch: number })[];
     }
+  | ({ readonly kind: 'volume.acceptLosses' } & VolumeEpoch)
   | ({ readonly kind: 'volume.delete'; readonly name: string } & Preconditions)
   /** The directories that the agent of `node` has created and removed. Outdated items are ignored. */
   | (Fenced & {
@@ -108,6 +109,7 @@ export const volumeModel = {
     ...operationCommandLevels,
     ...copyCommandLevels,
     'volume.accept': 4,
+    'volume.acceptLosses': 5,
     'volume.delete': 3,
     'volume.provide': 4,
     'volume.report': 3,

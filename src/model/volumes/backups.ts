@@ -27,14 +27,10 @@ export function doubtAboutNewest(
   return `The newest backup is of a volume that was created empty, and there are backups of an earlier volume of this name. Choose one: --at ${earlier.time} for the earlier volume, or --at ${newest.time} for the new one.`;
 }
 
-/** Whether a backup is so much smaller than an earlier one that data may have been lost. Small volumes vary widely. */
-export const hasCollapsed = (beforeBytes: number, afterBytes: number): boolean =>
-  afterBytes * 2 < beforeBytes && (beforeBytes >= 65_536 || afterBytes === 0);
-
 /** The id of the copy that precedes a backup. */
 export const copyIdOf = ({ id }: VolumeTask): string => `${id}.copy`;
 
-type Status = Pick<Volume['status'], 'backup' | 'test' | 'schedules' | 'results'>;
+type Status = Pick<Volume['status'], 'backup' | 'losses' | 'test' | 'schedules' | 'results'>;
 
 /** Whether a restore or an import has given the volume its data. */
 export const wasFilled = ({ results = [] }: Status): boolean =>
@@ -55,13 +51,13 @@ export function overdueWarning(status: Status, kind: ScheduledKind): BackupWarni
   return { reason, message: `${age}, and one is overdue${error === undefined ? '' : `: ${error}`}` };
 }
 
-/** What is wrong with the backups of a volume. */
+/** What is wrong with the backups of a volume. A loss has its own warning (losses.ts). */
 export function backupWarnings(status: Status): readonly BackupWarning[] {
   const { collapse, sizeBytes = 0, isSuccessor, retentionError } = status.backup ?? {};
   const warnings = scheduledKinds
     .filter((kind) => status.schedules?.[kind]?.isOverdue === true)
     .map((kind) => overdueWarning(status, kind));
-  if (collapse !== undefined) {
+  if (collapse !== undefined && status.losses === undefined) {
     const message = `its backup shrank from ${collapse.fromBytes} to ${sizeBytes} bytes: check its data; no backup is removed for 7 days`;
     warnings.push({ reason: 'BackupCollapsed', message });
   }

@@ -305,7 +305,7 @@ export const storedStatusShape = {
   mirror: mirrorSchema.optional().describe('With `device`: the second node that gets each write.'),
   holders: z.array(z.string()).optional().describe('The nodes that should have a copy. Absent: none.'),
   leavingHolder: z.string().optional().describe('The holder whose copy moves to another node.'),
-  hadHolder: z.literal(true).optional().describe('It has lost all its holders at some time.'),
+  hadHolder: z.literal(true).optional().describe('It has lost all its holders at some time before 0.5.0.'),
   displacedFrom: z
     .string()
     .optional()
@@ -396,6 +396,20 @@ export const storedStatusShape = {
     })
     .optional()
     .describe('The last successful backup.'),
+  losses: z
+    .array(
+      z.strictObject({
+        cause: z
+          .enum(['emptied', 'shrank'])
+          .describe('emptied: orion has started it empty; shrank: a backup had less than half the size.'),
+        time: time.describe('The last backup up to this time stays.'),
+        snapshot: z.string().optional().describe("restic's id of that backup, if it is known."),
+        sizeBytes: z.number().min(0).describe('The size of its files.'),
+        isRestored: z.literal(true).optional().describe('It was restored since, and awaits its next backup.'),
+      }),
+    )
+    .optional()
+    .describe('When it may have lost data, oldest first. A restore or `orion volume accept` ends them.'),
   formerTargets: z
     .array(z.string())
     .optional()

@@ -96,6 +96,10 @@ const backupOrderSchema = z.strictObject({
   groupedWith: z.array(z.string()).optional(),
   /** Absent: the agent removes no backup. */
   keep: z.strictObject({ daily: z.int(), weekly: z.int(), monthly: z.int() }).optional(),
+  /** Only to agents with `level5`, as the next one. The last backup before each stays (src/model/volumes/losses.ts). */
+  losses: z.array(z.strictObject({ time: z.iso.datetime(), snapshot: z.string().optional() })).optional(),
+  /** The data of this loss seems to be missing from the volume. */
+  lossTime: z.iso.datetime().optional(),
   /** The data is a local generation of the volume, not a copy. */
   isOnOwner: z.boolean(),
   /** From earlier backups. A much smaller one suspends retention. */
@@ -150,6 +154,8 @@ const snapshotSchema = z.strictObject({
   isSuccessor: z.boolean(),
   /** Level 5. The id of the version that has run on its data. Absent: it is unknown. */
   version: versionIdSchema.optional(),
+  /** Level 5. That of its order. */
+  lossTime: z.iso.datetime().optional(),
   /** Level 5. Another side has made it (src/model/volumes/sides.ts). */
   isOfOtherSide: z.literal(true).optional(),
 });
@@ -157,7 +163,7 @@ const snapshotSchema = z.strictObject({
 export const snapshotsMax = 4_096;
 
 export const backupOutcomeSchema = z.strictObject({
-  ...snapshotSchema.omit({ uid: true, version: true, isOfOtherSide: true }).shape,
+  ...snapshotSchema.omit({ uid: true, version: true, lossTime: true, isOfOtherSide: true }).shape,
   sizeBytes: z.number().min(0),
   target: z.string().max(253),
   isNewRepository: z.boolean(),

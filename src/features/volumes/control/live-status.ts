@@ -6,6 +6,7 @@ import { backupWarnings } from '../../../model/volumes/backups.ts';
 import { awaitedReportText, chooseTarget } from '../../../model/volumes/failover-choice.ts';
 import { compareGenerations } from '../../../model/volumes/generations.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
+import { lossWarning } from '../../../model/volumes/losses.ts';
 import { crashedMirrorText } from '../../../model/volumes/mirrors.ts';
 import { disksOf, holderDiskHint, obstacleInDisks, placeProblem } from '../../../model/volumes/places.ts';
 import {
@@ -54,6 +55,7 @@ export function withLiveStatus(volume: Volume, facts: VolumeFacts): Volume {
     ...warningsOf(volume, copies, facts),
     ...writersWarningsOf(volume, rowsOf(facts.view)),
     ...(volume.spec.backup === undefined ? [] : backupWarnings(status).map(({ message }) => message)),
+    ...(volume.spec.backup === undefined ? [] : [lossWarning(volume) ?? []].flat()),
     ...targetWarnings(facts.view.table('backupTarget').get(volume.spec.backup?.to ?? ''), metadata.name),
     ...reports.flatMap((state) =>
       state.warnings.filter(({ uid }) => uid === metadata.uid).map(({ message }) => message),
