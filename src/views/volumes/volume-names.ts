@@ -1,0 +1,93 @@
+// Translates between the stored names of a cluster's volumes and those that users gave them (given-name.ts).
+//
+// V1. A name that is shown matches exactly one volume. If the given name matches several, the stored one is shown.
+// V2. Matching is generous, so that a doubtful spelling finds all candidates, and the caller can refuse it.
+
+import { groupBy } from '../../lib/group-by.ts';
+import type { Volume } from '../../model/objects.ts';
+import type { World } from '../model/world.ts';
+import { printable } from '../text.ts';
+import { type GivenName, givenNameOf, givenText } from './given-name.ts';
+
+interface Named extends GivenName {
+  readonly name: string;
+  /** Its owner and stored name stand in for a given name. */
+  readonly isStored?: true;
+}
+
+/** V2. Compose volumes lose their case and punctuation when they are stored. */
+const keyOf = (title: string): string =>
+  title
+    .replaceAll(/^\.?\/+|\/+$/g, '')
+    .replaceAll(/[_.]/g, '-')
+    .toLowerCase();
+
+/** Whether `typed` may mean `title`. A path means only itself. */
+const mayMean = (typed: string, title: string): boolean =>
+  /^\.?\//.test(typed) ? typed.replace(/(?<=[^.])\/+$/, '') === title : keyOf(typed) === keyOf(title);
+
+/** A word that may be a stored name, with the text before it if that says that it is a volume. Not within a path or YAML. */
+const mentions =
+  /(orion volume \w+ |\b[Vv]olumes? "?|\b[Vv]olume\/)?(?<![\w.=-]|(?<!olume)\/|(?:name|volume): |--as )([a-z0-9][a-z0-9-]*)(?![\w/-]|\.\w)/g;
+
+export class VolumeNames {
+  readonly #byApp: ReadonlyMap<string, readonly Named[]>;
+  readonly #shown = new Map<string, Named>();
+
+  constructor(volumes: Iterable<Volume>) {
+    const all = Array.from(volumes, (volume): Named => {
+      const { name, owner = '' } = volume.metadata;
+      return { name, ...(givenNameOf(volume) ?? { app: owner, title: name, isGenerated: false, isStored: true }) };
+    });
+    this.#byApp = groupBy(all, ({ app }) => app);
+    const renamed = new Set(all.filter(({ isStored }) => !isStored).map(({ name }) => name));
+    for (const one of all) {
+      // An app with the name of a volume would be renamed, too, and a shell would not get what `printable` replaces.
+      const isPlain = !renamed.has(one.app) && printable(one.title) === one.title && !one.title.startsWith('-');
+      if (renamed.has(one.name) && isPlain && this.matching(one.app, one.title).length === 1)
+        this.#shown.set(one.name, one); // V1
+    }
+  }
+
+  /** The name to show for the volume that is stored as `name`. */
+  of(name: string): string {
+    const given = this.#shown.get(name);
+    return given === undefined ? name : givenText(given);
+  }
+
+  /** Undefined if the stored name is shown. */
+  givenOf(name: string): GivenName | undefined {
+    return this.#shown.get(name);
+  }
+
+  /** The stored names of the volumes that `title` may mean. Undefined stands for any app or title. */
+  matching(app: string | undefined, title: string | undefined): readonly string[] {
+    const all = app === undefined ? [...this.#byApp.values()].flat() : (this.#byApp.get(app) ?? []);
+    return all
+      .filter((one) => title === undefined || one.name === title || mayMean(title, one.title))
+      .map(({ name }) => name);
+  }
+
+  /** Renames the volumes in a message, such as one of the leader. The commands in it keep working. */
+  inText(text: string): string {
+    let listEnd = -1;
+    return text.replaceAll(mentions, (all, before: string | undefined, name: string, at: number) => {
+      const isListed = listEnd >= 0 && /^(,|,? and) $/.test(text.slice(listEnd, at));
+      const isVolume = before !== undefined || isListed;
+      if (isVolume && (isListed || before?.includes('olumes') === true)) listEnd = at + all.length;
+      // A service may have the name of a volume that is not generated.
+      if (!this.#shown.has(name) || !(isVolume || this.#shown.get(name)?.isGenerated)) return all;
+      return (before ?? '').replace('/', ' ') + this.of(name);
+    });
+  }
+}
+
+let last: { readonly volumes: readonly Volume[]; readonly names: VolumeNames } | undefined;
+
+/** For the UIs, which ask in every frame. */
+export function volumeNamesIn(world: World): VolumeNames {
+  const volumes = [...world.objects.Volume.values()];
+  if (last?.volumes.length !== volumes.length || last.volumes.some((one, at) => one !== volumes[at]))
+    last = { volumes, names: new VolumeNames(volumes) };
+  return last.names;
+}
