@@ -75,7 +75,7 @@ function rowOf(object: OrionObject, target: Target, world: World): Row {
   return {
     ...subjectOf(object, target),
     id: `${target.id} ${object.kind} ${object.metadata.name}`,
-    label: view.alias?.(object).value ?? object.metadata.name,
+    label: view.alias?.(object)?.value ?? object.metadata.name,
     description: joined(state?.text, detailOf(object), problem?.why),
     tone: problem?.tone ?? state?.tone ?? 'plain',
     tooltip: facts.map(({ title, value }) => `${title}: ${value}`).join('\n'),

@@ -9,6 +9,7 @@ import { appNameOf, appNamesOf } from '../model/apps.ts';
 import { collectionOf } from '../model/kinds.ts';
 import type { KindName } from '../views/model/refs.ts';
 import { printable } from '../views/text.ts';
+import { VolumeNames } from '../views/volumes/volume-names.ts';
 import { commands, commandsOf, type CommandEntry, findCommand, type Word } from './commands.ts';
 import { shells } from './completion.ts';
 import { readContexts } from './connection/context-file.ts';
@@ -18,6 +19,8 @@ import { kinds, parseKind } from './kinds.ts';
 import { type CommandOption, OrionCli } from './orion-cli.ts';
 import { OrionCommand } from './orion-command.ts';
 import { outputFormats } from './output/output.ts';
+import { volumePosition } from './two-word-names.ts';
+import { givenNameIn } from './volume-argument.ts';
 
 interface Candidate {
   readonly value: string;
@@ -80,6 +83,8 @@ export class CompleteCommand extends OrionCommand {
 
   async #positional(entry: CommandEntry, line: Line, typed: string): Promise<readonly Candidate[]> {
     const { positionals } = line;
+    const position = volumePosition(entry, positionals);
+    if (position !== undefined) return this.#aroundVolume(entry, line, { position, typed });
     const word = entry.words?.[positionals.length];
     const slash = typed.indexOf('/');
     if ((word === 'kind' || word === 'workload' || word === 'run') && slash > 0) {
@@ -93,6 +98,32 @@ export class CompleteCommand extends OrionCommand {
     if (entry.path === 'get' && word === 'kind')
       return [{ value: 'apps' }, { value: 'models' }, ...(await this.#named(word, line))];
     return word === undefined ? [] : this.#named(word, line);
+  }
+
+  /** For a command whose argument at `position` is a volume, in one word or two. */
+  async #aroundVolume(
+    { words = [] }: CommandEntry,
+    line: Line,
+    { position, typed }: { readonly position: number; readonly typed: string },
+  ): Promise<readonly Candidate[]> {
+    const { items } = await this.#client(line).list('volumes', { limit: namesMax, consistency: 'stale' });
+    const stored = items.map(({ metadata }) => metadata.name);
+    const names = new VolumeNames(items);
+    const [app, title, ...later] = line.positionals.slice(position);
+    if (app === undefined) {
+      const given = stored.map((name) => oneWordOf(name, names));
+      return asCandidates(given.some((one) => one.startsWith(typed)) ? given : stored);
+    }
+    const takesNode = words[position + 1] === 'node' && later.length === 0;
+    const isNodeNext = takesNode && (title === undefined || names.matching(app, title).length > 0);
+    const titles =
+      title === undefined
+        ? names.matching(app, undefined).map((name) => names.givenOf(name)?.title ?? '')
+        : [];
+    return [
+      ...asCandidates(titles.filter(isPlainWord)),
+      ...(isNodeNext ? await this.#named('node', line) : []),
+    ];
   }
 
   async #named(word: Exclude<Word, 'name'>, line: Line): Promise<readonly Candidate[]> {
@@ -125,8 +156,6 @@ export class CompleteCommand extends OrionCommand {
         return asCandidates(await this.#names('Token', line));
       case 'certificate':
         return asCandidates(await this.#names('Certificate', line));
-      case 'volume':
-        return asCandidates(await this.#names('Volume', line));
       case 'alert':
         return asCandidates([...new Set([...(await this.#names('Alert', line)), ...builtInNames])]);
       case 'channel':
@@ -232,6 +261,18 @@ function optionCandidates(
   return options
     .filter(({ names }) => !names.some((name) => before.includes(name)))
     .map(({ names, description }) => ({ value: names.at(-1) ?? '', description }));
+}
+
+/** The scripts do not quote, and bash splits a word at a colon. */
+const isPlainWord = (word: string): boolean => /^[\w./-]+$/.test(word);
+
+/** Such as `photos/library`, if that means only the volume that is stored as `name`. */
+function oneWordOf(name: string, names: VolumeNames): string {
+  const given = names.givenOf(name);
+  const word = `${given?.app}/${given?.title.replace(/^\.?\//, '')}`;
+  const read = given && isPlainWord(word) ? givenNameIn(word) : undefined;
+  const found = read === undefined || read.app !== given?.app ? [] : names.matching(read.app, read.title);
+  return found.length === 1 && found[0] === name ? word : name;
 }
 
 const asCandidates = (values: readonly string[]): readonly Candidate[] => values.map((value) => ({ value }));

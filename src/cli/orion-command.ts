@@ -3,19 +3,21 @@
 
 import { Command, Option } from 'clipanion';
 import type { OrionClient } from '../client/index.ts';
-import { OrionError } from '../lib/errors.ts';
+import { messageOf, OrionError } from '../lib/errors.ts';
 import { collectionOf, type ObjectKind } from '../model/kinds.ts';
+import { ProblemError } from '../protocol/api/problem.ts';
 import type { NamedCluster } from '../views/federation/clusters.ts';
+import type { VolumeNames } from '../views/volumes/volume-names.ts';
 import { ClusterAccess } from './connection/cluster-access.ts';
 import type { Context } from './context.ts';
 import { exitCodeOf, exitOk } from './exit.ts';
 import { isTerminal } from './is-terminal.ts';
 import { objectName } from './kinds.ts';
-import { escapedAroundPaint, type Paint, paintFor } from './output/colour.ts';
+import { aroundPaint, escapedAroundPaint, type Paint, paintFor } from './output/colour.ts';
 import { terminalSize } from './output/fit.ts';
 import { type OutputFormat, outputOption, parseOutputFormat, rendered, type Views } from './output/output.ts';
 import { describeError } from './output/report.ts';
-import type { TableStyle } from './output/table.ts';
+import { faintLines, type TableStyle } from './output/table.ts';
 
 export abstract class OrionCommand extends Command<Context> {
   /** What the process exits with when `run` resolves. */
@@ -31,6 +33,7 @@ export abstract class OrionCommand extends Command<Context> {
       this.finish();
       return this.exitCode;
     } catch (error) {
+      await this.beforeError(error);
       this.reportError(error);
       return this.codeOf(error);
     }
@@ -56,6 +59,9 @@ export abstract class OrionCommand extends Command<Context> {
 
   /** Runs before `run`. */
   protected async prepare(): Promise<void> {}
+
+  /** Runs before a failure is printed. Never rejects. */
+  protected async beforeError(_error: unknown): Promise<void> {}
 
   /** Runs after `run` has resolved. */
   protected finish(): void {}
@@ -107,6 +113,7 @@ export abstract class ClientCommand extends OrionCommand {
   protected readonly userAgent: string | undefined;
   #access: ClusterAccess | undefined;
   #hasSuggested = false;
+  #volumeNames: VolumeNames | undefined;
 
   override async execute(): Promise<number> {
     const code = await super.execute();
@@ -133,7 +140,38 @@ export abstract class ClientCommand extends OrionCommand {
 
   protected override say(text: string): void {
     this.noteSuggestions(text);
-    super.say(text);
+    super.say(this.named(text));
+  }
+
+  /** From now on, a terminal shows volumes by the names that users gave them. */
+  protected async readVolumeNames(): Promise<void> {
+    const { stdout, stderr } = this.context;
+    if (this.#volumeNames !== undefined || !(isTerminal(stdout) || isTerminal(stderr))) return;
+    const { VolumeNames } = await import('../views/volumes/volume-names.ts');
+    const { listIfKnown } = await import('./connection/endpoints.ts');
+    this.#volumeNames = new VolumeNames(
+      await listIfKnown(this.client(), 'volumes', { consistency: 'stale' }),
+    );
+  }
+
+  /** Reads the names if `text` may need them. It is the result of the command, so a failure only leaves the stored names. */
+  protected async readNamesFor(text: string): Promise<void> {
+    if (/volume/i.test(text)) await this.readVolumeNames().catch(() => undefined);
+  }
+
+  /** `text` as `stream` shows it after `readVolumeNames`. */
+  protected named(text: string, stream = this.context.stderr): string {
+    const names = isTerminal(stream) ? this.#volumeNames : undefined;
+    return names === undefined ? text : aroundPaint(text, (part) => names.inText(part));
+  }
+
+  protected override tableStyle(format: OutputFormat): TableStyle {
+    const isForUser = format === 'table' && isTerminal(this.context.stdout);
+    return { ...super.tableStyle(format), volumeNames: isForUser ? this.#volumeNames : undefined };
+  }
+
+  protected override async beforeError(error: unknown): Promise<void> {
+    if (error instanceof ProblemError) await this.readNamesFor(error.detail);
   }
 
   protected noteSuggestions(text: string): void {
@@ -154,7 +192,10 @@ export abstract class ClientCommand extends OrionCommand {
   }
 
   protected override advise(error: unknown): string | undefined {
-    return this.#access?.advise(error);
+    const [, missing] = /^There is no (?=.*volume)\D*?"([^" /]+)"/i.exec(messageOf(error)) ?? [];
+    const meant = missing === undefined ? [] : (this.#volumeNames?.matching(undefined, missing) ?? []);
+    if (meant.length === 0) return this.#access?.advise(error);
+    return `Did you mean ${meant.map((name) => this.#volumeNames?.of(name)).join(', or ')}?`;
   }
 
   protected override finish(): void {
@@ -165,6 +206,8 @@ export abstract class ClientCommand extends OrionCommand {
 
 export abstract class OutputCommand extends ClientCommand {
   output = outputOption();
+  /** Whether no volume may be renamed in its tables, such as in a list of files. */
+  protected showsData = false;
 
   protected override async prepare(): Promise<void> {
     await super.prepare();
@@ -181,9 +224,21 @@ export abstract class OutputCommand extends ClientCommand {
 
   /** Prints `value` in the requested format. */
   protected async show<T>(value: T, views: Views<T>): Promise<void> {
-    const text = await rendered(this.format, value, views, this.tableStyle(this.format));
+    const isForUser = this.format === 'table' && isTerminal(this.context.stdout);
+    const text = isForUser
+      ? await this.#forTerminal(value, views)
+      : await rendered(this.format, value, views, this.tableStyle(this.format));
     if (this.showsTable) this.noteSuggestions(text);
     this.print(text);
+  }
+
+  async #forTerminal<T>(value: T, { table }: Views<T>): Promise<string> {
+    if (!this.showsData) await this.readNamesFor(table(value, this.tableStyle('table')));
+    const hidden = new Set<string>();
+    const style = { ...this.tableStyle('table'), onHidden: (title: string) => hidden.add(title) };
+    const text = table(value, style);
+    const hint = hidden.size > 0 && style.hasTitles ? `-o wide shows all of ${[...hidden].join(', ')}.` : '';
+    return this.named(text, this.context.stdout) + faintLines(hint, style);
   }
 
   /** Prints the result of a change. Its table has a line for each of `objects`, such as `node/pi-1 labelled`. */

@@ -74,7 +74,8 @@ async function runCommand(entry: CommandEntry, args: readonly string[], context:
   const { OrionCli, readable } = await import('./orion-cli.ts');
   const cli = new OrionCli();
   cli.register(await entry.load());
-  const typed = cli.separated(args);
+  const { withVolumeJoined } = await import('./two-word-names.ts');
+  const typed = withVolumeJoined(entry, cli.separated(args), cli.options());
   // The parser would silently use the last one.
   const options = typed.includes('--') ? typed.slice(0, typed.indexOf('--')) : typed;
   if (options.filter((word) => /^--cluster(=|$)/.test(word)).length > 1)

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { plain } from '../../src/cli/output/colour.ts';
 import { fitted } from '../../src/cli/output/fit.ts';
 import { Table, type Column, renderTable } from '../../src/cli/output/table.ts';
-import { widthOf } from '../../src/views/text.ts';
+import { widthOf, withoutEscapes } from '../../src/views/text.ts';
 import { FakeApi } from './fake-api.ts';
 import { assignment, node, service } from './objects.ts';
 import { orion } from './terminal.ts';
@@ -22,13 +22,13 @@ const style = (cells: number | undefined) => ({ isWide: false, hasTitles: false,
 const row: Row = { name: 'web', why: 'because of this, and because of that' };
 const drawn = (cells: number | undefined): string => renderTable(columns, [row], style(cells));
 
-test('texts are cut first, then columns are left out, the least of them first, and the rest stays', () => {
+test('texts are cut first, then columns are left out, the least of them first, and the rest goes below the row', () => {
   expect(drawn(undefined)).toBe('web   less  least  because of this, and because of that\n');
   expect(drawn(55)).toBe('web   less  least  because of this, and because of that\n');
   expect(drawn(45)).toBe('web   less  least  because of this, and be...\n');
   expect(drawn(42)).toBe('web   less  because of this, and becaus...\n');
   expect(drawn(35)).toBe('web   because of this, and becau...\n');
-  expect(drawn(10)).toBe('web   because of this, and ...\n');
+  expect(drawn(26)).toBe('web   less  least\n  WHY: because of this,\n  and because of that\n');
 });
 
 test('a message comes last on a terminal, and wraps below its row if it does not fit', () => {
@@ -46,6 +46,51 @@ test('a message comes last on a terminal, and wraps below its row if it does not
     '  because of that',
     '',
   ]);
+});
+
+test('wide characters and colours are measured as the terminal draws them', () => {
+  const painted = { ...style(22), hasTitles: true, paint: (text: string) => `\u001b[2m${text}\u001b[0m` };
+  const text = renderTable(columns.slice(0, 3), [{ name: '写真と動画', why: '' }, row], painted);
+  expect(withoutEscapes(text)).toBe('NAME        LESS\n写真と動画  less\nweb         less\n');
+});
+
+test('a column without content gives way first, and only those with content are reported as hidden', () => {
+  const hidden: string[] = [];
+  const all = [
+    { title: 'NAME', cell: () => 'web' },
+    { title: 'NOTHING', cell: () => '' },
+    ...columns.slice(1, 3),
+  ];
+  const text = renderTable(all, [row], { ...style(12), onHidden: (title) => hidden.push(title) });
+  expect([text, hidden]).toEqual(['web   less\n', ['LEAST']]);
+});
+
+test('a shared message is given once below the table, and its command is not broken', () => {
+  const why = 'pi-1 is down: run `orion volume failover app/a`';
+  const grouped: readonly Column<Row>[] = [
+    { title: 'NAME', cell: ({ name }) => name },
+    { title: 'WHY', cell: (one) => one.why, isMessage: true, groupOf: (one) => one.why.slice(0, 4) },
+  ];
+  const rows = [
+    { name: 'a', why },
+    { name: 'b', why: 'stopped' },
+    { name: 'c', why: why.replace('app/a', 'app/c') },
+  ];
+  expect(renderTable(grouped, rows, style(30)).split('\n')).toEqual([
+    'a     below',
+    'b     stopped',
+    'c     below',
+    '',
+    'WHY',
+    'a, c:',
+    '  For example, a: pi-1 is',
+    '  down: run',
+    '  `orion volume failover app/a`',
+    '',
+  ]);
+  expect(renderTable(grouped, rows, style(undefined))).toBe(
+    rows.map((one) => `${one.name}     ${one.why}\n`).join(''),
+  );
 });
 
 test('rows that come later use what is left of the line', () => {
@@ -78,14 +123,11 @@ test('what fits is as wide as it was, and no more is taken than needed', () => {
           each.reduce<number>((sum, width) => (width === undefined ? sum : sum + width + 2), -2);
         if (total(widths) <= cells) expect(shown).toEqual(widths);
         for (const [i, width] of shown.entries()) {
-          if (width === undefined) expect(all[i]?.leaves).toBeDefined();
-          else if (width !== widths[i]) expect(all[i]?.isCut).toBe(true);
+          if (width !== undefined && width !== widths[i]) expect(all[i]?.isCut).toBe(true);
         }
-        const mayGiveMore = shown.some(
-          (width, i) =>
-            width !== undefined && (all[i]?.leaves !== undefined || (all[i]?.isCut && width > 24)),
-        );
-        if (mayGiveMore) expect(total(shown)).toBeLessThanOrEqual(cells);
+        if (total(widths.filter((_, i) => all[i]?.leaves === undefined)) <= cells)
+          expect(all.filter(({ leaves }, i) => leaves === undefined && shown[i] === undefined)).toEqual([]);
+        if (shown.filter(Boolean).length > 1) expect(total(shown)).toBeLessThanOrEqual(cells);
       },
     ),
   );

@@ -19,6 +19,7 @@ import { originOf } from '../session/transport.ts';
 import { Icon } from '../ui/icon.tsx';
 import { Pending } from '../ui/notices.tsx';
 import { Empty, Panel } from '../ui/parts.tsx';
+import { volumeText } from '../ui/text.tsx';
 import { toast } from '../ui/toast.tsx';
 import { filesPath, titleOf } from './places.ts';
 
@@ -49,7 +50,7 @@ export function Files({
       <nav class="crumbs" aria-label="Path">
         {names.length > 1 && <a href={filesPath(moment)}>All volumes</a>}
         {volume !== undefined &&
-          [volume, ...parts].map((part, depth) => (
+          [volumeText(volume), ...parts].map((part, depth) => (
             <a href={filesPath(moment, { volume, path: parts.slice(0, depth).join('/') })}>
               {printable(part)}
             </a>
@@ -61,7 +62,7 @@ export function Files({
             <li key={name}>
               <Icon name="disk" tone="accent" />
               <a class="name" href={filesPath(moment, { volume: name })}>
-                {name}
+                {volumeText(name)}
               </a>
             </li>
           ))}

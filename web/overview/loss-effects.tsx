@@ -7,7 +7,7 @@ import { addressText, namesText, quorumText } from '../../src/views/explain/loss
 import { formatBytes } from '../../src/views/text.ts';
 import { store } from '../live/store.ts';
 import { pathOf } from '../paths.ts';
-import { Time, withCode } from '../ui/text.tsx';
+import { Time, volumeText, withCode } from '../ui/text.tsx';
 
 const linesMax = 6;
 
@@ -48,7 +48,7 @@ function effectsOf(plan: LossResponse): Readonly<Record<string, readonly string[
     ],
     'Data at risk': volumes.map(({ name, text }) => {
       const bytes = store.world.objects.Volume.get(name)?.status.sizeBytes;
-      return `${name}${bytes ? ` (${formatBytes(bytes)})` : ''} ${text}`;
+      return `${volumeText(name)}${bytes ? ` (${formatBytes(bytes)})` : ''} ${text}`;
     }),
     Address: [addressText(plan)],
     Quorum: [quorumText(plan)],

@@ -6,6 +6,7 @@ import type { Ref } from '../../src/views/model/refs.ts';
 import { plural } from '../../src/views/model/wording.ts';
 import { printable } from '../../src/views/text.ts';
 import { timeText } from '../../src/views/time.ts';
+import { volumeNamesIn } from '../../src/views/volumes/volume-names.ts';
 import { store } from '../live/store.ts';
 import { Url } from '../overview/links.tsx';
 import { pathOf } from '../paths.ts';
@@ -26,15 +27,18 @@ export const spans = (line: Line): ComponentChildren =>
 
 /** A message of the leader, which has commands between backticks. */
 export const withCode = (text: string): ComponentChildren =>
-  printable(text)
+  printable(volumeNamesIn(store.world).inText(text))
     .split('`')
     .map((part, at) => (at % 2 === 0 ? part : <code>{part}</code>));
 
 export const Badge = ({ text, tone }: Span): VNode => <span class={`badge ${tone}`}>{printable(text)}</span>;
 
+/** The name that the user gave the volume that is stored as `name`. */
+export const volumeText = (name: string): string => volumeNamesIn(store.world).of(name);
+
 export const Link = ({ to, text = to.name }: { readonly to: Ref; readonly text?: string }): VNode => (
   <a class="name" href={pathOf(to)}>
-    {printable(text)}
+    {printable(to.kind === 'Volume' ? volumeText(to.name) : text)}
   </a>
 );
 

@@ -26,6 +26,13 @@ export const escapedAroundPaint = (text: string): string =>
     .map((part, at) => (at % 2 === 0 ? escaped(part) : part))
     .join('');
 
+/** Applies `change` to the texts between the colours of a {@link Paint}. */
+export const aroundPaint = (text: string, change: (text: string) => string): string =>
+  text
+    .split(new RegExp(`(${anyColour.source})`))
+    .map((part, at) => (at % 2 === 0 ? change(part) : part))
+    .join('');
+
 /** For the output of other programs, whose colours would be noise as text. */
 export const withoutColours = (text: string): string => text.replace(anyColour, '');
 

@@ -5,7 +5,7 @@ import { kindView } from '../../views/kinds/list.ts';
 import type { Tone as ViewTone } from '../../views/model/cells.ts';
 import type { KindName, Listed } from '../../views/model/refs.ts';
 import type { Tone } from './colour.ts';
-import type { Column } from './table.ts';
+import type { Column, TableStyle } from './table.ts';
 
 const tones: Readonly<Partial<Record<ViewTone, Tone>>> = {
   good: 'good',
@@ -24,10 +24,16 @@ export function columnsOf(
 ): readonly Column<Listed>[] {
   return kindView(kind).columns.flatMap((column) => {
     if (!('cell' in column) || (column.needs !== undefined && lookups[column.needs] === undefined)) return [];
-    return Object.assign({}, column, {
-      cell: (one: Listed) => column.cell(one, { nowMs: nowMs(), ...lookups }),
-      tone: (one: Listed) => terminalTone(column.tone?.(one, { nowMs: nowMs(), ...lookups })),
-    });
+    const { groupOf, ...shared } = column;
+    return Object.assign(
+      shared,
+      groupOf && { groupOf: (one: Listed) => groupOf(one, { nowMs: nowMs(), ...lookups }) },
+      {
+        cell: (one: Listed, { volumeNames }: TableStyle) =>
+          column.cell(one, { nowMs: nowMs(), volumeNames, ...lookups }),
+        tone: (one: Listed) => terminalTone(column.tone?.(one, { nowMs: nowMs(), ...lookups })),
+      },
+    );
   });
 }
 

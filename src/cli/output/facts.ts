@@ -9,11 +9,16 @@ import { terminalTone } from './columns.ts';
 import type { TableStyle } from './table.ts';
 
 export const factsOf = (kind: KindName, item: Listed, context: KindContext): readonly Fact[] => [
-  { title: 'Name', value: nameOf(item) },
+  { title: 'Name', value: nameText(kind, nameOf(item), context) },
   { title: 'Kind', value: kind },
   ...('metadata' in item ? metadataFacts(item, context.nowMs) : []),
   ...kindView(kind).facts(item, context),
 ];
+
+function nameText(kind: KindName, name: string, { volumeNames }: KindContext): string {
+  const given = (kind === 'Volume' ? volumeNames?.of(name) : undefined) ?? name;
+  return given === name ? name : `${given} (stored name: ${name})`;
+}
 
 /** `Title:  value`, the values below each other. */
 export function renderFacts(facts: readonly Fact[], { paint }: TableStyle): string {

@@ -2,6 +2,7 @@
 // everything.
 
 import type { Writable } from 'node:stream';
+import { widthOf } from '../../views/text.ts';
 import { isTerminal } from '../is-terminal.ts';
 
 /** A column is not truncated below this width, or that of its title. */
@@ -16,23 +17,26 @@ export interface Fitting {
   readonly isCut?: true;
 }
 
-/** The width of each column on a terminal of `cells`; undefined for a dropped one. */
+/**
+ * The width of each column on a terminal of `cells`; undefined for a dropped one. If those without `leaves` are too wide, the last
+ * of them are dropped, too, but never the first.
+ */
 export function fitted(
   columns: readonly Fitting[],
   widths: readonly number[],
   { titles, cells }: { readonly titles: readonly number[]; readonly cells: number },
 ): readonly (number | undefined)[] {
-  const fit: (number | undefined)[] = [...widths];
   const least = widths.map((width, i) =>
     columns[i]?.isCut === true ? Math.min(width, Math.max(titles[i] ?? 0, cutCellsMin)) : width,
   );
-  const leaving = columns
-    .flatMap(({ leaves }, i) => (leaves === undefined ? [] : [{ leaves, i }]))
-    .toSorted((a, b) => b.leaves - a.leaves);
-  for (const { i } of leaving) {
-    if (total(fit.map((width, at) => (width === undefined ? undefined : least[at]))) <= cells) break;
-    fit[i] = undefined;
+  const kept = new Set<number>();
+  const only = (all: readonly number[]): (number | undefined)[] =>
+    all.map((width, i) => (kept.has(i) ? width : undefined));
+  for (const i of [...widths.keys()].sort((a, b) => (columns[a]?.leaves ?? 0) - (columns[b]?.leaves ?? 0))) {
+    kept.add(i);
+    if (kept.size > 1 && total(only(least)) > cells) kept.delete(i);
   }
+  const fit = only(widths);
   for (let over = total(fit) - cells; over > 0; over -= 1) {
     const widest = fit.reduce<number | undefined>((best, width, i) => {
       if (width === undefined || width <= (least[i] ?? 0)) return best;
@@ -48,6 +52,17 @@ export function fitted(
 function total(widths: readonly (number | undefined)[]): number {
   const shown = widths.filter((width) => width !== undefined);
   return shown.reduce((sum, width) => sum + width + gapCells, -gapCells);
+}
+
+/** Breaks `text` between words, or between the given parts. A command in backticks stays on one line, so that it can be pasted. */
+export function wrapped(text: string | readonly string[], cells = Infinity, indent = 0): readonly string[] {
+  const lines: string[] = [];
+  for (const word of typeof text === 'string' ? (text.match(/(?:`[^`]*`|\S)+/g) ?? []) : text) {
+    const longer = `${lines.at(-1)} ${word}`;
+    if (lines.length > 0 && widthOf(longer) <= cells) lines[lines.length - 1] = longer;
+    else lines.push(' '.repeat(indent) + word);
+  }
+  return lines;
 }
 
 /** Undefined if `stream` is not a terminal or reports no size. */

@@ -46,7 +46,7 @@ const conditionColumns: readonly Column<Condition>[] = [
   { title: 'STATUS', cell: (one) => one.status, tone: (one) => (one.status === 'True' ? undefined : 'bad') },
   { title: 'REASON', cell: (one) => one.reason },
   { title: 'SINCE', cell: (one) => ageOf(one.lastTransitionTime, Date.now()) },
-  { title: 'MESSAGE', cell: (one) => one.message.split('\n')[0] ?? '' },
+  { title: 'MESSAGE', cell: (one) => one.message.split('\n')[0] ?? '', isMessage: true },
 ];
 
 const replicaColumns: readonly Column<ReplicaState>[] = [

@@ -8,16 +8,22 @@ import type { Write } from '../../views/model/messages.ts';
 import { type Outcome, say } from '../../views/model/outcome.ts';
 import { ask, deleteAction, line, send, write } from '../../views/model/questions.ts';
 import type { World } from '../../views/model/world.ts';
+import { volumeNamesIn } from '../../views/volumes/volume-names.ts';
 
 const isStranded = ({ status }: Volume): boolean => status.outage !== undefined;
 
 const isUp = (volume: Volume, world: World): boolean =>
   !isStranded(volume) && world.nodes.get(volume.status.node ?? '')?.status.state === 'ready';
 
+/** Such as `volume photos ./library`. */
+const labelOf = (name: string, world: World): string => volumeNamesIn(world).inText(`volume/${name}`);
+
 const done = (): string => 'done';
 
-const tasks = (kind: 'copy' | 'backup', names: Names): readonly Write[] =>
-  names.map((name) => write(`${kind} volume/${name}`, (client) => client.volume(name)[kind](), done));
+const tasks = (kind: 'copy' | 'backup', names: Names, world: World): readonly Write[] =>
+  names.map((name) =>
+    write(`${kind} ${labelOf(name, world)}`, (client) => client.volume(name)[kind](), done),
+  );
 
 const onOne =
   (act: (volume: Volume, world: World) => Outcome): KindAction<Volume>['run'] =>
@@ -33,7 +39,7 @@ export const volumeActions: readonly KindAction<Volume>[] = [
     description: 'copy it to its other nodes now',
     role: 'developer',
     label: (one, world) => (isUp(one, world) && one.status.holders?.length ? 'Copy' : undefined),
-    run: (names) => send(tasks('copy', names)),
+    run: (names, world) => send(tasks('copy', names, world)),
   },
   {
     key: 'b',
@@ -41,7 +47,7 @@ export const volumeActions: readonly KindAction<Volume>[] = [
     description: 'back it up now',
     role: 'developer',
     label: ({ spec }) => spec.backup && 'Back up',
-    run: (names) => send(tasks('backup', names)),
+    run: (names, world) => send(tasks('backup', names, world)),
   },
   {
     key: 'M',
@@ -68,23 +74,24 @@ function move(volume: Volume, world: World): Outcome {
     metadata: { name },
     status,
   } = volume;
+  const label = labelOf(name, world);
   const onText = (text: string): Outcome => {
     const to = text.trim();
     if (!world.nodes.has(to)) return say(`there is no node "${to}"`);
-    if (to === status.node) return say(`volume/${name} is on ${to} already`);
+    if (to === status.node) return say(`${label} is on ${to} already`);
     const users = status.usedBy.join(', ');
     return ask(
-      `Move volume/${name}`,
+      `Move ${label}`,
       [
-        line(`volume/${name} moves from ${status.node} to ${to}. No write is lost.`),
+        line(`${label} moves from ${status.node} to ${to}. No write is lost.`),
         ...(users === '' ? [] : [line(`These restart there, with all their volumes: ${users}`, 'warn')]),
       ],
-      [write(`move volume/${name} to ${to}`, (client) => client.volume(name).move(to), done)],
+      [write(`move ${label} to ${to}`, (client) => client.volume(name).move(to), done)],
     );
   };
   return {
     kind: 'prompt',
-    title: `Move ${name} to node`,
+    title: `Move ${volumeNamesIn(world).of(name)} to node`,
     text: currentMirrorOf(volume) ?? status.holders?.[0] ?? '',
     onText,
   };
@@ -94,14 +101,17 @@ function failover(volume: Volume, world: World): Outcome {
   const { name } = volume.metadata;
   const nodeOf = (node: string): Node | undefined => world.nodes.get(node);
   const target = failoverTarget(volume, nodeOf);
-  if (typeof target === 'string') return say(target);
+  if (typeof target === 'string') return say(volumeNamesIn(world).inText(target));
+  const label = labelOf(name, world);
   const options = confirmedFailover(target);
   return ask(
-    `Fail over volume/${name}`,
-    failoverWarning(volume, target, { nodeOf, nowMs: world.volumesReadMs }).map((text) => line(text)),
+    `Fail over ${label}`,
+    failoverWarning(volume, target, { nodeOf, nowMs: world.volumesReadMs }).map((text) =>
+      line(volumeNamesIn(world).inText(text)),
+    ),
     [
       write(
-        `fail over volume/${name}${options.to === undefined ? '' : ` to ${options.to}`}`,
+        `fail over ${label}${options.to === undefined ? '' : ` to ${options.to}`}`,
         (client) => client.volume(name).failover(options),
         done,
       ),

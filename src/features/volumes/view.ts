@@ -14,6 +14,8 @@ import { ageSeconds, duration } from '../../views/model/wording.ts';
 import type { World } from '../../views/model/world.ts';
 import { ageOf, formatBytes } from '../../views/text.ts';
 import { timeText } from '../../views/time.ts';
+import { givenNameOf, givenText } from '../../views/volumes/given-name.ts';
+import type { VolumeNames } from '../../views/volumes/volume-names.ts';
 import { volumeActions } from './view-actions.ts';
 
 const methods: Readonly<Record<CopyMethod, string>> = {
@@ -56,17 +58,18 @@ const successColumn = (title: string, field: 'backup' | 'test', from: number): K
     if (time !== undefined) return ageOf(time, presentMs(status.asOf, nowMs));
     return spec.backup === undefined ? '' : 'never';
   },
-  leaves: field === 'test' ? 4 : 1,
+  leaves: field === 'test' ? 7 : 3,
   ui: { from, align: 'right', sort: ({ status }, { now }) => ageSeconds(status[field]?.time, now.wallMs) },
 });
 
-function facts(volume: Volume, nowMs: number): readonly Fact[] {
+function facts(volume: Volume, nowMs: number, names: VolumeNames | undefined): readonly Fact[] {
   const { spec, status } = volume;
   const { node, backup, test, warnings = [], results = [] } = status;
   const when = (time: string): string => `${timeText(time)} (${ageOf(time, nowMs)} ago)`;
   const failures = results.flatMap(({ kind, time, error }) =>
     error === undefined ? [] : [`${kind}, ${ageOf(time, nowMs)} ago: ${error}`],
   );
+  const group = status.groupedWith?.map((name) => names?.of(name) ?? name);
   const never = spec.backup === undefined ? '' : 'never';
   return [
     { title: 'State', value: stateOf(volume), tone: toneOf(volume) },
@@ -77,7 +80,7 @@ function facts(volume: Volume, nowMs: number): readonly Fact[] {
     { title: 'Disk', value: spec.disk ?? '' },
     { title: 'Size', value: sizeOf(volume) },
     { title: 'Used by', value: status.usedBy.join(', ') || 'nothing' },
-    { title: 'Group', value: status.groupedWith ? `with ${status.groupedWith.join(', ')}` : '' },
+    { title: 'Group', value: group ? `with ${group.join(', ')}` : '' },
     ...mirrorFacts(volume, nowMs),
     ...copyFacts(volume, nowMs),
     { title: 'Failover', value: failoverText(volume) },
@@ -177,6 +180,15 @@ function risk({ status: { warnings = [] } }: Volume): Trouble | undefined {
   return { tone: 'warn', state: [span('at risk', 'warn')], why: warnings.join('; ') };
 }
 
+const noteOf = (volume: Volume): string =>
+  activityText(volume) ||
+  (risk(volume)?.why ?? (volume.status.losesNothing ? 'a failover loses nothing' : ''));
+
+function aliasOf(volume: Volume): Fact | undefined {
+  const given = givenNameOf(volume);
+  return given && { title: 'Volume', value: givenText(given) };
+}
+
 export const volumeView: KindView<Volume> = {
   page: {
     id: 'volumes',
@@ -187,42 +199,50 @@ export const volumeView: KindView<Volume> = {
   area: 'Data',
   empty: 'no volumes: "mounts: [{ volume: NAME }]" in a service creates one',
   columns: [
-    nameColumn,
+    { ...nameColumn, cell: ({ metadata: { name } }, { volumeNames }) => volumeNames?.of(name) ?? name },
     { title: 'STATE', cell: stateOf, tone: toneOf },
-    { title: 'NODE', cell: ({ status }) => status.node ?? '' },
-    { title: 'SIZE', cell: sizeOf, ui: { align: 'right', sort: ({ status }) => status.sizeBytes ?? -1 } },
+    { title: 'NODE', cell: ({ status }) => status.node ?? '', leaves: 1 },
+    {
+      title: 'SIZE',
+      cell: sizeOf,
+      leaves: 4,
+      ui: { align: 'right', sort: ({ status }) => status.sizeBytes ?? -1 },
+    },
     {
       title: 'COPIES',
       cell: (one, { nowMs }) => copiesOf(one, presentMs(one.status.asOf, nowMs)),
       tone: (one) => risk(one)?.tone,
+      leaves: 2,
       ui: { rigid: true },
     },
     {
       title: 'PAUSE',
       cell: ({ status: { pause } }) => (pause ? `${Math.round(pause.milliseconds)}ms` : ''),
-      leaves: 3,
+      leaves: 6,
       ui: { from: 100, align: 'right', sort: ({ status }) => status.pause?.milliseconds ?? -1 },
     },
     successColumn('BACKUP', 'backup', 0),
     successColumn('TEST', 'test', 100),
     ownerColumn,
-    { ...ageColumn(140), leaves: 5 },
+    { ...ageColumn(140), leaves: 8 },
     {
       title: 'USED BY',
       cell: ({ status }) => status.usedBy.join(','),
-      leaves: 2,
+      leaves: 5,
       ui: { from: 100, max: 30 },
     },
     {
       title: 'NOTE',
-      cell: (one) =>
-        activityText(one) || (risk(one)?.why ?? (one.status.losesNothing ? 'a failover loses nothing' : '')),
+      cell: noteOf,
       tone: (one) => (activityText(one) === '' ? risk(one)?.tone : undefined),
-      isCut: true,
+      isMessage: true,
+      groupOf: (one) => noteOf(one).replaceAll(/`orion [^`]*`|\d+ ?(s|min|h|d)\b/g, ''),
     },
+    { title: 'GIVEN NAME', cell: (one) => aliasOf(one)?.value ?? '', isWide: true, ui: false },
   ],
+  alias: aliasOf,
   state: (one) => span(stateOf(one), toneOf(one)),
-  facts: (one, { nowMs }) => facts(one, presentMs(one.status.asOf, nowMs)),
+  facts: (one, { nowMs, volumeNames }) => facts(one, presentMs(one.status.asOf, nowMs), volumeNames),
   actions: volumeActions,
   problem: (one, world) => unavailability(one, world) ?? risk(one),
 };

@@ -14,6 +14,7 @@ import type { Row, Column } from '../model/table.ts';
 import type { ViewId } from '../model/view-ids.ts';
 import type { View, ViewContext } from '../model/view.ts';
 import type { World } from '../model/world.ts';
+import type { VolumeNames } from '../volumes/volume-names.ts';
 
 export type Area = 'Overview' | 'Apps' | 'Jobs' | 'Network' | 'Data' | 'Machines' | 'Activity' | 'Settings';
 
@@ -31,6 +32,8 @@ export interface KindContext extends Lookups {
   readonly cluster?: ClusterView | undefined;
   /** Undefined unless the renderer has read it, as it has for a node with named disks. */
   readonly usage?: Usage | undefined;
+  /** Undefined in a pipe, which gets the stored names. */
+  readonly volumeNames?: VolumeNames | undefined;
 }
 
 /** Available only to the UIs, which watch the whole cluster. */
@@ -49,6 +52,8 @@ interface SharedColumn<T> {
   readonly isCut?: true;
   /** The CLI wraps it below its row if it does not fit. */
   readonly isMessage?: true;
+  /** With `isMessage`: the CLI gives the messages of rows with the same key once, below the table. */
+  readonly groupOf?: (item: T, context: KindContext) => string;
   /** The CLI omits it if it has not read this, as in a watch. */
   readonly needs?: keyof Lookups;
   /** Its layout in the UIs, or false to leave it to `describe`. */
@@ -132,7 +137,7 @@ export interface KindView<T> {
   /** The rows that unfold below a row in the terminal UI. */
   readonly children?: (item: T, context: ViewContext) => (() => readonly Row[]) | undefined;
   /** How users refer to an object whose name is generated, such as `Replica web/0`. */
-  readonly alias?: (item: T) => Fact;
+  readonly alias?: (item: T) => Fact | undefined;
   /** One word next to the name. */
   readonly state?: (item: T, world: World) => Span;
   /** What `describe` shows in addition to the metadata. */

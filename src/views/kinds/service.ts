@@ -31,6 +31,9 @@ const barWidth = 10;
 /** The indentation of a replica below its service. */
 const treeWidth = 6;
 
+const reasonOf = (service: Service, context: KindContext): string =>
+  service.spec.stopped === true ? 'stopped' : stateOf(service, context).why;
+
 export const serviceView: KindView<Service> = {
   page: {
     id: 'services',
@@ -83,8 +86,9 @@ export const serviceView: KindView<Service> = {
     labelsColumn,
     {
       title: 'REASON',
-      cell: (one, context) => (one.spec.stopped === true ? 'stopped' : stateOf(one, context).why),
+      cell: reasonOf,
       isMessage: true,
+      groupOf: reasonOf,
       ui: { cell: (one, { world }) => [span(stateIn(world, one).why, 'dim')] },
     },
     // In the CLI it follows the released columns, whose positions scripts rely on.

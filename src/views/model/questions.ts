@@ -3,6 +3,7 @@
 import type { OrionClient } from '../../client/client.ts';
 import { collectionOf, type ObjectKind } from '../../model/kinds.ts';
 import type { KindAction } from '../kinds/kind-view.ts';
+import { volumeNamesIn } from '../volumes/volume-names.ts';
 import type { Text, Tone } from './cells.ts';
 import type { Write } from './messages.ts';
 import type { Outcome } from './outcome.ts';
@@ -54,7 +55,7 @@ export function deleteAction(
     run: (names, world) =>
       ask(
         `${verb} ${plural(names.length, noun, collectionOf(kind))}`,
-        names.map((name) => line(`${noun}/${name}: ${effect(name, world)}`)),
+        names.map((name) => line(volumeNamesIn(world).inText(`${noun}/${name}: ${effect(name, world)}`))),
         names.map(deletion),
       ),
   };

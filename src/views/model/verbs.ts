@@ -317,7 +317,7 @@ export const objectNames = (world: World): readonly Named[] =>
   namedKinds.flatMap((kind) =>
     itemsOf(world, kind).map((item) => {
       const ref = { kind, name: nameOf(item) };
-      const alias = kindView(kind).alias?.(item).value;
+      const alias = kindView(kind).alias?.(item)?.value;
       return { short: alias ?? ref.name, long: alias === undefined ? refText(ref) : ref.name, ref };
     }),
   );

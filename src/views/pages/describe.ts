@@ -9,7 +9,8 @@ import { type Ref, refText } from '../model/refs.ts';
 import { valueOf } from '../model/response.ts';
 import type { View } from '../model/view.ts';
 import { age } from '../model/wording.ts';
-import { itemOf, objectOf } from '../model/world.ts';
+import { itemOf, objectOf, type World } from '../model/world.ts';
+import { volumeNamesIn } from '../volumes/volume-names.ts';
 import { eventsOf, latestFirst } from './events.ts';
 import { kindContext } from './kind-list.ts';
 
@@ -51,7 +52,7 @@ export function describeLines(ref: Ref, context: LiveContext): readonly Line[] {
     ),
     ...(alias === undefined ? [] : [field('Name', ref.name)]),
     ...live,
-    ...[...facts, ...metadata].flatMap(factLines),
+    ...[...facts, ...metadata].flatMap((fact) => factLines(fact, world)),
     ...conditionLines(
       object !== undefined && 'conditions' in object.status ? object.status.conditions : [],
       context,
@@ -61,10 +62,11 @@ export function describeLines(ref: Ref, context: LiveContext): readonly Line[] {
   ];
 }
 
-const factLines = ({ title, value, tone, isUrl }: Fact): readonly Line[] =>
+const factLines = ({ title, value, tone, isUrl }: Fact, world: World): readonly Line[] =>
   value === ''
     ? []
-    : value
+    : volumeNamesIn(world)
+        .inText(value)
         .trimEnd()
         .split('\n')
         .map((line, at) => field(at === 0 ? title : '', { ...span(line, tone), ...(isUrl && { isUrl }) }));

@@ -8,6 +8,7 @@ import type { KindName, Listed } from '../model/refs.ts';
 import { rowsOf, type Column } from '../model/table.ts';
 import type { View, ViewContext } from '../model/view.ts';
 import { itemsOf, type World } from '../model/world.ts';
+import { volumeNamesIn } from '../volumes/volume-names.ts';
 
 export function listView(kind: KindName): View {
   const view = kindView(kind);
@@ -36,6 +37,7 @@ export const kindContext = ({ now, world }: LiveContext): KindContext => ({
   serviceOf: (name) => world.services.get(name),
   endpoints: endpointsIn(world),
   cluster: world.cluster,
+  volumeNames: volumeNamesIn(world),
 });
 
 const byName = (kind: KindName, world: World): readonly Listed[] =>
@@ -48,7 +50,7 @@ function uiColumn(column: KindColumn<Listed>, context: ViewContext): Column<List
   const sharedCell = (one: Listed): Line => {
     if (!('cell' in column)) return [];
     const text = column.cell(one, shared);
-    return text === '' ? [] : [span(text, column.tone?.(one, shared))];
+    return text === '' ? [] : [span(shared.volumeNames?.inText(text) ?? text, column.tone?.(one, shared))];
   };
   return {
     ...layout,

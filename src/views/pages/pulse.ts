@@ -10,6 +10,7 @@ import { stateIn } from '../model/service-state.ts';
 import type { View, ViewContext } from '../model/view.ts';
 import { age, grouped, percent, plural } from '../model/wording.ts';
 import type { World } from '../model/world.ts';
+import { volumeNamesIn } from '../volumes/volume-names.ts';
 import { latestFirst, regardingText } from './events.ts';
 
 const graphHeight = 4;
@@ -140,10 +141,11 @@ function graph(title: string, ring: Ring<number>, width: number, glyphs: Glyphs)
 }
 
 function problemLines({ world, now, glyphs }: ViewContext): readonly Line[] {
+  const names = volumeNamesIn(world);
   const all = problemsOf(world, now.wallMs).map(({ ref, tone, state, why }): Line =>
-    [span(`  ${glyphs.dot} `, tone), span(`${refText(ref)} `)].concat(
+    [span(`  ${glyphs.dot} `, tone), span(`${names.inText(refText(ref))} `)].concat(
       state,
-      span(why === '' ? '' : `  ${why}`, 'dim'),
+      span(why === '' ? '' : `  ${names.inText(why)}`, 'dim'),
     ),
   );
   if (all.length === 0) return [[span(' No problems', 'good')]];

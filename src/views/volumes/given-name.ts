@@ -17,7 +17,7 @@ export interface GivenName {
 
 /** Undefined if the user has chosen the stored name, as in a manifest. */
 export function givenNameOf({ metadata: { name, owner }, status }: Volume): GivenName | undefined {
-  const { fromImage, original } = status;
+  const { fromImage, original = status.operation?.conversion } = status;
   const app = owner ?? original?.app;
   if (app === undefined) return undefined;
   const inApp = (text: string): string => (text.startsWith(`${app}-`) ? text.slice(app.length + 1) : text);
@@ -26,7 +26,8 @@ export function givenNameOf({ metadata: { name, owner }, status }: Volume): Give
   const source = original?.source;
   const words = inApp(name).split('-');
   const digest = words.pop();
-  const titles = source?.kind === 'path' ? endsOf(source.path) : spellingsOf(words.length > 0 ? words : [app]);
+  const titles =
+    source?.kind === 'path' ? endsOf(source.path) : spellingsOf(words.length > 0 ? words : [app]);
   const title = titles.find((one) => fnv1a(one).toString(36) === digest);
   if (title !== undefined) return { app, title: title.replace(/^([\w.-]+) \//, '$1:/'), isGenerated: true };
   if (inApp(name) === name) return undefined;
@@ -48,7 +49,14 @@ const spellingsOf = (words: readonly string[]): readonly string[] =>
       const [before, rest] = [words.slice(0, at), words.slice(at).join(separator)];
       const path = [...before, rest].join('/');
       const capitalised = path.replaceAll(/\b[a-z]/g, (letter) => letter.toUpperCase());
-      return [`./${path}`, `./.${path}`, `./${capitalised}`, `../${path}`, `/${path}`, `${before.join('-')} /${rest}`];
+      return [
+        `./${path}`,
+        `./.${path}`,
+        `./${capitalised}`,
+        `../${path}`,
+        `/${path}`,
+        `${before.join('-')} /${rest}`,
+      ];
     }),
   );
 

@@ -32,20 +32,26 @@ const mentions =
 
 export class VolumeNames {
   readonly #byApp: ReadonlyMap<string, readonly Named[]>;
+  readonly #stored: ReadonlySet<string>;
   readonly #shown = new Map<string, Named>();
 
   constructor(volumes: Iterable<Volume>) {
     const all = Array.from(volumes, (volume): Named => {
       const { name, owner = '' } = volume.metadata;
-      return { name, ...(givenNameOf(volume) ?? { app: owner, title: name, isGenerated: false, isStored: true }) };
+      return {
+        name,
+        ...(givenNameOf(volume) ?? { app: owner, title: name, isGenerated: false, isStored: true }),
+      };
     });
     this.#byApp = groupBy(all, ({ app }) => app);
+    this.#stored = new Set(all.map(({ name }) => name));
     const renamed = new Set(all.filter(({ isStored }) => !isStored).map(({ name }) => name));
     for (const one of all) {
       // An app with the name of a volume would be renamed, too, and a shell would not get what `printable` replaces.
-      const isPlain = !renamed.has(one.app) && printable(one.title) === one.title && !one.title.startsWith('-');
-      if (renamed.has(one.name) && isPlain && this.matching(one.app, one.title).length === 1)
-        this.#shown.set(one.name, one); // V1
+      const isPlain =
+        !renamed.has(one.app) && printable(one.title) === one.title && !one.title.startsWith('-');
+      const candidates = [...this.matching(one.app, one.title), ...this.pairOf(one.app, one.title)];
+      if (renamed.has(one.name) && isPlain && candidates.length === 1) this.#shown.set(one.name, one); // V1
     }
   }
 
@@ -66,6 +72,11 @@ export class VolumeNames {
     return all
       .filter((one) => title === undefined || one.name === title || mayMean(title, one.title))
       .map(({ name }) => name);
+  }
+
+  /** Both words, if they may also be meant as two volumes. */
+  pairOf(app: string | undefined, title: string): readonly string[] {
+    return app !== undefined && this.#stored.has(app) && this.#stored.has(title) ? [app, title] : [];
   }
 
   /** Renames the volumes in a message, such as one of the leader. The commands in it keep working. */

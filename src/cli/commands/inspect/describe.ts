@@ -18,6 +18,7 @@ import { OutputCommand } from '../../orion-command.ts';
 import { columnsOf, inOrder } from '../../output/columns.ts';
 import { factsOf, renderFacts } from '../../output/facts.ts';
 import { renderTable, type TableStyle } from '../../output/table.ts';
+import { findVolume } from '../../volume-argument.ts';
 import { needs } from './kind-command.ts';
 
 /** Also the output of `-o json`, which always has `assignments` and `events`. */
@@ -52,6 +53,7 @@ export class DescribeCommand extends OutputCommand {
       throw new OrionError('USAGE', `describe needs a name: orion describe ${kind.singular} NAME`);
     }
     if (kind.name === 'Peer') return this.#describePeer(name);
+    if (kind.name === 'Volume') return this.#describeObject('Volume', await findVolume(this.client(), name));
     if (kind.name !== 'Service') return this.#describeObject(kind.name, name);
     await orApp(
       this.client(),
@@ -152,7 +154,10 @@ function renderDescription(
     services.find(({ metadata }) => metadata.name === name);
   const conditions = 'conditions' in object.status ? object.status.conditions : [];
   const sections = [
-    renderFacts(factsOf(object.kind, object, { nowMs: Date.now(), serviceOf, ...read }), style),
+    renderFacts(
+      factsOf(object.kind, object, { nowMs: Date.now(), serviceOf, volumeNames: style.volumeNames, ...read }),
+      style,
+    ),
     section('Conditions', conditions, (items) =>
       renderTable(
         [
@@ -162,8 +167,8 @@ function renderDescription(
             cell: (one) => one.status,
             tone: (one) => (one.status === 'True' ? 'good' : 'warning'),
           },
-          { title: 'REASON', cell: (one) => one.reason },
-          { title: 'MESSAGE', cell: (one) => one.message },
+          { title: 'REASON', cell: (one) => one.reason, leaves: 1 },
+          { title: 'MESSAGE', cell: (one) => one.message, isMessage: true },
         ],
         items,
         style,

@@ -1,10 +1,12 @@
 // `orion events`: lists events, newest last.
 
 import { Option } from 'clipanion';
+import type { OrionClient } from '../../../client/index.ts';
 import { OrionError } from '../../../lib/errors.ts';
 import { partOf } from '../../../views/apps/parts.ts';
 import { findApp } from '../../apps.ts';
 import { isKindWord, parseTarget } from '../../kinds.ts';
+import { findVolume } from '../../volume-argument.ts';
 import { KindCommand } from './kind-command.ts';
 
 export class EventsCommand extends KindCommand {
@@ -27,14 +29,18 @@ export class EventsCommand extends KindCommand {
     const { regarding: text = '' } = this;
     const app = isKindWord(text) ? undefined : await findApp(this.client(), text, ['Service']);
     if (app !== undefined) return this.showAll('Event', undefined, partOf(app));
-    await this.showAll('Event', this.regarding === undefined ? undefined : regarding(this.regarding));
+    await this.showAll(
+      'Event',
+      this.regarding === undefined ? undefined : await regarding(this.client(), this.regarding),
+    );
   }
 }
 
 /** The fields of events about `KIND/NAME`. Throws `USAGE`. */
-function regarding(text: string): string {
+async function regarding(client: OrionClient, text: string): Promise<string> {
   const { kind, name } = parseTarget(text, undefined);
   if (name === undefined || name === '')
     throw new OrionError('USAGE', '--for takes KIND/NAME, as service/hello');
-  return `spec.regarding.kind=${kind.name},spec.regarding.name=${name}`;
+  const stored = kind.name === 'Volume' ? await findVolume(client, name) : name;
+  return `spec.regarding.kind=${kind.name},spec.regarding.name=${stored}`;
 }

@@ -17,6 +17,8 @@ export interface Listing<T> {
   readonly record?: (item: T) => object;
   /** Lines below the table, if one item was asked for by its name. */
   readonly details?: (item: T) => string;
+  /** A line below the whole list on a terminal. */
+  readonly footer?: string;
   /** Why the list may be incomplete. They go to standard error. */
   readonly warnings?: readonly string[];
 }
@@ -52,7 +54,8 @@ export async function readAllClusters<T extends object>(
   const layout = results.find(({ listing }) => listing !== undefined)?.listing?.columns ?? [];
   const columnAt = (column: Column<T>, at: number): Column<Row> => ({
     ...column,
-    cell: ({ listing, item }) => listing.columns[at]?.cell(item) ?? '',
+    cell: ({ listing, item }, style) => listing.columns[at]?.cell(item, style) ?? '',
+    groupOf: column.groupOf && (({ cluster, item }) => `${cluster} ${column.groupOf?.(item)}`),
     tone: ({ listing, item }) => listing.columns[at]?.tone?.(item),
   });
   const columns = [{ title: 'CLUSTER', cell: (row: Row) => row.cluster }, ...layout.map(columnAt)];

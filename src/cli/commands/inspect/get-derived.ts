@@ -4,6 +4,7 @@
 import type { OrionClient } from '../../../client/index.ts';
 import { listHigherVersions } from '../../../model/services/higher-versions.ts';
 import { type ListedUpdate, listUpdates, shortImage } from '../../../model/services/updates.ts';
+import type { Obstacle } from '../../../protocol/api/apps.ts';
 import { type App, appsOf } from '../../../views/apps/apps.ts';
 import { listFailedChecks } from '../../../views/apps/failed-checks.ts';
 import { type ListedModel, modelColumns, modelsOf } from '../../../views/apps/models.ts';
@@ -11,6 +12,7 @@ import { rehearsalLine } from '../../../views/apps/rehearsal.ts';
 import { obstacleText, survivalLine } from '../../../views/apps/survival-line.ts';
 import {
   allowsManualFailover,
+  protectHint,
   readSurvival,
   survivalText,
   survivalTone,
@@ -20,35 +22,60 @@ import { printable } from '../../../views/text.ts';
 import { readEndpoints } from '../../connection/endpoints.ts';
 import { readWorld } from '../../connection/read-world.ts';
 import { terminalTone } from '../../output/columns.ts';
-import type { Column } from '../../output/table.ts';
+import type { Column, TableStyle } from '../../output/table.ts';
 import type { Listing } from './get-all-clusters.ts';
 
 const appColumns: readonly Column<App>[] = [
   { title: 'NAME', cell: ({ name }) => name },
   { title: 'STATE', cell: ({ state }) => state, tone: ({ state }) => terminalTone(stateTones[state]) },
-  { title: 'SERVICES', cell: ({ services }) => services.join(','), isCut: true, leaves: 1 },
-  { title: 'URL', cell: ({ urls }) => urls[0] ?? '' },
+  { title: 'SERVICES', cell: ({ services }) => services.join(','), isCut: true, leaves: 4 },
+  { title: 'URL', cell: ({ urls }) => urls[0] ?? '', leaves: 2 },
   {
     title: 'DATA',
     cell: ({ protection }) => protection.text,
     tone: ({ protection }) => terminalTone(protection.tone),
+    leaves: 3,
   },
   {
     title: 'SURVIVES',
     cell: ({ view }) => (view === undefined ? '' : survivalText(view)),
     tone: ({ view }) => view && terminalTone(survivalTone(view.status)),
+    leaves: 1,
   },
   { title: 'NODES', cell: ({ view }) => view?.status.nodes.join(',') ?? '', isWide: true },
   { title: 'VOLUMES', cell: ({ view }) => view?.status.volumes.join(',') ?? '', isWide: true },
-  { title: 'OBSTACLE', cell: obstacleCell, isMessage: true },
+  {
+    title: 'OBSTACLE',
+    cell: obstacleCell,
+    tone: (app) => (outageOf(app) === undefined ? undefined : 'bad'),
+    isMessage: true,
+    groupOf: fixOf,
+  },
 ];
 
-/** Names an obstacle that explains the verdict. */
-function obstacleCell({ view }: App): string {
-  const obstacles = view?.status.obstacles ?? [];
-  const named = obstacles.find((one) => !allowsManualFailover(one)) ?? obstacles[0];
-  if (named === undefined) return '';
-  return obstacles.length === 1 ? named.message : `${named.message} (and ${obstacles.length - 1} more)`;
+const obstaclesOf = ({ view }: App): readonly Obstacle[] => view?.status.obstacles ?? [];
+
+const outageOf = (app: App): Obstacle | undefined =>
+  obstaclesOf(app).find(({ kind }) => kind === 'node-down');
+
+/** An obstacle that explains the verdict. */
+const decisiveOf = (app: App): Obstacle | undefined =>
+  obstaclesOf(app).find((one) => !allowsManualFailover(one)) ?? obstaclesOf(app)[0];
+
+/** A terminal has the space for the hint, and begins with a node that is down. */
+function obstacleCell(app: App, { cells }: TableStyle): string {
+  const decisive = decisiveOf(app);
+  if (decisive === undefined) return '';
+  if (cells !== undefined) return obstacleText(outageOf(app) ?? decisive);
+  const { length } = obstaclesOf(app);
+  return length === 1 ? decisive.message : `${decisive.message} (and ${length - 1} more)`;
+}
+
+/** Equal for apps that need the same fix, even if its command names each app. */
+function fixOf(app: App): string {
+  const { kind, message, hint, isPassing } = outageOf(app) ?? decisiveOf(app) ?? {};
+  if (isPassing === true) return 'passing';
+  return hint === protectHint ? hint : `${kind} ${hint?.replaceAll(/`orion [^`]*`/g, '') ?? message}`;
 }
 
 function appDetails({ view }: App): string {
@@ -75,7 +102,9 @@ export async function readApps(client: OrionClient): Promise<Listing<App>> {
     readWorld(client, ['services', 'assignments', 'nodes', 'volumes', 'jobs']),
   ]);
   const items = appsOf(world, endpoints, await readSurvival(client));
-  return { items, columns: appColumns, record: appRecord, details: appDetails };
+  const hasMore = items.some((app) => obstaclesOf(app).length > 1);
+  const footer = hasMore ? '`orion get app NAME` lists all obstacles of an app.' : '';
+  return { items, columns: appColumns, record: appRecord, details: appDetails, footer };
 }
 
 export async function readModels(client: OrionClient): Promise<Listing<ListedModel>> {

@@ -11,7 +11,8 @@ import { clusterStatus } from '../../connection/leader-view.ts';
 import { exitFailed } from '../../exit.ts';
 import { kindNames, parseKind, parseTarget } from '../../kinds.ts';
 import { columnsOf, inOrder } from '../../output/columns.ts';
-import { renderTable } from '../../output/table.ts';
+import { faintLines, renderTable, type TableStyle } from '../../output/table.ts';
+import { findVolume } from '../../volume-argument.ts';
 import type { Listing } from './get-all-clusters.ts';
 import { readApps, readModels, readUpdates } from './get-derived.ts';
 import { KindCommand, listViews, oneViews } from './kind-command.ts';
@@ -54,8 +55,11 @@ export class GetCommand extends KindCommand {
       throw new OrionError('USAGE', `${why}: remove --selector and --field-selector`);
     }
     if (kind.name === 'Peer') return this.#showPeers(name);
+    if (kind.name === 'Volume') await this.readVolumeNames();
     if (name === undefined) return this.showAll(kind.name);
     const ofKind = kind.name;
+    if (ofKind === 'Volume' && appNameIn(name) === undefined)
+      return this.#showOne(ofKind, await findVolume(this.client(), name));
     if (ofKind !== 'Service' && appNameIn(name) === undefined) return this.#showOne(ofKind, name);
     return orApp(
       this.client(),
@@ -72,6 +76,7 @@ export class GetCommand extends KindCommand {
   }
 
   async #showAllClusters(): Promise<void> {
+    this.showsData = true; // Another cluster may give the same stored name to other data.
     const selectors = this.selectors();
     const conflict = Object.entries({
       '--cluster': this.cluster !== undefined,
@@ -116,16 +121,30 @@ export class GetCommand extends KindCommand {
   ): Promise<void> {
     if (this.watch || Object.keys(this.selectors()).length > 0)
       throw new OrionError('USAGE', `${kind}s cannot be watched or selected: use orion get services`);
-    const { items, columns, record = (item) => item, details, warnings = [] } = await read(this.client());
+    const {
+      items,
+      columns,
+      record = (item) => item,
+      details,
+      footer = '',
+      warnings = [],
+    } = await read(this.client());
     for (const warning of warnings) this.say(`warning: ${printable(warning)}`);
     const shown = items.filter((one) => name === undefined || one.name === name);
     if (name !== undefined && shown.length === 0)
       throw new OrionError('NOT_FOUND', `There is no ${kind} "${name}": see orion get ${kind}s.`);
     const records = shown.map(record);
+    const table = (_records: unknown, style: TableStyle): string => {
+      const isFitted = style.cells !== undefined;
+      if (!style.hasTitles) return renderTable(columns, shown, style);
+      if (name === undefined)
+        return renderTable(columns, shown, style) + (isFitted ? faintLines(footer, style) : '');
+      // The details repeat the message.
+      const own = columns.filter(({ isMessage }) => !(isMessage && isFitted && details));
+      return renderTable(own, shown, style) + shown.map((one) => details?.(one)).join('');
+    };
     return this.show(name === undefined ? { items: records } : records[0], {
-      table: (_records, style) =>
-        renderTable(columns, shown, style) +
-        (name === undefined || !style.hasTitles ? '' : shown.map((one) => details?.(one)).join('')),
+      table,
       names: () => shown.map((one) => `${kind}/${one.name}`),
     });
   }

@@ -13,6 +13,7 @@ import { exitFailed } from '../../exit.ts';
 import { objectName, parseTarget } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
 import { Outages } from '../../output/outages.ts';
+import { findVolume } from '../../volume-argument.ts';
 import { type Goal, isReached, parseGoal, textAt } from './goal.ts';
 import { observe } from './observe.ts';
 
@@ -56,8 +57,9 @@ export class WaitCommand extends OutputCommand {
     const ofKind = kind.name;
     if (ofKind === 'Peer') throw new OrionError('USAGE', 'cannot wait for a peer: see orion cluster status');
     if (name === undefined) throw new OrionError('USAGE', `name the ${kind.singular} to wait for`);
-    await this.#within(objectName(ofKind, name), (goal, signal) =>
-      this.#untilReached({ kind: ofKind, name, goal, signal }),
+    const stored = ofKind === 'Volume' ? await findVolume(this.client(), name) : name;
+    await this.#within(objectName(ofKind, stored), (goal, signal) =>
+      this.#untilReached({ kind: ofKind, name: stored, goal, signal }),
     );
   }
 

@@ -78,6 +78,7 @@ abstract class MessageListCommand extends QueueCommand {
     description: `How many to list (default: ${queueLimits.listed})`,
   });
   offset = Option.String('--offset', '0', { description: 'How many to skip' });
+  protected override showsData = true;
 
   protected async list(which: 'peek' | 'dead'): Promise<void> {
     const page = {

@@ -7,6 +7,7 @@ import { appNameOfTarget, orApp, readApp } from '../../apps.ts';
 import { confirm } from '../../confirm.ts';
 import { objectName, parseTarget } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
+import { findVolume } from '../../volume-argument.ts';
 import { explainOldPeer } from '../apps/actions.ts';
 import { planDeletion } from '../apps/deletion.ts';
 
@@ -42,7 +43,7 @@ export class DeleteCommand extends OutputCommand {
     if (kind.name === 'Peer') {
       throw new OrionError('USAGE', 'a peer cannot be deleted: use orion cluster remove');
     }
-    if (kind.name === 'Volume' && !this.yes) await this.#confirmLoss(name);
+    if (kind.name === 'Volume') return this.#deleteVolume(await findVolume(this.client(), name));
     // Runs are deleted with their job or by `keep`; the API treats DELETE as a cancellation.
     if (kind.name !== 'Service')
       return this.deleteObject(kind.name, name, kind.name === 'Run' ? 'cancelled' : 'deleted');
@@ -58,7 +59,8 @@ export class DeleteCommand extends OutputCommand {
   async #deleteApp(name: string): Promise<void> {
     const client = this.client();
     const { consequence, kept, notes } = await planDeletion(client, await readApp(client, name));
-    if (!this.yes) await confirm(this.context, consequence);
+    await this.readVolumeNames();
+    if (!this.yes) await confirm(this.context, this.named(consequence));
     const { changes, warnings = [] } = await client.deleteApp(name).catch(explainOldPeer);
     const deleted = changes.map((one) => objectName(one.kind, one.name));
     await this.showOutcome({ kind: 'App', name, action: 'deleted', changes, kept }, deleted, 'deleted');
@@ -66,12 +68,20 @@ export class DeleteCommand extends OutputCommand {
     for (const note of notes) this.say(`note: ${note}`);
   }
 
+  async #deleteVolume(name: string): Promise<void> {
+    await this.readVolumeNames();
+    if (!this.yes) await this.#confirmLoss(name);
+    await this.deleteObject('Volume', name);
+  }
+
   async #confirmLoss(name: string): Promise<void> {
     const { node, usedBy } = (await this.client().get('volumes', name)).status;
     if (usedBy.length > 0) throw new OrionError('CONFLICT', volumeInUse(name, usedBy));
     await confirm(
       this.context,
-      `this permanently deletes the volume ${name}${node === undefined ? '' : `, its data on ${node}, and its copies`}`,
+      this.named(
+        `this permanently deletes the volume ${name}${node === undefined ? '' : `, its data on ${node}, and its copies`}`,
+      ),
     );
   }
 }

@@ -5,7 +5,6 @@ import { OrionError } from '../../../lib/errors.ts';
 import type { Volume } from '../../../model/objects.ts';
 import { restoreHint } from '../../../model/volumes/losses.ts';
 import { timeText } from '../../../views/time.ts';
-import { confirm } from '../../confirm.ts';
 import { VolumeCommand } from './volume-command.ts';
 
 export class VolumeAcceptCommand extends VolumeCommand {
@@ -33,7 +32,7 @@ export class VolumeAcceptCommand extends VolumeCommand {
     const others = (volume.status.groupedWith ?? []).map((name) => client.get('volumes', name));
     const heldBack = [volume, ...(await Promise.all(others))].filter(({ status }) => status.heldBack);
     this.say(heldBack.flatMap(consequencesOf).join('\n'));
-    if (!this.yes) await confirm(this.context, `this accepts the files on ${volume.status.node}`);
+    if (!this.yes) await this.confirm(`this accepts the files on ${volume.status.node}`);
     const released = await client.volume(this.name).accept({ epoch: volume.status.epoch });
     await this.report(released, `continues on ${released.status.node}`);
   }

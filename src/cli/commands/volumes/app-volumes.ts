@@ -23,7 +23,7 @@ export async function findAppVolumes(
   verb: string,
 ): Promise<AppVolumes | undefined> {
   const name = appNameIn(word) ?? word;
-  if (name.includes('/')) return undefined;
+  if (/[ /]/.test(name)) return undefined;
   if (name === word && (await findObject(client, 'volumes', name)) !== undefined) return undefined;
   const all = await listIfKnown(client, 'volumes');
   // An app may have no services yet, or none any more.

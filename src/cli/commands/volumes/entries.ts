@@ -3,8 +3,9 @@
 import type { OrionClient } from '../../../client/index.ts';
 import { OrionError } from '../../../lib/errors.ts';
 import { parseMoment, withZone } from '../../../lib/moment.ts';
+import { VolumeNames } from '../../../views/volumes/volume-names.ts';
+import { findVolume } from '../../volume-argument.ts';
 import { findAppVolumes } from './app-volumes.ts';
-import { volumeName } from './volume-command.ts';
 
 /** Converts an age or a local time to RFC 3339. Any other text is an id. */
 export function timeOrId(text: string): string {
@@ -25,11 +26,15 @@ export async function findData(
 ): Promise<{ readonly name: string; readonly at: string | undefined }> {
   const at = written === undefined ? undefined : timeOrId(written);
   const app = await findAppVolumes(client, word, 'ls');
-  if (app === undefined) return { name: volumeName(word), at };
+  if (app === undefined) return { name: await findVolume(client, word), at };
   const names = app.volumes.map(({ metadata }) => metadata.name);
+  const given = new VolumeNames(app.volumes);
   const [name] = names;
   if (name === undefined || names.length > 1)
-    throw new OrionError('USAGE', `app/${app.name} has several volumes: name one of ${names.join(', ')}`);
+    throw new OrionError(
+      'USAGE',
+      `app/${app.name} has several volumes: name one of ${names.map((one) => given.of(one)).join(', ')}`,
+    );
   if (at === undefined) return { name, at };
   const { moments } = await client.appVolumes(app.name).history();
   return { name, at: moments.find(({ id }) => id === at)?.entries[name]?.id ?? at };

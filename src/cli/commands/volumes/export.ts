@@ -11,8 +11,8 @@ import { isTerminal } from '../../is-terminal.ts';
 import { objectName } from '../../kinds.ts';
 import { ClientCommand } from '../../orion-command.ts';
 import { LiveLines, progressSteps } from '../../output/live-lines.ts';
+import { findVolume } from '../../volume-argument.ts';
 import { findData } from './entries.ts';
-import { volumeName } from './volume-command.ts';
 
 export class VolumeExportCommand extends ClientCommand {
   static override paths = [['volume', 'export']];
@@ -46,14 +46,15 @@ export class VolumeExportCommand extends ClientCommand {
   }
 
   async #export(): Promise<void> {
-    const name = volumeName(this.word);
+    const name = await findVolume(this.client(), this.word);
+    await this.readVolumeNames();
     const { stdout, stderr } = this.context;
     if (isTerminal(stdout))
       throw new OrionError('USAGE', `redirect the tar file: orion volume export ${name} > ${name}.tar`);
     const lines = new LiveLines(stderr);
     const onProgress = (progress: Progress): void => {
       const text = `${objectName('volume', name)}: ${progressText(progress, progressSteps(stderr))}`;
-      lines.show([{ key: 'progress', text }]);
+      lines.show([{ key: 'progress', text: this.named(text) }]);
     };
     await interruptible(async ({ signal }) => {
       try {

@@ -11,7 +11,6 @@ import {
   failoverTarget,
   failoverWarning,
 } from '../../../views/explain/volume-text.ts';
-import { confirm } from '../../confirm.ts';
 import { objectsNow } from '../inspect/observe.ts';
 import { type AppVolumes, leadsOf } from './app-volumes.ts';
 import { VolumeOrAppCommand } from './volume-command.ts';
@@ -90,7 +89,7 @@ export class VolumeFailoverCommand extends VolumeOrAppCommand {
     });
     for (const { volume, target } of plans)
       this.say(failoverWarning(volume, target, { nodeOf, nowMs: Date.now() }).join('\n'));
-    if (!this.yes) await confirm(this.context, `this fails over ${subject}`);
+    if (!this.yes) await this.confirm(`this fails over ${subject}`);
     for (const plan of plans) {
       const body = { ...confirmedFailover(plan.target), ...consents };
       plan.volume = await client.volume(plan.volume.metadata.name).failover(body);

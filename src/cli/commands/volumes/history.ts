@@ -6,7 +6,6 @@ import type { HistoryEntry, Moment } from '../../../model/volumes/history-schema
 import { asEntry, versionText, whatOf, whereOf } from '../../../views/explain/history-text.ts';
 import { ageOf } from '../../../views/text.ts';
 import { timeText } from '../../../views/time.ts';
-import { confirm } from '../../confirm.ts';
 import { objectName } from '../../kinds.ts';
 import { type Column, renderTable, type TableStyle } from '../../output/table.ts';
 import type { AppVolumes } from './app-volumes.ts';
@@ -19,7 +18,7 @@ const columnsFor = <Row extends Pick<HistoryEntry, 'id' | 'time'>>(
   entryOf: (row: Row) => HistoryEntry,
 ): readonly Column<Row>[] => [
   { title: 'ID', cell: ({ id }) => id },
-  { title: 'TIME', cell: ({ time }) => (cells === undefined ? time : timeText(time)), leaves: 1 },
+  { title: 'TIME', cell: ({ time }) => (cells === undefined ? time : timeText(time)), leaves: 3 },
   { title: 'AGE', cell: ({ time }) => ageOf(time, nowMs) },
   { title: 'WHERE', cell: (row) => whereOf(entryOf(row)) },
   { title: 'WHAT', cell: (row) => whatOf(entryOf(row)), isCut: true },
@@ -27,21 +26,26 @@ const columnsFor = <Row extends Pick<HistoryEntry, 'id' | 'time'>>(
 
 const entryColumnsFor = (style: TableStyle, nowMs: number): readonly Column<HistoryEntry>[] => [
   ...columnsFor(style, nowMs, (entry: HistoryEntry) => entry),
-  { title: 'VERSION', cell: versionText, isCut: true },
+  { title: 'VERSION', cell: versionText, isCut: true, leaves: 1 },
   { title: 'PATH', cell: (entry) => (entry.kind === 'kept' ? entry.path : ''), isWide: true },
 ];
 
 function momentColumnsFor(style: TableStyle, nowMs: number, hasGroups: boolean): readonly Column<Moment>[] {
-  const volumes: Column<Moment> = { title: 'VOLUMES', cell: ({ entries }) => Object.keys(entries).join() };
+  const nameOf = (name: string): string => style.volumeNames?.of(name) ?? name;
+  const volumes: Column<Moment> = {
+    title: 'VOLUMES',
+    cell: ({ entries }) => Object.keys(entries).map(nameOf).join(),
+    leaves: 2,
+  };
   return [
     ...columnsFor(style, nowMs, asEntry),
     hasGroups ? volumes : { ...volumes, isWide: true },
     {
       title: 'LACKS',
       cell: ({ lacks, isComplete }) =>
-        lacks.map((name) => (isComplete ? `${name} (no copy)` : name)).join(', '),
+        lacks.map((name) => (isComplete ? `${nameOf(name)} (no copy)` : nameOf(name))).join(', '),
     },
-    { title: 'VERSION', cell: (moment) => versionText(asEntry(moment)), isCut: true },
+    { title: 'VERSION', cell: (moment) => versionText(asEntry(moment)), isCut: true, leaves: 1 },
   ];
 }
 
@@ -93,7 +97,7 @@ export class VolumeForgetCommand extends VolumeCommand {
 
   protected override async run(): Promise<void> {
     const { name, id } = this;
-    if (!this.yes) await confirm(this.context, `this permanently deletes ${id} of the volume ${name}`);
+    if (!this.yes) await this.confirm(`this permanently deletes ${id} of the volume ${name}`);
     await this.client().volume(name).forget(id);
     const table = (): string => `${objectName('volume', name)}: ${id} deleted\n`;
     await this.show({ volume: name, id, action: 'deleted' }, { table, names: () => [id] });

@@ -6,17 +6,23 @@ import { formatBytes } from '../../../views/text.ts';
 import { timeText } from '../../../views/time.ts';
 import { OutputCommand } from '../../orion-command.ts';
 import { type Column, renderTable, type TableStyle } from '../../output/table.ts';
+import { splitPath } from '../../volume-argument.ts';
 import { findData } from './entries.ts';
 
 /** Piped output has exact values, each in one field. */
 const columnsFor = ({ cells }: TableStyle): readonly Column<VolumeFiles['files'][number]>[] => [
-  { title: 'TYPE', cell: ({ type }) => type },
+  { title: 'TYPE', cell: ({ type }) => type, leaves: 1 },
   {
     title: 'SIZE',
+    leaves: 2,
     cell: ({ type, sizeBytes }) =>
       type === 'file' ? (cells === undefined ? String : formatBytes)(sizeBytes) : '-',
   },
-  { title: 'MODIFIED', cell: ({ modified }) => (cells === undefined ? modified : timeText(modified)) },
+  {
+    title: 'MODIFIED',
+    cell: ({ modified }) => (cells === undefined ? modified : timeText(modified)),
+    leaves: 3,
+  },
   { title: 'NAME', cell: ({ name }) => name },
 ];
 
@@ -35,9 +41,10 @@ export class VolumeLsCommand extends OutputCommand {
 
   word = Option.String({ name: 'NAME[:PATH]' });
   at = Option.String('--at', { description: 'An ID from the history, an age or a time' });
+  protected override showsData = true;
 
   protected override async run(): Promise<void> {
-    const [word = '', path] = this.word.split(/:(.*)/s);
+    const [word, path] = await splitPath(this.client(), this.word);
     const { name, at } = await findData(this.client(), word, this.at);
     const files: VolumeFiles['files'] = [];
     let page: VolumeFiles | undefined;

@@ -16,12 +16,14 @@ export class VolumeRecoverCommand extends ClientCommand {
   };
 
   protected override async run(): Promise<void> {
+    await this.readVolumeNames();
     let isAnyLost = false;
     for await (const { name, node, error } of recoverVolumes(this.client(), {
       say: (text) => this.say(text),
     })) {
       isAnyLost = true;
-      if (error === undefined) this.print(`${objectName('volume', name)} restored on ${node}\n`);
+      if (error === undefined)
+        this.print(this.named(`${objectName('volume', name)} restored on ${node}\n`, this.context.stdout));
       else {
         this.exitCode = exitFailed;
         this.say(`${objectName('volume', name)} was not restored: ${error}`);

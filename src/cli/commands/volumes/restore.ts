@@ -21,7 +21,6 @@ import {
   versionWarnings,
 } from '../../../views/explain/history-text.ts';
 import { progressText } from '../../../views/explain/volume-text.ts';
-import { confirm } from '../../confirm.ts';
 import { isTerminal } from '../../is-terminal.ts';
 import { objectName } from '../../kinds.ts';
 import { LiveLines, progressSteps } from '../../output/live-lines.ts';
@@ -74,7 +73,7 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
     const onStart = (entry: HistoryEntry): void => this.say(`restoring ${path} from ${describeEntry(entry)}`);
     const onProgress = ({ doneBytes }: PathRestore): void => {
       const text = progressText({ activity: 'restoring', doneBytes }, progressSteps(stderr));
-      lines.show([{ key: name, text: `${volume}: ${text}` }]);
+      lines.show([{ key: name, text: this.named(`${volume}: ${text}`) }]);
     };
     const result = await this.watch(
       ({ signal, onOutage }) =>
@@ -146,7 +145,7 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
         : [`starts those of ${caches.join(', ')} empty that stay behind without a backup`]),
     ];
     this.say(keptText);
-    await confirm(this.context, effects.join(', and '));
+    await this.confirm(effects.join(', and '));
     return at === undefined ? undefined : entry.id; // The leader verifies that the newest backup is a safe default.
   }
 
@@ -215,7 +214,7 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
     }
     if (asks || (!this.yes && unsaved.length > 0)) {
       this.say(keptText);
-      await confirm(this.context, `this ${moments.flatMap((one) => effectsOf(one, volumes)).join(', and ')}`);
+      await this.confirm(`this ${moments.flatMap((one) => effectsOf(one, volumes)).join(', and ')}`);
     }
     // The leader verifies that the newest backup is a safe default, and refuses a time while it cannot list the backups.
     return moments.map(({ id, entries, isPartial }) => ({

@@ -4,27 +4,35 @@ import { Option } from 'clipanion';
 import type { WaitOptions } from '../../../client/volume.ts';
 import type { Volume } from '../../../model/objects.ts';
 import { activityText } from '../../../views/explain/volume-text.ts';
+import { confirm } from '../../confirm.ts';
 import { exitInterrupted } from '../../exit.ts';
 import { interruptible } from '../../interruptible.ts';
-import { nameOfKind, objectName } from '../../kinds.ts';
+import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
 import { type LiveLine, LiveLines, progressSteps } from '../../output/live-lines.ts';
+import { findVolume } from '../../volume-argument.ts';
 import { type AppVolumes, findAppVolumes } from './app-volumes.ts';
 
 type Work<Result> = (options: WaitOptions) => Promise<Result>;
 /** The text printed after the name of a volume. */
 type Outcome = (volume: Volume) => string;
 
-/** Accepts `volume/NAME`, too. */
-export const volumeName = (word: string): string => nameOfKind('Volume', word) ?? word;
-
 const nameOf = ({ metadata }: Volume): string => objectName('volume', metadata.name);
 
 export abstract class VolumeCommand extends OutputCommand {
   word = Option.String({ name: 'NAME' });
+  /** The stored name of the volume. */
+  protected name = '';
 
-  protected get name(): string {
-    return volumeName(this.word);
+  protected override async prepare(): Promise<void> {
+    await super.prepare();
+    this.name = await findVolume(this.client(), this.word);
+    await this.readVolumeNames();
+  }
+
+  /** Throws `USAGE` unless the user agrees. */
+  protected confirm(consequence: string): Promise<void> {
+    return confirm(this.context, this.named(consequence));
   }
 
   /** `outcome`: the text printed after the volume's name. */
@@ -46,7 +54,7 @@ export abstract class VolumeCommand extends OutputCommand {
       const key = volume.metadata.name;
       shown.set(key, {
         key,
-        text: `${objectName('volume', key)}: ${activityText(volume, progressSteps(stderr))}`,
+        text: this.named(`${objectName('volume', key)}: ${activityText(volume, progressSteps(stderr))}`),
       });
       lines.show([...shown.values()]);
     };
