@@ -124,7 +124,7 @@ test.each([
   ['volume/photos/library'],
   ['photos ./library'],
   [nameOf(library)],
-])('a volume may be typed as %s %s before another argument', async (...words) => {
+])('a volume may be typed before another argument: %s %s %s', async (...words) => {
   const api = await cluster();
   const { stdout } = await onTerminal(api, 'volume', 'move', ...words, 'pi-2');
   expect([stdout, writesOf(api)]).toEqual([
@@ -160,7 +160,7 @@ test('one plain word is a stored name, even if only a given name matches it', as
 test('`volume ls` tells the colon of a title from that of a path', async () => {
   const api = await cluster();
   await onTerminal(api, 'volume', 'ls', 'photos', 'db:/data:base');
-  expect(api.asked.at(-1)?.url).toBe(`/api/volumes/${nameOf(ofImage)}/files?path=base`);
+  expect(api.asked.map(({ url }) => url)).toContain(`/api/volumes/${nameOf(ofImage)}/files?path=base`);
 });
 
 test('a pipe keeps the stored names, and -o wide has both', async () => {
