@@ -237,7 +237,10 @@ export abstract class OutputCommand extends ClientCommand {
     const hidden = new Set<string>();
     const style = { ...this.tableStyle('table'), onHidden: (title: string) => hidden.add(title) };
     const text = table(value, style);
-    const hint = hidden.size > 0 && style.hasTitles ? `-o wide shows all of ${[...hidden].join(', ')}.` : '';
+    const hint =
+      hidden.size > 0 && style.hasTitles
+        ? `Hidden or cut: ${[...hidden].join(', ')}. \`-o wide\` shows all.`
+        : '';
     return this.named(text, this.context.stdout) + faintLines(hint, style);
   }
 

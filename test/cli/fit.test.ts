@@ -177,7 +177,7 @@ test.each(Object.keys(lists).flatMap((kind) => [80, 60, 40].map((width) => [kind
     for (const line of narrow.split('\n')) expect(widthOf(line)).toBeLessThanOrEqual(columnsOfTerminal);
     if (kind === 'services')
       for (const text of [narrow.replaceAll('\n  ', ' '), full, wide]) expect(text).toContain(reason);
-    for (const title of /^-o wide shows all of ([^]*)\./m.exec(narrow)?.[1]?.split(/,\s/) ?? [])
+    for (const title of /^Hidden or cut:\s([^.]*)/m.exec(narrow)?.[1]?.split(/,\s/) ?? [])
       for (const text of [full, wide]) expect(text).toContain(title);
     expect(full).not.toContain('-o wide');
   },

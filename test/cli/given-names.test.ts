@@ -29,7 +29,7 @@ const ofImage = owned('photos', imageVolumeNameOf('photos-db', '/data'), {
   fromImage: { service: 'photos-db', path: '/data' },
 });
 
-test.each([
+test.each<readonly [string, Volume]>([
   ['photos ./library', library],
   ['photos ./Data/My_Files', directory('photos', './Data/My_Files')],
   ['photos /mnt/disk/raw', directory('photos', '/mnt/disk/raw')],

@@ -6,7 +6,6 @@ import type { Area } from '../../src/views/kinds/kind-view.ts';
 import { kindNames, kindView } from '../../src/views/kinds/list.ts';
 import { rebalance } from '../../src/views/kinds/node-actions.ts';
 import type { KindName } from '../../src/views/model/refs.ts';
-import { listView } from '../../src/views/pages/kind-list.ts';
 import type { Command } from '../actions/commands.ts';
 import { addToken, editCertificate, editSecret, editSetting } from '../actions/forms.tsx';
 import { settle } from '../actions/settle.tsx';
@@ -38,7 +37,7 @@ export interface Section {
 const list = (name: 'Nodes' | 'Replicas' | 'Runs' | 'Services' | 'Settings' | 'Top'): Section['View'] =>
   lazy<Partial<About>>(async () => (await import('../views/lists.tsx'))[name]);
 
-const List = lazy(async () => (await import('../views/lists.tsx')).List);
+const KindList = lazy(async () => (await import('../views/lists.tsx')).KindList);
 const Cluster = lazy(async () => (await import('../views/cluster.tsx')).Cluster);
 const Events = lazy(async () => (await import('../views/events.tsx')).Events);
 const ClusterMap = lazy(async () => (await import('../map/map.tsx')).ClusterMap);
@@ -81,7 +80,7 @@ function kindSection(kind: KindName): Section {
   return {
     id: sectionOf(kind),
     title: page.title,
-    View: () => h(List, { view: listView(kind) }),
+    View: () => h(KindList, { kind }),
     area,
     ...(page.digit && { keys: [page.digit] }),
     ...(role && { role }),

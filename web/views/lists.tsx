@@ -2,7 +2,7 @@
 
 import type { VNode } from 'preact';
 import { gpuModels } from '../../src/views/gpu-text.ts';
-import type { Ref } from '../../src/views/model/refs.ts';
+import type { KindName, Ref } from '../../src/views/model/refs.ts';
 import type { View } from '../../src/views/model/view.ts';
 import { pairs } from '../../src/views/model/wording.ts';
 import { listView } from '../../src/views/pages/kind-list.ts';
@@ -35,6 +35,8 @@ export function List({
     />
   );
 }
+
+export const KindList = ({ kind }: { readonly kind: KindName }): VNode => <List view={listView(kind)} />;
 
 export const Services = (): VNode => (
   <List view={listView('Service')} cells={{ ROLLOUT: (name) => <RolloutBar name={name} /> }} />

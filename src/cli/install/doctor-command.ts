@@ -38,7 +38,7 @@ const columns: readonly Column<Finding>[] = [
     cell: ({ state }) => state,
     tone: ({ state }) => (state === 'wrong' ? 'bad' : state),
   },
-  { title: 'FOUND', cell: ({ found }) => found },
+  { title: 'FOUND', cell: ({ found }) => found, isMessage: true },
 ];
 
 export class DoctorCommand extends MachineCommand {

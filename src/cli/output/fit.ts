@@ -54,10 +54,10 @@ function total(widths: readonly (number | undefined)[]): number {
   return shown.reduce((sum, width) => sum + width + gapCells, -gapCells);
 }
 
-/** Breaks `text` between words, or between the given parts. A command in backticks stays on one line, so that it can be pasted. */
+/** Breaks `text` between words, or between the given parts. A command in backticks, and `APP ./PATH`, stay on one line for pasting. */
 export function wrapped(text: string | readonly string[], cells = Infinity, indent = 0): readonly string[] {
   const lines: string[] = [];
-  for (const word of typeof text === 'string' ? (text.match(/(?:`[^`]*`|\S)+/g) ?? []) : text) {
+  for (const word of typeof text === 'string' ? (text.match(/(?:`[^`]*`|\S| (?=\.\/))+/g) ?? []) : text) {
     const longer = `${lines.at(-1)} ${word}`;
     if (lines.length > 0 && widthOf(longer) <= cells) lines[lines.length - 1] = longer;
     else lines.push(' '.repeat(indent) + word);

@@ -234,7 +234,10 @@ export const volumeView: KindView<Volume> = {
     {
       title: 'NOTE',
       cell: noteOf,
-      tone: (one) => (activityText(one) === '' ? risk(one)?.tone : undefined),
+      tone(one) {
+        if (activityText(one) !== '') return undefined;
+        return one.status.outage === undefined ? risk(one)?.tone : 'bad';
+      },
       isMessage: true,
       groupOf: (one) => noteOf(one).replaceAll(/`orion [^`]*`|\d+ ?(s|min|h|d)\b/g, ''),
     },

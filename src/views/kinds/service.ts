@@ -1,5 +1,6 @@
 // The view of services. In the terminal UI a row unfolds to its replicas.
 
+import { appNameOf } from '../../model/apps.ts';
 import { servicePorts } from '../../model/network/published-ports.ts';
 import type { Assignment, Service, ServiceSpec } from '../../model/objects.ts';
 import { spreadWarning } from '../../model/scheduling/spread.ts';
@@ -88,7 +89,9 @@ export const serviceView: KindView<Service> = {
       title: 'REASON',
       cell: reasonOf,
       isMessage: true,
-      groupOf: reasonOf,
+      // The names of its services and volumes begin with that of the app.
+      groupOf: (one, context) =>
+        reasonOf(one, context).replaceAll(new RegExp(`\\b${appNameOf(one)}[\\w-]*`, 'g'), ''),
       ui: { cell: (one, { world }) => [span(stateIn(world, one).why, 'dim')] },
     },
     // In the CLI it follows the released columns, whose positions scripts rely on.

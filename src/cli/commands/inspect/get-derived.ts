@@ -4,26 +4,20 @@
 import type { OrionClient } from '../../../client/index.ts';
 import { listHigherVersions } from '../../../model/services/higher-versions.ts';
 import { type ListedUpdate, listUpdates, shortImage } from '../../../model/services/updates.ts';
-import type { Obstacle } from '../../../protocol/api/apps.ts';
 import { type App, appsOf } from '../../../views/apps/apps.ts';
 import { listFailedChecks } from '../../../views/apps/failed-checks.ts';
 import { type ListedModel, modelColumns, modelsOf } from '../../../views/apps/models.ts';
 import { rehearsalLine } from '../../../views/apps/rehearsal.ts';
 import { obstacleText, survivalLine } from '../../../views/apps/survival-line.ts';
-import {
-  allowsManualFailover,
-  protectHint,
-  readSurvival,
-  survivalText,
-  survivalTone,
-} from '../../../views/apps/survival.ts';
+import { readSurvival, survivalText, survivalTone } from '../../../views/apps/survival.ts';
 import { stateTones } from '../../../views/model/states.ts';
 import { printable } from '../../../views/text.ts';
 import { readEndpoints } from '../../connection/endpoints.ts';
 import { readWorld } from '../../connection/read-world.ts';
 import { terminalTone } from '../../output/columns.ts';
-import type { Column, TableStyle } from '../../output/table.ts';
+import type { Column } from '../../output/table.ts';
 import type { Listing } from './get-all-clusters.ts';
+import { obstacleColumn } from './obstacle-column.ts';
 
 const appColumns: readonly Column<App>[] = [
   { title: 'NAME', cell: ({ name }) => name },
@@ -44,39 +38,7 @@ const appColumns: readonly Column<App>[] = [
   },
   { title: 'NODES', cell: ({ view }) => view?.status.nodes.join(',') ?? '', isWide: true },
   { title: 'VOLUMES', cell: ({ view }) => view?.status.volumes.join(',') ?? '', isWide: true },
-  {
-    title: 'OBSTACLE',
-    cell: obstacleCell,
-    tone: (app) => (outageOf(app) === undefined ? undefined : 'bad'),
-    isMessage: true,
-    groupOf: fixOf,
-  },
 ];
-
-const obstaclesOf = ({ view }: App): readonly Obstacle[] => view?.status.obstacles ?? [];
-
-const outageOf = (app: App): Obstacle | undefined =>
-  obstaclesOf(app).find(({ kind }) => kind === 'node-down');
-
-/** An obstacle that explains the verdict. */
-const decisiveOf = (app: App): Obstacle | undefined =>
-  obstaclesOf(app).find((one) => !allowsManualFailover(one)) ?? obstaclesOf(app)[0];
-
-/** A terminal has the space for the hint, and begins with a node that is down. */
-function obstacleCell(app: App, { cells }: TableStyle): string {
-  const decisive = decisiveOf(app);
-  if (decisive === undefined) return '';
-  if (cells !== undefined) return obstacleText(outageOf(app) ?? decisive);
-  const { length } = obstaclesOf(app);
-  return length === 1 ? decisive.message : `${decisive.message} (and ${length - 1} more)`;
-}
-
-/** Equal for apps that need the same fix, even if its command names each app. */
-function fixOf(app: App): string {
-  const { kind, message, hint, isPassing } = outageOf(app) ?? decisiveOf(app) ?? {};
-  if (isPassing === true) return 'passing';
-  return hint === protectHint ? hint : `${kind} ${hint?.replaceAll(/`orion [^`]*`/g, '') ?? message}`;
-}
 
 function appDetails({ view }: App): string {
   if (view === undefined) return '';
@@ -102,9 +64,15 @@ export async function readApps(client: OrionClient): Promise<Listing<App>> {
     readWorld(client, ['services', 'assignments', 'nodes', 'volumes', 'jobs']),
   ]);
   const items = appsOf(world, endpoints, await readSurvival(client));
-  const hasMore = items.some((app) => obstaclesOf(app).length > 1);
+  const hasMore = items.some(({ view }) => (view?.status.obstacles.length ?? 0) > 1);
   const footer = hasMore ? '`orion get app NAME` lists all obstacles of an app.' : '';
-  return { items, columns: appColumns, record: appRecord, details: appDetails, footer };
+  return {
+    items,
+    columns: [...appColumns, obstacleColumn(world)],
+    record: appRecord,
+    details: appDetails,
+    footer,
+  };
 }
 
 export async function readModels(client: OrionClient): Promise<Listing<ListedModel>> {

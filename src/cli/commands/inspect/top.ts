@@ -168,14 +168,18 @@ function replicaRanking(order: Order, services: readonly string[] | undefined): 
   return {
     columnsFor: () => [
       { title: 'REPLICA', cell: ({ service: name, index }) => `${name}/${index}` },
-      { title: 'NODE', cell: ({ node }) => node },
+      { title: 'NODE', cell: ({ node }) => node, leaves: 1 },
       { title: 'CPU', cell: ({ cpu, limits }) => ofMost(cpu, limits?.cpu, coresOf) },
       {
         title: 'MEMORY',
         cell: ({ memory, limits }) => ofMost(memory, limits?.memory, formatBytes),
       },
-      { title: 'RESTARTS', cell: ({ restarts }) => String(restarts) },
-      { title: 'LAG', cell: ({ eventLoopLagMs: lag }) => (lag === undefined ? '' : `${Math.round(lag)}ms`) },
+      { title: 'RESTARTS', cell: ({ restarts }) => String(restarts), leaves: 2 },
+      {
+        title: 'LAG',
+        cell: ({ eventLoopLagMs: lag }) => (lag === undefined ? '' : `${Math.round(lag)}ms`),
+        leaves: 3,
+      },
       { title: 'ASSIGNMENT', cell: ({ assignment }) => assignment, isWide: true },
     ],
     rowsOf: ({ replicas }) => {
