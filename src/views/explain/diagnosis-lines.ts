@@ -20,7 +20,7 @@ export function diagnosisLines(name: string, diagnosis: Diagnosis, width: number
         ),
       );
   return [
-    [span(`${name}: `, 'strong'), stateSpan(state)],
+    ...wrapWords([span(`${name}: `, 'strong'), stateSpan(state)], width, 2),
     ...(needsAttention ? field('Cause', [cause], 'strong') : field('Status', [cause])),
     ...field('Where', [where]),
     ...field(

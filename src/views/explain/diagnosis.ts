@@ -26,7 +26,7 @@ import { failureLine, failureOf, parseFailure } from './failure.ts';
 import { holdTextWithDeadline } from './hold-text.ts';
 import { stepAfter, stepAfterUpdate, stepInQueue, stepToFit, stepWithNewerData } from './next-step.ts';
 import { stepAfterRestore } from './restore-step.ts';
-import { stepAfterOutage, stepWithVolumes } from './volume-step.ts';
+import { lostHomeOf, stepAfterOutage, stepWithVolumes } from './volume-step.ts';
 import { type JobObjects, whyJob } from './why-job.ts';
 import { type Why, whyAssignment, type WhyObjects, whyService } from './why.ts';
 
@@ -80,7 +80,15 @@ export const diagnose = (object: Service | Assignment, objects: WhyObjects): Dia
 function diagnoseService(service: Service, objects: WhyObjects): Diagnosis {
   const own = withRestoreStep(fromService(service, objects), service, objects);
   const diagnosis = withFallback(own, service, objects);
-  return diagnosis.state === 'stopped' ? diagnosis : withVolumeStep(diagnosis, service, objects);
+  if (diagnosis.state === 'stopped') return diagnosis;
+  return withLostHome(withVolumeStep(diagnosis, service, objects), service, objects);
+}
+
+/** A service that waits for a machine fails many checks of placement, but has only that cause, and so has its whole app. */
+function withLostHome(diagnosis: Diagnosis, service: Service, objects: WhyObjects): Diagnosis {
+  const lost = diagnosis.state === 'unplaced' ? lostHomeOf(service, objects) : undefined;
+  if (lost === undefined) return diagnosis;
+  return { ...diagnosis, cause: `its data is on ${lost.node}, which is down`, next: readable(lost.next) };
 }
 
 const failingStates: ReadonlySet<State> = new Set(['crashing', 'failed', 'unready']);

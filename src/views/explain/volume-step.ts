@@ -44,6 +44,30 @@ export function stepAfterOutage(service: Service, objects: Objects): string | un
   );
 }
 
+/** The node that is down and has data of `service` or of its app, with the leader's hint if that data has a copy. */
+export function lostHomeOf(service: Service, objects: Objects): Record<'node' | 'next', string> | undefined {
+  const { app } = service.spec;
+  const members = membersIn(objects);
+  const volumes = volumesOf(service, members, objects.volumes).filter(
+    ({ status }) => status.outage !== undefined,
+  );
+  const directories = [
+    service,
+    ...members.filter(({ spec }) => app !== undefined && spec.app === app),
+  ].flatMap(activeBindings);
+  const home = objects.nodes.find(
+    ({ metadata, status }) =>
+      status.state === 'down' &&
+      [...volumes.map((one) => one.status), ...directories].some(({ node }) => node === metadata.name),
+  );
+  if (home === undefined) return undefined;
+  const node = home.metadata.name;
+  const { outage, warnings = [] } = volumes.find(({ status }) => status.node === node)?.status ?? {};
+  const hint = warnings[0]?.split(`${outage}: `)[1];
+  const check = `Check the power and the network of ${node}, and run \`orion doctor\` on it.`;
+  return { node, next: hint === undefined ? check : `Bring ${node} back. Otherwise, ${hint}.` };
+}
+
 /** For a service that fits no node. Undefined if its volumes are not the cause. */
 export function stepWithVolumes(service: Service, objects: Objects): string | undefined {
   const own = volumesOf(service, membersIn(objects), objects.volumes);

@@ -24,7 +24,7 @@ import { columnsOf, inOrder, terminalTone } from '../../output/columns.ts';
 import { renderFacts } from '../../output/facts.ts';
 import type { Views } from '../../output/output.ts';
 import { type Column, renderTable, type TableStyle } from '../../output/table.ts';
-import { renderWhy } from '../../output/why.ts';
+import { renderSentences, renderWhy } from '../../output/why.ts';
 import { survivalOf } from './survival.ts';
 
 /** The arguments of `show`. */
@@ -39,11 +39,11 @@ async function reportOf(
   const survival = await survivalOf(client, name);
   const rehearsal = survival?.status.rehearsal;
   const lines = [rehearsal && rehearsalLine(rehearsal, Date.now()), survival?.line];
-  const last = lines.map((line) => (line === undefined ? '' : `${printable(line)}\n`)).join('');
   return [
     { kind: 'App', name, ...value, ...(survival && { status: survival.status }) },
     {
-      table: (_value, style) => [...sections(style), last].filter((text) => text !== '').join('\n'),
+      table: (_value, style) =>
+        [...sections(style), renderSentences(lines, style)].filter((text) => text !== '').join('\n'),
       names: () => [`app/${name}`],
     },
   ];
@@ -74,13 +74,15 @@ export async function explainApp(client: OrionClient, app: AppMembers): Promise<
     `app/${app.name}: ${head}\n${hold === undefined ? '' : `Hold:   ${printable(holdTextWithDeadline(hold))}\n`}`,
     ...problems.map((problem) => renderProblem(problem, style)),
     others.length === 0 ? '' : renderTable(memberColumns, others, style),
-    notes.map((note) => `${printable(note)}\n`).join(''),
+    renderSentences(notes, style),
   ]);
 }
 
 /** The other notes are about placement, or the runs of one job. */
 const isForApp = (note: string, { member }: MemberDiagnosis): boolean =>
   member.startsWith('service/') && note.startsWith(warningPrefix);
+
+const namedMax = 3;
 
 function renderProblem({ member, alike, waiting, ...diagnosis }: Problem, style: TableStyle): string {
   const notes = [
@@ -89,7 +91,8 @@ function renderProblem({ member, alike, waiting, ...diagnosis }: Problem, style:
       : [`${waiting.join(', ')} ${waiting.length === 1 ? 'waits' : 'wait'} for it`]),
     `more: orion why ${member}`,
   ];
-  return renderWhy([member, ...alike].join(', '), { ...diagnosis, notes }, style);
+  const name = alike.length < namedMax ? [member, ...alike].join(', ') : `${member} and ${alike.length} more`;
+  return renderWhy(name, { ...diagnosis, notes }, style);
 }
 
 const memberColumns: readonly Column<MemberDiagnosis>[] = [

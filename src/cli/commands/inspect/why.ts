@@ -22,7 +22,7 @@ export class WhyCommand extends OutputCommand {
     category: 'Inspection',
     description: 'Explain the status of an app, service, replica or job, or how a URL is routed.',
     details:
-      'Starts with the cause, the last lines of output and the next step. Then it lists the replicas, the requirements that each node does not meet, and the latest warnings. `-o wide` adds the conditions, the requirements that are met, and all events. For an app, it shows each cause once, with the members that wait for it.',
+      'Starts with the cause, the last lines of output and the next step. Then it lists the replicas, the requirements that each node does not meet, and the latest warnings. `-o wide` adds the conditions, the requirements that are met, and all events. For an app, it shows each cause once, with the members that wait for it. `orion status` explains the whole cluster.',
     examples: [
       ['Why are there fewer replicas than asked for?', '$0 why hello'],
       ['What is wrong with this one?', '$0 why hello-0-17'],
