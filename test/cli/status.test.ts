@@ -107,6 +107,9 @@ test('a dead machine with 40 apps is one cause, before the others', async () => 
   expect(outcome.stdout).toMatch(
     /^home: 2 problems.*\n\nThe machine pi-2 is down, which affects 41 apps\.\n[^]*orion volume failover app\/application-10[^]*orion why api\n$/,
   );
+  expect(outcome.stdout).toMatch(
+    /\n {2}40 apps need a manual failover: application-10, [^]*\n {2}api still runs, with less redundancy\.\n {2}orion /,
+  );
   expect(JSON.parse((await status(items, {}, '-o', 'json')).stdout)).toMatchObject({
     ok: false,
     problems: [{ object: 'node/pi-2', apps: ['api', ...names] }, { object: 'service/api' }],

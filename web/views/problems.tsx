@@ -1,9 +1,10 @@
 // What needs attention: one sentence and a button for each cause, with its effects folded away.
 
 import type { VNode } from 'preact';
+import { failoverOffer, fatesOf, fateText } from '../../src/views/explain/fates.ts';
 import { headlineOf } from '../../src/views/explain/headline.ts';
 import type { Cause } from '../../src/views/model/causes.ts';
-import { type Ref, refText } from '../../src/views/model/refs.ts';
+import { refOf, refText } from '../../src/views/model/refs.ts';
 import { textOf } from '../../src/views/model/table.ts';
 import { plural } from '../../src/views/model/wording.ts';
 import { withLocalTimes } from '../../src/views/time.ts';
@@ -46,33 +47,36 @@ export function Problems({ causes }: { readonly causes: readonly Cause[] }): VNo
 function Problem({ cause }: { readonly cause: Cause }): VNode {
   const { ref, tone, why, effects } = cause;
   const all = [cause, ...effects];
-  const failovers = failoversOf(all.map((one) => one.ref));
+  const failovers = failoversOf(cause);
+  const fates = fatesOf(cause, store.world);
   const isLost = ref.kind === 'Node' && store.world.nodes.get(ref.name)?.status.state !== 'ready';
   const isExplained = ref.kind !== 'Alert' && !isLost && why !== '';
   return (
     <li data-row>
       <Icon name="alert" tone={tone} />
       <h3>{withCode(headlineOf(cause, store.world))}.</h3>
+      <div class="fates">
+        {fates.map((fate) => (
+          <p key={fate.kind}>{fateText(fate)}.</p>
+        ))}
+        {fates.length > 0 && <p class="dim">Check the power and the network of {ref.name}.</p>}
+      </div>
       <div class="row">
         {failovers.map(({ label, run }) => (
           <button key={label} class="primary" onClick={run}>
             {label}
           </button>
         ))}
-        <a class="button" href={pathOf(ref)}>
-          {ref.kind === 'Service' || ref.kind === 'Job'
-            ? 'See why'
-            : `Open ${ref.kind === 'Node' ? ref.name : 'it'}`}
-        </a>
+        {location.pathname !== pathOf(ref) && (
+          <a class="button" href={pathOf(ref)}>
+            {ref.kind === 'Service' || ref.kind === 'Job'
+              ? 'See why'
+              : `Open ${ref.kind === 'Node' ? ref.name : 'it'}`}
+          </a>
+        )}
       </div>
       <details class="small">
-        <summary class="dim">
-          {isExplained
-            ? withCode(capitalized(why))
-            : effects.length > 0
-              ? plural(effects.length, 'effect')
-              : 'Details'}
-        </summary>
+        <summary class="dim">{isExplained ? withCode(capitalized(why)) : 'Details'}</summary>
         {all.slice(0, effectsMax).map((one) => (
           <p key={one.key}>
             <Link to={one.ref} text={refText(one.ref)} /> <Badge text={textOf(one.state)} tone={one.tone} />{' '}
@@ -86,16 +90,12 @@ function Problem({ cause }: { readonly cause: Cause }): VNode {
 }
 
 /** One command for each group of volumes that could continue on another node. */
-function failoversOf(refs: readonly Ref[]): readonly Command[] {
+function failoversOf(cause: Cause): readonly Command[] {
   const covered = new Set<string>();
   const commands: Command[] = [];
-  for (const ref of refs) {
-    const volume =
-      ref.kind === 'Volume' && !covered.has(ref.name) && store.world.objects.Volume.get(ref.name);
-    const command =
-      volume &&
-      volume.status.failover?.targets.length !== 0 &&
-      commandsFor(ref).find(({ key }) => key === 'F');
+  for (const volume of failoverOffer(cause, store.world)) {
+    const ref = refOf(volume);
+    const command = !covered.has(ref.name) && commandsFor(ref).find(({ key }) => key === 'F');
     if (!command) continue;
     for (const name of volume.status.groupedWith ?? []) covered.add(name);
     const label = `Fail over ${volume.metadata.owner ?? ref.name}`;

@@ -34,10 +34,13 @@ function problemLines(problem: StatusProblem, style: TableStyle): readonly strin
   const { severity, summary, detail, apps, steps } = problem;
   const { paint } = style;
   const tone = severity === 'critical' ? 'bad' : 'warning';
-  const isNamed = apps.every((app) => summary.includes(app));
+  const isNamed = apps.every((app) => `${summary} ${detail}`.includes(app));
   return [
     ...paragraph(`${summary}.`, '', style).map((line) => paint(line, tone)),
-    ...(detail === '' ? [] : paragraph(withLocalTimes(detail), '  ', style)),
+    ...detail
+      .split('\n')
+      .filter(Boolean)
+      .flatMap((line) => paragraph(withLocalTimes(line), '  ', style)),
     ...(isNamed ? [] : paragraph(`Apps: ${apps.join(', ')}`, '  ', style)),
     // A command is never broken, so that it can be pasted with its note.
     ...steps.flatMap(({ command, note }) => {

@@ -6,6 +6,9 @@ import type { FailoverPlan, FailoverTarget } from './status-schema.ts';
 /** In a volume's warning, before the name of a node: the plan may still get better targets. */
 export const awaitedReportText = 'waiting for the report of';
 
+/** In the warning of an unavailable volume that needs no user. */
+export const automaticFailoverText = 'it will fail over to';
+
 /** A string says why there is no failover, with a hint. */
 export function chooseTarget(
   { targets, refusal }: FailoverPlan,

@@ -7,7 +7,8 @@ import type { Ref } from '../model/refs.ts';
 import { textOf } from '../model/table.ts';
 import { objectOf, type World } from '../model/world.ts';
 
-const namedMax = 3;
+/** More apps than this are counted instead of named. */
+export const namedMax = 3;
 
 /** For the states that do not read well after "is". */
 const predicates: Readonly<Record<string, string>> = {
@@ -40,12 +41,14 @@ export function headlineOf(cause: Cause, world: World): string {
       ? 'The shared address'
       : `The ${nouns[ref.kind] ?? ref.kind.toLowerCase()} ${ref.name}`;
   const apps = affectedApps(cause, world);
-  const names = apps.length > namedMax ? `${apps.length} apps` : listed(apps, 'and');
   const isOwn = apps.every((app) => app === appOf(ref, world));
-  return `${subject} ${predicates[word] ?? `is ${word}`}${isOwn ? '' : `, which affects ${names}`}`;
+  return `${subject} ${predicates[word] ?? `is ${word}`}${isOwn ? '' : `, which affects ${appsText(apps)}`}`;
 }
 
-function appOf(ref: Ref, world: World): string | undefined {
+export const appsText = (apps: readonly string[]): string =>
+  apps.length > namedMax ? `${apps.length} apps` : listed(apps, 'and');
+
+export function appOf(ref: Ref, world: World): string | undefined {
   const object = objectOf(world, ref);
   if (object?.kind === 'Volume') return object.metadata.owner;
   return object?.kind === 'Service' || object?.kind === 'Job' ? appNameOf(object) : undefined;

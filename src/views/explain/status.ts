@@ -9,11 +9,11 @@ import { sheetCommand, type SheetProblem } from '../../model/volumes/recovery-sh
 import type { ClusterView } from '../../protocol/api/api.ts';
 import { listed } from '../apps/survival.ts';
 import { absenceOf } from '../kinds/peer.ts';
-import { type Cause, causesOf } from '../model/causes.ts';
+import { type Cause, triage } from '../model/causes.ts';
 import { refOf, refText } from '../model/refs.ts';
 import type { World } from '../model/world.ts';
 import { alertNameOf } from './alert-text.ts';
-import { isExpected } from './expected.ts';
+import { failoverOffer, fatesOf, fateWithApps } from './fates.ts';
 import { affectedApps, headlineOf } from './headline.ts';
 
 interface Step {
@@ -27,7 +27,7 @@ export interface StatusProblem {
   readonly object: string;
   readonly severity: 'critical' | 'warning';
   readonly summary: string;
-  /** May be empty. */
+  /** May be empty, or have several lines. */
   readonly detail: string;
   readonly apps: readonly string[];
   readonly steps: readonly Step[];
@@ -63,15 +63,12 @@ export const gaveWay = ({ alarms, self }: ClusterView): Alarm | undefined =>
   alarms.find(({ kind, peer }) => kind === 'gave-way' && peer === self);
 
 export function statusOf({ cluster, world, sheet, wallMs }: StatusFacts): Status {
-  const causes = causesOf(world, wallMs);
-  const isCalm = (cause: Cause): boolean => [cause, ...cause.effects].every((one) => isExpected(one, world));
+  const { causes, expected } = triage(world, wallMs);
   const alarms = cluster.alarms.filter(({ kind }) => kind !== 'job-blocked'); // The job has that problem.
   const reported = new Set(alarms.map((one) => `alert/${alertNameOf(one)}`));
   const found = [
     ...alarms.map(ofAlarm),
-    ...causes
-      .filter((one) => !isCalm(one) && !reported.has(refText(one.ref)))
-      .map((one) => ofCause(one, world)),
+    ...causes.filter((one) => !reported.has(refText(one.ref))).map((one) => ofCause(one, world)),
     ...(sheet === undefined ? [] : [ofSheet(sheet)]),
   ].sort((a, b) => Number(b.severity === 'critical') - Number(a.severity === 'critical'));
   const problems = hasQuorum(cluster) || gaveWay(cluster) ? found : withLostQuorum(found, cluster, world);
@@ -82,7 +79,7 @@ export function statusOf({ cluster, world, sheet, wallMs }: StatusFacts): Status
     machines: world.nodes.size,
     apps: appNamesOf([...world.services.values(), ...world.objects.Job.values()]).length,
     problems,
-    inProgress: [...new Set(causes.filter(isCalm).flatMap((one) => affectedApps(one, world)))].sort(),
+    inProgress: [...new Set(expected.flatMap((one) => affectedApps(one, world)))].sort(),
   };
 }
 
@@ -173,7 +170,7 @@ function ofCause(cause: Cause, world: World): StatusProblem {
     object: refText(ref),
     severity: tone === 'bad' ? 'critical' : 'warning',
     summary,
-    detail: isLost ? '' : sentence(detail),
+    detail: isLost ? fatesOf(cause, world).map(fateWithApps).join('\n') : sentence(detail),
     apps: affectedApps(cause, world),
     steps: [
       ...(isLost
@@ -195,11 +192,9 @@ function stepsForMachine(name: string, world: World): readonly Step[] {
 
 /** For the apps whose volumes could continue on another node. */
 function failoverStep(cause: Cause, world: World): readonly Step[] {
-  const subjects = [cause, ...cause.effects].flatMap(({ ref }) => {
-    const volume = ref.kind === 'Volume' ? world.objects.Volume.get(ref.name) : undefined;
-    if (!volume?.status.failover?.targets.length) return [];
-    return volume.metadata.owner === undefined ? ref.name : `app/${volume.metadata.owner}`;
-  });
+  const subjects = failoverOffer(cause, world).map(({ metadata: { name, owner } }) =>
+    owner === undefined ? name : `app/${owner}`,
+  );
   const [first, ...others] = new Set(subjects.sort());
   if (first === undefined) return [];
   const more = others.length === 0 ? '' : `; likewise for ${others.length} more`;

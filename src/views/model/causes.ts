@@ -1,6 +1,6 @@
 // Groups problems by their cause: a machine that is down is one entry, with all that has failed because of it.
 //
-// C1. No problem is dropped: it is a cause, or an effect of exactly one.
+// C1. No problem is dropped: it is a cause, or an effect of exactly one. Only a group that is expected as a whole needs no user.
 // C2. A program that fails by itself is its own cause, wherever it runs.
 
 import type { Incident } from '../../features/alerts/schema.ts';
@@ -12,6 +12,7 @@ import { dependenciesOf } from '../../model/services/dependencies.ts';
 import { volumeNamesOf } from '../../model/services/volumes.ts';
 import { placeNamesOf, placeProblem } from '../../model/volumes/places.ts';
 import { currentIncidents } from '../explain/alert-text.ts';
+import { isExpected } from '../explain/expected.ts';
 import { type Problem, problemsOf } from './problems.ts';
 import { type KindName, type Ref, refText } from './refs.ts';
 import { stateIn } from './service-state.ts';
@@ -73,8 +74,19 @@ const news = new Set<string>([
 /** C2. */
 const ownFailures = new Set<State>(['crashing', 'failed', 'unready', 'reverted']);
 
-/** The most severe first. A cause is as severe as its worst effect. */
-export function causesOf(world: World, wallMs: number): readonly Cause[] {
+/** The causes that need a user, the most severe first. */
+export const causesOf = (world: World, wallMs: number): readonly Cause[] => triage(world, wallMs).causes;
+
+/** `expected`: such as an ordinary start, or an update that is going well. */
+export function triage(world: World, wallMs: number): Record<'causes' | 'expected', readonly Cause[]> {
+  const groups = groupBy(groupByCause(world, wallMs), (cause) =>
+    [cause, ...cause.effects].every((one) => isExpected(one, world)),
+  );
+  return { causes: groups.get(false) ?? [], expected: groups.get(true) ?? [] };
+}
+
+/** A cause is as severe as its worst effect. */
+function groupByCause(world: World, wallMs: number): readonly Cause[] {
   const symptoms = problemsOf(world, wallMs).flatMap((problem) => symptomsOf(problem, world));
   const byKey = new Map(symptoms.map((one) => [one.key, one]));
   const alike = groupBy(symptoms, (one) => sharedObstacle(one, world));

@@ -3,7 +3,11 @@
 import type { Volume } from '../../../model/objects.ts';
 import { secondsSince, secondsText } from '../../../model/volumes/ages.ts';
 import { backupWarnings } from '../../../model/volumes/backups.ts';
-import { awaitedReportText, chooseTarget } from '../../../model/volumes/failover-choice.ts';
+import {
+  automaticFailoverText,
+  awaitedReportText,
+  chooseTarget,
+} from '../../../model/volumes/failover-choice.ts';
 import { compareGenerations } from '../../../model/volumes/generations.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
 import { lossWarning } from '../../../model/volumes/losses.ts';
@@ -174,7 +178,7 @@ function wayOut(volume: Volume, group: VolumeGroup, facts: VolumeFacts): string 
   if (!isAutomatic(group) || !isFailed) return manual;
   const choice = chooseAutomatically(group, lastWriteOf(group, facts), facts);
   return choice.kind === 'chosen'
-    ? `it will fail over to ${candidateText(choice.candidate, facts)}${emptiedText(choice.failover.emptied?.map((one) => one.name))}`
+    ? `${automaticFailoverText} ${candidateText(choice.candidate, facts)}${emptiedText(choice.failover.emptied?.map((one) => one.name))}`
     : `it does not fail over by itself, because ${choice.reason}; ${manual}`;
 }
 
