@@ -5,8 +5,19 @@ import { afterAll, beforeAll, expect } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
 import { journey } from '../journey.ts';
 import { notesService, VolumeRig } from '../volumes/rig.ts';
-import { button, hasChromium, launchBrowser, see, type Tab, violations, visit } from './browser.ts';
+import {
+  button,
+  hasChromium,
+  launchBrowser,
+  overflowOf,
+  see,
+  type Tab,
+  violations,
+  visit,
+} from './browser.ts';
 import { logIn } from './shop.ts';
+
+const phone = { width: 390, height: 664 };
 
 journey(
   'volumes in the dashboard (needs chromium)',
@@ -49,10 +60,42 @@ journey(
       expect(await rig.notes('notes')).toEqual(['one']);
     });
 
-    step('a failover is offered once the node is down, and states the age of the copy', async () => {
-      const { page, errors } = tab;
+    step('on a phone, the first screen has the dead machine, once, with its action', async () => {
+      const { page } = tab;
+      const idle = Array.from(
+        { length: 8 },
+        (_, at) => `an-app-with-a-name-that-is-wider-than-a-phone-${at}`,
+      );
+      for (const name of idle) await rig.apply(name, [{ name, script: '', replicas: 0 }]);
       const { node } = (await rig.untilCopied('notes')).status;
       await rig.pullPlug(node);
+      await page.setViewportSize(phone);
+      for (const path of ['/', '/apps', '/apps/notes', '/volumes', `/nodes/${node}`]) {
+        await visit(page, path);
+        await see(page, 'notes needs a manual failover.');
+        expect(
+          await page
+            .getByRole('region', { name: /problem/ })
+            .getByRole('heading')
+            .allInnerTexts(),
+        ).toEqual(['1 problem', `The machine ${node} is down, which affects notes.`]);
+        await page.evaluate('scrollTo(0, 0)');
+        const { y, height } = present(await button(page, 'Fail over notes').boundingBox(), 'it is shown');
+        expect(y + height, path).toBeLessThan(phone.height);
+        expect(await overflowOf(page), path).toBe(0);
+      }
+      await visit(page, '/');
+      const groups = page
+        .getByRole('region', { name: 'Apps', exact: true })
+        .getByRole('heading', { level: 3 });
+      expect(await groups.allInnerTexts()).toEqual(['needs a failover 1', 'off 8']);
+      expect(await violations(page)).toEqual([]);
+    });
+
+    step('a failover is offered once the node is down, and states the age of the copy', async () => {
+      const { page, errors } = tab;
+      const { node } = (await rig.volume('notes')).status;
+      await visit(page, '/volumes/notes');
       await button(page, 'Fail over').click();
       await see(page.getByRole('dialog'), /from a copy that is \d+ (s|min) old/);
       expect(await violations(page)).toEqual([]);

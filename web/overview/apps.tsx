@@ -1,24 +1,25 @@
 // The user's apps: state, links, backups, and whether they survive the loss of a machine. Those that need attention come first.
 
 import type { VNode } from 'preact';
-import { listUpdates } from '../../src/model/services/updates.ts';
 import { type App, appsOf, severityOf } from '../../src/views/apps/apps.ts';
-import { endpointsIn } from '../../src/views/apps/endpoints.ts';
+import { endpointsIn, isBrowsable } from '../../src/views/apps/endpoints.ts';
+import { groupApps, hasUpdate, situationsAfter, updateSpan } from '../../src/views/apps/groups.ts';
 import { readSurvival, survivalVerdict } from '../../src/views/apps/survival.ts';
+import type { Cause } from '../../src/views/model/causes.ts';
+import type { Span } from '../../src/views/model/cells.ts';
 import { valueOf } from '../../src/views/model/response.ts';
-import { stateSpan, stateTones } from '../../src/views/model/states.ts';
+import { stateTones } from '../../src/views/model/states.ts';
 import { store } from '../live/store.ts';
 import { appPath } from '../paths.ts';
-import { useParam } from '../router.ts';
 import { client, may } from '../session/session.ts';
-import { Icon } from '../ui/icon.tsx';
-import { FilterField, usePage } from '../ui/paging.tsx';
-import { Empty, Panel } from '../ui/parts.tsx';
-import { Badge, capitalized, withCode } from '../ui/text.tsx';
+import { Panel } from '../ui/parts.tsx';
+import { Badge, capitalized } from '../ui/text.tsx';
 import { Urls } from './links.tsx';
 import { usePlans } from './loss-plans.ts';
 
-const appsMax = 8;
+/** With more apps, the overview has only their names, grouped by state. */
+const rowsMax = 8;
+const namesMax = 60;
 
 export function useApps(): readonly App[] {
   const { world } = store;
@@ -28,66 +29,87 @@ export function useApps(): readonly App[] {
   );
 }
 
-export function Apps(): VNode {
+export function Apps({ causes }: Pick<Props, 'causes'>): VNode {
   const apps = useApps();
+  const isMany = apps.length > rowsMax;
   return (
-    <Panel title="Apps" aside={<a href="/apps">All {apps.length > appsMax && apps.length} apps</a>}>
-      <AppList apps={apps.slice(0, appsMax)} />
+    <Panel title="Apps" aside={<a href="/apps">All {isMany && apps.length} apps</a>}>
+      {isMany ? <AppGroups apps={apps} causes={causes} /> : <AppList apps={apps} causes={causes} />}
     </Panel>
   );
 }
 
-export function AllApps(): VNode {
-  const filter = useParam('filter')[0].toLowerCase();
-  const { rows, pager } = usePage(
-    useApps().filter(({ name, state, services, urls }) =>
-      [name, state, ...services, ...urls].some((text) => text.includes(filter)),
-    ),
-  );
-  return (
-    <Panel title="All apps" aside={<FilterField label="the apps" hint="A name, state or host" />}>
-      {rows.length === 0 && filter !== '' ? (
-        <Empty text="No app matches the filter." />
-      ) : (
-        <AppList apps={rows} />
-      )}
-      {pager}
-    </Panel>
-  );
+interface Props {
+  readonly apps: readonly App[];
+  readonly causes: readonly Cause[];
 }
 
-const AppList = ({ apps }: { readonly apps: readonly App[] }): VNode =>
-  apps.length === 0 ? (
-    <p class="empty dim">No apps yet. {may('developer') && <a href="/deploy">Start your first one</a>}</p>
-  ) : (
+const AppGroups = (props: Props): VNode => (
+  <ul class="list groups">
+    {groupApps(props.apps, props.causes, store.world).map(({ title, apps }) => (
+      <li key={title.text}>
+        <h3>
+          <Badge {...title} /> <span class="count">{apps.length}</span>
+        </h3>
+        <ul>
+          {apps.slice(0, namesMax).map(({ name, state, urls: [url = ''] }) => (
+            <li key={name}>
+              <AppLink name={name} />
+              {state === 'ready' && isBrowsable(url) && (
+                <a class="url" href={url} target="_blank" rel="noreferrer" aria-label={`Open ${name}`} />
+              )}
+            </li>
+          ))}
+          {apps.length > namesMax && <li class="dim">and {apps.length - namesMax} more</li>}
+        </ul>
+      </li>
+    ))}
+  </ul>
+);
+
+const AppLink = ({ name }: { readonly name: string }): VNode => (
+  <a class="name" href={appPath(name)}>
+    {name}
+  </a>
+);
+
+export function AppList({ apps, causes }: Props): VNode {
+  if (apps.length === 0)
+    return (
+      <p class="empty dim">No apps yet. {may('developer') && <a href="/deploy">Start your first one</a>}</p>
+    );
+  const situationOf = situationsAfter(causes, store.world);
+  return (
     <ul class="list apps">
       {apps.map((app) => (
-        <AppRow key={app.name} {...app} />
+        <AppRow key={app.name} app={app} situation={situationOf(app)} />
       ))}
     </ul>
   );
+}
 
-function AppRow({ name, services, state, urls, data, view }: App): VNode {
-  const hasUpdate = listUpdates(services.flatMap((one) => store.world.services.get(one) ?? [])).length > 0;
-  const verdict = view && survivalVerdict(view, store.world);
-  const [obstacle] = view?.status.obstacles ?? [];
+/** Good news is dim, and what could happen is no alarm. The page of the app has the obstacles. */
+function AppRow({ app, situation }: { readonly app: App; readonly situation: Span }): VNode {
+  const { name, state, urls, data, view } = app;
+  const hasLostMachine = situation.text !== state;
+  const verdict = view === undefined || hasLostMachine ? undefined : survivalVerdict(view, store.world);
   return (
     <li data-row>
       <p class="row">
-        <a class="name" href={appPath(name)}>
-          {name}
-        </a>
-        {hasUpdate && <Badge text="update available" tone="accent" />}
+        <AppLink name={name} />
+        {hasUpdate(app, store.world) && <Badge {...updateSpan} />}
       </p>
-      <Badge {...stateSpan(state)} />
-      {urls.length === 0 ? <span class="dim">Not published</span> : <Urls urls={urls} max={2} />}
-      <span class={data.tone}>
-        <Icon name="disk" /> {capitalized(data.text)}
+      <Badge {...situation} />
+      <Urls urls={urls} max={urls.length > 2 ? 1 : 2} />
+      <span class={`small ${data.tone === 'good' || hasLostMachine ? 'dim' : data.tone}`}>
+        {capitalized(data.text)}
       </span>
-      <p class="survival small dim">
-        {verdict && <span class={verdict.tone === 'good' ? undefined : verdict.tone}>{verdict.text}</span>}
-        {obstacle && withCode(`: ${obstacle.message}`)}
-      </p>
+      <span
+        class={verdict?.tone === 'good' ? 'small dim' : 'small'}
+        title={view?.status.obstacles[0]?.message}
+      >
+        {verdict?.text}
+      </span>
     </li>
   );
 }

@@ -3,6 +3,7 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { LossResponse } from '../../src/protocol/api/api.ts';
+import { appOf } from '../../src/views/explain/headline.ts';
 import { answerTones, type Verdict, verdictOf } from '../../src/views/explain/loss.ts';
 import { type Fetched, valueOf } from '../../src/views/model/response.ts';
 import { printable } from '../../src/views/text.ts';
@@ -19,7 +20,8 @@ const LossEffects = lazy(async () => (await import('./loss-effects.tsx')).LossEf
 
 function verdictFor(response: Fetched<LossResponse>): Verdict {
   if (response === undefined) return { answer: 'unknown', reason: 'planning…' };
-  return 'error' in response ? { answer: 'unknown', reason: response.error } : verdictOf(response.value);
+  if ('error' in response) return { answer: 'unknown', reason: response.error };
+  return verdictOf(response.value, (part) => appOf(part, store.world));
 }
 
 export function Losses(): VNode {

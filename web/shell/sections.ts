@@ -10,7 +10,6 @@ import type { Command } from '../actions/commands.ts';
 import { addToken, editCertificate, editSecret, editSetting } from '../actions/forms.tsx';
 import { settle } from '../actions/settle.tsx';
 import { store } from '../live/store.ts';
-import { AllApps } from '../overview/apps.tsx';
 import { setupCommands } from '../overview/setup/commands.tsx';
 import { sectionOf } from '../paths.ts';
 import { may } from '../session/session.ts';
@@ -34,10 +33,12 @@ export interface Section {
   readonly hasTab?: () => boolean;
 }
 
-const list = (name: 'Nodes' | 'Replicas' | 'Runs' | 'Services' | 'Settings' | 'Top'): Section['View'] =>
-  lazy<Partial<About>>(async () => (await import('../views/lists.tsx'))[name]);
+const list = (
+  name: 'Nodes' | 'Replicas' | 'Runs' | 'Services' | 'Settings' | 'Top' | 'Volumes',
+): Section['View'] => lazy<Partial<About>>(async () => (await import('../views/lists.tsx'))[name]);
 
 const KindList = lazy(async () => (await import('../views/lists.tsx')).KindList);
+const AllApps = lazy(async () => (await import('../views/all-apps.tsx')).AllApps);
 const Cluster = lazy(async () => (await import('../views/cluster.tsx')).Cluster);
 const Events = lazy(async () => (await import('../views/events.tsx')).Events);
 const ClusterMap = lazy(async () => (await import('../map/map.tsx')).ClusterMap);
@@ -67,7 +68,7 @@ const additions: Readonly<Partial<Record<KindName, Partial<Section>>>> = {
   Backup: { title: 'Cluster backups' },
   Address: { command: setupCommands.address },
   BackupTarget: { command: setupCommands.target },
-  Volume: { command: setupCommands.volumes },
+  Volume: { View: list('Volumes'), command: setupCommands.volumes },
   Channel: { command: setupCommands.channel },
   Certificate: { command: { label: 'New certificate', run: () => editCertificate() } },
   Setting: { View: list('Settings'), command: { label: 'New setting', run: () => editSetting() } },

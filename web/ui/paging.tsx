@@ -3,8 +3,6 @@
 import type { VNode } from 'preact';
 import { useParam } from '../router.ts';
 
-const pageRows = 25;
-
 export function FilterField({
   label,
   hint = 'A text, !text to exclude it, or -l key=value',
@@ -31,7 +29,10 @@ export function FilterField({
 }
 
 /** The rows of the current page, and the buttons that lead to the others. */
-export function usePage<Row>(all: readonly Row[]): {
+export function usePage<Row>(
+  all: readonly Row[],
+  pageRows = 25,
+): {
   readonly rows: readonly Row[];
   readonly pager: VNode | false;
 } {

@@ -16,6 +16,7 @@ import { Meter } from '../ui/parts.tsx';
 import { Table, type TableProps } from '../ui/table.tsx';
 import { Link } from '../ui/text.tsx';
 import { RolloutBar } from './rollout.tsx';
+import { CausesAffecting } from './shared-causes.tsx';
 
 export interface About {
   readonly subject: Ref;
@@ -53,6 +54,14 @@ export const Replicas = (about: Partial<About>): VNode => (
 
 export const Runs = (about: Partial<About>): VNode => (
   <List view={listView('Run')} label={about.subject ? 'Runs' : 'All runs'} {...about} />
+);
+
+/** The page of a volume has the hidden columns. The notes need their width. */
+export const Volumes = (): VNode => (
+  <>
+    <CausesAffecting kind="Volume" />
+    <List view={listView('Volume')} cells={{ PAUSE: null, 'USED BY': null }} />
+  </>
 );
 
 /** A read-only user gets no values, so their sizes are unknown. */

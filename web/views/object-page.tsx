@@ -26,6 +26,7 @@ import { Heading } from './heading.tsx';
 import { History } from './history.tsx';
 import { type About, Plan, Replicas, Runs, Top } from './lists.tsx';
 import { Rollout } from './rollout.tsx';
+import { OwnCause } from './shared-causes.tsx';
 import { Diagnosis, Why } from './why.tsx';
 
 interface Pane {
@@ -96,7 +97,13 @@ const tabsByKind: Readonly<Partial<Record<Ref['kind'], readonly Tab[]>>> = {
     group('Manifest', manifest, stored),
   ],
   Assignment: [summary(Diagnosis, Graphs), single(events), group('Diagnose', why), group('Manifest', stored)],
-  Node: [summary(Graphs, Replicas), single(events), single(usage), single(plan), group('Manifest', stored)],
+  Node: [
+    summary(OwnCause, Graphs, Replicas),
+    single(events),
+    single(usage),
+    single(plan),
+    group('Manifest', stored),
+  ],
   Job: [
     summary(Diagnosis, PipelineOf, Runs),
     single(logs),

@@ -4,6 +4,7 @@ import type { LossResponse } from '../../protocol/api/api.ts';
 import type { PlannedVolume } from '../../protocol/api/dry-run.ts';
 import { needsTakeover } from '../apps/survival.ts';
 import type { Tone } from '../model/cells.ts';
+import type { Ref } from '../model/refs.ts';
 
 export const answerTones = {
   yes: 'good',
@@ -25,20 +26,28 @@ export function namesText(all: readonly string[], max = 3): string {
 const about = (names: readonly string[], text: (names: string) => string): readonly string[] =>
   names.length === 0 ? [] : [text(namesText(names))];
 
-/** No: something stays down until a user acts. Mostly: everything returns by itself, but not completely. */
-export function verdictOf(plan: LossResponse): Verdict {
+/**
+ * No: something stays down until a user acts. Mostly: everything returns by itself, but not completely.
+ * With `appOf`, the reason names apps in place of their services and volumes.
+ */
+export function verdictOf(plan: LossResponse, appOf?: (part: Ref) => string | undefined): Verdict {
   const { placement, volumes = [], continuing = [], ending = [], crowded = [], quorum, address } = plan;
   const volumesThat = (outcome: PlannedVolume['outcome']): readonly string[] =>
     volumes
       .filter((one) => one.outcome === outcome && one.losesNothing !== true)
-      .map(({ name }) => `volume/${name}`);
+      .map(({ name }) => appOf?.({ kind: 'Volume', name }) ?? `volume/${name}`);
+  const aboutServices: typeof about = (names, text) =>
+    about(
+      names.map((name) => appOf?.({ kind: 'Service', name }) ?? name),
+      text,
+    );
   const moving = placement.filter(({ node }) => node !== null).map(({ service }) => service);
   const unplaced = placement.filter(({ node }) => node === null).map(({ service }) => service);
   const running = new Set([...continuing, ...moving]);
   const down = [...unplaced, ...ending].filter((name) => !running.has(name));
   const outages = [
     ...(quorum?.outcome === 'lost' ? ['the cluster would lose its quorum'] : []),
-    ...about(down, (names) => `${names} would be down`),
+    ...aboutServices(down, (names) => `${names} would be down`),
     ...about(volumesThat('lost'), (names) => `no copy of ${names} would be left`),
     ...about(volumesThat('waits'), (names) => `${names} would wait for a manual failover`),
     ...(address?.outcome === 'lost' ? ['no node would hold the shared address'] : []),
@@ -54,7 +63,7 @@ export function verdictOf(plan: LossResponse): Verdict {
   if (quorum?.outcome !== 'holds') return { answer: 'unknown', reason: 'the quorum could not be checked' };
   const losses = [
     ...about(volumesThat('failsOver'), (names) => `${names} would lose the writes since the last copy`),
-    ...about(unplaced, (names) => `${names} would have fewer replicas`),
+    ...aboutServices(unplaced, (names) => `${names} would have fewer replicas`),
     ...about(
       crowded.map(({ node }) => node),
       (names) => `${names} would be short of memory`,
@@ -62,7 +71,7 @@ export function verdictOf(plan: LossResponse): Verdict {
   ];
   if (losses.length > 0) return { answer: 'mostly', reason: losses.join('; ') };
   const interrupted = moving.filter((name) => !continuing.includes(name));
-  const [reason = 'every service would keep running'] = about(
+  const [reason = 'every service would keep running'] = aboutServices(
     interrupted,
     (names) => `${names} would restart on another node`,
   );

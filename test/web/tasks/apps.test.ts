@@ -296,7 +296,8 @@ journey(
         await see(panel('1 problem'), `The machine ${node} is down, which affects photos.`);
         await button(page, 'Fail over photos').waitFor();
         await see(panel('Can I lose a machine?'), /no copy of .* would be left/);
-        await see(panel('Apps'), 'it will continue on another one');
+        await see(panel('1 problem'), 'photos fails over automatically.');
+        await see(panel('Apps'), /^fails over$/);
         await looksRight('overview-troubled');
         await button(page, 'Fail over photos').click();
         await dialog().getByRole('button', { name: 'Fail over' }).click();

@@ -91,7 +91,7 @@ journey(
       const app = rowOf(page, 'Apps', 'wiki');
       await see(app, /^ready$/);
       await see(app, 'No backup');
-      await see(app, /failover: manual/);
+      await see(app, 'Survives its machine after a manual failover');
       for (const url of urls) {
         const clicks = await rig.clicksOf(async () => {
           const [tab] = await Promise.all([
@@ -112,7 +112,8 @@ journey(
     step('the overview answers for each machine as the CLI does, and one click has the details', async () => {
       const { node = '', holders: [holder = ''] = [] } = (await rig.orion.volume('wiki-db')).status;
       const expectAnswer = async (name: string, answer: string, reason: RegExp, exitCode: number) => {
-        await see(lossOf(page, name), new RegExp(reason, 'i'));
+        const byApp = reason.source.replaceAll(/(?:volume\\\/)?wiki-db/g, 'wiki');
+        await see(lossOf(page, name), new RegExp(byApp, 'i'));
         await see(lossOf(page, name), new RegExp(`^${answer}$`, 'i'));
         await expect
           .poll(() => rig.orion.cli('plan', '--lose', name), { timeout: 120_000 })
