@@ -36,12 +36,6 @@ export function renderWhy(name: string, diagnosis: Diagnosis, style: TableStyle,
     .join('\n');
 }
 
-export const renderSentences = (texts: readonly (string | undefined)[], style: TableStyle): string =>
-  painted(
-    texts.flatMap((text) => (text === undefined ? [] : wrapWords([span(text)], style.cells ?? Infinity, 0))),
-    style,
-  );
-
 const painted = (lines: readonly Line[], { paint }: TableStyle): string =>
   lines
     .map((line) => `${line.map(({ text, tone }) => paint(printable(text), terminalTone(tone))).join('')}\n`)

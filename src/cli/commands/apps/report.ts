@@ -22,9 +22,10 @@ import { readWorld } from '../../connection/read-world.ts';
 import { explainIsolation, withIsolation } from '../../isolation.ts';
 import { columnsOf, inOrder, terminalTone } from '../../output/columns.ts';
 import { renderFacts } from '../../output/facts.ts';
+import { wrapped } from '../../output/fit.ts';
 import type { Views } from '../../output/output.ts';
 import { type Column, renderTable, type TableStyle } from '../../output/table.ts';
-import { renderSentences, renderWhy } from '../../output/why.ts';
+import { renderWhy } from '../../output/why.ts';
 import { survivalOf } from './survival.ts';
 
 /** The arguments of `show`. */
@@ -48,6 +49,12 @@ async function reportOf(
     },
   ];
 }
+
+const renderSentences = (texts: readonly (string | undefined)[], { cells }: TableStyle): string =>
+  texts
+    .flatMap((text = '') => wrapped(printable(text), cells))
+    .map((line) => `${line}\n`)
+    .join('');
 
 export async function explainApp(client: OrionClient, app: AppMembers): Promise<Report> {
   const world = await readWorld(client, ['services', 'jobs', 'runs', 'assignments', 'nodes', 'volumes']);
