@@ -54,7 +54,7 @@ export class VolumeAcceptCommand extends VolumeCommand {
         `volume/${name} ${what} ${timeText(loss.time)}. \`${restoreHint(name, loss)}\` brings back what it had.`,
       );
     }
-    if (!this.yes) await confirm(this.context, 'this lets the backups from before expire');
+    if (!this.yes) await this.confirm('this lets the backups from before expire');
     await this.report(await client.volume(name).accept({ epoch }), 'is accepted as it is');
   }
 }
