@@ -15,6 +15,7 @@ export { gitModel } from '../features/git/schema.ts';
 export { imageModel } from '../features/images/schema.ts';
 export { isolationStopModel } from '../features/isolation-stops/schema.ts';
 export { llmModel } from '../features/llm/schema.ts';
+export { oidcModel } from '../features/oidc/schema.ts';
 export { originalModel } from '../features/originals/schema.ts';
 export { pathModel } from '../features/paths/schema.ts';
 export { placeModel } from '../features/places/schema.ts';

@@ -10,6 +10,7 @@ import { checkIsolationSetting, isolationSetting } from './network/segments.ts';
 import { hostsSetting, middlewaresSetting, proxySetting } from './network/setting-names.ts';
 import { otelSetting, parseOtelOptions } from './otel-options.ts';
 import { checkRehearsalSchedule, rehearsalSetting } from './rehearsal-schedule.ts';
+import { oidcSetting, parseOidcOptions } from './security/oidc-options.ts';
 import { checkMountsSetting, mountsSetting } from './security/privileges.ts';
 
 const checks: Readonly<Record<string, (text: string) => unknown>> = {
@@ -20,6 +21,7 @@ const checks: Readonly<Record<string, (text: string) => unknown>> = {
   [middlewaresSetting]: parseMiddlewares,
   [isolationSetting]: checkIsolationSetting,
   [mountsSetting]: checkMountsSetting,
+  [oidcSetting]: parseOidcOptions,
   [otelSetting]: parseOtelOptions,
   [proxySetting]: parseProxyOptions,
   [rehearsalSetting]: checkRehearsalSchedule,

@@ -19,6 +19,7 @@ export { imageFeature } from '../features/images/feature.ts';
 export { isolationStopFeature } from '../features/isolation-stops/feature.ts';
 export { llmFeature } from '../features/llm/feature.ts';
 export { metricsFeature } from '../features/metrics/feature.ts';
+export { oidcFeature } from '../features/oidc/feature.ts';
 export { originalFeature } from '../features/originals/feature.ts';
 export { otelFeature } from '../features/otel/feature.ts';
 export { pathFeature } from '../features/paths/feature.ts';

@@ -111,6 +111,9 @@ test('without a token there is nothing but health, releases, and what has a proo
     '/api/certificates/renew',
     '/api/clusters/{name}/enrol',
     '/api/join',
+    '/api/oidc',
+    '/api/oidc/finish',
+    '/api/oidc/start',
     '/api/security/offer',
     '/api/takeover/compare',
   ];

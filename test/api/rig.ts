@@ -15,6 +15,7 @@ import { gitRoutes } from '../../src/features/git/routes.ts';
 import { imageRoutes } from '../../src/features/images/routes.ts';
 import { llmRoutes } from '../../src/features/llm/routes.ts';
 import { metricsRoutes } from '../../src/features/metrics/routes.ts';
+import { oidcRoutes } from '../../src/features/oidc/routes.ts';
 import { placeRoutes } from '../../src/features/places/routes.ts';
 import { pluginRoutes } from '../../src/features/plugins/routes.ts';
 import { queueRoutes } from '../../src/features/queues/routes.ts';
@@ -126,6 +127,7 @@ export function buildTestApi(options: TestApiOptions): Api {
       ...imageRoutes(() => ports),
       ...llmRoutes({ chooseReceiver: unused }, tunnels),
       ...metricsRoutes({ clusterMetrics: () => '', openPort: unused }, clock),
+      ...oidcRoutes({ openSecret: unused, lookup: unused }),
       ...placeRoutes(states),
       ...pluginRoutes,
       ...queueRoutes(controlPlane, clock),

@@ -254,10 +254,10 @@ export const groups: readonly Group[] = [
     ),
     needing('chromium llama', withSizes({ FILE_MIB: [64, 1024] }, tests('models', ['test/models/']))),
     needing(
-      'git-lfs gitea',
+      'chromium git-lfs gitea',
       tests('git', ['test/gitea/', ...filesIn('e2e', 'git-agent git-follow git-push git-sources')]),
     ),
-    tests('api', ['test/contract/', 'test/fuzz/', ...filesIn('e2e', 'refusals register-load')]),
+    tests('api', ['test/contract/', 'test/fuzz/', ...filesIn('e2e', 'oidc refusals register-load')]),
     program('fuzz', 'fuzz/main.js --runs 500'),
     needing('chromium', tests('clusters', filesIn('web', 'clusters'))),
     needing('chromium code-server', tests('vscode', filesIn('vscode', 'editor'), 2)),

@@ -50,7 +50,7 @@ test('a peer loads at its start nothing that an idle one does not need', () => {
   const loaded = ['src/cli/commands/cluster/peer-start.ts', 'src/server/main.ts'].flatMap(loadedBy);
   expect(loaded).toContain('fastify');
   const heavy = loaded.filter((name) =>
-    /^(@peculiar\/|acme-client|nodemailer|prom-client|dns-packet|blessed|agent\/|tui\/|src\/server\/api\/spec\/openapi|src\/protocol\/api\/(api|json-schemas)\.ts)/.test(
+    /^(@peculiar\/|acme-client|nodemailer|openid-client|prom-client|dns-packet|blessed|agent\/|tui\/|src\/server\/api\/spec\/openapi|src\/protocol\/api\/(api|json-schemas)\.ts)/.test(
       name,
     ),
   );

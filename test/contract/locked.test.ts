@@ -6,6 +6,7 @@ import {
   parseInvitation as parseClusterInvitation,
 } from '../../src/features/federation/invitation.ts';
 import type { ClusterInvitation } from '../../src/features/federation/schema.ts';
+import type { OidcFlow } from '../../src/features/oidc/schema.ts';
 import { newMachineKeys } from '../../src/platform/pki/certify.ts';
 import { parseInvitation } from '../../src/platform/pki/invitation.ts';
 import { signatureOf } from '../../src/platform/pki/public-key.ts';
@@ -16,6 +17,7 @@ import type { Cluster } from '../e2e/cluster.ts';
 import { request } from '../e2e/http.ts';
 import { startLocked } from '../e2e/locked.ts';
 import { startSite } from '../federation/rig.ts';
+import { redirectUri, TestProvider } from '../oidc/provider.ts';
 import { startWebhook } from '../plugins/receivers.ts';
 import { selfSigned } from '../proxy/http/self-signed.ts';
 import { Contract, lockedTags } from './contract.ts';
@@ -64,6 +66,49 @@ async function askFederation(): Promise<void> {
     await ask(name);
   for (const name of ['get /api/hubs', 'get /api/hubs/{name}', 'delete /api/hubs/{name}'])
     await ask(name, undefined, member, hub);
+}
+
+async function askOidc(): Promise<void> {
+  const provider = await TestProvider.start();
+  onTestFinished(() => provider.stop());
+  const refusals: (string | undefined)[] = [];
+  const refuse = async (step: string, body: object): Promise<void> => {
+    const options = { method: 'POST', security: cluster.security, body, timeoutMs: 60_000 };
+    const answer = await request<unknown>(`${cluster.peerUrls()[0]}/api/oidc/${step}`, options);
+    const response = {
+      ...answer,
+      headers: Object.fromEntries(answer.headers),
+      text: JSON.stringify(answer.body),
+    };
+    refusals.push(contract.judge(`post /api/oidc/${step}`, response));
+  };
+  await refuse('start', { redirectUri });
+  await ask('put /api/secrets/{name}', { data: provider.secret }, cluster, 'oidc');
+  const data = provider.setting({ groups: { family: 'readonly' } });
+  await request(`${cluster.peerUrls()[0]}/api/settings/orion-oidc`, {
+    method: 'PUT',
+    security: cluster.security,
+    body: { data },
+    timeoutMs: 60_000,
+  });
+  await ask('get /api/oidc');
+  const { url, flow } = (await ask('post /api/oidc/start', { redirectUri })) as OidcFlow;
+  await ask('post /api/oidc/finish', {
+    flow,
+    query: await provider.visit(url, { sub: 'ann', groups: ['family'] }),
+  });
+  await refuse('start', { redirectUri: 'here' });
+  await refuse('finish', { flow, query: '' });
+  await refuse('finish', { flow, query: await provider.visit(url, { sub: 'eve' }) });
+  provider.stop();
+  await refuse('finish', { flow, query: '' });
+  expect(refusals).toEqual([
+    '404 NOT_FOUND',
+    '422 INVALID',
+    '401 UNAUTHENTICATED',
+    '403 FORBIDDEN',
+    '409 CONFLICT',
+  ]);
 }
 
 test('every operation of a locked cluster answers what the document says', async () => {
@@ -115,6 +160,7 @@ test('every operation of a locked cluster answers what the document says', async
   await ask('post /api/join', { secret, machines: [{ ...machine, proof }] });
   await ask('post /api/certificates/renew', { addresses: ['127.0.0.1'] });
   await askFederation();
+  await askOidc();
   await ask('delete /api/security/local-authorities');
   await ask('post /api/security/rotate', {});
   await ask('get /api/security');

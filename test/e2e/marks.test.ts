@@ -13,6 +13,7 @@ import { federate, type Site, startSite } from '../federation/rig.ts';
 import type { Cluster } from './cluster.ts';
 import { type Mark, type Receipt, search, secretParts } from './marks/marks.ts';
 import { Mocks } from './marks/mocks.ts';
+import { logInThroughProvider } from './marks/oidc.ts';
 import { credentialsIn, keysOf } from './marks/own-keys.ts';
 import { isEjected, isDeveloper, main, pluginConfig, Scene } from './marks/scene.ts';
 import { type Caller, operations, type Response, sweep } from './marks/sweep.ts';
@@ -140,6 +141,7 @@ beforeAll(async () => {
   const admin = clientOf(member);
   const scene = new Scene(member.cluster, admin, mocks);
   await scene.build();
+  const logins = await logInThroughProvider(scene, admin, { base: apiOf(member), ca: member.ca });
   const callers = await callersOf(scene, member, hub);
 
   const markKeys = async (site: Site): Promise<readonly string[]> => {
@@ -153,7 +155,7 @@ beforeAll(async () => {
   await markKeys(hub);
   const reserved = new Set((await markKeys(member)).filter((name) => name.includes('/')));
   const developer = clientOf(member, callers.find(({ who }) => who === 'developer')?.token);
-  await askForSecrets(member, developer, [...reserved, 'model', 'otlp', 'backup']);
+  await askForSecrets(member, developer, [...reserved, 'model', 'otlp', 'backup', 'oidc']);
 
   const lastChange = 'last-change';
   await admin.putSetting(lastChange, '');
@@ -171,7 +173,7 @@ beforeAll(async () => {
   const logs = clusters
     .flatMap(({ peers, agents }) => [...peers, ...agents])
     .map((one) => ({ who: one.id, what: 'its log', text: one.log() }));
-  found = search(scene.marks, [...responses, ...mocks.receipts, ...logs]);
+  found = search(scene.marks, [...responses, ...logins, ...mocks.receipts, ...logs]);
 }, 1_200_000);
 
 afterAll(async () => {

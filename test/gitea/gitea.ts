@@ -5,6 +5,7 @@
 //   const commit = await shop.push('main', { 'orion.yaml': '…' });
 
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -30,6 +31,7 @@ const account = process.getuid?.() === 0 ? { uid: nobody, gid: nobody } : undefi
 
 export class Gitea {
   readonly user = 'ada';
+  readonly password = randomUUID();
   readonly url: string;
   readonly sshPort: number;
   /** An access token of `user`, for the API and as the password of git. */
@@ -48,17 +50,19 @@ export class Gitea {
       SSL_CERT_DIR: this.#home,
     },
   };
+  readonly #issuer: string | undefined;
   #server: ChildProcess | undefined;
 
-  private constructor(httpPort: number, sshPort: number) {
+  private constructor(httpPort: number, sshPort: number, issuer: string | undefined) {
     this.url = `http://127.0.0.1:${httpPort}`;
     this.sshPort = sshPort;
+    this.#issuer = issuer;
   }
 
-  /** Its webhooks trust `ca`. */
-  static async start(ca = ''): Promise<Gitea> {
+  /** Its webhooks trust `ca`. With `issuer`, it is an OpenID Connect provider behind a proxy at that URL. */
+  static async start(ca = '', issuer?: string): Promise<Gitea> {
     const [httpPort = 0, sshPort = 0] = await freePorts(2);
-    const gitea = new Gitea(httpPort, sshPort);
+    const gitea = new Gitea(httpPort, sshPort, issuer);
     try {
       await gitea.#install();
       fs.writeFileSync(join(gitea.#home, 'ca.pem'), ca);
@@ -130,7 +134,7 @@ export class Gitea {
       (await run(this.#program, words.split(' '), this.#processOptions)).stdout;
     await gitea('migrate');
     await gitea(
-      `admin user create --username ${this.user} --email ada@example.org --random-password --must-change-password=false`,
+      `admin user create --username ${this.user} --email ada@example.org --password ${this.password} --must-change-password=false`,
     );
     this.token = (
       await gitea(`admin user generate-access-token --username ${this.user} --scopes all --raw`)
@@ -141,7 +145,7 @@ export class Gitea {
     return `[server]
 HTTP_ADDR = 127.0.0.1
 HTTP_PORT = ${new URL(this.url).port}
-ROOT_URL = ${this.url}/
+ROOT_URL = ${this.#issuer ?? `${this.url}/`}
 OFFLINE_MODE = true
 LFS_START_SERVER = true
 START_SSH_SERVER = true
@@ -156,7 +160,7 @@ SQLITE_TIMEOUT = 60000
 [security]
 INSTALL_LOCK = true
 [oauth2]
-ENABLED = false
+ENABLED = ${this.#issuer !== undefined}
 [actions]
 ENABLED = false
 [indexer]

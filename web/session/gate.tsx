@@ -2,16 +2,19 @@
 
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect } from 'preact/hooks';
-import { loginFragment } from '../../src/model/security/sessions.ts';
+import { loginFragment, oidcCallbackPath } from '../../src/model/security/sessions.ts';
 import { navigate } from '../router.ts';
 import { useSignal } from '../signal.ts';
-import { Login } from './login.tsx';
+import { lazy } from '../ui/lazy.tsx';
 import { logInWithLink, resume, state } from './session.ts';
+
+const Login = lazy(async () => (await import('./login.tsx')).Login);
 
 export function SessionGate({ children }: { readonly children: ComponentChildren }): ComponentChildren {
   const now = useSignal(state);
   useLayoutEffect(() => {
-    if (!takeLink()) void resume();
+    if (location.pathname === oidcCallbackPath) void import('./oidc.tsx').then((oidc) => oidc.finishLogin());
+    else if (!takeLink()) void resume();
     addEventListener('hashchange', takeLink); // A link that is pasted into an open tab loads no page.
     return () => removeEventListener('hashchange', takeLink);
   }, []);

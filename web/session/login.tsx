@@ -4,6 +4,8 @@ import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { isOrionError, messageOf } from '../../src/lib/errors.ts';
 import logo from '../logo.svg';
+import { withCode } from '../ui/text.tsx';
+import { ProviderButton } from './oidc.tsx';
 import { logInWithToken } from './session.ts';
 
 const invalidToken =
@@ -40,7 +42,7 @@ export function Login({ notice }: { readonly notice: string | undefined }): VNod
         </header>
         {(problem ?? notice) !== undefined && (
           <p class={`notice ${problem === undefined ? 'warn' : 'bad'}`} role="alert">
-            {problem ?? notice}
+            {withCode(problem ?? notice ?? '')}
           </p>
         )}
         <label class="field strong">
@@ -58,6 +60,7 @@ export function Login({ notice }: { readonly notice: string | undefined }): VNod
         <button class="primary" type="submit" disabled={isBusy}>
           Log in
         </button>
+        <ProviderButton onProblem={setProblem} />
         <p class="dim small">
           Or run <code>orion ui</code> to log in with a link.
         </p>

@@ -273,6 +273,8 @@ export const coreRefusals = {
     `The channel "${channel}" and its secrets decide where peers send alerts and secrets. ${needsAdmin}`,
   'serves-dashboard': (kind: string, name: string) =>
     `The ${toNoun(kind)} "${name}" ${kind === 'Route' ? 'serves' : 'is valid for'} the dashboard, which receives the tokens of administrators. ${needsAdmin}`,
+  'serves-provider': (kind: string, name: string) =>
+    `The ${toNoun(kind)} "${name}" matches the host of the provider in orion-oidc, which logs administrators in. ${needsAdmin}`,
   privileged: (kind: string, name: string, privilege: Phrase) =>
     `The ${toNoun(kind)} "${name}" ${privilege}, which can lead to root on its node. ${needsAdmin}`,
   'mounts-restricted': (protection: Phrase, setting: string) =>
@@ -295,6 +297,7 @@ export const coreRefusals = {
   'sets-option': (option: string) => `sets container.${option}`,
   'raises-ulimit': (ulimit: string, max: number) => `raises container.ulimits.${ulimit} above ${max}`,
   mounts: (source: string) => `mounts ${source}`,
+  'is-provider': () => 'belongs to the provider in orion-oidc',
   'uses-admin-secret': (user: Phrase) => `uses a secret of ${user}`,
   'reaches-privilege': (privilege: Phrase, ...path: Phrase[]) => [...path, privilege].join(' that '),
   'mounts-admin-volume': (name: string) => `mounts the volume "${name}" of a privileged service or job`,

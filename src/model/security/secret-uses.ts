@@ -27,6 +27,7 @@ export const secretPurposes = {
   /** The token selects the account that receives all logs. */
   otel: { recipient: 'agent and peer', isReserving: true },
   assistant: { recipient: 'peer', isReserving: true },
+  oidc: { recipient: 'peer', isReserving: true },
   /** It opens and changes the backups of privileged services (B2 of src/features/volume-backups/schema.ts). */
   backup: { recipient: 'agent', isReserving: true },
   /** The credentials may allow a push, which deploys as admin. */
@@ -69,6 +70,7 @@ export const isReserving = ({ purpose }: SecretUse): boolean => secretPurposes[p
 
 export const otelUse = field('otel', 'secret');
 export const assistantUse = field('assistant', 'secret');
+export const oidcUse = field('oidc', 'clientSecret');
 export const zoneUse = field('dns', 'secret');
 export const webhookUse = field('webhook', 'triggers');
 export const pluginUse = field('plugin', 'env');

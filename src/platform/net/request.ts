@@ -32,7 +32,7 @@ interface UrlDestination {
    * alone decides on TLS, whatever the scheme of the URL.
    */
   readonly agent?: Agent | 'shared' | undefined;
-  readonly tls?: Pick<NodeOptions, 'ca' | 'rejectUnauthorized'>;
+  readonly tls?: Pick<NodeOptions, 'ca' | 'allowPartialTrustChain' | 'rejectUnauthorized'>;
 }
 
 /** A `path` includes the query, and is sent as it is. */

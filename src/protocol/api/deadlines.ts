@@ -54,6 +54,9 @@ export const deadlines: Readonly<Record<string, Deadline>> = {
   'POST /api/upgrades': { ms: 10_000 },
   // The peer may dial each address of the hub.
   'POST /api/hubs': { ms: 37_000 },
+  // The provider has 10 s, and the second step first waits for a leader.
+  'POST /api/oidc/start': { ms: 12_000, changesNothing: true },
+  'POST /api/oidc/finish': { ms: 17_000, changesNothing: true },
   // A delivery outlasts an election.
   'POST /hooks/{name}': { ms: 9_000 },
   'POST /api/queues/{name}/requeue': bulk,

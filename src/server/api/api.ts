@@ -71,6 +71,7 @@ export interface ApiOptions extends Omit<
   | 'unredactedView'
   | 'clock'
   | 'clients'
+  | 'sessionCredentials'
   | 'turns'
   | 'largeWrites'
   | 'tunnelServer'
@@ -139,6 +140,7 @@ export function buildApi(options: ApiOptions): Api {
     unredactedView: controlPlane.view,
     clock,
     clients,
+    sessionCredentials: credentials,
     turns: new Turns(),
     largeWrites: new LargeWrites(),
     tunnelServer: createSocketServer(app, limits.tunnelFrameBytesMax),

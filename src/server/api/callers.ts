@@ -8,12 +8,20 @@
 //     outlives a revocation.
 // L6. A dashboard session acts as its token until either expires or is revoked. It also ends with the session that logged it in,
 //     and then leaves no credential behind.
+// L7. The session of a user of the OpenID Connect provider has no token. It ends after a day, or when `orion-oidc` no longer grants
+//     its role.
 
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Clock } from '../../lib/clock.ts';
 import { OrionError } from '../../lib/errors.ts';
 import type { Token } from '../../model/objects.ts';
+import {
+  isStillGranted,
+  type OidcLogin,
+  oidcSetting,
+  oidcUserPrefix,
+} from '../../model/security/oidc-options.ts';
 import { includes, type Access, type Role, roles, type TokenRole } from '../../model/security/roles.ts';
 import { hasEnded, type Session } from '../../model/security/sessions.ts';
 import type { ControlPlane } from '../peer/control-plane.ts';
@@ -180,9 +188,11 @@ export class Callers {
   async #session(credential: Credential, socket: Socket): Promise<Caller | undefined> {
     const token = this.#credentials.open(credential);
     if (token === undefined) return undefined;
-    // A peer that has just restarted may not know the token yet, and its refusal would log the user out.
-    if (this.#controlPlane.view.table('token').get(token.name) === undefined)
-      await this.#controlPlane.readBarrier();
+    // A peer that has just restarted may not know the token or the provider yet, and its refusal would log the user out.
+    const { view } = this.#controlPlane;
+    const source =
+      token.oidc === undefined ? view.table('token').get(token.name) : this.#oidcRole(token.uid, token.oidc);
+    if (source === undefined) await this.#controlPlane.readBarrier();
     const role = this.#roleOf(token);
     if (role === undefined || role === 'model') return undefined;
     if (credential.form !== 'link') this.#connections.onRequest(socket, token); // L5
@@ -190,15 +200,23 @@ export class Callers {
   }
 
   /** Undefined for a token that has expired, was revoked or whose key was forgotten, and for a session that has ended. */
-  #roleOf({ name, uid, session, parent, generation = Infinity }: TokenSubject): TokenRole | undefined {
+  #roleOf({ name, uid, session, parent, oidc, generation = Infinity }: TokenSubject): TokenRole | undefined {
     const { view } = this.#controlPlane;
     if (generation < (view.security.cluster?.secrets[0]?.generation ?? 0)) return undefined;
     if (this.#isOver(name, session) || this.#isOver(name, parent)) return undefined;
+    if (oidc !== undefined) return oidc.endsMs > this.#clock.wallMs() ? this.#oidcRole(uid, oidc) : undefined;
     const object = view.table('token').get(name);
     if (object?.metadata.uid !== uid) return undefined;
     const { role, expiresAt } = object.spec;
     const isExpired = expiresAt !== undefined && Date.parse(expiresAt) <= this.#clock.wallMs();
     return isExpired ? undefined : role;
+  }
+
+  /** L7. */
+  #oidcRole(providerId: string, login: OidcLogin): Role | undefined {
+    return isStillGranted(this.#controlPlane.view.settings.get(oidcSetting), providerId, login)
+      ? login.role
+      : undefined;
   }
 
   #isOver(token: string, session: Session | undefined): boolean {
@@ -278,7 +296,8 @@ function forbidden(caller: Caller, access: Access): OrionError {
       `The certificate of the ${caller.role} ${caller.name} does not permit this.`,
     );
   }
-  const subject = caller.kind === 'person' ? `The token "${caller.name}"` : caller.name;
+  const hasToken = caller.kind === 'person' && !caller.name.startsWith(oidcUserPrefix);
+  const subject = hasToken ? `The token "${caller.name}"` : caller.name;
   const role = access === 'developerOrAgent' ? 'developer' : access;
   const needed = role === 'agent' || role === 'peer' ? `a certificate of ${role}s` : `the role ${role}`;
   const where = caller.kind === 'hub' ? ', both at the hub and in `orion federation join --allow`' : '';

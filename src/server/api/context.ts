@@ -34,6 +34,7 @@ import type { RowChange, View } from '../state/view.ts';
 import type { Bodies } from './bodies.ts';
 import type { CallerFacts } from './callers.ts';
 import type { Clients } from './clients.ts';
+import type { SessionCredentials } from './dashboard/credentials.ts';
 import type { LargeWrites } from './large-writes.ts';
 import { redact, viewerOf } from './resources/visible.ts';
 import type { Route } from './spec/route.ts';
@@ -81,6 +82,7 @@ export interface ApiContext {
   readonly largeWrites: LargeWrites;
   readonly planner: Planner;
   readonly access: CallerFacts;
+  readonly sessionCredentials: SessionCredentials;
   readonly registrar: Registrar;
   readonly locking: Locking;
 }

@@ -1,6 +1,7 @@
 // Tracks connections by their token or certificate, and closes them, with their watches and log streams, when that becomes invalid.
 
 import type { Clock } from '../../lib/clock.ts';
+import type { OidcLogin } from '../../model/security/oidc-options.ts';
 import type { Session } from '../../model/security/sessions.ts';
 import { cut } from './cuts.ts';
 import { apiLimits } from './limits.ts';
@@ -15,10 +16,12 @@ export interface TokenSubject {
   readonly session?: Session;
   /** The session that made the login link of `session`, which ends with it. */
   readonly parent?: Session;
+  /** A user of the provider in `orion-oidc`, who has no token. `uid` then identifies the provider. */
+  readonly oidc?: OidcLogin;
 }
 
 /** Whether it must not create a token, an invitation or a device, which would outlive it. */
-export const isLimited = ({ parent }: TokenSubject): boolean => parent !== undefined;
+export const isLimited = ({ parent, oidc }: TokenSubject): boolean => (parent ?? oidc) !== undefined;
 
 interface Socket {
   once(event: 'close', listener: () => void): unknown;

@@ -26,6 +26,7 @@ import { sharedAddressIn, specIdOf } from '../../model/network/shared-address.ts
 import { exposedPortsOf, memberOf } from '../../model/network/shared-networks.ts';
 import type { Assignment, Service } from '../../model/objects.ts';
 import { restrictsNodes } from '../../model/security/node-trust.ts';
+import { oidcSetting } from '../../model/security/oidc-options.ts';
 import { mountsSetting } from '../../model/security/privileges.ts';
 import { isReserving } from '../../model/security/secret-uses.ts';
 import { wakeSecondsOf } from '../../model/services/models.ts';
@@ -113,10 +114,11 @@ export const keysOfChange = (change: RowChange): readonly NetworkKey[] =>
     changesSegments(change) ? segmentsKey : [],
   );
 
-/** Besides its services, jobs and reserved secrets decide whether an app is privileged. */
+/** Besides its services, jobs, reserved secrets and `orion-oidc` decide whether an app is privileged. */
 function changesPrivileges({ before, after }: RowChange): boolean {
   if ((after ?? before)?.kind === 'Job') return before?.spec !== after?.spec;
   if ((after ?? before)?.kind === 'Service') return false;
+  if ((after ?? before)?.metadata.name === oidcSetting) return true;
   return !same(secretUsesOf(before).filter(isReserving), secretUsesOf(after).filter(isReserving));
 }
 

@@ -15,6 +15,7 @@ import { dashboardProtection } from './dashboard-protection.ts';
 import { reasonForFiles } from './file-protection.ts';
 import { protectionOfKeptFile } from './kept-files.ts';
 import { firstOf, needsAdmin, type Owner, type Privileges } from './privileged.ts';
+import { providerProtection } from './provider-protection.ts';
 import type { ObjectRow } from './row.ts';
 import { same } from './same.ts';
 import { secretUsersIn, secretUsesOf } from './secret-users.ts';
@@ -33,7 +34,8 @@ type ChangeRule<Row> = (change: Change<Row>, privileges: Privileges) => Reason |
 const rules: { readonly [Kind in ObjectKind]: 'developer' | 'admin' | ChangeRule<ObjectOf[Kind]> } = {
   Service: reasonForOwner,
   Job: reasonForOwner,
-  Setting: ({ row }, privileges) =>
+  Setting: ({ row, before, after }, privileges) =>
+    providerProtection(privileges.rows, { before, after }) ??
     reasonForValue(privileges, 'Setting', row.metadata.name) ??
     reasonForPastedFile(privileges, row.metadata.name),
   Secret: ({ row }, privileges) => reasonForValue(privileges, 'Secret', row.metadata.name),
@@ -45,8 +47,8 @@ const rules: { readonly [Kind in ObjectKind]: 'developer' | 'admin' | ChangeRule
     before === undefined || after === undefined || same(before.spec, after.spec)
       ? undefined
       : privileges.protectionOfVolumes([row.metadata.name]),
-  Route: (change, { rows }) => dashboardProtection(rows, change),
-  Certificate: (change, { rows }) => dashboardProtection(rows, change),
+  Route: reasonForHost,
+  Certificate: reasonForHost,
   Repository: 'developer',
   Alert: 'developer',
   Silence: 'developer',
@@ -89,6 +91,10 @@ function reasonForUses(
   // The command of a repository has a finer rule, and the cluster names the key of a certificate.
   const directed = row.kind === 'Repository' || row.kind === 'Certificate' ? [] : uses;
   return firstOf([...released, ...directed], ({ secret }) => privileges.protectionOfSecret(secret));
+}
+
+function reasonForHost(change: RowChange, { rows }: Privileges): Reason | undefined {
+  return dashboardProtection(rows, change) ?? providerProtection(rows, change);
 }
 
 function reasonForOwner({ before, after }: Change<Owner>, privileges: Privileges): Reason | undefined {

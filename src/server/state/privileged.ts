@@ -2,7 +2,8 @@
 // It holds in a secure cluster from level 3 on.
 //
 // P1. A program is privileged by its own fields (src/model/security/privileges.ts), or because it uses a reserved secret, or
-//     mounts data that a privileged one has left (src/features/volumes/apply-protection.ts).
+//     mounts data that a privileged one has left (src/features/volumes/apply-protection.ts), or belongs to the provider
+//     that logs admins in (provider-protection.ts).
 // P2. So is every program that can influence a privileged one: it shares a namespace or a volume with it, its output is that one's input,
 //     or it has the secret of that one's webhook. Level 3 follows one volume and no input, and does not pass on the privilege of a secret.
 // P3. A program includes its replicas of older revisions, which hooks and `exec` reach, and the revision to which a failed rollout reverts.
@@ -10,6 +11,7 @@
 // P5. Apply asks for every changed service, and a developer chooses their number. So answers share their indexes, and no walk repeats
 //     a part that an earlier one found harmless.
 
+import { appNameOf } from '../../model/apps.ts';
 import { jobNameOf, serviceNameOf } from '../../model/jobs/jobs.ts';
 import { queuesOf } from '../../model/jobs/triggers.ts';
 import type { Job, Service } from '../../model/objects.ts';
@@ -26,6 +28,7 @@ import { programUses, type SecretUse, workloadUses } from '../../model/security/
 import { joinedServicesOf } from '../../model/services/container-options.ts';
 import { isGood } from '../../model/services/revert.ts';
 import { volumeNamesOf } from '../../model/services/volumes.ts';
+import { oidcOptionsIn } from './provider-protection.ts';
 import type { ObjectRow } from './row.ts';
 import { type Rows, rowsOf } from './rows.ts';
 import { reservationsIn, secretUsesOf } from './secret-users.ts';
@@ -313,7 +316,8 @@ export class Privileges {
       const marked = this.#markedAmong(volumes);
       return (
         firstOf(programs, (one) => privilegeOf(one, permitted)) ??
-        (marked === undefined ? undefined : ['mounts-admin-volume', marked])
+        (marked === undefined ? undefined : ['mounts-admin-volume', marked]) ??
+        (appNameOf(owner) === oidcOptionsIn(rows)?.app ? ['is-provider'] : undefined)
       );
     };
     let found: { readonly privilege: Reason | undefined } | undefined;

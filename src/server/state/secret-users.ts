@@ -1,11 +1,13 @@
 // The objects that refer to each secret (src/model/security/secret-uses.ts), and the secrets that these reserve for admins.
 
 import { aiOptionsOf, aiSetting } from '../../model/ai-options.ts';
+import { appNameOf } from '../../model/apps.ts';
 import { kinds, type ObjectKind, objectKinds } from '../../model/kinds.ts';
 import { dnsSetting, validZones } from '../../model/network/dns-zones.ts';
 import type { ObjectOf, Setting } from '../../model/objects.ts';
 import { otelOptionsOf, otelSetting } from '../../model/otel-options.ts';
 import type { Reason } from '../../model/refusals/reason.ts';
+import { oidcLevel, oidcOptionsOf, oidcSetting } from '../../model/security/oidc-options.ts';
 import { isOwnName } from '../../model/security/own-secrets.ts';
 import {
   assistantUse,
@@ -13,6 +15,7 @@ import {
   channelUses,
   isReserving,
   jobUses,
+  oidcUse,
   otelUse,
   programUses,
   repositoryUse,
@@ -22,6 +25,7 @@ import {
   targetUses,
   zoneUse,
 } from '../../model/security/secret-uses.ts';
+import { oidcOptionsIn } from './provider-protection.ts';
 import type { ObjectRow } from './row.ts';
 import type { Rows } from './rows.ts';
 
@@ -31,6 +35,7 @@ function settingUses(setting: Setting): ReturnType<Uses<Setting>> {
   const { name } = setting.metadata;
   if (name === otelSetting) return [otelUse(otelOptionsOf(setting)?.secret)];
   if (name === aiSetting) return [assistantUse(aiOptionsOf(setting)?.secret)];
+  if (name === oidcSetting) return [oidcUse(oidcOptionsOf(setting)?.clientSecret)];
   if (name !== dnsSetting) return [];
   return validZones(setting.spec.data).map((zone) => ('secret' in zone ? zoneUse(zone.secret) : undefined));
 }
@@ -85,19 +90,29 @@ export interface SecretUser {
 const purposes = Object.keys(secretPurposes);
 
 /** In the order of `secretPurposes`, and then by kind and name. */
-export const secretUsersIn = (rows: Pick<Rows, 'all'>, isWanted: (use: SecretUse) => boolean): SecretUser[] =>
+export const secretUsersIn = (
+  rows: Pick<Rows, 'all' | 'level'>,
+  isWanted: (use: SecretUse, row: ObjectRow) => boolean,
+): SecretUser[] =>
   objectKinds
     .flatMap((kind): readonly ObjectRow[] => (usesByKind[kind] === 'none' ? [] : rows.all(kinds[kind].table)))
-    .flatMap((row) => secretUsesOf(row).flatMap((use) => (isWanted(use) ? { row, use } : [])))
+    .flatMap((row) => secretUsesOf(row).flatMap((use) => (isWanted(use, row) ? { row, use } : [])))
+    .filter(({ use }) => use.purpose !== 'oidc' || rows.level >= oidcLevel)
     .sort((a, b) => purposes.indexOf(a.use.purpose) - purposes.indexOf(b.use.purpose));
 
 /** Looks up the object that reserves a secret for admins. */
-export function reservationsIn(rows: Pick<Rows, 'all' | 'level'>): (secret: string) => Reason | undefined {
+export function reservationsIn(
+  rows: Pick<Rows, 'all' | 'get' | 'level'>,
+): (secret: string) => Reason | undefined {
   let users: readonly SecretUser[] | undefined;
   return (secret) => {
     if (rows.level >= 4 && isOwnName(secret)) return ['cluster-itself'];
-    users ??= secretUsersIn(rows, isReserving);
+    users ??= secretUsersIn(rows, (use, row) => isReserving(use) || isOfProvider(rows, row));
     const user = users.find(({ use }) => use.secret === secret);
     return user && ['objects', user.row.kind, 1, user.row.metadata.name];
   };
 }
+
+/** The secrets of the provider's app include the keys with which it signs logins. */
+const isOfProvider = (rows: Pick<Rows, 'get' | 'level'>, row: ObjectRow): boolean =>
+  (row.kind === 'Service' || row.kind === 'Job') && appNameOf(row) === oidcOptionsIn(rows)?.app;

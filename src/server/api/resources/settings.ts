@@ -7,9 +7,11 @@ import { limits } from '../../../lib/limits.ts';
 import { namePattern, nameRule } from '../../../model/names.ts';
 import { isolationSetting, isStrictText } from '../../../model/network/segments.ts';
 import { checkSetting } from '../../../model/reserved-settings.ts';
+import { oidcLevel, oidcSetting, parseOidcOptions } from '../../../model/security/oidc-options.ts';
+import { inheritedAnnotation } from '../../../model/security/privileges.ts';
 import { assertLevel } from '../../peer/refusals.ts';
 import { isStrict } from '../../state/segments.ts';
-import { sendJson } from '../context.ts';
+import { type ApiContext, sendJson } from '../context.ts';
 import { handle, type Handler } from '../handle.ts';
 import { invalid } from '../request.ts';
 import { settingSpec } from '../spec/objects.ts';
@@ -23,6 +25,7 @@ export const settingRoutes: readonly Handler[] = [
     if (!namePattern.test(name)) throw invalid([{ path: 'metadata.name', message: nameRule }]);
     checkSetting(name, data);
     if (name === isolationSetting && isStrictText(data)) assertLevel(5, context.controlPlane.cluster());
+    if (name === oidcSetting) await checkProvider(context, data);
     const preconditions = readPreconditions();
     return write({ data, ...(staged && { staged }), ...preconditions, kind: 'setting.put', name });
   }),
@@ -33,6 +36,24 @@ export const settingRoutes: readonly Handler[] = [
     return sendJson(reply, 200, { isStrict: isStrict(view), notices: isolationNotices(view) });
   }),
 ];
+
+/** Refuses a valid text of `orion-oidc` that would have no effect. */
+async function checkProvider(
+  { controlPlane, unredactedView: view }: ApiContext,
+  text: string,
+): Promise<void> {
+  await controlPlane.readBarrier();
+  assertLevel(oidcLevel, controlPlane.cluster());
+  if (inheritedAnnotation in (view.settings.get(oidcSetting)?.metadata.annotations ?? {}))
+    throw new OrionError(
+      'CONFLICT',
+      `Developers can change this old setting: run \`orion delete setting ${oidcSetting}\` first.`,
+    );
+  // The message omits the name, which may be the secret's value.
+  const message = 'there is no secret of this name: store the value first, with `orion secret set NAME`';
+  if (view.table('secret').get(parseOidcOptions(text).clientSecret) === undefined)
+    throw invalid([{ path: 'clientSecret', message }]);
+}
 
 /** Half of a surrogate pair would be another character on every peer that reads it from the log. */
 const halfPair = /\p{Surrogate}/u;
