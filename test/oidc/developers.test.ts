@@ -206,7 +206,11 @@ test.each<[string, CommandBody[], RegExp]>([
   ],
   ['it depends on another app', [provider({ dependsOn: ['mine'] }), app], /service mine/],
   ['it names another app', [provider({ env: { LDAP: 'ldap://gone.orion' } }), app], /service gone/],
-  ['it is in a shared network', [provider({ networks: [{ name: 'proxy' }] }), app], /network proxy/],
+  [
+    'it is in a shared network',
+    [provider({ networks: [{ name: 'proxy' }] }, {}, { together: true }), app],
+    /network proxy/,
+  ],
   ['a route matches an external host', [myRoute({ host: '*.example.org' }), external], /route mine/],
   ['an external host is in a managed zone', [setting('orion-dns', [zone]), external], /zone example\.org/],
   [
