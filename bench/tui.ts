@@ -57,7 +57,7 @@ async function benchRun(
   const peer = await SimulatedPeer.start();
   const memory = join(directory, String(changes)); // Each begins where a first start does.
   const terminal = new Terminal(tui(peer.url), { XDG_STATE_HOME: memory });
-  await terminal.wait('2000/2000', true);
+  await terminal.wait('Apps', true);
   terminal.type('2'); // The table with all of them.
   if (changes > 0) peer.change(changes);
   const pid = await terminal.pid();

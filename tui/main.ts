@@ -12,9 +12,10 @@ import type { OrionClient } from '../src/client/index.ts';
 import { unreachable } from '../src/lib/assert.ts';
 import { namePattern } from '../src/model/names.ts';
 import type { Feed } from '../src/views/live/feed.ts';
-import type { Effect, Input, Now } from '../src/views/model/messages.ts';
+import type { Now } from '../src/views/model/messages.ts';
 import { memoryPath, readMemory, writeMemory } from './memory-file.ts';
 import { Model } from './model/model.ts';
+import type { TuiEffect, TuiInput } from './model/reads.ts';
 import { Screen } from './screen.ts';
 import { coloursOf, isAsciiOnly } from './theme.ts';
 
@@ -66,6 +67,7 @@ class Tui {
   #model: Model;
   #summaries: AbortController | undefined;
   #feed: Feed | undefined;
+  #reads = new AbortController();
   #paintTimer: NodeJS.Timeout | undefined;
   #paintSoon = false;
   #isOver = false;
@@ -158,6 +160,8 @@ class Tui {
 
   #disconnect(): void {
     this.#summaries?.abort();
+    this.#reads.abort();
+    this.#reads = new AbortController();
     this.#peers = this.#feed?.peers ?? this.#peers;
     this.#feed?.stop();
     this.#feed = undefined;
@@ -189,12 +193,12 @@ class Tui {
     this.#settle();
   }
 
-  #take(input: Input): void {
+  #take(input: TuiInput): void {
     if (this.#isOver) return;
     if (input.kind === 'key' && input.key === 'ctrl-l') this.#screen.refresh();
     for (const effect of this.#model.step(input, now())) this.#perform(effect);
     const isUserInput = input.kind === 'key' || input.kind === 'mouse' || input.kind === 'resize';
-    if (isUserInput) this.#paintNow();
+    if (isUserInput || input.kind === 'prepared') this.#paintNow();
     else this.#paintTimer ??= setTimeout(() => this.#paint(), dataPaintMs);
   }
 
@@ -213,7 +217,7 @@ class Tui {
     this.#screen.draw(this.#model.screen(now()));
   }
 
-  #perform(effect: Effect): void {
+  #perform(effect: TuiEffect): void {
     const feed = this.#feed;
     // A member chooses its names, and one such as `--cluster=x` must not become an option of `orion`.
     if ((effect.kind === 'edit' || effect.kind === 'shell') && !namePattern.test(effect.service)) return;
@@ -239,8 +243,8 @@ class Tui {
         return feed?.loadRevisions(effect.service);
       case 'loss':
         return feed?.loadLoss(effect.node);
-      case 'apps':
-        return feed?.loadApps();
+      case 'read':
+        return void this.#read(effect);
       case 'moves':
         return feed?.loadMoves();
       case 'usage':
@@ -252,6 +256,13 @@ class Tui {
       default:
         return unreachable(effect);
     }
+  }
+
+  async #read({ read }: Extract<TuiEffect, { kind: 'read' }>): Promise<void> {
+    if (this.#feed === undefined) return;
+    const { signal } = this.#reads;
+    const result = await read(this.#feed.client, signal);
+    if (!signal.aborted) this.#take(result); // M4
   }
 
   /** Runs `orion` on this terminal. After a failure, its output stays until the user presses Enter. */

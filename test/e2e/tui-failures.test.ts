@@ -51,7 +51,8 @@ describe.skipIf(!canDraw)('the screen', () => {
     const [screen, leader] = await openAt('leader');
     await leader.kill();
     await screen.shows(new RegExp(`switched to peer-\\d; ${leader.id} is unreachable`));
-    await screen.shows(new RegExp(`leader (?!${leader.id})peer-\\d · 2/3 voters, can lose 0`));
+    await screen.shows(new RegExp(`leader (?!${leader.id})peer-\\d · 2/3 voters`));
+    await screen.shows(`Cannot lose another machine: ${leader.id} is down`);
     await screen.shows(/via peer-\d ● live/);
     expect(screen.text()).toContain('Describe node/node-1');
   });
@@ -72,7 +73,7 @@ describe.skipIf(!canDraw)('the screen', () => {
     screen.keys('4');
     await screen.shows(new RegExp(`${follower.id} .* \\d+(\\.\\d)? s `));
     screen.keys('0');
-    await screen.shows(`peer/${follower.id} last contact`);
+    await screen.shows(`The peer ${follower.id} does not respond`);
   });
 
   test('of a minority it says that nothing can be written, and is live again with the majority', async () => {

@@ -4,10 +4,12 @@ import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
-import type { Service } from '../../src/model/objects.ts';
+import type { Service, Volume } from '../../src/model/objects.ts';
 import { journey } from '../journey.ts';
+import { notesService } from '../volumes/rig.ts';
 import { Cluster } from './cluster.ts';
 import { request } from './http.ts';
+import { killHard } from './leftovers.ts';
 import { mainFile } from './program.ts';
 import { echoScript } from './services.ts';
 import { canDraw, Pane } from './tmux.ts';
@@ -66,7 +68,7 @@ describe.skipIf(!canDraw)('the screen', () => {
   journey('services and peers are inspected, and then changed', (step) => {
     step('every view shows what is there', async () => {
       const screen = open();
-      await screen.shows(/leader peer-\d · 3\/3 voters, can lose 1 · fsync p99 [\d.]+ ms/);
+      await screen.shows(/Cannot lose node-1: no other node runs apps +leader peer-\d · 3\/3 voters/);
       await screen.shows(/via peer-\d ● live/);
       screen.keys('0');
       await screen.shows(/Replicas +█+ +3\/3 ready/);
@@ -80,6 +82,7 @@ describe.skipIf(!canDraw)('the screen', () => {
       await screen.shows(/node-1 +ready +3/);
       screen.keys('4');
       await screen.shows(/peer-\d +leader +yes/);
+      await screen.shows(/term \d+ · index \d+ · fsync p99 [\d.]+ m?s · 3\/3 voters, can lose 1/);
       screen.keys('5');
       await screen.shows(/Normal +Created +service\/echo/);
       screen.keys('6');
@@ -93,6 +96,8 @@ describe.skipIf(!canDraw)('the screen', () => {
       screen.keys('8');
       await screen.shows(/▾ talker +1\/1 ready/);
       screen.keys('9');
+      await screen.shows('list the actions that apply now');
+      screen.keys('PageDown');
       await screen.shows(/8 :xray +services, their replicas/);
       screen.keys(':');
       screen.type('why talker');
@@ -213,6 +218,147 @@ describe.skipIf(!canDraw)('the screen', () => {
         cluster.peers.splice(cluster.peers.indexOf(joiner), 1);
       },
     );
+
+    // Updates, backups and roles need an engine and a secure cluster: see test/web/tasks/apps.test.ts.
+    const onDiary = async (): Promise<Pane> => {
+      const screen = open();
+      await screen.shows(/▸ diary /);
+      screen.type('/^diary');
+      await screen.shows('Apps [1 of 2]');
+      return screen;
+    };
+    const volume = async (): Promise<Volume['status']> =>
+      (await cluster.get<Volume>('/api/volumes/notes')).body.status;
+    const notes = (note?: string): Promise<string> =>
+      cluster.until('the notes respond', async () => {
+        const { node } = await volume();
+        const replica = (await cluster.running('notes')).find(({ spec }) => spec.node === node);
+        const url = `http://127.0.0.1:${replica?.status.ports['http']}/`;
+        return (await fetch(url, note === undefined ? {} : { method: 'POST', body: note })).text();
+      });
+    const deployDiary = async (edition: string): Promise<void> => {
+      const clock = {
+        name: 'clock',
+        script: `console.log('edition', process.env.EDITION); setInterval(() => {}, 1e6);`,
+      };
+      const services = [notesService('notes'), { ...clock, env: { EDITION: edition } }];
+      await send('POST', '/api/apply', cluster.manifest('diary', services));
+      await untilComplete('clock');
+    };
+    const untilComplete = (name: string): Promise<unknown> =>
+      cluster.until(`${name} is rolled out`, async () => {
+        const { body } = await cluster.get<{ items: { result: string }[] }>(
+          `/api/services/${name}/revisions`,
+        );
+        return body.items[0]?.result === 'complete';
+      });
+
+    step('it opens on the apps, and each has its services, logs, history and a shell', async () => {
+      cluster.addAgent().start();
+      await cluster.ready();
+      await cluster.atHighestLevel();
+      await deployDiary('first');
+      await deployDiary('second');
+      await notes('one');
+      const screen = await onDiary();
+      await screen.shows('Can lose a machine; 1 app cannot');
+      await screen.shows(/diary +ready +[\d.]+ +[\d.]+Mi +manual +\d+s +none/);
+      screen.keys('Enter');
+      await screen.shows(/clock +ready +1 of 1 ready on node-\d/);
+      const views = [
+        ['l', 'clock/0 edition second'],
+        ['m', 'Logs app/diary'],
+        ['d', /notes +\S+ on node-\d, copy \d+s, backup none/],
+        ['w', 'Survives its machine after a manual failover'],
+        ['v', /complete .* clock \(env\)/],
+        ['t', /notes\/0 +node-\d/],
+        ['y', 'survives: manual'],
+        ['x', 'M Move'],
+      ] as const;
+      for (const [key, text] of views) {
+        screen.keys(key);
+        await screen.shows(text);
+        screen.keys('q');
+        await screen.shows('Apps [1 of 2]');
+      }
+      for (const key of ['s', 'E']) {
+        screen.keys(key);
+        await screen.shows('1 clock/0');
+        screen.keys('1');
+        await screen.hides('Apps [');
+        screen.type('echo "in the $EDITION edition"');
+        await screen.shows('in the second edition');
+        screen.type('exit');
+        await screen.shows('Apps [1 of 2]');
+      }
+    });
+
+    step('an app is undone, restarted, stopped and started', async () => {
+      const screen = await onDiary();
+      screen.keys('U');
+      await screen.shows('This returns clock to the earlier version.');
+      screen.keys('1', 'y');
+      await screen.shows('undo diary: returning to its earlier version');
+      expect((await service('clock')).spec.env).toEqual({ EDITION: 'first' });
+      for (const key of ['R', 'r']) {
+        const before = (await service('notes')).status.revision;
+        screen.keys(key);
+        await screen.shows('This restarts clock, notes.');
+        screen.keys('y');
+        await screen.shows('restart diary: accepted');
+        expect((await service('notes')).status.revision).toBe(before + 1);
+        await untilComplete('notes');
+      }
+      screen.keys('O');
+      await screen.shows('This stops clock, notes');
+      screen.keys('y');
+      await screen.shows(/diary +stopped/);
+      await cluster.untilRuns('notes', 0);
+      screen.keys('O');
+      await screen.shows(/diary +ready/);
+      expect(await notes()).toBe('one\n');
+    });
+
+    step('it moves with its data, and fails over when that machine dies', async () => {
+      const screen = await onDiary();
+      if ((await volume()).node === 'node-2') await move(screen, 'node-1');
+      await move(screen, 'node-2');
+      expect(await notes()).toBe('one\n');
+      await cluster.until('node-1 has a copy', async () => {
+        const { copies, epoch } = await volume();
+        return copies?.[0]?.epoch === epoch;
+      });
+      const agent = present(cluster.agents[1], 'the second agent');
+      await agent.kill();
+      for (const pid of cluster.servicePids(agent)) killHard(pid);
+      await screen.shows('● The machine node-2 is down');
+      await screen.shows('F failover');
+      screen.keys('F');
+      await screen.shows(/from a copy that is \d+/);
+      screen.keys('y');
+      await screen.shows(/diary +ready/);
+      expect([await notes(), (await volume()).node]).toEqual(['one\n', 'node-1']);
+    });
+
+    async function move(screen: Pane, to: string): Promise<void> {
+      screen.keys('M');
+      await screen.shows(`1 ${to}`);
+      screen.keys('1');
+      await screen.shows(`to ${to}. No write is lost.`);
+      screen.keys('y');
+      await screen.shows(`move diary to ${to}: done`);
+      await screen.shows(/diary +ready/);
+      expect((await volume()).node).toBe(to);
+    }
+
+    step('it is deleted, and its data stays', async () => {
+      const screen = await onDiary();
+      screen.keys('C-d');
+      await screen.shows('This deletes clock, notes');
+      screen.keys('y');
+      await screen.shows('Apps [0 of 1]');
+      expect((await volume()).node).toBe('node-1');
+    });
   });
 
   test('the terminal may change its size, and wide ones show more', async () => {

@@ -32,7 +32,7 @@ function showing(command: string, ...objects: readonly (Alert | Silence)[]): Dri
 }
 
 test('the first page lists a firing alert', () => {
-  expect(showing(':pulse', alert).row('alert/node-down')).toContain('pi-9 is down');
+  expect(showing(':pulse', alert).text()).toContain('● pi-9 is down');
 });
 
 test('S silences an alert, and U ends the silence', () => {

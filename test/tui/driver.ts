@@ -2,13 +2,15 @@
 
 import type { OrionClient } from '../../src/client/index.ts';
 import { present } from '../../src/lib/assert.ts';
+import type { OrionObject } from '../../src/model/objects.ts';
 import type { LossResponse } from '../../src/protocol/api/api.ts';
 import type { PlannedMove } from '../../src/protocol/api/rebalance.ts';
 import type { Canvas } from '../../src/views/model/canvas.ts';
 import { emptyMemory } from '../../src/views/model/memory.ts';
-import type { Effect, Input, Key } from '../../src/views/model/messages.ts';
+import type { Effect, Key } from '../../src/views/model/messages.ts';
 import type { UsageQuery } from '../../src/views/model/usage.ts';
 import { Model } from '../../tui/model/model.ts';
+import type { TuiEffect, TuiInput } from '../../tui/model/reads.ts';
 import type { ModelOptions } from '../../tui/model/state.ts';
 import {
   demoMoves,
@@ -23,11 +25,14 @@ import { demoMs, demoObjects } from './demo.ts';
 
 export class Driver {
   readonly effects: Effect[] = [];
+  /** Those of the last list. */
+  objects: readonly OrionObject[] = [];
   /** What the leader would move now. */
   moves: readonly PlannedMove[] = demoMoves;
   /** What the loss of any node would mean. */
   loss: LossResponse = { placement: demoPlacement };
   readonly #model: Model;
+  readonly #reads: Extract<TuiEffect, { kind: 'read' }>[] = [];
   #elapsedMs = 0;
 
   constructor(options: Partial<ModelOptions> = {}) {
@@ -52,8 +57,12 @@ export class Driver {
     return driver;
   }
 
-  take(input: Input): readonly Effect[] {
-    const effects = this.#model.step(input, this.#now());
+  /** Returns the effects, except for reads, which wait for {@link respond}. */
+  take(input: TuiInput): readonly Effect[] {
+    if (input.kind === 'reset') this.objects = input.items;
+    const all = this.#model.step(input, this.#now());
+    const effects = all.filter((one) => one.kind !== 'read');
+    this.#reads.push(...all.filter((one) => one.kind === 'read'));
     this.effects.push(...effects);
     for (const effect of effects) {
       if (effect.kind === 'revisions')
@@ -64,6 +73,13 @@ export class Driver {
       if (effect.kind === 'moves') this.take({ kind: 'moves', response: { value: this.moves } });
     }
     return effects;
+  }
+
+  /** Completes the pending reads with `client`, which needs only the methods that they call. */
+  async respond(client: object): Promise<void> {
+    const { signal } = new AbortController();
+    for (const { read } of this.#reads.splice(0)) this.take(await read(client as OrionClient, signal));
+    this.canvas();
   }
 
   #deliverUsage({ now, history }: UsageQuery): void {
@@ -123,11 +139,21 @@ export function requestsOf(effects: readonly Effect[]): readonly (readonly unkno
       calls.push([method, ...args]);
       return new Promise(() => undefined);
     };
-  const volume = (name: string): object =>
-    new Proxy({}, { get: (_, method) => record(`volume/${name} ${String(method)}`) });
+  const scopes = new Map([
+    ['volume', 'volume'],
+    ['appVolumes', 'app'],
+    ['appUpdates', 'app'],
+  ]);
+  const scoped = (kind: string) => (name: string) =>
+    new Proxy({}, { get: (_, method) => record(`${kind}/${name} ${String(method)}`) });
   const client = new Proxy(
     {},
-    { get: (_, method) => (method === 'volume' ? volume : record(method)) },
+    {
+      get(_, method) {
+        const kind = scopes.get(String(method));
+        return kind === undefined ? record(method) : scoped(kind);
+      },
+    },
   ) as OrionClient;
   for (const effect of effects) if (effect.kind === 'write') void effect.write.send(client);
   return calls;

@@ -53,7 +53,7 @@ test('a peer that hears no leader says so', () => {
     stats: demoStats(0, { leader: null, quorum: { need: 2, have: null, voters: 3 } }),
   });
   expect(driver.row('NO LEADER')).toContain('NO LEADER: pi-1 cannot reach one; writes are unavailable');
-  expect(driver.row('term 7')).toContain('no leader · 3 voters, 2 needed');
+  expect(driver.text()).toContain('No leader: nothing can fail over');
 });
 
 test('a peer of a minority has figures of its own: there is no leader, and the others are not counted as there', () => {
@@ -67,7 +67,8 @@ test('a peer of a minority has figures of its own: there is no leader, and the o
   };
   driver.take({ kind: 'view', cluster: view });
   expect(driver.row('NO LEADER')).toMatch(/NO LEADER: pi-1 .*writes are unavailable.*STALE 6 s/);
-  expect(driver.row('term 7')).toContain('no leader · 3 voters, 2 needed');
+  expect(driver.text()).toContain('No leader: nothing can fail over');
+  driver.press('0');
   expect(driver.row('Quorum')).toContain('reachable voters unknown');
   driver.take({ kind: 'stats', stats: demoStats() });
   expect(driver.text()).not.toContain('NO LEADER');
@@ -77,7 +78,7 @@ test('a lost quorum and an alarm are told before everything else', () => {
   const driver = Driver.live();
   driver.take({ kind: 'stats', stats: demoStats(0, { quorum: { need: 2, have: 1, voters: 3 } }) });
   expect(driver.row('NO QUORUM')).toContain('1 of 3 voters, 2 needed');
-  expect(driver.row('term 7')).toContain('1/3 voters, 1 missing');
+  expect(driver.row('No quorum')).toContain('1/3 voters');
   const alarm = { peer: 'pi-3', kind: 'disk-full', message: 'its disk is full', sinceMs: 0 } as const;
   driver.take({ kind: 'stats', stats: demoStats(0, { alarms: [alarm, { ...alarm, peer: 'pi-1' }] }) });
   expect(driver.row('ALERT')).toMatch(/ALERT peer-disk-full of pi-3: its disk is full .*\b1 more.*Raft/);

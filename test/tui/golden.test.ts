@@ -8,6 +8,7 @@ import type { Route } from '../../src/model/objects.ts';
 import { kindNames, kindView } from '../../src/views/kinds/list.ts';
 import type { ModelOptions } from '../../tui/model/state.ts';
 import { views } from '../../tui/model/views.ts';
+import { demoLeader, openHomelab } from './demo-apps.ts';
 import { demoJobs } from './demo-jobs.ts';
 import { addVolumes } from './demo-volumes.ts';
 import { metadata, node } from './demo.ts';
@@ -66,28 +67,6 @@ function showRoutes(driver: Driver): void {
     return { type: 'ADDED', object } as const;
   });
   driver.take({ kind: 'changes', changes, resourceVersion: '18234' });
-}
-
-function showApps(driver: Driver): void {
-  const obstacles = [
-    {
-      kind: 'directory',
-      message: '/srv/mail is a directory of pi-2, and is not copied',
-      hint: 'run `orion start FILE --protect` in the directory of its Compose file, or mount a volume',
-    },
-  ] as const;
-  const status = {
-    survives: 'no',
-    obstacles,
-    nodes: ['pi-2'],
-    services: ['mail'],
-    jobs: [],
-    volumes: [],
-    losses: [],
-  } as const;
-  driver.type(':apps');
-  const value = new Map([['shop', { metadata: { name: 'shop' }, status }]]);
-  driver.take({ kind: 'apps', response: { value } });
 }
 
 /** Adds jobs to the demo, types `command`, and presses `keys`. */
@@ -171,7 +150,6 @@ const screens: readonly Screen[] = [
           'The service "web" has no canary: its rollout goes on by itself once its replicas are healthy.',
       }),
   },
-  { name: 'apps', keys: '', after: showApps },
   { name: 'stale', keys: '', after: loseEveryPeer },
   // Other terminals and options
   { name: 'wide-pulse', options: wide, keys: '0' },
@@ -197,19 +175,48 @@ const screens: readonly Screen[] = [
 
 const fileOf = (name: string): string => join(directory, `${name}.txt`);
 
+/** Of the homelab. The leader responds after each key. */
+const appScreens = [
+  { name: 'apps', keys: 'down down enter', height: 14 },
+  { name: 'apps-dead', keys: '', dead: 'pi-3', height: 13 },
+  { name: 'narrow-apps', keys: '', dead: 'pi-3', more: 36, width: 45, height: 16 },
+  { name: 'wide-apps', keys: 'down down', ...wide },
+  { name: 'describe-app', keys: 'down down d' },
+  { name: 'why-app', keys: 'w', dead: 'pi-3' },
+  { name: 'app-menu', keys: 'down down x' },
+  { name: 'app-history', keys: 'down down v' },
+  { name: 'app-update', keys: 'down down u', height: 16 },
+  { name: 'app-undo', keys: 'down down U 1' },
+  { name: 'data', keys: 'down down B' },
+  { name: 'app-restore', keys: 'down down B enter' },
+];
+
+function expectGolden(name: string, driver: Driver): void {
+  const text = `${driver.text()}\n`;
+  if (isUpdate) writeFileSync(fileOf(name), text);
+  expect(readFileSync(fileOf(name), 'utf8')).toBe(text);
+}
+
 test.each(screens)('the screen $name is as it was', ({ name, options = {}, keys, blank, after }) => {
   const driver = blank === true ? new Driver(options) : Driver.live(options);
   driver.press(...keys.split(' ').filter((key) => key !== ''));
   after?.(driver);
-  const text = `${driver.text()}\n`;
-  if (isUpdate) writeFileSync(fileOf(name), text);
-  expect(readFileSync(fileOf(name), 'utf8')).toBe(text);
+  expectGolden(name, driver);
+});
+
+test.each(appScreens)('the screen $name is as it was', async ({ name, keys, ...options }) => {
+  const driver = await openHomelab(options);
+  for (const key of keys.split(' ').filter(Boolean)) {
+    driver.press(key);
+    await driver.respond(demoLeader);
+  }
+  expectGolden(name, driver);
 });
 
 // kinds.test.ts covers the list of every kind.
 test('every other view has a golden screen of its name', () => {
   const names = new Set([
-    ...screens.map(({ name }) => name),
+    ...[...screens, ...appScreens].map(({ name }) => name),
     ...kindNames.map((kind) => kindView(kind).page.id),
   ]);
   expect(views.map(({ id }) => id).filter((id) => !names.has(id))).toEqual([]);
@@ -218,7 +225,7 @@ test('every other view has a golden screen of its name', () => {
 test('the captures in docs/guides/tui.md are golden screens', () => {
   const text = readFileSync(page, 'utf8');
   const capture = /<!-- screen (\S+) -->\n```text\n[\s\S]*?```\n/g;
-  expect(text.match(capture)).toHaveLength(5);
+  expect(text.match(capture)).toHaveLength(4);
   const current = text.replace(
     capture,
     (_, name: string) => `<!-- screen ${name} -->\n\`\`\`text\n${readFileSync(fileOf(name), 'utf8')}\`\`\`\n`,

@@ -60,8 +60,8 @@ test('a failed job is a problem until a run succeeds', () => {
       changes: [{ type: 'MODIFIED', object }],
       resourceVersion: String(at + 2),
     });
-    return driver.text().includes('job/backup failed  backup-10: it exited with code 3');
+    return driver.text().includes('job backup has failed: backup-10: it exited with code 3');
   });
   expect(shown).toEqual([true, true, false]);
-  expect(driver.text()).toContain('plugin/chat failing');
+  expect(driver.text()).toContain('plugin chat is failing');
 });

@@ -74,7 +74,7 @@ describe('sorting', () => {
     const driver = Driver.live();
     driver.press('4');
     driver.type(':sort lag desc');
-    expect(driver.canvas().texts()[4]).toContain('pi-3');
+    expect(driver.canvas().texts()[5]).toContain('pi-3');
     driver.type(':sort nonsense');
     expect(driver.row('there is no column')).toContain('nonsense');
   });
@@ -112,7 +112,7 @@ describe('the filter', () => {
     driver.press('escape');
     expect(driver.text()).not.toContain('Assignments');
     driver.press('escape');
-    expect(driver.row('Pulse')).toBeDefined();
+    expect(driver.row('Apps [1]')).toBeDefined();
   });
 
   test('typed and left with Esc is what it was before', () => {

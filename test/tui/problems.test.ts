@@ -18,7 +18,7 @@ const failed = { status: 'False', reason: '', lastTransitionTime: ago(1) } as co
 test('a service that is not spread', () => {
   const conditions = [{ ...failed, type: 'Spread', message: '2 of 2 replicas share pi-1' }];
   const web = service('web', { replicas: 2, ready: 2, running: 2, revision: 1, conditions });
-  expect(overviewOf(web)).toMatch(/web.*not spread.*share pi-1/);
+  expect(overviewOf(web)).toMatch(/web.*too few machines.*2 of 2 replicas share/);
 });
 
 test('a node with a full disk', () => {

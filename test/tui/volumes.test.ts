@@ -54,7 +54,7 @@ test('the list of apps names the hold on an app', () => {
     since: db.stored.metadata.createdAt,
   } as const;
   change(driver, { operation }, '18235');
-  expect(driver.row('the import of')).toContain('the import of the volume db is copying the last changes');
+  expect(driver.row('importing')).toContain('copying the last changes');
 });
 
 test('a move proposes a holder, and asks', () => {

@@ -7,7 +7,7 @@ import { highlighted, logLines } from '../../src/views/model/log-session.ts';
 import type { Ref } from '../../src/views/model/refs.ts';
 import { textOf } from '../../src/views/model/table.ts';
 import type { Body, TextBody, ViewContext } from '../../src/views/model/view.ts';
-import { describeLines } from '../../src/views/pages/describe.ts';
+import { descriptionOf } from './apps/pages.ts';
 import { paintTable, type TableLayout } from './table-painting.ts';
 
 /** The indent of continuation lines in the pane: the width of a field name. */
@@ -38,7 +38,10 @@ export function paintBody(canvas: Canvas, area: Area, body: Body, context: ViewC
   switch (body.kind) {
     case 'table': {
       const width = tableWidth(area.width);
-      const table = paintTable(canvas, { ...area, width }, body, context.list, context.glyphs);
+      const above = body.above?.slice(0, Math.floor(area.height / 2)) ?? [];
+      for (const [index, line] of above.entries()) canvas.put({ x: area.x, y: area.y + index }, line, width);
+      const below = { ...area, y: area.y + above.length, height: area.height - above.length, width };
+      const table = paintTable(canvas, below, body, context.list, context.glyphs);
       if (width < area.width) {
         const pane = { ...area, x: area.x + width, width: area.width - width };
         paintPane(canvas, pane, table.selected?.ref, context);
@@ -87,7 +90,7 @@ function paintPane(canvas: Canvas, area: Area, selected: Ref | undefined, contex
   const lines: readonly Line[] =
     selected === undefined || selected.kind === 'Revision'
       ? []
-      : describeLines(selected, { ...context, width: area.width - 2 }).flatMap((line) =>
+      : descriptionOf(selected, { ...context, width: area.width - 2 }).flatMap((line) =>
           wrapWords(line, area.width - 2, paneIndent),
         );
   for (let row = 0; row < area.height; row += 1) {

@@ -11,6 +11,7 @@ import { say } from '../../src/views/model/outcome.ts';
 import type { Ref } from '../../src/views/model/refs.ts';
 import type { Row, Shown } from '../../src/views/model/table.ts';
 import { objectOf } from '../../src/views/model/world.ts';
+import { appKey, restoreSelected } from './apps/keys.ts';
 import { editorWith } from './line-editor.ts';
 import type { State } from './state.ts';
 import type { TableLayout } from './table-painting.ts';
@@ -48,13 +49,13 @@ export function browseKey(state: State, key: string): void {
   }
 }
 
-/** Clears the filter, or else the marks, or else goes back, and finally to Pulse. */
+/** Clears the filter, or else the marks, or else goes back, and finally to the first view. */
 function takeBack(state: State): void {
   const { list, view } = state.place;
   if (list.filter !== undefined) return setFilter(list, '');
   if (list.marks.size > 0) return list.marks.clear();
   if (state.places.isDeep) return state.back();
-  if (view !== 'pulse') state.go('pulse', undefined);
+  if (view !== state.home) state.go(state.home, undefined);
 }
 
 const steps: Readonly<Record<string, (page: number) => number>> = {
@@ -197,6 +198,8 @@ function open(state: State, shown: Shown | undefined): void {
   const { ref } = row;
   if (ref === undefined) return;
   if (ref.kind === 'Revision') return state.go('yaml', ref);
+  if (ref.kind === 'App')
+    return ref.moment === undefined ? undefined : state.settle(restoreSelected(state, ref));
   state.go(kindView(ref.kind).opens ?? 'describe', (ref.kind === 'Event' && regarding(state, ref)) || ref);
 }
 
@@ -212,10 +215,13 @@ function regarding({ world }: State, ref: Ref): Ref | undefined {
 
 /** Runs the action of `key`. */
 function act(state: State, key: string): void {
-  const offer = offerFor(key, targetsOf(state), state.world);
-  if (offer === undefined) return;
-  const isRefused = offer.role !== undefined && state.options.readOnly;
-  state.settle(isRefused ? say(`${offer.hint}: this screen is read-only`) : offer.outcome);
+  const targets = targetsOf(state);
+  if (targets.some(({ kind }) => kind === 'App')) {
+    const outcome = appKey(state, key, targets);
+    return outcome && state.settle(outcome);
+  }
+  const offer = offerFor(key, targets, state.world);
+  if (offer !== undefined) state.settle(state.refusal(offer.hint, offer.role) ?? offer.outcome);
 }
 
 /** The marked rows, or else the selected row, or else the subject of the view. */

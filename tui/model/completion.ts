@@ -1,9 +1,12 @@
 // Completes command lines: views and verbs first, then their arguments.
 
+import { appNamesOf } from '../../src/model/apps.ts';
 import { isActive } from '../../src/model/jobs/jobs.ts';
+import { appActions } from '../../src/views/apps/actions.ts';
 import { objectNames, verbs } from '../../src/views/model/verbs.ts';
 import type { View } from '../../src/views/model/view.ts';
 import type { World } from '../../src/views/model/world.ts';
+import { appViewKeys } from './apps/bindings.ts';
 
 /** The completions of the last word, the shortest first. */
 export function completions(
@@ -13,7 +16,10 @@ export function completions(
 ): readonly string[] {
   const words = text.trimStart().split(/\s+/u);
   const last = words.at(-1) ?? '';
-  const candidates = words.length <= 1 ? firstWords(options.views) : candidatesOf(words, world, options);
+  const candidates =
+    words.length <= 1
+      ? firstWords(options.views)
+      : [...candidatesOf(words, world, options), ...appsFor(words, world)];
   const found = candidates.filter((one) => one.startsWith(last) && one !== last);
   return found.sort((a, b) => a.length - b.length || (a < b ? -1 : 1));
 }
@@ -21,7 +27,17 @@ export function completions(
 const firstWords = (views: readonly View[]): readonly string[] => [
   ...views.map((view) => view.id),
   ...verbs.map((verb) => verb.name),
+  ...appActions.map((action) => action.name),
 ];
+
+function appsFor([name, ...args]: readonly string[], world: World): readonly string[] {
+  const takesApp =
+    name === 'data' ||
+    appActions.some((one) => one.name === name) ||
+    appViewKeys.some(({ view }) => view === name);
+  const apps = takesApp && args.length === 1 ? appNamesOf([...world.services.values()]) : [];
+  return apps.flatMap((app) => [app, `app/${app}`]);
+}
 
 function candidatesOf(
   words: readonly string[],

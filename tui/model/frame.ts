@@ -1,12 +1,14 @@
-// Paints the frame around every view: the connection, the Raft status, the banner, the title, and the line of hints or input.
+// Paints the frame around every view: the connection, whether the cluster can lose a machine, the banner, the title, and the line of hints or input.
 
+import { toleranceOf } from '../../src/views/explain/quorum.ts';
 import type { Canvas } from '../../src/views/model/canvas.ts';
 import { type Line, lineWidth, type Span, span, type Tone, wrapWords } from '../../src/views/model/cells.ts';
 import { choicesOf } from '../../src/views/model/dialog.ts';
 import type { Banner } from '../../src/views/model/freshness.ts';
 import type { Glyphs } from '../../src/views/model/glyphs.ts';
+import { valueOf } from '../../src/views/model/response.ts';
 import type { ViewId } from '../../src/views/model/view-ids.ts';
-import { duration, grouped } from '../../src/views/model/wording.ts';
+import { plural } from '../../src/views/model/wording.ts';
 import type { World } from '../../src/views/model/world.ts';
 import { cursorColumn } from './line-editor.ts';
 import type { Mode } from './mode.ts';
@@ -46,7 +48,7 @@ export interface FrameFacts {
 export function paintFrame(canvas: Canvas, facts: FrameFacts): void {
   const { width, height } = canvas;
   canvas.put({ x: 0, y: 0 }, spread(identity(facts), freshness(facts), width), width, 'bar');
-  canvas.put({ x: 0, y: 1 }, strip(facts), width);
+  canvas.put({ x: 0, y: 1 }, strip(facts, width), width);
   const top = facts.banner === undefined ? 2 : 3;
   if (facts.banner !== undefined) {
     canvas.put({ x: 0, y: 2 }, [span(` ${facts.banner.text}`, facts.banner.tone)], width, 'alarm');
@@ -74,38 +76,22 @@ function freshness({ peer, live, glyphs }: FrameFacts): Line {
   return [span(via, 'dim'), span(`${glyphs.dot} ${live ? 'live' : 'not live'} `, live ? 'good' : 'bad')];
 }
 
-/** `term 7 · idx 18,233 · leader pi-2 · 3/3 voters, can lose 1 · fsync p99 4 ms`; pale while it is old. */
-function strip({ world: { stats, cluster }, glyphs, live }: FrameFacts): Line {
+/** `Can lose a machine; 2 apps cannot`, and the leader if it fits; pale while it is old. */
+function strip({ world, glyphs, live }: FrameFacts, width: number): Line {
+  const { cluster, nodes, plans } = world;
   if (cluster === undefined) return [span(' no cluster status yet', 'dim')];
-  const { term, commitIndex, leader, quorum } = cluster;
-  const parts: readonly Span[] = [
-    span(`term ${grouped(term)}`),
-    span(`idx ${grouped(commitIndex)}`),
-    leader === null ? span('no leader', 'bad') : span(`leader ${leader}`),
-    voters(quorum),
-    span(`fsync p99 ${duration(stats?.disk.fsyncP99Ms)}`),
-  ];
-  const between = span(` ${glyphs.separator} `, 'dim');
-  const line = parts.flatMap((part, index) => (index === 0 ? [span(' '), part] : [between, part]));
-  return live ? line : line.map(({ text }) => span(text, 'dim'));
-}
-
-function voters({
-  have,
-  need,
-  voters,
-}: {
-  readonly have: number | null;
-  readonly need: number;
-  readonly voters: number;
-}): Span {
-  if (have === null) return span(`${voters} voters, ${need} needed`, 'warn');
-  const spare = have - need;
-  if (spare < 0) return span(`${have}/${voters} voters, ${-spare} missing`, 'bad');
-  return span(
-    `${have}/${voters} voters, can lose ${spare}`,
-    spare > 0 ? 'good' : voters === 1 ? 'plain' : 'warn',
+  const tolerance = toleranceOf(cluster, [...nodes.values()]);
+  const bound = [...(valueOf(plans.apps)?.values() ?? [])].filter(({ status }) => status.survives !== 'yes');
+  const exceptions =
+    tolerance.tone === 'good' && bound.length > 0 ? `; ${plural(bound.length, 'app')} cannot` : '';
+  const { have, voters } = cluster.quorum;
+  const leader = `leader ${cluster.leader} ${glyphs.separator} ${have}/${voters} voters `;
+  const line = spread(
+    [span(' '), tolerance, span(`${exceptions} `, 'warn')],
+    cluster.leader === null || have === null ? [] : [span(leader, 'dim')],
+    width,
   );
+  return live ? line : line.map(({ text }) => span(text, 'dim'));
 }
 
 function titleLine({ view, path, count, filter, note, glyphs }: FrameFacts, width: number): Line {

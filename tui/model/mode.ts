@@ -16,6 +16,6 @@ export type Mode =
       readonly editor: Editor;
       readonly onText: (text: string) => Outcome;
     }
-  | { readonly kind: 'ask'; readonly question: Question };
+  | { readonly kind: 'ask'; readonly question: Question; readonly scroll: { top: number } };
 
 export const browse: Mode = { kind: 'browse' };

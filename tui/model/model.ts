@@ -5,30 +5,39 @@
 // M3. A key acts on the result of the keys before it, even if no paint happened between them.
 // M4. Late data, such as lines of a closed log, changes nothing.
 
+import { readSurvival } from '../../src/views/apps/survival.ts';
 import { federatedName } from '../../src/views/federation/name.ts';
 import { closest } from '../../src/views/kinds/owners.ts';
+import { fetched } from '../../src/views/live/failure-text.ts';
 import { keyText, offersFor } from '../../src/views/model/actions.ts';
 import { Canvas } from '../../src/views/model/canvas.ts';
 import { paintQuestion } from '../../src/views/model/dialog.ts';
 import type { PeerEvent } from '../../src/views/model/freshness.ts';
 import { addLines } from '../../src/views/model/log-session.ts';
-import type { Effect, Input, Now } from '../../src/views/model/messages.ts';
+import type { Input, Now } from '../../src/views/model/messages.ts';
 import type { Ref } from '../../src/views/model/refs.ts';
+import { valueOf } from '../../src/views/model/response.ts';
 import { takeInput } from '../../src/views/model/take-input.ts';
 import { isSameQuery, type UsageQuery } from '../../src/views/model/usage.ts';
 import type { Body, ViewContext } from '../../src/views/model/view.ts';
 import type { World } from '../../src/views/model/world.ts';
+import { appHints } from './apps/keys.ts';
+import { pastQueryOf } from './apps/past.ts';
+import { appIn } from './apps/subjects.ts';
 import { hasPane, paintBody, tableWidth } from './body.ts';
 import { browseKey, browseMouse, targetsOf } from './browsing.ts';
 import { type FrameFacts, paintFrame, rowsAbove, rowsBelow } from './frame.ts';
+import { browse } from './mode.ts';
+import type { Place } from './places.ts';
+import type { TuiEffect, TuiInput } from './reads.ts';
 import { type ModelOptions, State } from './state.ts';
 import { suggestionOf, typeKey } from './typing.ts';
 import { viewOf } from './views.ts';
 
 /** Smaller terminals get only a notice. */
 const smallest = { width: 40, height: 8 };
-/** The pause between a response about the apps and the next request. */
-const appsPollMs = 3_000;
+/** The pause between a response about the apps and the next request: while they are shown, and for the header alone. */
+const appsPollMs = { shown: 3_000, other: 30_000 };
 
 export class Model {
   readonly #state: State;
@@ -38,22 +47,27 @@ export class Model {
   /** The layout predates the last key. */
   #isOld = false;
   #showsClusters = false;
-  #appsDueMs = -Infinity;
+  /** When the last response about the apps arrived. Infinite while a request is in flight. */
+  #appsAtMs = -Infinity;
+  /** Until the first key or click, the model chooses the view and the row. */
+  #isUntouched = true;
 
   constructor(options: ModelOptions, now: Now) {
     this.#state = new State(options, now);
   }
 
   /** Handles one input and returns the effects to perform. */
-  step(input: Input, now: Now): readonly Effect[] {
+  step(input: TuiInput, now: Now): readonly TuiEffect[] {
     this.#state.now = now;
     const isUserInput = input.kind === 'key' || input.kind === 'mouse';
     if (isUserInput && this.#isOld) this.screen(now); // M3
     this.#isOld ||= isUserInput;
+    this.#isUntouched &&= !isUserInput;
     this.#take(input);
     this.#updateUsageQuery();
     this.#updateSummaries();
-    this.#updateApps(input);
+    this.#updateApps();
+    this.#updatePast();
     return this.#state.takeEffects();
   }
 
@@ -66,19 +80,36 @@ export class Model {
     const history = historyOf(world, isAboutOne ? place.subject : selected);
     const node = place.view === 'describe' && place.subject?.kind === 'Node' ? place.subject.name : '';
     const hasGpus = world.nodes.get(node)?.status.capacity.gpus !== undefined;
-    const query: UsageQuery = { now: isTop || hasGpus, history };
+    const query: UsageQuery = { now: isTop || hasGpus || showsApps(place), history };
     if (isSameQuery(query, this.#query)) return;
     this.#query = query;
     this.#state.effect({ kind: 'usage', query });
   }
 
-  /** Polls the apps while they are shown. It needs no timer, because stats arrive every second. */
-  #updateApps(input: Input): void {
+  /** Polls the apps. It needs no timer, because stats arrive every second. */
+  #updateApps(): void {
     const { place, world, now } = this.#state;
-    if (input.kind === 'apps') this.#appsDueMs = now.monotonicMs + appsPollMs;
-    if (place.view !== 'apps' || !world.listed || now.monotonicMs < this.#appsDueMs) return;
-    this.#appsDueMs = Infinity;
-    this.#state.effect({ kind: 'apps' });
+    const pauseMs = showsApps(place) ? appsPollMs.shown : appsPollMs.other;
+    if (!world.listed || now.monotonicMs < this.#appsAtMs + pauseMs) return;
+    this.#appsAtMs = Infinity;
+    this.#state.effect({
+      kind: 'read',
+      read: async (client) => ({ kind: 'apps', response: await fetched(readSurvival(client)) }),
+    });
+  }
+
+  /** Keeps the history or the timeline of an app current, with one request at a time. */
+  #updatePast(): void {
+    const { view, subject, past } = this.#state.place;
+    if (subject?.kind !== 'App' || past.isInFlight) return;
+    const app = appIn(this.#state, subject.name);
+    const query = app && pastQueryOf(view, app);
+    if (query === undefined || query.version === past.version) return;
+    [past.version, past.isInFlight] = [query.version, true];
+    this.#state.effect({
+      kind: 'read',
+      read: async (client) => ({ kind: 'past', into: past, response: await fetched(query.read(client)) }),
+    });
   }
 
   #updateSummaries(): void {
@@ -89,7 +120,40 @@ export class Model {
     this.#state.effect({ kind: 'summaries', isShown });
   }
 
-  #take(input: Input): void {
+  #take(input: TuiInput): void {
+    const state = this.#state;
+    switch (input.kind) {
+      case 'role':
+        state.role = input.role;
+        return;
+      case 'apps':
+        state.world.plans.apps = input.response;
+        this.#appsAtMs = state.now.monotonicMs;
+        return;
+      case 'past':
+        [input.into.response, input.into.isInFlight] = [input.response, false];
+        return;
+      case 'prepared':
+        if (state.mode.kind !== 'ask' || state.mode.question !== input.question) return; // M4
+        state.mode = browse;
+        return state.settle(input.outcome);
+      default:
+        return this.#takeShared(input);
+    }
+  }
+
+  /** The first list decides the first view, unless the user has left another one. */
+  #takeList(): void {
+    const state = this.#state;
+    if (this.#isUntouched && state.place.view === 'pulse') state.places.jump(state.home);
+    this.#loadRevisions(() => true);
+    state.effect({
+      kind: 'read',
+      read: async (client) => ({ kind: 'role', role: valueOf(await fetched(client.whoami()))?.role }),
+    });
+  }
+
+  #takeShared(input: Input): void {
     const state = this.#state;
     const { mode } = state;
     const outcome = takeInput(input, state);
@@ -108,7 +172,7 @@ export class Model {
       case 'peer':
         return this.#takePeer(input.event);
       case 'reset':
-        return this.#loadRevisions(() => true);
+        return this.#takeList();
       case 'changes':
         return this.#loadRevisions((service) =>
           input.changes.some(({ object }) => object.kind === 'Service' && object.metadata.name === service),
@@ -148,7 +212,8 @@ export class Model {
   /** While revisions are on the screen, they follow their service. */
   #loadRevisions(hasChanged: (service: string) => boolean): void {
     const { view, subject } = this.#state.place;
-    if (view !== 'revisions' || subject === undefined || !hasChanged(subject.name)) return;
+    if (view !== 'revisions' || subject === undefined || subject.kind === 'App' || !hasChanged(subject.name))
+      return;
     this.#state.effect({ kind: 'revisions', service: subject.name });
   }
 
@@ -170,14 +235,21 @@ export class Model {
     const banner = state.freshness.banner(now.monotonicMs, (url) => this.#peerName(url));
     const y = rowsAbove + (banner === undefined ? 0 : 1);
     const area = { x: 0, y, width, height: height - y - rowsBelow };
+    // The order changes as data arrives, and a cursor that followed its row would scroll the trouble out of sight.
+    if (this.#isUntouched && state.place.view === 'apps')
+      Object.assign(state.place.list, { selected: undefined, index: 0 });
     const { body, context } = this.#body(area);
     state.layout = paintBody(canvas, area, body, context);
     paintFrame(canvas, { ...this.#frameFacts(body), banner });
     if (state.mode.kind === 'ask') {
-      const { question } = state.mode;
+      const { question, scroll } = state.mode;
       const cluster = federatedName(state.world, options.member);
       const title = cluster === undefined ? question.title : `${cluster}: ${question.title}`;
-      paintQuestion(canvas, { ...question, title }, state.world.plans, state.glyphs);
+      paintQuestion(
+        canvas,
+        { ...question, title },
+        { plans: state.world.plans, glyphs: state.glyphs, scroll },
+      );
     }
     return canvas;
   }
@@ -197,6 +269,7 @@ export class Model {
       subject: place.subject,
       list: place.list,
       logs: place.logs,
+      past: place.past.response,
     };
     const context: ViewContext = { ...base, width: area.width, height: area.height };
     const body = view.body(context);
@@ -254,8 +327,12 @@ export class Model {
     ];
     if (state.place.logs !== undefined)
       return [['f', 'follow'], ['w', 'wrap'], ['n N', 'find'], ['Esc', 'back'], ...general];
-    const offers = offersFor(targetsOf(state), state.world)
-      .filter(({ role }) => role === undefined || !state.options.readOnly)
+    const targets = targetsOf(state);
+    const app = targets.find(({ kind }) => kind === 'App');
+    if (app !== undefined)
+      return [...general, ...appHints(state, app).map(([key, hint]) => [keyText(key), hint] as const)];
+    const offers = offersFor(targets, state.world)
+      .filter(({ hint, role }) => state.refusal(hint, role) === undefined)
       .toSorted((a, b) => Number(b.isUrgent) - Number(a.isUrgent));
     const enter = state.place.view === 'clusters' ? [['Enter', 'switch'] as const] : [];
     return [...general, ...enter, ...offers.map(({ key, hint }) => [keyText(key), hint] as const)];
@@ -268,6 +345,8 @@ export class Model {
     return peer?.id ?? url.replace(/^https?:\/\//, '');
   }
 }
+
+const showsApps = ({ view, subject }: Place): boolean => view === 'apps' || subject?.kind === 'App';
 
 /** The usage history to load for `ref`. That of a replica is part of its service's. */
 function historyOf(world: World, ref: Ref | undefined): UsageQuery['history'] {

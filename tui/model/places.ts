@@ -9,6 +9,7 @@ import type { LogSession } from '../../src/views/model/log-session.ts';
 import type { Sort } from '../../src/views/model/memory.ts';
 import { type Ref, refText } from '../../src/views/model/refs.ts';
 import type { ViewId } from '../../src/views/model/view-ids.ts';
+import type { PastState } from './reads.ts';
 import { viewOf } from './views.ts';
 
 export interface Place {
@@ -16,6 +17,7 @@ export interface Place {
   readonly subject: Ref | undefined;
   readonly list: ListState;
   readonly logs: LogSession | undefined;
+  readonly past: PastState;
 }
 
 /** Beyond this depth, the oldest places are dropped. */
@@ -89,7 +91,13 @@ export class Places {
   #make(view: ViewId, subject: Ref | undefined, logs: LogSession | undefined): Place {
     const known = subject === undefined ? this.#left.get(view) : undefined; // P2
     const list = known ?? newListState(this.#sorts.get(view) ?? viewOf(view).sort);
-    return { view, subject, list, logs };
+    return {
+      view,
+      subject,
+      list,
+      logs,
+      past: { response: undefined, version: undefined, isInFlight: false },
+    };
   }
 
   #keep({ view, subject, list }: Place): void {

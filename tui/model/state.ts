@@ -1,7 +1,8 @@
 // The state of the terminal UI, and the transitions that several input modes share.
 
 import { unreachable } from '../../src/lib/assert.ts';
-import { logSubjectOf } from '../../src/protocol/agent/logs.ts';
+import { includes, type Role, roles } from '../../src/model/security/roles.ts';
+import { loggedAppOf, logSubjectOf } from '../../src/protocol/agent/logs.ts';
 import type { RevisionView } from '../../src/protocol/api/api.ts';
 import type { Tone } from '../../src/views/model/cells.ts';
 import { Freshness } from '../../src/views/model/freshness.ts';
@@ -10,14 +11,15 @@ import { glyphsFor } from '../../src/views/model/glyphs.ts';
 import { setFilter } from '../../src/views/model/list-state.ts';
 import { newLogSession } from '../../src/views/model/log-session.ts';
 import { commandsMax, type Memory } from '../../src/views/model/memory.ts';
-import type { Effect, Now } from '../../src/views/model/messages.ts';
-import type { Outcome } from '../../src/views/model/outcome.ts';
+import type { Now } from '../../src/views/model/messages.ts';
+import { type Outcome, type Question, say } from '../../src/views/model/outcome.ts';
 import type { Ref } from '../../src/views/model/refs.ts';
 import type { ViewId } from '../../src/views/model/view-ids.ts';
 import { World } from '../../src/views/model/world.ts';
 import type { Layout } from './body.ts';
 import { browse, type Mode } from './mode.ts';
 import { type Place, Places } from './places.ts';
+import type { TuiEffect } from './reads.ts';
 
 export interface ModelOptions {
   readonly width: number;
@@ -54,10 +56,12 @@ export class State {
   height: number;
   now: Now;
   wrapLogs: boolean;
+  /** The role of the user's token, once a peer has told it. */
+  role: string | undefined;
   /** What the last screen showed, for clicks and pages. */
   layout: Layout | undefined;
   #flash: { readonly text: string; readonly tone: Tone; readonly untilMs: number } | undefined;
-  #effects: Effect[] = [];
+  #effects: TuiEffect[] = [];
   #streams = 0;
 
   constructor(options: ModelOptions, now: Now) {
@@ -80,6 +84,20 @@ export class State {
     return this.#flash !== undefined && this.#flash.untilMs > this.now.monotonicMs ? this.#flash : undefined;
   }
 
+  /** The view that opens first, and that Esc ends at. */
+  get home(): ViewId {
+    return this.world.services.size > 0 ? 'apps' : 'pulse';
+  }
+
+  /** Why the user may not do `what`, which needs `needed`. It only saves a dialog: the peers enforce roles. */
+  refusal(what: string, needed: Role | undefined): Outcome | undefined {
+    if (needed === undefined || needed === 'readonly') return undefined;
+    if (this.options.readOnly) return say(`${what}: this screen is read-only`);
+    const role = roles.find((one) => one === this.role);
+    if (role === undefined || includes(role, needed)) return undefined;
+    return say(`${what} needs the role ${needed}, and you have ${role}`);
+  }
+
   say(text: string, tone: Tone): void {
     this.#flash = { text, tone, untilMs: this.now.monotonicMs + flashMs };
   }
@@ -88,14 +106,14 @@ export class State {
     this.#flash = undefined;
   }
 
-  effect(effect: Effect): void {
+  effect(effect: TuiEffect): void {
     const { plans } = this.world;
     if (effect.kind === 'loss') plans.losses.set(effect.node, undefined);
     if (effect.kind === 'moves') plans.moves = undefined;
     this.#effects.push(effect);
   }
 
-  takeEffects(): readonly Effect[] {
+  takeEffects(): readonly TuiEffect[] {
     const effects = this.#effects;
     this.#effects = [];
     return effects;
@@ -111,7 +129,7 @@ export class State {
       case 'logs':
         return this.#openLogs(outcome);
       case 'ask':
-        this.mode = { kind: 'ask', question: outcome.question };
+        this.#ask(outcome.question);
         for (const effect of outcome.effects ?? []) this.effect(effect);
         return;
       case 'prompt': {
@@ -136,10 +154,20 @@ export class State {
     }
   }
 
+  #ask(question: Question): void {
+    this.mode = { kind: 'ask', question, scroll: { top: 0 } };
+    const { next } = question;
+    if (next === undefined) return;
+    this.effect({
+      kind: 'read',
+      read: async (client, signal) => ({ kind: 'prepared', question, outcome: await next(client, signal) }),
+    });
+  }
+
   go(view: ViewId, subject: Ref | undefined): void {
     const left = subject === undefined ? this.places.jump(view) : this.places.push(view, subject);
     for (const place of left) this.#close(place);
-    if (view === 'revisions' && subject !== undefined)
+    if (view === 'revisions' && subject !== undefined && subject.kind !== 'App')
       this.effect({ kind: 'revisions', service: subject.name });
     if (view === 'plan' && subject !== undefined) this.effect({ kind: 'loss', node: subject.name });
     this.remember();
@@ -191,9 +219,9 @@ export class State {
     this.#streams += 1;
     const stream = this.#streams;
     const session = newLogSession({ stream, service, replica, before, wrapped: this.wrapLogs });
-    for (const place of this.places.push('logs', logSubjectOf(service), session)) {
-      this.#close(place);
-    }
+    const app = loggedAppOf(service);
+    const subject: Ref = app === undefined ? logSubjectOf(service) : { kind: 'App', name: app };
+    for (const place of this.places.push('logs', subject, session)) this.#close(place);
     const isPrevious = before !== undefined;
     this.effect({
       kind: 'logs.open',

@@ -61,7 +61,7 @@ export function paintTable(
   const style = { marks: state.marks, isTree, glyphs };
   const columns = placeColumns(body, scrollTo(room), state, { width: area.width, isTree });
   const footerMax = room < footerRoomMin ? 0 : Math.floor(room / 2);
-  const footer = footerOf(shown[selected], columns, area.width, style).slice(0, footerMax);
+  const footer = footerOf(shown[selected], { body, columns }, area.width, style).slice(0, footerMax);
   const height = room - footer.length;
   canvas.put({ x: area.x, y: area.y }, headingOf(columns, state, glyphs), area.width);
   for (const [offset, one] of scrollTo(height).entries()) {
@@ -83,18 +83,19 @@ export function paintTable(
   return { ...facts, heading: area.y, columns: heads, firstRow: area.y + 1, height };
 }
 
-/** The whole reason or message of the selected row, if the table cuts it. */
+/** The whole reason or message of the selected row, if the table cuts or omits it. */
 function footerOf(
   one: Shown | undefined,
-  columns: readonly Placed[],
+  { body, columns }: { readonly body: TableBody; readonly columns: readonly Placed[] },
   width: number,
   style: RowStyle,
 ): readonly Line[] {
   const ifCut = (text: Line, room: number): readonly Line[] =>
     lineWidth(text) > room ? [[], ...wrapWords([span(' '), ...text], width, 1)] : [];
   if (one?.row.line !== undefined) return ifCut(one.row.line(), width - lineWidth(marginOf(one, style)));
-  const column = columns.findLast(({ title }) => title === 'REASON' || title === 'MESSAGE');
-  return one === undefined || column === undefined ? [] : ifCut(one.row.cell(column.index), column.width);
+  const index = body.columns.findLastIndex(({ title }) => title === 'REASON' || title === 'MESSAGE');
+  if (one === undefined || index < 0) return [];
+  return ifCut(one.row.cell(index), columns.find((column) => column.index === index)?.width ?? 0);
 }
 
 function groundOf({ row }: Shown, state: ListState, isSelected: boolean): Ground {

@@ -1,10 +1,11 @@
 // Handles keys while the user types a line or a confirmation is open.
 
 import { unreachable } from '../../src/lib/assert.ts';
-import { writesOf } from '../../src/views/model/dialog.ts';
+import { keyedOptions, writesOf } from '../../src/views/model/dialog.ts';
 import { setFilter } from '../../src/views/model/list-state.ts';
-import { say } from '../../src/views/model/outcome.ts';
-import { runCommand } from '../../src/views/model/verbs.ts';
+import { type Outcome, say } from '../../src/views/model/outcome.ts';
+import { runCommand, verbs } from '../../src/views/model/verbs.ts';
+import { appCommand } from './apps/keys.ts';
 import { completions } from './completion.ts';
 import { editorWith, typed } from './line-editor.ts';
 import { browse, type Mode } from './mode.ts';
@@ -51,7 +52,7 @@ function inCommand(state: State, mode: Of<'command'>, key: string): void {
       const { text } = mode.editor;
       state.mode = browse;
       state.addCommand(text);
-      return state.settle(runCommand(text, state.world, { views, readOnly: state.options.readOnly }));
+      return state.settle(outcomeOf(state, text));
     }
     case 'tab': {
       const suggestion = suggestionOf(state);
@@ -68,6 +69,17 @@ function inCommand(state: State, mode: Of<'command'>, key: string): void {
         key === 'backspace' && mode.editor.text === '' ? browse : { kind: 'command', editor, back: 0 };
     }
   }
+}
+
+function outcomeOf(state: State, text: string): Outcome {
+  const [name = ''] = text.trim().split(/\s+/u);
+  const verb = verbs.find((one) => one.name === name || one.aliases.includes(name));
+  const view = views.find((one) => one.id === name || one.aliases.includes(name));
+  return (
+    appCommand(state, text, verb !== undefined || (view !== undefined && view.about !== 'app')) ??
+    (verb?.writes === true ? state.refusal(verb.name, 'developer') : undefined) ??
+    runCommand(text, state.world, views)
+  );
 }
 
 function recall(state: State, mode: Of<'command'>, back: number): void {
@@ -110,9 +122,23 @@ function inPrompt(state: State, mode: Of<'prompt'>, key: string): void {
   state.settle(mode.onText(mode.editor.text));
 }
 
-/** Only `y` confirms. Other keys, which may have been meant for the previous screen, are ignored. */
-function inQuestion(state: State, { question }: Of<'ask'>, key: string): void {
-  if (key === 'y' || key === 'Y') {
+const scrollSteps: Readonly<Record<string, number>> = {
+  up: -1,
+  k: -1,
+  down: 1,
+  j: 1,
+  pageup: -5,
+  pagedown: 5,
+};
+
+/** Only `y` confirms. Keys that the dialog does not list, which may have been meant for the previous screen, are ignored. */
+function inQuestion(state: State, { question, scroll }: Of<'ask'>, key: string): void {
+  scroll.top += scrollSteps[key] ?? 0;
+  const option = keyedOptions(question).find((one) => one.key === key);
+  if (option !== undefined) {
+    state.mode = browse;
+    state.settle(option.outcome());
+  } else if (key === 'y' || key === 'Y') {
     const writes = writesOf(question, state.world.plans);
     if (writes.length === 0) return;
     state.mode = browse;

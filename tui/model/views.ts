@@ -4,16 +4,18 @@ import { present } from '../../src/lib/assert.ts';
 import { shownKinds } from '../../src/views/kinds/list.ts';
 import type { ViewId } from '../../src/views/model/view-ids.ts';
 import type { View } from '../../src/views/model/view.ts';
-import { describeView } from '../../src/views/pages/describe.ts';
 import { listView } from '../../src/views/pages/kind-list.ts';
 import { planView } from '../../src/views/pages/plan.ts';
 import { pulseView } from '../../src/views/pages/pulse.ts';
 import { revisionsView } from '../../src/views/pages/revisions.ts';
 import { topView } from '../../src/views/pages/top.ts';
-import { appsView } from './views/apps.ts';
+import { appRevisionsTable, dataView } from './apps/past.ts';
+import { appsView } from './apps/table.ts';
 import { clustersView } from './views/clusters.ts';
+import { describeView } from './views/describe.ts';
 import { helpView } from './views/help.ts';
 import { logsView } from './views/logs.ts';
+import { raftView } from './views/raft.ts';
 import { scheduleView } from './views/schedule.ts';
 import { timelineView } from './views/timeline.ts';
 import { whyView } from './views/why.ts';
@@ -23,16 +25,21 @@ import { yamlView } from './views/yaml.ts';
 const unordered: readonly View[] = [
   pulseView,
   ...shownKinds.map((kind) => (kind === 'Cluster' ? clustersView : listView(kind))),
-  listView('Peer'),
+  raftView,
   timelineView,
   xrayView,
   appsView,
+  dataView,
   helpView(() => views),
   logsView,
   describeView,
   yamlView,
   whyView,
-  revisionsView,
+  {
+    ...revisionsView,
+    body: (context) =>
+      context.subject?.kind === 'App' ? appRevisionsTable(context) : revisionsView.body(context),
+  },
   planView,
   topView,
   scheduleView,

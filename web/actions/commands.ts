@@ -20,7 +20,7 @@ export interface Command {
 }
 
 const actionsOf = (kind: Ref['kind']): readonly KindAction<Listed>[] =>
-  kind === 'Revision' ? [] : (kindView(kind).actions ?? []);
+  kind === 'Revision' || kind === 'App' ? [] : (kindView(kind).actions ?? []);
 
 export const mayChange = (kind: Ref['kind']): boolean =>
   actionsOf(kind).some(({ role }) => role !== undefined && may(role));

@@ -1,9 +1,9 @@
-// The page of an app: its state, links and commands, and the tabs with its services, logs and data.
+// The page of an app: its state, links and commands, and the tabs with its services, logs, data and history.
 
 import './apps.css';
 import type { VNode } from 'preact';
 import { useMemo } from 'preact/hooks';
-import { appNamed } from '../../src/model/apps.ts';
+import { subjectNamed } from '../../src/views/apps/subject.ts';
 import { stateSpan } from '../../src/views/model/states.ts';
 import { hasPastedCompose } from '../deploy/pasted.ts';
 import { store } from '../live/store.ts';
@@ -17,6 +17,7 @@ import { Tabs } from '../ui/tabs.tsx';
 import { Badge } from '../ui/text.tsx';
 import { Heading } from '../views/heading.tsx';
 import { appCommands } from './commands.tsx';
+import { History } from './history.tsx';
 import { Summary } from './summary.tsx';
 import { UpdateStatus } from './update-status.tsx';
 
@@ -25,10 +26,10 @@ const AppData = lazy(async () => (await import('../data/data.tsx')).AppData);
 
 export function AppPage({ name, tab }: Readonly<Record<'name' | 'tab', string>>): VNode {
   const { world } = store;
-  const app = appNamed(name, [...world.services.values(), ...world.objects.Job.values()]);
   const shown = useApps().find((one) => one.name === name);
+  const subject = subjectNamed(name, { world, view: shown?.view, nowMs: store.wallMs });
   const logs = useMemo(() => <Logs source={`app/${name}`} />, []); // It renders by itself, not for each frame.
-  if (app === undefined)
+  if (subject === undefined)
     return (
       <>
         <Heading title={name} />
@@ -38,23 +39,24 @@ export function AppPage({ name, tab }: Readonly<Record<'name' | 'tab', string>>)
       </>
     );
   const tabs = [
-    { id: '', title: 'Summary', content: <Summary app={app} view={shown?.view} /> },
+    { id: '', title: 'Summary', content: <Summary subject={subject} /> },
     { id: 'logs', title: 'Logs', content: logs },
-    { id: 'data', title: 'Data', content: <AppData app={app} /> },
+    { id: 'data', title: 'Data', content: <AppData subject={subject} /> },
+    { id: 'history', title: 'History', content: <History subject={subject} /> },
     ...(hasPastedCompose(world, name)
       ? [{ id: 'compose', title: 'Compose file', content: <EditCompose app={name} /> }]
       : []),
   ];
   return (
     <>
-      <Heading title={name} commands={appCommands(app)}>
+      <Heading title={name} commands={appCommands(subject)}>
         {shown && <Badge {...stateSpan(shown.state)} />}
         {shown && <Urls urls={shown.urls} />}
       </Heading>
       <Tabs
         links={tabs.map(({ id, title }) => ({ title, href: appPath(name, id), isCurrent: id === tab }))}
       />
-      <UpdateStatus app={app} isBrief={tab !== ''} />
+      <UpdateStatus subject={subject} isBrief={tab !== ''} />
       {tabs.find(({ id }) => id === tab)?.content ?? (
         <Empty text="This tab does not exist, or your role may not open it." />
       )}

@@ -1,73 +1,70 @@
-// The commands on a whole app. Each is one write, which changes all its members or none.
+// The actions on a whole app as commands, with the dashboard's forms for those that need one.
 
-import type { OrionClient } from '../../src/client/client.ts';
-import { type AppMembers, membersOf, volumesOfApp } from '../../src/model/apps.ts';
-import { activeUpdate } from '../../src/model/services/updates.ts';
-import { namesText } from '../../src/views/explain/loss.ts';
-import { ask, line, send, write } from '../../src/views/model/questions.ts';
+import { type AppAction, appActions, type AppForm, roleOf } from '../../src/views/apps/actions.ts';
+import type { AppSubject } from '../../src/views/apps/subject.ts';
+import type { Outcome } from '../../src/views/model/outcome.ts';
+import { deleteKey } from '../../src/views/model/questions.ts';
 import type { Command } from '../actions/commands.ts';
 import { settle } from '../actions/settle.tsx';
-import { hasPastedCompose } from '../deploy/pasted.ts';
-import { store } from '../live/store.ts';
+import { appPath } from '../paths.ts';
+import { navigate } from '../router.ts';
 import { may } from '../session/session.ts';
+import { lazy } from '../ui/lazy.tsx';
+import { closeDialog, openDialog } from '../ui/modal.tsx';
+import { Close } from '../ui/notices.tsx';
 import { openUndo } from './undo.tsx';
-import { hasRegistryImage, openUpdate } from './update.tsx';
+import { openUpdate } from './update.tsx';
 
-const namedMax = 12;
+const Protect = lazy(async () => (await import('./protect.tsx')).Protect);
 
-export function appCommands(app: AppMembers): readonly Command[] {
-  const { name, services, jobs } = app;
-  // Any other change would end an update halfway.
-  const isIdle = services.every((one) => activeUpdate(one) === undefined);
-  const running = services.filter(({ spec }) => spec.stopped !== true).map(({ metadata }) => metadata.name);
-  /** Asks first if it has `effects`. */
-  const command = (
-    label: string,
-    request: (client: OrionClient) => Promise<unknown>,
-    ...effects: (string | false)[]
-  ): Command => {
-    const writes = [write(`${label.toLowerCase()} ${name}`, request)];
-    const lines = effects.flatMap((text) => (text === false ? [] : line(text)));
-    return {
-      label,
-      run: () => settle(lines.length === 0 ? send(writes) : ask(`${label} ${name}`, lines, writes)),
-    };
+const forms: Readonly<Record<AppForm, (subject: AppSubject) => void>> = {
+  update: openUpdate,
+  undo: openUndo,
+  restore: ({ app }) => navigate(appPath(app.name, 'data')),
+  protect: (subject) => openDialog(`Protect ${subject.app.name}`, () => <Protect subject={subject} />),
+};
+
+/** These have their buttons next to what they change. */
+const inPanels = new Set(['protect', 'backup', 'restore']);
+
+/** The commands of the heading. */
+export const appCommands = (subject: AppSubject): readonly Command[] =>
+  appActions.flatMap((action) => (inPanels.has(action.name) ? [] : (commandOf(action, subject) ?? [])));
+
+/** Undefined if the action does not apply now, or the user's role forbids it. */
+export function appCommand(name: string, subject: AppSubject): Command | undefined {
+  const action = appActions.find((one) => one.name === name);
+  return action && commandOf(action, subject);
+}
+
+function commandOf(action: AppAction, subject: AppSubject): Command | undefined {
+  const { key, label, obstacle, run } = action;
+  if (obstacle(subject) !== undefined || !may(roleOf(action, subject))) return undefined;
+  return {
+    label,
+    ...(key === deleteKey && { isDestructive: true }),
+    run: () => (typeof run === 'string' ? forms[run](subject) : settleChoice(run(subject))),
   };
-  const volumes = volumesOfApp(app);
-  const deletion = command(
-    'Delete',
-    (client) => client.deleteApp(name),
-    `This deletes ${namesText(
-      membersOf(app).map(({ metadata }) => metadata.name),
-      namedMax,
-    )}, and the app's routes, alert rules and channels.`,
-    `Its data, secrets and settings stay${volumes.length === 0 ? '' : `. You can delete these volumes afterwards: ${namesText(volumes, namedMax)}`}.`,
-    hasPastedCompose(store.world, name) &&
-      'Its pasted Compose file is deleted, too. Copy it first if you have no other copy.',
-    store.world.objects.Repository.has(name) &&
-      'Its repository is paused, so that the next commit does not bring it back.',
-  );
-  const commands: readonly (Command | false)[] = [
-    isIdle && services.some(hasRegistryImage) && { label: 'Update', run: () => openUpdate(app) },
-    isIdle &&
-      services.some(({ status }) => status.revision > 1) && { label: 'Undo', run: () => openUndo(app) },
-    isIdle &&
-      running.length > 0 &&
-      command(
-        'Restart',
-        (client) => client.restartApp(name),
-        `This restarts ${namesText(running, namedMax)}.`,
-      ),
-    (running.length < services.length || jobs.some(({ status }) => status.stopped !== undefined)) &&
-      command('Start', (client) => client.startApp(name)),
-    running.length > 0 &&
-      command(
-        'Stop',
-        (client) => client.stopApp(name),
-        `This stops ${namesText(running, namedMax)} until you start the app again. Its data stays.`,
-        jobs.length > 0 && 'Its jobs stop, too.',
-      ),
-    isIdle && { ...deletion, isDestructive: true },
-  ];
-  return may('developer') ? commands.filter((one) => one !== false) : [];
+}
+
+/** Only the actions on apps have options, so the first view does not need this dialog. */
+function settleChoice(outcome: Outcome): void {
+  if (outcome.kind !== 'ask' || outcome.question.options === undefined) return settle(outcome);
+  const { title, options } = outcome.question;
+  const pick = (next: Outcome): void => {
+    closeDialog();
+    settle(next);
+  };
+  openDialog(title, () => (
+    <>
+      <p class="row">
+        {options.map((option) => (
+          <button key={option.label} onClick={() => pick(option.outcome())}>
+            {option.label}
+          </button>
+        ))}
+      </p>
+      <Close />
+    </>
+  ));
 }

@@ -1,21 +1,20 @@
 // The first tab of an app: its problems, its services and jobs, its survival, its volumes and its events.
 
 import type { VNode } from 'preact';
-import { type AppMember, type AppMembers, membersOf, volumesOfApp } from '../../src/model/apps.ts';
-import { isLive } from '../../src/model/services/replica.ts';
-import type { AppView } from '../../src/protocol/api/apps.ts';
-import { partOf } from '../../src/views/apps/parts.ts';
-import { namesText } from '../../src/views/explain/loss.ts';
+import {
+  causesOfApp,
+  dataAgesOf,
+  eventFilterOf,
+  memberFactsOf,
+  usageOf,
+} from '../../src/views/apps/facts.ts';
+import type { AppSubject } from '../../src/views/apps/subject.ts';
 import { causesOf } from '../../src/views/model/causes.ts';
-import { jobSpan } from '../../src/views/model/job-state.ts';
-import { type Ref, refOf } from '../../src/views/model/refs.ts';
-import { stateIn } from '../../src/views/model/service-state.ts';
-import { stateSpan } from '../../src/views/model/states.ts';
-import { objectOf } from '../../src/views/model/world.ts';
-import { printable } from '../../src/views/text.ts';
+import { refOf } from '../../src/views/model/refs.ts';
+import { coresOf, formatBytes, printable } from '../../src/views/text.ts';
 import { editProgram } from '../actions/forms.tsx';
-import { VolumeList, volumesNamed } from '../data/volumes.tsx';
-import { store } from '../live/store.ts';
+import { VolumeList } from '../data/volumes.tsx';
+import { useCurrentUsage } from '../live/responses.ts';
 import { appPath } from '../paths.ts';
 import { may } from '../session/session.ts';
 import { Panel } from '../ui/parts.tsx';
@@ -24,77 +23,55 @@ import { LatestEvents } from '../views/latest-events.tsx';
 import { Problems } from '../views/problems.tsx';
 import { Survival } from './survival.tsx';
 
-export function Summary({
-  app,
-  view,
-}: {
-  readonly app: AppMembers;
-  readonly view: AppView | undefined;
-}): VNode {
-  const { world, wallMs } = store;
-  const isOwn = partOf(app);
-  const volumes = volumesNamed(volumesOfApp(app));
-  const isAbout = ({ ref }: { readonly ref: Ref }): boolean => {
-    const object = objectOf(world, ref);
-    return object !== undefined && isOwn(object);
-  };
-  const causes = Array.from(causesOf(world, wallMs), (cause) => ({
-    ...cause,
-    effects: cause.effects.filter(isAbout),
-  }));
+export function Summary({ subject }: { readonly subject: AppSubject }): VNode {
+  const { app, volumes, world, nowMs } = subject;
+  useCurrentUsage(true);
+  const usage = usageOf(subject);
+  const { copy, backup } = dataAgesOf(subject);
   return (
     <>
-      <Problems causes={causes.filter((cause) => isAbout(cause) || cause.effects.length > 0)} />
+      <Problems causes={causesOfApp(subject, causesOf(world, nowMs))} />
       <div class="columns">
-        <Panel title={app.jobs.length > 0 ? 'Services and jobs' : 'Services'}>
+        <Panel
+          title={app.jobs.length > 0 ? 'Services and jobs' : 'Services'}
+          aside={
+            usage && (
+              <span class="dim small">
+                CPU {coresOf(usage.cpu)} · memory {formatBytes(usage.memory)}
+              </span>
+            )
+          }
+        >
           <ul class="list items">
-            {membersOf(app).map((member) => (
-              <Member key={member.metadata.uid} member={member} />
+            {memberFactsOf(subject).map(({ member, name, state, details }) => (
+              <li key={member.kind + name} data-row>
+                <div>
+                  <Link to={refOf(member)} />
+                  <p class="dim small">{printable(details.join(' · '))}</p>
+                </div>
+                <Badge {...state} />
+                {may('developer') && (
+                  <button class="quiet" onClick={() => editProgram(member)}>
+                    Edit
+                  </button>
+                )}
+              </li>
             ))}
           </ul>
         </Panel>
-        <Survival app={app} view={view} />
+        <Survival subject={subject} />
       </div>
       {volumes.length > 0 && (
         <Panel title="Data" aside={<a href={appPath(app.name, 'data')}>Files and backups</a>}>
+          {volumes.length > 1 && (
+            <p class="dim small">
+              Oldest copy: {copy.text} · oldest backup: {backup.text}
+            </p>
+          )}
           <VolumeList volumes={volumes} />
         </Panel>
       )}
-      <LatestEvents
-        isShown={(event) =>
-          isOwn(event) && (event.spec.type === 'Warning' || event.spec.regarding.kind !== 'Assignment')
-        }
-      />
+      <LatestEvents isShown={eventFilterOf(subject)} />
     </>
-  );
-}
-
-function Member({ member }: { readonly member: AppMember }): VNode {
-  const { world } = store;
-  const { kind, metadata, spec, status } = member;
-  const nodes = world
-    .assignmentsOfService(metadata.name)
-    .filter(isLive)
-    .map((one) => one.spec.node);
-  const where = nodes.length === 0 ? '' : ` on ${namesText([...new Set(nodes)].sort())}`;
-  const facts = [
-    kind === 'Job'
-      ? ['Job', ...(spec.schedule ?? [])].join(' · ')
-      : `${status.ready} of ${status.desired} ready${where}`,
-    spec.image?.split('@')[0],
-  ];
-  return (
-    <li data-row>
-      <div>
-        <Link to={refOf(member)} />
-        <p class="dim small">{printable(facts.filter(Boolean).join(' · '))}</p>
-      </div>
-      <Badge {...(kind === 'Job' ? jobSpan(member) : stateSpan(stateIn(world, member).word))} />
-      {may('developer') && (
-        <button class="quiet" onClick={() => editProgram(member)}>
-          Edit
-        </button>
-      )}
-    </li>
   );
 }

@@ -1,9 +1,9 @@
-// The dialog that undoes the last change of an app, with or without its data. Either can hurt, so neither is preselected.
+// The dialog that undoes the last change of an app, with or without its data.
 
 import type { VNode } from 'preact';
-import { type AppMembers, volumesOfApp } from '../../src/model/apps.ts';
+import type { AppSubject } from '../../src/views/apps/subject.ts';
+import { planUndo, undoPendingText } from '../../src/views/apps/undo.ts';
 import { valueOf } from '../../src/views/model/response.ts';
-import { timeText } from '../../src/views/time.ts';
 import { useOnce } from '../live/once.ts';
 import { appPath } from '../paths.ts';
 import { navigate } from '../router.ts';
@@ -11,59 +11,53 @@ import { client } from '../session/session.ts';
 import { type Field, Form } from '../ui/form.tsx';
 import { closeDialog, openDialog } from '../ui/modal.tsx';
 import { Close, Pending, Warnings } from '../ui/notices.tsx';
-import { Ago } from '../ui/text.tsx';
+import { capitalized } from '../ui/text.tsx';
 import { toast } from '../ui/toast.tsx';
 
-export const openUndo = (app: AppMembers): void =>
-  openDialog(`Undo the last change of ${app.name}`, () => <Undo app={app} />);
+export function openUndo(subject: AppSubject, revision?: number): void {
+  const { name } = subject.app;
+  const title =
+    revision === undefined ? `Undo the last change of ${name}` : `Return ${name} to revision ${revision}`;
+  openDialog(title, () => <Undo subject={subject} revision={revision} />);
+}
 
-function Undo({ app }: { readonly app: AppMembers }): VNode {
-  const { name } = app;
-  const response = useOnce(() => client.appUpdates(name).planUndo());
+function Undo({
+  subject,
+  revision,
+}: {
+  readonly subject: AppSubject;
+  readonly revision: number | undefined;
+}): VNode {
+  const response = useOnce(() => planUndo(client, subject, revision));
   const plan = valueOf(response);
-  const hasData = volumesOfApp(app).length > 0;
-  if (response === undefined || (plan === undefined && !hasData))
+  if (plan === undefined)
     return (
       <>
-        <Pending response={response} text="Looking for the earlier version…" />
+        <Pending response={response} text={undoPendingText} />
         <Close />
       </>
     );
   const submit = async (field: Field): Promise<void> => {
-    if (plan !== undefined && field('extent') === 'data')
-      await client.appUpdates(name).undo({ revision: plan.revision });
-    else {
-      const { warnings = [] } = await client.undoApp(name, { revision: plan?.revision });
-      toast.set({
-        text: [`Returning ${name} to its earlier version`, ...warnings].join('; '),
-        tone: warnings.length > 0 ? 'warn' : 'good',
-      });
-    }
+    const way = plan.ways.find(({ label, effect }) => effect === undefined || label === field('extent'));
+    if (way === undefined) return;
+    const result = await way.write.send(client);
+    toast.set({ text: `${capitalized(way.write.what)}: ${result}`, tone: 'good' });
     closeDialog();
-    navigate(appPath(name), { replace: true });
+    navigate(appPath(subject.app.name), { replace: true });
   };
   return (
     <Form verb="Go back" submit={submit}>
-      {plan && <p>This returns {plan.services.join(', ')} to the earlier version.</p>}
-      <Warnings texts={'error' in response ? [response.error] : plan?.warnings} />
-      {plan?.time !== undefined && (
-        <label class="choice">
-          <input type="radio" name="extent" value="data" required />
-          <span>The version and its data</span>
-          <span class="dim small">
-            The app stops, and continues with its data of {timeText(plan.time)} (<Ago at={plan.time} />
-            ). What it has written since then stays only in the timeline.
-          </span>
-        </label>
-      )}
-      {hasData && (
-        <label class="choice">
-          <input type="radio" name="extent" value="version" required />
-          <span>Only the version</span>
-          <span class="dim small">
-            The data stays as it is. The earlier version may not read what a newer one has migrated.
-          </span>
-        </label>
+      {plan.summary && <p>{plan.summary}</p>}
+      <Warnings texts={plan.warnings} />
+      {plan.ways.map(
+        ({ label, effect }) =>
+          effect !== undefined && (
+            <label key={label} class="choice">
+              <input type="radio" name="extent" value={label} required />
+              <span>{label}</span>
+              <span class="dim small">{effect}</span>
+            </label>
+          ),
       )}
     </Form>
   );

@@ -2,12 +2,10 @@
 
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import type { OrionClient } from '../../src/client/client.ts';
 import type { AppMembers } from '../../src/model/apps.ts';
-import type { Service } from '../../src/model/objects.ts';
-import { type ListedUpdate, partsOfImage } from '../../src/model/services/updates.ts';
+import type { AppSubject } from '../../src/views/apps/subject.ts';
+import { planUpdate, updatableServices, type UpdateQuery, updateTexts } from '../../src/views/apps/update.ts';
 import { valueOf } from '../../src/views/model/response.ts';
-import { printable } from '../../src/views/text.ts';
 import { useOnce } from '../live/once.ts';
 import { appPath } from '../paths.ts';
 import { navigate } from '../router.ts';
@@ -17,22 +15,11 @@ import { closeDialog, openDialog } from '../ui/modal.tsx';
 import { Close, Pending, Warnings } from '../ui/notices.tsx';
 import { withCode } from '../ui/text.tsx';
 
-type Question = Parameters<OrionClient['checkUpdates']>[0];
-
-export const hasRegistryImage = ({ spec }: Service): boolean =>
-  spec.image !== undefined && spec.dockerfile === undefined;
-
-/** `1.0 → 1.1`, or `a new image of latest`. */
-export function changeText({ current, available }: ListedUpdate): string {
-  const [from, to] = [partsOfImage(current).tag, partsOfImage(available).tag];
-  return printable(from === to ? `a new image of ${to}` : `${from} → ${to}`);
-}
-
-export const openUpdate = (app: AppMembers): void =>
+export const openUpdate = ({ app }: AppSubject): void =>
   openDialog(`Update ${app.name}`, () => <Update app={app} />);
 
 function Update({ app }: { readonly app: AppMembers }): VNode {
-  const [question, setQuestion] = useState<Question>({ app: app.name });
+  const [question, setQuestion] = useState<UpdateQuery>({ app: app.name });
   if (question !== undefined)
     return <Findings name={app.name} question={question} onOther={() => setQuestion(undefined)} />;
   const submit = (field: Field): void => {
@@ -45,7 +32,7 @@ function Update({ app }: { readonly app: AppMembers }): VNode {
         Service
         <select name="service">
           <option value="">All that share the version of the app</option>
-          {app.services.filter(hasRegistryImage).map(({ metadata: { name } }) => (
+          {updatableServices(app).map((name) => (
             <option key={name}>{name}</option>
           ))}
         </select>
@@ -64,11 +51,11 @@ function Findings({
   onOther,
 }: {
   readonly name: string;
-  readonly question: Question;
+  readonly question: UpdateQuery;
   readonly onOther: () => void;
 }): VNode {
-  const response = useOnce(() => client.checkUpdates(question));
-  const { items = [], higher = [], notes, problems = [], warnings } = valueOf(response) ?? {};
+  const response = useOnce(() => planUpdate(client, name, question));
+  const { changes = [], reported = [], warnings, isCurrent, start } = valueOf(response) ?? {};
   const other = (
     <p>
       <button type="button" onClick={onOther}>
@@ -76,30 +63,28 @@ function Findings({
       </button>
     </p>
   );
-  const reported = higher.map((one) => (
-    <p key={one.service}>
-      <strong>
-        {one.service}: {changeText(one)}
-      </strong>{' '}
-      is only reported: {withCode(printable(one.note ?? ''))}
-    </p>
-  ));
-  // Updating only the images that could be checked might pair versions that do not fit.
-  if (items.length === 0 || problems.length > 0)
+  const remarks = (
+    <>
+      <Warnings texts={warnings} />
+      {reported.map(({ text, note }) => (
+        <p key={text}>
+          <strong>{text}</strong> is only reported: {withCode(note)}
+        </p>
+      ))}
+    </>
+  );
+  if (start === undefined)
     return (
       <>
-        <Pending response={response} text="Asking the registries…" />
-        <Warnings texts={problems.map((problem) => `Could not check ${problem}`)} />
-        {valueOf(response)?.problems.length === 0 && higher.length === 0 && <p>No updates found.</p>}
-        {reported}
-        <Warnings texts={notes} />
+        <Pending response={response} text={updateTexts.pending} />
+        {isCurrent && <p>{updateTexts.current}</p>}
+        {remarks}
         {other}
         <Close />
       </>
     );
   const submit = async (field: Field): Promise<void> => {
-    const images = items.map(({ service, available }) => ({ service, image: available }));
-    await client.appUpdates(name).start({ images, trial: field('trial') === 'on' });
+    await start({ trial: field('trial') === 'on' }).send(client);
     closeDialog();
     navigate(appPath(name), { replace: true });
   };
@@ -107,25 +92,17 @@ function Findings({
     <Form verb={`Update ${name}`} submit={submit}>
       <div class="row spread">
         <dl class="facts">
-          {items.map((one) => [<dt>{one.service}</dt>, <dd class="strong">{changeText(one)}</dd>])}
+          {changes.map(({ service, text }) => [<dt>{service}</dt>, <dd class="strong">{text}</dd>])}
         </dl>
         {other}
       </div>
-      <Warnings
-        texts={items.flatMap(({ service, note }) =>
-          note === undefined ? [] : `The image for ${service}: ${note}`,
-        )}
-      />
-      <Warnings texts={warnings} />
-      {reported}
+      {remarks}
       <label class="choice">
         <input type="checkbox" name="trial" defaultChecked />
         <span>Try it on a copy of the data first</span>
-        <span class="dim small">The app keeps running meanwhile. If the trial fails, nothing changes.</span>
+        <span class="dim small">{updateTexts.trial}</span>
       </label>
-      <p class="dim">
-        The app stops briefly for the update. Its data is kept first, so that you can undo both.
-      </p>
+      <p class="dim">{updateTexts.effect}</p>
     </Form>
   );
 }

@@ -3,15 +3,18 @@
 import './data.css';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import type { OrionClient } from '../../src/client/client.ts';
-import { type AppMembers, volumesOfApp } from '../../src/model/apps.ts';
-import type { Volume } from '../../src/model/objects.ts';
-import type { AppHistory } from '../../src/model/volumes/history-schema.ts';
-import { leadOf, momentsOf } from '../../src/model/volumes/moments.ts';
 import { followsDefault } from '../../src/model/volumes/targets.ts';
-import { send, write } from '../../src/views/model/questions.ts';
+import {
+  dataOfApp,
+  dataOfVolume,
+  keyOf,
+  type Restorable,
+  timelineVersionOf,
+} from '../../src/views/apps/restore.ts';
+import type { AppSubject } from '../../src/views/apps/subject.ts';
 import { valueOf } from '../../src/views/model/response.ts';
-import { settle } from '../actions/settle.tsx';
+import { type Command, commandsFor } from '../actions/commands.ts';
+import { appCommand } from '../apps/commands.tsx';
 import { useOnce } from '../live/once.ts';
 import { setupCommands } from '../overview/setup/commands.tsx';
 import { useParam } from '../router.ts';
@@ -20,62 +23,31 @@ import { Pending, Warnings } from '../ui/notices.tsx';
 import { Empty, Panel } from '../ui/parts.tsx';
 import type { About } from '../views/lists.tsx';
 import { Files } from './files.tsx';
-import { keyOf, live } from './places.ts';
-import { type Restorable, Timeline } from './timeline.tsx';
+import { live } from './places.ts';
+import { Timeline } from './timeline.tsx';
 import { VolumeList, volumesNamed } from './volumes.tsx';
 
-interface Subject extends Restorable {
-  readonly readHistory: () => Promise<Pick<AppHistory, 'moments' | 'warnings'>>;
-  readonly backUp: (client: OrionClient) => Promise<unknown>;
-}
-
-export function AppData({ app }: { readonly app: AppMembers }): VNode {
-  const { name } = app;
-  const volumes = volumesNamed(volumesOfApp(app));
-  if (volumes.length === 0)
+export function AppData({ subject }: { readonly subject: AppSubject }): VNode {
+  if (subject.volumes.length === 0)
     return <Empty text="This app has no volumes, so orion has no copies or backups of it." />;
-  return (
-    <Data
-      name={name}
-      volumes={volumes}
-      readHistory={() => client.appVolumes(name).history()}
-      backUp={(own) => own.appVolumes(name).backup()}
-      restore={(own, { id, isPartial }, withVersion) =>
-        own.appVolumes(name).restore({ at: id, partial: isPartial, withVersion })
-      }
-    />
-  );
+  return <Data data={dataOfApp(subject)} backUp={appCommand('backup', subject)} />;
 }
 
-export function VolumeData({ subject: { name } }: About): VNode {
-  const volumes = volumesNamed([name]);
-  const readHistory: Subject['readHistory'] = async () => {
-    const { entries, warnings } = await client.volume(name).history();
-    return { moments: momentsOf(volumes.map((volume) => ({ volume, entries }))), warnings };
-  };
-  return (
-    <Data
-      name={name}
-      volumes={volumes}
-      readHistory={readHistory}
-      backUp={(own) => own.volume(name).backup()}
-      restore={(own, moment, withVersion) => own.volume(name).restore({ at: leadOf(moment).id, withVersion })}
-    />
-  );
-}
+export const VolumeData = ({ subject }: About): VNode => (
+  <Data
+    data={dataOfVolume(subject.name, volumesNamed([subject.name]))}
+    backUp={commandsFor(subject).find(({ key }) => key === 'b')}
+  />
+);
 
-/** Listing backups costs requests to their target, so the history is read again only when these change. */
-const versionOf = ({ metadata, status }: Volume): string =>
-  [
-    metadata.resourceVersion,
-    ...(status.copies ?? []).map(({ epoch, number }) => `${epoch}.${number}`),
-  ].join();
-
-function Data(subject: Subject): VNode {
-  const { name, volumes, readHistory, backUp } = subject;
+function Data({ data, backUp }: { readonly data: Restorable; readonly backUp: Command | undefined }): VNode {
+  const { volumes } = data;
   const [at] = useParam('at');
   const [refreshes, setRefreshes] = useState(0);
-  const response = useOnce(readHistory, [refreshes, at === '', ...volumes.map(versionOf)].join(' '));
+  const response = useOnce(
+    () => data.readTimeline(client),
+    [refreshes, at === '', timelineVersionOf(data)].join(' '),
+  );
   const history = valueOf(response);
   const moment = history?.moments.find((one) => keyOf(one) === at);
   if (at === live || moment !== undefined) return <Files volumes={volumes} moment={moment} />;
@@ -84,11 +56,7 @@ function Data(subject: Subject): VNode {
       {may('admin') && volumes.some((one) => one.spec.backup === undefined && followsDefault(one)) && (
         <button onClick={setupCommands.volumes.run}>{setupCommands.volumes.label}</button>
       )}
-      {may('developer') && volumes.some(({ spec }) => spec.backup !== undefined) && (
-        <button onClick={() => settle(send([write(`back up ${name}`, backUp, () => 'done')]))}>
-          Back up now
-        </button>
-      )}
+      {backUp && <button onClick={backUp.run}>Back up now</button>}
     </div>
   );
   return (
@@ -106,7 +74,7 @@ function Data(subject: Subject): VNode {
         }
       >
         <Warnings texts={history?.warnings} />
-        <Timeline {...subject} moments={history?.moments ?? []} />
+        <Timeline data={data} moments={history?.moments ?? []} />
         <Pending response={response} text="Listing copies and backups…" />
       </Panel>
     </>

@@ -2,17 +2,12 @@
 
 import type { Moment } from '../../src/model/volumes/history-schema.ts';
 import { leadOf } from '../../src/model/volumes/moments.ts';
+import { keyOf } from '../../src/views/apps/restore.ts';
 import { whatOf } from '../../src/views/explain/history-text.ts';
 import { capitalized } from '../ui/text.tsx';
 
 /** The key of the data that the services use. */
 export const live = 'live';
-
-/** The id of a copy changes with each generation, and its URL must outlast that. */
-export function keyOf(moment: Moment): string {
-  const lead = leadOf(moment);
-  return `${Object.keys(moment.entries)[0]}.${lead.kind === 'copy' ? `copy-${lead.node}` : moment.id}`;
-}
 
 export const titleOf = (moment: Moment | undefined): string =>
   moment === undefined ? 'Live data' : capitalized(whatOf(leadOf(moment)));

@@ -3,9 +3,9 @@
 import type { VNode } from 'preact';
 import type { Volume } from '../../src/model/objects.ts';
 import { currentMirrorOf } from '../../src/model/volumes/mirrors.ts';
+import { volumePlaceOf } from '../../src/views/explain/volume-place.ts';
 import { activityText } from '../../src/views/explain/volume-text.ts';
 import { refOf } from '../../src/views/model/refs.ts';
-import { formatBytes } from '../../src/views/text.ts';
 import { store } from '../live/store.ts';
 import { Ago, Badge, Link } from '../ui/text.tsx';
 
@@ -21,16 +21,14 @@ export const VolumeList = ({ volumes }: { readonly volumes: readonly Volume[] })
 );
 
 function Row({ volume }: { readonly volume: Volume }): VNode {
-  const { node, sizeBytes, copies, backup, outage, operation, tasks = [] } = volume.status;
+  const { copies, backup, outage, operation, tasks = [] } = volume.status;
   const mirror = currentMirrorOf(volume);
   return (
     <li data-row>
       <div>
         <Link to={refOf(volume)} />
         <p class="dim small">
-          {node === undefined
-            ? 'Not created yet'
-            : `${sizeBytes === undefined ? 'Stored' : formatBytes(sizeBytes)} on ${node}`}
+          {volumePlaceOf(volume).text}
           {mirror && ` · mirrored on ${mirror}`}
           {copies?.map((copy) => [` · copied to ${copy.node} `, <Ago at={copy.time} />])}
           {copies?.length === 0 && ' · no copy'}

@@ -7,7 +7,7 @@ import type { ComponentChildren, VNode } from 'preact';
 import { parseFilter } from '../../src/views/model/filter.ts';
 import { refText } from '../../src/views/model/refs.ts';
 import { plural } from '../../src/views/model/wording.ts';
-import { quorumSpans } from '../../src/views/pages/pulse.ts';
+import { quorumSpan } from '../../src/views/pages/pulse.ts';
 import { printable } from '../../src/views/text.ts';
 import { store } from '../live/store.ts';
 import { pathOf } from '../paths.ts';
@@ -61,7 +61,7 @@ export function ClusterMap(): VNode {
   return (
     <section class="card stack map">
       <header class="row spread">
-        <h2 class="row">Cluster map {quorumSpans(world).slice(0, 1).map(Badge)}</h2>
+        <h2 class="row">Cluster map {Badge(quorumSpan(world))}</h2>
         <p class="row small dim legend" aria-hidden="true">
           {Object.entries(legend).map(([kind, text]) => [
             <svg>

@@ -1,7 +1,7 @@
 // The leader, and how many voters the cluster can lose.
 
 import type { VNode } from 'preact';
-import { quorumSpans } from '../../src/views/pages/pulse.ts';
+import { quorumSpan } from '../../src/views/pages/pulse.ts';
 import { store } from '../live/store.ts';
 import { Tile } from '../ui/parts.tsx';
 import { spans } from '../ui/text.tsx';
@@ -16,7 +16,7 @@ export function QuorumTile(): VNode {
     );
   return (
     <Tile title="Quorum" value={world.cluster.leader ?? 'No peer'} unit="leads">
-      {spans(quorumSpans(world).slice(0, 1))}
+      {spans([quorumSpan(world)])}
     </Tile>
   );
 }

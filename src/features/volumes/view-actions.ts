@@ -97,7 +97,7 @@ function move(volume: Volume, world: World): Outcome {
   };
 }
 
-function failover(volume: Volume, world: World): Outcome {
+export function failover(volume: Volume, world: World): Outcome {
   const { name } = volume.metadata;
   const nodeOf = (node: string): Node | undefined => world.nodes.get(node);
   const target = failoverTarget(volume, nodeOf);

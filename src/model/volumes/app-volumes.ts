@@ -53,3 +53,17 @@ export function groupNameOf(
   const isOfApp = app !== undefined && users.every((one) => one.spec.app === app && appNameOf(one) === app);
   return volumes.length > 1 && isOfApp ? `app/${app}` : volume;
 }
+
+const isUncopied = ({ spec }: Volume): number => Number(spec.copies === 0);
+
+/**
+ * One volume for each group, since a command acts on the whole group of the volume that it names. Volumes with copies are preferred.
+ * Volumes without data are left out, unless the app has no others.
+ */
+export function leadsOf({ volumes }: { readonly volumes: readonly Volume[] }): readonly Volume[] {
+  const ready = volumes.filter(({ status }) => status.phase === 'ready' || status.outage !== undefined);
+  const leads: Volume[] = [];
+  for (const volume of ready.toSorted((a, b) => isUncopied(a) - isUncopied(b)))
+    if (!leads.some(({ status }) => status.groupedWith?.includes(volume.metadata.name))) leads.push(volume);
+  return leads.length > 0 ? leads : volumes.slice(0, 1);
+}

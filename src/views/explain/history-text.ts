@@ -1,4 +1,4 @@
-// Describes the entries of a volume's history and the effects of restoring them, for the CLI and the dashboard.
+// Describes the entries of a volume's history and the effects of restoring them, for the CLI and both UIs.
 
 import { unreachable } from '../../lib/assert.ts';
 import type { Volume } from '../../model/objects.ts';
@@ -43,8 +43,8 @@ export const asEntry = (moment: Moment): HistoryEntry => ({
   time: moment.time,
 });
 
-export const describeEntry = (entry: HistoryEntry): string =>
-  `the data of ${timeText(entry.time)} (${ageOf(entry.time, Date.now())} old; ${whereOf(entry)}, ${whatOf(entry)})`;
+export const describeEntry = (entry: HistoryEntry, nowMs = Date.now()): string =>
+  `the data of ${timeText(entry.time)} (${ageOf(entry.time, nowMs)} old; ${whereOf(entry)}, ${whatOf(entry)})`;
 
 /** The images that have run on an entry, without their registries. */
 export function versionText({ version }: Pick<HistoryEntry, 'version'>): string {
@@ -99,7 +99,7 @@ export function fateOf({ metadata: { name }, status }: Volume, hasCopy: boolean,
     : `no working node has a copy, so it starts empty on another node; ${status.node} sets its directory aside`;
 }
 
-export function effectsOf(moment: Moment, volumes: readonly Volume[]): readonly string[] {
+export function effectsOf(moment: Moment, volumes: readonly Volume[], nowMs?: number): readonly string[] {
   const lead = asEntry(moment);
   const replaced = volumes.filter(({ metadata }) => Object.hasOwn(moment.entries, metadata.name));
   const users = new Set(replaced.flatMap(({ status }) => status.usedBy));
@@ -110,7 +110,7 @@ export function effectsOf(moment: Moment, volumes: readonly Volume[]): readonly 
     .map(({ metadata }) => metadata.name)
     .filter((name) => moment.lacks.includes(name));
   return [
-    `replaces ${namesIn(moment)} with ${describeEntry(lead)}`,
+    `replaces ${namesIn(moment)} with ${describeEntry(lead, nowMs)}`,
     ...(isMoved ? [`moves them to ${whereOf(lead)}`] : []),
     ...(users.size === 0 ? [] : [`restarts ${[...users].join(', ')}`]),
     ...(leavesNode && emptied.length > 0 ? [`starts ${emptied.join(', ')} empty`] : []),

@@ -12,7 +12,6 @@ import { isOrionError } from '../../lib/errors.ts';
 import { type ObjectKind, thirdLevelKinds } from '../../model/kinds.ts';
 import type { LogLine } from '../../protocol/agent/logs.ts';
 import type { Stats } from '../../protocol/api/watch.ts';
-import { readSurvival } from '../apps/survival.ts';
 import { shownKinds } from '../kinds/list.ts';
 import type { Effect, Input, Write } from '../model/messages.ts';
 import { failureText, fetched } from './failure-text.ts';
@@ -73,6 +72,11 @@ export class Feed {
   /** URLs of all known peers. */
   get peers(): readonly string[] {
     return this.#client.peers;
+  }
+
+  /** For the peer that the watch prefers. */
+  get client(): OrionClient {
+    return this.#client;
   }
 
   /** Resolves once {@link stop} was called. */
@@ -227,10 +231,6 @@ export class Feed {
     void fetched(this.#client.planLoss(node)).then((response) =>
       this.#onInput({ kind: 'loss', node, response }),
     );
-  }
-
-  loadApps(): void {
-    void fetched(readSurvival(this.#client)).then((response) => this.#onInput({ kind: 'apps', response }));
   }
 
   loadMoves(): void {

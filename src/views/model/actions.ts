@@ -44,6 +44,7 @@ export function offersFor(targets: readonly Ref[], world: World): readonly Offer
     const [name = '', ...others] = new Set(related.filter((one) => one.kind === kind).map((one) => one.name));
     const names: Names = [name, ...others];
     const item = itemOf(world, { kind, name });
+    if (kind === 'App') continue; // src/views/apps/actions.ts
     const actions = kind === 'Revision' ? [undoAction(subject.revision)] : (kindView(kind).actions ?? []);
     for (const { key, hint, role, urgentHint, run } of actions as readonly KindAction<Listed>[]) {
       if (taken.has(key) || (key === deleteKey && kind !== subject.kind)) continue;

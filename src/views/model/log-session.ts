@@ -21,7 +21,7 @@ export interface LogSession {
   readonly replica: number | undefined;
   /** Shows only lines before this time (RFC 3339): the output of the previous process. */
   readonly before: string | undefined;
-  readonly lines: Ring<LogLine>;
+  lines: Ring<LogLine>;
   /** The stream's end: an error, or nothing more to come. */
   ended: { readonly error: string | undefined } | undefined;
   /** Shows the newest line (L2). */
@@ -51,6 +51,16 @@ export function newLogSession(
 export function addLines(session: LogSession, lines: readonly LogLine[]): void {
   for (const one of lines)
     if (session.before === undefined || one.time < session.before) session.lines.push(one);
+  if (session.following && lines[0]?.source !== undefined) mergeByTime(session); // L2
+}
+
+/** The members of an app send their earlier lines one after the other. */
+function mergeByTime(session: LogSession): void {
+  const sorted = session.lines
+    .toArray()
+    .toSorted((a, b) => Number(a.time > b.time) - Number(a.time < b.time));
+  session.lines = new Ring(linesMax);
+  for (const one of sorted) session.lines.push(one);
 }
 
 /** Moves by `lines`, up if negative; at the end it follows again. */
@@ -74,7 +84,7 @@ export function searchLog(session: LogSession, filter: Filter, direction: 1 | -1
   const start = (session.following ? end : session.bottom) + direction;
   for (let at = start; at > session.lines.dropped && at <= end; at += direction) {
     const line = session.lines.at(at - session.lines.dropped - 1);
-    if (line === undefined || !filter.matches(line.line, {})) continue;
+    if (line === undefined || !filter.matches(searchedText(line), {})) continue;
     session.bottom = at;
     session.following = false;
     return true;
@@ -95,13 +105,17 @@ export function logLines(
   for (let index = end - 1; index >= 0 && shown.length < size.height; index -= 1) {
     const one = lines.at(index);
     if (one === undefined) break;
-    if (filter !== undefined && !session.searching && !filter.matches(one.line, {})) continue;
+    if (filter !== undefined && !session.searching && !filter.matches(searchedText(one), {})) continue;
     const styled = styledLine(one, showReplica, filter);
     const rows = session.wrapped ? wrap(styled, size.width) : [window(styled, session.left, size.width)];
     shown.unshift(...rows);
   }
   return shown.slice(-size.height);
 }
+
+/** In the log of an app, a filter also finds the name of a service. */
+const searchedText = ({ source, line }: LogLine): string =>
+  source === undefined ? line : `${source} ${line}`;
 
 const toneOfLevel: Readonly<Record<LogLevel, Tone>> = {
   trace: 'dim',
@@ -119,7 +133,11 @@ const words: readonly { readonly pattern: RegExp; readonly tone: Tone }[] = [
   { pattern: /\b(?:debug|trace)\b/i, tone: 'dim' },
 ];
 
-function styledLine({ index, time, line }: LogLine, showReplica: boolean, filter: Filter | undefined): Line {
+function styledLine(
+  { index, source, time, line }: LogLine,
+  showReplica: boolean,
+  filter: Filter | undefined,
+): Line {
   const text = clean(withoutEscapes(line));
   const level = levelOf(line);
   const tone =
@@ -127,7 +145,8 @@ function styledLine({ index, time, line }: LogLine, showReplica: boolean, filter
       ? (words.find(({ pattern }) => pattern.test(text))?.tone ?? 'plain')
       : toneOfLevel[level];
   const head: Span[] = [span(`${clockText(time)} `, 'dim')];
-  if (showReplica) head.push(span(`${index} `, index % 2 === 0 ? 'accent' : 'title'));
+  if (source !== undefined) head.push(span(`${source}/${index} `, 'accent'));
+  else if (showReplica) head.push(span(`${index} `, index % 2 === 0 ? 'accent' : 'title'));
   if (level !== undefined) head.push(span(`${level.toUpperCase().padEnd(5)} `, tone));
   return [...head, ...highlighted(text, isRestartMark(line) ? 'accent' : tone, filter?.highlight)];
 }

@@ -5,7 +5,6 @@ import type { OrionObject, Repository, Volume } from '../../model/objects.ts';
 import type { LogLine } from '../../protocol/agent/logs.ts';
 import type { NodeHistory, ServiceUsage, Usage } from '../../protocol/agent/usage.ts';
 import type { ClusterView, LossResponse, RevisionView } from '../../protocol/api/api.ts';
-import type { AppView } from '../../protocol/api/apps.ts';
 import type { PlannedMove } from '../../protocol/api/rebalance.ts';
 import type { Stats } from '../../protocol/api/watch.ts';
 import type { Summaries } from '../federation/summary-feed.ts';
@@ -50,7 +49,6 @@ export type Input =
   | { readonly kind: 'revisions'; readonly service: string; readonly items: readonly RevisionView[] }
   | { readonly kind: 'loss'; readonly node: string; readonly response: Fetched<LossResponse> }
   | { readonly kind: 'moves'; readonly response: Fetched<readonly PlannedMove[]> }
-  | { readonly kind: 'apps'; readonly response: Fetched<ReadonlyMap<string, AppView>> }
   /** All volumes or all repositories, with their live status. */
   | { readonly kind: 'live'; readonly items: readonly (Volume | Repository)[] }
   | { readonly kind: 'summaries'; readonly response: Summaries }
@@ -76,8 +74,6 @@ export type Effect =
   | { readonly kind: 'revisions'; readonly service: string }
   /** Where the replicas of a node would go without it. */
   | { readonly kind: 'loss'; readonly node: string }
-  /** Whether each app survives the loss of its machine. */
-  | { readonly kind: 'apps' }
   /** Plans a rebalance. */
   | { readonly kind: 'moves' }
   /** Polls usage until the next query. */

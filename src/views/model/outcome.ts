@@ -1,16 +1,28 @@
 // The result of a key or command, which each UI then carries out.
 
+import type { OrionClient } from '../../client/client.ts';
 import type { Text, Tone } from './cells.ts';
 import type { Effect, Write } from './messages.ts';
 import type { Plans } from './plans.ts';
 import type { Ref } from './refs.ts';
 import type { ViewId } from './view-ids.ts';
 
+/** An alternative in a dialog, which leads to the next step. */
+export interface Option {
+  readonly label: string;
+  /** In the terminal UI. Default: its number. */
+  readonly key?: string;
+  readonly outcome: () => Outcome;
+}
+
 /** A confirmation that lists the targets and effects of an action. */
 export interface Question {
   readonly title: string;
   readonly lines: readonly Text[];
   readonly writes: readonly Write[];
+  /** In the terminal UI, makes the dialog that replaces this one. It never rejects. */
+  readonly next?: (client: OrionClient, signal: AbortSignal) => Promise<Outcome>;
+  readonly options?: readonly Option[];
   /** Its writes stop and delete nothing, so the dashboard shows no red button. */
   readonly isHarmless?: true;
   /** More lines and writes, once the leader has returned its plan. */
@@ -55,7 +67,7 @@ export const go = (view: ViewId, kind: Ref['kind'], name: string): Outcome => ({
   subject: { kind, name },
 });
 
-/** `service` may also be `job/NAME` or `run/NAME`. With `before`, only earlier lines are shown. */
+/** `service` may also be `job/NAME`, `run/NAME` or `app/NAME`. With `before`, only earlier lines are shown. */
 export const openLogs = (service: string, replica?: number, before?: string): Outcome => ({
   kind: 'logs',
   service,

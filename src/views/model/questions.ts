@@ -6,7 +6,7 @@ import type { KindAction } from '../kinds/kind-view.ts';
 import { volumeNamesIn } from '../volumes/volume-names.ts';
 import type { Text, Tone } from './cells.ts';
 import type { Write } from './messages.ts';
-import type { Outcome } from './outcome.ts';
+import type { Option, Outcome } from './outcome.ts';
 import { plural } from './wording.ts';
 import type { World } from './world.ts';
 
@@ -29,6 +29,12 @@ export const line = (text: string, tone: Tone = 'plain'): Text => ({ text, tone 
 export const ask = (title: string, lines: readonly Text[], writes: readonly Write[]): Outcome => ({
   kind: 'ask',
   question: { title, lines, writes },
+});
+
+/** Lets the user pick one of `options`. None is preselected. */
+export const choose = (title: string, lines: readonly Text[], options: readonly Option[]): Outcome => ({
+  kind: 'ask',
+  question: { title, lines, writes: [], options },
 });
 
 export const deleteKey = 'ctrl-d';

@@ -1,4 +1,4 @@
-// A reference to the object, peer or revision that a row shows.
+// A reference to the object, peer, revision or app that a row shows.
 
 import type { ObjectKind } from '../../model/kinds.ts';
 import type { OrionObject } from '../../model/objects.ts';
@@ -9,11 +9,13 @@ export type KindName = ObjectKind | 'Peer';
 export type Listed = OrionObject | PeerView;
 
 export interface Ref {
-  readonly kind: KindName | 'Revision';
+  readonly kind: KindName | 'Revision' | 'App';
   /** For a revision, the name of its service. */
   readonly name: string;
-  /** Only for a revision. */
+  /** For a revision, and for a row in the history of an app. */
   readonly revision?: number;
+  /** For a row in the timeline of an app, the id of its moment. */
+  readonly moment?: string;
 }
 
 export const refOf = (object: OrionObject): Ref => ({ kind: object.kind, name: object.metadata.name });

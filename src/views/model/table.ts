@@ -38,6 +38,8 @@ export interface TableBody {
   readonly rows: readonly Row[];
   /** Rows with children are open unless toggled. Default: closed unless toggled. */
   readonly open?: boolean;
+  /** Lines above the heading. */
+  readonly above?: readonly Line[];
   /** Shown if there is no row. */
   readonly empty: string;
 }

@@ -50,9 +50,6 @@ export function takeInput(input: Input, { world, freshness, now }: Live): Outcom
     case 'loss':
       plans.losses.set(input.node, input.response);
       break;
-    case 'apps':
-      plans.apps = input.response;
-      break;
     case 'moves':
       plans.moves = input.response;
       return rebalance.onPlan(input.response);

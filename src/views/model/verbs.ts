@@ -234,21 +234,13 @@ export const verbs: readonly Verb[] = [
   },
 ];
 
-/** Interprets a command line. `readOnly` refuses verbs that write. */
-export function runCommand(
-  text: string,
-  world: World,
-  options: { readonly views: readonly View[]; readonly readOnly: boolean },
-): Outcome {
+/** Interprets a command line. The caller refuses verbs that the user may not run. */
+export function runCommand(text: string, world: World, views: readonly View[]): Outcome {
   const [name = '', ...words] = text.trim().split(/\s+/u);
   if (name === '') return { kind: 'do', effects: [] };
   const verb = verbs.find((one) => one.name === name || one.aliases.includes(name));
-  if (verb !== undefined) {
-    return verb.writes && options.readOnly
-      ? say(`${verb.name}: this screen is read-only`)
-      : verb.run(words, world);
-  }
-  const view = options.views.find((one) => one.id === name || one.aliases.includes(name));
+  if (verb !== undefined) return verb.run(words, world);
+  const view = views.find((one) => one.id === name || one.aliases.includes(name));
   if (view !== undefined) return openView(view, words, world);
   return say(`there is no command "${name}": ? lists them`);
 }
@@ -272,7 +264,7 @@ function openView(view: View, words: readonly string[], world: World): Outcome {
   return onObject(world, text, (ref) => ({ kind: 'go', view: view.id, subject: ref }));
 }
 
-const subjects = { service: 'SERVICE', node: 'NODE', object: 'KIND/NAME' } as const;
+const subjects = { service: 'SERVICE', node: 'NODE', app: 'APP', object: 'KIND/NAME' } as const;
 
 /** `hello`, one replica as `hello/0`, a job or a run. */
 function logsOf(world: World, text: string): Outcome {

@@ -16,6 +16,7 @@ export const otherViewIds = [
   'revisions',
   'plan',
   'apps',
+  'data',
   'top',
   'schedule',
 ] as const;

@@ -1,6 +1,7 @@
 // A view: its names, its shortcut, and a function from the cluster's state to its body.
 
 import type { RevisionView } from '../../protocol/api/api.ts';
+import type { AppPast } from './app-past.ts';
 import type { Line } from './cells.ts';
 import type { Freshness } from './freshness.ts';
 import type { Glyphs } from './glyphs.ts';
@@ -8,6 +9,7 @@ import type { ListState } from './list-state.ts';
 import type { LogSession } from './log-session.ts';
 import type { Now } from './messages.ts';
 import type { Ref } from './refs.ts';
+import type { Fetched } from './response.ts';
 import type { TableBody } from './table.ts';
 import type { ViewId } from './view-ids.ts';
 import type { World } from './world.ts';
@@ -26,6 +28,8 @@ export interface ViewContext {
   /** By service. Absent until loaded. */
   readonly revisions: ReadonlyMap<string, readonly RevisionView[]>;
   readonly logs: LogSession | undefined;
+  /** In the terminal UI, what the view has read about its app. */
+  readonly past?: Fetched<AppPast>;
 }
 
 export interface TextBody {
@@ -50,7 +54,7 @@ export interface View {
   /** Other names in command mode. */
   readonly aliases: readonly string[];
   /** The type of its subject. Absent: it needs none. */
-  readonly about?: 'object' | 'service' | 'node';
+  readonly about?: 'object' | 'service' | 'node' | 'app';
   /** One line for the help. */
   readonly description: string;
   readonly sort?: { readonly column: string; readonly descending: boolean };

@@ -1,13 +1,13 @@
 // Describe in the UIs: the facts of one object, then its conditions, replicas and events.
 
 import type { Condition } from '../../model/metadata.ts';
+import type { Event } from '../../model/objects.ts';
 import { field, heading, metadataFacts } from '../kinds/facts.ts';
 import type { Fact, LiveContext } from '../kinds/kind-view.ts';
 import { kindView } from '../kinds/list.ts';
 import { span, type Line } from '../model/cells.ts';
 import { type Ref, refText } from '../model/refs.ts';
 import { valueOf } from '../model/response.ts';
-import type { View } from '../model/view.ts';
 import { age } from '../model/wording.ts';
 import { itemOf, objectOf, type World } from '../model/world.ts';
 import { volumeNamesIn } from '../volumes/volume-names.ts';
@@ -16,25 +16,13 @@ import { kindContext } from './kind-list.ts';
 
 const eventsShown = 8;
 
-export const describeView: View = {
-  id: 'describe',
-  title: 'Describe',
-  aliases: ['desc'],
-  about: 'object',
-  description: 'details of one object, with its replicas and events',
-  body: (context) => ({
-    kind: 'text',
-    wrap: 14,
-    lines: context.subject === undefined ? [] : describeLines(context.subject, context),
-  }),
-};
-
 /** A wide terminal also shows these next to a list. */
 export function describeLines(ref: Ref, context: LiveContext): readonly Line[] {
   const { world, now } = context;
   const object = objectOf(world, ref);
   const item = itemOf(world, ref);
-  if (item === undefined || ref.kind === 'Revision') return [[span(` ${refText(ref)} is gone`, 'bad')]];
+  if (item === undefined || ref.kind === 'Revision' || ref.kind === 'App')
+    return [[span(` ${refText(ref)} is gone`, 'bad')]];
   const view = kindView(ref.kind);
   const metadata = object === undefined ? [] : metadataFacts(object, now.wallMs);
   const alias = view.alias?.(item);
@@ -58,7 +46,7 @@ export function describeLines(ref: Ref, context: LiveContext): readonly Line[] {
       context,
     ),
     ...(view.sections?.(item, context) ?? []),
-    ...eventLines(ref, context),
+    ...eventLines(eventsOf({ world, subject: ref }), context),
   ];
 }
 
@@ -84,8 +72,8 @@ function conditionLines(conditions: readonly Condition[], { now }: LiveContext):
   ];
 }
 
-function eventLines(subject: Ref, { world, now }: LiveContext): readonly Line[] {
-  const events = [...eventsOf({ world, subject })].sort(latestFirst).slice(0, eventsShown);
+export function eventLines(all: readonly Event[], { now }: LiveContext): readonly Line[] {
+  const events = all.toSorted(latestFirst).slice(0, eventsShown);
   if (events.length === 0) return [];
   return [
     ...heading('Events'),

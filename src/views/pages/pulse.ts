@@ -1,21 +1,23 @@
-// Pulse: an overview of the cluster, with its load, problems and latest events.
+// Pulse: an overview of the cluster, with its problems, load and latest events.
 
 import { type ShownNodeState, shownNodeState } from '../../model/scheduling/node.ts';
+import { causesOf } from '../model/causes.ts';
 import { type Line, lineWidth, type Span, span, window, wrapWords } from '../model/cells.ts';
 import { bar, type Glyphs, loadTone } from '../model/glyphs.ts';
-import { problemsOf } from '../model/problems.ts';
 import { refText } from '../model/refs.ts';
 import type { Ring } from '../model/ring.ts';
 import { stateIn } from '../model/service-state.ts';
 import type { View, ViewContext } from '../model/view.ts';
-import { age, grouped, percent, plural } from '../model/wording.ts';
+import { age, percent } from '../model/wording.ts';
 import type { World } from '../model/world.ts';
 import { volumeNamesIn } from '../volumes/volume-names.ts';
+import { causeLine } from './cause-lines.ts';
 import { latestFirst, regardingText } from './events.ts';
 
 const graphHeight = 4;
 const barWidth = 20;
-const problemsMax = 4;
+/** Of each cause. */
+const effectsMax = 3;
 
 export const pulseView: View = {
   id: 'pulse',
@@ -29,14 +31,8 @@ export const pulseView: View = {
 function pulseLines(context: ViewContext): readonly Line[] {
   const { world, width } = context;
   if (!world.listed) return [[], [span('  waiting for the first response from a peer', 'dim')]];
-  const isWide = width >= 130;
-  const wrong = problemLines(context).flatMap((line) =>
-    wrapWords(line, isWide ? Math.floor(width / 2) - 2 : width, 4),
-  );
-  const head = [...summaryLines(context), [], ...graphLines(context), []];
-  const events = eventLines(context);
-  if (isWide) return [...head, ...beside(wrong, events, width)];
-  return [...head, ...wrong, [], ...events];
+  const problems = problemLines(context).flatMap((line) => wrapWords(line, width, 3));
+  return [...problems, [], ...summaryLines(context), [], ...graphLines(context), [], ...eventLines(context)];
 }
 
 const field = (name: string, ...content: readonly Span[]): Line => [
@@ -56,7 +52,7 @@ function summaryLines({ world, glyphs }: ViewContext): readonly Line[] {
   const wanted = services.reduce((sum, one) => sum + one.status.desired, 0);
   const there = services.reduce((sum, one) => sum + Math.min(one.status.ready, one.status.desired), 0);
   return [
-    field('Quorum', ...quorumSpans(world)),
+    field('Quorum', quorumSpan(world)),
     field(
       'Nodes',
       ...bar(glyphs, ready, nodes.length, barWidth, ready < nodes.length ? 'warn' : 'good'),
@@ -91,21 +87,17 @@ const maintained = ['cordoned', 'draining', 'drained', 'leaving'] as const;
 const count = (value: number, word: string, tone: 'warn' | 'bad'): Span =>
   value === 0 ? span('') : span(`, ${value} ${word}`, tone);
 
-/** The voters and the failures that they tolerate, then the leader. */
-export function quorumSpans({ cluster }: World): readonly Span[] {
-  if (cluster === undefined) return [span('no data yet', 'dim')];
-  const { quorum, leader, term, commitIndex } = cluster;
-  if (quorum.have === null)
-    return [span(`${quorum.voters} voters, ${quorum.need} needed; reachable voters unknown`, 'bad')];
-  const { have } = quorum;
-  const spare = have - quorum.need;
-  const tone = spare < 0 ? 'bad' : spare > 0 ? 'good' : quorum.voters === 1 ? 'plain' : 'warn';
-  const outlook = spare < 0 ? 'writes are unavailable' : `can lose ${spare}`;
-  const who =
-    leader === null
-      ? span('  no leader', 'bad')
-      : span(`  ${leader} leads in term ${term}, index ${grouped(commitIndex)}`);
-  return [span(`${have}/${quorum.voters} voters, ${outlook}`, tone), who];
+/** The voters and the failures that they tolerate. */
+export function quorumSpan({ cluster }: World): Span {
+  if (cluster === undefined) return span('no data yet', 'dim');
+  const { have, need, voters } = cluster.quorum;
+  if (have === null) return span(`${voters} voters, ${need} needed; reachable voters unknown`, 'bad');
+  const spare = have - need;
+  const tone = spare < 0 ? 'bad' : spare > 0 ? 'good' : voters === 1 ? 'plain' : 'warn';
+  return span(
+    `${have}/${voters} voters, ${spare < 0 ? 'writes are unavailable' : `can lose ${spare}`}`,
+    tone,
+  );
 }
 
 /** CPU and memory of all nodes together, side by side. */
@@ -140,21 +132,23 @@ function graph(title: string, ring: Ring<number>, width: number, glyphs: Glyphs)
   return [top, ...rows];
 }
 
-function problemLines({ world, now, glyphs }: ViewContext): readonly Line[] {
-  const names = volumeNamesIn(world);
-  const all = problemsOf(world, now.wallMs).map(({ ref, tone, state, why }): Line =>
-    [span(`  ${glyphs.dot} `, tone), span(`${names.inText(refText(ref))} `)].concat(
-      state,
-      span(why === '' ? '' : `  ${names.inText(why)}`, 'dim'),
-    ),
-  );
-  if (all.length === 0) return [[span(' No problems', 'good')]];
-  const more = all.length - problemsMax;
-  return [
-    [span(` ${plural(all.length, 'problem')}`, 'bad')],
-    ...all.slice(0, problemsMax),
-    ...(more > 0 ? [[span(`    and ${more} more`, 'dim')]] : []),
-  ];
+function problemLines(context: ViewContext): readonly Line[] {
+  const causes = causesOf(context.world, context.now.wallMs);
+  if (causes.length === 0) return [[span(' No problems', 'good')]];
+  const names = volumeNamesIn(context.world);
+  return causes.flatMap((cause) => {
+    const effects = cause.effects.filter(({ ref }) => ref.kind !== 'Alert'); // They repeat the others.
+    const lines = effects.slice(0, effectsMax).map(({ ref, state, why }): Line => {
+      const line = [
+        span(`   ${names.inText(refText(ref))} `),
+        ...state,
+        span(`  ${names.inText(why)}`, 'dim'),
+      ];
+      return window(line, 0, context.width);
+    });
+    const more = effects.length - effectsMax;
+    return [causeLine(cause, context)].concat(lines, more > 0 ? [[span(`   and ${more} more`, 'dim')]] : []);
+  });
 }
 
 function eventLines(context: ViewContext): readonly Line[] {
@@ -171,14 +165,6 @@ function eventLines(context: ViewContext): readonly Line[] {
       span(`  ${one.spec.message.split('\n')[0] ?? ''}`, 'dim'),
     ]),
   ];
-}
-
-function beside(left: readonly Line[], right: readonly Line[], width: number): readonly Line[] {
-  const half = Math.floor(width / 2);
-  return Array.from({ length: Math.max(left.length, right.length) }, (_, index) => [
-    ...padTo(window(left[index] ?? [], 0, half - 1), half),
-    ...(right[index] ?? []),
-  ]);
 }
 
 function padTo(line: Line, width: number): Line {

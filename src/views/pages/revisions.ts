@@ -1,5 +1,6 @@
 // The revisions of a service, each with its author, result and changed fields.
 
+import { isRaw } from '../../model/documents/raw.ts';
 import type { RevisionView } from '../../protocol/api/api.ts';
 import { shortCommit } from '../commit-text.ts';
 import { span, type Tone } from '../model/cells.ts';
@@ -72,21 +73,30 @@ function columnsFor(
       title: 'CHANGED',
       from: hasCommits ? 100 : 0,
       cell: (one) =>
-        one.repeats === undefined ? changedKeys(one, items) : `back to revision ${one.repeats}`,
+        one.repeats === undefined ? changesText(one, items) : `back to revision ${one.repeats}`,
     },
   ];
 }
 
-/** The keys of the spec in which a revision differs from the one before it. */
-function changedKeys(one: RevisionView, items: readonly RevisionView[]): string {
+function changesText(one: RevisionView, items: readonly RevisionView[]): string {
   const before = items
     .filter(({ revision }) => revision < one.revision)
     .sort((a, b) => b.revision - a.revision)[0];
-  if (before === undefined) return '-';
-  const [now, then] = [Object.entries(one.spec), new Map(Object.entries(before.spec))];
-  const keys = now
-    .filter(([key, value]) => JSON.stringify(value) !== JSON.stringify(then.get(key)))
-    .map(([key]) => key);
-  const gone = [...then.keys()].filter((key) => !(key in one.spec));
-  return [...keys, ...gone].join(', ') || 'nothing: a restart';
+  return before === undefined ? '-' : changedKeys(one, before).join(', ') || 'nothing: a restart';
 }
+
+/** The keys of the spec and the values that differ. Empty for the oldest revision that is kept, and for a restart. */
+export function changedKeys(after: RevisionView, before: RevisionView | undefined): readonly string[] {
+  if (before === undefined) return [];
+  const was = new Map<string, unknown>(Object.entries(before.spec));
+  const is = new Map<string, unknown>(Object.entries(after.spec));
+  return [...new Set([...was.keys(), ...is.keys()])]
+    .filter((key) => sortedJson(was.get(key)) !== sortedJson(is.get(key)))
+    .concat(after.changedValues ?? []);
+}
+
+/** Equal for equal values, whatever the order of their keys. */
+const sortedJson = (value: unknown): string =>
+  JSON.stringify(value, (_, one: unknown) =>
+    isRaw(one) ? Object.fromEntries(Object.entries(one).sort(([a], [b]) => (a < b ? -1 : 1))) : one,
+  );

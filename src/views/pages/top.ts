@@ -1,5 +1,7 @@
 // Top: the current usage of replicas, the busiest first. For one service, also the last 15 minutes.
 
+import { appNameOf } from '../../model/apps.ts';
+import { logSubjectOf } from '../../protocol/agent/logs.ts';
 import type { ReplicaUsage, ServiceUsage } from '../../protocol/agent/usage.ts';
 import { type Line, span } from '../model/cells.ts';
 import { loadTone } from '../model/glyphs.ts';
@@ -23,9 +25,15 @@ export const topView: View = {
     const { world, subject } = context;
     const response = world.usage.now;
     const all = valueOf(response)?.replicas ?? [];
+    const appOf = (service: string): string | undefined => {
+      const { kind, name } = logSubjectOf(service);
+      const member = (kind === 'Job' ? world.objects.Job : world.services).get(name);
+      return member && appNameOf(member);
+    };
     const items = all.filter(
       ({ service, node }) =>
-        subject === undefined || subject.name === (subject.kind === 'Node' ? node : service),
+        subject === undefined ||
+        subject.name === (subject.kind === 'Node' ? node : subject.kind === 'App' ? appOf(service) : service),
     );
     const columns = columnsFor(context);
     const rows = rowsOf(columns, items, (one) => ({

@@ -11,6 +11,7 @@ import { AppLab, canRunApps, image } from '../../apps/app-lab.ts';
 import { packBusybox } from '../../apps/engines.ts';
 import { forwardPort } from '../../apps/forward-port.ts';
 import { hasRegistry, RealRegistry } from '../../apps/real-registry.ts';
+import { canDraw } from '../../e2e/tmux.ts';
 import { journey } from '../../journey.ts';
 import { button, hasChromium, screenDefects, see, visit } from '../browser.ts';
 import { logIn } from '../shop.ts';
@@ -278,6 +279,83 @@ journey(
       await see(own, /^\s*Epoch\s*$/);
       await own.context().close();
     });
+
+    step.skipIf(!canDraw)(
+      'the terminal UI protects, updates, undoes, backs up and restores another app',
+      { timeout },
+      async () => {
+        const pages = join(lab.directory, '../pages');
+        fs.mkdirSync(pages);
+        fs.writeFileSync(join(pages, 'home'), '');
+        const web = {
+          image: `${registry.address}/photos:1.0`,
+          restart: 'always',
+          volumes: [`${pages}:/library`],
+        };
+        fs.writeFileSync(
+          join(lab.directory, 'compose.wiki.yaml'),
+          JSON.stringify({ name: 'wiki', services: { web } }),
+        );
+        await laptop.orion('target', 'default', 'nas');
+        await laptop.orion('start', 'compose.wiki.yaml', '--wait');
+        const inWiki = (script: string) => laptop.orion('exec', 'wiki-web', '--', 'sh', '-c', script);
+        const untilHas = async (state: string) =>
+          await expect
+            .poll(() => inWiki('echo $(cat /version; ls /library)'), { timeout: 180_000, interval: 2_000 })
+            .toBe(`${state}\n`);
+        const screen = laptop.tui();
+        /** Waits for each text, and presses the keys after it. */
+        const converse = async (
+          ...turns: readonly (readonly [string | RegExp, ...string[]])[]
+        ): Promise<void> => {
+          for (const [text, ...keys] of turns) {
+            await screen.shows(text, 180_000);
+            if (keys.length > 0) screen.keys(...keys);
+          }
+        };
+        await converse(
+          [/wiki +ready .* no +none +none/, '/', '^wiki', 'Enter', 'P'],
+          ['Leave out', 'y'],
+          ['protect wiki: done'],
+        );
+        await converse([/wiki +ready .* yes +\d+s/, 'u'], ['t Choose another tag', 't', '2', '2.0', 'Enter']);
+        await converse(['wiki-web: 1.0 → 2.0', 'y'], ['The app was updated']);
+        await untilHas('2.0 home migrated');
+        await converse(
+          [/wiki +ready/, 'U'],
+          ['1 The version and its data', '1'],
+          ['What it has written', 'y'],
+        );
+        await converse(['The app is back at its earlier version']);
+        await untilHas('1.0 home');
+        await converse([/wiki +ready/, 'b'], ['back up wiki: done']);
+        await inWiki('rm /library/home');
+        await converse(
+          [/wiki +ready .* yes +\d+s +\d+s/, 'B', '/', 'backup', 'Enter'],
+          [/backup +nas +current/, 'Enter'],
+        );
+        await converse(['This replaces wiki', 'y'], ['restore wiki: done']);
+        await untilHas('1.0 home');
+
+        const created = await laptop.orion(
+          'token',
+          'create',
+          '--name',
+          'cy',
+          '--role',
+          'readonly',
+          '-o',
+          'json',
+        );
+        const reader = laptop.tui(JSON.parse(created).token);
+        await reader.shows(/wiki +ready .* yes/);
+        reader.type(':stop wiki');
+        await reader.shows('stop needs the role developer, and you have readonly');
+        await laptop.orion('delete', 'app/wiki', '--yes');
+        for (const { metadata } of await list<Volume>('volumes'))
+          if (metadata.owner === 'wiki') await laptop.orion('delete', 'volume', metadata.name, '--yes');
+      },
+    );
 
     step('a lost machine is one problem, and two clicks fail the app over', { timeout }, async () => {
       // The automatic failover must not come first. The successor waits for the lease, which `maxAgeSeconds` shortens to 90 s.

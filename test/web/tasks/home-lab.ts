@@ -1,9 +1,12 @@
 // A secure cluster with Podman on a network of its own. A laptop there runs Chromium and a git server that asks for a token.
 
 import { spawn } from 'node:child_process';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { onTestFinished } from 'vitest';
 import type { AppLab } from '../../apps/app-lab.ts';
+import { mainFile } from '../../e2e/program.ts';
+import { Pane } from '../../e2e/tmux.ts';
 import { commitFiles } from '../../git/commit-files.ts';
 import { launchBrowser, type Tab } from '../browser.ts';
 import { logIn } from '../shop.ts';
@@ -13,6 +16,8 @@ export const gitToken = 'ada:sesame';
 export interface Laptop extends Tab {
   /** Runs a command as admin, and resolves with its output. */
   orion(...args: readonly string[]): Promise<string>;
+  /** Opens the terminal UI as admin, or with `token`. */
+  tui(token?: string): Pane;
   close(): Promise<void>;
 }
 
@@ -40,7 +45,16 @@ export async function openLaptop(lab: AppLab, role = 'developer'): Promise<Lapto
     { api: `https://${stranger.address}:6060`, token },
     { permissions: ['clipboard-read', 'clipboard-write'] },
   );
-  return { ...tab, orion, close: () => browser.close() };
+  const tui: Laptop['tui'] = (own) => {
+    const words = [...stranger.prefix, process.execPath, mainFile, 'tui', '--context', context];
+    const pane = new Pane({
+      command: `${words.map((word) => `'${word}'`).join(' ')}; exec cat`,
+      env: { XDG_STATE_HOME: mkdtempSync(join(lab.directory, 'tui-')), ...(own && { ORION_TOKEN: own }) },
+    });
+    onTestFinished(() => pane.stop());
+    return pane;
+  };
+  return { ...tab, orion, tui, close: () => browser.close() };
 }
 
 /** It ends with the lab. */

@@ -1,14 +1,16 @@
 // Help: all views, keys and commands, generated from the tables that implement them.
 
+import { appActions } from '../../../src/views/apps/actions.ts';
 import { kindNames, kindView } from '../../../src/views/kinds/list.ts';
 import { commonActions, keyText } from '../../../src/views/model/actions.ts';
 import { type Line, span } from '../../../src/views/model/cells.ts';
 import { verbs } from '../../../src/views/model/verbs.ts';
 import type { View } from '../../../src/views/model/view.ts';
+import { appKeyAliases, appMenuKey, appViewKeys } from '../apps/bindings.ts';
 
 const moving: readonly (readonly [string, string])[] = [
   ['up down j k', 'move one row; PageUp PageDown: one page; g G or Home End: first, last'],
-  ['Enter', 'open the selected row'],
+  ['Enter', 'open or unfold the selected row'],
   ['Esc', 'clear the filter, then the marks, then go back'],
   [':', 'command; Tab completes, up and down browse the history'],
   ['/', 'filter: regular expression, !not, -l label=value'],
@@ -36,6 +38,16 @@ export function helpView(views: () => readonly View[]): View {
 const entry = (key: string, text: string): Line => [span(` ${key.padEnd(14)} `, 'key'), span(text)];
 const heading = (text: string): Line => [span(` ${text}`, 'accent')];
 
+function appLines(): readonly Line[] {
+  const keysOf = (key: string): string =>
+    [keyText(key), ...Object.keys(appKeyAliases).filter((alias) => appKeyAliases[alias] === key)].join(' ');
+  return [
+    heading('Apps (Esc leads back to them)'),
+    entry(appMenuKey, 'list the actions that apply now'),
+    ...[...appViewKeys, ...appActions].map(({ key, description }) => entry(keysOf(key), description)),
+  ];
+}
+
 /** The actions of each kind that the terminal UI lists. */
 const actionLines = (): readonly Line[] =>
   kindNames.flatMap((kind) => {
@@ -47,6 +59,8 @@ const actionLines = (): readonly Line[] =>
 
 function helpLines(views: readonly View[]): readonly Line[] {
   return [
+    ...appLines(),
+    [],
     heading('Views'),
     ...views.map((view) => entry(`${view.digit ?? ' '} :${view.id}`, view.description)),
     [],
@@ -63,6 +77,10 @@ function helpLines(views: readonly View[]): readonly Line[] {
     entry('n N', 'show all lines, and jump to the next or previous match'),
     [],
     heading('Commands'),
+    entry(
+      ':ACTION APP',
+      `${appActions.map(({ name }) => name).join(', ')}; app/NAME if a service has the name, too`,
+    ),
     ...verbs.map((verb) => entry(`:${verb.name}`, `${verb.usage} ${verb.description}`.trim())),
   ];
 }

@@ -1,4 +1,4 @@
-// Why a service, replica, job or run fails or waits, and which nodes reject it.
+// Why an app, service, replica, job or run fails or waits, and which nodes reject it.
 
 import { diagnosisLines, placementLines } from '../../../src/views/explain/diagnosis-lines.ts';
 import { diagnoseIn } from '../../../src/views/explain/diagnosis.ts';
@@ -6,6 +6,7 @@ import { type Line, span } from '../../../src/views/model/cells.ts';
 import { type Ref, refText } from '../../../src/views/model/refs.ts';
 import type { View, ViewContext } from '../../../src/views/model/view.ts';
 import { itemOf } from '../../../src/views/model/world.ts';
+import { appWhyLines } from '../apps/pages.ts';
 
 export const whyView: View = {
   id: 'why',
@@ -13,10 +14,11 @@ export const whyView: View = {
   aliases: ['w'],
   about: 'object',
   description: 'the cause of a failure, the last output and the next step',
-  body: (context) => ({
-    kind: 'text',
-    lines: context.subject === undefined ? [] : whyLines(context.subject, context).map(withMargin),
-  }),
+  body(context) {
+    const { subject } = context;
+    if (subject?.kind === 'App') return { kind: 'text', lines: appWhyLines(subject.name, context) };
+    return { kind: 'text', lines: subject === undefined ? [] : whyLines(subject, context).map(withMargin) };
+  },
 };
 
 const withMargin = (line: Line): Line => [span(' '), ...line];

@@ -1,17 +1,18 @@
 // `orion rollout history NAME`: lists the kept revisions of a service with their authors and results.
 
 import { Option } from 'clipanion';
-import { isDeepStrictEqual } from 'node:util';
 import type { AppMembers } from '../../../model/apps.ts';
 import { imageText } from '../../../model/services/image-pin.ts';
 import type { RevisionView } from '../../../protocol/api/api.ts';
+import { changesText, readAppHistory } from '../../../views/apps/history.ts';
 import { shortCommit } from '../../../views/commit-text.ts';
+import type { AppRevision } from '../../../views/model/app-past.ts';
+import { changedKeys } from '../../../views/pages/revisions.ts';
 import { ageOf } from '../../../views/text.ts';
 import { orApp } from '../../apps.ts';
 import { OutputCommand } from '../../orion-command.ts';
 import type { Tone } from '../../output/colour.ts';
 import { type Column, renderTable } from '../../output/table.ts';
-import { type AppRevision, readAppHistory } from '../apps/history.ts';
 
 export class RolloutHistoryCommand extends OutputCommand {
   static override paths = [['rollout', 'history']];
@@ -36,7 +37,7 @@ export class RolloutHistoryCommand extends OutputCommand {
 
   async #showApp(app: AppMembers): Promise<void> {
     await this.show(
-      { items: await readAppHistory(this.client(), app, changedKeys) },
+      { items: await readAppHistory(this.client(), app) },
       {
         table: ({ items }, style) => renderTable(appColumns(items, Date.now()), items, style),
         names: ({ items }) => items.map(({ revision }) => String(revision)),
@@ -80,8 +81,7 @@ const appColumns = (items: readonly AppRevision[], nowMs: number): readonly Colu
   ...(items.some(({ commit }) => commit !== undefined) ? commitColumns : []),
   {
     title: 'CHANGED',
-    cell: ({ services }) =>
-      services.map(({ name, change }) => (change === '' ? name : `${name} (${change})`)).join(', '),
+    cell: changesText,
     isCut: true,
   },
 ];
@@ -94,17 +94,6 @@ function columns(items: readonly RevisionView[], nowMs: number): readonly Column
     ...headColumns(nowMs),
     ...(items.some(({ image }) => image !== undefined) ? [{ ...imageColumn, leaves }] : []),
     ...(hasCommits ? commitColumns : []),
-    { title: 'CHANGED', cell: (one) => changedKeys(one, before.get(one)), isCut: true, leaves },
+    { title: 'CHANGED', cell: (one) => changedKeys(one, before.get(one)).join(','), isCut: true, leaves },
   ];
-}
-
-/** Keys of the spec and values that differ; empty for the oldest that is kept, and for a restart. */
-function changedKeys(after: RevisionView, before: RevisionView | undefined): string {
-  if (before === undefined) return '';
-  const was = new Map<string, unknown>(Object.entries(before.spec));
-  const is = new Map<string, unknown>(Object.entries(after.spec));
-  return [...new Set([...was.keys(), ...is.keys()])]
-    .filter((key) => !isDeepStrictEqual(was.get(key), is.get(key)))
-    .concat(after.changedValues ?? [])
-    .join(',');
 }

@@ -50,17 +50,3 @@ function withoutVolumes(app: string, members: readonly AppMember[], verb: string
     return 'It runs on any node that fits: set `placement` in its manifest, or drain its node.';
   return 'It keeps no data, and the backups of the cluster have its configuration: see `orion get backups`.';
 }
-
-const isUncopied = ({ spec }: Volume): number => Number(spec.copies === 0);
-
-/**
- * One volume for each group, since a command acts on the whole group of the volume that it names. Volumes with copies are preferred.
- * Volumes without data are left out, unless the app has no others.
- */
-export function leadsOf({ volumes }: Pick<AppVolumes, 'volumes'>): readonly Volume[] {
-  const ready = volumes.filter(({ status }) => status.phase === 'ready' || status.outage !== undefined);
-  const leads: Volume[] = [];
-  for (const volume of ready.toSorted((a, b) => isUncopied(a) - isUncopied(b)))
-    if (!leads.some(({ status }) => status.groupedWith?.includes(volume.metadata.name))) leads.push(volume);
-  return leads.length > 0 ? leads : volumes.slice(0, 1);
-}

@@ -4,6 +4,7 @@ import { Option } from 'clipanion';
 import { present } from '../../../lib/assert.ts';
 import { OrionError } from '../../../lib/errors.ts';
 import type { Node, Volume } from '../../../model/objects.ts';
+import { leadsOf } from '../../../model/volumes/app-volumes.ts';
 import type { FailoverTarget } from '../../../model/volumes/status-schema.ts';
 import {
   confirmedFailover,
@@ -12,7 +13,7 @@ import {
   failoverWarning,
 } from '../../../views/explain/volume-text.ts';
 import { objectsNow } from '../inspect/observe.ts';
-import { type AppVolumes, leadsOf } from './app-volumes.ts';
+import type { AppVolumes } from './app-volumes.ts';
 import { VolumeOrAppCommand } from './volume-command.ts';
 
 export class VolumeFailoverCommand extends VolumeOrAppCommand {

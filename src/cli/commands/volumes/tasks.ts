@@ -4,11 +4,12 @@ import { Option } from 'clipanion';
 import type { VolumeClient, WaitOptions } from '../../../client/volume.ts';
 import { isOrionError, OrionError } from '../../../lib/errors.ts';
 import type { Volume } from '../../../model/objects.ts';
+import { leadsOf } from '../../../model/volumes/app-volumes.ts';
 import type { AppWork } from '../../../model/volumes/history-schema.ts';
 import { formatBytes, printable } from '../../../views/text.ts';
 import { timeText } from '../../../views/time.ts';
 import { objectName } from '../../kinds.ts';
-import { type AppVolumes, leadsOf } from './app-volumes.ts';
+import type { AppVolumes } from './app-volumes.ts';
 import { awaitState } from './following-state.ts';
 import { VolumeOrAppCommand } from './volume-command.ts';
 

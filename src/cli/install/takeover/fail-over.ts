@@ -4,10 +4,10 @@
 import type { OrionClient } from '../../../client/client.ts';
 import type { Node, Volume } from '../../../model/objects.ts';
 import { isTakenOver } from '../../../model/taken-over.ts';
+import { leadsOf } from '../../../model/volumes/app-volumes.ts';
 import { awaitedReportText, chooseTarget } from '../../../model/volumes/failover-choice.ts';
 import type { FailoverTarget } from '../../../model/volumes/status-schema.ts';
 import { confirmedFailover } from '../../../views/explain/volume-text.ts';
-import { leadsOf } from '../../commands/volumes/app-volumes.ts';
 
 export interface Failover {
   /** Stands for its group. */

@@ -4,7 +4,7 @@ import type { Volume } from '../../../model/objects.ts';
 import { workersOf } from '../../../model/scheduling/witness.ts';
 import { secondMachineHint, thirdMachineHint, tolerantVoters } from '../../../model/small-cluster.ts';
 import type { Obstacle } from '../../../protocol/api/apps.ts';
-import { quorumWithout, runsOn } from '../../../server/control/machine-loss.ts';
+import { quorumWithout, runsOn } from '../../../views/explain/quorum.ts';
 import { absenceOf } from '../../../views/kinds/peer.ts';
 import { expectsHolder } from '../../volumes/control/copies.ts';
 import type { SurvivalFacts } from './facts.ts';

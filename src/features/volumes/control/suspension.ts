@@ -11,8 +11,8 @@ import { impliedFailoverLabel } from '../../../model/volumes/conversion.ts';
 import type { VolumeGroup } from '../../../model/volumes/groups.ts';
 import { automaticFailoverOf, isFailoverSuspended } from '../../../model/volumes/policy.ts';
 import type { ClusterView } from '../../../protocol/api/api.ts';
-import { runsOn } from '../../../server/control/machine-loss.ts';
 import type { View } from '../../../server/state/view.ts';
+import { runsOn } from '../../../views/explain/quorum.ts';
 import { volumeEpoch, type VolumeFacts, type VolumeStep } from './copies.ts';
 import { wouldFailOverIfFenced } from './failover.ts';
 

@@ -2,7 +2,8 @@
 
 import type { ClusterView, LossResponse } from '../../../protocol/api/api.ts';
 import type { RebalanceResponse } from '../../../protocol/api/rebalance.ts';
-import { addressWithout, quorumWithout, servicesWithout } from '../../control/machine-loss.ts';
+import { quorumWithout } from '../../../views/explain/quorum.ts';
+import { addressWithout, servicesWithout } from '../../control/machine-loss.ts';
 import { crowdedNodes } from '../../control/scheduler/crowding.ts';
 import { type ApiContext, sendJson } from '../context.ts';
 import { handle, type Handler } from '../handle.ts';

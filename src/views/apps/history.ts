@@ -1,26 +1,20 @@
-// The revisions of an app for `orion rollout history`: the log entries that began revisions of its services.
+// The revisions of an app for the CLI and both UIs: the log entries that began revisions of its services.
 
-import type { OrionClient } from '../../../client/index.ts';
-import { OrionError } from '../../../lib/errors.ts';
-import { groupBy } from '../../../lib/group-by.ts';
-import type { AppMembers } from '../../../model/apps.ts';
-import type { RevisionView } from '../../../protocol/api/api.ts';
-
-export interface AppRevision extends Pick<RevisionView, 'time' | 'actor' | 'result'> {
-  readonly commit: RevisionView['commit'];
-  /** The log index. */
-  readonly revision: number;
-  readonly services: readonly { readonly name: string; readonly revision: number; readonly change: string }[];
-}
+import type { OrionClient } from '../../client/client.ts';
+import { OrionError } from '../../lib/errors.ts';
+import { groupBy } from '../../lib/group-by.ts';
+import type { AppMembers } from '../../model/apps.ts';
+import type { RevisionView } from '../../protocol/api/api.ts';
+import type { AppRevision } from '../model/app-past.ts';
+import { changedKeys } from '../pages/revisions.ts';
 
 /** The worst first. */
 const results: readonly RevisionView['result'][] = ['failed', 'progressing', 'superseded', 'complete'];
 
-/** Newest first. `changedKeys` names the differences of two revisions of a service. */
+/** Newest first. */
 export async function readAppHistory(
   client: OrionClient,
   { services }: AppMembers,
-  changedKeys: (after: RevisionView, before: RevisionView | undefined) => string,
 ): Promise<readonly AppRevision[]> {
   const all: { readonly name: string; readonly row: RevisionView; readonly change: string }[] = [];
   for (const { name } of services.map(({ metadata }) => metadata)) {
@@ -30,8 +24,7 @@ export async function readAppHistory(
         'LEVEL_TOO_LOW',
         `The history of an app needs peers of 0.4.0 or later: see orion rollout history ${name}.`,
       );
-    for (const [at, row] of items.entries())
-      all.push({ name, row, change: changeOf(row, items[at + 1], changedKeys(row, items[at + 1])) });
+    for (const [at, row] of items.entries()) all.push({ name, row, change: changeOf(row, items[at + 1]) });
   }
   return [...groupBy(all, ({ row }) => row.index)]
     .flatMap(([revision, group]): AppRevision | [] => {
@@ -46,9 +39,17 @@ export async function readAppHistory(
     .sort((a, b) => b.revision - a.revision);
 }
 
-function changeOf(row: RevisionView, before: RevisionView | undefined, keys: string): string {
+/** `web (image), db (restart)` */
+export const changesText = ({ services }: AppRevision): string =>
+  services.map(({ name, change }) => (change === '' ? name : `${name} (${change})`)).join(', ');
+
+/** Differs whenever the history does. */
+export const historyVersionOf = ({ services }: AppMembers): string =>
+  services.map(({ metadata }) => metadata.resourceVersion).join();
+
+function changeOf(row: RevisionView, before: RevisionView | undefined): string {
   if (row.revision === 1) return 'created';
   if (before === undefined) return '';
-  if (row.repeats === undefined) return keys === '' ? 'pull' : keys;
+  if (row.repeats === undefined) return changedKeys(row, before).join(',') || 'pull';
   return row.repeats === (before.repeats ?? before.revision) ? 'restart' : `back to ${row.repeats}`;
 }

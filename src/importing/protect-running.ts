@@ -1,0 +1,86 @@
+// Protects a running app from either UI, as `orion start --protect` does: its directories become volumes, which then fail over by themselves.
+
+import type { OrionClient } from '../client/client.ts';
+import { clusterSizeOf, dataFactsOf } from '../model/data-facts.ts';
+import { asService } from '../model/jobs/jobs.ts';
+import { automaticFailover } from '../model/volumes/policy.ts';
+import { type AppSubject, hasUncopiedData } from '../views/apps/subject.ts';
+import { blockerAmong } from '../views/apps/survival.ts';
+import type { Write } from '../views/model/messages.ts';
+import { write } from '../views/model/questions.ts';
+import { candidatesOf, planProtection, type ProtectionPlan, surveyBodyOf } from './protection.ts';
+import { runningProject } from './running-project.ts';
+
+export type Plan = Pick<ProtectionPlan, 'node' | 'rows'>;
+
+const nothingToConvert: Plan = { node: undefined, rows: [] };
+
+/** Measures the data that the app has outside of volumes. */
+export async function planProtectionOf(
+  client: OrionClient,
+  { app: { name, services: members }, world, view }: AppSubject,
+  signal: AbortSignal,
+): Promise<Plan> {
+  if (!hasUncopiedData(members, view)) return nothingToConvert;
+  const { services, objects, cluster } = world;
+  const facts = dataFactsOf({
+    ...clusterSizeOf(cluster),
+    services: [...services.values(), ...Array.from(objects.Job.values(), asService)],
+    volumes: [...objects.Volume.values()],
+  });
+  const node = facts?.services.find((one) => one.app === name && one.node !== undefined)?.node;
+  if (facts === undefined) throw new Error('This needs feature level 4: finish the upgrade first.');
+  if (node === undefined) throw new Error('The app has not started on a machine yet.');
+  const project = runningProject(
+    name,
+    facts,
+    members.flatMap(({ metadata }) => Object.keys(metadata.labels)),
+  );
+  const candidates = candidatesOf(project, facts);
+  while (candidates.length > 0) {
+    signal.throwIfAborted();
+    const survey = await client.survey(
+      node,
+      surveyBodyOf(candidates, { facts, node, level: clusterSizeOf(cluster).level }),
+    );
+    if (!survey.isMeasuring)
+      return planProtection(candidates, {
+        project,
+        facts,
+        node,
+        survey,
+        isMove: false,
+        hasFilesElsewhere: () => false,
+      });
+  }
+  return nothingToConvert;
+}
+
+/** What the user agrees to. Commands and fields are in backticks. */
+export const protectionEffects = ({ node, rows }: Plan): readonly string[] => [
+  ...(rows.some(({ conversion }) => conversion)
+    ? [
+        `The app keeps running during the copy, and restarts once. The originals stay on ${node}, but later edits there have no effect: leave out a directory that you or other programs write to, and list it in \`x-orion.local\`. The role developer can use the new volumes.`,
+      ]
+    : []),
+  `If its machine is down for ${automaticFailover.afterSeconds} seconds, the app continues on another one from the last copy. It then lacks the writes since that copy, usually those of a minute.`,
+  'A Compose file needs no change. In an `orion.yaml`, list its volumes with `failover: auto`.',
+];
+
+/** Converts all rows of the plan. If the UI is closed meanwhile, the conversion goes on, and the UI offers the rest again. */
+export function protection(name: string, { node, rows }: Plan): Write {
+  const volumes = rows.flatMap(({ conversion }) => conversion ?? []);
+  const protect = async (client: OrionClient): Promise<void> => {
+    if (node !== undefined && volumes.length > 0) {
+      const { id } = await client.convert(name, { node, volumes });
+      for (const { volume } of volumes) await client.volume(volume).wait({ id, kind: 'import' }, {});
+    }
+    const obstacle = blockerAmong((await client.app(name)).status.obstacles);
+    if (obstacle !== undefined)
+      throw new Error(
+        `${volumes.length > 0 ? 'the data is in volumes, but ' : ''}it cannot fail over: ${obstacle.message}`,
+      );
+    await client.protectApp(name);
+  };
+  return write(`protect ${name}`, protect, () => 'done');
+}

@@ -1,0 +1,66 @@
+// The ways to undo a change of an app in both UIs, with or without its data. Either can hurt, so no UI preselects one.
+
+import type { OrionClient } from '../../client/client.ts';
+import { fetched } from '../live/failure-text.ts';
+import type { Write } from '../model/messages.ts';
+import { write } from '../model/questions.ts';
+import { ageOf } from '../text.ts';
+import { timeText } from '../time.ts';
+import { volumeNamesIn } from '../volumes/volume-names.ts';
+import type { AppSubject } from './subject.ts';
+
+export interface UndoWay {
+  readonly label: string;
+  /** What happens to the data. Undefined for the only way of an app without volumes. */
+  readonly effect: string | undefined;
+  readonly write: Write;
+}
+
+interface UndoPlan {
+  readonly summary: string | undefined;
+  readonly warnings: readonly string[];
+  readonly ways: readonly UndoWay[];
+}
+
+export const undoPendingText = 'Looking for the earlier version…';
+
+/** Without `wanted`, it undoes the last change. Each way goes to the revision of the plan, whatever has changed since. */
+export async function planUndo(
+  client: OrionClient,
+  { app: { name }, volumes, world, nowMs }: AppSubject,
+  wanted?: number,
+): Promise<UndoPlan> {
+  const response = await fetched(client.appUpdates(name).planUndo(wanted));
+  const versionOnly = (revision: number | undefined): UndoWay => ({
+    label: 'Only the version',
+    effect:
+      volumes.length === 0
+        ? undefined
+        : 'The data stays as it is. The earlier version may not read what a newer one has migrated.',
+    write: write(
+      `undo ${name}`,
+      (own) => own.undoApp(name, { revision }),
+      ({ warnings = [] }) => ['returning to its earlier version', ...warnings].join('; '),
+    ),
+  });
+  if ('error' in response) {
+    if (volumes.length === 0) throw new Error(response.error);
+    return { summary: undefined, warnings: [response.error], ways: [versionOnly(wanted)] };
+  }
+  const { revision, services, time, warnings, volumes: restored } = response.value;
+  const names = volumeNamesIn(world);
+  const withData = (at: string): UndoWay => ({
+    label: 'The version and its data',
+    effect: `The app stops, and continues with its data of ${timeText(at)} (${ageOf(at, nowMs)} old). What it has written to ${restored.map((one) => names.of(one)).join(', ')} since then stays only in the timeline.`,
+    write: write(
+      `undo ${name} with its data`,
+      (own) => own.appUpdates(name).undo({ revision }),
+      () => 'started',
+    ),
+  });
+  return {
+    summary: `This returns ${services.join(', ')} to the earlier version.`,
+    warnings: warnings.map((text) => names.inText(text)),
+    ways: [...(time === undefined ? [] : [withData(time)]), versionOnly(revision)],
+  };
+}

@@ -1,0 +1,17 @@
+// The causes of problems as lines of the terminal UI: a sentence each, and its reason.
+
+import { headlineOf } from '../explain/headline.ts';
+import type { Cause } from '../model/causes.ts';
+import { type Line, span } from '../model/cells.ts';
+import type { ViewContext } from '../model/view.ts';
+import { withLocalTimes } from '../time.ts';
+import { volumeNamesIn } from '../volumes/volume-names.ts';
+
+export function causeLine(cause: Cause, { world, glyphs }: Pick<ViewContext, 'world' | 'glyphs'>): Line {
+  const { ref, tone, why } = cause;
+  const headline = headlineOf(cause, world);
+  const isLost = ref.kind === 'Node' && world.nodes.get(ref.name)?.status.state !== 'ready';
+  const reason = isLost || why === '' || why.startsWith(headline) ? '' : `: ${withLocalTimes(why)}`;
+  const names = volumeNamesIn(world);
+  return [span(` ${glyphs.dot} ${names.inText(headline)}`, tone), span(names.inText(reason), 'dim')];
+}
