@@ -7,6 +7,7 @@ import { oidcLimits } from '../../src/features/oidc/limits.ts';
 import type { OidcFlow } from '../../src/features/oidc/schema.ts';
 import { loginFragment } from '../../src/model/security/sessions.ts';
 import { newSigningKey, redirectUri, TestProvider } from '../oidc/provider.ts';
+import { selfSigned } from '../proxy/http/self-signed.ts';
 import type { Cluster } from './cluster.ts';
 import { type Answer, request } from './http.ts';
 import { startLocked, tokenFor } from './locked.ts';
@@ -167,9 +168,15 @@ test('while there are developers, the setting must say where the provider runs b
   expect(await logIn(provider)).toMatchObject({ role: 'admin' });
 });
 
-test('a provider behind a route needs neither DNS nor `ca`', async () => {
-  const provider = await useProvider({ behind: `https://auth.test:${routePort}` });
-  const routes = [{ name: 'auth', host: 'auth.test', url: `http://127.0.0.1:${provider.port}`, tls: 'auto' }];
+test.each([
+  ['a private name and the local CA', 'auth.test', 'auto', {}],
+  ['a public name and `app`', 'auth.example', 'own', { app: 'auth' }],
+])('a provider behind a route with %s needs neither DNS nor `ca`', async (_name, host, tls, more) => {
+  const provider = await useProvider({ behind: `https://${host}:${routePort}` });
+  await configure(provider.setting(roles, more));
+  const { chain, privateKey: key } = selfSigned('auth.example');
+  await admin.putCertificate('own', { chain, key });
+  const routes = [{ host, url: `http://127.0.0.1:${provider.port}`, tls }];
   const manifest = { apiVersion: 'orion/v1', kind: 'Config', metadata: { name: 'auth' }, spec: { routes } };
   await admin.apply(JSON.stringify(manifest), { format: 'json' });
   await cluster.until('the route serves the provider', async () => {

@@ -2,6 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { exposureOf } from '../../src/features/oidc/exposure.ts';
+import { isRouted } from '../../src/features/oidc/transport.ts';
 import { present } from '../../src/lib/assert.ts';
 import type { CommandBody } from '../../src/model/command.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
@@ -140,6 +141,11 @@ test('the client secret cannot be deleted from level 5 on', () => {
     labWith([oidc({})], level).refusal({ kind: 'secret.delete', name: 'client' }),
   );
   expect(codes).toEqual(['CONFLICT', undefined]);
+});
+
+test("a developer's route for a public host does not receive the client secret", () => {
+  const rows = rowsOf(labWith([myRoute({ host, tls: 'auto' }), oidc({})]).state);
+  expect(isRouted(rows, present(oidcOptionsIn(rows), 'the setting is valid'))).toBe(false);
 });
 
 function exposureWith(...commands: readonly CommandBody[]): string | undefined {
