@@ -133,6 +133,7 @@ function createSessionParts(
     },
   });
   session.handlers.on(['credentials.ask', 'credentials'], (message) => enrolment.onMessage(message));
+  session.handlers.on('signers', (message) => side.onSigners(message));
   const departure = new Departure(session);
   session.handlers.on('shutdown', () => departure.onAcknowledged());
   const discovery = new Discovery({

@@ -3,6 +3,7 @@
 //   LOCK           the process that uses the directory
 //   identity.json  the agent's id and start count
 //   peers.json     the last known addresses of peers
+//   signers.json   the peers whose takeover this agent may follow
 //   desired.json   the last accepted set of assignments
 //   hooks.json     the hook runs that this agent has started, and their results
 //   pauses/        what a pause has frozen, while it lasts (volumes/pausing/guard.ts)

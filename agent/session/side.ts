@@ -3,6 +3,8 @@
 // T1. The agent gives way to a takeover that a peer has signed, or that its leader presents, unless that names this node as staying.
 // T2. Giving way is durable before anything stops. The agent then starts over without the assignments and rows of the old side.
 // T3. The leader of a rival or overruled side is refused. Only a takeover on this very machine replaces the side without a decision.
+// T4. The agent never follows the takeover of a peer that its side has removed. It follows that of a peer that it does not know, which may
+//     have joined while it was off, only when a leader presents it.
 
 import { once } from 'node:events';
 import { rmSync } from 'node:fs';
@@ -10,6 +12,7 @@ import type { LookupFunction } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../src/lib/errors.ts';
 import type { Log } from '../../src/lib/log.ts';
+import type { TakeoverReply } from '../../src/model/takeover-schema.ts';
 import { type Relation, relationOf, type SignedTakeover, type Takeover } from '../../src/model/takeover.ts';
 import type { CredentialFile } from '../../src/platform/pki/credentials.ts';
 import { compareTakeovers } from '../../src/platform/pki/takeover-call.ts';
@@ -18,8 +21,10 @@ import type { AgentDown } from '../../src/protocol/agent/agent.ts';
 import { knownRowsFile } from '../network/known-rows.ts';
 import type { AgentTiming } from '../timing.ts';
 import type { DesiredSet } from './desired.ts';
+import { KnownSigners } from './known-signers.ts';
 import type { PeerBook } from './peers.ts';
 import { readSide, writeSide } from './side-file.ts';
+import { signersFile } from './signers-file.ts';
 
 interface SideOptions {
   readonly nodeId: string;
@@ -34,17 +39,28 @@ interface SideOptions {
 
 const leavingReason = 'this node gives way to a takeover';
 
+/** Of two rivals, one that the other has removed comes last. */
+function offersIn(replies: readonly TakeoverReply[]): SignedTakeover[] {
+  const removed = new Set(replies.flatMap(({ removedDisks }) => removedDisks));
+  const rankOf = ({ takeover }: SignedTakeover): number => Number(removed.has(takeover.storeId));
+  return replies.flatMap(({ signed }) => signed ?? []).toSorted((a, b) => rankOf(a) - rankOf(b));
+}
+
 export class Side {
   readonly #options: SideOptions;
+  readonly #signers: KnownSigners;
   #signed: SignedTakeover | undefined;
+  /** Of the last welcome. A new agent saves it only with its first assignments. */
+  #leaderCluster: string | undefined;
   #isLeaving: boolean;
   #leaving = new AbortController();
   readonly #closing = new AbortController();
-  #asking: Promise<unknown> | undefined;
+  #asking: Promise<void> | undefined;
 
   /** Throws CONFIG_INVALID if its file is damaged. */
   constructor(options: SideOptions) {
     this.#options = options;
+    this.#signers = new KnownSigners(options.directory, options.log);
     const saved = readSide(options.directory);
     this.#signed = saved?.signed;
     this.#isLeaving = saved?.isLeaving === true;
@@ -67,10 +83,9 @@ export class Side {
    * Throws on I/O errors.
    */
   async start(): Promise<void> {
-    const { directory, desired, peers, timing } = this.#options;
+    const { directory, desired, peers } = this.#options;
     // With a single peer, none can have taken over.
-    if (!this.#isLeaving && peers.urls.length > 1)
-      await Promise.race([this.ask(), this.left, sleep(timing.takeoverWaitMs, undefined, { ref: false })]);
+    if (!this.#isLeaving && peers.urls.length > 1) await this.ask();
     const signed = this.#signed;
     if (!this.#isLeaving || signed === undefined) return;
     desired.startOver(signed.takeover.epoch); // T2
@@ -81,25 +96,48 @@ export class Side {
     this.#leaving = new AbortController();
   }
 
-  /** Compares takeovers with all known peers. Never rejects. */
-  async ask(): Promise<void> {
-    const { desired, peers, credentials, lookup } = this.#options;
-    if (desired.clusterId === undefined) return;
+  /** Compares takeovers with all known peers. Waits `takeoverWaitMs` at most, and never rejects. */
+  ask(): Promise<void> {
+    const { desired, peers, credentials, lookup, timing } = this.#options;
+    const { clusterId, version } = desired;
+    if (clusterId === undefined) return Promise.resolve();
+    if (this.#asking !== undefined) return this.#asking;
     const call = { security: credentials.current, lookup, signal: this.#closing.signal };
-    this.#asking ??= Promise.all(
-      peers.urls.map(async (url) => this.consider((await compareTakeovers(url, call))?.signed)),
+    // T4. An offer waits for the other replies, because its peer may have been removed while this agent was off.
+    const held: TakeoverReply[] = [];
+    let isHolding = true;
+    const replies = Promise.all(
+      peers.urls.map(async (url) => {
+        const reply = await compareTakeovers(url, call);
+        if (reply === undefined || this.#isLeaving) return;
+        const isOfThisSide =
+          reply.epoch === version?.epoch && reply.signed?.takeover.id === this.takeover?.id;
+        if (isOfThisSide) this.#signers.addRemoved(clusterId, reply.removedDisks);
+        if (isHolding) held.push(reply);
+        else this.consider(reply.signed);
+      }),
     );
-    await this.#asking;
-    this.#asking = undefined;
+    void replies.then(() => (this.#asking = undefined));
+    this.#asking = Promise.race([replies, sleep(timing.takeoverWaitMs, undefined, { ref: false })]).then(
+      () => {
+        isHolding = false;
+        for (const signed of offersIn(held)) this.consider(signed);
+      },
+    );
+    return this.#asking;
   }
 
   /** A takeover from a peer that does not lead. */
   consider(signed: SignedTakeover | undefined): void {
-    const { credentials, log } = this.#options;
+    const { credentials, peers, log } = this.#options;
     if (signed === undefined || this.#isLeaving || this.#relationOf(signed.takeover) !== 'supersedes') return;
     const reason = forgeryOf(signed, credentials.current); // T1
-    if (reason === undefined) this.#follow(signed, true);
-    else log({ reason }, 'a takeover is ignored, because no peer of this cluster has signed it');
+    if (reason !== undefined)
+      return log({ reason }, 'a takeover is ignored, because no peer of this cluster has signed it');
+    const status = this.#signers.statusOf(signed); // T4
+    if (status === 'known') this.#follow(signed, true);
+    else if (status === 'unknown') peers.learn([...peers.urls, signed.takeover.api]);
+    else log({ peer: signed.takeover.peer }, 'a takeover is ignored, because its peer was removed');
   }
 
   /** Returns the reason to refuse this leader, if any. */
@@ -110,14 +148,23 @@ export class Side {
   }: Extract<AgentDown, { type: 'welcome' }>): string | undefined {
     const outdated = 'this leader has yet to give way to a later takeover'; // T3
     if (this.#isLeaving) return leavingReason;
+    this.#leaderCluster = clusterId;
     const isOwn = clusterId === this.#options.desired.clusterId;
     if (signed?.takeover.clusterId !== clusterId)
       return isOwn && epoch < (this.takeover?.epoch ?? 0) ? outdated : undefined;
     if (signed.takeover.id === this.#signed?.takeover.id) return undefined;
     const relation = isOwn ? this.#relationOf(signed.takeover) : 'continues';
     if (relation === 'past') return outdated;
+    if (isOwn && this.#signers.statusOf(signed) === 'removed') {
+      const file = signersFile(this.#options.directory); // T4
+      return `${signed.takeover.peer} has taken over, but was removed from the cluster: to follow it anyway, run \`orion cluster join\` on this machine, or delete ${file}`;
+    }
     if (relation === 'rival') return 'this leader has a rival takeover: choose with `orion cluster prevail`';
     return this.#follow(signed, relation === 'supersedes');
+  }
+
+  onSigners(message: Extract<AgentDown, { type: 'signers' }>): undefined {
+    if (this.#leaderCluster !== undefined) this.#signers.replace(this.#leaderCluster, message);
   }
 
   /** The agent has stopped, and its directory may belong to the next one. */

@@ -32,6 +32,12 @@ export const signedTakeoverSchema = z.strictObject({
   signature: z.string().max(256),
 });
 
+/** Of `Signers` (takeover-signers.ts), as the leader sends them. */
+export const signersSchema = z.strictObject({
+  keys: z.array(z.string()).readonly(),
+  removedDisks: z.array(z.string()).readonly(),
+});
+
 export const takeoverOfferSchema = z.strictObject({
   offered: signedTakeoverSchema.optional().describe('The takeover that the caller follows.'),
 });
@@ -41,7 +47,9 @@ export const takeoverReplySchema = z.strictObject({
     .optional()
     .describe('The takeover that this peer follows, or has given way to.'),
   hasGivenWay: z.boolean(),
+  epoch: z.int().min(0),
   away: listOf(name).describe('The former peers that have not rejoined.'),
+  removedDisks: listOf(id).describe('The disks of the peers whose takeover this side does not follow.'),
 });
 
 export type TakeoverReply = z.infer<typeof takeoverReplySchema>;

@@ -37,16 +37,33 @@ export interface SignedTakeover {
   readonly signature: string;
 }
 
+export interface AwayPeer extends FormerPeer {
+  /** Its disk and key when it was left behind. Present while it may prevail as a rival (takeover-signers.ts). */
+  readonly signer?: { readonly storeId: string; readonly key?: string };
+  readonly gaveWayAt?: string;
+  /** A user has removed it or its node. */
+  readonly isRemoved?: true;
+}
+
 /** Absent in a cluster that has never met a takeover. */
 export interface TakeoverRow {
   readonly kind: 'Takeover';
   /** The latest one of this side. */
   readonly own?: SignedTakeover;
   /** Its former peers that have not rejoined. */
-  readonly away: readonly (FormerPeer & { readonly gaveWayAt?: string })[];
+  readonly away: readonly AwayPeer[];
   /** It waits for a user's decision. */
   readonly rival?: Takeover;
 }
+
+/** A restored cluster has none, since it has another id. */
+export const awayPeersOf = ({
+  clusterId,
+  security: { takeover },
+}: {
+  readonly clusterId: string;
+  readonly security: { readonly takeover: TakeoverRow | undefined };
+}): readonly AwayPeer[] => (takeover?.own?.takeover.clusterId === clusterId ? takeover.away : []);
 
 /** The most entries in each list of a takeover. The oldest are dropped. */
 export const takeoverListMax = 64;

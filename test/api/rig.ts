@@ -134,7 +134,7 @@ export function buildTestApi(options: TestApiOptions): Api {
       ...releaseRoutes(() => ports),
       ...installRoutes(() => ports),
       ...stateBackupRoutes(),
-      ...takeoverRoutes({ consider: unused, reply: unused, overrule: unused }),
+      ...takeoverRoutes({ consider: unused, reply: unused, prevail: unused }),
       ...upgradeRoutes(noAgents),
       ...volumeRoutes({
         states,

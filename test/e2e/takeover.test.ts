@@ -11,7 +11,8 @@ import { accessTo, clientFor, eventually, invitationIn, Machine, orionOf } from 
 import { tempDirectory } from '../storage/temp-directory.ts';
 import { until } from './until.ts';
 
-test('the second of two machines takes over, also after an interruption, and the app continues from its copy', async () => {
+/** The app has started once on the first, and the second has a copy. */
+async function twoMachines() {
   const root = await tempDirectory();
   const orion = (...args: string[]): Promise<string> => orionOf(currentBuild, root, ...args);
   const network = `127.86.${randomInt(256)}`;
@@ -50,6 +51,11 @@ test('the second of two machines takes over, also after an interruption, and the
     'the second has a copy',
     async () => (await client.get('volumes', 'diary')).status.copies?.length === 1,
   );
+  return { root, orion, first, second, powerOff, takeover, joining, startsOn, client };
+}
+
+test('the second of two machines takes over, also after an interruption, and the app continues from its copy', async () => {
+  const { root, orion, first, second, powerOff, takeover, joining, startsOn, client } = await twoMachines();
   await expect(takeover('--yes')).rejects.toThrow('has a leader');
   const { token } = JSON.parse(await orion('token', 'create', '--role', 'readonly', '-o', 'json')) as {
     token: string;
@@ -97,4 +103,18 @@ test('the second of two machines takes over, also after an interruption, and the
   await powerOff(second);
   await orion('cluster', 'takeover', '--yes', '--data-dir', first.directory);
   expect(await second.start(currentBuild, joining)).toContain('has given way, because first');
+});
+
+test('a takeover on the old disk of a removed peer stops no app of a machine that boots', async () => {
+  const { orion, first, second, powerOff, takeover, joining, startsOn } = await twoMachines();
+  await powerOff(second);
+  await orion('cluster', 'remove', 'second', '--yes');
+  await powerOff(first);
+  await expect(takeover('--yes')).rejects.toThrow('start it as before');
+  await second.start(currentBuild, joining);
+  expect(await takeover('--yes')).toContain('volume/diary failed over to second');
+
+  await first.start(currentBuild, ['init']);
+  await until('the app starts on its own data', () => startsOn(first) === 'start\nstart\n');
+  expect(existsSync(join(first.directory, 'agent/takeover.json'))).toBe(false);
 });

@@ -234,6 +234,20 @@ journey(
       expect(await write(second, 'notes', '')).toBe('abcdef');
       await untilFires(first, 'peer-gave-way');
     });
+
+    step('a former peer that the user has removed cannot prevail', async () => {
+      await type(first, 'orion cluster remove pi-3 --yes');
+      expect((await read<ClusterView>(first, 'cluster status')).formerPeers).toEqual(['pi-2']);
+      heal = hosts.split(['pi-3']);
+      await third.boot();
+      await eventually('pi-3 takes over', () => type(third, 'orion cluster takeover --yes'));
+      heal();
+      await untilFires(third, 'takeover-rival');
+      await type(third, 'orion cluster prevail --yes');
+      await untilFires(first, 'takeover-rival');
+      await type(first, 'systemctl restart orion-agent.service');
+      expect(await write(first, 'notes', 'g')).toBe('abcdefg');
+    });
   },
   { skip: !canHost },
 );

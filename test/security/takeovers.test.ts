@@ -1,16 +1,23 @@
 // Which takeovers make a peer or an agent give way: real certificates, a real peer and its API, and records that no peer has signed.
 
 import { createPublicKey } from 'node:crypto';
+import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { DesiredSet } from '../../agent/session/desired.ts';
 import { PeerBook } from '../../agent/session/peers.ts';
 import { Side } from '../../agent/session/side.ts';
+import { forgetSigners } from '../../agent/session/signers-file.ts';
+import { findTakeovers } from '../../src/features/alerts/find-takeovers.ts';
 import { Sides } from '../../src/features/takeovers/sides.ts';
 import { systemClock } from '../../src/lib/clock.ts';
 import { Prng } from '../../src/lib/prng.ts';
-import { relationOf, type SignedTakeover, type Takeover } from '../../src/model/takeover.ts';
+import type { CommandBody } from '../../src/model/command.ts';
+import type { TakeoverReply } from '../../src/model/takeover-schema.ts';
+import { lineageOf, relationOf, type SignedTakeover, type Takeover } from '../../src/model/takeover.ts';
 import { nodeHttp } from '../../src/platform/net/node-http.ts';
 import { foundCluster } from '../../src/platform/pki/bootstrap.ts';
 import { issueHere } from '../../src/platform/pki/certificate.ts';
@@ -24,6 +31,7 @@ import { recover } from '../../src/server/offline/recover.ts';
 import type { Peer } from '../../src/server/peer/peer.ts';
 import { freePorts } from '../e2e/ports.ts';
 import { until } from '../e2e/until.ts';
+import { secure } from '../state/roles.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
 import { type TestCluster, testCluster } from './test-cluster.ts';
 
@@ -108,44 +116,162 @@ test('a side gives way only to a descendant in a later epoch, or to a rival that
   ]).toEqual(Array(4).fill('rival'));
 });
 
-test.for([
-  ['gives way to a member', {}, 'gives way'],
-  ['goes on if it has removed the disk', { removed: facts.storeId }, 'takeover.rival'],
-  ['goes on if it has revoked the key, whichever disk that names', { isMember: false }, 'takeover.rival'],
-  ['trusts a key that may be new while it has no leader', { isMember: false, isLed: false }, 'gives way'],
-  [
-    'reports a takeover in the epoch of its own recovery',
-    { epoch: 1, removed: facts.storeId },
-    'takeover.rival',
-  ],
-] as const)('a peer %s', async ([, changes, expected]) => {
-  const { epoch, removed, isMember, isLed } = {
-    epoch: 0,
-    removed: '',
-    isMember: true,
-    isLed: true,
-    ...changes,
+const keyOf = ({ privateKey }: Credentials): string => keyHashOf(createPublicKey(privateKey));
+
+/** The peer pi-1 on the state of a secure cluster, in which pi-2 is a peer, too. */
+class PeerSide {
+  readonly lab = secure(5);
+  removed: string[] = [];
+  leader: string | null = 'pi-1';
+  epoch = 0;
+  own: SignedTakeover | undefined;
+
+  constructor() {
+    this.join('pi-1', 'own');
+    this.join('pi-2', keyOf(peer));
+    this.lab.register('pi-2');
+  }
+
+  join(name: string, key: string): void {
+    this.lab.run({ kind: 'invite.create', invite: { id: key, role: 'peer', seconds: 60 } });
+    const machine = { role: 'peer', name, key, box: '', authority: '', expires: facts.time } as const;
+    const replaces = this.lab.state.security.credential('peer', name)?.key;
+    this.apply({
+      kind: 'machine.join',
+      invite: key,
+      machines: [{ ...machine, replaces }],
+      sealed: { 1: '' },
+    });
+  }
+
+  apply(command: CommandBody): void {
+    expect(this.lab.refusal(command)).toBeUndefined();
+  }
+
+  /** What the cluster does after any end of a membership. */
+  revoke(): void {
+    this.removed = [facts.storeId];
+    this.apply({ kind: 'machine.remove', role: 'peer', name: 'pi-2' });
+  }
+
+  takeOver(): void {
+    const members = this.removed.length > 0 ? [] : [{ name: 'pi-2', storeId: facts.storeId }];
+    const formers = [{ name: 'pi-2', api: facts.api }];
+    this.epoch += 1;
+    const [{ epoch }, { clusterId }] = [this, this.lab.state];
+    this.own = sign({ clusterId, epoch, peer: 'pi-1', storeId: 'disk-1', formers }, this.own);
+    this.apply({ kind: 'takeover.record', signed: this.own, members });
+    if (members.length > 0) this.revoke();
+  }
+
+  sides(acts: string[] = [], self = 'pi-1'): Sides {
+    const { state } = this.lab;
+    const peers = ['1', '4'].map((n) => ({ id: `pi-${n}`, storeId: `disk-${n}`, api: `https://pi-${n}` }));
+    const own = {
+      clusterId: state.clusterId,
+      epoch: this.epoch,
+      view: state,
+      cluster: () => ({ leader: this.leader, self, peers }),
+      configuration: { removed: this.removed },
+      giveWay: () => acts.push('gives way'),
+      propose: (command: CommandBody) => acts.push(this.lab.refusal(command) ?? command.kind),
+    };
+    return new Sides({
+      peer: own as unknown as Peer,
+      credentials: () => agent,
+      save: () => {},
+      compare: async () => undefined,
+      clock: systemClock,
+      log: () => {},
+    });
+  }
+
+  /** pi-2 takes over, and claims to have prevailed if this side has a takeover. */
+  async meet(storeId = facts.storeId): Promise<string> {
+    const acts: string[] = [];
+    const overrules = lineageOf(this.own?.takeover).map(({ id }) => id);
+    await this.sides(acts).consider(sign({ clusterId: this.lab.state.clusterId, storeId, overrules }));
+    return acts.join();
+  }
+}
+
+describe('a peer', () => {
+  test('gives way to a member, but not once it is removed, whichever disk it names', async () => {
+    const side = new PeerSide();
+    expect(await side.meet()).toBe('gives way');
+    side.revoke();
+    expect(await side.meet('another')).toBe('takeover.rival');
+    side.leader = null;
+    expect(await side.meet()).toBe('');
+  });
+
+  test('trusts a key that may be new while it has no leader', async () => {
+    const side = new PeerSide();
+    side.revoke();
+    side.leader = null;
+    expect(await side.meet('another')).toBe('gives way');
+  });
+
+  test('reports a takeover in the epoch of its own recovery', async () => {
+    const side = new PeerSide();
+    side.revoke();
+    side.epoch = 1;
+    expect(await side.meet()).toBe('takeover.rival');
+  });
+
+  test.for([1, 2])(
+    'gives way to a prevailing rival that it has left behind %i takeovers ago',
+    async (times) => {
+      const side = new PeerSide();
+      for (let count = 0; count < times; count += 1) side.takeOver();
+      expect(await side.meet()).toBe('gives way');
+    },
+  );
+
+  const after = (command: CommandBody) => (side: PeerSide) => {
+    side.takeOver();
+    side.apply(command);
   };
-  const credential = { key: keyHashOf(createPublicKey(peer.privateKey)) };
-  const acts: string[] = [];
-  const own = {
-    clusterId: facts.clusterId,
-    epoch,
-    view: { security: { cluster: {}, credential: () => (isMember ? credential : undefined) } },
-    cluster: () => ({ leader: isLed ? 'pi-1' : null }),
-    hasRemoved: (storeId: string) => storeId === removed,
-    giveWay: () => acts.push('gives way'),
-    propose: ({ kind }: { kind: string }) => acts.push(kind),
+  const dismissals: Record<string, (side: PeerSide) => void> = {
+    'was removed before the takeover': (side) => {
+      side.revoke();
+      side.takeOver();
+    },
+    'was replaced before the takeover': (side) => {
+      side.join('pi-2', 'new');
+      side.removed = [facts.storeId];
+      side.takeOver();
+    },
+    'was replaced after it': (side) => {
+      side.takeOver();
+      side.join('pi-2', 'new');
+    },
+    'was removed after it': after({ kind: 'takeover.remove', peer: 'pi-2' }),
+    'has given way': after({ kind: 'takeover.return', peer: 'pi-2', step: 'gave-way' }),
+    'has rejoined': after({ kind: 'takeover.return', peer: 'pi-2', step: 'rejoined' }),
+    'has lost its node': after({ kind: 'node.delete', name: 'pi-2', force: true }),
   };
-  await new Sides({
-    peer: own as unknown as Peer,
-    credentials: () => agent,
-    save: () => {},
-    compare: async () => undefined,
-    clock: systemClock,
-    log: () => {},
-  }).consider(sign());
-  expect(acts).toEqual([expected]);
+
+  test.for(Object.entries(dismissals))('lets no peer prevail that %s', async ([, dismiss]) => {
+    const side = new PeerSide();
+    dismiss(side);
+    expect(await side.meet()).toBe('takeover.rival');
+    expect([...findTakeovers({ view: side.lab.state })][0]).toMatchObject({
+      summary: expect.stringContaining('here to keep this side'),
+    });
+    side.leader = null;
+    expect(await side.meet('another')).toBe('');
+    side.takeOver();
+    expect(await side.meet()).toBe('takeover.rival');
+  });
+
+  test('that has joined since the takeover does not prevail with a key that the rival cannot know', async () => {
+    const side = new PeerSide();
+    side.takeOver();
+    await side.sides().consider(sign({ clusterId: side.lab.state.clusterId }));
+    expect(() => side.sides([], 'pi-4').prevail()).toThrow('--peers https://pi-1');
+    expect(side.sides().prevail().takeover.overrules).toHaveLength(1);
+  });
 });
 
 describe('an agent', () => {
@@ -158,9 +284,9 @@ describe('an agent', () => {
   } as const;
 
   /** Each call of the result is a start of the agent, which was last in epoch 0. */
-  async function agentOf(nodeId: string): Promise<() => Promise<{ side: Side; desired: DesiredSet }>> {
+  async function agentOf(nodeId: string, { urls = [facts.api], isSecure = true } = {}) {
     const directory = await tempDirectory();
-    await cluster.equip(directory, { role: 'agent', name: nodeId });
+    if (isSecure) await cluster.equip(directory, { role: 'agent', name: nodeId });
     const version = { epoch: 0, term: 3, version: 9 };
     writeFileSync(
       join(directory, 'desired.json'),
@@ -171,7 +297,7 @@ describe('an agent', () => {
       const desired = new DesiredSet(directory, undefined);
       const peers = new PeerBook({
         ...common,
-        configured: [facts.api],
+        configured: urls,
         mayLeaveMachine: () => true,
         prng: new Prng(1),
       });
@@ -183,10 +309,10 @@ describe('an agent', () => {
         peers,
         credentials,
         lookup: () => {},
-        timing: { takeoverWaitMs: 0 },
+        timing: { takeoverWaitMs: 60_000 },
       });
       await side.start();
-      return { side, desired };
+      return { side, desired, peers, directory };
     };
   }
 
@@ -214,6 +340,91 @@ describe('an agent', () => {
     expect(side.onWelcome({ ...welcome, takeover: rival })).toContain('orion cluster prevail');
     const chosen = sign({ staying: ['worker'], overrules: [own.takeover.id] }, rival);
     expect(side.onWelcome({ ...welcome, takeover: chosen })).toContain('gives way');
+  });
+
+  /** An agent whose leader has reported each of `lists`. */
+  async function told(...lists: readonly { keys: string[]; removedDisks?: string[]; side?: string }[]) {
+    const start = await agentOf('pi-1');
+    const { side } = await start();
+    side.onWelcome(welcome);
+    for (const list of lists) side.onSigners({ type: 'signers', removedDisks: [], ...list });
+    return start;
+  }
+
+  test('follows no removed peer, whichever disk that names, until a user chooses it on this machine', async () => {
+    const start = await told(
+      { keys: ['own', keyOf(peer)] },
+      { keys: ['own'], removedDisks: [facts.storeId] },
+    );
+    const { side, directory } = await start();
+    for (const takeover of [sign(), sign({ storeId: 'another' }), sign({ epoch: 0 })]) {
+      side.consider(takeover);
+      expect(side.onWelcome({ ...welcome, epoch: 1, takeover })).toContain('was removed');
+    }
+    expect((await start()).desired.version?.epoch).toBe(0);
+    forgetSigners(directory);
+    expect(side.onWelcome({ ...welcome, epoch: 1, takeover: sign() })).toContain('gives way');
+  });
+
+  test('follows a member at once, and a peer that it does not know only when that leads', async () => {
+    const known = await told({ keys: [keyOf(peer)] });
+    (await known()).side.consider(sign());
+    expect((await known()).desired.version?.epoch).toBe(1);
+
+    const { side, peers } = await (await told({ keys: ['own'] }))();
+    const takeover = sign({ api: 'https://127.0.0.1:2' });
+    side.consider(takeover);
+    expect([side.takeover, peers.urls]).toEqual([undefined, [facts.api, takeover.takeover.api]]);
+    expect(side.onWelcome({ ...welcome, epoch: 1, takeover })).toContain('gives way');
+  });
+
+  test("accepts its own side's takeover after the signer was removed", async () => {
+    const takeover = sign({ epoch: 0 });
+    const start = await told({ keys: ['own'], removedDisks: [facts.storeId], side: takeover.takeover.id });
+    expect((await start()).side.onWelcome({ ...welcome, takeover })).toBeUndefined();
+  });
+
+  /** Peers of an insecure cluster, which respond in this order. */
+  async function peersWith(...replies: readonly Partial<TakeoverReply>[]): Promise<string[]> {
+    let previous: Promise<unknown> = Promise.resolve();
+    const servers = replies.map((reply) => {
+      const turn = previous;
+      const body = JSON.stringify({ hasGivenWay: false, epoch: 0, away: [], removedDisks: [], ...reply });
+      const server = createServer((request, response) => {
+        request.socket.once('close', () => server.emit('responded'));
+        void turn.then(() => response.end(body));
+      });
+      previous = once(server, 'responded');
+      onTestFinished(() => void server.close());
+      return server.listen(0, '127.0.0.1');
+    });
+    await Promise.all(servers.map((server) => once(server, 'listening')));
+    return servers.map((server) => `http://127.0.0.1:${(server.address() as AddressInfo).port}`);
+  }
+
+  test.for([
+    ['ignores a peer that was removed while it was off', { removedDisks: [facts.storeId] }, undefined],
+    ['follows a peer that no other has removed', {}, 'pi-2'],
+    [
+      'does not take the word of a peer that has recovered alone',
+      { epoch: 1, removedDisks: [facts.storeId] },
+      'pi-2',
+    ],
+  ] as const)('at its start %s', async ([, second, followed]) => {
+    const urls = await peersWith({ signed: sign(), epoch: 1 }, second);
+    const { side } = await (await agentOf('pi-1', { urls, isSecure: false }))();
+    expect(side.takeover?.peer).toBe(followed);
+  });
+
+  test('at its start follows the rival that has removed the other', async () => {
+    const second = {
+      signed: sign({ peer: 'pi-3', storeId: 'disk-3' }),
+      epoch: 1,
+      removedDisks: [facts.storeId],
+    };
+    const urls = await peersWith({ signed: sign(), epoch: 1 }, second);
+    const { side } = await (await agentOf('pi-1', { urls, isSecure: false }))();
+    expect(side.takeover?.peer).toBe('pi-3');
   });
 });
 

@@ -134,6 +134,7 @@ export abstract class InstalledCommand extends MachineCommand {
       const rejoined = await rejoin(existing, {
         token,
         directory,
+        isTyped: this.isAboutServices,
         stopPeer,
         say: (text) => this.say(text),
       });

@@ -7,9 +7,11 @@ import { existsSync, mkdtempSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { allowClusterChange } from '../../../agent/session/cluster-change.ts';
 import { readSide, writeSide } from '../../../agent/session/side-file.ts';
+import { forgetSigners } from '../../../agent/session/signers-file.ts';
 import { parseAddress } from '../../lib/address.ts';
 import { present } from '../../lib/assert.ts';
 import { isOrionError } from '../../lib/errors.ts';
+import type { TakeoverReply } from '../../model/takeover-schema.ts';
 import { relationOf, type SignedTakeover } from '../../model/takeover.ts';
 import { loadCluster } from '../../platform/config/cluster.ts';
 import { removeTreeSync } from '../../platform/fs/remove-tree.ts';
@@ -35,6 +37,8 @@ const responseMs = 10_000;
 export interface RejoinOptions {
   readonly token: string;
   readonly directory: string;
+  /** False for a machine in a terminal, which repeats the command at each start. */
+  readonly isTyped: boolean;
   readonly stopPeer: () => void;
   readonly say: (text: string) => void;
 }
@@ -59,7 +63,10 @@ export async function rejoin(before: InstalledMachine, options: RejoinOptions): 
     return { machine: before, invitation: undefined };
   }
   const { name } = before;
-  const takeover = before.role === 'agent' ? undefined : await takeoverWithout(name, urls, directory);
+  const replies = await takeoversAt(urls, directory);
+  // The takeover that has left this peer behind.
+  const takeover =
+    before.role === 'agent' ? undefined : replies.find(({ away }) => away.includes(name))?.signed;
   const [isPeerRefused, isNewAgent] = refusals;
   const isNewPeer = isPeerRefused === true || takeover !== undefined; // J1
   const staging = mkdtempSync(join(directory, 'joining-'));
@@ -85,6 +92,8 @@ export async function rejoin(before: InstalledMachine, options: RejoinOptions): 
     const { current } = new CredentialFile(agentDirectory(staging));
     if (current !== undefined) new CredentialFile(agentDirectory(directory)).replace(current);
     allowClusterChange(agentDirectory(directory));
+    if (response !== undefined || (options.isTyped && isOtherSide(replies, agentDirectory(directory))))
+      forgetSigners(agentDirectory(directory));
     if (takeover !== undefined && hasToLeave(name, takeover, agentDirectory(directory)))
       writeSide(agentDirectory(directory), { signed: takeover, isLeaving: true });
     return { machine, invitation: response?.next, isAdmitted: response !== undefined };
@@ -114,15 +123,15 @@ async function isRefused(
   }
 }
 
-/** The takeover of the cluster at `urls`, if it has left the peer `name` behind. */
-async function takeoverWithout(
-  name: string,
-  urls: readonly string[],
-  directory: string,
-): Promise<SignedTakeover | undefined> {
+async function takeoversAt(urls: readonly string[], directory: string): Promise<readonly TakeoverReply[]> {
   const { current: security } = new CredentialFile(agentDirectory(directory));
   const replies = await Promise.all(urls.map((url) => compareTakeovers(url, { security })));
-  return replies.find((reply) => reply?.away.includes(name) === true)?.signed;
+  return replies.filter((reply) => reply !== undefined);
+}
+
+function isOtherSide(replies: readonly TakeoverReply[], directory: string): boolean {
+  const own = readSide(directory)?.signed.takeover.id;
+  return replies.some(({ signed }) => signed !== undefined && signed.takeover.id !== own);
 }
 
 /** By itself, an agent follows neither a rival, nor a takeover in an epoch that a plain recovery has given its side, too. */

@@ -1,13 +1,17 @@
 // Finds a rival takeover, and former peers that have given way and wait to rejoin.
 
+import { awayPeersOf } from '../../model/takeover.ts';
 import type { Facts, Finding } from './finding.ts';
 
 export function* findTakeovers({ view }: Pick<Facts, 'view'>): Generator<Finding> {
-  const { own, rival, away = [] } = view.security.takeover ?? {};
+  const { own, rival } = view.security.takeover ?? {};
+  const away = awayPeersOf(view);
   if (rival?.clusterId === view.clusterId) {
-    // A side that descends from this one sees no rival, so it cannot prevail.
+    // A side that descends from this one sees no rival, and one whose peer is no signer of this side prevails in vain.
     const isOneSided =
-      own?.takeover.clusterId !== view.clusterId || rival.follows.some(({ id }) => id === own.takeover.id);
+      own?.takeover.clusterId !== view.clusterId ||
+      rival.follows.some(({ id }) => id === own.takeover.id) ||
+      away.every(({ signer }) => signer?.storeId !== rival.storeId);
     const hint = isOneSided
       ? `run \`orion cluster prevail\` here to keep this side, or else the line of \`orion cluster invite\` from ${rival.peer} on each machine of this side`
       : 'run `orion cluster prevail` on the side that is to stay';
@@ -20,9 +24,9 @@ export function* findTakeovers({ view }: Pick<Facts, 'view'>): Generator<Finding
       forMs: 0,
     };
   }
-  for (const { name, gaveWayAt } of own?.takeover.clusterId === view.clusterId ? away : []) {
-    // A user who has removed the node does not want it back.
-    if (gaveWayAt === undefined || view.nodes.get(name) === undefined) continue;
+  for (const { name, gaveWayAt, isRemoved } of away) {
+    // A user who has removed the peer or its node does not want it back.
+    if (gaveWayAt === undefined || isRemoved === true || view.nodes.get(name) === undefined) continue;
     yield {
       kind: 'problem',
       alert: 'peer-gave-way',

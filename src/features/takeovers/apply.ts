@@ -1,7 +1,9 @@
-// Records this side's takeover, its rival, and the return of its former peers.
+// Records this side's takeover, its rival, and the return or removal of its former peers.
 
 import type { ApplyResult } from '../../model/command.ts';
-import { lineageOf } from '../../model/takeover.ts';
+import { type AwayPeer, awayPeersOf, lineageOf } from '../../model/takeover.ts';
+import { dismissFormerPeer } from '../../server/state/apply/former-peers.ts';
+import { revokeMachineTokens } from '../../server/state/apply/token.ts';
 import type { CommandOf } from '../../server/state/apply/validate.ts';
 import type { FeatureState } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
@@ -12,12 +14,35 @@ export const takeoverState = {
     'takeover.record': recordTakeover,
     'takeover.rival': recordRival,
     'takeover.return': recordReturn,
+    'takeover.remove': removeFormerPeer,
   },
-  roles: { 'takeover.record': 'admin', 'takeover.rival': 'peer', 'takeover.return': 'peer' },
+  roles: {
+    'takeover.record': 'admin',
+    'takeover.rival': 'peer',
+    'takeover.return': 'peer',
+    'takeover.remove': 'admin',
+  },
 } satisfies FeatureState<TakeoverCommand>;
 
-function recordTakeover({ security }: Overlay, { signed }: CommandOf<'takeover.record'>): ApplyResult {
-  security.put({ kind: 'Takeover', own: signed, away: signed.takeover.formers });
+function recordTakeover(
+  { security }: Overlay,
+  { signed, members = [] }: CommandOf<'takeover.record'>,
+): ApplyResult {
+  const before = awayPeersOf({ clusterId: signed.takeover.clusterId, security });
+  const rival = security.takeover?.rival;
+  const away = signed.takeover.formers.map((former): AwayPeer => {
+    const { storeId } = members.findLast(({ name }) => name === former.name) ?? {};
+    const key = security.credential('peer', former.name)?.key;
+    if (storeId !== undefined) return { ...former, signer: { storeId, ...(key && { key }) } };
+    const { signer, isRemoved } = before.find(({ name }) => name === former.name) ?? {};
+    // A rival has to hear that it was overruled, even if a user has removed it.
+    return {
+      ...former,
+      ...(signer && { signer }),
+      ...(isRemoved && former.name !== rival?.peer && { isRemoved }),
+    };
+  });
+  security.put({ kind: 'Takeover', own: signed, away });
   return { kind: 'done' };
 }
 
@@ -29,14 +54,15 @@ function recordRival({ security }: Overlay, { rival }: CommandOf<'takeover.rival
   return { kind: 'done' };
 }
 
-function recordReturn(
-  { security, time }: Overlay,
-  { peer, step }: CommandOf<'takeover.return'>,
-): ApplyResult {
+function recordReturn(overlay: Overlay, { peer, step }: CommandOf<'takeover.return'>): ApplyResult {
+  const { security, time } = overlay;
   const row = security.takeover;
-  const former = row?.away.find(({ name }) => name === peer);
-  if (row === undefined || former === undefined) return { kind: 'done' };
-  const others = row.away.filter((one) => one !== former);
-  security.put({ ...row, away: step === 'rejoined' ? others : [...others, { gaveWayAt: time, ...former }] });
+  if (step === 'gave-way') dismissFormerPeer(overlay, peer, { gaveWayAt: time });
+  else if (row !== undefined) security.put({ ...row, away: row.away.filter(({ name }) => name !== peer) });
+  return { kind: 'done' };
+}
+
+function removeFormerPeer(overlay: Overlay, { peer }: CommandOf<'takeover.remove'>): ApplyResult {
+  if (dismissFormerPeer(overlay, peer, { isRemoved: true })) revokeMachineTokens(overlay, peer);
   return { kind: 'done' };
 }

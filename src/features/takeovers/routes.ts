@@ -35,7 +35,7 @@ export const takeoverSpec = {
   },
 } as const satisfies Spec;
 
-export const takeoverRoutes = (sides: Pick<Sides, 'consider' | 'reply' | 'overrule'>): readonly Handler[] => [
+export const takeoverRoutes = (sides: Pick<Sides, 'consider' | 'reply' | 'prevail'>): readonly Handler[] => [
   handle(takeoverSpec.compare, async ({ context, request, reply, readBody }) => {
     if (!isMachine(request.raw.socket, context.unredactedView))
       throw new OrionError('FORBIDDEN', 'Only the machines of this cluster compare their takeovers.');
@@ -46,7 +46,7 @@ export const takeoverRoutes = (sides: Pick<Sides, 'consider' | 'reply' | 'overru
 
   handle(takeoverSpec.prevail, async ({ context, reply, commit }) => {
     await context.controlPlane.readBarrier();
-    const signed = sides.overrule();
+    const signed = sides.prevail();
     await commit({ kind: 'takeover.record', signed });
     return sendJson(reply, 200, signed);
   }),

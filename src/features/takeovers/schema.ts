@@ -9,14 +9,25 @@ import {
 import type { SignedTakeover, Takeover } from '../../model/takeover.ts';
 
 export type TakeoverCommand =
-  /** This side begins with this takeover, or has prevailed with it. */
-  | { readonly kind: 'takeover.record'; readonly signed: SignedTakeover }
+  /** This side begins with this takeover, or has prevailed with it. `members`: the peers before it. */
+  | {
+      readonly kind: 'takeover.record';
+      readonly signed: SignedTakeover;
+      readonly members?: readonly { readonly name: string; readonly storeId: string }[];
+    }
   /** Ignored if this side has followed or overruled it, which a peer that lags may not know. */
   | { readonly kind: 'takeover.rival'; readonly rival: Takeover }
-  | { readonly kind: 'takeover.return'; readonly peer: string; readonly step: 'gave-way' | 'rejoined' };
+  | { readonly kind: 'takeover.return'; readonly peer: string; readonly step: 'gave-way' | 'rejoined' }
+  /** `orion cluster remove` of a former peer, which is no member any more. */
+  | { readonly kind: 'takeover.remove'; readonly peer: string };
 
 export const takeoverModel = {
-  commands: commandSet<TakeoverCommand>({ 'takeover.record': 5, 'takeover.rival': 5, 'takeover.return': 5 }),
+  commands: commandSet<TakeoverCommand>({
+    'takeover.record': 5,
+    'takeover.rival': 5,
+    'takeover.return': 5,
+    'takeover.remove': 5,
+  }),
   bodies: { TakeoverOffer: takeoverOfferSchema },
   responses: { TakeoverReply: takeoverReplySchema, SignedTakeover: signedTakeoverSchema },
 } satisfies FeatureModel;

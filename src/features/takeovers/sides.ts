@@ -2,19 +2,26 @@
 //
 // S1. Only a takeover with the signature of a peer counts, however it has arrived.
 // S2. The takeover is on the disk before the peer stops, and before any other machine hears that it has given way.
-// S3. A peer that this side has removed supersedes nothing. Its takeover is a rival, or any old disk could end a healthy cluster.
-//     A removed peer can name any disk, so its key must be a member's, too. Without a leader, a peer may not know the newest members.
+// S3. Only a signer of this side (src/model/takeover-signers.ts) supersedes it. The takeover of any other peer is a rival, even if it claims
+//     to have prevailed, or any old disk could end a healthy cluster. Without a leader, a peer may not know the keys of the newest members.
 
 import type { Clock } from '../../lib/clock.ts';
 import { OrionError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
 import type { TakeoverReply } from '../../model/takeover-schema.ts';
-import { lineageOf, type Relation, relationOf, type SignedTakeover } from '../../model/takeover.ts';
+import { type Signers, signersOf, signerStatusOf } from '../../model/takeover-signers.ts';
+import {
+  awayPeersOf,
+  lineageOf,
+  type Relation,
+  relationOf,
+  type SignedTakeover,
+} from '../../model/takeover.ts';
 import type { Credentials } from '../../platform/pki/credentials.ts';
-import { forgeryOf, signerKeyOf, signTakeover } from '../../platform/pki/takeovers.ts';
+import { forgeryOf, signerOf, signTakeover } from '../../platform/pki/takeovers.ts';
 import type { Peer } from '../../server/peer/peer.ts';
 
-/** Between two comparisons with the same peer. */
+/** The least time between two comparisons with the same peer. */
 export const compareMs = 3_000;
 
 interface SidesOptions {
@@ -30,6 +37,7 @@ interface SidesOptions {
 
 export class Sides {
   readonly #options: SidesOptions;
+  #askedMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: SidesOptions) {
     this.#options = options;
@@ -60,11 +68,19 @@ export class Sides {
     return own?.takeover.clusterId === clusterId ? own : undefined;
   }
 
+  /** When a machine last compared its takeover with this peer's, on the monotonic clock. */
+  get askedMs(): number {
+    return this.#askedMs;
+  }
+
   reply(): TakeoverReply {
-    const { gaveWayTo, view } = this.#options.peer;
-    if (gaveWayTo !== undefined) return { signed: gaveWayTo, hasGivenWay: true, away: [] };
-    const away = this.own && view.security.takeover?.away;
-    return { signed: this.own, hasGivenWay: false, away: away?.map(({ name }) => name) ?? [] };
+    const { peer, clock } = this.#options;
+    const { gaveWayTo, view, epoch } = peer;
+    this.#askedMs = clock.monotonicMs();
+    if (gaveWayTo !== undefined)
+      return { signed: gaveWayTo, hasGivenWay: true, epoch, away: [], removedDisks: [] };
+    const away = awayPeersOf(view).map(({ name }) => name);
+    return { signed: this.own, hasGivenWay: false, epoch, away, removedDisks: this.#signers.removedDisks };
   }
 
   /** Offers this side's takeover to the peer at `api`, and considers the one in its reply. */
@@ -95,6 +111,19 @@ export class Sides {
     log(
       { peer: takeover.peer, time: takeover.time },
       'another peer has taken over, too: a user has to choose',
+    );
+  }
+
+  /** Like `overrule`, for a user. Also throws CONFLICT on a peer that has joined since the takeover, whose key the rival does not know. */
+  prevail(): SignedTakeover {
+    const signed = this.overrule();
+    const { peer, credentials } = this.#options;
+    const { self, peers } = peer.cluster();
+    const signer = peers.find(({ storeId }) => storeId === this.own?.takeover.storeId);
+    if (signer === undefined || signer.id === self || credentials() === undefined) return signed;
+    throw new OrionError(
+      'CONFLICT',
+      `The other side may not know the key of ${self}. Ask ${signer.id}, which has taken over: \`orion cluster prevail --peers ${signer.api}\`.`,
     );
   }
 
@@ -130,16 +159,16 @@ export class Sides {
     const other = signed.takeover;
     const own = this.own?.takeover;
     const relation = relationOf(other, { clusterId: peer.clusterId, epoch: peer.epoch, own });
-    const hasUserChosen = own !== undefined && other.overrules.includes(own.id);
-    if (relation === 'past' || hasUserChosen) return relation;
+    if (relation === 'past') return relation;
+    const status = signerStatusOf(signerOf(signed), this.#signers);
+    const claimsToPrevail = own !== undefined && other.overrules.includes(own.id);
+    const mayBeNew = status === 'unknown' && peer.cluster().leader === null && !claimsToPrevail;
     // S3. A plain recovery removes the other peers, too, and may reach the same epoch.
-    return peer.hasRemoved(other.storeId) || this.#isOfStranger(signed) ? 'rival' : relation;
+    return status === 'known' || mayBeNew ? relation : 'rival';
   }
 
-  #isOfStranger(signed: SignedTakeover): boolean {
-    const { peer } = this.#options;
-    const { security } = peer.view;
-    if (security.cluster === undefined || peer.cluster().leader === null) return false;
-    return security.credential('peer', signed.takeover.peer)?.key !== signerKeyOf(signed);
+  get #signers(): Signers {
+    const { view, configuration } = this.#options.peer;
+    return signersOf(view, configuration?.removed ?? []);
   }
 }

@@ -53,9 +53,17 @@ export function forgeryOf(
   }
 }
 
-/** As in the credentials of members. Empty if it is not signed. Throws if its certificate cannot be read. */
-export const signerKeyOf = ({ certificates: [leaf] }: SignedTakeover): string =>
-  leaf === undefined ? '' : keyHashOf(new X509Certificate(leaf).publicKey);
+/** `key`: as in the credentials of members, or empty if there is no readable certificate. It does not verify the signature. */
+export function signerOf({ takeover: { storeId }, certificates }: SignedTakeover): {
+  readonly storeId: string;
+  readonly key: string;
+} {
+  try {
+    return { storeId, key: keyHashOf(new X509Certificate(certificates[0] ?? '').publicKey) };
+  } catch {
+    return { storeId, key: '' };
+  }
+}
 
 /** Independent of the order of keys. The prefix keeps it apart from all else that a peer's key signs. */
 function signedText(takeover: Takeover): string {

@@ -5,7 +5,7 @@ import { labelsSchema } from '../../model/metadata.ts';
 import { nameSchema } from '../../model/name-schema.ts';
 import { resourcesSchema, runtimeSchema } from '../../model/objects.ts';
 import { machineFactsSchema } from '../../model/scheduling/machine-facts.ts';
-import { signedTakeoverSchema } from '../../model/takeover-schema.ts';
+import { signedTakeoverSchema, signersSchema } from '../../model/takeover-schema.ts';
 import { newMachineSchema, nonceSchema } from '../api/machines.ts';
 import { setVersionSchema } from './assigned-schema.ts';
 import { agentMessage } from './declare.ts';
@@ -80,6 +80,16 @@ export const sessionOrders = [
   }),
   /** It replaces the URLs of the welcome when a peer was added or has moved. */
   agentMessage({ type: 'peers', capability: 'level2', body: { peers: z.array(z.string()) } }),
+  /** The peers whose takeover the agent may follow. It comes after the first assignments, and again when it changes. */
+  agentMessage({
+    type: 'signers',
+    capability: 'level5',
+    body: {
+      ...signersSchema.shape,
+      /** The id of this side's latest takeover, whose signer may have been removed since. */
+      side: z.string().max(64).optional(),
+    },
+  }),
   /** This agent cannot be served: another holds its node id, or it speaks another protocol. Closed after it. */
   agentMessage({
     type: 'refused',

@@ -317,6 +317,13 @@ export const clusterViewSchema = z.strictObject({
     })
     .exactOptional()
     .describe('the shared address, if one is set; only in GET /api/cluster'),
+  formerPeers: z
+    .array(z.string())
+    .readonly()
+    .exactOptional()
+    .describe(
+      'the peers that a takeover has left behind, until they rejoin or are removed; only in GET /api/cluster',
+    ),
 });
 export type ClusterView = z.infer<typeof clusterViewSchema>;
 

@@ -57,6 +57,7 @@ import { removedAttempts } from './run-logs.ts';
 import { type Deliver, secretDelivery, type WithSecrets } from './secrets.ts';
 import { ServiceLogs } from './service-logs.ts';
 import { Session, type AgentIdentity, type SessionHost } from './session.ts';
+import { signersMessage } from './signers.ts';
 import { FleetTraffic } from './traffic.ts';
 import { Tunnels } from './tunnels.ts';
 import { FleetUsage } from './usage.ts';
@@ -365,11 +366,13 @@ export class Dispatcher implements LogSource, SessionHost {
     this.#sweptMs = nowMs;
     if (slept) for (const listener of this.agents.sessionListeners) listener.onPause?.();
     const peers = this.controlPlane.peerApis();
+    const signers = signersMessage(this.controlPlane);
     for (const session of this.#sessions) {
       if (slept) session.resetSilence(nowMs);
       else if (session.isOverdue(nowMs)) session.end('silent for too long');
       else if (session.isIncomplete) session.redirect(); // G5, if it was registering at the time
       else session.sendPeers(peers);
+      session.sendSigners(signers);
     }
     this.#enrolment?.look();
     this.#network[0].poll();

@@ -52,6 +52,7 @@ import { ProxyReports } from './proxy-reports.ts';
 import { ReportQueue } from './reports.ts';
 import { keptAttempts } from './run-logs.ts';
 import type { WithSecrets } from './secrets.ts';
+import { signersMessage } from './signers.ts';
 
 type Hello = Extract<AgentUp, { type: 'hello' }>;
 
@@ -89,6 +90,7 @@ interface Live {
   /** The version of the last set or changes sent, on which the next changes build. */
   sentVersion: number;
   sentPeers: readonly string[];
+  sentSigners: string | undefined;
   /** Present while changes are held back (S1); cancels the wait. */
   cancelCatchUp: (() => void) | undefined;
 }
@@ -250,6 +252,14 @@ export class Session implements AgentSession {
     if (state.kind !== 'live' || peers.every((url) => state.sentPeers.includes(url))) return;
     state.sentPeers = peers;
     this.send({ type: 'peers', peers: [...peers] });
+  }
+
+  /** Sends the result of `signersMessage` if it has changed. */
+  sendSigners(message: string | undefined): void {
+    const state = this.#state;
+    if (state.kind !== 'live' || message === undefined || message === state.sentSigners) return;
+    state.sentSigners = message;
+    if (this.capabilities.has('level5')) this.sendText(message);
   }
 
   send(message: AgentDown): boolean {
@@ -514,6 +524,7 @@ export class Session implements AgentSession {
       reports,
       sentVersion: view.appliedIndex,
       sentPeers: peers,
+      sentSigners: undefined,
       cancelCatchUp: undefined,
     };
     this.#state = state;
@@ -528,6 +539,7 @@ export class Session implements AgentSession {
     });
     for (const listener of this.#host.agents.sessionListeners) listener.onStart?.(agent.nodeId, this);
     this.#sendSet(state); // S2
+    this.sendSigners(signersMessage(controlPlane)); // An agent that refuses the set as outdated never reads it.
     this.#host.onLive(this, agent.nodeId);
     reports.start();
   }

@@ -83,5 +83,9 @@ function signedRecord({ log }: Storage, { view, time }: Replayed, facts: Takeove
     view.security.takeover?.own?.takeover,
     new CredentialFile(facts.dataDir).current,
   );
-  return { kind: 'takeover.record', signed };
+  return {
+    kind: 'takeover.record',
+    signed,
+    members: members.map((one) => ({ name: one.peerId, storeId: one.storeId })),
+  };
 }

@@ -1,5 +1,6 @@
 // The interface of a peer. The API, the dispatcher and controllers use only this and the view.
 
+import type { Configuration } from '../../../raft/types.ts';
 import type { CommandBody, CommandResult, Origin } from '../../model/command.ts';
 import type { SignedTakeover } from '../../model/takeover.ts';
 import type {
@@ -48,6 +49,8 @@ export interface ControlPlane {
   readonly epoch: number;
   /** The takeover that has ended this peer's part in the cluster. */
   readonly gaveWayTo?: SignedTakeover | undefined;
+  /** The latest one in this peer's log. */
+  readonly configuration?: Configuration | undefined;
 
   /**
    * Applies a user's command through the leader within `withinMs` (default `limits.requestMs`), at most once

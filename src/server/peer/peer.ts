@@ -6,7 +6,7 @@
 
 import { membersOf } from '../../../raft/membership.ts';
 import type { RaftStatus } from '../../../raft/status.ts';
-import { asStoreId, type Member } from '../../../raft/types.ts';
+import { asStoreId, type Configuration, type Member } from '../../../raft/types.ts';
 import { assert, unreachable } from '../../lib/assert.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
@@ -176,8 +176,10 @@ export class Peer implements ControlPlane {
       : this.#state.clusterId || undefined;
   }
 
-  hasRemoved(storeId: string): boolean {
-    return this.#life.core?.status.configuration.removed.includes(asStoreId(storeId)) === true;
+  get configuration(): Configuration | undefined {
+    const { configurations, base } = this.#options.log.restored;
+    // The API responds before the core starts, and after it has stopped.
+    return this.#life.core?.status.configuration ?? configurations.at(-1) ?? base.configuration;
   }
 
   get view(): View {

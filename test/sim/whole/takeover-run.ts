@@ -73,6 +73,8 @@ export class TakeoverRun {
   );
   /** By machine: of the current process of its peer. */
   readonly sides = new Map<string, Sides>();
+  /** The number of comparisons, by the machine that has begun them. */
+  readonly calls = new Map<string, number>();
   /** By machine: as if on its disk. */
   readonly #markers = new Map<string, SignedTakeover>();
   readonly #links: SimLinks;
@@ -281,6 +283,7 @@ export class TakeoverRun {
     clock: Clock,
   ): Promise<TakeoverReply | undefined> {
     const { name, peer } = this.machine(founders.find((one) => one.api === api)?.peerId);
+    this.calls.set(from, (this.calls.get(from) ?? 0) + 1);
     return new Promise((resolve) => {
       clock.after(5_000, () => resolve(undefined));
       const sides = this.sides.get(name);

@@ -147,3 +147,63 @@ test.for([1, 2])(
     expect(alertsOn(first)).toEqual(['peer-gave-way pi-2', 'peer-gave-way pi-3']);
   },
 );
+
+/** The machine at `place` has taken over while it was cut off. No agent runs. */
+async function split(
+  place: number,
+): Promise<{ run: TakeoverRun; survivor: SimMachine; others: SimMachine[] }> {
+  const run = await formed(1);
+  const survivor = present(run.machines[place], 'it exists');
+  for (const { agent } of run.machines) agent.kill();
+  run.cutOff(survivor);
+  await takeOver(run, survivor);
+  return { run, survivor, others: run.machines.filter((one) => one !== survivor) };
+}
+
+async function callsWithin(run: TakeoverRun, { name }: SimMachine, ms: number): Promise<number> {
+  run.calls.delete(name);
+  await run.pass(ms);
+  return run.calls.get(name) ?? 0;
+}
+
+test('the leader calls former peers less often the longer they are silent, and at once when a machine asks', async () => {
+  const { run, survivor, others } = await split(0);
+  for (const { peer } of others) peer.crash('power');
+  const early = await callsWithin(run, survivor, 60_000);
+  for (let minute = 0; minute < 20; minute += 1) await run.pass(60_000);
+  expect([early >= 20, await callsWithin(run, survivor, 60_000)]).toEqual([true, 2]);
+  present(run.sides.get(survivor.name), 'it runs').reply();
+  expect(await callsWithin(run, survivor, 10_000)).toBeGreaterThan(0);
+});
+
+test.for([0, 1, 2])(
+  'removed former peers are not called, and still give way (to machine %i)',
+  async (place) => {
+    const { run, survivor, others } = await split(place);
+    await run.ask([survivor], () => ({ kind: 'node.delete', name: others[0]?.name ?? '', force: true }));
+    await run.ask([survivor], () => ({ kind: 'takeover.remove', peer: others[1]?.name ?? '' }));
+    expect(await callsWithin(run, survivor, 30_000)).toBe(0);
+    // Only one of two real peers dials the other, so the old leader cannot count on a handshake.
+    expect(others.some(({ name }) => run.calls.has(name))).toBe(true);
+    run.heal();
+    await run.reach('one cluster', () => run.leaders.length === 1 && others.some(hasGivenWay));
+    await run.pass(20_000);
+    expect([run.leaders, alertsOn(survivor)]).toEqual([[survivor], []]);
+  },
+);
+
+test('a rival that a user has removed cannot prevail, and gives way when it is overruled', async () => {
+  const { run, survivor, others } = await split(0);
+  const rival = present(others[0], 'it exists');
+  run.cutOff(rival);
+  await takeOver(run, rival);
+  await run.ask([survivor], () => ({ kind: 'takeover.remove', peer: rival.name }));
+  run.heal();
+  for (const side of [rival, survivor]) {
+    await run.reach('an alert', () => alertsOn(side).some((one) => one.startsWith('takeover-rival')));
+    const signed = present(run.sides.get(side.name), 'it runs').prevail();
+    await run.ask([side], () => ({ kind: 'takeover.record', signed }));
+    await run.pass(20_000);
+    expect(run.leaders).toEqual(side === rival ? [survivor, rival] : [survivor]);
+  }
+});

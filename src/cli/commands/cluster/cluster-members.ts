@@ -93,7 +93,7 @@ export class ClusterRemoveCommand extends MembersCommand {
   id = Option.String({ name: 'ID' });
 
   protected override difference(view: ClusterView): number {
-    return memberOf(view, this.id).voter ? -1 : 0;
+    return view.formerPeers?.includes(this.id) !== true && memberOf(view, this.id).voter ? -1 : 0;
   }
 
   protected override async notes(): Promise<readonly string[]> {

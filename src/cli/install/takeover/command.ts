@@ -5,6 +5,7 @@
 //     marks, so the same command continues after an interruption.
 
 import { Option } from 'clipanion';
+import { forgetSigners } from '../../../../agent/session/signers-file.ts';
 import type { OrionClient } from '../../../client/client.ts';
 import { isOrionError, messageOf, OrionError, passingCodes } from '../../../lib/errors.ts';
 import type { Node, Volume } from '../../../model/objects.ts';
@@ -15,7 +16,7 @@ import { confirm } from '../../confirm.ts';
 import { exitFailed } from '../../exit.ts';
 import { clientOfPeer } from '../cluster-facts.ts';
 import { MachineCommand } from '../machine-command.ts';
-import { type InstalledMachine, stoppedPeerOf } from '../machine.ts';
+import { agentDirectory, type InstalledMachine, stoppedPeerOf } from '../machine.ts';
 import { stateOfPeer } from '../neighbours.ts';
 import { type Paused, startedRunner, withPeerPaused } from '../peer-pause.ts';
 import { untilAvailable } from '../set-up.ts';
@@ -75,6 +76,8 @@ export class ClusterTakeoverCommand extends MachineCommand {
     });
     this.print(paragraphs(lines, warnings(state, found)));
     if (!this.yes) await this.#confirm(found, () => this.#survey(state, machine)); // T1
+    // The agent of this machine follows it even if its peer has given way, or was removed.
+    forgetSigners(agentDirectory(directory));
     const begun = await this.#paused(() =>
       context.programs.recover({ ...peer, apply: true, lost: found.lost }),
     );

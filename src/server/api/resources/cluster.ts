@@ -1,12 +1,16 @@
 // Cluster status and health, served from local state; and membership changes, which any peer forwards to the leader.
 
+import { present } from '../../../lib/assert.ts';
 import { OrionError } from '../../../lib/errors.ts';
+import type { Origin } from '../../../model/command.ts';
 import { sharedAddressIn, sharedApiOf } from '../../../model/network/shared-address.ts';
 import { isWitnessNamed } from '../../../model/scheduling/witness.ts';
 import { holdsLastAdminToken } from '../../../model/security/machine-tokens.ts';
+import { awayPeersOf } from '../../../model/takeover.ts';
 import type { ClusterView, MembersResponse, ReadyResponse } from '../../../protocol/api/api.ts';
+import { unchanged } from '../../peer/membership/members.ts';
 import type { View } from '../../state/view.ts';
-import { type ApiContext, sendJson } from '../context.ts';
+import { accepted, type ApiContext, sendJson } from '../context.ts';
 import { handle, handleKeyless, type Handler } from '../handle.ts';
 import { bodyTextOf, invalid } from '../request.ts';
 import { healthSpec, memberSpec } from '../spec/cluster.ts';
@@ -18,6 +22,7 @@ export const clusterRoutes: readonly Handler[] = [
     sendJson(reply, 200, {
       ...context.controlPlane.cluster(),
       ...addressOf(context, view),
+      ...formerPeersOf(context),
     }),
   ),
 
@@ -35,7 +40,9 @@ export const clusterRoutes: readonly Handler[] = [
     noteOperation(request, origin);
     await assertAdminRemains(context, id);
     const remove = (): Promise<MembersResponse> =>
-      context.controlPlane.changeMembers({ kind: 'remove', id }, origin);
+      formerPeersOf(context).formerPeers?.includes(id) === true
+        ? removeFormerPeer(context, id, origin)
+        : context.controlPlane.changeMembers({ kind: 'remove', id }, origin);
     return sendJson(reply, 200, await sparing(request.raw.socket, remove));
   }),
 
@@ -76,6 +83,25 @@ function addressOf({ controlPlane }: ApiContext, view: View): Pick<ClusterView, 
   return {
     address: { address, holder: state === 'active' ? holder : null, standby, api },
   };
+}
+
+function formerPeersOf({ controlPlane, unredactedView }: ApiContext): Pick<ClusterView, 'formerPeers'> {
+  const { peers } = controlPlane.cluster();
+  const formerPeers = awayPeersOf(unredactedView).flatMap(({ name, isRemoved }) =>
+    isRemoved === true || peers.some(({ id }) => id === name) ? [] : name,
+  );
+  return formerPeers.length === 0 ? {} : { formerPeers };
+}
+
+/** The membership stays the same. */
+async function removeFormerPeer(
+  { controlPlane }: ApiContext,
+  peer: string,
+  origin: Origin,
+): Promise<MembersResponse> {
+  const response = unchanged(present(controlPlane.configuration, 'a peer with a takeover has members'));
+  accepted((await controlPlane.propose({ kind: 'takeover.remove', peer }, origin)).result);
+  return response;
 }
 
 /** Throws CONFLICT if removing the peer `id` would revoke the last admin token. */

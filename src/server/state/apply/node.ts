@@ -34,6 +34,7 @@ import { withField } from '../with-field.ts';
 import { mayRunAgain } from './assignment-stop.ts';
 import { bindAssumed } from './binding.ts';
 import { recordEvent } from './event.ts';
+import { dismissFormerPeer } from './former-peers.ts';
 import { isStrictIn } from './isolation.ts';
 import { loseAttempt, resumeAttempt } from './job-attempt.ts';
 import { maybeRecordWriter } from './later-writers.ts';
@@ -219,8 +220,9 @@ export function lose(overlay: Overlay, assignment: Assignment): void {
 export function deleteNode(overlay: Overlay, command: CommandOf<'node.delete'>): ApplyResult {
   const node = overlay.get('node', command.name);
   if (node === undefined) {
+    const isFormerPeer = dismissFormerPeer(overlay, command.name, { isRemoved: true });
     // Its agent may have joined but never connected.
-    return expelMachine(overlay, 'agent', command.name)
+    return expelMachine(overlay, 'agent', command.name) || isFormerPeer
       ? { kind: 'deleted' }
       : notFound('Node', command.name);
   }
@@ -235,6 +237,7 @@ export function deleteNode(overlay: Overlay, command: CommandOf<'node.delete'>):
   if (volumes.length > 0 && command.force !== true)
     return refused('CONFLICT', ['node-has-volumes', command.name, ...namesOf(volumes)]);
   expelMachine(overlay, 'agent', command.name);
+  dismissFormerPeer(overlay, command.name, { isRemoved: true });
   const isIdle = volumes.length + overlay.assignmentsOfNode(command.name).length === 0;
   if ((isDown || isIdle) && node.status.leases === undefined) deleteRow(overlay, node);
   else if (isDown) overlay.put('node', { ...node, status: { ...node.status, removing: true } }); // N10

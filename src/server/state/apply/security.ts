@@ -25,6 +25,7 @@ import { asReinstalled } from '../../../model/volumes/places.ts';
 import { stateLimits } from '../limits.ts';
 import type { Overlay } from '../overlay.ts';
 import { timestamp } from '../timestamp.ts';
+import { dismissFormerPeer } from './former-peers.ts';
 import { inheritAtLock } from './privileges.ts';
 import { revokeMachineTokens, revokeToken, tokensBefore } from './token.ts';
 import { inheritTrust, reviewTrust } from './trust.ts';
@@ -106,6 +107,7 @@ export function joinMachines(overlay: Overlay, command: CommandOf<'machine.join'
     }
     const isReplaced = before !== undefined && before.key !== machine.key;
     if (isReplaced && machine.role === 'peer') revokeMachineTokens(overlay, machine.name);
+    if (machine.role === 'peer') dismissFormerPeer(overlay, machine.name);
     const node = overlay.get('node', machine.name);
     if (isReplaced && machine.role === 'agent' && overlay.level >= 5 && node !== undefined)
       overlay.put('node', asReinstalled(node));
