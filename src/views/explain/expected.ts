@@ -10,7 +10,7 @@ import { missingTarget } from './route-state.ts';
 /** The warnings of a volume while its first copy or its mirror is being made. */
 const catchingUp = /(?:has no whole copy yet|is still catching up|until its files are converted)$/;
 
-export function isExpected({ ref, tone }: Problem, world: World): boolean {
+export function isExpected({ ref, tone }: Pick<Problem, 'ref' | 'tone'>, world: World): boolean {
   if (tone === 'bad') return false;
   const object = objectOf(world, ref);
   switch (object?.kind) {

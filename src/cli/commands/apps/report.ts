@@ -10,6 +10,7 @@ import { appsOf } from '../../../views/apps/apps.ts';
 import type { Endpoints } from '../../../views/apps/endpoints.ts';
 import { partOf } from '../../../views/apps/parts.ts';
 import { rehearsalLine } from '../../../views/apps/rehearsal.ts';
+import { isExpected } from '../../../views/explain/expected.ts';
 import { holdTextWithDeadline } from '../../../views/explain/hold-text.ts';
 import { type MemberDiagnosis, type Problem, whyApp } from '../../../views/explain/why-members.ts';
 import { kindView } from '../../../views/kinds/list.ts';
@@ -67,7 +68,8 @@ export async function explainApp(client: OrionClient, app: AppMembers): Promise<
     volumes: [...world.objects.Volume.values()],
     wallMs: Date.now(),
   });
-  const { hold, problems, members } = why;
+  const { hold, members } = why;
+  const problems = why.problems.filter((one) => !isOrdinary(one, world));
   const explained = new Set(
     problems.flatMap(({ member, alike, waiting }) => [member, alike, waiting].flat()),
   );
@@ -83,6 +85,13 @@ export async function explainApp(client: OrionClient, app: AppMembers): Promise<
     others.length === 0 ? '' : renderTable(memberColumns, others, style),
     renderSentences(notes, style),
   ]);
+}
+
+/** A start or an update that is going well gets a row in the table. */
+function isOrdinary({ member, state, output }: Problem, world: World): boolean {
+  const [kind, name = ''] = member.split('/');
+  const ref = { kind: 'Service', name } as const;
+  return kind === 'service' && output.length === 0 && isExpected({ ref, tone: stateTones[state] }, world);
 }
 
 /** The other notes are about placement, or the runs of one job. */
