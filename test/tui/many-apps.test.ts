@@ -152,6 +152,15 @@ test('the offer has the failovers that wait for a user, or else the automatic on
   expect(offerIn(worldOf('down', ...automatics))).toEqual(['gitea', 'immich', 'mealie']);
 });
 
+test('a page that was open when the machine died gets the offer from its poll', () => {
+  const world = worldOf('down', volume('nextcloud', { node: 'nas' }));
+  world.refreshLiveStatus(
+    copied('nextcloud', manual).filter((one) => one.kind === 'Volume'),
+    demoMs,
+  );
+  expect(offerIn(world)).toEqual(['nextcloud']);
+});
+
 test('a new leader that lacks reports does not ask for a failover that is automatic', () => {
   const spec = { failover: { afterSeconds: 60, maxAgeSeconds: 900 } };
   const world = worldOf('down', ...copied('immich', `${awaitedReportText} pi`, { spec }));

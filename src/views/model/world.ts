@@ -194,7 +194,8 @@ export const replicaName = ({ spec }: Assignment): string => `${spec.service}/${
 function withLiveStatus(volume: Volume, source: Volume | undefined): Volume {
   if (source?.metadata.uid !== volume.metadata.uid || source.status.epoch !== volume.status.epoch)
     return volume;
-  const { copies, sizeBytes, bytesPerDay, pause, progress, groupedWith, outage, warnings } = source.status;
+  const { copies, sizeBytes, bytesPerDay, pause, progress, groupedWith, outage, failover, warnings } =
+    source.status;
   return {
     ...volume,
     status: {
@@ -206,6 +207,7 @@ function withLiveStatus(volume: Volume, source: Volume | undefined): Volume {
       progress,
       groupedWith,
       outage,
+      failover,
       warnings,
     },
   };
