@@ -3,8 +3,9 @@
 import './apps.css';
 import type { VNode } from 'preact';
 import { useMemo } from 'preact/hooks';
+import { situationsAfter } from '../../src/views/apps/groups.ts';
 import { subjectNamed } from '../../src/views/apps/subject.ts';
-import { stateSpan } from '../../src/views/model/states.ts';
+import { causesOf } from '../../src/views/model/causes.ts';
 import { hasPastedCompose } from '../deploy/pasted.ts';
 import { store } from '../live/store.ts';
 import { useApps } from '../overview/apps.tsx';
@@ -50,7 +51,7 @@ export function AppPage({ name, tab }: Readonly<Record<'name' | 'tab', string>>)
   return (
     <>
       <Heading title={name} commands={appCommands(subject)}>
-        {shown && <Badge {...stateSpan(shown.state)} />}
+        {shown && <Badge {...situationsAfter(causesOf(store.world, store.wallMs), store.world)(shown)} />}
         {shown && <Urls urls={shown.urls} />}
       </Heading>
       <Tabs
