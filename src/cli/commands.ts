@@ -676,6 +676,10 @@ export const commands: readonly CommandEntry[] = [
     load: async () => (await import('./commands/access/token.ts')).TokenCreateCommand,
   },
   {
+    path: 'token invite',
+    load: async () => (await import('./commands/access/token-invite.ts')).TokenInviteCommand,
+  },
+  {
     path: 'token ls',
     load: async () => (await import('./commands/access/token.ts')).TokenListCommand,
   },

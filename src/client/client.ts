@@ -55,7 +55,15 @@ import type { InviteResponse, LockRequest, SecurityResponse } from '../protocol/
 import type { AuditResponse, OperationView } from '../protocol/api/operations.ts';
 import type { RebalanceResponse } from '../protocol/api/rebalance.ts';
 import type { SealSecret } from '../protocol/api/secrets.ts';
-import type { AskedToken, LoginLink, NewToken, WhoAmI } from '../protocol/api/tokens.ts';
+import type {
+  AskedInvitation,
+  AskedToken,
+  InvitationLink,
+  LoginLink,
+  NewToken,
+  RememberedDevice,
+  WhoAmI,
+} from '../protocol/api/tokens.ts';
 import type { LeaderStats } from '../protocol/api/watch.ts';
 import { AppVolumesClient } from './app-volumes.ts';
 import type { ArchiveClient, ArchiveUpload } from './archives.ts';
@@ -668,6 +676,24 @@ export class OrionClient {
   /** A single-use link that logs a browser in to the dashboard, with the role of the caller. */
   async loginLink(): Promise<LoginLink> {
     return this.#connection.json({ method: 'POST', path: '/api/session/links' });
+  }
+
+  /** A link that logs a browser in as the token `name`, once. It creates that token, unless it exists with this role. */
+  async inviteUser(invitation: AskedInvitation): Promise<InvitationLink> {
+    return this.#connection.json({
+      method: 'POST',
+      path: '/api/session/invitations',
+      ...jsonBody(invitation),
+    });
+  }
+
+  /** The remembered devices of the caller's token; for an admin, of all tokens. */
+  async devices(options: ReadOptions = {}): Promise<readonly RememberedDevice[]> {
+    return (await this.#read<{ items: RememberedDevice[] }>('/api/session/devices', { ...options })).items;
+  }
+
+  async revokeDevice(id: string): Promise<void> {
+    await this.#connection.text({ method: 'DELETE', path: `/api/session/devices/${encodeURIComponent(id)}` });
   }
 
   /** The caller's name and role. */

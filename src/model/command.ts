@@ -32,6 +32,7 @@ import type { Fenced, Preconditions } from './preconditions.ts';
 import type { Reason } from './refusals/reason.ts';
 import type { MachineFacts } from './scheduling/machine-facts.ts';
 import type { KeyLimits } from './security/key-limits.ts';
+import type { LoginCommand } from './security/logins.ts';
 import type { TokenRole } from './security/roles.ts';
 import type {
   CaRecord,
@@ -239,6 +240,7 @@ export type CommandBody =
   | ({ readonly kind: 'token.delete'; readonly name: string } & Preconditions)
   /** Refused if this session of the dashboard has ended already. */
   | { readonly kind: 'session.end'; readonly token: string; readonly session: Session }
+  | LoginCommand
   /** Its lost assignments go with it. A node that has volumes needs `force`, and from level 4 on, so does one that is not down. */
   | ({ readonly kind: 'node.delete'; readonly name: string; readonly force?: true } & Preconditions)
   /** Whether the node takes new replicas; true also ends a drain. */
@@ -558,6 +560,11 @@ export const commandLevels: Readonly<Record<CommandBody['kind'], number>> = {
   'session.end': 2,
   'token.create': 2,
   'token.delete': 2,
+  'device.add': 5,
+  'device.use': 5,
+  'device.revoke': 5,
+  'invitation.create': 5,
+  'invitation.use': 5,
   'node.delete': 1,
   'node.schedule': 2,
   'node.drain': 2,

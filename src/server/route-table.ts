@@ -1,5 +1,7 @@
 // Every route of the HTTP API, of the core and of the features, in the order in which it is documented.
 
+import { deviceSpec } from './api/dashboard/devices.ts';
+import { invitationSpec } from './api/dashboard/invitations.ts';
 import { sessionSpec } from './api/dashboard/sessions.ts';
 import { secretSpec } from './api/resources/secrets.ts';
 import { securitySpec } from './api/resources/security.ts';
@@ -21,6 +23,8 @@ const specs: readonly Spec[] = [
   tokenSpec,
   ...Object.values<Feature>(features).map(({ spec = {} }) => spec),
   sessionSpec,
+  deviceSpec,
+  invitationSpec,
   { snapshotRoute, watchRoute },
   memberSpec,
   healthSpec,

@@ -20,3 +20,6 @@ export const minuteText = (wallMs: number): string => clockText(wallMs).slice(0,
 /** For sentences that are stored, or are part of JSON output, and so have their times in RFC 3339. */
 export const withLocalTimes = (text: string): string =>
   text.replaceAll(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, (time) => timeText(time));
+
+/** The local date. */
+export const dayText = (time: string): string => timeText(time).slice(0, 10);

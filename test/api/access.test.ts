@@ -115,6 +115,8 @@ test('without a token there is nothing but health, releases, and what has a proo
     '/api/oidc/finish',
     '/api/oidc/start',
     '/api/security/offer',
+    '/api/session/invitations/accept',
+    '/api/session/invitations/check',
     '/api/takeover/compare',
   ];
   const releases = ['/api/install', '/api/install/{name}'];

@@ -190,7 +190,7 @@ describe('sessions', () => {
     expect((await post('/api/session', cookie)).statusCode).toBe(401);
   });
 
-  test('a logout removes the cookie, even if the cluster cannot record it', async () => {
+  test('a logout removes the cookies, even if the cluster cannot record it', async () => {
     const { cookie } = await logIn();
     peer.failures.push('NO_QUORUM');
     const { statusCode, headers } = await app.inject({
@@ -198,7 +198,8 @@ describe('sessions', () => {
       url: '/api/session',
       headers: cookie,
     });
-    expect([statusCode, headers['set-cookie']]).toEqual([503, expect.stringContaining('=; Max-Age=0;')]);
+    const removal = expect.stringContaining('=; Max-Age=0;');
+    expect([statusCode, headers['set-cookie']]).toEqual([503, [removal, removal]]);
   });
 
   test('a page hears without delay that its session has ended, however often it asks', async () => {
@@ -232,6 +233,8 @@ describe('sessions', () => {
   test.each([
     '/api/tokens',
     '/api/invites',
+    '/api/session/invitations',
+    '/api/session/devices',
     '/api/security/rotate',
     '/api/cluster/peers',
     '/api/clusters',

@@ -240,7 +240,7 @@ export const groups: readonly Group[] = [
     needing(
       'acme chromium zbar',
       tests('dashboard', [
-        ...filesIn('web', 'bundle dashboard open route session volumes'),
+        ...filesIn('web', 'bundle dashboard devices open route session volumes'),
         'test/web/units/',
       ]),
     ),

@@ -7,10 +7,12 @@ import {
 } from '../../src/features/federation/invitation.ts';
 import type { ClusterInvitation } from '../../src/features/federation/schema.ts';
 import type { OidcFlow } from '../../src/features/oidc/schema.ts';
+import { invitationFragment } from '../../src/model/security/sessions.ts';
 import { newMachineKeys } from '../../src/platform/pki/certify.ts';
 import { parseInvitation } from '../../src/platform/pki/invitation.ts';
 import { signatureOf } from '../../src/platform/pki/public-key.ts';
 import { type InviteResponse, provedText } from '../../src/protocol/api/machines.ts';
+import type { InvitationLink, RememberedDevice, SessionResponse } from '../../src/protocol/api/tokens.ts';
 import { openApiDocument } from '../../src/server/api/spec/openapi.ts';
 import { routeTable } from '../../src/server/route-table.ts';
 import type { Cluster } from '../e2e/cluster.ts';
@@ -40,10 +42,16 @@ beforeAll(async () => {
 afterAll(() => cluster.stop());
 
 /** The answer to an administrator. */
-async function ask(name: string, body?: object, at = cluster, object = 'one'): Promise<unknown> {
+async function ask(name: string, body?: object, at = cluster, object = 'one', sent = {}): Promise<unknown> {
   const [method = '', path = ''] = name.split(' ');
   const url = `${at.peerUrls()[0]}${path.replace('{name}', object)}`;
-  const options = { method: method.toUpperCase(), security: at.security, body, timeoutMs: 60_000 };
+  const options = {
+    method: method.toUpperCase(),
+    security: at.security,
+    headers: sent,
+    body,
+    timeoutMs: 60_000,
+  };
   const answer = await request<unknown>(url, options);
   const text = answer.body === '' ? '' : JSON.stringify(answer.body);
   const headers = Object.fromEntries(answer.headers.entries());
@@ -111,12 +119,27 @@ async function askOidc(): Promise<void> {
   ]);
 }
 
+async function askLogins(): Promise<void> {
+  await cluster.atHighestLevel();
+  const link = (await ask('post /api/session/invitations', {
+    name: 'ann',
+    role: 'readonly',
+  })) as InvitationLink;
+  const code = link.path.replace(`/${invitationFragment}`, '');
+  await ask('post /api/session/invitations/check', { code });
+  const { ticket } = (await ask('post /api/session/invitations/accept', { code })) as SessionResponse;
+  await ask('post /api/session/devices', undefined, cluster, '', { authorization: `Ticket ${ticket}` });
+  const { items } = (await ask('get /api/session/devices')) as { items: RememberedDevice[] };
+  await ask('delete /api/session/devices/{name}', undefined, cluster, items[0]?.id);
+}
+
 test('every operation of a locked cluster answers what the document says', async () => {
   await ask('get /api/whoami');
   await ask('post /api/session');
   await ask('post /api/session/links');
   await ask('post /api/session/downloads', { path: '/api/volumes/db/file?path=a' });
   await ask('delete /api/session');
+  await askLogins();
   await ask('post /api/tokens', { name: 'one', role: 'readonly' });
   await ask('put /api/secrets/{name}', { data: 'first' });
   await ask('put /api/secrets/{name}', { data: 'second' });

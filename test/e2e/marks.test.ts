@@ -8,9 +8,11 @@ import { factKindSchema, type FactsBody } from '../../src/features/assistant/sch
 import { present } from '../../src/lib/assert.ts';
 import { collectionOf } from '../../src/model/kinds.ts';
 import { tokenRoles } from '../../src/model/security/roles.ts';
+import { invitationFragment } from '../../src/model/security/sessions.ts';
 import { newKeyPair } from '../../src/platform/pki/key-pairs.ts';
 import { federate, type Site, startSite } from '../federation/rig.ts';
 import type { Cluster } from './cluster.ts';
+import { request } from './http.ts';
 import { type Mark, type Receipt, search, secretParts } from './marks/marks.ts';
 import { Mocks } from './marks/mocks.ts';
 import { logInThroughProvider } from './marks/oidc.ts';
@@ -59,6 +61,25 @@ async function callersOf(scene: Scene, member: Site, hub: Site): Promise<readonl
     }
   }
   return callers;
+}
+
+/** Remembers a device of `readonly` by an invitation, and leaves another invitation for the sweep to use. */
+async function markLogins(scene: Scene, member: Site): Promise<void> {
+  const invite = async (name: string): Promise<string> => {
+    const { path } = await clientOf(member).inviteUser({ name, role: 'readonly' });
+    return scene.mark(`the invitation of ${name}`, undefined, [], path.replace(`/${invitationFragment}`, ''));
+  };
+  const { headers } = await request(`${apiOf(member)}/api/session/invitations/accept`, {
+    method: 'POST',
+    security: { authorities: [member.ca] },
+    body: { code: await invite('readonly'), remember: true },
+    timeoutMs: 60_000,
+  });
+  const cookie = /-device=([^;]+)/.exec(headers.get('set-cookie') ?? '')?.[1];
+  scene.mark('the cookie of a device', undefined, [], present(cookie, 'the device is remembered'));
+  const code = await invite('guest');
+  scene.bodies['InvitationCodeBody'] = [{ code }];
+  scene.bodies['AcceptInvitationBody'] = [{ code, remember: true }];
 }
 
 /** A developer names each secret that is not for developers where the cluster would send it to the developer's server. */
@@ -143,6 +164,7 @@ beforeAll(async () => {
   await scene.build();
   const logins = await logInThroughProvider(scene, admin, { base: apiOf(member), ca: member.ca });
   const callers = await callersOf(scene, member, hub);
+  await markLogins(scene, member);
 
   const markKeys = async (site: Site): Promise<readonly string[]> => {
     const keys = await keysOf(site.cluster, clientOf(site));

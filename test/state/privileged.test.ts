@@ -183,7 +183,7 @@ test('a command is closed to developers unless its roles open it', () => {
   );
   const subjects = new Set(open.map((kind) => kind.split('.')[0] ?? ''));
   expect([...subjects].toSorted((a, b) => a.localeCompare(b)).join(' ')).toBe(
-    'alert app certificate deployment image job manifest queue rehearsal repository route run secret service session setting silence update volume',
+    'alert app certificate deployment device image job manifest queue rehearsal repository route run secret service session setting silence update volume',
   );
   for (const kind of ['secret.keep', 'service.autoscale', 'volume.autoFailover', 'job.hook'])
     expect(open).not.toContain(kind);

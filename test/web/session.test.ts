@@ -120,9 +120,11 @@ describe.skipIf(!hasChromium)('the dashboard of a locked cluster', () => {
     await page.clock.fastForward(limits.sessionIdleMs / 2);
     await cluster.until('the cookie is renewed', async () => (await cookies())[0]?.value !== first[0]?.value);
     await page.reload();
+    const key = await page.evaluate<string>("localStorage.getItem('orion.cookie-key')");
     await button(page, 'Log out').click();
     await see(page, 'Log in to orion');
     await page.context().addCookies(first);
+    await page.evaluate(`localStorage.setItem('orion.cookie-key', '${key}')`);
     await cluster.until('a copy of it is refused', async () => (await statusOf(page, '/api/whoami')) === 401);
   });
 

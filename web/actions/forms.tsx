@@ -28,3 +28,7 @@ export function editProgram(opened: Service | Job | undefined): void {
 const TokenForm = lazy(async () => (await import('./token-form.tsx')).TokenForm);
 
 export const addToken = (): void => openDialog('New token', () => <TokenForm />);
+
+const InvitationForm = lazy(async () => (await import('./invitation-form.tsx')).InvitationForm);
+
+export const inviteUser = (): void => openDialog('Invite a person', () => <InvitationForm />);

@@ -7,19 +7,13 @@ import { type TokenRole, tokenRoles } from '../../src/model/security/roles.ts';
 import { client } from '../session/session.ts';
 import { type Field, Form } from '../ui/form.tsx';
 import { closeDialog, openDialog } from '../ui/modal.tsx';
+import { RoleField } from './role-field.tsx';
 
 function RoleFields(): VNode {
   const [isKey, setIsKey] = useState(false);
   return (
     <>
-      <label class="field">
-        Role
-        <select name="role" onChange={(event) => setIsKey(event.currentTarget.value === 'model')}>
-          {tokenRoles.map((role) => (
-            <option>{role}</option>
-          ))}
-        </select>
-      </label>
+      <RoleField roles={tokenRoles} onChange={(role) => setIsKey(role === 'model')} />
       {isKey && (
         <>
           <label class="field">

@@ -2,13 +2,16 @@
 
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect } from 'preact/hooks';
-import { loginFragment, oidcCallbackPath } from '../../src/model/security/sessions.ts';
+import { invitationFragment, loginFragment, oidcCallbackPath } from '../../src/model/security/sessions.ts';
 import { navigate } from '../router.ts';
 import { useSignal } from '../signal.ts';
 import { lazy } from '../ui/lazy.tsx';
-import { logInWithLink, resume, state } from './session.ts';
+import { logInWithLink, resume, showInvitation, state } from './session.ts';
 
 const Login = lazy(async () => (await import('./login.tsx')).Login);
+const InvitationPage = lazy(async () => (await import('./invitation.tsx')).InvitationPage, {
+  isPreloaded: false,
+});
 
 export function SessionGate({ children }: { readonly children: ComponentChildren }): ComponentChildren {
   const now = useSignal(state);
@@ -19,6 +22,7 @@ export function SessionGate({ children }: { readonly children: ComponentChildren
     return () => removeEventListener('hashchange', takeLink);
   }, []);
   if (now.kind === 'in') return children;
+  if (now.kind === 'invited') return <InvitationPage key={now.code} code={now.code} />;
   if (now.kind === 'out') return <Login notice={now.problem} />;
   return (
     <main class="login" aria-busy="true">
@@ -36,11 +40,13 @@ export function SessionGate({ children }: { readonly children: ComponentChildren
   );
 }
 
-/** Logs in with the code in the URL, if there is one, and removes it from the address bar. */
+/** Takes the code in the URL, if there is one, and removes it from the address bar. */
 function takeLink(): boolean {
   const { hash, pathname, search } = location;
-  if (!hash.startsWith(loginFragment)) return false;
+  const isInvitation = hash.startsWith(invitationFragment);
+  if (!isInvitation && !hash.startsWith(loginFragment)) return false;
   navigate(pathname + search, { replace: true });
-  void logInWithLink(hash.slice(loginFragment.length));
+  if (isInvitation) showInvitation(hash.slice(invitationFragment.length));
+  else void logInWithLink(hash.slice(loginFragment.length));
   return true;
 }

@@ -1,12 +1,14 @@
 // The login view of a secure cluster.
 
+import './login-form.css';
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { isOrionError, messageOf } from '../../src/lib/errors.ts';
 import logo from '../logo.svg';
 import { withCode } from '../ui/text.tsx';
 import { ProviderButton } from './oidc.tsx';
-import { logInWithToken } from './session.ts';
+import { asksToRemember, rememberDevice, RememberField } from './remember.tsx';
+import { start } from './session.ts';
 
 const invalidToken =
   'This token is not valid. It is incomplete, has expired, was revoked, or is of another cluster.';
@@ -25,11 +27,14 @@ export function Login({ notice }: { readonly notice: string | undefined }): VNod
     const token = field.current?.value.replaceAll(/\s/g, '') ?? ''; // Terminals wrap long tokens.
     if (!/^[\w.-]+$/.test(token)) return setProblem(invalidToken);
     setBusy(true);
-    logInWithToken(token).catch((error: unknown) => {
-      setProblem(isOrionError(error, 'UNAUTHENTICATED') ? invalidToken : messageOf(error));
-      setBusy(false);
-      field.current?.select();
-    });
+    start({ authorization: `Bearer ${token}` }).then(
+      asksToRemember(event) ? rememberDevice : undefined,
+      (error: unknown) => {
+        setProblem(isOrionError(error, 'UNAUTHENTICATED') ? invalidToken : messageOf(error));
+        setBusy(false);
+        field.current?.select();
+      },
+    );
   };
 
   return (
@@ -57,6 +62,7 @@ export function Login({ notice }: { readonly notice: string | undefined }): VNod
             aria-invalid={problem !== undefined}
           />
         </label>
+        <RememberField />
         <button class="primary" type="submit" disabled={isBusy}>
           Log in
         </button>

@@ -5,41 +5,31 @@ import { toSvgPath } from 'lean-qr/extras/svg';
 import { generate } from 'lean-qr/nano';
 import type { VNode } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
-import { remoteOrigins, routeOrigins } from '../../src/views/dashboard-origins.ts';
 import { fetched } from '../../src/views/live/failure-text.ts';
 import { type Fetched, valueOf } from '../../src/views/model/response.ts';
 import { printable } from '../../src/views/text.ts';
 import { member } from '../federation/member.ts';
 import { closeDialog } from '../ui/modal.tsx';
+import { type Origins, readOrigins } from './origins.ts';
 import { hub, useSession } from './session.ts';
 
 /** The light border that scanners need, in modules. */
 const quietZone = 4;
 
-interface Offer {
+interface Offer extends Origins {
   readonly path: string;
   /** By `Date.now()`, which also advances while the computer sleeps. */
   readonly expiresMs: number;
-  /** Those that survive the loss of a machine come first. */
-  readonly origins: readonly string[];
-  /** The origins that have a certificate of their own, instead of a peer's. */
-  readonly routed: readonly string[];
 }
 
 /** Asks the hub, which holds the session even while the page shows a member. */
 async function requestOffer(isRouted: boolean): Promise<Offer> {
   const startMs = Date.now();
-  const [{ path, ttlSeconds = 0 }, routes, certificates] = await Promise.all([
-    hub.loginLink(),
-    hub.listAll('routes', { consistency: 'stale' }),
-    hub.listAll('certificates', { consistency: 'stale' }),
-  ]);
-  const routed = [isRouted ? location.origin : [], routeOrigins(routes.items, certificates.items)].flat();
+  const [{ path, ttlSeconds = 0 }, origins] = await Promise.all([hub.loginLink(), readOrigins(isRouted)]);
   return {
     path: member === undefined ? path : path.replace('/', `/?cluster=${member}`),
     expiresMs: startMs + ttlSeconds * 1_000,
-    origins: remoteOrigins([routed, hub.sharedUrl ?? [], location.origin, hub.clusterPeers].flat()),
-    routed,
+    ...origins,
   };
 }
 

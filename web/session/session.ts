@@ -8,7 +8,7 @@ import { memberPrefix } from '../../src/client/member.ts';
 import { randomUuid } from '../../src/client/random-uuid.ts';
 import type { Cluster } from '../../src/features/federation/schema.ts';
 import { isOrionError, messageOf } from '../../src/lib/errors.ts';
-import { fetchHttp } from '../../src/lib/http.ts';
+import { fetchHttp, type HttpRequest } from '../../src/lib/http.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { includes, type Role } from '../../src/model/security/roles.ts';
 import { cookieKeyHeader, ticketProtocol } from '../../src/model/security/sessions.ts';
@@ -22,6 +22,7 @@ import { originOf, stayOnRoute, Transport } from './transport.ts';
 type SessionState =
   | { readonly kind: 'starting'; readonly problem?: string }
   | { readonly kind: 'out'; readonly problem: string | undefined }
+  | { readonly kind: 'invited'; readonly code: string }
   | ({ readonly kind: 'in' } & SessionResponse)
   | { readonly kind: 'leaving'; readonly ticket: string | undefined };
 
@@ -33,17 +34,22 @@ const startAgainMs = 1_000;
 const answerMs = 10_000;
 
 export const state = new Signal<SessionState>({ kind: 'starting' });
+/** Whether the page asks if it should remember this device. */
+export const isRememberOffered = new Signal(false);
 let timer: ReturnType<typeof setTimeout> | undefined;
 /** The highest role that the shown cluster grants. */
 let allowed: Role = 'admin';
 
-const ticket = (): string | undefined => ('ticket' in state.value ? state.value.ticket : undefined);
+export const ticket = (): string | undefined => ('ticket' in state.value ? state.value.ticket : undefined);
 
 const transport: Transport = new Transport({
   peers: () => hub.peers,
   ticket,
   onRefused: () => {
-    if (state.value.kind === 'in') leave('Your session has ended. Log in again to continue here.');
+    if (state.value.kind !== 'in') return;
+    // A remembered device starts another session. It waits, since its own peer may accept what another one refuses.
+    state.set({ kind: 'starting' });
+    schedule(() => resume('Your session has ended. Log in again to continue here.'), startAgainMs);
   },
 });
 
@@ -79,20 +85,21 @@ interface SessionFacts {
   readonly isRouted: boolean;
   /** Another session logged this one in. */
   readonly isDelegated: boolean;
+  readonly isRememberable: boolean;
 }
 
 export function useSession(): SessionFacts {
   const now = useSignal(state);
-  if (now.kind !== 'in')
-    return { name: '', role: 'readonly', isLocked: true, isRouted: false, isDelegated: false };
-  const { name, role, routed = false, delegated = false } = now;
-  return { name, role, isLocked: now.ticket !== undefined, isRouted: routed, isDelegated: delegated };
+  const session: Partial<SessionResponse> = now.kind === 'in' ? now : {};
+  const { name = '', role = 'readonly', routed = false, delegated = false, rememberable = false } = session;
+  const isLocked = now.kind !== 'in' || now.ticket !== undefined;
+  return { name, role, isLocked, isRouted: routed, isDelegated: delegated, isRememberable: rememberable };
 }
 
 /** Whether the user has at least this role. It only hides actions: the peers enforce roles. */
 export const may = (role: Role): boolean => state.value.kind === 'in' && includes(state.value.role, role);
 
-/** Continues the session of the cookie. Without one, the login view shows `problem`. */
+/** Continues the session or the device of a cookie. Without one, the login view shows `problem`. */
 export async function resume(problem?: string): Promise<void> {
   try {
     await start({});
@@ -106,15 +113,20 @@ export async function resume(problem?: string): Promise<void> {
 export async function logInWithLink(code: string): Promise<void> {
   state.set({ kind: 'starting' });
   await start({ authorization: `Link ${code}` }).catch((error: unknown) => resume(messageOf(error)));
+  isRememberOffered.set('rememberable' in state.value);
 }
 
-/** Rejects with UNAUTHENTICATED for a token that is not valid. */
-export const logInWithToken = (token: string): Promise<void> => start({ authorization: `Bearer ${token}` });
+export function showInvitation(code: string): void {
+  clearTimeout(timer);
+  state.set({ kind: 'invited', code });
+}
 
 export async function logOut(): Promise<void> {
   clearTimeout(timer);
   state.set({ kind: 'leaving', ticket: ticket() }); // A silent peer delays the answer; the data disappears now.
-  if ((await tellCluster('DELETE')) !== undefined) return leave(undefined);
+  const response = await tellCluster('DELETE');
+  preference('cookie-key', '').set(''); // The cookie of a device must not work again, even if no peer has heard of this.
+  if (response !== undefined) return leave(undefined);
   const minutes = limits.sessionIdleMs / 60_000;
   leave(
     `The cluster could not record the logout. Close its other tabs: the session then ends within ${minutes} minutes.`,
@@ -134,14 +146,24 @@ async function tellCluster(method: 'POST' | 'DELETE'): Promise<string | undefine
   return undefined;
 }
 
-async function start(login: Readonly<Record<string, string>>): Promise<void> {
+type Headers = Readonly<Record<string, string>>;
+type LoginRequest = Partial<Pick<HttpRequest, 'path' | 'body'>>;
+
+/** Posts to the page's own peer, which gets and sets the cookies. */
+export async function post(login: Headers, request?: LoginRequest): Promise<string> {
   const headers = { ...login, ...cookieKey() };
-  const sent = { method: 'POST', path, headers, signal: AbortSignal.timeout(answerMs) };
-  const startMs = performance.now();
+  const sent = { method: 'POST', path, ...request, headers, signal: AbortSignal.timeout(answerMs) };
   const { status, body } = await fetchHttp.text({ target: location.origin }, sent).catch((cause: unknown) => {
     throw new Error(`${location.host} does not answer. Open the dashboard on another peer.`, { cause });
   });
   if (status !== 200) throw problemError(status, body);
+  return body;
+}
+
+/** Enters the session with which the peer responds. */
+export async function start(login: Headers, request?: LoginRequest): Promise<void> {
+  const startMs = performance.now();
+  const body = await post(login, request);
   transport.latency.record(startMs); // The first probe then has a timeout that fits the link.
   if (member !== undefined) allowed = await allowedBy(member, body);
   enter(body);
@@ -179,6 +201,7 @@ function enter(response: string): void {
 
 function leave(problem: string | undefined): void {
   clearTimeout(timer);
+  isRememberOffered.set(false);
   state.set({ kind: 'out', problem });
 }
 
@@ -191,7 +214,7 @@ function schedule(step: () => Promise<void>, afterMs: number): void {
  * Returns the secret without which the session cookie of this browser is not valid. It reads the storage each time, because all
  * tabs share one cookie.
  */
-function cookieKey(): Readonly<Record<string, string>> {
+function cookieKey(): Headers {
   const key = preference('cookie-key', '');
   if (key.value === '') key.set(randomUuid());
   return { [cookieKeyHeader]: key.value };

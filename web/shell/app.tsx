@@ -7,7 +7,7 @@ import { settle } from '../actions/settle.tsx';
 import { store } from '../live/store.ts';
 import { parsePath } from '../paths.ts';
 import { useUrl } from '../router.ts';
-import { may } from '../session/session.ts';
+import { isRememberOffered, may } from '../session/session.ts';
 import { useSignal } from '../signal.ts';
 import { Icon } from '../ui/icon.tsx';
 import { lazy, schedulePreload } from '../ui/lazy.tsx';
@@ -28,7 +28,10 @@ const Switcher = lazy(async () => (await import('../federation/clusters.tsx')).S
   isPreloaded: false,
 });
 
+const RememberOffer = lazy(async () => (await import('../session/remember.tsx')).RememberOffer);
+
 export function App(): VNode {
+  const isOffered = useSignal(isRememberOffered);
   useSignal(store.frame);
   useLayoutEffect(() => store.outcome.subscribe(settle), []);
   useLayoutEffect(() => store.start(), []);
@@ -71,6 +74,7 @@ export function App(): VNode {
       <Sidebar current={sections.find(({ id }) => id === place.section)?.area} isOpen={isMenuOpen} />
       <main ref={main} class="stack" tabIndex={-1}>
         <Banners />
+        {isOffered && <RememberOffer />}
         <Boundary key={page}>
           <Page {...place} />
         </Boundary>

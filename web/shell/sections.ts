@@ -7,7 +7,7 @@ import { kindNames, kindView } from '../../src/views/kinds/list.ts';
 import { rebalance } from '../../src/views/kinds/node-actions.ts';
 import type { KindName } from '../../src/views/model/refs.ts';
 import type { Command } from '../actions/commands.ts';
-import { addToken, editCertificate, editSecret, editSetting } from '../actions/forms.tsx';
+import { addToken, editCertificate, editSecret, editSetting, inviteUser } from '../actions/forms.tsx';
 import { settle } from '../actions/settle.tsx';
 import { store } from '../live/store.ts';
 import { setupCommands } from '../overview/setup/commands.tsx';
@@ -48,6 +48,7 @@ const Clusters = lazy(async () => (await import('../federation/clusters.tsx')).C
 const Audit = lazy(async () => (await import('../views/audit.tsx')).Audit);
 const Models = lazy(async () => (await import('../views/models.tsx')).Models);
 const Queues = lazy(async () => (await import('../views/queues.tsx')).Queues);
+const Devices = lazy(async () => (await import('../session/devices.tsx')).Devices);
 const Deploy = lazy(async () => (await import('../deploy/deploy.tsx')).Deploy);
 const Apply = lazy(async () => (await import('../views/manifest.tsx')).Apply);
 
@@ -94,6 +95,13 @@ export const sections: readonly Section[] = [
   { id: 'apps', title: 'Apps', View: AllApps, area: 'Apps' },
   { id: 'map', title: 'Map', View: ClusterMap, area: 'Machines' },
   ...kindNames.map(kindSection),
+  {
+    id: 'devices',
+    title: 'Devices',
+    View: Devices,
+    area: 'Settings',
+    command: { label: 'Invite a person', role: 'admin', run: inviteUser },
+  },
   { id: 'queues', title: 'Queues', View: Queues, area: 'Jobs' },
   { id: 'top', title: 'Usage', View: list('Top'), area: 'Apps' },
   { id: 'audit', title: 'Audit', View: Audit, area: 'Activity', role: 'developer' },

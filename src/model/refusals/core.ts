@@ -219,6 +219,14 @@ export const coreRefusals = {
 
   // Tokens, invitations and the CA.
   'session-ended': () => 'This session has ended already.',
+  'no-device': (id: string) => `There is no device "${id}". \`orion token ls --devices\` lists them.`,
+  'too-many-devices': (max: number) =>
+    `A cluster remembers at most ${max} devices: ask an admin to revoke unused ones.`,
+  'token-has-role': (name: string, role: string) =>
+    `The token "${name}" has the role ${role}, which an invitation does not change: choose another name, or revoke it first.`,
+  'token-has-lifetime': (name: string) =>
+    `The token "${name}" exists, and an invitation does not change its lifetime: leave that out, or revoke it first.`,
+  'token-expired': (name: string) => `The token "${name}" has expired: revoke it first.`,
   'token-exists': (name: string) =>
     `There is a token "${name}": choose another name, or revoke that one first.`,
   'too-many-tokens': reworded(

@@ -4,6 +4,7 @@
 // opened only with the credentials of a peer or the recovery key.
 
 import type { TakeoverRow } from '../takeover.ts';
+import type { LoginsRow } from './logins.ts';
 import type { EndedSessionsRow } from './sessions.ts';
 
 /** Text that only its recipients can open. */
@@ -144,6 +145,7 @@ export type SecurityRecord =
   | InviteRow
   | SealedSecretRow
   | EndedSessionsRow
+  | LoginsRow
   | TakeoverRow;
 
 /** The details that a machine submitted, and the certificate that it received. */

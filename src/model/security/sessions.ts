@@ -36,5 +36,8 @@ export const cookieKeyHeader = 'orion-cookie-key';
 /** The code of a login link follows this. Browsers do not send a fragment, so it reaches no log. */
 export const loginFragment = '#login=';
 
+/** The code of an invitation follows this. */
+export const invitationFragment = '#invitation=';
+
 /** The page to which an OpenID Connect provider returns the browser. */
 export const oidcCallbackPath = '/oidc/callback';

@@ -38,7 +38,15 @@ import { auditResponseSchema, operationSchema } from './operations.ts';
 import { problemSchema } from './problem-schema.ts';
 import { rebalanceResponseSchema } from './rebalance.ts';
 import { type BodyName, bodySchemas } from './request-bodies.ts';
-import { loginLinkSchema, newTokenSchema, sessionResponseSchema, whoAmISchema } from './tokens.ts';
+import {
+  deviceListSchema,
+  invitationLinkSchema,
+  invitationSchema,
+  loginLinkSchema,
+  newTokenSchema,
+  sessionResponseSchema,
+  whoAmISchema,
+} from './tokens.ts';
 
 type ListName = `${keyof typeof objectSchemas}List`;
 
@@ -85,6 +93,9 @@ const responseSchemas = {
   WhoAmI: whoAmISchema,
   SessionAnswer: sessionResponseSchema,
   LoginLink: loginLinkSchema,
+  DeviceList: deviceListSchema,
+  Invitation: invitationSchema,
+  InvitationLink: invitationLinkSchema,
 };
 
 export type SchemaName = keyof typeof responseSchemas | BodyName;

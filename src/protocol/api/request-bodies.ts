@@ -23,7 +23,12 @@ import { addSchema } from './members.ts';
 import { moveBodySchema } from './rebalance.ts';
 import { runBodySchema } from './run-body.ts';
 import { secretBodySchema, stagedSchema } from './secrets.ts';
-import { tokenBodySchema } from './tokens.ts';
+import {
+  acceptInvitationBodySchema,
+  invitationBodySchema,
+  invitationCodeBodySchema,
+  tokenBodySchema,
+} from './tokens.ts';
 
 export const bodySchemas = {
   Manifest: manifestSchema,
@@ -69,6 +74,9 @@ export const bodySchemas = {
   DeployBody: deployBodySchema,
   SecretBody: secretBodySchema,
   TokenBody: tokenBodySchema,
+  InvitationBody: invitationBodySchema,
+  InvitationCodeBody: invitationCodeBodySchema,
+  AcceptInvitationBody: acceptInvitationBodySchema,
   InviteBody: inviteBodySchema,
   JoinBody: joinBodySchema,
   RenewBody: renewBodySchema,

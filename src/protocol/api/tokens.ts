@@ -1,6 +1,7 @@
 // Requests and responses for access tokens and dashboard sessions.
 
 import { z } from 'zod';
+import { namePattern, nameRule } from '../../model/names.ts';
 import { objectSchemas } from '../../model/objects.ts';
 import { keyLimitsSchema } from '../../model/security/key-limits.ts';
 import { roles, tokenRoles } from '../../model/security/roles.ts';
@@ -16,6 +17,9 @@ export const tokenBodySchema = z.strictObject({
   ttlSeconds: z.int().min(1).optional().describe('How long it is valid. Absent: until it is revoked.'),
   ...keyLimitsSchema.shape,
 });
+
+/** 100 years. */
+export const ttlSecondsMax = 3_153_600_000;
 
 export const whoAmISchema = z.strictObject({ name: z.string(), role: z.string() });
 
@@ -38,6 +42,7 @@ export const sessionResponseSchema = z.strictObject({
     .literal(true)
     .optional()
     .describe('Another session made its login link. It ends with that session, and cannot make links.'),
+  rememberable: z.literal(true).optional().describe('The browser is not remembered, and may ask to be.'),
 });
 
 export const loginLinkSchema = z.strictObject({
@@ -47,3 +52,46 @@ export const loginLinkSchema = z.strictObject({
 
 export type SessionResponse = z.infer<typeof sessionResponseSchema>;
 export type LoginLink = z.infer<typeof loginLinkSchema>;
+
+const deviceSchema = z.strictObject({
+  id: z.string(),
+  token: z.string().describe('Name of the token that it logs in as.'),
+  browser: z.string().describe('Such as `Firefox on Linux`.'),
+  createdAt: z.string().describe('RFC 3339.'),
+  usedAt: z.string().describe('RFC 3339. It is updated at most once a day.'),
+  isCurrent: z.boolean().describe('The session of the caller belongs to it.'),
+});
+
+export const deviceListSchema = z.strictObject({ items: z.array(deviceSchema) });
+
+export const invitationBodySchema = z.strictObject({
+  name: z.string().regex(namePattern, nameRule).describe('Of the token.'),
+  role: z.enum(roles).describe('An existing token must have this role.'),
+  ttlSeconds: z
+    .int()
+    .min(1)
+    .max(ttlSecondsMax)
+    .optional()
+    .describe('How long a new token is valid. Absent: until it is revoked.'),
+});
+
+export const invitationLinkSchema = z.strictObject({
+  path: z.string().describe('Append it to the URL of any peer. It cannot be retrieved later.'),
+  expiresAt: z.string().describe('RFC 3339.'),
+  created: z.boolean().describe('False if the token existed.'),
+});
+
+export const invitationCodeBodySchema = z.strictObject({
+  code: z.string().max(4_096).describe('What follows `#invitation=` in the link.'),
+});
+
+export const acceptInvitationBodySchema = invitationCodeBodySchema.extend({
+  remember: z.boolean().optional().describe('Also remember the browser. Default: false.'),
+});
+
+export const invitationSchema = invitationBodySchema.pick({ name: true, role: true });
+
+export type RememberedDevice = z.infer<typeof deviceSchema>;
+export type AskedInvitation = z.infer<typeof invitationBodySchema>;
+export type InvitationLink = z.infer<typeof invitationLinkSchema>;
+export type Invitation = z.infer<typeof invitationSchema>;

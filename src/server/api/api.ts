@@ -23,7 +23,10 @@ import { noteForwarding } from './client-address.ts';
 import { Clients, type ClientSocket } from './clients.ts';
 import type { ApiContext } from './context.ts';
 import { SessionCredentials } from './dashboard/credentials.ts';
+import { deviceRoutes } from './dashboard/devices.ts';
 import { httpsLocationOf } from './dashboard/https-redirect.ts';
+import { invitationRoutes } from './dashboard/invitations.ts';
+import { Logins } from './dashboard/logins.ts';
 import { PageOrigins } from './dashboard/origins.ts';
 import { dashboardPages, type ServePage } from './dashboard/pages.ts';
 import { sessionRoutes } from './dashboard/sessions.ts';
@@ -146,10 +149,13 @@ export function buildApi(options: ApiOptions): Api {
     tunnelServer: createSocketServer(app, limits.tunnelFrameBytesMax),
   };
   const hub = new WatchHub({ controlPlane, clock, bounds, log });
+  const logins = new Logins(credentials, controlPlane, clock);
   const handlers = [
     ...createCoreRoutes(),
     ...watchRoutes(hub, createSocketServer(app, watchMessageBytesMax)),
-    ...sessionRoutes(credentials, clock),
+    ...sessionRoutes(credentials, logins),
+    ...deviceRoutes(logins),
+    ...invitationRoutes(credentials, logins),
     ...options.handlers,
   ];
   countRequests(app, context);

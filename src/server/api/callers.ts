@@ -7,7 +7,7 @@
 // L5. A connection is closed when its token becomes invalid or its machine is removed, so that no watch, session or download
 //     outlives a revocation.
 // L6. A dashboard session acts as its token until either expires or is revoked. It also ends with the session that logged it in,
-//     and then leaves no credential behind.
+//     and then leaves no credential behind. The sessions of a remembered device end with it.
 // L7. The session of a user of the OpenID Connect provider has no token. It ends after a day, or when `orion-oidc` no longer grants
 //     its role.
 
@@ -16,6 +16,7 @@ import type { Socket } from 'node:net';
 import type { Clock } from '../../lib/clock.ts';
 import { OrionError } from '../../lib/errors.ts';
 import type { Token } from '../../model/objects.ts';
+import { findDevice, loginsOf } from '../../model/security/logins.ts';
 import {
   isStillGranted,
   type OidcLogin,
@@ -70,6 +71,12 @@ type Admitted = IncomingMessage & { [callerKey]?: Caller };
 
 /** Whose request it is. */
 export const callerOf = (request: Admitted): Caller => request[callerKey] ?? anonymous;
+
+/** Undefined in an insecure cluster, and for a machine. */
+export function tokenOf(request: Admitted): TokenSubject | undefined {
+  const caller = callerOf(request);
+  return caller.kind === 'person' ? caller.token : undefined;
+}
 
 /** The role by which apply restricts the caller's commands (state/authorization.ts). */
 export const restrictedRoleOf = (request: Admitted): 'developer' | undefined =>
@@ -137,9 +144,10 @@ export class Callers {
     if (!this.isLocked) return;
     if (access === 'public') return admitAs(request, stranger, access);
     const credential = this.#credentials.find(request);
-    const caller = await (credential === undefined
-      ? this.#identify(request)
-      : this.#session(credential, request.socket));
+    const caller =
+      (await (credential === undefined
+        ? this.#identify(request)
+        : this.#session(credential, request.socket))) ?? (await this.#device(request));
     if (caller === undefined) {
       // Pages do not wait (L4): they would take the peer for dead, and never show the login form.
       if (credential !== undefined) throw invalidSession(credential.form);
@@ -184,15 +192,24 @@ export class Callers {
     return { kind: 'person', name: token.name, role, token };
   }
 
+  /** A remembered browser that has no session logs in with the cookie of its device. */
+  async #device(request: IncomingMessage): Promise<Caller | undefined> {
+    if (!isLogin(request) || request.headers.authorization !== undefined) return undefined;
+    const credential = this.#credentials.findCookie(request, 'device');
+    return credential && this.#session(credential, request.socket);
+  }
+
   /** A dashboard session acts as its token (L6). */
   async #session(credential: Credential, socket: Socket): Promise<Caller | undefined> {
     const token = this.#credentials.open(credential);
     if (token === undefined) return undefined;
+    // A follower may not have applied a new device yet. Without a quorum, a revoked one must still reach the login form.
+    if (this.#lacksDevice(token)) await this.#controlPlane.readBarrier().catch(() => {});
     // A peer that has just restarted may not know the token or the provider yet, and its refusal would log the user out.
     const { view } = this.#controlPlane;
     const source =
       token.oidc === undefined ? view.table('token').get(token.name) : this.#oidcRole(token.uid, token.oidc);
-    if (source === undefined) await this.#controlPlane.readBarrier();
+    if (source === undefined && credential.form !== 'device') await this.#controlPlane.readBarrier();
     const role = this.#roleOf(token);
     if (role === undefined || role === 'model') return undefined;
     if (credential.form !== 'link') this.#connections.onRequest(socket, token); // L5
@@ -200,10 +217,12 @@ export class Callers {
   }
 
   /** Undefined for a token that has expired, was revoked or whose key was forgotten, and for a session that has ended. */
-  #roleOf({ name, uid, session, parent, oidc, generation = Infinity }: TokenSubject): TokenRole | undefined {
+  #roleOf(subject: TokenSubject): TokenRole | undefined {
+    const { name, uid, session, parent, oidc, generation = Infinity } = subject;
     const { view } = this.#controlPlane;
     if (generation < (view.security.cluster?.secrets[0]?.generation ?? 0)) return undefined;
-    if (this.#isOver(name, session) || this.#isOver(name, parent)) return undefined;
+    if (this.#isOver(name, session) || this.#isOver(name, parent) || this.#lacksDevice(subject))
+      return undefined;
     if (oidc !== undefined) return oidc.endsMs > this.#clock.wallMs() ? this.#oidcRole(uid, oidc) : undefined;
     const object = view.table('token').get(name);
     if (object?.metadata.uid !== uid) return undefined;
@@ -217,6 +236,11 @@ export class Callers {
     return isStillGranted(this.#controlPlane.view.settings.get(oidcSetting), providerId, login)
       ? login.role
       : undefined;
+  }
+
+  #lacksDevice({ name, device }: TokenSubject): boolean {
+    if (device === undefined) return false;
+    return findDevice(loginsOf(this.#controlPlane.view, name, this.#clock.wallMs()), device) === undefined;
   }
 
   #isOver(token: string, session: Session | undefined): boolean {

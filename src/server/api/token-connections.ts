@@ -18,6 +18,8 @@ export interface TokenSubject {
   readonly parent?: Session;
   /** A user of the provider in `orion-oidc`, who has no token. `uid` then identifies the provider. */
   readonly oidc?: OidcLogin;
+  /** The id of the remembered device with which `session` ends. */
+  readonly device?: string;
 }
 
 /** Whether it must not create a token, an invitation or a device, which would outlive it. */

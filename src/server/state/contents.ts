@@ -85,6 +85,7 @@ export function* contentsInSteps(rows: Iterable<Row>): Generator<undefined, Cont
       case 'Credential':
       case 'EndedSessions':
       case 'Invite':
+      case 'Logins':
       case 'SealedSecret':
       case 'Takeover':
         security.push(row);

@@ -8,6 +8,10 @@ export const stateLimits = {
   tokensMax: 1_000,
   /** Logouts and used links that the state records for one token; beyond that, its oldest sessions end. */
   endedSessionsMax: 100,
+  /** Remembered devices of one token; beyond that, the least recently used one is forgotten. */
+  tokenDevicesMax: 20,
+  /** Remembered devices of all tokens. */
+  devicesMax: 500,
   /** Stored length of a refusal's message, or of its reason as JSON. */
   operationMessageCharsMax: 1_024,
   /** Changes stored per operation. The rest are omitted. */

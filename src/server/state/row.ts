@@ -62,6 +62,7 @@ type RecordTable =
   | 'security'
   | 'credential'
   | 'invite'
+  | 'logins'
   | 'sessions'
   | 'message'
   | 'sealed';
@@ -105,6 +106,8 @@ export function keyOf(row: Exclude<Row, BundleRow> | Pick<BundleRow, 'kind' | 'f
       return rowKey('credential', `${row.role}/${row.name}`);
     case 'EndedSessions':
       return rowKey('sessions', row.token);
+    case 'Logins':
+      return rowKey('logins', row.token);
     case 'Invite':
       return rowKey('invite', row.id);
     case 'Message':

@@ -1,5 +1,6 @@
 // Stores a cluster's security records (src/model/security/security.ts), which are few and rarely written.
 
+import type { LoginsRow } from '../../model/security/logins.ts';
 import type {
   CredentialRow,
   InviteRow,
@@ -47,6 +48,10 @@ export class SecurityRecords implements SecurityView {
 
   endedSessions(token: string): EndedSessionsRow | undefined {
     return this.#rows.get(rowKey('sessions', token)) as EndedSessionsRow | undefined;
+  }
+
+  logins(token: string): LoginsRow | undefined {
+    return this.#rows.get(rowKey('logins', token)) as LoginsRow | undefined;
   }
 
   secret(name: string): SealedSecretRow | undefined {

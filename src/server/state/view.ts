@@ -5,6 +5,7 @@ import type { MessageKey, MessageRow, MessageState, QueueCounts } from '../../mo
 import type { RowOf, TableName } from '../../model/kinds.ts';
 import type { Assignment, Event, Node, Run, Service, Setting } from '../../model/objects.ts';
 import type { OperationRow, RevisionRow } from '../../model/records.ts';
+import type { LoginsRow } from '../../model/security/logins.ts';
 import type {
   CredentialRow,
   InviteRow,
@@ -34,6 +35,8 @@ export interface SecurityView {
   /** `id`: SHA-256 of its secret, in hex. */
   invite(id: string): InviteRow | undefined;
   endedSessions(token: string): EndedSessionsRow | undefined;
+  /** Read it through `loginsOf`, which leaves out what is no longer valid. */
+  logins(token: string): LoginsRow | undefined;
   /** The sealed value of a service's secret. */
   secret(name: string): SealedSecretRow | undefined;
   secrets(): readonly SealedSecretRow[];

@@ -3,24 +3,51 @@
 import { Option } from 'clipanion';
 import { randomBytes } from 'node:crypto';
 import { parseLifetime } from '../../../lib/duration.ts';
-import { OrionError } from '../../../lib/errors.ts';
+import { isOrionError, OrionError } from '../../../lib/errors.ts';
 import type { KeyLimits } from '../../../model/security/key-limits.ts';
-import { tokenRoles } from '../../../model/security/roles.ts';
+import { type TokenRole, tokenRoles } from '../../../model/security/roles.ts';
+import type { RememberedDevice } from '../../../protocol/api/tokens.ts';
+import { roleTexts } from '../../../views/role-texts.ts';
+import { dayText } from '../../../views/time.ts';
 import { parseCount } from '../../arguments.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
+import { type Column, renderTable } from '../../output/table.ts';
 import { KindCommand } from '../inspect/kind-command.ts';
 
 const category = 'Access';
+
+export const rolesHelp = (roles: readonly TokenRole[]): string =>
+  roles.map((role) => `${role}: ${roleTexts[role]}`).join('\n\n');
+
+export function parseRole<Role extends TokenRole>(text: string, roles: readonly Role[]): Role {
+  const role = roles.find((one) => one === text);
+  if (role === undefined)
+    throw new OrionError('USAGE', `--role is one of ${roles.join(', ')}, not "${text}"`);
+  return role;
+}
+
+/** For a route that is never NOT_FOUND, except on a peer of an earlier release. */
+export const orTooOld = <T>(response: Promise<T>, feature: string): Promise<T> =>
+  response.catch((error: unknown) => {
+    if (!isOrionError(error, 'NOT_FOUND')) throw error;
+    throw new OrionError('LEVEL_TOO_LOW', `${feature} need feature level 5: upgrade all peers`);
+  });
+
+const deviceColumns: readonly Column<RememberedDevice>[] = [
+  { title: 'ID', cell: ({ id }) => id },
+  { title: 'TOKEN', cell: ({ token }) => token },
+  { title: 'DEVICE', cell: ({ browser }) => browser },
+  { title: 'ADDED', cell: ({ createdAt }) => dayText(createdAt) },
+  { title: 'USED', cell: ({ usedAt }) => dayText(usedAt) },
+];
 
 export class TokenCreateCommand extends OutputCommand {
   static override paths = [['token', 'create']];
   static override usage = {
     category,
     description: 'Create an access token and print it.',
-    details:
-      'readonly: reads everything except values of settings, secrets, tokens, the audit and backups. developer: also changes services, settings and secrets, and reads the audit. admin: everything. model: only sends requests to models. ' +
-      'The token is shown only once: keep it in a safe place.',
+    details: `The token is shown only once: keep it in a safe place.\n\n${rolesHelp(tokenRoles)}`,
     examples: [
       ['For a CI job, valid for 30 days', '$0 token create --role developer --name ci --ttl 30d'],
       [
@@ -51,10 +78,7 @@ export class TokenCreateCommand extends OutputCommand {
   });
 
   protected override async run(): Promise<void> {
-    const role = tokenRoles.find((one) => one === this.role);
-    if (role === undefined) {
-      throw new OrionError('USAGE', `--role is one of ${tokenRoles.join(', ')}, not "${this.role}"`);
-    }
+    const role = parseRole(this.role, tokenRoles);
     const name = this.name ?? `${role}-${randomBytes(3).toString('hex')}`;
     const ttlSeconds = this.ttl === undefined ? undefined : parseLifetime(this.ttl, '--ttl');
     const limits = this.#limits();
@@ -89,8 +113,23 @@ export class TokenListCommand extends KindCommand {
     description: 'List access tokens: names, roles and when they expire.',
   };
 
+  listsDevices = Option.Boolean('--devices', false, {
+    description: 'List the remembered devices of your token instead; as admin, of all tokens',
+  });
+
   protected override async run(): Promise<void> {
-    await this.showAll('Token');
+    if (!this.listsDevices) return this.showAll('Token');
+    if (this.watch || Object.keys(this.selectors()).length > 0)
+      throw new OrionError('USAGE', '--devices takes neither --watch nor a selector');
+    const items = await orTooOld(this.client().devices(), 'remembered devices');
+    await this.show(
+      { items },
+      {
+        table: (_, style) => (items.length === 0 ? '' : renderTable(deviceColumns, items, style)),
+        names: () => items.map(({ id }) => `device/${id}`),
+      },
+    );
+    if (items.length === 0 && this.showsTable) this.say('there are no remembered devices');
   }
 }
 
@@ -102,9 +141,15 @@ export class TokenRevokeCommand extends OutputCommand {
   };
 
   name = Option.String({ name: 'NAME' });
+  isDevice = Option.Boolean('--device', false, {
+    description: 'NAME is the id of a remembered device: revoke only that',
+  });
 
   protected override async run(): Promise<void> {
-    await this.deleteObject('Token', this.name, 'revoked');
+    if (!this.isDevice) return this.deleteObject('Token', this.name, 'revoked');
+    const id = this.name.replace(/^device\//, '');
+    await this.client().revokeDevice(id);
+    await this.showOutcome({ kind: 'Device', name: id, action: 'revoked' }, [`device/${id}`], 'revoked');
   }
 }
 

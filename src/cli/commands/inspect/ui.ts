@@ -3,11 +3,8 @@
 import { Option } from 'clipanion';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import type { OrionClient } from '../../../client/index.ts';
-import { addressOfUrl } from '../../../lib/address.ts';
 import { isOrionError, messageOf, OrionError } from '../../../lib/errors.ts';
-import { isListening } from '../../../platform/net/sockets.ts';
-import { routeOrigins } from '../../../views/dashboard-origins.ts';
+import { lastingOrigins } from '../../connection/dashboard-origin.ts';
 import type { Context } from '../../context.ts';
 import { ClientCommand } from '../../orion-command.ts';
 
@@ -33,7 +30,7 @@ export class UiCommand extends ClientCommand {
       if (!isOrionError(error, 'NOT_FOUND')) throw error;
       throw new OrionError('CONFLICT', `${client.peers[0]} has no dashboard yet: upgrade that peer`);
     });
-    const origin = await dashboardOrigin(client);
+    const [origin = client.peers[0] ?? ''] = await lastingOrigins(client);
     const isLocked = ttlSeconds !== undefined;
     const page = this.member === undefined ? path : path.replace('/', `/?cluster=${this.member}`);
     const url = (isLocked ? origin.replace(/^http:/, 'https:') : origin) + page;
@@ -54,34 +51,4 @@ function browserOf({ BROWSER, DISPLAY, WAYLAND_DISPLAY }: Context['env']): strin
   if (BROWSER !== undefined && BROWSER !== '') return BROWSER;
   if (process.platform === 'darwin') return 'open';
   return (DISPLAY ?? WAYLAND_DISPLAY) === undefined ? undefined : 'xdg-open';
-}
-
-const connectMs = 1_500;
-
-/**
- * Prefers an origin that survives the loss of a machine, if this machine reaches one: a route with `dashboard: true`, else the
- * shared address, else the peer in use.
- */
-async function dashboardOrigin(client: OrionClient): Promise<string> {
-  const origins = [await readRouteOrigins(client), client.sharedUrl ?? []].flat();
-  const reachable = await Promise.all(
-    origins.map((origin) => isListening(addressOfUrl(origin), { signal: AbortSignal.timeout(connectMs) })),
-  );
-  return origins[reachable.indexOf(true)] ?? client.peers[0] ?? '';
-}
-
-/** The reads are stale, so that they work without a quorum. */
-async function readRouteOrigins(client: OrionClient): Promise<readonly string[]> {
-  try {
-    const routes = await client.listAll('routes', {
-      consistency: 'stale',
-      fieldSelector: 'spec.dashboard=true',
-    });
-    if (routes.items.length === 0) return [];
-    const certificates = await client.listAll('certificates', { consistency: 'stale' });
-    return routeOrigins(routes.items, certificates.items);
-  } catch (error) {
-    if (isOrionError(error)) return []; // Peers of earlier releases lack the field.
-    throw error;
-  }
 }

@@ -1,23 +1,20 @@
 // `/api/session`: login, renewal, logout, and login links.
 
 import type { FastifyRequest } from 'fastify';
-import type { Clock } from '../../../lib/clock.ts';
 import { OrionError } from '../../../lib/errors.ts';
-import { randomId } from '../../../lib/hash.ts';
 import { parseFields } from '../../../model/documents/parse-fields.ts';
 import { loginFragment, type Session } from '../../../model/security/sessions.ts';
 import { downloadLinkSchema } from '../../../model/volumes/files-schema.ts';
 import type { LoginLink } from '../../../protocol/api/tokens.ts';
-import { callerOf, invalidSession } from '../callers.ts';
-import { isForwarded } from '../client-address.ts';
+import { callerOf, invalidSession, tokenOf } from '../callers.ts';
 import { accepted, type ApiContext, sendJson } from '../context.ts';
 import { handle, type Handler } from '../handle.ts';
 import { apiLimits } from '../limits.ts';
 import { jsonResponse, nothing, type Spec, writing } from '../spec/route.ts';
 import { keylessOrigin } from '../submit.ts';
-import type { TokenSubject } from '../token-connections.ts';
+import { isLimited, sparing } from '../token-connections.ts';
 import type { SessionCredentials } from './credentials.ts';
-import { isCrossOrigin } from './origins.ts';
+import type { Logins } from './logins.ts';
 
 const common = { access: 'readonly', tag: 'tokens' } as const;
 
@@ -28,7 +25,7 @@ export const sessionSpec = {
     path: '/api/session',
     summary: 'Start or renew a session of the dashboard',
     description:
-      'A token or `Authorization: Link CODE` starts a session; its cookie or ticket renews it. The response sets the cookie. ' +
+      'A token, `Authorization: Link CODE` or the cookie of a remembered device starts a session; its cookie or ticket renews it. The response sets the cookie. ' +
       'A cookie that was requested with the header `Orion-Cookie-Key` is valid only with the same value.',
     responses: { 200: jsonResponse('SessionAnswer', 'the session') },
     errors: writing,
@@ -37,7 +34,7 @@ export const sessionSpec = {
     ...common,
     method: 'delete',
     path: '/api/session',
-    summary: 'Log out',
+    summary: 'Log out, and forget the device',
     responses: { 204: nothing('no connected peer accepts the session any more') },
     errors: writing,
   },
@@ -63,44 +60,39 @@ export const sessionSpec = {
   },
 } as const satisfies Spec;
 
-export function sessionRoutes(credentials: SessionCredentials, clock: Clock): readonly Handler[] {
-  const start = (lifeMs: number): Session => {
-    const startedMs = clock.wallMs();
-    return { id: randomId(), startedMs, endsMs: startedMs + lifeMs };
-  };
+export function sessionRoutes(credentials: SessionCredentials, logins: Logins): readonly Handler[] {
   return [
     handle(sessionSpec.start, async ({ context, request, reply }) => {
       const { name, role } = callerOf(request.raw);
-      const token = tokenOf(request);
+      const token = tokenOf(request.raw);
       if (token === undefined) return sendJson(reply, 200, { name, role });
       let { session } = token;
       if (session !== undefined && credentials.find(request.raw)?.form === 'link') {
         if (!(await endSession(context, request, name, session))) throw invalidSession('link');
         session = undefined;
       }
-      const subject = { ...token, session: session ?? start(apiLimits.sessionLifeMs) };
-      if (!isCrossOrigin(request.raw)) reply.header('set-cookie', credentials.cookie(request.raw, subject));
-      return sendJson(reply, 200, {
-        name,
-        role,
-        ticket: credentials.issue('ticket', subject),
-        ...(isForwarded(request.raw.socket) && { routed: true }),
-        ...(token.parent !== undefined && { delegated: true }),
-      });
+      return logins.respond(reply, { ...token, session: session ?? logins.newSession() });
     }),
 
     handle(sessionSpec.end, async ({ context, request, reply }) => {
-      const token = tokenOf(request);
-      if (token?.session !== undefined) {
-        // The browser drops the cookie even if the cluster has no quorum to record the end.
-        reply.headers({ 'set-cookie': credentials.cookie(request.raw, undefined), connection: 'close' });
-        await endSession(context, request, token.name, token.session);
-      }
+      const token = tokenOf(request.raw);
+      if (token?.session === undefined) return reply.code(204).send();
+      const { name, session } = token;
+      // The browser drops the cookies even if the cluster has no quorum to record the end.
+      const cookies = (['cookie', 'device'] as const).map((form) =>
+        credentials.cookie(request.raw, form, undefined),
+      );
+      reply.headers({ 'set-cookie': cookies, connection: 'close' });
+      const own = token.device === undefined || isLimited(token) ? logins.rememberedAs(request.raw) : token;
+      await sparing(request.raw.socket, async () => {
+        if (own?.device !== undefined) await forgetDevice(context, request, own.name, own.device);
+        await endSession(context, request, name, session);
+      });
       return reply.code(204).send();
     }),
 
     handle(sessionSpec.createLink, async ({ request, reply, view }) => {
-      const token = tokenOf(request);
+      const token = tokenOf(request.raw);
       if (token === undefined) return sendJson(reply, 200, { path: '/' } satisfies LoginLink);
       const { session: parent } = token;
       if (token.parent !== undefined) {
@@ -118,7 +110,7 @@ export function sessionRoutes(credentials: SessionCredentials, clock: Clock): re
       const code = credentials.issue('link', {
         ...token,
         ...(parent && { parent }),
-        session: start(apiLimits.loginLinkMs),
+        session: logins.newSession(apiLimits.loginLinkMs),
       });
       const link: LoginLink = { path: `/${loginFragment}${code}`, ttlSeconds: apiLimits.loginLinkMs / 1_000 };
       return sendJson(reply, 200, link);
@@ -127,7 +119,7 @@ export function sessionRoutes(credentials: SessionCredentials, clock: Clock): re
     handle(sessionSpec.grantDownload, async ({ request, reply, readBody }) => {
       const { pathname, search } = new URL((await readBody()).path, 'https://peer'); // As a browser will send it.
       const { path } = parseFields(downloadLinkSchema, { path: pathname + search });
-      const token = tokenOf(request);
+      const token = tokenOf(request.raw);
       const grant = token === undefined ? '' : `&grant=${credentials.issue('grant', token, path)}`;
       return sendJson(reply, 200, { path: path + grant });
     }),
@@ -150,8 +142,12 @@ async function endSession(
   return true;
 }
 
-/** Undefined in an open cluster. */
-function tokenOf({ raw }: FastifyRequest): TokenSubject | undefined {
-  const caller = callerOf(raw);
-  return caller.kind === 'person' ? caller.token : undefined;
+async function forgetDevice(
+  { controlPlane }: ApiContext,
+  request: FastifyRequest,
+  token: string,
+  id: string,
+): Promise<void> {
+  const { result } = await controlPlane.propose({ kind: 'device.revoke', token, id }, keylessOrigin(request));
+  if (result.kind !== 'refused' || result.code !== 'NOT_FOUND') accepted(result);
 }

@@ -63,6 +63,7 @@ class RedactedView implements View {
       credentials: () => security.credentials(),
       invite: () => undefined,
       endedSessions: () => undefined,
+      logins: () => undefined,
       secret: () => undefined,
       secrets: () => [],
     };

@@ -6,8 +6,10 @@ import { namePattern, nameRule } from '../../../model/names.ts';
 import type { Token } from '../../../model/objects.ts';
 import { type KeyLimits, keyLimitsSchema } from '../../../model/security/key-limits.ts';
 import { type TokenRole, tokenRoles } from '../../../model/security/roles.ts';
+import { ttlSecondsMax } from '../../../protocol/api/tokens.ts';
+import type { View } from '../../state/view.ts';
 import { callerOf } from '../callers.ts';
-import { sendJson } from '../context.ts';
+import { type ApiContext, sendJson } from '../context.ts';
 import { handle, type Handler } from '../handle.ts';
 import { invalid, parseWholeNumber } from '../request.ts';
 import { deletion } from '../spec/object-writes.ts';
@@ -45,9 +47,6 @@ export const tokenSpec = {
   },
 } as const satisfies Spec;
 
-/** 100 years. */
-const ttlSecondsMax = 3_153_600_000;
-
 export const tokenRoutes: readonly Handler[] = [
   handleDeletion(tokenSpec.delete, 'token.delete'),
 
@@ -58,16 +57,7 @@ export const tokenRoutes: readonly Handler[] = [
 
   handle(tokenSpec.create, async ({ context, request, reply, view, readFields, commit }) => {
     const asked = parseToken(await readFields());
-    // A peer that has just restarted may not have applied the locking of its cluster yet.
-    if (context.access.tokenSigner() === undefined) await context.controlPlane.readBarrier();
-    const sign = context.access.tokenSigner();
-    if (sign === undefined && view.security.cluster !== undefined) {
-      throw new OrionError('BUSY', 'This peer does not have the keys of the cluster yet; try another peer.');
-    }
-    if (sign === undefined) {
-      const hint = 'Lock it first: orion cluster lock.';
-      throw new OrionError('CONFLICT', `This cluster is insecure, and tokens have no effect. ${hint}`);
-    }
+    const sign = await requireSigner(context, view);
     const machine = context.access.machineOf(request.raw.socket);
     const isForMachine = machine?.role === 'peer' && request.headers.authorization === undefined;
     const applied = await commit({
@@ -80,6 +70,24 @@ export const tokenRoutes: readonly Handler[] = [
     return sendJson(reply, 201, { token: await sign(object), object });
   }),
 ];
+
+/** Throws CONFLICT in an insecure cluster, and BUSY until this peer has the keys. */
+export async function requireSigner(
+  context: ApiContext,
+  view: View,
+): Promise<(token: Token) => Promise<string>> {
+  // A peer that has just restarted may not have applied the locking of its cluster yet.
+  if (context.access.tokenSigner() === undefined) await context.controlPlane.readBarrier();
+  const sign = context.access.tokenSigner();
+  if (sign === undefined && view.security.cluster !== undefined) {
+    throw new OrionError('BUSY', 'This peer does not have the keys of the cluster yet; try another peer.');
+  }
+  if (sign === undefined) {
+    const hint = 'Lock it first: orion cluster lock.';
+    throw new OrionError('CONFLICT', `This cluster is insecure, and tokens have no effect. ${hint}`);
+  }
+  return sign;
+}
 
 interface AskedToken {
   readonly name: string;

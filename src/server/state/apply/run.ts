@@ -19,6 +19,7 @@ import { placeAttempt } from './job-attempt.ts';
 import { cancelRun, expireRun, runJob, setRunWaiting } from './job-run.ts';
 import { deleteJob, tickJob } from './job.ts';
 import { raiseLevel } from './level.ts';
+import { addDevice, createInvitation, revokeDevice, useDevice, useInvitation } from './logins.ts';
 import { drainNode, evictReplicas, labelNode, scheduleNode, setDrained, trustNode } from './maintenance.ts';
 import { applyManifests } from './manifest.ts';
 import { deleteNode, endLeases, registerNode, setNodeState, setUnreachable } from './node.ts';
@@ -117,6 +118,16 @@ export function runCommand(overlay: Overlay, command: Command, term: number): Ap
       return createToken(overlay, command);
     case 'token.delete':
       return deleteToken(overlay, command);
+    case 'device.add':
+      return addDevice(overlay, command);
+    case 'device.use':
+      return useDevice(overlay, command);
+    case 'device.revoke':
+      return revokeDevice(overlay, command);
+    case 'invitation.create':
+      return createInvitation(overlay, command);
+    case 'invitation.use':
+      return useInvitation(overlay, command);
     case 'event.record':
       return recordEvents(overlay, command);
     case 'level.raise':

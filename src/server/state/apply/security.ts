@@ -27,7 +27,7 @@ import type { Overlay } from '../overlay.ts';
 import { timestamp } from '../timestamp.ts';
 import { dismissFormerPeer } from './former-peers.ts';
 import { inheritAtLock } from './privileges.ts';
-import { revokeMachineTokens, revokeToken, tokensBefore } from './token.ts';
+import { forgetLogins, revokeMachineTokens, revokeToken, tokensBefore } from './token.ts';
 import { inheritTrust, reviewTrust } from './trust.ts';
 import { type CommandOf, refused, stale } from './validate.ts';
 import { towardsWitness } from './witness.ts';
@@ -274,7 +274,8 @@ export function forgetCas(overlay: Overlay): ApplyResult {
     for (const invite of security.invites()) security.delete(invite);
     for (const token of tokensBefore(overlay, cluster.secrets.at(-1))) {
       // The API signs the caller's token again.
-      if (token.metadata.name !== overlay.actor) revokeToken(overlay, token);
+      if (token.metadata.name === overlay.actor) forgetLogins(overlay, token);
+      else revokeToken(overlay, token);
     }
   }
   security.put({

@@ -43,6 +43,13 @@ export function revokeToken(overlay: Overlay, token: Token): void {
   overlay.delete(token);
   const ended = overlay.security.endedSessions(token.metadata.name);
   if (ended !== undefined) overlay.security.delete(ended);
+  forgetLogins(overlay, token);
+}
+
+/** Revokes the devices and the invitation of a token. */
+export function forgetLogins({ security }: Overlay, token: Token): void {
+  const logins = security.logins(token.metadata.name);
+  if (logins !== undefined) security.delete(logins);
 }
 
 /** Tokens that are older than `secret`. None are known for a secret from before level 3. */
