@@ -43,7 +43,7 @@ test('on a narrow terminal, why wraps the cause and drops its escape sequences',
 });
 
 async function whyApp(conditions: readonly object[], status: object, nodeState: string): Promise<string> {
-  const members = ['sonarr', 'radarr', 'bazarr', 'prowlarr'].map((name) => {
+  const members = Array.from(['sonarr', 'radarr', 'bazarr', 'prowlarr'], (name) => {
     const one = service(`media-${name}`);
     return {
       ...one,

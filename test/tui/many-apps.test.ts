@@ -104,10 +104,8 @@ const dead = worldOf(
   ...appsNamed('bound', 12).flatMap(bound),
   member('draw', 'draw', 'starting'),
   replica('draw', 0, { node: 'nas', state: 'lost' }),
-  ...appsNamed('held', 4).flatMap((app) => [
-    ...working(app),
-    volume(app, { warnings: ['its holder nas is down'] }),
-  ]),
+  ...appsNamed('held', 4).flatMap(working),
+  ...appsNamed('held', 4).map((app) => volume(app, { warnings: ['its holder nas is down'] })),
   ...appsNamed('well', 18).flatMap(working),
 );
 

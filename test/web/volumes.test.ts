@@ -81,8 +81,7 @@ journey(
         ).toEqual(['1 problem', `The machine ${node} is down, which affects notes.`]);
         await page.evaluate('scrollTo(0, 0)');
         const { y, height } = present(await button(page, 'Fail over notes').boundingBox(), 'it is shown');
-        expect(y + height, path).toBeLessThan(phone.height);
-        expect(await overflowOf(page), path).toBe(0);
+        expect([path, y + height < phone.height, await overflowOf(page)]).toEqual([path, true, 0]);
       }
       await visit(page, '/');
       const groups = page

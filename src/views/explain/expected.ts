@@ -2,7 +2,8 @@
 
 import type { Service } from '../../model/objects.ts';
 import { dependenciesOf } from '../../model/services/dependencies.ts';
-import type { Problem } from '../model/problems.ts';
+import type { Tone } from '../model/cells.ts';
+import type { Ref } from '../model/refs.ts';
 import { stateIn } from '../model/service-state.ts';
 import { objectOf, type World } from '../model/world.ts';
 import { missingTarget } from './route-state.ts';
@@ -10,7 +11,7 @@ import { missingTarget } from './route-state.ts';
 /** The warnings of a volume while its first copy or its mirror is being made. */
 const catchingUp = /(?:has no whole copy yet|is still catching up|until its files are converted)$/;
 
-export function isExpected({ ref, tone }: Pick<Problem, 'ref' | 'tone'>, world: World): boolean {
+export function isExpected({ ref, tone }: { readonly ref: Ref; readonly tone: Tone }, world: World): boolean {
   if (tone === 'bad') return false;
   const object = objectOf(world, ref);
   switch (object?.kind) {
