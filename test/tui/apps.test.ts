@@ -116,6 +116,15 @@ describe('an action', () => {
     expect(driver.row('restore')).toContain(refusal);
   });
 
+  test('fails it over to the copy that it has shown', async () => {
+    const driver = await openHomelab({ dead: 'pi-3', width: 120 });
+    expect(driver.text()).toContain('wiki needs a manual failover');
+    expect(requestsOf(driver.press('M', 'F'))).toEqual([]);
+    expect(requestsOf(driver.press('y'))).toEqual([
+      ['volume/wiki-db failover', expect.objectContaining({ to: 'pi-1' })],
+    ]);
+  });
+
   test('opens a shell in the chosen service', async () => {
     expect((await onApp('photos')).press('s', '2')).toEqual([
       { kind: 'shell', service: 'photos-web', replica: 0 },

@@ -62,6 +62,7 @@ function objectsOf(app: DemoApp, isLost: boolean): readonly OrionObject[] {
     const status = { ...row.status, ...(name === 'photos-web' && { update: { available } }) };
     return { kind: 'Service', spec: row.spec, metadata: metadata(name, { owner }), status };
   });
+  const copy = { node: 'pi-1', epoch: 1, number: 9, time: ago(isLost ? 130 : 40) };
   const volume: Volume = {
     kind: 'Volume',
     metadata: metadata(`${owner}-db`, { owner }),
@@ -73,9 +74,13 @@ function objectsOf(app: DemoApp, isLost: boolean): readonly OrionObject[] {
       usedBy: names,
       holders: ['pi-1'],
       sizeBytes: 2 ** 30,
-      copies: [{ node: 'pi-1', epoch: 1, number: 9, time: ago(isLost ? 130 : 40) }],
+      copies: [copy],
       backup: { time: ago(9 * 3_600), snapshot: '4f2a9c1e', sizeBytes: 2 ** 30, target: 'nas' },
-      ...(isLost && { outage: `its node ${app.node} is down`, warnings: [`its node ${app.node} is down`] }),
+      ...(isLost && {
+        failover: { emptied: [], targets: [{ node: 'pi-1', copy }] },
+        outage: `its node ${app.node} is down`,
+        warnings: [`its node ${app.node} is down`],
+      }),
     },
   };
   const replicas = isLost ? [] : names.map((name) => replica(name, 0, { node: app.node, revision: 2 }));

@@ -51,7 +51,7 @@ export function AppPage({ name, tab }: Readonly<Record<'name' | 'tab', string>>)
   return (
     <>
       <Heading title={name} commands={appCommands(subject)}>
-        {shown && <Badge {...situationsAfter(causesOf(store.world, store.wallMs), store.world)(shown)} />}
+        {shown && <Badge {...situationsAfter(causesOf(world, store.wallMs), world)(shown)} />}
         {shown && <Urls urls={shown.urls} />}
       </Heading>
       <Tabs

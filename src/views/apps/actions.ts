@@ -60,6 +60,11 @@ const whileStopped = (subject: AppSubject): string | undefined =>
 const withoutVolumes = ({ volumes }: AppSubject): string | undefined =>
   unless(volumes.length > 0, 'it has no volumes');
 
+const whileNodeDown = ({ view, world }: AppSubject): string | undefined => {
+  const node = view?.status.nodes.find((name) => world.nodes.get(name)?.status.state === 'down');
+  return node && `${node} is down`;
+};
+
 const isStranded = ({ status }: Volume): boolean => status.outage !== undefined;
 
 export const appActions: readonly AppAction[] = [
@@ -186,7 +191,9 @@ export const appActions: readonly AppAction[] = [
     label: 'Protect',
     description: 'turn its directories into volumes that fail over by themselves',
     role: ({ app, view }) => (hasUncopiedData(app.services, view) ? 'admin' : 'developer'),
-    obstacle: (subject) => unless(isProtectable(subject), 'it would not change whether the app survives'),
+    obstacle: (subject) =>
+      whileNodeDown(subject) ??
+      unless(isProtectable(subject), 'it would not change whether the app survives'),
     run: 'protect',
   },
   {

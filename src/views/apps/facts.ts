@@ -8,6 +8,7 @@ import type { UpdateResult } from '../../model/services/update-schema.ts';
 import { listUpdates } from '../../model/services/updates.ts';
 import { currentMirrorOf } from '../../model/volumes/mirrors.ts';
 import { isCache } from '../../model/volumes/policy.ts';
+import type { Obstacle } from '../../protocol/api/apps.ts';
 import { type ShownHold, shownHoldIn } from '../explain/hold-text.ts';
 import { namesText } from '../explain/loss.ts';
 import { activityText } from '../explain/volume-text.ts';
@@ -147,7 +148,7 @@ export function survivalOf({ app, view, world }: AppSubject): SurvivalFacts | un
     survives: span(view.status.survives, survivalTone(view.status)),
     nodes: view.status.nodes,
     outlook: obstacles.length === 0 ? `It${survivalLine(view).slice(app.name.length)}` : undefined,
-    obstacles: obstacles.map((one) => ({
+    obstacles: withFewDirectories(obstacles).map((one) => ({
       message: names.inText(one.message),
       hint: one.hint && names.inText(one.hint),
       isProtectable: isUncopied(one) || one.kind === 'manual-failover',
@@ -158,6 +159,16 @@ export function survivalOf({ app, view, world }: AppSubject): SurvivalFacts | un
     },
     protecting: filled && activityText(filled),
   };
+}
+
+const directoriesMax = 3;
+
+/** A media stack has many directories, which would hide its other obstacles. */
+function withFewDirectories(obstacles: readonly Obstacle[]): readonly Obstacle[] {
+  const [last, ...hidden] = obstacles.filter(({ kind }) => kind === 'directory').slice(directoriesMax - 1);
+  if (last === undefined || hidden.length === 0) return obstacles;
+  const summary = { ...last, message: `${hidden.length + 1} more directories are not copied` };
+  return obstacles.flatMap((one) => (one === last ? summary : hidden.includes(one) ? [] : one));
 }
 
 const holdLabels: Readonly<Record<ShownHold['kind'], string>> = {

@@ -11,7 +11,7 @@ import type { View, ViewContext } from '../model/view.ts';
 import { age, percent } from '../model/wording.ts';
 import type { World } from '../model/world.ts';
 import { volumeNamesIn } from '../volumes/volume-names.ts';
-import { causeLine } from './cause-lines.ts';
+import { causeLine, fateLines } from './cause-lines.ts';
 import { latestFirst, regardingText } from './events.ts';
 
 const graphHeight = 4;
@@ -137,6 +137,8 @@ function problemLines(context: ViewContext): readonly Line[] {
   if (causes.length === 0) return [[span(' No problems', 'good')]];
   const names = volumeNamesIn(context.world);
   return causes.flatMap((cause) => {
+    const fates = fateLines(cause, context.world);
+    if (fates.length > 0) return [causeLine(cause, context)].concat(fates);
     const effects = cause.effects.filter(({ ref }) => ref.kind !== 'Alert'); // They repeat the others.
     const lines = effects.slice(0, effectsMax).map(({ ref, state, why }): Line => {
       const line = [

@@ -36,6 +36,8 @@ export function descriptionOf(ref: Ref, context: LiveContext): readonly Line[] {
   if (subject === undefined) return gone(ref.name);
   const { app, world } = subject;
   const usage = usageOf(subject);
+  const members = memberFactsOf(subject);
+  const nameWidth = Math.max(...members.map(({ name }) => name.length));
   const urls = endpointsIn(world).of(...app.services);
   return [
     field('App', span(app.name, 'strong')),
@@ -47,8 +49,8 @@ export function descriptionOf(ref: Ref, context: LiveContext): readonly Line[] {
     ...updateLines(subject),
     ...survivalLines(subject),
     ...heading(app.jobs.length > 0 ? 'Services and jobs' : 'Services'),
-    ...memberFactsOf(subject).map(({ name, state, details }) => [
-      span(`  ${name}  `),
+    ...members.map(({ name, state, details }) => [
+      span(`  ${name.padEnd(nameWidth)}  `),
       state,
       span(`  ${details.join(', ')}`, 'dim'),
     ]),

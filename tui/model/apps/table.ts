@@ -14,6 +14,7 @@ import {
   usageOf,
 } from '../../../src/views/apps/facts.ts';
 import { type AppSubject, subjectOf } from '../../../src/views/apps/subject.ts';
+import { type Fate, fatesOf } from '../../../src/views/explain/fates.ts';
 import { affectedApps } from '../../../src/views/explain/headline.ts';
 import { namesText } from '../../../src/views/explain/loss.ts';
 import { kindView } from '../../../src/views/kinds/list.ts';
@@ -21,11 +22,11 @@ import { type Cause, causesOf } from '../../../src/views/model/causes.ts';
 import { type Line, type Span, span, wrapWords } from '../../../src/views/model/cells.ts';
 import { refOf, refText } from '../../../src/views/model/refs.ts';
 import { valueOf } from '../../../src/views/model/response.ts';
-import { stateSpan, stateTones } from '../../../src/views/model/states.ts';
+import { stateSpan } from '../../../src/views/model/states.ts';
 import { type Column, lineRow, type Row, rowsOf, type TableBody } from '../../../src/views/model/table.ts';
 import type { View, ViewContext } from '../../../src/views/model/view.ts';
 import { plural } from '../../../src/views/model/wording.ts';
-import { causeLine } from '../../../src/views/pages/cause-lines.ts';
+import { causeLine, fateLines } from '../../../src/views/pages/cause-lines.ts';
 import { coresOf, formatBytes } from '../../../src/views/text.ts';
 import { volumeNamesIn } from '../../../src/views/volumes/volume-names.ts';
 
@@ -33,10 +34,11 @@ interface Item extends App {
   readonly subject: AppSubject;
   /** The most severe one that affects it. */
   readonly cause: Cause | undefined;
+  /** While its machine is down. */
+  readonly fate: Fate['kind'] | undefined;
 }
 
-const causesMax = 3;
-/** The lines that one cause may take. */
+/** A cause that needs more lines is shown without its reason. */
 const causeLinesMax = 2;
 
 export const appsView: View = {
@@ -54,12 +56,14 @@ function tableOf(context: ViewContext): TableBody {
   const causeByApp = new Map(
     causes.toReversed().flatMap((cause) => affectedApps(cause, world).map((app) => [app, cause] as const)),
   );
+  const fates = causes.flatMap((cause) => fatesOf(cause, world));
   const members = groupBy([...world.services.values(), ...world.objects.Job.values()], appNameOf);
   const items = appsOf(world, endpointsIn(world), valueOf(world.plans.apps)).flatMap((one): Item | [] => {
     const app = appNamed(one.name, members.get(one.name) ?? []);
     if (app === undefined) return [];
     const subject = subjectOf(app, { world, view: one.view, nowMs: now.wallMs });
-    return Object.assign(one, { subject, cause: causeByApp.get(one.name) });
+    const fate = fates.find(({ apps }) => one.state !== 'stopped' && apps.includes(one.name))?.kind;
+    return Object.assign(one, { subject, cause: causeByApp.get(one.name), fate });
   });
   const rows = rowsOf(
     columns,
@@ -79,18 +83,21 @@ function tableOf(context: ViewContext): TableBody {
   return { kind: 'table', columns, rows, empty, above: causeLines(causes, context) };
 }
 
-/** At most a third of the body. */
+/** The first cause, and as many more as fit a third of the body. */
 function causeLines(causes: readonly Cause[], context: ViewContext): readonly Line[] {
   const { width, height, world } = context;
-  const count = Math.max(1, Math.min(causesMax, Math.floor(height / 3 / causeLinesMax)));
-  const lines = causes.slice(0, count).flatMap((cause) => {
-    const whole = wrapWords(causeLine(cause, context), width, 3);
-    return whole.length <= causeLinesMax
-      ? whole
-      : wrapWords(causeLine(cause, context).slice(0, 1), width, 3).slice(0, causeLinesMax);
-  });
-  if (causes.length > count)
-    lines.push([span(`   and ${plural(causes.length - count, 'more problem')}: 0 lists them`, 'dim')]);
+  const lines: Line[] = [];
+  for (const [at, cause] of causes.entries()) {
+    const line = causeLine(cause, context);
+    const whole = wrapWords(line, width, 3);
+    const headline = whole.length <= causeLinesMax ? whole : wrapWords(line.slice(0, 1), width, 3);
+    const own = [...headline, ...fateLines(cause, world).flatMap((fate) => wrapWords(fate, width, 5))];
+    if (at > 0 && lines.length + own.length > height / 3) {
+      lines.push([span(`   and ${plural(causes.length - at, 'more problem')}: press 0`, 'dim')]);
+      break;
+    }
+    lines.push(...own);
+  }
   const response = world.plans.apps;
   return response !== undefined && 'error' in response
     ? [...lines, [span(` ${response.error}`, 'bad')]]
@@ -141,15 +148,18 @@ const columns: readonly Column<Item>[] = [
   { title: 'REASON', cell: (one) => [span(reasonOf(one), 'dim')], from: 110 },
 ];
 
-function stateOf({ state, subject }: Item): Span {
+function stateOf({ state, subject, fate }: Item): Span {
   const hold = holdOf(subject);
-  return hold === undefined ? stateSpan(state) : span(hold.label.toLowerCase(), 'warn');
+  if (hold !== undefined) return span(hold.label.toLowerCase(), 'warn');
+  if (fate === 'manual' || fate === 'stranded') return stateSpan('down');
+  return fate === 'automatic' ? span('fails over', 'warn') : stateSpan(state);
 }
 
-/** Broken apps come first, and stopped ones last. Of two alike, one with a problem leads, above all one that a failover would bring back. */
-function urgencyOf({ state, cause, subject }: Item): number {
-  const severity = state === 'sleeping' || state === 'external' ? 1 : severityOf(stateTones[state]);
-  return 3 * severity + (cause === undefined ? 0 : survivalOf(subject)?.survives.text === 'manual' ? 2 : 1);
+/** Broken apps come first, and stopped ones last. Of two alike, one with a problem leads, above all one that needs a failover. */
+function urgencyOf(item: Item): number {
+  const { state, cause, fate } = item;
+  const severity = state === 'sleeping' || state === 'external' ? 1 : severityOf(stateOf(item).tone);
+  return 3 * severity + Number(cause !== undefined) + Number(fate === 'manual');
 }
 
 function updateOf(subject: AppSubject): Span {
