@@ -36,6 +36,12 @@ describe('the first view', () => {
     },
   );
 
+  test('unfolds all services of an app that the filter has found', async () => {
+    const driver = await onApp('photos ready');
+    driver.press('enter');
+    expect(driver.text()).toMatch(/photos-db +ready[^]*photos-web +ready/);
+  });
+
   test('sums the usage of the services of an app, and sorts by it', async () => {
     const driver = await openHomelab();
     expect(driver.row('photos')).toMatch(/ready +0\.2 +304Mi +yes +40s +9h +yes/);

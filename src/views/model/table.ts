@@ -38,6 +38,8 @@ export interface TableBody {
   readonly rows: readonly Row[];
   /** Rows with children are open unless toggled. Default: closed unless toggled. */
   readonly open?: boolean;
+  /** A top-level row that matches the filter keeps all its children. Default: each must match. */
+  readonly keepsChildren?: true;
   /** Lines above the heading. */
   readonly above?: readonly Line[];
   /** Shown if there is no row. */
@@ -163,19 +165,26 @@ function place(to: Arranging, rows: readonly Row[], trunks: readonly boolean[]):
     const isOpen = row.hasChildren && (body.open === true) !== state.toggled.has(row.key);
     const isLast = index === sorted.length - 1;
     shown.push({ row, depth, isLast, trunks: below, isOpen });
-    if (isOpen) place(to, row.children(), [...trunks, !isLast]);
+    if (!isOpen) continue;
+    const isWhole = body.keepsChildren === true && depth === 0 && matches(body, state, row);
+    place(isWhole ? { ...to, state: { ...state, filter: undefined } } : to, row.children(), [
+      ...trunks,
+      !isLast,
+    ]);
   }
 }
 
 /** A row is kept if it or a descendant matches. */
-function isKept(body: TableBody, state: ListState, row: Row): boolean {
+const isKept = (body: TableBody, state: ListState, row: Row): boolean =>
+  matches(body, state, row) || row.children().some((child) => isKept(body, state, child));
+
+function matches(body: TableBody, state: ListState, row: Row): boolean {
   if (state.filter === undefined) return true;
   const text =
     row.line === undefined
       ? body.columns.map((_, index) => textOf(row.cell(index))).join(' ')
       : textOf(row.line());
-  if (state.filter.matches(text, row.labels)) return true;
-  return row.children().some((child) => isKept(body, state, child));
+  return state.filter.matches(text, row.labels);
 }
 
 function sortRows(body: TableBody, { sort }: ListState, rows: readonly Row[]): readonly Row[] {

@@ -211,7 +211,7 @@ journey(
         const clicks = await onApp(async () => {
           await link('Files and backups').click();
           await link('Browse', row('Backup')).click();
-          await link(/^photos-library-/).click();
+          await link(/^photos .*library/).click();
           await link('summer').click();
           await row(photo).waitFor();
           await looksRight('app-files');
@@ -392,7 +392,7 @@ journey(
         await see(page, 'There is no such app');
       });
       expect([clicks, await list('services')]).toEqual([3, []]);
-      for (const name of ['volumes', /^photos-library-/, 'Files and history', 'Browse', 'summer'])
+      for (const name of ['volumes', /^photos .*library/, 'Files and history', 'Browse', 'summer'])
         await link(name).click();
       await see(page, photo);
     });

@@ -80,7 +80,7 @@ function tableOf(context: ViewContext): TableBody {
   const empty = world.listed
     ? 'no apps: orion start compose.yaml'
     : 'waiting for the first response from a peer';
-  return { kind: 'table', columns, rows, empty, above: causeLines(causes, context) };
+  return { kind: 'table', columns, rows, empty, keepsChildren: true, above: causeLines(causes, context) };
 }
 
 /** The first cause, and as many more as fit a third of the body. */
