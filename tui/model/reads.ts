@@ -15,7 +15,7 @@ export interface PastState {
   isInFlight: boolean;
 }
 
-export type ReadResult =
+type ReadResult =
   /** Undefined if the peer does not tell. */
   | { readonly kind: 'role'; readonly role: string | undefined }
   | { readonly kind: 'apps'; readonly response: Fetched<ReadonlyMap<string, AppView>> }
