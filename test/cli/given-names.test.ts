@@ -34,7 +34,7 @@ test.each<readonly [string, Volume]>([
   ['photos ./Data/My_Files', directory('photos', './Data/My_Files')],
   ['photos /mnt/disk/raw', directory('photos', '/mnt/disk/raw')],
   ['photos /srv/x', filled('photos', new Names('photos').ofPath('/srv/x'), { kind: 'path', path: '/srv/x' })],
-  ...['./photos', './data/model_cache', './.config', './Uploads'].map(
+  ...['./photos', './data/model_cache', './.config', './My_Uploads/Raw', './my_app/db-data'].map(
     (title) => [`photos ${title}`, begunEmpty(title)] as const,
   ),
   ['photos web-ui:/var/cache', begunEmpty('web-ui /var/cache')],
@@ -64,6 +64,12 @@ test.each([
   expect(names.inText(stored(text))).toBe(stored(expected));
 });
 
+test('a path finds its volume even if it cannot be derived from the stored name', () => {
+  const one = begunEmpty('./eBooks');
+  const names = new VolumeNames([one, begunEmpty('./eBookS')]);
+  expect([names.matching('photos', './eBooks/'), names.matching('photos', 'eBooks')]).toEqual([[nameOf(one)], [nameOf(one)]]);
+});
+
 const [namedData, dataDirectory] = [owned('notes', 'notes-data'), directory('notes', './data')];
 const volumes = [
   library,
@@ -90,7 +96,6 @@ async function cluster(): Promise<FakeApi> {
     'GET /api/volumes': list,
     'GET /api/volumes?consistency=stale': list,
     'GET /api/volumes?limit=500&consistency=stale': list,
-    'GET /api/volumes?consistency=stale&limit=500': list,
   });
 }
 

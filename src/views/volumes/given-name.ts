@@ -24,11 +24,10 @@ export function givenNameOf({ metadata: { name, owner }, status }: Volume): Give
   if (fromImage !== undefined)
     return { app, title: `${inApp(fromImage.service)}:${fromImage.path}`, isGenerated: true };
   const source = original?.source;
-  const words = inApp(name).split('-');
-  const digest = words.pop();
+  const words = inApp(name).split('-').slice(0, -1);
   const titles =
     source?.kind === 'path' ? endsOf(source.path) : spellingsOf(words.length > 0 ? words : [app]);
-  const title = titles.find((one) => fnv1a(one).toString(36) === digest);
+  const title = titles.find((one) => hasDigestOf(name, one));
   if (title !== undefined) return { app, title: title.replace(/^([\w.-]+) \//, '$1:/'), isGenerated: true };
   if (inApp(name) === name) return undefined;
   const isOfProject = source?.kind === 'docker' && source.volume.startsWith(`${app}_`);
@@ -42,23 +41,26 @@ const endsOf = (path: string): readonly string[] => [
   ...path.split('/').map((_, at, all) => `./${all.slice(at).join('/')}`),
 ];
 
+/** What a dash in a stored name may stand for. ` /` separates the service from the path of an anonymous volume. */
+const separators = ['/', '-', '_', '.', ' ', ' /'];
+/** More words are tried only with equal separators. */
+const mixedWordsMax = 4;
+
+function joinsOf(words: readonly string[]): readonly string[] {
+  if (words.length < 2) return words;
+  if (words.length > mixedWordsMax) return separators.map((separator) => words.join(separator));
+  return joinsOf(words.slice(1)).flatMap((rest) => separators.map((separator) => words[0] + separator + rest));
+}
+
 /** A volume that began empty has no original. These are the usual paths that become `words`. */
 const spellingsOf = (words: readonly string[]): readonly string[] =>
-  words.flatMap((_, at) =>
-    ['-', '_', '.', ' ', '/'].flatMap((separator) => {
-      const [before, rest] = [words.slice(0, at), words.slice(at).join(separator)];
-      const path = [...before, rest].join('/');
-      const capitalised = path.replaceAll(/\b[a-z]/g, (letter) => letter.toUpperCase());
-      return [
-        `./${path}`,
-        `./.${path}`,
-        `./${capitalised}`,
-        `../${path}`,
-        `/${path}`,
-        `${before.join('-')} /${rest}`,
-      ];
-    }),
-  );
+  joinsOf(words).flatMap((path) => {
+    const capitalised = path.replaceAll(/(?<![a-z])[a-z]/g, (letter) => letter.toUpperCase());
+    return [`./${path}`, `./.${path}`, `./${capitalised}`, `../${path}`, `/${path}`, path];
+  });
+
+/** Whether the stored `name` was generated from `title`. */
+export const hasDigestOf = (name: string, title: string): boolean => name.endsWith(`-${fnv1a(title).toString(36)}`);
 
 /** Two words that a shell passes on unchanged. */
 export const givenText = ({ app, title }: GivenName): string =>

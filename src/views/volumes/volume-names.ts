@@ -7,7 +7,7 @@ import { groupBy } from '../../lib/group-by.ts';
 import type { Volume } from '../../model/objects.ts';
 import type { World } from '../model/world.ts';
 import { printable } from '../text.ts';
-import { type GivenName, givenNameOf, givenText } from './given-name.ts';
+import { type GivenName, givenNameOf, givenText, hasDigestOf } from './given-name.ts';
 
 interface Named extends GivenName {
   readonly name: string;
@@ -22,9 +22,12 @@ const keyOf = (title: string): string =>
     .replaceAll(/[_.]/g, '-')
     .toLowerCase();
 
-/** Whether `typed` may mean `title`. A path means only itself. */
-const mayMean = (typed: string, title: string): boolean =>
-  /^\.?\//.test(typed) ? typed.replace(/(?<=[^.])\/+$/, '') === title : keyOf(typed) === keyOf(title);
+/** A path means only itself. Its digest also finds a volume whose title could not be derived. */
+function mayMean(typed: string, { name, title }: Named): boolean {
+  const path = typed.replace(/(?<=[^.])\/+$/, '');
+  if (/^\.*\//.test(path)) return path === title || hasDigestOf(name, path);
+  return typed === name || keyOf(typed) === keyOf(title) || hasDigestOf(name, `./${path}`);
+}
 
 /** A word that may be a stored name, with the text before it if that says that it is a volume. Not within a path or YAML. */
 const mentions =
@@ -70,7 +73,7 @@ export class VolumeNames {
   matching(app: string | undefined, title: string | undefined): readonly string[] {
     const all = app === undefined ? [...this.#byApp.values()].flat() : (this.#byApp.get(app) ?? []);
     return all
-      .filter((one) => title === undefined || one.name === title || mayMean(title, one.title))
+      .filter((one) => title === undefined || mayMean(title, one))
       .map(({ name }) => name);
   }
 

@@ -9,7 +9,9 @@ import type { Volume } from '../../../../model/objects.ts';
 import type { VolumeResult } from '../../../../model/volumes/status-schema.ts';
 import type { AppView } from '../../../../protocol/api/apps.ts';
 import { activityText } from '../../../../views/explain/volume-text.ts';
+import { VolumeNames } from '../../../../views/volumes/volume-names.ts';
 import { interruptible } from '../../../interruptible.ts';
+import { isTerminal } from '../../../is-terminal.ts';
 import { objectName } from '../../../kinds.ts';
 import { type LiveLine, LiveLines, progressSteps } from '../../../output/live-lines.ts';
 
@@ -21,7 +23,8 @@ const silenceMs = 90_000;
 
 const lineOf = (volume: Volume, stderr: Writable): LiveLine => {
   const key = objectName('volume', volume.metadata.name);
-  return { key, text: `${key}: ${activityText(volume, progressSteps(stderr))}` };
+  const label = isTerminal(stderr) ? new VolumeNames([volume]).inText(key) : key;
+  return { key, text: `${label}: ${activityText(volume, progressSteps(stderr))}` };
 };
 
 /** False if the user has stopped waiting. Throws CONFLICT if the conversion fails. */
