@@ -206,7 +206,7 @@ export abstract class ClientCommand extends OrionCommand {
 
 export abstract class OutputCommand extends ClientCommand {
   output = outputOption();
-  /** Whether no volume may be renamed in its tables, such as in a list of files. */
+  /** Whether its output has users' own text, such as a value or a diff, in which no volume may be renamed. */
   protected showsData = false;
 
   protected override async prepare(): Promise<void> {

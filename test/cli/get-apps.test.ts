@@ -2,6 +2,7 @@
 
 import { expect, test } from 'vitest';
 import type { ServiceSpec } from '../../src/model/objects.ts';
+import { protectHint } from '../../src/views/apps/survival.ts';
 import { FakeApi } from './fake-api.ts';
 import { node, service, volume } from './objects.ts';
 import { orion } from './terminal.ts';
@@ -79,3 +80,36 @@ test.each([
     protection,
   });
 });
+
+test.each([80, 45])(
+  'at %i columns, apps on a dead machine come first, and each fix is given once',
+  async (columns) => {
+    const homes = { jellyfin: 'pi-2', lidarr: 'pi-1', radarr: 'pi-2', sonarr: 'pi-2' };
+    const views = Object.entries(homes).map(([name, home]) => {
+      const message = `/srv/${name} is a directory of ${home}, and is not copied`;
+      const verdict = { survives: 'no', obstacles: [{ kind: 'directory', message, hint: protectHint }] };
+      const status = { ...verdict, nodes: [home], volumes: [], losses: [{ node: home, ...verdict }] };
+      return { metadata: { name }, status };
+    });
+    const lists = {
+      apps: views,
+      services: Object.keys(homes).map((name) => service(name)),
+      nodes: [down, node('pi-2', '10.0.0.2')],
+    };
+    const api = await FakeApi.start(
+      Object.fromEntries(
+        Object.entries(lists).map(([kind, items]) => [
+          `GET /api/${kind}`,
+          { body: { items, resourceVersion: '7' } },
+        ]),
+      ),
+    );
+    const env = { NO_COLOR: '1', ORION_PEERS: api.url };
+    const { stdout } = await orion(['get', 'apps'], env, {}, { isTerminal: true, columns });
+    expect(stdout.split('\n').filter((line) => line.length > columns)).toEqual([]);
+    expect(stdout).toMatch(/^lidarr:\n {2}pi-1 is down[^]*^jellyfin, radarr, sonarr:\n/m);
+    expect(stdout.split('`orion start FILE --protect`')).toHaveLength(2);
+    const piped = await orion(['get', 'apps'], env);
+    expect(piped.stdout.match(/ is a directory of pi-\d, and is not copied$/gm)).toHaveLength(4);
+  },
+);

@@ -8,7 +8,7 @@ import { imageVolumeNameOf } from '../../src/model/services/image-volumes.ts';
 import type { OriginalSource } from '../../src/model/volumes/status-schema.ts';
 import { VolumeNames } from '../../src/views/volumes/volume-names.ts';
 import { type Canned, FakeApi } from './fake-api.ts';
-import { volume } from './objects.ts';
+import { setting, volume } from './objects.ts';
 import { orion, type Outcome } from './terminal.ts';
 
 function owned(owner: string, name: string, status: Partial<Volume['status']> = {}): Volume {
@@ -67,7 +67,10 @@ test.each([
 test('a path finds its volume even if it cannot be derived from the stored name', () => {
   const one = begunEmpty('./eBooks');
   const names = new VolumeNames([one, begunEmpty('./eBookS')]);
-  expect([names.matching('photos', './eBooks/'), names.matching('photos', 'eBooks')]).toEqual([[nameOf(one)], [nameOf(one)]]);
+  expect([names.matching('photos', './eBooks/'), names.matching('photos', 'eBooks')]).toEqual([
+    [nameOf(one)],
+    [nameOf(one)],
+  ]);
 });
 
 const [namedData, dataDirectory] = [owned('notes', 'notes-data'), directory('notes', './data')];
@@ -93,6 +96,7 @@ async function cluster(): Promise<FakeApi> {
   const list = { body: { items: volumes, resourceVersion: '7' } };
   return FakeApi.start({
     ...Object.fromEntries(routes),
+    'GET /api/settings/script': { body: setting('script', `orion delete volume ${nameOf(library)}`) },
     'GET /api/volumes': list,
     'GET /api/volumes?consistency=stale': list,
     'GET /api/volumes?limit=500&consistency=stale': list,
@@ -166,6 +170,11 @@ test('`volume ls` tells the colon of a title from that of a path', async () => {
   const api = await cluster();
   await onTerminal(api, 'volume', 'ls', 'photos', 'db:/data:base');
   expect(api.asked.map(({ url }) => url)).toContain(`/api/volumes/${nameOf(ofImage)}/files?path=base`);
+});
+
+test('a value that mentions a volume is shown as it is', async () => {
+  const { stdout } = await onTerminal(await cluster(), 'setting', 'get', 'script');
+  expect(stdout).toContain(`volume ${nameOf(library)}`);
 });
 
 test('a pipe keeps the stored names, and -o wide has both', async () => {

@@ -2,6 +2,7 @@
 
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { OrionClient } from '../../src/client/client.ts';
+import { volumeOfTitle } from '../../src/importing/compose/translate/names.ts';
 import { present } from '../../src/lib/assert.ts';
 import type { Volume } from '../../src/model/objects.ts';
 import { StatusFeed } from '../../src/views/live/status-feed.ts';
@@ -109,4 +110,19 @@ test('the feed polls only while there are volumes, and survives a failed request
   await vi.advanceTimersByTimeAsync(60_000);
   expect(listAll).toHaveBeenCalledTimes(3);
   expect(inputs).toMatchObject([{ items: [db.read] }, { items: [] }]);
+});
+
+test('a volume is listed and typed by the name that the user gave it, and not mistaken for its app', () => {
+  const driver = showing(':volumes');
+  const metadata = {
+    ...db.stored.metadata,
+    name: volumeOfTitle('api', './library'),
+    uid: 'library',
+    owner: 'api',
+  };
+  const object = { ...db.stored, metadata: { ...metadata, resourceVersion: '18235' } };
+  driver.take({ kind: 'changes', changes: [{ type: 'ADDED', object }], resourceVersion: '18235' });
+  expect(driver.row('api ./library')).toContain('ready');
+  driver.type(':delete api ./library');
+  expect(driver.text()).toContain('volume api ./library: its data and its copies are lost');
 });

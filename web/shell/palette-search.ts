@@ -10,6 +10,7 @@ import { settle } from '../actions/settle.tsx';
 import { store } from '../live/store.ts';
 import { appPath, logsPath, pathOf } from '../paths.ts';
 import { navigate } from '../router.ts';
+import { volumeText } from '../ui/text.tsx';
 import { commandsOf, mayOpen, sections } from './sections.ts';
 
 const shownMax = 9;
@@ -26,6 +27,8 @@ const link = (label: string, hint: string, path: string): Entry => ({
   run: () => navigate(path),
 });
 
+const nameOf = ({ kind, name }: Ref): string => (kind === 'Volume' ? volumeText(name) : name);
+
 function allEntries(): readonly Entry[] {
   const { objects, cluster, services } = store.world;
   const refs: readonly Ref[] = [
@@ -36,14 +39,14 @@ function allEntries(): readonly Entry[] {
   ];
   return [
     ...sections.filter(mayOpen).map(({ id, title }) => link(title, 'Page', `/${id}`)),
-    ...refs.map((ref) => link(ref.name, ref.kind, pathOf(ref))),
+    ...refs.map((ref) => link(nameOf(ref), ref.kind, pathOf(ref))),
     ...appNamesOf([...services.values(), ...objects.Job.values()]).map((name) =>
       link(name, 'App', appPath(name)),
     ),
     ...Array.from(services.keys(), (name) => link(`Logs ${name}`, 'Service', logsPath(name))),
     ...sections.flatMap(commandsOf).map(({ label, run }) => ({ label, run, hint: 'Command' })),
     ...refs.flatMap((ref) =>
-      commandsFor(ref).map(({ label, run }) => ({ label: `${label} ${ref.name}`, run, hint: ref.kind })),
+      commandsFor(ref).map(({ label, run }) => ({ label: `${label} ${nameOf(ref)}`, run, hint: ref.kind })),
     ),
   ];
 }

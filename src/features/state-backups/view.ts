@@ -41,7 +41,7 @@ export const backupView: KindView<Backup> = {
     { title: 'SIZE', cell: sizeOf, leaves: 1 },
     ageColumn(),
     { title: 'TARGETS', cell: (backup) => storedAt(backup, 'target') },
-    { title: 'PEERS', cell: (backup) => storedAt(backup, 'peer'), isCut: true },
+    { title: 'PEERS', cell: (backup) => storedAt(backup, 'peer'), isCut: true, leaves: 2 },
   ],
   state: (backup) => span(backup.status.state, toneOf(backup)),
   facts: (backup) => [

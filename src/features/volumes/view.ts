@@ -199,7 +199,11 @@ export const volumeView: KindView<Volume> = {
   area: 'Data',
   empty: 'no volumes: "mounts: [{ volume: NAME }]" in a service creates one',
   columns: [
-    { ...nameColumn, cell: ({ metadata: { name } }, { volumeNames }) => volumeNames?.of(name) ?? name },
+    {
+      ...nameColumn,
+      cell: ({ metadata: { name } }, { volumeNames }) => volumeNames?.of(name) ?? name,
+      ui: { max: 40, rigid: true },
+    },
     { title: 'STATE', cell: stateOf, tone: toneOf },
     { title: 'NODE', cell: ({ status }) => status.node ?? '', leaves: 1 },
     {

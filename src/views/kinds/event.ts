@@ -39,7 +39,7 @@ export const eventView: KindView<Event> = {
       tone: (one) => (one.spec.type === 'Warning' ? 'warn' : undefined),
       leaves: 3,
     },
-    { title: 'REASON', cell: (one) => one.spec.reason, ui: { max: 22 } },
+    { title: 'REASON', cell: (one) => one.spec.reason, leaves: 1, ui: { max: 22 } },
     { title: 'OBJECT', cell: objectText, ui: { cell: regardingText, max: 28 } },
     { ...countColumn('COUNT', (one: Event) => one.status.count), leaves: 4 },
     { title: 'SOURCE', cell: (one) => one.spec.source, isWide: true, ui: { from: 110 } },

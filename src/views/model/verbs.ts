@@ -6,6 +6,7 @@ import { cordon, drain, label, rebalance } from '../kinds/node-actions.ts';
 import { closest } from '../kinds/owners.ts';
 import { promotePeer, transfer } from '../kinds/peer-actions.ts';
 import { restart, rollout, scale, start, stop, undo } from '../kinds/service-actions.ts';
+import { volumeNamesIn } from '../volumes/volume-names.ts';
 import { offerFor } from './actions.ts';
 import { openLogs, type Outcome, say } from './outcome.ts';
 import { deleteKey } from './questions.ts';
@@ -132,7 +133,7 @@ export const verbs: readonly Verb[] = [
     aliases: ['rm'],
     words: ['object'],
     writes: true,
-    run: ([text = ''], world) => onObject(world, text, (ref) => deletion(world, ref)),
+    run: (words, world) => onObject(world, words.join(' '), (ref) => deletion(world, ref)),
   },
   {
     name: 'cordon',
@@ -261,7 +262,7 @@ function openView(view: View, words: readonly string[], world: World): Outcome {
     const subject = { kind: 'Node', name: text } as const;
     return onNode(world, text, () => ({ kind: 'go', view: view.id, subject }));
   }
-  return onObject(world, text, (ref) => ({ kind: 'go', view: view.id, subject: ref }));
+  return onObject(world, words.join(' '), (ref) => ({ kind: 'go', view: view.id, subject: ref }));
 }
 
 const subjects = { service: 'SERVICE', node: 'NODE', app: 'APP', object: 'KIND/NAME' } as const;
@@ -289,7 +290,7 @@ function onObject(world: World, text: string, act: (ref: Ref) => Outcome): Outco
   return ref === undefined ? say(text === '' ? 'name an object' : `there is no ${text}`) : act(ref);
 }
 
-/** Accepts `service/hello`, `hello` and `hello/0`. */
+/** Accepts `service/hello`, `hello`, `hello/0` and `photos ./library`. */
 function findObject(world: World, text: string): Ref | undefined {
   return objectNames(world).find(({ short, long }) => short === text || long === text)?.ref;
 }
@@ -307,8 +308,15 @@ const namedKinds = [
 
 export const objectNames = (world: World): readonly Named[] =>
   namedKinds.flatMap((kind) =>
-    itemsOf(world, kind).map((item) => {
+    itemsOf(world, kind).flatMap((item) => {
       const ref = { kind, name: nameOf(item) };
+      // Two volumes may have one alias.
+      if (kind === 'Volume')
+        return [...new Set([volumeNamesIn(world).of(ref.name), ref.name])].map((short) => ({
+          short,
+          long: refText(ref),
+          ref,
+        }));
       const alias = kindView(kind).alias?.(item)?.value;
       return { short: alias ?? ref.name, long: alias === undefined ? refText(ref) : ref.name, ref };
     }),

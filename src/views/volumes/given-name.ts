@@ -49,7 +49,9 @@ const mixedWordsMax = 4;
 function joinsOf(words: readonly string[]): readonly string[] {
   if (words.length < 2) return words;
   if (words.length > mixedWordsMax) return separators.map((separator) => words.join(separator));
-  return joinsOf(words.slice(1)).flatMap((rest) => separators.map((separator) => words[0] + separator + rest));
+  return joinsOf(words.slice(1)).flatMap((rest) =>
+    separators.map((separator) => words[0] + separator + rest),
+  );
 }
 
 /** A volume that began empty has no original. These are the usual paths that become `words`. */
@@ -60,7 +62,8 @@ const spellingsOf = (words: readonly string[]): readonly string[] =>
   });
 
 /** Whether the stored `name` was generated from `title`. */
-export const hasDigestOf = (name: string, title: string): boolean => name.endsWith(`-${fnv1a(title).toString(36)}`);
+export const hasDigestOf = (name: string, title: string): boolean =>
+  name.endsWith(`-${fnv1a(title).toString(36)}`);
 
 /** Two words that a shell passes on unchanged. */
 export const givenText = ({ app, title }: GivenName): string =>

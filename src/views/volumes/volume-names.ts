@@ -72,9 +72,7 @@ export class VolumeNames {
   /** The stored names of the volumes that `title` may mean. Undefined stands for any app or title. */
   matching(app: string | undefined, title: string | undefined): readonly string[] {
     const all = app === undefined ? [...this.#byApp.values()].flat() : (this.#byApp.get(app) ?? []);
-    return all
-      .filter((one) => title === undefined || mayMean(title, one))
-      .map(({ name }) => name);
+    return all.filter((one) => title === undefined || mayMean(title, one)).map(({ name }) => name);
   }
 
   /** Both words, if they may also be meant as two volumes. */

@@ -93,6 +93,7 @@ export class SettingGetCommand extends OutputCommand {
   };
 
   name = Option.String({ name: 'NAME' });
+  protected override showsData = true;
 
   protected override async run(): Promise<void> {
     const setting = await this.client().get('settings', this.name);

@@ -77,6 +77,7 @@ export class NodeDiskAcceptCommand extends OutputCommand {
     if (problem.kind === 'failing')
       throw new OrionError('CONFLICT', `the disk of ${name} is failing: ${placeHint(this.name, problem)}`);
     const volumes = (await client.listAll('volumes')).items.filter((one) => mayBeOn(one, disk, this.name));
+    await this.readVolumeNames();
     this.say(
       [
         `${name} gives up its missing disk (${problem.message}), and uses that directory as it is now.`,

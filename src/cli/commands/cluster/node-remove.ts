@@ -54,6 +54,7 @@ export class NodeRemoveCommand extends OutputCommand {
     const losses = volumes.flatMap((volume) => lossOf(volume, this.name) ?? []);
     if (losses.length === 0) return;
     const warning = `The files stay on ${this.name}. If its agent is cut off or does not obey, its services keep writing there, but no client or copy gets those writes.`;
+    await this.readVolumeNames();
     this.say([...losses, warning].join('\n'));
     if (!this.yes) await confirm(this.context, `this cuts ${this.name} off with its data`);
   }

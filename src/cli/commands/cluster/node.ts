@@ -11,7 +11,7 @@ import { exitFailed, exitInterrupted } from '../../exit.ts';
 import { interruptible } from '../../interruptible.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
-import { LiveLines, progressSteps } from '../../output/live-lines.ts';
+import { type LiveLine, LiveLines, progressSteps } from '../../output/live-lines.ts';
 import { followDrain } from './drain-follow.ts';
 import { LeavingVolumes } from './drain-volumes.ts';
 
@@ -28,8 +28,15 @@ abstract class NodeCommand extends OutputCommand {
     const timeoutMs = timeout === undefined ? undefined : parseDuration(timeout, '--timeout');
     const { stderr } = this.context;
     const lines = new LiveLines(stderr);
-    const say = (text: string): void => lines.note(text);
-    const volumes = new LeavingVolumes(client, { node: this.name, lines, steps: progressSteps(stderr) });
+    const say = (text: string): void => lines.note(this.named(text));
+    const show = (all: readonly LiveLine[]): void =>
+      lines.show(all.map((one) => ({ ...one, text: this.named(one.text) })));
+    await this.readVolumeNames().catch(() => undefined); // The drain has begun, and may cause an election.
+    const volumes = new LeavingVolumes(client, {
+      node: this.name,
+      lines: { show, note: say },
+      steps: progressSteps(stderr),
+    });
     const end = await interruptible(async (stop) => {
       const timer = timeoutMs === undefined ? undefined : setTimeout(() => stop.abort('late'), timeoutMs);
       try {

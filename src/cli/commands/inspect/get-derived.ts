@@ -87,8 +87,8 @@ export async function readModels(client: OrionClient): Promise<Listing<ListedMod
 
 export const updateColumns: readonly Column<ListedUpdate>[] = [
   { title: 'SERVICE', cell: ({ service }) => service },
-  { title: 'APP', cell: ({ app }) => app, leaves: 1 },
-  { title: 'CURRENT', cell: ({ current }) => shortImage(current) },
+  { title: 'APP', cell: ({ app }) => app, leaves: 2 },
+  { title: 'CURRENT', cell: ({ current }) => shortImage(current), leaves: 1 },
   { title: 'AVAILABLE', cell: ({ available }) => shortImage(available).replace(/^[^@]*:/, '') },
   { title: 'NOTE', cell: ({ note = '' }) => note, isMessage: true },
 ];

@@ -101,6 +101,7 @@ export class ApplyCommand extends FollowCommand {
     const { stderr } = this.context;
     const response = { ...(await send(client, files, { dryRun, prune, stderr, wait: this.wait })), ...label };
     const warnings = warningsOf(response, files);
+    this.showsData = dryRun;
     const renderTrial: typeof renderDryRun = (value, style) => renderDryRun({ ...value, warnings }, style);
     await this.show(response, { ...applyViews, table: dryRun ? renderTrial : renderChanges });
     if (!dryRun || this.format === 'name') this.warn(warnings);

@@ -31,6 +31,7 @@ export class DiffCommand extends OutputCommand {
     return code === exitOk && this.#differs ? exitDiffers : code;
   }
 
+  protected override showsData = true;
   #differs = false;
 
   protected override async run(): Promise<void> {

@@ -48,6 +48,7 @@ export class RebalanceCommand extends OutputCommand {
     const plan = await client.planRebalance();
     if (this.dryRun) return this.#report(plan);
     if (this.withData && plan.dataMoves !== undefined) {
+      await this.readVolumeNames();
       for (const line of [...plan.moves.map(moveText), ...plan.dataMoves.map(dataMoveText)])
         this.say(`plan: ${line}`);
       if (!this.yes) await confirm(this.context, 'Each app that moves stops, and starts on its new node');

@@ -23,7 +23,10 @@ export class VolumeExportCommand extends ClientCommand {
       'The file shows one moment, like a copy, and has no excluded paths. A volume above 64 MiB is read from a fresh copy on a holder. Without one, its node needs free space for one copy of the volume. If the export is interrupted, the command fails, and tar rejects the part that was written. With --path, it writes the content of one file instead, which may be from the history.',
     examples: [
       ['Save a volume on this machine', '$0 volume export db > db.tar'],
-      ['Save one file as it was yesterday', '$0 volume export photos --at 1d --path 2026/cat.jpg > cat.jpg'],
+      [
+        'Save one file as it was yesterday',
+        '$0 volume export photos ./library --at 1d --path 2026/cat.jpg > cat.jpg',
+      ],
     ] as [string, string][],
   };
 

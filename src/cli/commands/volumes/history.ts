@@ -58,6 +58,7 @@ export class VolumeHistoryCommand extends VolumeOrAppCommand {
       'Nodes keep the data from before a rollout, a restore, an import or a collapse, and set their directory aside after a failover. `volume restore --at` takes an ID, and `-o wide` shows the directories. An app has a row for each moment, with the volumes that it lacks. VERSION has the images that ran on the data, and whether the current images, files or values differ.',
     examples: [
       ['What can be restored?', '$0 volume history db'],
+      ['A directory of a Compose project', '$0 volume history photos ./library'],
       ['The moments of an app', '$0 volume history app/photos'],
     ] as [string, string][],
   };

@@ -34,8 +34,8 @@ export class VolumeLsCommand extends OutputCommand {
     details:
       'PATH is a directory in the volume, by default its root. Symbolic links are not followed. NAME may also be an app with one volume. `volume export --path` downloads a file, and `volume restore --path` puts it back.',
     examples: [
-      ['List the live data', '$0 volume ls photos'],
-      ['List a directory as it was yesterday', '$0 volume ls photos:2026/rome --at 1d'],
+      ['List the live data', '$0 volume ls photos ./library'],
+      ['List a directory as it was yesterday', '$0 volume ls photos ./library:2026/rome --at 1d'],
     ] as [string, string][],
   };
 

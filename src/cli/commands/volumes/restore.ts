@@ -40,7 +40,7 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
       ['Restore all volumes of an app', '$0 volume restore app/photos'],
       ['Also go back to the version that ran on them', '$0 volume restore app/photos --with-version'],
       ["Put yesterday's data into a new volume", '$0 volume restore db --at 1d --as db-old'],
-      ['Get one directory back', '$0 volume restore photos --at 1d --path 2026/rome'],
+      ['Get one directory back', '$0 volume restore photos ./library --at 1d --path 2026/rome'],
     ] as [string, string][],
   };
 

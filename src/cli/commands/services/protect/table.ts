@@ -7,8 +7,12 @@ import { type Column, renderTable, type TableStyle } from '../../../output/table
 const columns: readonly Column<Row>[] = [
   { title: 'PATH', cell: ({ title }) => title },
   { title: 'SIZE', cell: ({ bytes }) => (bytes === undefined ? '-' : formatBytes(bytes)) },
-  { title: 'RESULT', // The row has the name by which a terminal shows the volume later.
- cell: ({ result, conversion }, { cells }) => cells === undefined ? result : result.replace(`the volume ${conversion?.volume}`, 'a volume'), isMessage: true },
+  {
+    title: 'RESULT', // The row has the name by which a terminal shows the volume later.
+    cell: ({ result, conversion }, { cells }) =>
+      cells === undefined ? result : result.replace(`the volume ${conversion?.volume}`, 'a volume'),
+    isMessage: true,
+  },
 ];
 
 function offerText({ title, mountPoint, disk, isWholeDisk }: DiskOffer, node: string): string {
