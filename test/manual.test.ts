@@ -10,6 +10,7 @@ import { commands, commandsOf, findCommand } from '../src/cli/commands.ts';
 import type { Programs } from '../src/cli/context.ts';
 import { parseKind } from '../src/cli/kinds.ts';
 import { OrionCli } from '../src/cli/orion-cli.ts';
+import { withVolumeJoined } from '../src/cli/two-word-names.ts';
 import { invalidOption } from '../src/cli/usage-error.ts';
 import { isOrionError, messageOf } from '../src/lib/errors.ts';
 import { parseManifests } from '../src/model/manifest/manifest.ts';
@@ -47,7 +48,7 @@ async function parseCommand(line: string, isComplete: boolean): Promise<void> {
   if (entry === undefined) throw new Error('unknown command');
   const cli = new OrionCli();
   cli.register(await entry.load());
-  const words = cli.separated(split.words);
+  const words = withVolumeJoined(entry, cli.separated(split.words), cli.options());
   if (isComplete) cli.process(words, { programs: {} as Programs });
   const invalid = invalidOption([...words, 'VALUE'], cli.options());
   if (invalid !== undefined) throw new Error(invalid);
