@@ -207,7 +207,7 @@ test('a check leaves an invitation usable, and a refusal says why it is not', as
   expect(JSON.parse(await answerTo('check', used))).toEqual({ name: 'a', role: 'readonly' });
   expect(await statusFor({ authorization: `Ticket ${used}` })).toBe(401);
   const both = await Promise.all([answerTo('accept', used), answerTo('accept', used)]);
-  expect(both.map((text) => /ticket|used already/.exec(text)?.[0]).toSorted()).toEqual([
+  expect(both.map((text) => /ticket|used already/.exec(text)?.[0] ?? text).toSorted()).toEqual([
     'ticket',
     'used already',
   ]);

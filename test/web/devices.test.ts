@@ -144,7 +144,7 @@ describe.skipIf(!hasChromium)('devices and invitations', () => {
     });
     await Promise.all(lost.map((peer) => peer.kill()));
     await page.goto(`${originOf('peer-1')}/devices`);
-    await see(page.getByRole('row', { name: 'dan' }), 'this one');
+    expect(await page.getByRole('row', { name: 'dan' }).innerText()).toContain('this one');
   });
 
   test('`orion ui` offers to remember the device, and its admin revokes that of another user', async () => {
