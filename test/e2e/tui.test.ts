@@ -296,8 +296,8 @@ describe.skipIf(!canDraw)('the screen', () => {
     step('an app is undone, restarted, stopped and started', async () => {
       const screen = await onDiary();
       screen.keys('U');
-      await screen.shows('This returns clock to the earlier version.');
-      screen.keys('1', 'y');
+      await screen.shows('The data stays as it is.'); // None was kept, because `notes` did not change.
+      screen.keys('y');
       await screen.shows('undo diary: returning to its earlier version');
       expect((await service('clock')).spec.env).toEqual({ EDITION: 'first' });
       for (const key of ['R', 'r']) {
