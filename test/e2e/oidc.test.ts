@@ -93,7 +93,10 @@ test('a user gets the highest role of the groups at userinfo, and the audit name
   const { body } = await cluster.get<{ items: readonly object[] }>('/api/audit');
   for (const path of ['/api/session', '/api/settings/note'])
     expect(body.items).toContainEqual(expect.objectContaining({ actor: session.name, path }));
-  expect(await statusOf(session, 'POST /api/tokens', { name: 'mine', role: 'admin' })).toBe(403);
+  for (const path of ['/api/tokens', '/api/session/invitations'])
+    expect(await statusOf(session, `POST ${path}`, { name: 'mine', role: 'admin' })).toBe(403);
+  expect(await statusOf(session, 'POST /api/session/devices')).toBe(403);
+  expect(await statusOf(session, 'POST /api/session')).toBe(200);
   expect(await statusOf(session, 'DELETE /api/session')).toBe(204);
   await cluster.until('the session has ended', async () => (await statusOf(session)) === 401);
 });
