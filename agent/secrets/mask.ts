@@ -4,6 +4,9 @@
 //     disagree about what they escape.
 // M2. A program may print a part of a secret: one of its lines, the value of `NAME=VALUE`, or the password of a URL.
 // M3. Length limits cut secrets. Any piece of `pieceBytes` is masked, and at the edge of a line any end of `edgeBytes`.
+// M4. A match that is only a part of a public text stays, such as the password `postgres` in the image `postgres:16`. That text does not
+//     come from the secret, and `***:16` would reveal it. A match that is the whole text is masked, since it may be the secret.
+// M5. A short match takes the rest of its word with it, since `***ql` would reveal it, too.
 //
 // Strings here have one character for each byte.
 
@@ -12,6 +15,8 @@ import { cutMark } from '../logs/cut.ts';
 const mark = '***';
 const pieceBytes = 12;
 const edgeBytes = 4;
+/** On each side of a match (M5). */
+const wordBytesMax = 32;
 /** Shorter lines and values of a larger secret, such as `true`, are no secrets by themselves. */
 const partBytesMin = 6;
 
@@ -27,7 +32,7 @@ const toLatin1 = (text: string): string => Buffer.from(text).toString('latin1');
 /** Forms encode a space as a plus. */
 const withoutPlus = (text: string): string => text.replaceAll('+', ' ');
 
-export function mask(text: string, secrets: readonly Buffer[]): string {
+export function mask(text: string, secrets: readonly Buffer[], publicTexts: readonly string[] = []): string {
   const bytes = toLatin1(text);
   const needles = [...new Set(secrets.flatMap(needlesOf))];
   const plain: View = { text: bytes, offsets: Array.from({ length: bytes.length + 1 }, (_, at) => at) };
@@ -45,11 +50,35 @@ export function mask(text: string, secrets: readonly Buffer[]): string {
       isSecret.fill(1, view.offsets[from], view.offsets[to]);
     }
   }
+  adjustMatches(isSecret, bytes, publicTexts);
   const masked = bytes.replaceAll(/[^]/g, (byte, at: number) => {
     if (isSecret[at] === 0) return byte;
     return isSecret[at - 1] === 1 ? '' : mark;
   });
   return Buffer.from(masked, 'latin1').toString();
+}
+
+/** M4, M5. Matches that touch count as one, so no piece of a longer secret is spared. */
+function adjustMatches(isSecret: Uint8Array, bytes: string, publicTexts: readonly string[]): void {
+  const places = publicTexts.filter(Boolean).flatMap((one) => Array.from(occurrences(bytes, toLatin1(one))));
+  const words: Range[] = [];
+  for (let from = isSecret.indexOf(1); from !== -1;) {
+    const gap = isSecret.indexOf(0, from);
+    const to = gap === -1 ? isSecret.length : gap;
+    const isPart = ([start, end]: Range): boolean => start <= from && to <= end && end - start > to - from;
+    if (places.some(isPart)) isSecret.fill(0, from, to);
+    else if (to - from < pieceBytes) words.push(wordAround(bytes, [from, to]));
+    from = isSecret.indexOf(1, to);
+  }
+  for (const word of words) isSecret.fill(1, ...word);
+}
+
+function wordAround(text: string, [from, to]: Range): Range {
+  const isInWord = (at: number): boolean => /[\w-]/.test(text[at] ?? '');
+  let [start, end] = [from, to];
+  while (from - start < wordBytesMax && isInWord(start - 1)) start -= 1;
+  while (end - to < wordBytesMax && isInWord(end)) end += 1;
+  return [start, end];
 }
 
 /** Lists the texts to search for: the secret, its parts and their encodings (M1, M2). */

@@ -10,7 +10,7 @@ import type { MaskingRequest } from './masking.ts';
 
 await serveHelper((request: MaskingRequest) => {
   const opened = open(request);
-  return JSON.stringify(opened && request.texts.map((text) => mask(text, opened)));
+  return JSON.stringify(opened && request.texts.map((text) => mask(text, opened, request.publicTexts)));
 });
 
 /** Null if one cannot be opened. Of a version that is listed twice, the later entry is sealed to the newer key of the agent. */

@@ -17,6 +17,7 @@ import type { Ended } from '../hooks/actions.ts';
 import { agentLimits } from '../limits.ts';
 import type { Status } from '../replicas/status.ts';
 import type { NamedSecret, SecretOpening } from './opening.ts';
+import { publicTextsOf } from './public-texts.ts';
 
 /** For masker-main.ts, which responds with the masked texts, or with null if it cannot open the secrets. */
 export interface MaskingRequest {
@@ -24,6 +25,7 @@ export interface MaskingRequest {
   readonly credentials: string;
   readonly secrets: readonly NamedSecret[];
   readonly texts: readonly string[];
+  readonly publicTexts: readonly string[];
 }
 
 const waitingMax = 16;
@@ -107,13 +109,19 @@ export class Masking {
   /** Null: the secrets cannot be opened. Undefined: the process failed. */
   #mask(
     texts: readonly string[],
-    { assignmentId, workload, secrets = {} }: Assigned,
+    assigned: Assigned,
     charsMax: number,
   ): Promise<readonly string[] | null | undefined> {
+    const { assignmentId, workload, secrets = {} } = assigned;
     const sealed = [...this.#opening.givenTo(assignmentId), ...Object.entries(secrets)];
     const names = Object.keys(workload.usedSecrets?.versions ?? {});
     if (!names.every((name) => sealed.some(([known]) => known === name))) return Promise.resolve(null);
-    const request: MaskingRequest = { credentials: this.#credentials, secrets: sealed, texts };
+    const request: MaskingRequest = {
+      credentials: this.#credentials,
+      secrets: sealed,
+      texts,
+      publicTexts: publicTextsOf(assigned),
+    };
     const result = this.#turn
       .then(() => runMasker(request))
       .then((masked) => masked?.map((text) => text.slice(0, charsMax)) ?? null)

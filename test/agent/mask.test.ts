@@ -72,3 +72,28 @@ test('other text stays, also where it shares a word with a secret', () => {
   const text = 'exited with code 1; it wrote last:\nError: the database password is wrong: 100% \\o/';
   expect(masked(text, 'my-database-password-123', odd)).toBe(text);
 });
+
+const publicTexts = [
+  'postgres:16',
+  'immich',
+  'service immich',
+  'immich-server-0-1c',
+  '/var/lib/postgresql/data',
+];
+
+test.each([
+  ['postgres', 'the image postgres:16 cannot be fetched', 'the image postgres:16 cannot be fetched'],
+  [
+    'postgres',
+    'initdb: /var/lib/postgresql/data: password=postgres',
+    'initdb: /var/lib/postgresql/data: password=***',
+  ],
+  ['immich', 'the service immich has the password immich', 'the service immich has the password ***'],
+  ['postgres', 'postgresql cannot reach my_postgres-db.', '*** cannot reach ***.'],
+  ['immich', 'redis://:immich@immich-server-0-1c', 'redis://:***@immich-server-0-1c'],
+  ['immich', `Basic ${base64('immich')}`, 'Basic ***'],
+  ['immich-server-0-1c', 'password=immich-server-0-1c', 'password=***'],
+  ['db://me:hunter2@immich-server-0-1c/x', 'at db://me:hunter2@immich-server-0-1c/x!', 'at ***!'],
+])('the secret %s is masked in "%s", except as a mere part of a public text', (secret, text, expected) => {
+  expect(mask(text, [Buffer.from(secret)], publicTexts)).toBe(expected);
+});

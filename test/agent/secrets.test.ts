@@ -178,6 +178,15 @@ const printing = (exitCode: number): [string, ...string[]] => [
   `echo "with $DB"; exit ${exitCode}`,
 ];
 
+test('a password that equals a part of a name or of a phrase is masked only where it may be the password', async () => {
+  const { leader } = await agentWithKey();
+  const source = "console.log('code-server refuses ' + process.env.DB); process.exit(1)";
+  const workload = script(source, { path: temporaryDirectory(), restart: 'never' });
+  leader.desire({ ...using('a', workload, { db: 'code' }, password.used), service: 'code-server' });
+  const { message } = await leader.status('a', { state: 'failed' });
+  expect(message).toBe('exited with code 1; it wrote last:\ncode-server refuses ***');
+});
+
 test('secrets are masked in the results of hooks, in health checks, and in the end that the next agent finds', async () => {
   const leader = await gateway();
   leader.release = 2;
