@@ -425,7 +425,7 @@ test('a failing channel fires', async () => {
   expect(await it.after(70)).toEqual(['firing channel-failing phone']);
 });
 
-test('without channels and rules, only the problems that peers report are recorded', async () => {
+test('below level 5, without channels and rules, only the problems that peers report are recorded', async () => {
   const it = new AlertWorld(await CopyWorld.with());
   it.powerOff('n1');
   await it.after(100);
@@ -443,6 +443,31 @@ test('without channels and rules, only the problems that peers report are record
   it.deadPeers.clear();
   await it.after(20);
   expect(it.status('peer-corruption')).toBeUndefined();
+});
+
+test('without channels and rules, a problem costs one write once it has lasted a minute, and a shorter one none', async () => {
+  const it = new AlertWorld(await CopyWorld.with());
+  it.world.lab.raiseLevel(5);
+  const setDisk = (used: number): void => {
+    it.nodeUsage = [
+      { node: 'n2', cpu: 0, memory: 0, disk: used, capacity: { cpu: 1, memory: 1, disk: 100 } },
+    ];
+  };
+  setDisk(95);
+  await it.after(50);
+  setDisk(50);
+  await it.after(30);
+  expect(it.writes).toBe(0);
+  setDisk(95);
+  const beganMs = it.world.lab.time;
+  expect(await it.after(300)).toEqual(['firing disk-filling n2']);
+  expect(it.writes).toBe(1);
+  const [incident] = it.status('disk-filling')?.incidents ?? [];
+  expect(incident?.summary).toContain('95 % full');
+  expect(Date.parse(incident?.since ?? '') - beganMs).toBeLessThan(10_000);
+  setDisk(50);
+  await it.after(30);
+  expect(it.status('disk-filling')).toBeUndefined();
 });
 
 test('a synchronous volume fires when it is nearly full or has lost its mirror, but not in its first sync', async () => {

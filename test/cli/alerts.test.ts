@@ -103,6 +103,27 @@ test('cluster status shows each alert once, also without a leader', async () => 
   ]);
 });
 
+test('a good update is a notice, and a failed one an alert', async () => {
+  const list = listOf(
+    alert('update-done', {}, 'firing', incident('App a is new.', { severity: 'info', isNotice: true })),
+    alert('update-failed', {}, 'firing', incident('App b is old.', { isNotice: true })),
+  );
+  const log = { base: 0, lastIndex: 1, bytes: 1 };
+  const quorum = { need: 1, have: 1, voters: 1 };
+  const more = {
+    'GET /api/cluster': {
+      body: { self: 'pi-1', leader: 'pi-1', quorum, log, alarms: [], level: { active: 5, supported: 5 } },
+    },
+    'GET /api/alerts': list,
+    'GET /api/alerts?consistency=stale': list,
+    'GET /api/security': { body: { mode: 'open' } },
+  };
+  expect((await run('cluster status', more)).stdout).toContain(
+    '\nALERT update-failed: App b is old.\nnote: update-done: App a is new.\n',
+  );
+  expect((await run('get alerts', more)).stdout).toMatch(/\nupdate-failed +firing .*\nupdate-done +notice /);
+});
+
 test('silence sends its subject, duration and comment', async () => {
   const { api, stderr } = await run('silence alert/node-down pi-2 --for 2d --comment moving');
   expect(stderr).toBe('');

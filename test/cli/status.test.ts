@@ -141,3 +141,33 @@ test('the report of a peer comes before a warning', async () => {
   const items = [node('pi-1'), volume('web', { warnings: ['the last backup failed'] })];
   expect((await status(items, { alarms }, '-o', 'name')).stdout).toBe('alert/peer-disk-full\nvolume/web\n');
 });
+
+const alert = (name: string, more: object, ...subjects: string[]): OrionObject => {
+  const incidents = subjects.map((subject) => ({
+    id: subject,
+    subject,
+    state: 'firing' as const,
+    severity: 'warning' as const,
+    summary: `The disk of ${subject} is 95 % full.`,
+    since: ago(90),
+    node: subject,
+    ...more,
+  }));
+  const state = 'silenced' in more ? 'silenced' : 'firing';
+  return { kind: 'Alert', metadata: metadata(name), spec: {}, status: { state, incidents } };
+};
+
+test('a problem that only an alert knows has its commands, and needs a user until it is silenced', async () => {
+  const outcome = await status([node('pi-1'), alert('disk-filling', {}, 'pi-1')]);
+  expect(outcome.exitCode).toBe(1);
+  expect(outcome.stdout).toMatch(
+    /\nThe disk of pi-1 is 95 % full\.\n +orion describe node\/pi-1\n +orion silence disk-filling pi-1 /,
+  );
+  expect((await status([node('pi-1'), alert('disk-filling', { silenced: true }, 'pi-1')])).exitCode).toBe(0);
+});
+
+test('an alert with many subjects is one cause', async () => {
+  const outcome = await status([node('pi-1'), alert('disk-filling', {}, ...names.slice(0, 30))]);
+  expectOneScreen(outcome);
+  expect(outcome.stdout).toMatch(/1 problem[^]*fires 30 times[^]*orion describe alert\/disk-filling\n$/);
+});

@@ -7,8 +7,8 @@ import { LeaderLoop } from '../../server/control/leader-loop.ts';
 import type { CheckRule, OutsideChecks } from './checks.ts';
 import { evaluate, type Evaluation } from './evaluate.ts';
 import { findInCluster } from './find-cluster.ts';
-import type { Facts } from './finding.ts';
-import { alertLimits } from './limits.ts';
+import type { Facts, Finding } from './finding.ts';
+import { alertLimits, builtInDelayMs } from './limits.ts';
 import { type Alert, type AlertCommand, alertModel } from './schema.ts';
 import { type TrafficSource, TrafficWindow } from './traffic-window.ts';
 import { planUpdates, type Timers } from './transitions.ts';
@@ -84,9 +84,11 @@ export class AlertController extends LeaderLoop {
       this.#traffic.sample(clock.monotonicMs());
     else this.#traffic.reset();
     const facts = { view, cluster: cluster(), nowMs: clock.wallMs() };
-    if (rules.length + view.table('channel').size === 0)
-      return { findings: findInCluster(facts), noData: new Map() };
-    return evaluate({
+    const isWatched = rules.length + view.table('channel').size > 0;
+    const always = isWatched ? [] : findInCluster(facts);
+    // A leader of an earlier release would resolve the other incidents.
+    if (!isWatched && view.level < 5) return { findings: always, noData: new Map() };
+    const evaluation = evaluate({
       ...facts,
       states,
       lastPoll,
@@ -96,7 +98,18 @@ export class AlertController extends LeaderLoop {
       traffic: this.#traffic,
       verdictOf: (rule) => checks.verdict(rule),
     });
+    // The first finding of a subject counts.
+    return isWatched
+      ? evaluation
+      : { ...evaluation, findings: [...always, ...evaluation.findings.flatMap(unwatched)] };
   }
+}
+
+/** Without a channel or a rule, incidents serve only `orion status` and the UIs. News and short problems are then not worth a write. */
+function unwatched(finding: Finding): Finding | [] {
+  if (finding.kind !== 'problem') return finding;
+  if (finding.severity === 'info') return [];
+  return { ...finding, forMs: Math.max(finding.forMs, builtInDelayMs.unwatched), skipsPending: true };
 }
 
 function checkOf({ metadata: { name }, spec }: Alert): readonly CheckRule[] {

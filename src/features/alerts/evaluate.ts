@@ -3,7 +3,6 @@
 import { messageOf } from '../../lib/errors.ts';
 import { hasRule } from '../../model/alerts/incident.ts';
 import type { BuiltInName } from '../../model/alerts/names.ts';
-import type { Rule } from '../../model/alerts/rule-schema.ts';
 import { withoutConsequences } from './causes.ts';
 import { findClocks } from './find-clocks.ts';
 import { findInCluster } from './find-cluster.ts';
@@ -15,7 +14,7 @@ import { findMembers } from './find-members.ts';
 import { findPlaces } from './find-places.ts';
 import { findRehearsals } from './find-rehearsals.ts';
 import { findRepositories } from './find-repositories.ts';
-import { evaluateRule } from './find-rules.ts';
+import { evaluateRule, type NamedRule } from './find-rules.ts';
 import { findServices } from './find-services.ts';
 import { findSheet } from './find-sheet.ts';
 import { findStateBackup, findStateRetention } from './find-state-backup.ts';
@@ -35,8 +34,14 @@ export interface Evaluation {
   readonly noData: ReadonlyMap<string, string>;
 }
 
-export const builtInRules: readonly (Rule & { readonly name: BuiltInName })[] = [
-  { name: 'disk-filling', metric: 'node.diskPercent', above: 90, forSeconds: 30 },
+export const builtInRules: readonly (NamedRule & { readonly name: BuiltInName })[] = [
+  {
+    name: 'disk-filling',
+    metric: 'node.diskPercent',
+    above: 90,
+    forSeconds: 30,
+    summaryOf: (node, percent) => `The disk of ${node} is ${Math.round(percent)} % full.`,
+  },
   { name: 'gpu-hot', metric: 'gpu.celsius', above: 88, forSeconds: 30 },
   { name: 'gpu-full', metric: 'gpu.memoryPercent', above: 95, forSeconds: 60 },
 ];

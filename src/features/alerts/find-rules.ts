@@ -13,7 +13,11 @@ interface RuleResult {
   readonly noData?: string;
 }
 
-type NamedRule = Rule & { readonly name: string };
+export type NamedRule = Rule & {
+  readonly name: string;
+  /** Words the problem for users who have not written the rule. */
+  readonly summaryOf?: (subject: string, value: number) => string;
+};
 
 export function evaluateRule(facts: Facts, rule: NamedRule): RuleResult {
   if (rule.metric !== undefined) return ofMetric(facts, rule, rule.metric);
@@ -60,7 +64,9 @@ function compare(
   const value = side === 'above' ? Math.max(...values) : Math.min(...values);
   if (side === 'above' ? value > threshold : value < threshold && isPartial !== true) {
     const kind = metricSubjects[metric];
-    const summary = `${metric} of ${kind} ${subject} is ${Number(value.toFixed(2))}, ${side} ${threshold}.`;
+    const summary =
+      rule.summaryOf?.(subject, value) ??
+      `${metric} of ${kind} ${subject} is ${Number(value.toFixed(2))}, ${side} ${threshold}.`;
     return { ...problemOf(rule, subject, summary), ...(kind === 'node' && { node: subject }) };
   }
   if (values.length === 0 || isPartial === true) return { kind: 'unknown', ...about };

@@ -39,6 +39,8 @@ export interface Problem
   readonly forMs: number;
   /** Its start, if every leader can know it. Otherwise a pending incident records the start. */
   readonly sinceMs?: number;
+  /** No pending incident records its start, so a new leader counts again. */
+  readonly skipsPending?: true;
   /** It is expected to last for as long as the machine that caused it is down. */
   readonly needsMachine?: boolean;
   /** It is dropped while one of these has a problem: ALERT/SUBJECT, or the `object` of another finding. */

@@ -15,7 +15,7 @@ export const alertLimits = {
   updatesMax: 4,
 
   evaluateEveryMs: 1_000,
-  /** Without channels and rules, when only the problems of peers are recorded. */
+  /** Without channels and rules. */
   unusedEveryMs: 5_000,
   /** After a longer gap between evaluations, the leader was paused, and restarts its timers. */
   pauseMs: 10_000,
@@ -70,6 +70,8 @@ export const builtInDelayMs = {
   channel: 60_000,
   /** For the other problems of a status, unless they may end by themselves. */
   status: 60_000,
+  /** The least delay in a cluster without channels and rules. */
+  unwatched: 60_000,
   /** For a service that still serves. */
   degraded: 120_000,
   /** A machine that has just booted sets its clock within this time. */

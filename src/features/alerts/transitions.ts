@@ -115,10 +115,11 @@ function withProblem(
 ): readonly OpenIncident[] {
   if (incident?.state === 'firing') return [refreshed(incident, problem, time)];
   const { subject, severity, summary, node, affected, isNotice, forMs } = problem;
-  const sinceMs = incident === undefined ? (problem.sinceMs ?? time.wallMs) : Date.parse(incident.since);
   const seenMs = time.lastedMs(`${subject} problem`);
+  const sinceMs =
+    incident === undefined ? (problem.sinceMs ?? time.wallMs - seenMs) : Date.parse(incident.since);
   const isDue = seenMs >= forMs || (seenMs >= alertLimits.confirmMs && time.wallMs - sinceMs >= forMs);
-  if (!isDue && problem.sinceMs !== undefined) return [];
+  if (!isDue && (problem.sinceMs !== undefined || problem.skipsPending)) return [];
   // A summary changes with every sample, which must not cause a write.
   if (!isDue && incident !== undefined && same(incident.affected, affected)) return [incident];
   return [

@@ -2,7 +2,14 @@
 
 import { hasRule } from '../../model/alerts/incident.ts';
 import { isBuiltIn, isReserved } from '../../model/alerts/names.ts';
-import { alertSummary, currentIncidents, incidentState, ruleText } from '../../views/explain/alert-text.ts';
+import {
+  alertSummary,
+  currentIncidents,
+  incidentState,
+  isFiringProblem,
+  isNews,
+  ruleText,
+} from '../../views/explain/alert-text.ts';
 import { ageColumn, nameColumn, ownerColumn } from '../../views/kinds/columns.ts';
 import { heading } from '../../views/kinds/facts.ts';
 import type { Fact, KindView } from '../../views/kinds/kind-view.ts';
@@ -19,14 +26,17 @@ const tones = {
   firing: 'bad',
   pending: 'warn',
   unknown: 'warn',
+  notice: 'plain',
   silenced: 'dim',
   resolved: 'dim',
   ok: 'good',
 } as const satisfies Record<string, Tone>;
 
-const toneOf = ({ status }: Alert): Tone => tones[status.state];
+const wordOf = (alert: Alert): keyof typeof tones =>
+  alert.status.state === 'firing' && !isFiringProblem(alert) ? 'notice' : alert.status.state;
+const toneOf = (alert: Alert): Tone => tones[wordOf(alert)];
 const rankOf = (alert: Alert): number =>
-  Object.keys(tones).indexOf(alert.status.state) * 2 + Number(severityOf(alert) !== 'critical');
+  Object.keys(tones).indexOf(wordOf(alert)) * 2 + Number(severityOf(alert) !== 'critical');
 const byUrgency = (a: Alert, b: Alert): number =>
   rankOf(a) - rankOf(b) || (a.metadata.name < b.metadata.name ? -1 : 1);
 
@@ -41,7 +51,7 @@ function severityOf({ spec, status: { incidents } }: Alert): string {
 
 function incidentFact(incident: Incident, nowMs: number): Fact {
   const { summary, since, sent = {} } = incident;
-  const state = incidentState(incident);
+  const state = isNews(incident) && incidentState(incident) === 'firing' ? 'notice' : incidentState(incident);
   const channels = Object.keys(sent).filter(
     (channel) => (sent[channel] === 'resolved') === (incident.state === 'resolved'),
   );
@@ -66,7 +76,7 @@ export const alertView: KindView<Alert> = {
   empty: 'no alerts: add spec.channels to a manifest for the built-in ones, spec.alerts for rules',
   columns: [
     { ...nameColumn, ui: { max: 24, rigid: true } },
-    { title: 'STATE', cell: ({ status }) => status.state, tone: toneOf, ui: { sort: rankOf, rigid: true } },
+    { title: 'STATE', cell: wordOf, tone: toneOf, ui: { sort: rankOf, rigid: true } },
     { title: 'SEVERITY', cell: severityOf, leaves: 1 },
     {
       title: 'SINCE',
@@ -82,9 +92,9 @@ export const alertView: KindView<Alert> = {
   ],
   order: byUrgency,
   items: ({ world }) => [...world.objects.Alert.values()].toSorted(byUrgency),
-  state: (alert) => span(alert.status.state, toneOf(alert)),
+  state: (alert) => span(wordOf(alert), toneOf(alert)),
   facts: (alert, { nowMs }) => [
-    { title: 'State', value: alert.status.state, tone: toneOf(alert) },
+    { title: 'State', value: wordOf(alert), tone: toneOf(alert) },
     { title: 'Severity', value: severityOf(alert) },
     { title: 'Rule', value: ruleOf(alert) },
     { title: 'No data', value: alert.status.noData ?? '', tone: 'warn' },
@@ -110,7 +120,7 @@ export const alertView: KindView<Alert> = {
     },
   ],
   problem(alert) {
-    if (alert.status.state !== 'firing') return undefined;
+    if (!isFiringProblem(alert)) return undefined;
     const tone = severityOf(alert) === 'critical' ? 'bad' : 'warn';
     return { tone, state: [span('firing', tone)], why: alertSummary(alert) };
   },

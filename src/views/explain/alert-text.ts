@@ -21,9 +21,15 @@ export const peerAlertText = (problem: PeerProblem): string =>
 export const incidentState = ({ state, silenced }: Incident): Incident['state'] | 'silenced' =>
   state === 'firing' && silenced === true ? 'silenced' : state;
 
+/** Such as an update that has succeeded. It needs no user. */
+export const isNews = ({ isNotice, severity }: Incident): boolean => isNotice === true && severity === 'info';
+
 /** The incidents that give the alert its state, oldest first. */
 export const currentIncidents = ({ status }: Alert): readonly Incident[] =>
   status.incidents.filter((incident) => incidentState(incident) === status.state);
+
+export const isFiringProblem = (alert: Alert): boolean =>
+  alert.status.state === 'firing' && !currentIncidents(alert).every(isNews);
 
 /** Empty while the alert is ok. */
 export function alertSummary(alert: Alert): string {

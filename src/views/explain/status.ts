@@ -68,7 +68,9 @@ export function statusOf({ cluster, world, sheet, wallMs }: StatusFacts): Status
   const reported = new Set(alarms.map((one) => `alert/${alertNameOf(one)}`));
   const found = [
     ...alarms.map(ofAlarm),
-    ...causes.filter((one) => !reported.has(refText(one.ref))).map((one) => ofCause(one, world)),
+    ...withAlertsOnce(
+      causes.filter((one) => !reported.has(refText(one.ref))).map((one) => ofCause(one, world)),
+    ),
     ...(sheet === undefined ? [] : [ofSheet(sheet)]),
   ].sort((a, b) => Number(b.severity === 'critical') - Number(a.severity === 'critical'));
   const problems = hasQuorum(cluster) || gaveWay(cluster) ? found : withLostQuorum(found, cluster, world);
@@ -163,22 +165,37 @@ function ofCause(cause: Cause, world: World): StatusProblem {
   const isLost =
     ref.kind === 'Peer' || (ref.kind === 'Node' && world.nodes.get(ref.name)?.status.state !== 'ready');
   const detail = ref.kind === 'Alert' ? why.slice(summary.length + 2) : why; // The summary is its first sentence.
-  const explain = { Service: `orion why ${ref.name}`, Job: `orion why job/${ref.name}` } as Partial<
-    Record<string, string>
-  >;
   return {
     object: refText(ref),
     severity: tone === 'bad' ? 'critical' : 'warning',
     summary,
     detail: isLost ? fatesOf(cause, world).map(fateWithApps).join('\n') : sentence(detail),
     apps: affectedApps(cause, world),
-    steps: [
-      ...(isLost
-        ? stepsForMachine(ref.name, world)
-        : [{ command: explain[ref.kind] ?? `orion describe ${refText(ref)}` }]),
-      ...failoverStep(cause, world),
-    ],
+    steps: [...(isLost ? stepsForMachine(ref.name, world) : stepsFor(cause)), ...failoverStep(cause, world)],
   };
+}
+
+function stepsFor({ ref, incident }: Cause): readonly Step[] {
+  if (ref.kind === 'Service') return [{ command: `orion why ${ref.name}` }];
+  if (ref.kind === 'Job') return [{ command: `orion why job/${ref.name}` }];
+  const describe = { command: `orion describe ${refText(ref)}` };
+  if (incident === undefined) return [describe];
+  const { node, subject } = incident;
+  return [
+    node === undefined ? describe : { command: `orion describe node/${node}` },
+    { command: `orion silence ${`${ref.name} ${subject}`.trimEnd()} --for 7d`, note: 'if this is expected' },
+  ];
+}
+
+/** An alert with several subjects is one cause. */
+function withAlertsOnce(problems: readonly StatusProblem[]): readonly StatusProblem[] {
+  return [...groupBy(problems, ({ object }) => object).values()].flatMap(([first, ...others]) => {
+    if (first === undefined || others.length === 0) return first ?? [];
+    const detail = [first, ...others].map(({ summary }) => `${summary}.`).join(' ');
+    const summary = `The alert ${first.object.replace('alert/', '')} fires ${others.length + 1} times`;
+    const apps = [...new Set([first, ...others].flatMap((one) => one.apps))].sort();
+    return { ...first, summary, detail, apps, steps: [{ command: `orion describe ${first.object}` }] };
+  });
 }
 
 function stepsForMachine(name: string, world: World): readonly Step[] {

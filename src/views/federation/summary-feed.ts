@@ -1,6 +1,7 @@
 // Polls a summary of each cluster while the overview is shown. A slow cluster delays no other.
 
 import type { OrionClient } from '../../client/client.ts';
+import { isFiringProblem } from '../explain/alert-text.ts';
 import { failureText, fetched } from '../live/failure-text.ts';
 import type { Fetched } from '../model/response.ts';
 import { listClusters, type NamedCluster } from './clusters.ts';
@@ -63,7 +64,7 @@ export function pollSummaries(
 async function readHealth(client: OrionClient): Promise<Health> {
   const nodes = (await client.listAll('nodes')).items;
   const services = (await client.listAll('services')).items.filter(({ status }) => status.desired > 0);
-  const alerts = (await client.listAll('alerts')).items.filter(({ status }) => status.state === 'firing');
+  const alerts = (await client.listAll('alerts')).items.filter(isFiringProblem);
   return {
     nodes: shareOf(nodes, ({ status }) => status.state === 'ready'),
     services: shareOf(services, ({ status }) => status.ready >= status.desired),

@@ -49,7 +49,7 @@ const faults: Readonly<Record<string, (run: AlertRun) => Promise<Injected>>> = {
   },
   'the disk of a node fills': async ({ diskPercent }) => {
     diskPercent.set('node-3', 93);
-    return { alert: 'disk-filling node-3', summary: 'is 93, above 90', repair: () => diskPercent.clear() };
+    return { alert: 'disk-filling node-3', summary: 'is 93 % full', repair: () => diskPercent.clear() };
   },
   'a new service crashes': async (run) => {
     await run.deploy({ name: 'db', version: 'crashing', replicas: 1 });

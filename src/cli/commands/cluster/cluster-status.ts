@@ -11,7 +11,7 @@ import { isTakenOver, returnHint } from '../../../model/taken-over.ts';
 import { sheetCommand } from '../../../model/volumes/recovery-sheet.ts';
 import type { ClusterView } from '../../../protocol/api/api.ts';
 import type { SecurityResponse } from '../../../protocol/api/machines.ts';
-import { alertNameOf, currentIncidents, peerAlertText } from '../../../views/explain/alert-text.ts';
+import { alertNameOf, currentIncidents, isNews, peerAlertText } from '../../../views/explain/alert-text.ts';
 import { absenceOf } from '../../../views/kinds/peer.ts';
 import { formatBytes, printable } from '../../../views/text.ts';
 import { clusterStatus } from '../../connection/leader-view.ts';
@@ -180,9 +180,16 @@ function renderAlerts({ alarms, leader }: ClusterView, alerts: readonly Alert[],
   const firing = alerts
     .filter(({ metadata, status }) => status.state === 'firing' && !reported.has(metadata.name))
     .flatMap((alert) =>
-      currentIncidents(alert).map(({ summary }) => `ALERT ${alert.metadata.name}${note}: ${summary}`),
+      currentIncidents(alert).map((incident) => ({
+        isNews: isNews(incident),
+        text: `${alert.metadata.name}${note}: ${incident.summary}`,
+      })),
     );
-  const lines = [...alarms.map(peerAlertText), ...firing].map((text) => style.paint(printable(text), 'bad'));
+  const problems = firing.filter((one) => !one.isNews).map(({ text }) => `ALERT ${text}`);
+  const lines = [
+    ...[...alarms.map(peerAlertText), ...problems].map((text) => style.paint(printable(text), 'bad')),
+    ...firing.filter((one) => one.isNews).map(({ text }) => printable(`note: ${text}`)),
+  ];
   const silenced = alerts
     .filter(({ status }) => status.state === 'silenced')
     .map(({ metadata }) => metadata.name);
