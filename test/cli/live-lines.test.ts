@@ -29,15 +29,40 @@ test('into a file each line is told once, when it changes, and nothing is redraw
   expect(screen.text).toBe('a 0/2\nb 0/1\nb 1/1\nc  [2Jfailed\n  because\n');
 });
 
-test('on a terminal the lines are redrawn in place, and what is noted stays above them', () => {
+test('a file gets no step twice, even if the work returns to it, but each change of a result', () => {
+  const screen = new Screen();
+  const lines = new LiveLines(screen);
+  for (const text of ['starting', 'waiting', 'starting']) lines.show([line('a', text)]);
+  for (const text of ['failed', 'done', 'done', 'failed']) lines.show([{ key: 'a', text, tone: 'bad' }]);
+  expect(screen.text).toBe('starting\nwaiting\nfailed\ndone\nfailed\n');
+});
+
+/** What a terminal shows after the output of `screen`. */
+function visible({ text }: Screen): readonly string[] {
+  const rows: string[] = [];
+  for (const [, up, row] of text.replaceAll('\u001b', '^').matchAll(/\^\[(\d+)A\^\[J|(.*)\n/g)) {
+    if (row === undefined) rows.length -= Number(up);
+    else rows.push(row);
+  }
+  return rows;
+}
+
+test('a terminal has one line with the latest step, below the notes and results', () => {
   const screen = new Screen({ isTTY: true, columns: 40, rows: 24 });
   const lines = new LiveLines(screen);
-  lines.show([line('a', 'a 0/2'), line('b', 'b 0/1')]);
-  lines.show([line('a', 'a 1/2'), line('b', 'b 0/1')]);
-  lines.note('b failed');
-  lines.show([line('a', 'a 2/2')]);
-  const up = '\u001b[2A\u001b[J';
-  expect(screen.text).toBe(`a 0/2\nb 0/1\n${up}a 1/2\nb 0/1\n${up}b failed\na 1/2\nb 0/1\n${up}a 2/2\n`);
+  lines.show([line('a', 'a 0/2'), line('b', 'b 0/2'), line('c', 'c 0/2')]);
+  lines.show([line('a', 'a 0/2'), line('b', 'b 1/2'), line('c', 'c 0/2')]);
+  lines.show([line('a', 'a 0/2'), line('b', 'b 1/2'), line('c', 'c 0/2')]);
+  lines.note('careful');
+  expect(visible(screen)).toEqual(['careful', 'b 1/2 (and 2 more)']);
+  const last = [line('a', 'a 0/2'), { key: 'b', text: 'b done', tone: 'good' } as const, line('c', 'c 0/2')];
+  lines.show(last);
+  lines.show(last);
+  expect(visible(screen)).toEqual(['careful', 'b done', 'a 0/2 (and 1 more)']);
+  lines.expand();
+  expect(visible(screen)).toEqual(['careful', 'b done', 'a 0/2', 'c 0/2']);
+  lines.show([]);
+  expect(visible(screen)).toEqual(['careful', 'b done']);
 });
 
 test('a line has its colour on a terminal', () => {
@@ -48,6 +73,6 @@ test('a line has its colour on a terminal', () => {
 
 test('no line is wider than the terminal, and no block higher: it could not be taken back', () => {
   const screen = new Screen({ isTTY: true, columns: 10, rows: 5 });
-  new LiveLines(screen).show(Array.from({ length: 9 }, (_, i) => line(`${i}`, `${i} 日本語日本語`)));
+  new LiveLines(screen).draw(Array.from({ length: 9 }, (_, i) => line(`${i}`, `${i} 日本語日本語`)));
   expect(screen.text).toBe('0 日本...\n1 日本...\n2 日本...\n... and 6 more\n');
 });

@@ -164,6 +164,18 @@ test('what has recovered by the end has not failed', async () => {
   expect(end).toBe('complete');
 });
 
+test('a rollout that has failed has one result, however often its replica is retried', async () => {
+  const retry = (version: number, reason: 'RollingOut' | 'ReplicaFailed'): WatchUpdate =>
+    change(version, rolling('web', reason, version));
+  const lost = replica('web', { state: 'failed', reason: 'IMAGE_FAILED', message: 'no image' }, 9);
+  const { told } = await follow(
+    ['web', 'hello'],
+    [rolling('web', 'ReplicaFailed', 8), rolling('hello', 'RollingOut', 9), lost],
+    [retry(11, 'RollingOut'), retry(12, 'ReplicaFailed'), change(13, rolling('hello', 'Complete', 13))],
+  );
+  expect(told.match(/service\/web revision \d+: failed/g)).toHaveLength(1);
+});
+
 test('a new revision withdraws the failure of the one before', async () => {
   const next = (reason: 'RollingOut' | 'Complete', version: number): Service => {
     const one = rolling('web', reason, version);

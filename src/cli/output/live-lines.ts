@@ -1,6 +1,7 @@
-// Progress lines: redrawn in place on a terminal, and printed once per change elsewhere.
+// Reports progress: in one line that is redrawn on a terminal, and as a list of steps elsewhere.
 //
-// L1. Output to a file or pipe has no control sequences, and never repeats the last line of a key.
+// L1. Output to a file or pipe has no control sequences, and has each step once, even if the work returns to it.
+// L2. A terminal shows the step that has changed last. Only results and notes stay on the screen.
 
 import type { Writable } from 'node:stream';
 import { clipped, printable } from '../../views/text.ts';
@@ -12,12 +13,17 @@ export interface LiveLine {
   /** A line replaces the previous one with the same key. */
   readonly key: string;
   readonly text: string;
+  /** A second line, since a terminal cuts long ones. */
+  readonly detail?: string | undefined;
+  /** For `show`, a line with a tone is a result, and one without is a step. */
   readonly tone?: Tone | undefined;
 }
 
 /** For a terminal that reports no size. */
 const columnsDefault = 80;
 const rowsDefault = 24;
+/** Printed lines that are remembered for L1. */
+const printedMax = 10_000;
 
 /** The number of steps in which to report an amount. Undefined on a terminal, which shows every change. */
 export const progressSteps = (stream: Writable): number | undefined => (isTerminal(stream) ? undefined : 10);
@@ -26,7 +32,11 @@ export class LiveLines {
   readonly #stream: Writable;
   readonly #isTerminal: boolean;
   readonly #paint: Paint;
-  readonly #reported = new Map<string, string>();
+  readonly #printed = new Set<string>();
+  /** The last text of each key. */
+  readonly #texts = new Map<string, string>();
+  /** The current steps, the one that has changed last first. */
+  #steps: readonly LiveLine[] = [];
   /** The block at the bottom of the terminal, and its height. */
   #block: readonly LiveLine[] = [];
   #drawn = 0;
@@ -38,31 +48,65 @@ export class LiveLines {
     this.#isTerminal = isTerminal(stream);
   }
 
-  /** Shows the current state of all lines. */
+  /** Takes the current state of all lines. */
   show(lines: readonly LiveLine[]): void {
-    if (this.#isTerminal) return this.#draw(lines);
-    for (const { key, text } of lines) {
-      if (this.#reported.get(key) === text) continue;
-      this.#reported.set(key, text);
-      this.#stream.write(`${printable(text)}\n`);
+    const changed = new Set(lines.filter(({ key, text }) => this.#texts.get(key) !== text));
+    for (const line of lines) {
+      this.#texts.set(line.key, line.text);
+      if (!this.#isTerminal || line.tone !== undefined) this.#print(line, changed.has(line));
+    }
+    if (!this.#isTerminal) return;
+    const order = this.#steps.map(({ key }) => key);
+    const rank = (line: LiveLine): number => (changed.has(line) ? -1 : order.indexOf(line.key));
+    this.#steps = lines.filter(({ tone }) => tone === undefined).sort((a, b) => rank(a) - rank(b));
+    const [latest, ...others] = this.#steps;
+    const more = others.length === 0 ? '' : ` (and ${others.length} more)`;
+    this.draw(
+      latest === undefined ? [] : [{ ...latest, text: this.#fitted(latest.text, more.length) + more }],
+    );
+  }
+
+  /** Leaves all current steps on the screen, for a wait that ends before the work. */
+  expand(): void {
+    if (this.#isTerminal) this.draw(this.#steps);
+  }
+
+  /** Prints permanent lines above the progress. */
+  note(text: string, tone?: Tone): void {
+    const lines = text.split('\n').map(printable).join('\n');
+    this.#stream.write(`${this.#erased()}${this.#isTerminal ? this.#paint(lines, tone) : lines}\n`);
+    if (this.#isTerminal) this.draw(this.#block);
+  }
+
+  /** Replaces the block at the bottom of a terminal. */
+  draw(block: readonly LiveLine[]): void {
+    const rows = this.#size('rows', rowsDefault);
+    const lines = block.flatMap(({ text, detail, tone }) =>
+      [text, detail ?? []].flat().map((one) => this.#paint(this.#fitted(one), tone)),
+    );
+    const texts = lines.length < rows ? lines : lines.slice(0, rows - 2);
+    if (texts.length < lines.length) texts.push(`... and ${lines.length - texts.length} more`);
+    this.#stream.write(`${this.#erased()}${texts.map((text) => `${text}\n`).join('')}`);
+    this.#block = block;
+    this.#drawn = texts.length;
+  }
+
+  /** L1. A result that has returned is news. */
+  #print({ key, text, detail, tone }: LiveLine, hasChanged: boolean): void {
+    if (this.#printed.size >= printedMax) this.#printed.clear();
+    for (const one of [text, detail ?? []].flat()) {
+      if (this.#printed.has(`${key}\n${one}`) && !(tone !== undefined && hasChanged)) continue;
+      this.#printed.add(`${key}\n${one}`);
+      this.note(this.#isTerminal ? this.#fitted(one) : printable(one), tone);
     }
   }
 
-  /** Prints permanent lines above the block. */
-  note(text: string): void {
-    this.#stream.write(`${this.#erased()}${text.split('\n').map(printable).join('\n')}\n`);
-    if (this.#isTerminal) this.#draw(this.#block);
+  #fitted(text: string, reserved = 0): string {
+    return clipped(printable(text), this.#size('columns', columnsDefault) - 1 - reserved);
   }
 
-  #draw(lines: readonly LiveLine[]): void {
-    const columns = terminalSize(this.#stream, 'columns') ?? columnsDefault;
-    const rows = terminalSize(this.#stream, 'rows') ?? rowsDefault;
-    const shown = lines.length < rows ? lines : lines.slice(0, rows - 2);
-    const texts = shown.map(({ text, tone }) => this.#paint(clipped(printable(text), columns - 1), tone));
-    if (shown.length < lines.length) texts.push(`... and ${lines.length - shown.length} more`);
-    this.#stream.write(`${this.#erased()}${texts.map((text) => `${text}\n`).join('')}`);
-    this.#block = lines;
-    this.#drawn = texts.length;
+  #size(side: 'columns' | 'rows', fallback: number): number {
+    return terminalSize(this.#stream, side) ?? fallback;
   }
 
   /** The escape sequence that erases the block. */

@@ -40,6 +40,7 @@ export function progressText({ activity, doneBytes, totalBytes = 0 }: Progress, 
   if (totalBytes === 0) return steps === undefined ? `${activity}, ${formatBytes(doneBytes)}` : activity;
   const exact = Math.min(1, doneBytes / totalBytes);
   const share = steps === undefined ? exact : Math.floor(exact * steps) / steps;
+  if (share === 0 && steps !== undefined) return activity;
   return `${activity}, ${formatBytes(Math.round(share * totalBytes))} of ${formatBytes(totalBytes)} (${Math.floor(share * 100)} %)`;
 }
 

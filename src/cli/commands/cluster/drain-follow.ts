@@ -18,6 +18,8 @@ const timerMsMax = 2 ** 31 - 1;
 interface Following {
   readonly signal: AbortSignal;
   readonly say: (text: string) => void;
+  /** For the count of what is left, while nothing blocks the drain. Default: `say`. */
+  readonly progress?: (text: string) => void;
   readonly volumes?: Pick<LeavingVolumes, 'refresh'>;
   /** How long the drain must be blocked. */
   readonly patienceMs?: number;
@@ -30,7 +32,7 @@ interface Following {
 export async function followDrain(
   client: ObjectSource,
   name: string,
-  { signal, say, volumes, patienceMs = blockedMs }: Following,
+  { signal, say, progress = say, volumes, patienceMs = blockedMs }: Following,
 ): Promise<DrainEnd> {
   const blocked = new AbortController();
   let timer: ReturnType<typeof setTimeout> | undefined;
@@ -48,7 +50,8 @@ export async function followDrain(
       if (drained === undefined) continue;
       if (drained.message !== reported) {
         await volumes?.refresh(); // A volume's arrival is shown before the count that it has changed.
-        say(partsOfDrain(drained.message).join('\n  '));
+        const parts = partsOfDrain(drained.message);
+        (drained.status === 'True' || parts.length > 1 ? say : progress)(parts.join('\n  '));
       }
       reported = drained.message;
       if (drained.status === 'True') return 'drained';

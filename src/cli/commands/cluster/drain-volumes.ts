@@ -3,7 +3,7 @@
 import type { Volume } from '../../../model/objects.ts';
 import { activityText } from '../../../views/explain/volume-text.ts';
 import { objectName } from '../../kinds.ts';
-import type { LiveLines } from '../../output/live-lines.ts';
+import type { LiveLine, LiveLines } from '../../output/live-lines.ts';
 import type { ObjectSource } from '../inspect/observe.ts';
 
 const pollMs = 500;
@@ -22,6 +22,8 @@ export class LeavingVolumes {
   readonly #options: Options;
   /** The names of those on the node. Undefined until a poll has succeeded. */
   #left: ReadonlySet<string> | undefined;
+  /** Shown while no volume moves. */
+  #count: readonly LiveLine[] = [];
   #polling: Promise<void> = Promise.resolve();
   #timer: ReturnType<typeof setTimeout> | undefined;
   #isClosed = false;
@@ -35,6 +37,12 @@ export class LeavingVolumes {
   refresh(): Promise<void> {
     this.#polling = this.#polling.then(() => this.#poll());
     return this.#polling;
+  }
+
+  /** `text`: how many replicas and volumes are left. */
+  showCount(text: string): void {
+    this.#count = [{ key: 'count', text }];
+    this.#options.lines.show(this.#count);
   }
 
   close(): void {
@@ -56,11 +64,10 @@ export class LeavingVolumes {
   #show(volumes: readonly Volume[]): void {
     const { node, lines, steps } = this.#options;
     const left = volumes.filter(({ status }) => status.node === node);
-    lines.show(
-      left
-        .filter(({ status }) => status.operation !== undefined)
-        .map((one) => ({ key: nameOf(one), text: `${nameOf(one)}: ${activityText(one, steps)}` })),
-    );
+    const moving = left
+      .filter(({ status }) => status.operation !== undefined)
+      .map((one) => ({ key: nameOf(one), text: `${nameOf(one)}: ${activityText(one, steps)}` }));
+    lines.show(moving.length > 0 ? moving : this.#count);
     for (const one of volumes)
       if (this.#left?.has(nameOf(one)) === true && one.status.node !== node)
         lines.note(`${nameOf(one)} moved to ${one.status.node}`);

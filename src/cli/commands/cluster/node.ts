@@ -37,10 +37,11 @@ abstract class NodeCommand extends OutputCommand {
       lines: { show, note: say },
       steps: progressSteps(stderr),
     });
+    const progress = (text: string): void => volumes.showCount(text);
     const end = await interruptible(async (stop) => {
       const timer = timeoutMs === undefined ? undefined : setTimeout(() => stop.abort('late'), timeoutMs);
       try {
-        const outcome = await followDrain(client, this.name, { signal: stop.signal, say, volumes });
+        const outcome = await followDrain(client, this.name, { signal: stop.signal, say, progress, volumes });
         return outcome === 'stopped' && stop.signal.reason === 'late' ? 'late' : outcome;
       } finally {
         clearTimeout(timer);

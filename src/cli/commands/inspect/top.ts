@@ -110,7 +110,7 @@ export class TopCommand extends OutputCommand {
     for (;;) {
       const rows = ranking.rowsOf(usage);
       const table = renderTable(ranking.columnsFor(rows), rows, style).trimEnd().split('\n');
-      lines.show([
+      lines.draw([
         ...table.map((text, at) => ({
           key: String(at),
           text,

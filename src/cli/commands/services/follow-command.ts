@@ -93,6 +93,7 @@ export abstract class FollowCommand extends OutputCommand {
         } finally {
           await finish?.();
         }
+        lines.expand();
         this.#conclude(outcome, stop.signal.reason === 'interrupted');
         return outcome;
       } finally {

@@ -77,12 +77,15 @@ export async function followRollouts(
   const failed = new Map<string, number | undefined>();
   /** Services for which a failed replica was reported. */
   const explained = new Set<string>();
+  /** The result of a rollout stays while its replicas are retried, since each of their failures is a note. */
+  const failures = new Map<string, LiveLine>();
   let rollouts: ReadonlyMap<string, Rollout | undefined> = new Map();
   for await (const objects of observe(client, ['Service', 'Assignment', 'Node'], { signal, say })) {
     rollouts = heldForProxies(rolloutsIn(objects, names), objects);
     for (const [name, rollout] of rollouts) {
       if (rollout === undefined || rollout.state === 'failed') failed.set(name, rollout?.revision);
       else if (rollout.state === 'complete' || rollout.revision !== failed.get(name)) failed.delete(name);
+      if (!failed.has(name)) failures.delete(name);
       for (const replica of rollout?.failed ?? []) {
         if (reported.has(replica.assignment)) continue;
         reported.add(replica.assignment);
@@ -94,11 +97,12 @@ export async function followRollouts(
       lines.note(revertText(name, rollout, !explained.has(name)));
     }
     const replicas = replicasIn(objects);
-    lines.show(
-      [...rollouts].flatMap(([name, one]) =>
-        linesOf(name, objects.get('Service', name), one, replicas.get(name)),
-      ),
-    );
+    const current = [...rollouts].map(([name, one]) => {
+      const line = failures.get(name) ?? lineOf(name, objects.get('Service', name), one, replicas.get(name));
+      if (one?.state === 'failed' && one.failed.length > 0) failures.set(name, line);
+      return line;
+    });
+    lines.show(current);
     const hasEnded = [...rollouts].every(([name, one]) => failed.has(name) || one?.state === 'complete');
     if (hasEnded) return { end: failed.size > 0 ? 'failed' : 'complete', rollouts }; // F1
   }
@@ -150,14 +154,14 @@ function heldForProxies(
 }
 
 /** An unfinished rollout shows what it waits for. `replicas`: those with the service's name. */
-function linesOf(
+function lineOf(
   name: string,
   service: Service | undefined,
   rollout: Rollout | undefined,
   replicas: readonly Assignment[] = [],
-): readonly LiveLine[] {
+): LiveLine {
   const key = objectName('service', name);
-  if (service === undefined || rollout === undefined) return [{ key, text: `${key} is gone`, tone: 'bad' }];
+  if (service === undefined || rollout === undefined) return { key, text: `${key} is gone`, tone: 'bad' };
   const { revision, state, desired, updated, ready, old, message, failed } = rollout;
   const counts = `${updated}/${desired} updated, ${ready} ready${old === 0 ? '' : `, ${old} old`}`;
   const result = {
@@ -165,11 +169,10 @@ function linesOf(
     text: `${key} revision ${revision}: ${state}: ${counts}: ${withoutHeading(message)}`,
     tone: rolloutTones[state],
   };
-  if (state === 'complete' || (state === 'failed' && failed.length > 0)) return [result];
+  if (state === 'complete' || (state === 'failed' && failed.length > 0)) return result;
   const { text, output } = waitOf(service, rollout, replicas);
-  // On a line of its own, because a terminal cuts long lines.
-  const wrote = output === undefined ? [] : [{ key: `${key} output`, text: `    last output: ${output}` }];
-  return [state === 'failed' ? result : { key, text: `${key}: ${text}` }, ...wrote];
+  const detail = output === undefined ? undefined : `    last output: ${output}`;
+  return state === 'failed' ? { ...result, detail } : { key, text: `${key}: ${text}`, detail };
 }
 
 /** Describes a replica's failure, followed by its last output lines. */
