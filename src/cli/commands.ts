@@ -46,6 +46,35 @@ export interface CommandEntry {
 /** In the order of help. */
 export const commands: readonly CommandEntry[] = [
   {
+    path: 'start',
+    load: async () => (await import('./commands/services/start.ts')).StartCommand,
+    words: ['service'],
+    takesApps: true,
+  },
+  {
+    path: 'adopt',
+    load: async () => (await import('./commands/adopt/adopt.ts')).AdoptCommand,
+    words: ['file'],
+  },
+  {
+    path: 'stop',
+    load: async () => (await import('./commands/services/stop.ts')).StopCommand,
+    words: ['service'],
+    takesApps: true,
+  },
+  {
+    path: 'restart',
+    load: async () => (await import('./commands/services/restart.ts')).RestartCommand,
+    words: ['service'],
+    takesApps: true,
+  },
+  {
+    path: 'update',
+    load: async () => (await import('./commands/apps/update.ts')).UpdateCommand,
+    words: ['service'],
+    takesApps: true,
+  },
+  {
     path: 'apply',
     load: async () => (await import('./commands/services/apply.ts')).ApplyCommand,
   },
@@ -80,35 +109,6 @@ export const commands: readonly CommandEntry[] = [
   {
     path: 'unbind',
     load: async () => (await import('./commands/services/unbind.ts')).UnbindCommand,
-    words: ['service'],
-    takesApps: true,
-  },
-  {
-    path: 'update',
-    load: async () => (await import('./commands/apps/update.ts')).UpdateCommand,
-    words: ['service'],
-    takesApps: true,
-  },
-  {
-    path: 'restart',
-    load: async () => (await import('./commands/services/restart.ts')).RestartCommand,
-    words: ['service'],
-    takesApps: true,
-  },
-  {
-    path: 'start',
-    load: async () => (await import('./commands/services/start.ts')).StartCommand,
-    words: ['service'],
-    takesApps: true,
-  },
-  {
-    path: 'adopt',
-    load: async () => (await import('./commands/adopt/adopt.ts')).AdoptCommand,
-    words: ['file'],
-  },
-  {
-    path: 'stop',
-    load: async () => (await import('./commands/services/stop.ts')).StopCommand,
     words: ['service'],
     takesApps: true,
   },
@@ -457,6 +457,23 @@ export const commands: readonly CommandEntry[] = [
     words: ['queue'],
   },
   {
+    path: 'cluster init',
+    load: async () => (await import('./install/init-command.ts')).ClusterInitCommand,
+  },
+  {
+    path: 'cluster invite',
+    load: async () => (await import('./commands/access/security-commands.ts')).ClusterInviteCommand,
+  },
+  {
+    path: 'cluster join',
+    load: async () => (await import('./install/join-command.ts')).ClusterJoinCommand,
+    words: ['other'],
+  },
+  {
+    path: 'cluster status',
+    load: async () => (await import('./commands/cluster/cluster-status.ts')).ClusterStatusCommand,
+  },
+  {
     path: 'version',
     load: async () => (await import('./commands/cluster/version.ts')).VersionCommand,
   },
@@ -540,10 +557,6 @@ export const commands: readonly CommandEntry[] = [
     words: ['alert', 'other'],
   },
   {
-    path: 'cluster status',
-    load: async () => (await import('./commands/cluster/cluster-status.ts')).ClusterStatusCommand,
-  },
-  {
     path: 'cluster add',
     load: async () => (await import('./commands/cluster/cluster-members.ts')).ClusterAddCommand,
     words: ['other'],
@@ -557,19 +570,6 @@ export const commands: readonly CommandEntry[] = [
     path: 'cluster promote',
     load: async () => (await import('./commands/cluster/cluster-members.ts')).ClusterPromoteCommand,
     words: ['peer'],
-  },
-  {
-    path: 'cluster init',
-    load: async () => (await import('./install/init-command.ts')).ClusterInitCommand,
-  },
-  {
-    path: 'cluster join',
-    load: async () => (await import('./install/join-command.ts')).ClusterJoinCommand,
-    words: ['other'],
-  },
-  {
-    path: 'cluster invite',
-    load: async () => (await import('./commands/access/security-commands.ts')).ClusterInviteCommand,
   },
   {
     path: 'image push',

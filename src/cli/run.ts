@@ -8,35 +8,15 @@ import { didYouMean } from '../views/nearest.ts';
 import { commands, commandsOf, type CommandEntry, findCommand } from './commands.ts';
 import type { Context } from './context.ts';
 import { exitOk, exitUsage } from './exit.ts';
+import { shortHelp, topicNames, topics } from './help-topics.ts';
+import { isTerminal } from './is-terminal.ts';
 
 /** Absent where there is no bundle, such as in the sources. */
 const helpFile = new URL('../../bundle/help.txt', import.meta.url);
 
-/** The text of `orion --help`. Rendering it loads every command, so the build does that once (src/tooling/render-help.ts). */
+/** The text of `orion --help` in a pipe. Rendering it loads every command, so the build does that once (src/tooling/render-help.ts). */
 const fullHelp = async (): Promise<string> =>
   existsSync(helpFile) ? readFileSync(helpFile, 'utf8') : (await import('./help.ts')).renderHelp();
-
-/** What `orion` prints without arguments. It fits a terminal of 80 by 24, with the prompts around it. */
-const firstHelp = `Get started:
-  orion dev                  Run a cluster on this machine, to try orion
-  orion cluster init         Install the first machine of a real cluster
-  orion start app.js         Deploy a program, an image or a Compose file
-  orion ui                   Open the dashboard
-
-Deploy with a manifest:
-  orion init                 Write orion.yaml for this directory
-  orion apply -f orion.yaml  Deploy it, and later your changes
-  orion rollout undo NAME    Return to the previous revision
-
-See what runs:
-  orion get services         List services with their states and addresses
-  orion why NAME             Explain a failure, and what to do next
-  orion logs NAME -f         Follow the output of a service
-  orion cluster status       Check the cluster itself
-  orion tui                  Watch everything in this terminal
-
-All commands: orion --help. Options and examples: orion COMMAND --help.
-`;
 
 /** Like help, `__complete` reads the table of commands, so it is not in it. */
 const runnable: readonly CommandEntry[] = [
@@ -47,10 +27,9 @@ const runnable: readonly CommandEntry[] = [
 /** Runs `args` (without node and the file) and resolves with the exit code. Never rejects. */
 export async function run(args: readonly string[], context: Context): Promise<number> {
   const [first, second] = args;
-  if (first === undefined) return print(context, firstHelp);
+  if (first === undefined) return print(context, shortHelp);
   if (isVersion(first)) return print(context, `${version}\n`);
-  if (isHelp(first) && args.length <= 1) return print(context, await fullHelp());
-  if (first === 'help') return run([...args.slice(1), '--help'], context);
+  if (isHelp(first)) return help(args.slice(1), context);
   const entry = findCommand(args, runnable);
   if (entry !== undefined) return runCommand(entry, args, context);
   const group = commandsOf(first);
@@ -58,13 +37,36 @@ export async function run(args: readonly string[], context: Context): Promise<nu
   const isInterrupted = (group.length > 0 && isOption) || commandsOf(`${first} ${second}`).length > 0;
   const misplaced = first.startsWith('-') || isInterrupted ? findMisplaced(args) : undefined;
   if (misplaced !== undefined) return refuse(context, await misplacedOption(args, misplaced));
+  const counterpart = (await import('./counterparts.ts')).counterpartText(args);
+  if (counterpart !== undefined) return refuse(context, counterpart);
   if (group.length > 0 && (second === undefined || isOption || isHelp(second))) {
-    const text = await (await import('./help.ts')).renderGroupHelp(first);
+    const text = await (await import('./help.ts')).renderGroupHelp(first, context.stdout);
     return second !== undefined && isHelp(second)
       ? print(context, text)
       : refuse(context, `orion ${first} needs a subcommand\n\n${text}`);
   }
   return refuse(context, unknownCommand(first, args[1], group));
+}
+
+/** `words` follow `orion help`. A pipe gets all commands, so that grep finds them. */
+async function help(words: readonly string[], context: Context): Promise<number> {
+  const { stdout } = context;
+  const asked = words.filter((word) => !isHelp(word));
+  const [first = ''] = asked;
+  if (asked.length === 0) return print(context, isTerminal(stdout) ? shortHelp : await fullHelp());
+  if (first === '--all')
+    return print(
+      context,
+      await (isTerminal(stdout) ? (await import('./help.ts')).renderHelp(stdout) : fullHelp()),
+    );
+  const topic = topics.find(({ name }) => name === asked.join(' '));
+  if (topic !== undefined)
+    return print(context, await (await import('./help.ts')).renderTopic(topic, stdout));
+  const starts = commands.map(({ path }) => path.split(' ')[0] ?? path);
+  if (starts.includes(first)) return run([...asked, '--help'], context);
+  const unknown = `"${first}" is neither a command nor a topic${didYouMean(first, [...topicNames, ...starts, '--all']) || '.'}`;
+  const counterpart = (await import('./counterparts.ts')).counterpartText(asked);
+  return refuse(context, counterpart ?? `${unknown}\nTopics: ${topicNames.join(', ')}`);
 }
 
 const isVersion = (word: string): boolean => word === '--version' || word === '-v';
@@ -150,6 +152,6 @@ function print(context: Context, text: string): number {
 }
 
 function refuse(context: Context, why: string): number {
-  context.stderr.write(`error: ${why.trimEnd()}\n\nAll commands: orion --help\n`);
+  context.stderr.write(`error: ${why.trimEnd()}\n\nAll commands: orion help --all\n`);
   return exitUsage;
 }

@@ -249,7 +249,7 @@ export const groups: readonly Group[] = [
       'cli',
       filesIn(
         'e2e',
-        'cli-edit cli-env cli-jobs cli-members cli-reading cli-writes dev output tui tui-failures',
+        'cli-edit cli-env cli-jobs cli-members cli-reading cli-terminal cli-writes dev output tui tui-failures',
       ),
     ),
     needing('chromium llama', withSizes({ FILE_MIB: [64, 1024] }, tests('models', ['test/models/']))),

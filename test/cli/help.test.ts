@@ -6,11 +6,11 @@ import { OrionCli } from '../../src/cli/orion-cli.ts';
 import { nearest } from '../../src/views/nearest.ts';
 import { orion } from './terminal.ts';
 
-test('orion alone fits one screen, starts with the first commands, and names only commands that exist', async () => {
+test('orion alone fits one screen, and names only commands that exist', async () => {
   const { stdout, exitCode } = await orion([]);
   const lines = stdout.split('\n');
   expect(exitCode).toBe(0);
-  expect(stdout).toMatch(/^Get started:\n {2}orion dev /);
+  expect(stdout).toMatch(/^ {2}orion status /m);
   expect(lines.length).toBeLessThan(24);
   expect(lines.filter((line) => line.length >= 80)).toEqual([]);
   for (const [, typed = ''] of stdout.matchAll(/^ {2}orion (.+?) {2}/gm))
@@ -26,6 +26,52 @@ test('help shows every command in a group, each with one line that says what it 
   }
 });
 
+const onTerminal = async (...args: string[]): Promise<string> =>
+  (await orion(args, {}, {}, { isTerminal: true, columns: 80 })).stdout;
+
+test('a terminal gets the short help unless it asks for all, where apps and cluster init precede queues', async () => {
+  const [short, full] = [(await orion([])).stdout, (await orion(['--help'])).stdout];
+  for (const word of ['--help', '-h', 'help']) expect(await onTerminal(word)).toBe(short);
+  expect((await orion(['help', '--all'])).stdout).toBe(full);
+  expect((await onTerminal('help', '--all')).split(/\s+/)).toEqual(full.split(/\s+/));
+  expect(full).toMatch(/orion start [^]*orion cluster init [^]*orion queue push /);
+});
+
+test('the topics that the short help names have each command once, in lines that fit the terminal', async () => {
+  const names = (await orion([])).stdout.split('TOPIC:')[1]?.match(/\w+/g) ?? [];
+  const lines = (await Promise.all(names.map((name) => onTerminal('help', name)))).join('').split('\n');
+  const listed = lines.flatMap((line) =>
+    line.startsWith('  orion ') ? (findCommand(line.split(' ').slice(3))?.path ?? line) : [],
+  );
+  expect(listed.sort()).toEqual(commands.flatMap(({ path, isHidden }) => (isHidden ? [] : path)).sort());
+  expect(lines.filter((line) => line.length > 80)).toEqual([]);
+});
+
+test.each([
+  ['ps -a', 'get apps'],
+  ['ps photos', 'why photos'],
+  ['up -d', 'start compose.yaml'],
+  ['up -d photos', 'start photos'],
+  ['-f stack/photos.yml up -d', 'start stack/photos.yml'],
+  ['compose --file=a;b.yml up', "start 'a;b.yml'"],
+  ['down -t 5 photos', 'stop photos'],
+  ['docker compose -p photos down -v', 'delete app photos'],
+  ['rm -f photos', 'stop photos'],
+  ['pull', 'update --check'],
+  ['pull photos', 'update photos'],
+  ['pull redis:7', 'update APP'],
+  ['stats', 'top'],
+  ['volume rm db', 'delete volume db'],
+  ['volume list', 'get volumes'],
+  ['help ps', 'get apps'],
+])('orion %s fails, and names orion %s', async (typed, meant) => {
+  const { exitCode, stdout, stderr } = await orion(typed.split(' '));
+  expect({ exitCode, stdout }).toEqual({ exitCode: 2, stdout: '' });
+  const hints = Array.from(stderr.matchAll(/^ {2}orion (.+?) +#/gm), ([, command = '']) => command);
+  expect(hints).toContain(meant);
+  for (const hint of hints) expect(findCommand(hint.split(' ')), hint).toBeDefined();
+});
+
 test('the help of get lists every kind with its short names', async () => {
   const help = (await orion(['get', '--help'])).stdout.replaceAll(/\s+/g, ' ');
   const listed = /Kinds: ([^.]+)\./.exec(help)?.[1]?.match(/\w+/g);
@@ -37,7 +83,7 @@ test('a word with commands below it shows those', async () => {
   expect(exitCode).toBe(0);
   expect(stdout).toMatch(/^ +orion cluster status +Show the peers/m);
   expect(stdout).not.toContain('orion get');
-  expect((await orion(['help', 'cluster'])).stdout).toBe(stdout);
+  expect((await orion(['help', 'volume'])).stdout).toBe((await orion(['volume', '--help'])).stdout);
 });
 
 test.each(commands.filter(({ isHidden }) => isHidden !== true).map(({ path }) => path))(
@@ -66,6 +112,8 @@ test.each([
   [['wait', 'svc', 'a', '--for'], 'error: --for needs a value\n'],
   [['get', 'svc', '--watch=yes'], 'error: --watch takes no value\n'],
   [['rollout', 'status'], 'error: NAME is missing\n'],
+  [['help', 'queus'], /"queus" .*did you mean "queues?"\?\nTopics: apps, /],
+  [['constructor'], '"orion constructor" is not a command.'],
   [['frobnicate'], '"orion frobnicate" is not a command.'],
   [['cluster'], 'orion cluster needs a subcommand'],
   [['get', 'servces'], 'unknown kind "servces"; did you mean "services"?'],

@@ -4,6 +4,7 @@ import type { Definition } from 'clipanion';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { type CommandEntry, commands } from '../../src/cli/commands.ts';
+import { topics } from '../../src/cli/help-topics.ts';
 import { OrionCli, readable } from '../../src/cli/orion-cli.ts';
 
 const page = new URL('../../docs/reference/commands.md', import.meta.url);
@@ -57,7 +58,7 @@ const categoryOf = ({ category = '' }: Definition): string => category.trim();
 
 async function reference(): Promise<string> {
   const all = await Promise.all(commands.filter(({ isHidden }) => isHidden !== true).map(definitionOf));
-  const sections = [...new Set(all.map(categoryOf))].map((category) => {
+  const sections = topics.map(({ title: category }) => {
     const members = all.filter((definition) => categoryOf(definition) === category);
     return `## ${category}\n\n${members.map(commandLine).join('\n')}`;
   });

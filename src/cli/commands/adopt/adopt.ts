@@ -58,7 +58,7 @@ const left = (one: Subject, reason: string): Subject => ({ ...one, obstacles: [r
 export class AdoptCommand extends ImportingCommand {
   static override paths = [['adopt']];
   static override usage = {
-    category: 'Services',
+    category: 'Apps',
     description: 'Take over the Compose projects and containers of this machine, with their data.',
     details:
       'It plans what the engine runs, or the projects below each DIR, and asks. It then stops one project after the other, and starts it as `orion start --protect` does. The original containers and data stay. After an interruption, the same command continues.',

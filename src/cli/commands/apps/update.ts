@@ -17,7 +17,7 @@ import { followUpdate } from './update-follow.ts';
 export class UpdateCommand extends OutputCommand {
   static override paths = [['update']];
   static override usage = {
-    category: 'Services',
+    category: 'Apps',
     description: 'Update an app to newer images, after a trial on a copy of its data.',
     details:
       'It asks the registries, shows what is new, and asks for confirmation. The whole app then runs with the new images on a copy of its data, in isolation. If that works, orion stops the app, keeps its data, and starts the new images. It exits with status 1 if the trial or the update fails. Images that share a version move together, unless you name both a service and a tag. Without a range of tags, a higher version is only listed, and needs --to.',

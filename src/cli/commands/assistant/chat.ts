@@ -13,7 +13,7 @@ const inputCharsMax = 500_000;
 export class ChatCommand extends ReplyCommand {
   static override paths = [['chat']];
   static override usage = {
-    category: 'Services',
+    category: 'Apps',
     description: 'Talk to a model of the cluster.',
     details:
       'Needs no route, and wakes the model if it sleeps. Without TEXT, the message is standard input. On a terminal, each line continues the conversation, and Ctrl-D ends it.',

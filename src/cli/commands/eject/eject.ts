@@ -44,7 +44,7 @@ const endingSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 export class EjectCommand extends ClientCommand {
   static override paths = [['eject']];
   static override usage = {
-    category: 'Services',
+    category: 'Apps',
     description: 'Stop an app, and write a directory in which Docker Compose continues it.',
     details:
       'The directory has the images, variables, secrets and files of its containers, and the data of their volumes. The app and its volumes stay in the cluster. It needs the role admin, and root if the app has files or volumes.',

@@ -22,7 +22,7 @@ const attemptsMax = 5;
 export class GitFollowCommand extends OutputCommand {
   static override paths = [['git', 'follow']];
   static override usage = {
-    category: 'Services',
+    category: 'Apps',
     description: 'Deploy each new commit of a git repository.',
     details:
       'The cluster polls the repository, and deploys a commit by its orion.yaml, else by its Compose file, else as `orion start` would; later commits use the same files. NAME owns all that it deploys. Run the command again to change options: those that you omit stay.',

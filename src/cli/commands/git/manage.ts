@@ -5,7 +5,7 @@ import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
 import { KindCommand } from '../inspect/kind-command.ts';
 
-const category = 'Services';
+const category = 'Apps';
 
 export class GitListCommand extends KindCommand {
   static override paths = [['git', 'ls']];

@@ -23,7 +23,7 @@ const holdReadMs = 2_000;
 export class GitSyncCommand extends OutputCommand {
   static override paths = [['git', 'sync']];
   static override usage = {
-    category: 'Services',
+    category: 'Apps',
     description: 'Poll a followed repository now, and wait for its deployment.',
     details: 'Exits with status 1 if the newest commit has failed, or if the repository cannot be read.',
     examples: [['Try a failed commit again', '$0 git sync shop --retry']] as [string, string][],

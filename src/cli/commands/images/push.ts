@@ -17,7 +17,7 @@ import { storeLocalImage } from './local-image.ts';
 export class ImagePushCommand extends OutputCommand {
   static override paths = [['image', 'push']];
   static override usage = {
-    category: 'Services',
+    category: 'Apps',
     description: 'Copy an image from Docker or Podman on this machine to the cluster, without a registry.',
     details:
       'Only layers that the cluster lacks are sent. Services and jobs with that `image` then get it from the peers, on every node of its architecture. A running service keeps its image until `orion restart NAME --pull`.',

@@ -31,7 +31,7 @@ export const manifestOption =
 export class ApplyCommand extends FollowCommand {
   static override paths = [['apply']];
   static override usage = {
-    category: 'Services',
+    category: 'Apps',
     description: 'Create or update services from manifests, atomically.',
     details:
       'All files together are one request, which is applied completely or not at all. Paths in a file are relative to the file. Services of other manifests (with another `metadata.name`) do not change. On a terminal, or with --wait, the command follows the rollouts; Ctrl-C stops following, and the rollouts continue. In a script it checks for up to 5 seconds whether the services run, and warns about those that do not; --no-wait skips the check. Finally it prints the URLs of their routes and published ports on standard error. It exits with status 1 if it sees a rollout fail.',

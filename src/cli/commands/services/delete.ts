@@ -14,7 +14,7 @@ import { planDeletion } from '../apps/deletion.ts';
 export class DeleteCommand extends OutputCommand {
   static override paths = [['delete']];
   static override usage = {
-    category: 'Services',
+    category: 'Apps',
     description: 'Delete an app, a service, a job, a route, a setting, a volume, or a node that is down.',
     details:
       'Deleting a volume destroys its data and copies, but not its backups, and asks for confirmation. Deleting a service or job keeps its volumes. Deleting an app asks, too. It deletes the services, jobs, routes, alert rules and channels of its manifest, keeps volumes, secrets, settings and backup targets, and pauses the repository that deploys it.',

@@ -13,7 +13,7 @@ const exitDiffers = 1;
 export class DiffCommand extends OutputCommand {
   static override paths = [['diff']];
   static override usage = {
-    category: 'Services',
+    category: 'Apps',
     description: 'Show what applying files would change, and change nothing.',
     details:
       'Exit codes are those of diff(1): 0 without differences, 1 with differences, 2 for failures that are 1 elsewhere, such as an invalid manifest.',

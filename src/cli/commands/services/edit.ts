@@ -31,7 +31,7 @@ const defaultEditor = 'vi';
 export class EditCommand extends FollowCommand {
   static override paths = [['edit']];
   static override usage = {
-    category: 'Services',
+    category: 'Apps',
     description: 'Change a service or job in an editor.',
     details:
       'Opens it as a manifest in VISUAL, EDITOR or vi, and applies it when the editor exits. An unchanged or empty file changes nothing. An invalid manifest opens again with its errors as comments. If another user has changed it meanwhile, nothing is applied, and your text stays in its file.',

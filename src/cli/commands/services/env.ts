@@ -46,7 +46,7 @@ abstract class EnvCommand extends FollowCommand {
 export class EnvSetCommand extends EnvCommand {
   static override paths = [['env', 'set']];
   static override usage = {
-    category: 'Services',
+    category: 'Apps',
     description: 'Set variables of a service, and roll it out.',
     details:
       'Values can contain `${settings.NAME}` and `${secrets.NAME}`, as in a manifest. Everything else of the service stays as it is, also what another client changes at the same time. The next apply of its manifest overrides the change.',
@@ -76,7 +76,7 @@ export class EnvSetCommand extends EnvCommand {
 export class EnvUnsetCommand extends EnvCommand {
   static override paths = [['env', 'unset']];
   static override usage = {
-    category: 'Services',
+    category: 'Apps',
     description: 'Remove variables from a service, and roll it out.',
     details: 'The next apply of its manifest overrides the change.',
     examples: [['Remove a variable', '$0 env unset web LOG_LEVEL']] as [string, string][],

@@ -26,7 +26,7 @@ import { ownerOf } from './start-owner.ts';
 export class ExportCommand extends ClientCommand {
   static override paths = [['export']];
   static override usage = {
-    category: 'Services',
+    category: 'Apps',
     description: 'Print apps, services, jobs and routes as a manifest that can be applied again.',
     details:
       'The manifest includes the routes to the services, their volumes and generated secrets without the contents, and omits default values. Files stored in the cluster are referenced by digest.',

@@ -11,7 +11,7 @@ import { OrionCommand } from '../../orion-command.ts';
 export class ImportCommand extends OrionCommand {
   static override paths = [['import']];
   static override usage = {
-    category: 'Services',
+    category: 'Apps',
     description: 'Convert a Compose file, a PM2 ecosystem file or a Procfile to a manifest.',
     details:
       'Prints the manifest, and on standard error a summary of what needs attention. Comments in the manifest say what was left out or changed, and `EDIT:` marks where you must act. For Compose, FILE may be a directory; the override file and .env next to it are read, too. Paths are relative to the current directory, so save the manifest there. A JavaScript ecosystem file is evaluated in a process that can neither write files nor start programs.',

@@ -26,7 +26,7 @@ import { dataMoveText, makeDataMove } from './data-moves.ts';
 export class RebalanceCommand extends OutputCommand {
   static override paths = [['rebalance']];
   static override usage = {
-    category: 'Services',
+    category: 'Apps',
     description: 'Distribute replicas evenly over nodes.',
     details:
       'Moves one replica at a time; its replacement starts first. After Ctrl-C, the cluster completes the current move. Services with `everyNode`, `restart: never`, `strategy: recreate`, a scheduling plugin or a placement strategy other than `spread` stay where they are. An app without data moves as a whole, and stops first. With --with-data, apps with volumes and their copies then move, one at a time, after you have confirmed the plan.',

@@ -10,7 +10,7 @@ import { FollowCommand } from './follow-command.ts';
 export class RestartCommand extends FollowCommand {
   static override paths = [['restart']];
   static override usage = {
-    category: 'Services',
+    category: 'Apps',
     description: 'Replace every replica of a service or app, one at a time.',
     details:
       'Each old replica stops once its replacement is running. Containers keep the same image, even if its tag has moved. In an app, stopped services stay stopped, and a step that has succeeded runs again only if `--pull` pulls its image.',

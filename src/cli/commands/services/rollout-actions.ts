@@ -23,7 +23,7 @@ abstract class RolloutActionCommand extends OutputCommand {
 export class RolloutPromoteCommand extends RolloutActionCommand {
   static override paths = [['rollout', 'promote']];
   static override usage = {
-    category: 'Services',
+    category: 'Apps',
     description: 'Continue a rollout without waiting for its canary.',
     details: 'All other replicas get the new revision, too. `rollout status` follows them.',
     examples: [['Promote a healthy canary', '$0 rollout promote hello']] as [string, string][],
@@ -38,7 +38,7 @@ export class RolloutPromoteCommand extends RolloutActionCommand {
 export class RolloutPauseCommand extends RolloutActionCommand {
   static override paths = [['rollout', 'pause']];
   static override usage = {
-    category: 'Services',
+    category: 'Apps',
     description: 'Pause a rollout: no further replica is replaced.',
     details:
       'Missing replicas start with the last complete revision. The pause ends with `rollout resume`, or with the next revision.',
@@ -53,7 +53,7 @@ export class RolloutPauseCommand extends RolloutActionCommand {
 export class RolloutResumeCommand extends RolloutActionCommand {
   static override paths = [['rollout', 'resume']];
   static override usage = {
-    category: 'Services',
+    category: 'Apps',
     description: 'Continue a paused rollout.',
     examples: [['Resume and follow the rollout', '$0 rollout resume hello && $0 rollout status hello']] as [
       string,
@@ -70,7 +70,7 @@ export class RolloutResumeCommand extends RolloutActionCommand {
 export class RolloutAbortCommand extends RolloutActionCommand {
   static override paths = [['rollout', 'abort']];
   static override usage = {
-    category: 'Services',
+    category: 'Apps',
     description: 'Abort a rollout: return to the last complete revision.',
     details:
       'Replicas that still run that revision continue; only the others are replaced. `rollout undo` returns to an earlier revision after a complete rollout.',

@@ -17,7 +17,7 @@ import { type Column, renderTable } from '../../output/table.ts';
 export class RolloutHistoryCommand extends OutputCommand {
   static override paths = [['rollout', 'history']];
   static override usage = {
-    category: 'Services',
+    category: 'Apps',
     description: 'List the last revisions of a service or app, newest first.',
     details:
       'CHANGED names the fields, settings and imported secrets that differ from the previous revision. IMAGE is the digest or id to which it is pinned. `-o yaml` shows complete specs. The revisions of an app are numbered by their log index.',

@@ -14,7 +14,7 @@ import { rolloutsNow, rolloutTones } from './rollout-follow.ts';
 export class RolloutStatusCommand extends FollowCommand {
   static override paths = [['rollout', 'status']];
   static override usage = {
-    category: 'Services',
+    category: 'Apps',
     description: 'Follow the rollouts of services or apps until they are done.',
     details:
       'Exits with status 0 when every replica has the current revision, and with 1 if a rollout fails or takes longer than --timeout. --no-wait shows the current status, and exits with 1 only if a rollout has failed.',

@@ -15,7 +15,7 @@ import { FollowCommand } from './follow-command.ts';
 export class RolloutUndoCommand extends FollowCommand {
   static override paths = [['rollout', 'undo']];
   static override usage = {
-    category: 'Services',
+    category: 'Apps',
     description: 'Return a service or app to an earlier revision.',
     details:
       'The service gets a new revision with the earlier spec. A second undo goes back one revision more. The number of replicas does not change. `rollout history` lists the available revisions. In an app, only the services that its last change updated go back; added and deleted services, jobs and routes stay as they are. With --with-data, the app stops, and all its volumes return to the data from before that change; the replaced data stays in the history.',

@@ -8,7 +8,7 @@ import { FollowCommand } from './follow-command.ts';
 export class ScaleCommand extends FollowCommand {
   static override paths = [['scale']];
   static override usage = {
-    category: 'Services',
+    category: 'Apps',
     description: 'Set the number of replicas of a service.',
     examples: [['Scale to five replicas', '$0 scale hello 5']] as [string, string][],
   };

@@ -31,7 +31,7 @@ import { changedServices } from './trace-ids.ts';
 export class StartCommand extends ImportingCommand {
   static override paths = [['start']];
   static override usage = {
-    category: 'Services',
+    category: 'Apps',
     description:
       'Start a stopped service, or run a program, directory, image or Compose file without a manifest.',
     details:

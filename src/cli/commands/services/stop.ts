@@ -11,7 +11,7 @@ import { FollowCommand } from './follow-command.ts';
 export class StopCommand extends FollowCommand {
   static override paths = [['stop']];
   static override usage = {
-    category: 'Services',
+    category: 'Apps',
     description: 'Stop all replicas of services or apps, and keep the replica count.',
     details:
       'A stopped service stays stopped when its manifest is applied again. `orion start` runs it with as many replicas as before. The jobs of a stopped app run only on request.',

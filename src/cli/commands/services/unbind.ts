@@ -12,7 +12,7 @@ import { OutputCommand } from '../../orion-command.ts';
 export class UnbindCommand extends OutputCommand {
   static override paths = [['unbind']];
   static override usage = {
-    category: 'Services',
+    category: 'Apps',
     description: 'Let a service, job or app leave the node that has its data.',
     details:
       'A replica with a writable mount or an image volume starts only on the node where it first ran. This command neither copies nor deletes data: a service with a volume follows that, so run `volume move` or `volume failover` afterwards. Without --to, the replica stays while it fits on its node, and otherwise starts on another one, where it is bound again. If some replicas are on nodes that are down or drained, it applies only to those. For a member of an app, it applies to the whole app.',
