@@ -16,6 +16,7 @@ import type { Now } from '../src/views/model/messages.ts';
 import { memoryPath, readMemory, writeMemory } from './memory-file.ts';
 import { Model } from './model/model.ts';
 import type { TuiEffect, TuiInput } from './model/reads.ts';
+import { performRead } from './reading.ts';
 import { Screen } from './screen.ts';
 import { coloursOf, isAsciiOnly } from './theme.ts';
 
@@ -261,7 +262,7 @@ class Tui {
   async #read({ read }: Extract<TuiEffect, { kind: 'read' }>): Promise<void> {
     if (this.#feed === undefined) return;
     const { signal } = this.#reads;
-    const result = await read(this.#feed.client, signal);
+    const result = await performRead(read, this.#feed.client, signal);
     if (!signal.aborted) this.#take(result); // M4
   }
 

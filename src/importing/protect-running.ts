@@ -8,8 +8,7 @@ import { type AppSubject, hasUncopiedData } from '../views/apps/subject.ts';
 import { blockerAmong } from '../views/apps/survival.ts';
 import type { Write } from '../views/model/messages.ts';
 import { write } from '../views/model/questions.ts';
-import { candidatesOf, planProtection, type ProtectionPlan, surveyBodyOf } from './protection.ts';
-import { runningProject } from './running-project.ts';
+import type { ProtectionPlan } from './protection.ts';
 
 export type Plan = Pick<ProtectionPlan, 'node' | 'rows'>;
 
@@ -22,6 +21,9 @@ export async function planProtectionOf(
   signal: AbortSignal,
 ): Promise<Plan> {
   if (!hasUncopiedData(members, view)) return nothingToConvert;
+  // The importer is large, and the terminal UI must start quickly.
+  const { candidatesOf, planProtection, surveyBodyOf } = await import('./protection.ts');
+  const { runningProject } = await import('./running-project.ts');
   const { services, objects, cluster } = world;
   const facts = dataFactsOf({
     ...clusterSizeOf(cluster),

@@ -12,6 +12,7 @@ import type { UsageQuery } from '../../src/views/model/usage.ts';
 import { Model } from '../../tui/model/model.ts';
 import type { TuiEffect, TuiInput } from '../../tui/model/reads.ts';
 import type { ModelOptions } from '../../tui/model/state.ts';
+import { performRead } from '../../tui/reading.ts';
 import {
   demoMoves,
   demoNodeHistory,
@@ -78,7 +79,8 @@ export class Driver {
   /** Completes the pending reads with `client`, which needs only the methods that they call. */
   async respond(client: object): Promise<void> {
     const { signal } = new AbortController();
-    for (const { read } of this.#reads.splice(0)) this.take(await read(client as OrionClient, signal));
+    for (const { read } of this.#reads.splice(0))
+      this.take(await performRead(read, client as OrionClient, signal));
     this.canvas();
   }
 

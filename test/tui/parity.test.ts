@@ -17,7 +17,7 @@ const filesIn = (directory: string): readonly string[] =>
 
 const uis = {
   dashboard: [...filesIn('web/apps'), 'web/data/data.tsx', 'web/data/timeline.tsx'],
-  terminal: filesIn('tui/model/apps'),
+  terminal: [...filesIn('tui/model/apps'), 'tui/reading.ts'],
 };
 
 const shared = [
@@ -50,8 +50,8 @@ test('neither UI makes a request about an app, or reads its objects, by itself',
         ([text]) => `${file}: ${text}`,
       ),
     );
-  // The dashboard's button that schedules backups belongs to the setup of the cluster.
-  expect(own).toEqual(['web/data/data.tsx: spec.backup']);
+  // The dashboard's button that schedules backups belongs to the setup of the cluster, and a role to the user.
+  expect(own).toEqual(['web/data/data.tsx: spec.backup', 'tui/reading.ts: client.whoami(']);
 });
 
 test('the dashboard has a button for each action that its heading leaves out', () => {

@@ -18,9 +18,8 @@ const nothing = { now: false, history: undefined };
 
 test('only what is on the screen is asked for', () => {
   const driver = Driver.live();
-  expect(wishesOf(driver.press('1', 'd'))).toEqual([
-    { now: false, history: { kind: 'Service', name: 'api' } },
-  ]);
+  expect(wishesOf(driver.press('1'))).toEqual([{ now: false, history: undefined }]); // The apps show their usage.
+  expect(wishesOf(driver.press('d'))).toEqual([{ now: false, history: { kind: 'Service', name: 'api' } }]);
   expect(wishesOf(driver.press('escape', '3', 'd'))).toEqual([
     nothing,
     { now: false, history: { kind: 'Node', name: 'pi-1' } },

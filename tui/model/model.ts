@@ -5,10 +5,8 @@
 // M3. A key acts on the result of the keys before it, even if no paint happened between them.
 // M4. Late data, such as lines of a closed log, changes nothing.
 
-import { readSurvival } from '../../src/views/apps/survival.ts';
 import { federatedName } from '../../src/views/federation/name.ts';
 import { closest } from '../../src/views/kinds/owners.ts';
-import { fetched } from '../../src/views/live/failure-text.ts';
 import { keyText, offersFor } from '../../src/views/model/actions.ts';
 import { Canvas } from '../../src/views/model/canvas.ts';
 import { paintQuestion } from '../../src/views/model/dialog.ts';
@@ -16,7 +14,6 @@ import type { PeerEvent } from '../../src/views/model/freshness.ts';
 import { addLines } from '../../src/views/model/log-session.ts';
 import type { Input, Now } from '../../src/views/model/messages.ts';
 import type { Ref } from '../../src/views/model/refs.ts';
-import { valueOf } from '../../src/views/model/response.ts';
 import { takeInput } from '../../src/views/model/take-input.ts';
 import { isSameQuery, type UsageQuery } from '../../src/views/model/usage.ts';
 import type { Body, ViewContext } from '../../src/views/model/view.ts';
@@ -92,10 +89,7 @@ export class Model {
     const pauseMs = showsApps(place) ? appsPollMs.shown : appsPollMs.other;
     if (!world.listed || now.monotonicMs < this.#appsAtMs + pauseMs) return;
     this.#appsAtMs = Infinity;
-    this.#state.effect({
-      kind: 'read',
-      read: async (client) => ({ kind: 'apps', response: await fetched(readSurvival(client)) }),
-    });
+    this.#state.effect({ kind: 'read', read: { what: 'apps' } });
   }
 
   /** Keeps the history or the timeline of an app current, with one request at a time. */
@@ -104,12 +98,9 @@ export class Model {
     if (subject?.kind !== 'App' || past.isInFlight) return;
     const app = appIn(this.#state, subject.name);
     const query = app && pastQueryOf(view, app);
-    if (query === undefined || query.version === past.version) return;
+    if (app === undefined || query === undefined || query.version === past.version) return;
     [past.version, past.isInFlight] = [query.version, true];
-    this.#state.effect({
-      kind: 'read',
-      read: async (client) => ({ kind: 'past', into: past, response: await fetched(query.read(client)) }),
-    });
+    this.#state.effect({ kind: 'read', read: { what: query.what, app, into: past } });
   }
 
   #updateSummaries(): void {
@@ -147,10 +138,7 @@ export class Model {
     const state = this.#state;
     if (this.#isUntouched && state.place.view === 'pulse') state.places.jump(state.home);
     this.#loadRevisions(() => true);
-    state.effect({
-      kind: 'read',
-      read: async (client) => ({ kind: 'role', role: valueOf(await fetched(client.whoami()))?.role }),
-    });
+    state.effect({ kind: 'read', read: { what: 'role' } });
   }
 
   #takeShared(input: Input): void {

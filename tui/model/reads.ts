@@ -1,7 +1,7 @@
-// The requests that only the terminal UI makes. The model hands each out as an effect, and takes its result as an input.
+// The requests that only the terminal UI makes. Each is an effect, which tui/reading.ts turns into an input.
 
-import type { OrionClient } from '../../src/client/client.ts';
 import type { AppView } from '../../src/protocol/api/apps.ts';
+import type { AppSubject } from '../../src/views/apps/subject.ts';
 import type { AppPast } from '../../src/views/model/app-past.ts';
 import type { Effect, Input } from '../../src/views/model/messages.ts';
 import type { Outcome, Question } from '../../src/views/model/outcome.ts';
@@ -15,7 +15,7 @@ export interface PastState {
   isInFlight: boolean;
 }
 
-type ReadResult =
+export type ReadResult =
   /** Undefined if the peer does not tell. */
   | { readonly kind: 'role'; readonly role: string | undefined }
   | { readonly kind: 'apps'; readonly response: Fetched<ReadonlyMap<string, AppView>> }
@@ -23,12 +23,11 @@ type ReadResult =
   /** `outcome` replaces the dialog `question`, if that is still open. */
   | { readonly kind: 'prepared'; readonly question: Question; readonly outcome: Outcome };
 
-interface Read {
-  readonly kind: 'read';
-  /** Never rejects. */
-  readonly read: (client: OrionClient, signal: AbortSignal) => Promise<ReadResult>;
-}
+export type Read =
+  | { readonly what: 'role' | 'apps' }
+  | { readonly what: 'revisions' | 'timeline'; readonly app: AppSubject; readonly into: PastState }
+  | { readonly what: 'next'; readonly question: Question; readonly next: NonNullable<Question['next']> };
 
 export type TuiInput = Input | ReadResult;
 
-export type TuiEffect = Effect | Read;
+export type TuiEffect = Effect | { readonly kind: 'read'; readonly read: Read };

@@ -157,11 +157,7 @@ export class State {
   #ask(question: Question): void {
     this.mode = { kind: 'ask', question, scroll: { top: 0 } };
     const { next } = question;
-    if (next === undefined) return;
-    this.effect({
-      kind: 'read',
-      read: async (client, signal) => ({ kind: 'prepared', question, outcome: await next(client, signal) }),
-    });
+    if (next !== undefined) this.effect({ kind: 'read', read: { what: 'next', question, next } });
   }
 
   go(view: ViewId, subject: Ref | undefined): void {

@@ -47,14 +47,15 @@ function commandOf(action: AppAction, subject: AppSubject): Command | undefined 
   };
 }
 
+function pick(next: Outcome): void {
+  closeDialog();
+  settle(next);
+}
+
 /** Only the actions on apps have options, so the first view does not need this dialog. */
 function settleChoice(outcome: Outcome): void {
   if (outcome.kind !== 'ask' || outcome.question.options === undefined) return settle(outcome);
   const { title, options } = outcome.question;
-  const pick = (next: Outcome): void => {
-    closeDialog();
-    settle(next);
-  };
   openDialog(title, () => (
     <>
       <p class="row">

@@ -16,7 +16,7 @@ export interface UndoWay {
   readonly write: Write;
 }
 
-interface UndoPlan {
+export interface UndoPlan {
   readonly summary: string | undefined;
   readonly warnings: readonly string[];
   readonly ways: readonly UndoWay[];

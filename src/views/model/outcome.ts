@@ -20,7 +20,7 @@ export interface Question {
   readonly title: string;
   readonly lines: readonly Text[];
   readonly writes: readonly Write[];
-  /** In the terminal UI, makes the dialog that replaces this one. It never rejects. */
+  /** In the terminal UI, makes the dialog that replaces this one. */
   readonly next?: (client: OrionClient, signal: AbortSignal) => Promise<Outcome>;
   readonly options?: readonly Option[];
   /** Its writes stop and delete nothing, so the dashboard shows no red button. */

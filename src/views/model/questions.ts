@@ -37,6 +37,22 @@ export const choose = (title: string, lines: readonly Text[], options: readonly 
   question: { title, lines, writes: [], options },
 });
 
+/** Shows `text`, and offers no `y`, until `next` has made a dialog of the response. */
+export const askAfter = <T>(
+  title: string,
+  text: string,
+  request: (client: OrionClient, signal: AbortSignal) => Promise<T>,
+  next: (response: T) => Outcome,
+): Outcome => ({
+  kind: 'ask',
+  question: {
+    title,
+    lines: [line(text, 'dim')],
+    writes: [],
+    next: (client, signal) => request(client, signal).then(next),
+  },
+});
+
 export const deleteKey = 'ctrl-d';
 
 /** `effect` describes the consequence for one object. */

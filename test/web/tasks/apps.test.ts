@@ -319,7 +319,7 @@ journey(
           ['protect wiki: done'],
         );
         await converse([/wiki +ready .* yes +\d+s/, 'u'], ['t Choose another tag', 't', '2', '2.0', 'Enter']);
-        await converse(['wiki-web: 1.0 → 2.0', 'y'], ['The app was updated']);
+        await converse(['s Skip the trial', 'y'], ['The app was updated']);
         await untilHas('2.0 home migrated');
         await converse(
           [/wiki +ready/, 'U'],

@@ -3,12 +3,16 @@
 // D1. A dialog offers `y` only once it shows its plan, and `y` sends exactly that plan.
 // D2. Choosing a way never writes. It leads to a confirmation of that way.
 
-import type { OrionClient } from '../../../src/client/client.ts';
-import type { Plan } from '../../../src/importing/protect-running.ts';
+import {
+  type Plan,
+  planProtectionOf,
+  protection,
+  protectionEffects,
+} from '../../../src/importing/protect-running.ts';
 import type { AppForm } from '../../../src/views/apps/actions.ts';
 import { dataOfApp, restoresOf } from '../../../src/views/apps/restore.ts';
 import type { AppSubject } from '../../../src/views/apps/subject.ts';
-import { planUndo, undoPendingText, type UndoWay } from '../../../src/views/apps/undo.ts';
+import { planUndo, undoPendingText, type UndoPlan, type UndoWay } from '../../../src/views/apps/undo.ts';
 import {
   planUpdate,
   updatableServices,
@@ -16,11 +20,10 @@ import {
   type UpdateQuery,
   updateTexts,
 } from '../../../src/views/apps/update.ts';
-import { fetched } from '../../../src/views/live/failure-text.ts';
 import type { Timeline } from '../../../src/views/model/app-past.ts';
 import type { Text } from '../../../src/views/model/cells.ts';
 import { go, type Option, type Outcome, say } from '../../../src/views/model/outcome.ts';
-import { ask, choose, line } from '../../../src/views/model/questions.ts';
+import { ask, askAfter, choose, line } from '../../../src/views/model/questions.ts';
 import type { Ref } from '../../../src/views/model/refs.ts';
 import { formatBytes } from '../../../src/views/text.ts';
 
@@ -31,25 +34,15 @@ export const forms: Readonly<Record<AppForm, (subject: AppSubject, row: Ref) => 
   protect,
 };
 
-/** Shows `text` until `prepare` has made the next dialog (D1). */
-function pending(
-  title: string,
-  text: string,
-  prepare: (client: OrionClient, signal: AbortSignal) => Promise<Outcome>,
-): Outcome {
-  const next = async (client: OrionClient, signal: AbortSignal): Promise<Outcome> => {
-    const response = await fetched(prepare(client, signal));
-    return 'value' in response ? response.value : ask(title, [line(response.error, 'bad')], []);
-  };
-  return { kind: 'ask', question: { title, lines: [line(text, 'dim')], writes: [], next } };
-}
-
 const warned = (texts: readonly string[]): readonly Text[] => texts.map((text) => line(text, 'warn'));
 
 function update(subject: AppSubject, query: UpdateQuery): Outcome {
   const { name } = subject.app;
-  return pending(`Update ${name}`, updateTexts.pending, async (client) =>
-    updateDialog(subject, await planUpdate(client, name, query), true),
+  return askAfter(
+    `Update ${name}`,
+    updateTexts.pending,
+    (client) => planUpdate(client, name, query),
+    (plan) => updateDialog(subject, plan, true),
   );
 }
 
@@ -102,19 +95,25 @@ function undo(subject: AppSubject, revision: number | undefined): Outcome {
   const { name } = subject.app;
   const title =
     revision === undefined ? `Undo the last change of ${name}` : `Return ${name} to revision ${revision}`;
-  return pending(title, undoPendingText, async (client) => {
-    const { summary, warnings, ways } = await planUndo(client, subject, revision);
-    const lines = [...(summary === undefined ? [] : [line(summary)]), ...warned(warnings)];
-    const confirmation = ({ effect, write }: UndoWay): Outcome =>
-      ask(title, [...warned(effect === undefined ? [] : [effect]), ...lines], [write]);
-    const [first, ...others] = ways;
-    if (first !== undefined && others.length === 0) return confirmation(first);
-    return choose(
-      title,
-      lines,
-      ways.map((way) => ({ label: way.label, outcome: () => confirmation(way) })), // D2
-    );
-  });
+  return askAfter(
+    title,
+    undoPendingText,
+    (client) => planUndo(client, subject, revision),
+    (plan) => undoDialog(title, plan),
+  );
+}
+
+function undoDialog(title: string, { summary, warnings, ways }: UndoPlan): Outcome {
+  const lines = [...(summary === undefined ? [] : [line(summary)]), ...warned(warnings)];
+  const confirmation = ({ effect, write }: UndoWay): Outcome =>
+    ask(title, [...warned(effect === undefined ? [] : [effect]), ...lines], [write]);
+  const [first, ...others] = ways;
+  if (first !== undefined && others.length === 0) return confirmation(first);
+  return choose(
+    title,
+    lines,
+    ways.map((way) => ({ label: way.label, outcome: () => confirmation(way) })), // D2
+  );
 }
 
 /** Restores the moment `id` of the timeline that is shown. */
@@ -131,27 +130,32 @@ export function restore(subject: AppSubject, { moments }: Timeline, id: string):
 
 function protect(subject: AppSubject): Outcome {
   const { name } = subject.app;
-  const title = `Protect ${name}`;
-  return pending(title, 'Measuring its data…', async (client, signal) => {
-    // The importer is large, and most sessions never need it.
-    const { planProtectionOf, protection, protectionEffects } =
-      await import('../../../src/importing/protect-running.ts');
-    const plan = await planProtectionOf(client, subject, signal);
-    const dialog = (rows: Plan['rows']): Outcome => {
-      const lines = plan.rows.map((row) => {
-        const size = row.bytes === undefined ? '' : ` (${formatBytes(row.bytes)})`;
-        return line(`${row.title}${size}: ${rows.includes(row) ? row.result : 'left out'}`, 'strong');
-      });
-      const options = plan.rows
-        .filter(({ conversion }) => conversion !== undefined)
-        .map((row) => ({
-          label: `${rows.includes(row) ? 'Leave out' : 'Include'} ${row.title}`,
-          outcome: () => dialog(plan.rows.filter((one) => rows.includes(one) !== (one === row))),
-        }));
-      const chosen = { ...plan, rows };
-      lines.push(...protectionEffects(chosen).map((text) => line(text)));
-      return { kind: 'ask', question: { title, lines, writes: [protection(name, chosen)], options } };
-    };
-    return dialog(plan.rows);
+  return askAfter(
+    `Protect ${name}`,
+    'Measuring its data…',
+    (client, signal) => planProtectionOf(client, subject, signal),
+    (plan) => protectDialog(name, plan, plan.rows),
+  );
+}
+
+/** `rows`: those of the plan that the user has not left out. */
+function protectDialog(name: string, plan: Plan, rows: Plan['rows']): Outcome {
+  const chosen = { ...plan, rows };
+  const lines = plan.rows.map((row) => {
+    const size = row.bytes === undefined ? '' : ` (${formatBytes(row.bytes)})`;
+    return line(`${row.title}${size}: ${rows.includes(row) ? row.result : 'left out'}`, 'strong');
   });
+  lines.push(...protectionEffects(chosen).map((text) => line(text)));
+  const toggled = (row: Plan['rows'][number]): Plan['rows'] =>
+    plan.rows.filter((one) => rows.includes(one) !== (one === row));
+  const options = plan.rows
+    .filter(({ conversion }) => conversion !== undefined)
+    .map((row) => ({
+      label: `${rows.includes(row) ? 'Leave out' : 'Include'} ${row.title}`,
+      outcome: () => protectDialog(name, plan, toggled(row)),
+    }));
+  return {
+    kind: 'ask',
+    question: { title: `Protect ${name}`, lines, writes: [protection(name, chosen)], options },
+  };
 }

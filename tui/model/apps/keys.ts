@@ -2,7 +2,7 @@
 
 import { type AppAction, appActions, roleOf } from '../../../src/views/apps/actions.ts';
 import type { AppSubject } from '../../../src/views/apps/subject.ts';
-import { go, openLogs, type Outcome, say } from '../../../src/views/model/outcome.ts';
+import { go, openLogs, type Option, type Outcome, say } from '../../../src/views/model/outcome.ts';
 import { ask, choose, line } from '../../../src/views/model/questions.ts';
 import type { Ref } from '../../../src/views/model/refs.ts';
 import { valueOf } from '../../../src/views/model/response.ts';
@@ -54,6 +54,8 @@ export function restoreSelected(state: State, { name, moment = '' }: Ref): Outco
   return state.refusal('restore', 'developer') ?? restore(subject, timeline, moment);
 }
 
+const isUrgent = ([, hint]: readonly [string, string]): boolean => hint === 'failover' || hint === 'start';
+
 /** The keys for the line of hints, the most needed first. */
 export function appHints(
   state: State,
@@ -70,8 +72,9 @@ export function appHints(
         ]
       : [];
   if (revision !== undefined) return mayWrite ? [['U', 'go back to it']] : [];
-  const actions = available(state, subject).map(({ key, name: hint }) => [key, hint] as const);
-  const isUrgent = ([, hint]: readonly [string, string]): boolean => hint === 'failover' || hint === 'start';
+  const actions = available(state, subject)
+    .filter(hasKey)
+    .map(({ key, name: hint }) => [key, hint] as const);
   return [
     [appMenuKey, 'actions'],
     ...actions.filter(isUrgent),
@@ -79,6 +82,10 @@ export function appHints(
     ...actions.filter((one) => !isUrgent(one)),
   ];
 }
+
+/** Of two actions that apply and share a key, the first has it. */
+const hasKey = (action: AppAction, at: number, all: readonly AppAction[]): boolean =>
+  all.findIndex(({ key }) => key === action.key) === at;
 
 const open = (view: ViewId, name: string): Outcome =>
   view === 'logs' ? openLogs(`app/${name}`) : go(view, 'App', name);
@@ -92,11 +99,10 @@ const available = (state: State, subject: AppSubject): readonly AppAction[] =>
 function menu(state: State, [row, ...others]: readonly Ref[]): Outcome {
   const subject = row && appIn(state, row.name);
   if (row === undefined || subject === undefined || others.length > 0) return say('mark only one app');
-  const actions = available(state, subject).map((action, at, all) => ({
-    ...(all.findIndex(({ key }) => key === action.key) === at && { key: action.key }),
-    label: action.label,
-    outcome: () => perform(state, [action], [row]),
-  }));
+  const actions = available(state, subject).map((action, at, all): Option => {
+    const option = { label: action.label, outcome: () => perform(state, [action], [row]) };
+    return hasKey(action, at, all) ? Object.assign(option, { key: action.key }) : option;
+  });
   const views = appViewKeys
     .filter(({ key }) => key !== 'y') // It confirms in every other dialog.
     .map(({ key, hint, view }) => ({

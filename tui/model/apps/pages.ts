@@ -27,6 +27,8 @@ import { coresOf, formatBytes } from '../../../src/views/text.ts';
 import { volumeNamesIn } from '../../../src/views/volumes/volume-names.ts';
 import { appIn } from './subjects.ts';
 
+const blank: Line = [];
+
 const gone = (name: string): readonly Line[] => [[span(` app/${name} is gone`, 'bad')]];
 
 /** The description of an app or of any object. */
@@ -68,10 +70,8 @@ export function appWhyLines(name: string, context: LiveContext): readonly Line[]
     const ref = refOf(member);
     const diagnosis = diagnoseIn(world, ref, now.wallMs);
     if (diagnosis?.needsAttention !== true) return [];
-    return [
-      [],
-      ...diagnosisLines(refText(ref), diagnosis, width - 1).map((line) => [span(' ')].concat(line)),
-    ];
+    const lines = diagnosisLines(refText(ref), diagnosis, width - 1);
+    return [blank].concat(lines.map((line) => [span(' ')].concat(line)));
   });
   const trouble = troubleLines(subject, context).flatMap((line) => wrapWords(line, width, 3));
   return [

@@ -1,13 +1,12 @@
 // The past of one app: the table of its changes, and the timeline of its data. Each is read when it opens, and again when it has changed.
 
-import type { OrionClient } from '../../../src/client/client.ts';
 import type { Moment } from '../../../src/model/volumes/history-schema.ts';
 import { leadOf } from '../../../src/model/volumes/moments.ts';
-import { changesText, historyVersionOf, readAppHistory } from '../../../src/views/apps/history.ts';
+import { changesText, historyVersionOf } from '../../../src/views/apps/history.ts';
 import { dataOfApp, keyOf, timelineVersionOf } from '../../../src/views/apps/restore.ts';
 import type { AppSubject } from '../../../src/views/apps/subject.ts';
 import { asEntry, namesIn, versionText, whatOf, whereOf } from '../../../src/views/explain/history-text.ts';
-import type { AppPast, AppRevision } from '../../../src/views/model/app-past.ts';
+import type { AppRevision } from '../../../src/views/model/app-past.ts';
 import { span, wrapWords } from '../../../src/views/model/cells.ts';
 import { emptyText, valueOf } from '../../../src/views/model/response.ts';
 import { type Column, rowsOf, type TableBody } from '../../../src/views/model/table.ts';
@@ -18,25 +17,13 @@ import { resultTones } from '../../../src/views/pages/revisions.ts';
 import { timeText } from '../../../src/views/time.ts';
 import { volumeNamesIn } from '../../../src/views/volumes/volume-names.ts';
 
-interface PastQuery {
-  /** Differs whenever the response would. */
-  readonly version: string;
-  readonly read: (client: OrionClient) => Promise<AppPast>;
-}
-
-/** What `view` needs to read about the app, if anything. */
-export function pastQueryOf(view: ViewId, subject: AppSubject): PastQuery | undefined {
-  if (view === 'revisions')
-    return {
-      version: historyVersionOf(subject.app),
-      read: async (client) => ({ revisions: await readAppHistory(client, subject.app) }),
-    };
-  if (view !== 'data') return undefined;
-  const data = dataOfApp(subject);
-  return {
-    version: timelineVersionOf(data),
-    read: async (client) => ({ timeline: await data.readTimeline(client) }),
-  };
+/** What `view` needs to read about the app, if anything. `version` differs whenever the response would. */
+export function pastQueryOf(
+  view: ViewId,
+  subject: AppSubject,
+): { readonly what: 'revisions' | 'timeline'; readonly version: string } | undefined {
+  if (view === 'revisions') return { what: 'revisions', version: historyVersionOf(subject.app) };
+  return view === 'data' ? { what: 'timeline', version: timelineVersionOf(dataOfApp(subject)) } : undefined;
 }
 
 export function appRevisionsTable({ subject, past, now }: ViewContext): TableBody {

@@ -38,9 +38,10 @@ export function helpView(views: () => readonly View[]): View {
 const entry = (key: string, text: string): Line => [span(` ${key.padEnd(14)} `, 'key'), span(text)];
 const heading = (text: string): Line => [span(` ${text}`, 'accent')];
 
+const keysOf = (key: string): string =>
+  [keyText(key), ...Object.keys(appKeyAliases).filter((alias) => appKeyAliases[alias] === key)].join(' ');
+
 function appLines(): readonly Line[] {
-  const keysOf = (key: string): string =>
-    [keyText(key), ...Object.keys(appKeyAliases).filter((alias) => appKeyAliases[alias] === key)].join(' ');
   return [
     heading('Apps (Esc leads back to them)'),
     entry(appMenuKey, 'list the actions that apply now'),
