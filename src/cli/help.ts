@@ -22,11 +22,9 @@ export async function renderHelp(stream?: Writable): Promise<string> {
     'orion keeps services running on a handful of machines.',
     '',
     'Usage: orion COMMAND [ARGUMENTS] [OPTIONS]',
-    ...topics.flatMap((topic) => [
-      '',
-      `${topic.title}:`,
-      ...linesOf(within(topic, definitions), stream, width),
-    ]),
+    ...topics.flatMap((topic) =>
+      ['', `${topic.title}:`].concat(linesOf(within(topic, definitions), stream, width)),
+    ),
     '',
     'Commands that talk to a cluster take --peers URL,URL (or ORION_PEERS) or --context NAME. More: orion COMMAND --help.',
     '',

@@ -69,7 +69,7 @@ test.each([
   expect({ exitCode, stdout }).toEqual({ exitCode: 2, stdout: '' });
   const hints = Array.from(stderr.matchAll(/^ {2}orion (.+?) +#/gm), ([, command = '']) => command);
   expect(hints).toContain(meant);
-  for (const hint of hints) expect(findCommand(hint.split(' ')), hint).toBeDefined();
+  expect(hints.filter((hint) => findCommand(hint.split(' ')) === undefined)).toEqual([]);
 });
 
 test('the help of get lists every kind with its short names', async () => {

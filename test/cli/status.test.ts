@@ -143,7 +143,7 @@ test('the report of a peer comes before a warning', async () => {
 });
 
 const alert = (name: string, more: object, ...subjects: string[]): OrionObject => {
-  const incidents = subjects.map((subject) => ({
+  const incidents = Array.from(subjects, (subject) => ({
     id: subject,
     subject,
     state: 'firing' as const,

@@ -188,14 +188,19 @@ function stepsFor({ ref, incident }: Cause): readonly Step[] {
 }
 
 /** An alert with several subjects is one cause. */
-function withAlertsOnce(problems: readonly StatusProblem[]): readonly StatusProblem[] {
-  return [...groupBy(problems, ({ object }) => object).values()].flatMap(([first, ...others]) => {
-    if (first === undefined || others.length === 0) return first ?? [];
-    const detail = [first, ...others].map(({ summary }) => `${summary}.`).join(' ');
-    const summary = `The alert ${first.object.replace('alert/', '')} fires ${others.length + 1} times`;
-    const apps = [...new Set([first, ...others].flatMap((one) => one.apps))].sort();
-    return { ...first, summary, detail, apps, steps: [{ command: `orion describe ${first.object}` }] };
-  });
+const withAlertsOnce = (problems: readonly StatusProblem[]): readonly StatusProblem[] =>
+  [...groupBy(problems, ({ object }) => object).values()].flatMap(merged);
+
+function merged(all: readonly StatusProblem[]): StatusProblem | [] {
+  const [first] = all;
+  if (first === undefined || all.length === 1) return first ?? [];
+  return {
+    ...first,
+    summary: `The alert ${first.object.replace('alert/', '')} fires ${all.length} times`,
+    detail: all.map(({ summary }) => `${summary}.`).join(' '),
+    apps: [...new Set(all.flatMap(({ apps }) => apps))].sort(),
+    steps: [{ command: `orion describe ${first.object}` }],
+  };
 }
 
 function stepsForMachine(name: string, world: World): readonly Step[] {
