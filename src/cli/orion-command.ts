@@ -17,7 +17,7 @@ import { aroundPaint, escapedAroundPaint, type Paint, paintFor } from './output/
 import { terminalSize } from './output/fit.ts';
 import { type OutputFormat, outputOption, parseOutputFormat, rendered, type Views } from './output/output.ts';
 import { describeError } from './output/report.ts';
-import { faintLines, type TableStyle } from './output/table.ts';
+import { remarkLines, type TableStyle } from './output/table.ts';
 
 export abstract class OrionCommand extends Command<Context> {
   /** What the process exits with when `run` resolves. */
@@ -241,7 +241,7 @@ export abstract class OutputCommand extends ClientCommand {
       hidden.size > 0 && style.hasTitles
         ? `Hidden or cut: ${[...hidden].join(', ')}. \`-o wide\` shows all.`
         : '';
-    return this.named(text, this.context.stdout) + faintLines(hint, style);
+    return this.named(text, this.context.stdout) + remarkLines(hint, style);
   }
 
   /** Prints the result of a change. Its table has a line for each of `objects`, such as `node/pi-1 labelled`. */

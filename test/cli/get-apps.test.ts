@@ -81,35 +81,49 @@ test.each([
   });
 });
 
-test.each([80, 45])(
-  'at %i columns, apps on a dead machine come first, and each fix is given once',
-  async (columns) => {
-    const homes = { jellyfin: 'pi-2', lidarr: 'pi-1', radarr: 'pi-2', sonarr: 'pi-2' };
-    const views = Object.entries(homes).map(([name, home]) => {
-      const message = `/srv/${name} is a directory of ${home}, and is not copied`;
-      const verdict = { survives: 'no', obstacles: [{ kind: 'directory', message, hint: protectHint }] };
-      const status = { ...verdict, nodes: [home], volumes: [], losses: [{ node: home, ...verdict }] };
-      return { metadata: { name }, status };
-    });
-    const lists = {
-      apps: views,
-      services: Object.keys(homes).map((name) => service(name)),
-      nodes: [down, node('pi-2', '10.0.0.2')],
-    };
-    const api = await FakeApi.start(
-      Object.fromEntries(
-        Object.entries(lists).map(([kind, items]) => [
-          `GET /api/${kind}`,
-          { body: { items, resourceVersion: '7' } },
-        ]),
+const homes = { jellyfin: 'pi-2', lidarr: 'pi-1', radarr: 'pi-2', sonarr: 'pi-2' };
+
+/** Each app uses a directory of its node. */
+async function mediaStack(first: typeof pi): Promise<Record<string, string>> {
+  const apps = Object.entries(homes).map(([name, home]) => {
+    const message = `/srv/${name} is a directory of ${home}, and is not copied`;
+    const verdict = { survives: 'no', obstacles: [{ kind: 'directory', message, hint: protectHint }] };
+    return { metadata: { name }, status: { ...verdict, nodes: [home], volumes: [], losses: [] } };
+  });
+  const isLost = first.status.state === 'down';
+  const unplaced = { type: 'Placed', status: 'False', reason: 'NoNode', message: '' };
+  const services = Object.keys(homes).map((name) => {
+    const { spec, status, ...rest } = service(name);
+    const counts =
+      isLost && name === 'lidarr' ? { running: 0, ready: 0, conditions: [unplaced] } : { ready: 3 };
+    return { ...rest, spec: { ...spec, volumes: [{ volume: name }] }, status: { ...status, ...counts } };
+  });
+  const outage = isLost ? { outage: 'its node is down' } : {};
+  const volumes = [volume('lidarr', { usedBy: ['lidarr'], ...outage })];
+  const api = await FakeApi.start(
+    Object.fromEntries(
+      Object.entries({ apps, services, volumes, nodes: [first, node('pi-2', '10.0.0.2')] }).map(
+        ([kind, items]) => [`GET /api/${kind}`, { body: { items, resourceVersion: '7' } }],
       ),
-    );
-    const env = { NO_COLOR: '1', ORION_PEERS: api.url };
-    const { stdout } = await orion(['get', 'apps'], env, {}, { isTerminal: true, columns });
-    expect(stdout.split('\n').filter((line) => line.length > columns)).toEqual([]);
-    expect(stdout).toMatch(/^lidarr:\n {2}pi-1 is down[^]*^jellyfin, radarr, sonarr:\n/m);
-    expect(stdout.split('`orion start FILE --protect`')).toHaveLength(2);
-    const piped = await orion(['get', 'apps'], env);
-    expect(piped.stdout.match(/ is a directory of pi-\d, and is not copied$/gm)).toHaveLength(4);
-  },
-);
+    ),
+  );
+  return { NO_COLOR: '1', ORION_PEERS: api.url };
+}
+
+test.each([80, 45])('at %i columns, each fix is given once', async (columns) => {
+  const env = await mediaStack(pi);
+  const { stdout } = await orion(['get', 'apps'], env, {}, { isTerminal: true, columns });
+  expect(stdout.split('\n').filter((line) => line.length > columns)).toEqual([]);
+  expect(stdout).toMatch(/^jellyfin, lidarr, radarr, sonarr:\n/m);
+  expect(stdout.split('`orion start FILE --protect`')).toHaveLength(2);
+  const piped = await orion(['get', 'apps'], env);
+  expect(piped.stdout.match(/ is a directory of pi-\d, and is not copied$/gm)).toHaveLength(4);
+});
+
+test('a terminal gets a dead machine as the cause, in place of the obstacles', async () => {
+  const env = await mediaStack(down as typeof pi);
+  const { stdout } = await orion(['get', 'apps'], env, {}, { isTerminal: true, columns: 80 });
+  expect(stdout).toMatch(/^lidarr +waits for pi-1 [^]*^The machine pi-1 is down.* `orion status`/m);
+  expect(stdout).not.toMatch(/OBSTACLE|--protect/);
+  expect((await orion(['get', 'apps'], env)).stdout).toMatch(/^lidarr +unplaced .* is not copied$/m);
+});

@@ -49,9 +49,9 @@ export function renderTable<T>(
 }
 
 /** A remark below a table. Empty without `text`. */
-export const faintLines = (text: string, { cells, paint }: TableStyle): string =>
+export const remarkLines = (text: string, { cells, paint }: TableStyle, tone: Tone = 'faint'): string =>
   wrapped(text, cells)
-    .map((line) => `${paint(line, 'faint')}\n`)
+    .map((line) => `${paint(line, tone)}\n`)
     .join('');
 
 /** A streaming table: later rows keep the layout of the first ones. */

@@ -6,11 +6,15 @@ import { listHigherVersions } from '../../../model/services/higher-versions.ts';
 import { type ListedUpdate, listUpdates, shortImage } from '../../../model/services/updates.ts';
 import { type App, appsOf } from '../../../views/apps/apps.ts';
 import { listFailedChecks } from '../../../views/apps/failed-checks.ts';
+import { situationsAfter } from '../../../views/apps/groups.ts';
 import { type ListedModel, modelColumns, modelsOf } from '../../../views/apps/models.ts';
 import { rehearsalLine } from '../../../views/apps/rehearsal.ts';
 import { obstacleText, survivalLine } from '../../../views/apps/survival-line.ts';
 import { readSurvival, survivalText, survivalTone } from '../../../views/apps/survival.ts';
-import { stateTones } from '../../../views/model/states.ts';
+import { fatesOf } from '../../../views/explain/fates.ts';
+import { headlineOf } from '../../../views/explain/headline.ts';
+import { causesOf } from '../../../views/model/causes.ts';
+import type { Span } from '../../../views/model/cells.ts';
 import { printable } from '../../../views/text.ts';
 import { readEndpoints } from '../../connection/endpoints.ts';
 import { readWorld } from '../../connection/read-world.ts';
@@ -19,9 +23,13 @@ import type { Column } from '../../output/table.ts';
 import type { Listing } from './get-all-clusters.ts';
 import { obstacleColumn } from './obstacle-column.ts';
 
-const appColumns: readonly Column<App>[] = [
+const appColumns = (situationOf: (app: App) => Span): readonly Column<App>[] => [
   { title: 'NAME', cell: ({ name }) => name },
-  { title: 'STATE', cell: ({ state }) => state, tone: ({ state }) => terminalTone(stateTones[state]) },
+  {
+    title: 'STATE',
+    cell: (app, { cells }) => (cells === undefined ? app.state : situationOf(app).text),
+    tone: (app) => terminalTone(situationOf(app).tone),
+  },
   { title: 'SERVICES', cell: ({ services }) => services.join(','), isCut: true, leaves: 4 },
   { title: 'URL', cell: ({ urls }) => urls[0] ?? '', leaves: 2 },
   {
@@ -64,14 +72,18 @@ export async function readApps(client: OrionClient): Promise<Listing<App>> {
     readWorld(client, ['services', 'assignments', 'nodes', 'volumes', 'jobs']),
   ]);
   const items = appsOf(world, endpoints, await readSurvival(client));
+  const outages = causesOf(world, Date.now()).filter((cause) =>
+    fatesOf(cause, world).some(({ kind }) => kind !== 'running'),
+  );
   const hasMore = items.some(({ view }) => (view?.status.obstacles.length ?? 0) > 1);
-  const footer = hasMore ? '`orion get app NAME` lists all obstacles of an app.' : '';
   return {
     items,
-    columns: [...appColumns, obstacleColumn(world)],
+    columns: [...appColumns(situationsAfter(outages, world)), obstacleColumn],
     record: appRecord,
     details: appDetails,
-    footer,
+    ...(outages.length > 0
+      ? { cause: `${outages.map((one) => `${headlineOf(one, world)}. `).join('')}See \`orion status\`.` }
+      : { footer: hasMore ? '`orion get app NAME` lists all obstacles of an app.' : '' }),
   };
 }
 

@@ -11,7 +11,7 @@ import { clusterStatus } from '../../connection/leader-view.ts';
 import { exitFailed } from '../../exit.ts';
 import { kindNames, parseKind, parseTarget } from '../../kinds.ts';
 import { columnsOf, inOrder } from '../../output/columns.ts';
-import { faintLines, renderTable, type TableStyle } from '../../output/table.ts';
+import { remarkLines, renderTable, type TableStyle } from '../../output/table.ts';
 import { findVolume } from '../../volume-argument.ts';
 import type { Listing } from './get-all-clusters.ts';
 import { readApps, readModels, readUpdates } from './get-derived.ts';
@@ -126,6 +126,7 @@ export class GetCommand extends KindCommand {
       columns,
       record = (item) => item,
       details,
+      cause = '',
       footer = '',
       warnings = [],
     } = await read(this.client());
@@ -135,13 +136,17 @@ export class GetCommand extends KindCommand {
       throw new OrionError('NOT_FOUND', `There is no ${kind} "${name}": see orion get ${kind}s.`);
     const records = shown.map(record);
     const table = (_records: unknown, style: TableStyle): string => {
-      const isFitted = style.cells !== undefined;
       if (!style.hasTitles) return renderTable(columns, shown, style);
-      if (name === undefined)
-        return renderTable(columns, shown, style) + (isFitted ? faintLines(footer, style) : '');
-      // The details repeat the message.
-      const own = columns.filter(({ isMessage }) => !(isMessage && isFitted && details));
-      return renderTable(own, shown, style) + shown.map((one) => details?.(one)).join('');
+      const isFitted = style.cells !== undefined;
+      // The details repeat the message, and a cause matters more.
+      const hasMessage = !isFitted || (name === undefined ? cause === '' : details === undefined);
+      const rows = renderTable(
+        columns.filter(({ isMessage }) => hasMessage || !isMessage),
+        shown,
+        style,
+      );
+      if (name !== undefined) return rows + shown.map((one) => details?.(one)).join('');
+      return isFitted ? rows + remarkLines(cause, style, 'bad') + remarkLines(footer, style) : rows;
     };
     return this.show(name === undefined ? { items: records } : records[0], {
       table,
