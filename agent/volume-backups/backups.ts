@@ -8,6 +8,7 @@ import { dirname } from 'node:path';
 import { present } from '../../src/lib/assert.ts';
 import { isOrionError, messageOf } from '../../src/lib/errors.ts';
 import type { Log } from '../../src/lib/log.ts';
+import { hasCollapsed } from '../../src/model/volumes/losses.ts';
 import { isPath } from '../../src/model/volumes/targets.ts';
 import type {
   BackupOrder,
@@ -207,6 +208,10 @@ export class Backups implements VolumeExtension {
         new Set([...earlier, ...(outcome === undefined ? [] : [outcome])].map(({ time }) => time)),
       ]),
     );
+    // The leader does not know of this loss yet, and the backups before it stay as a set.
+    const hasShrunk = runs.some(
+      ({ order, outcome }) => outcome !== undefined && hasCollapsed(order.expectedBytes, outcome.sizeBytes),
+    );
     for (const { order, task, repository, outcome } of runs) {
       if (outcome === undefined) continue;
       await this.#attempt(task, async ({ signal, onProgress }) => {
@@ -214,7 +219,9 @@ export class Backups implements VolumeExtension {
         if (isPath(order.repository.location)) await repository.verify(signal);
         onProgress({ activity: 'removing old backups' });
         const latest = this.#orders?.backups.find(({ id }) => id === task.id) ?? order;
-        const retentionError = await applyRetention(repository, latest, { ...outcome, signal }, timesOf);
+        const retentionError = hasShrunk
+          ? undefined
+          : await applyRetention(repository, latest, { ...outcome, signal }, timesOf);
         this.#end(task, { backup: { ...outcome, ...(retentionError !== undefined && { retentionError }) } });
       });
     }

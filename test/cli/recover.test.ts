@@ -1,6 +1,8 @@
 // `orion volume recover`: which volume of a group decides its version.
 
 import { expect, test } from 'vitest';
+import { readRows } from '../../src/cli/install/sheet/outcome.ts';
+import type { OrionClient } from '../../src/client/index.ts';
 import type { Volume } from '../../src/model/objects.ts';
 import { type Canned, FakeApi, problem } from './fake-api.ts';
 import { volume } from './objects.ts';
@@ -65,4 +67,16 @@ test('if that one fails, no earlier version takes its place', async () => {
     stderr: expect.stringContaining('db of its group has to be restored first'),
     restores: [['/api/volumes/db/restore', { withVersion: true }]],
   });
+});
+
+test('the table of a recovery does not advise a retry where the user has to choose', async () => {
+  const listAll = async (kind: string) => ({ items: kind === 'volumes' ? [lost('db', 'files')] : [] });
+  const noteFor = async (error: string): Promise<string | undefined> => {
+    const outcomes = new Map([['db', { name: 'db', error }]]);
+    return (await readRows({ listAll } as unknown as OrionClient, outcomes, true))[0]?.note;
+  };
+  expect(await noteFor('no space')).toContain('tries again');
+  expect(
+    await noteFor('Choose one: `orion volume restore db --at 11111111`. Resolve the conflict and retry.'),
+  ).not.toMatch(/tries again|retry/);
 });

@@ -8,6 +8,7 @@ import { dirname, join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { Backups, type BackupsOptions } from '../../agent/volume-backups/backups.ts';
 import { parseCredentials, withRestCredentials } from '../../agent/volume-backups/credentials.ts';
 import { failureIn } from '../../agent/volume-backups/failures.ts';
 import { BackupFiles } from '../../agent/volume-backups/files.ts';
@@ -145,6 +146,58 @@ class Bench {
     return { target: 'nas', location: this.location, password: sealed };
   }
 }
+
+test.skipIf(systemRestic === undefined)(
+  'the backup that finds a shrink removes none of its group',
+  async () => {
+    const [shrunk, bench] = [new Bench(systemRestic), new Bench(systemRestic)];
+    const volumes = [
+      {
+        name: 'files',
+        uid: 'other',
+        data: shrunk.data('n1', {}),
+        location: shrunk.location,
+        expectedBytes: 1e6,
+      },
+      {
+        name: 'db',
+        uid: 'first',
+        data: bench.data('n1', { rows: '' }),
+        location: bench.location,
+        expectedBytes: 0,
+      },
+    ];
+    await bench.backUp(bench.data('n1', {}), 1);
+    const held = volumes.map(({ uid, data }) => ({ uid, data, generation: { time: timeOf(20) } }));
+    const host = {
+      layout: { clock: bench.clock, versions: { read: () => undefined } },
+      withGenerations: (_ids: unknown, _work: unknown, use: (...args: unknown[]) => unknown) =>
+        use(held, work.signal),
+      onChange: () => {},
+    };
+    const agent = new Backups({
+      directory: bench.directory,
+      host,
+      log: () => {},
+    } as unknown as BackupsOptions);
+    const backups = volumes.map(({ name, uid, location, expectedBytes }) => ({
+      id: name,
+      volume: { name, uid },
+      repository: { ...bench.repositoryWith(password), location },
+      reason: 'scheduled',
+      isOnOwner: true,
+      keep,
+      expectedBytes,
+    }));
+    agent.onOrders({ restic: { backups }, groups: [{ volumes }] } as unknown as Parameters<
+      Backups['onOrders']
+    >[0]);
+    await until('both have ended', () => agent.state().results?.length === 2);
+    expect(agent.state().results?.map(({ error }) => error)).toEqual([undefined, undefined]);
+    expect(await bench.days()).toEqual([20, 1]);
+  },
+  120_000,
+);
 
 describe.for([
   ['the restic of this machine', systemRestic],

@@ -3,7 +3,7 @@
 import type { Volume } from '../../model/objects.ts';
 import { targetsOf } from '../../model/volumes/backups.ts';
 import { isUnconfirmed } from '../../model/volumes/inheritance.ts';
-import { afterEmptying, type Loss, lossLevel } from '../../model/volumes/losses.ts';
+import { afterEmptying, type Loss, recordsLosses } from '../../model/volumes/losses.ts';
 import { type Intent, isAlive, isStranded, volumesLeftBehind } from '../../model/volumes/operations.ts';
 import { hasFailedPlace } from '../../model/volumes/places.ts';
 import { isCache, isExpendable } from '../../model/volumes/policy.ts';
@@ -47,7 +47,7 @@ export function startEmpty(overlay: Overlay, volume: Volume, cause: string): voi
 /** A restored cluster does not know of the backups that followed its state. */
 function lossesOf({ level, clusterId, time }: Overlay, volume: Volume): Loss[] {
   const { losses = [], backup } = volume.status;
-  if (level < lossLevel) return losses;
+  if (!recordsLosses(volume, level)) return losses;
   if (isUnconfirmed(volume, clusterId) && targetsOf(volume).length > 0)
     return afterEmptying(losses, { sizeBytes: backup?.sizeBytes ?? 0 }, time);
   return backup === undefined ? losses : afterEmptying(losses, backup, time);

@@ -279,10 +279,11 @@ const undoOf = (overlay: Overlay, volumes: readonly Volume[], id: string): Hold 
     (hold) => hold.kind === 'undo' && attemptOf(hold.id, id) !== undefined,
   );
 
-const withLossesRestored = (volume: Volume): Volume => ({
-  ...volume,
-  status: withField(volume.status, 'losses', afterRestore(volume.status.losses ?? [])),
-});
+function withLossesRestored(volume: Volume): Volume {
+  const { losses = [], operation } = volume.status;
+  const snapshot = operation?.source?.kind === 'backup' ? operation.source.snapshot : undefined;
+  return { ...volume, status: withField(volume.status, 'losses', afterRestore(losses, snapshot)) };
+}
 
 /** Ends the operation in one entry that raises the epoch (X1 of src/model/volumes/operations.ts). */
 function commit(overlay: Overlay, running: Running, command: CommandOf<'volume.commit'>): ApplyResult {

@@ -8,7 +8,7 @@ import type { Reason } from '../../model/refusals/reason.ts';
 import { isWitness } from '../../model/scheduling/witness.ts';
 import type { ScheduledKind } from '../../model/volumes/backups.ts';
 import { groupOf, groupsOf, holdersOf } from '../../model/volumes/groups.ts';
-import { afterBackup, lossLevel } from '../../model/volumes/losses.ts';
+import { afterBackup, recordsLosses } from '../../model/volumes/losses.ts';
 import { policyOf } from '../../model/volumes/policy.ts';
 import type { VolumeResult, VolumeTask } from '../../model/volumes/status-schema.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
@@ -117,7 +117,7 @@ function recordSuccess(
   const { schedules } = volume.status;
   const state = schedules?.[kind];
   const losses =
-    backup === undefined || overlay.level < lossLevel
+    backup === undefined || !recordsLosses(volume, overlay.level)
       ? volume.status.losses
       : afterBackup(volume.status, backup);
   const status = {

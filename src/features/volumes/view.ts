@@ -71,6 +71,10 @@ function facts(volume: Volume, nowMs: number, names: VolumeNames | undefined): r
   );
   const group = status.groupedWith?.map((name) => names?.of(name) ?? name);
   const never = spec.backup === undefined ? '' : 'never';
+  const pinned = (status.losses ?? []).map(
+    ({ cause, time, snapshot }) =>
+      `${snapshot ?? 'the last'}, before it ${cause === 'emptied' ? 'started empty at' : 'shrank after'} ${timeText(time)}`,
+  );
   return [
     { title: 'State', value: stateOf(volume), tone: toneOf(volume) },
     { title: 'Activity', value: activityText(volume) },
@@ -92,6 +96,7 @@ function facts(volume: Volume, nowMs: number, names: VolumeNames | undefined): r
       title: 'Last backup',
       value: backup ? `${when(backup.time)}, ${formatBytes(backup.sizeBytes)}` : never,
     },
+    { title: 'Pinned backups', value: pinned.join('\n') },
     { title: 'Last test', value: test ? when(test.time) : never },
     { title: 'Directory', value: node ? directoryText(volume) : '' },
     { title: 'Epoch', value: String(status.epoch) },

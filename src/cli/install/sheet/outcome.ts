@@ -5,6 +5,7 @@ import { type AppMembers, appNamed, appNamesOf, membersOf, volumesOfApp } from '
 import type { Volume } from '../../../model/objects.ts';
 import { targetsOf } from '../../../model/volumes/backups.ts';
 import { isCache } from '../../../model/volumes/policy.ts';
+import { errorMeanings } from '../../../protocol/api/error-meanings.ts';
 import type { JobObjects } from '../../../views/explain/why-job.ts';
 import { whyApp } from '../../../views/explain/why-members.ts';
 import type { State } from '../../../views/model/states.ts';
@@ -77,6 +78,12 @@ export async function readRows(
   ];
 }
 
+/** An error that names a restore asks for a choice, which no retry makes. */
+const withNextStep = (error: string): string =>
+  error.includes('`orion volume restore ')
+    ? `${error.replace(` ${errorMeanings.CONFLICT.help}`, '')} Then \`orion volume recover\` restores the others.`
+    : `${error}; this command or \`orion volume recover\` tries again`;
+
 function volumeRow(volume: Volume, outcome: VolumeOutcome | undefined): Row {
   const { status } = volume;
   const { name } = volume.metadata;
@@ -85,7 +92,7 @@ function volumeRow(volume: Volume, outcome: VolumeOutcome | undefined): Row {
     const note =
       targetsOf(volume).length === 0
         ? `it has no backup: \`orion volume import ${name} --from NODE:/PATH\` fills it from a directory, which may be empty`
-        : `${outcome?.error ?? 'it is unavailable'}; this command or \`orion volume recover\` tries again`;
+        : withNextStep(outcome?.error ?? 'it is unavailable');
     return { what, state: 'not back', note };
   }
   if (outcome?.time !== undefined) return { what, state: 'back', time: outcome.time };
