@@ -36,8 +36,21 @@ describe('the first view', () => {
     },
   );
 
+  test('keeps the cursor on the first row until a key is pressed, and then on its app', async () => {
+    const { objects: items } = await openHomelab({ dead: 'pi-3' });
+    const stopped = async (...keys: readonly string[]): Promise<unknown> => {
+      const driver = await openHomelab();
+      driver.press(...keys);
+      driver.take({ kind: 'reset', items, resourceVersion: '18234' });
+      driver.canvas();
+      return requestsOf(driver.press('O', 'y'));
+    };
+    expect(await stopped()).toEqual([['stopApp', 'wiki']]);
+    expect(await stopped('g')).toEqual([['stopApp', 'dns']]);
+  });
+
   test('unfolds all services of an app that the filter has found', async () => {
-    const driver = await onApp('photos ready');
+    const driver = await onApp('photos ready', { width: 80 });
     driver.press('enter');
     expect(driver.text()).toMatch(/photos-db +ready[^]*photos-web +ready/);
   });
