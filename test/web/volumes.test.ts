@@ -49,6 +49,15 @@ journey(
       expect(await violations(page)).toEqual([]);
     });
 
+    step('the page of its app offers the other node, and moves it there', async () => {
+      const { page } = tab;
+      const [holder = ''] = (await rig.untilCopied('notes')).status.holders ?? [];
+      await visit(page, '/apps/notes');
+      for (const label of ['Move', holder, 'Move notes']) await button(page, label).click();
+      await see(page, /Move notes to .*done/);
+      expect([(await rig.volume('notes')).status.node, await rig.notes('notes')]).toEqual([holder, ['one']]);
+    });
+
     step('a move goes to the proposed holder', async () => {
       const { page } = tab;
       const [holder] = (await rig.untilCopied('notes')).status.holders ?? [];
