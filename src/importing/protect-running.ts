@@ -24,7 +24,8 @@ export async function planProtectionOf(
   // The importer is large, and the terminal UI must start quickly.
   const { candidatesOf, planProtection, surveyBodyOf } = await import('./protection.ts');
   const { runningProject } = await import('./running-project.ts');
-  const { services, objects, cluster } = world;
+  const { services, objects } = world;
+  const cluster = world.cluster ?? (await client.cluster()); // The first stats come after the objects.
   const facts = dataFactsOf({
     ...clusterSizeOf(cluster),
     services: [...services.values(), ...Array.from(objects.Job.values(), asService)],
