@@ -1,5 +1,6 @@
 // What an agent knows about the peers that may sign a takeover for its side (src/model/takeover-signers.ts).
 
+import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '../../src/lib/errors.ts';
 import type { Log } from '../../src/lib/log.ts';
 import { type Signers, type SignerStatus, signerStatusOf } from '../../src/model/takeover-signers.ts';
@@ -12,6 +13,8 @@ const latest = (items: readonly string[]): string[] => [...new Set(items)].slice
 export class KnownSigners {
   readonly #directory: string;
   readonly #log: Log;
+  /** After a failed write. It counts until the file changes, so that a user can still delete that. */
+  #unsaved: { readonly signers: SavedSigners; readonly stored: SavedSigners | undefined } | undefined;
 
   constructor(directory: string, log: Log) {
     this.#directory = directory;
@@ -31,32 +34,40 @@ export class KnownSigners {
     const before = this.#read(clusterId);
     const earlier = [...(before?.revokedKeys ?? []), ...(before?.keys ?? [])];
     const revokedKeys = latest(earlier.filter((key) => !keys.includes(key)));
-    this.#write({ keys, removedDisks, clusterId, side, revokedKeys }, before);
+    this.#write({ keys, removedDisks, clusterId, side, revokedKeys });
   }
 
   /** From any peer of this side. That may lag, so it only adds. */
   addRemoved(clusterId: string, disks: readonly string[]): void {
     if (disks.length === 0) return;
-    const before = this.#read(clusterId);
-    const saved = before ?? { keys: [], removedDisks: [], clusterId, revokedKeys: [] };
-    this.#write({ ...saved, removedDisks: latest([...saved.removedDisks, ...disks]) }, before);
+    const saved = this.#read(clusterId) ?? { keys: [], removedDisks: [], clusterId, revokedKeys: [] };
+    this.#write({ ...saved, removedDisks: latest([...saved.removedDisks, ...disks]) });
+  }
+
+  #read(clusterId: string): SavedSigners | undefined {
+    const stored = this.#stored();
+    if (!isDeepStrictEqual(stored, this.#unsaved?.stored)) this.#unsaved = undefined;
+    const saved = this.#unsaved?.signers ?? stored;
+    return saved?.clusterId === clusterId ? saved : undefined;
   }
 
   /** A damaged file counts as none, so that it keeps no app from starting. The leader replaces it. */
-  #read(clusterId: string): SavedSigners | undefined {
+  #stored(): SavedSigners | undefined {
     try {
-      const saved = readSigners(this.#directory);
-      return saved?.clusterId === clusterId ? saved : undefined;
+      return readSigners(this.#directory);
     } catch (error) {
       this.#log({ error: messageOf(error) }, 'cannot read which peers may take over');
       return undefined;
     }
   }
 
-  #write(signers: SavedSigners, before: SavedSigners | undefined): void {
+  #write(signers: SavedSigners): void {
+    const stored = this.#stored();
+    this.#unsaved = undefined;
     try {
-      if (JSON.stringify(signers) !== JSON.stringify(before)) writeSigners(this.#directory, signers);
+      if (JSON.stringify(signers) !== JSON.stringify(stored)) writeSigners(this.#directory, signers);
     } catch (error) {
+      this.#unsaved = { signers, stored };
       this.#log({ error: messageOf(error) }, 'cannot save which peers may take over');
     }
   }

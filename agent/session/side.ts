@@ -2,9 +2,11 @@
 //
 // T1. The agent gives way to a takeover that a peer has signed, or that its leader presents, unless that names this node as staying.
 // T2. Giving way is durable before anything stops. The agent then starts over without the assignments and rows of the old side.
+//     With a full disk it stops anyway, and its start fails until it can save.
 // T3. The leader of a rival or overruled side is refused. Only a takeover on this very machine replaces the side without a decision.
 // T4. The agent never follows the takeover of a peer that its side has removed. It follows that of a peer that it does not know, which may
 //     have joined while it was off, only when a leader presents it.
+// T5. Its list of signers may be stale, so it asks the other peers once before it follows a takeover.
 
 import { once } from 'node:events';
 import { rmSync } from 'node:fs';
@@ -56,6 +58,8 @@ export class Side {
   #leaving = new AbortController();
   readonly #closing = new AbortController();
   #asking: Promise<void> | undefined;
+  /** The ids of the takeovers about which the peers have been asked (T5). */
+  readonly #asked = new Set<string>();
 
   /** Throws CONFIG_INVALID if its file is damaged. */
   constructor(options: SideOptions) {
@@ -103,7 +107,7 @@ export class Side {
     if (clusterId === undefined) return Promise.resolve();
     if (this.#asking !== undefined) return this.#asking;
     const call = { security: credentials.current, lookup, signal: this.#closing.signal };
-    // T4. An offer waits for the other replies, because its peer may have been removed while this agent was off.
+    // T5. An offer waits for the other replies, because its peer may have been removed while this agent was off.
     const held: TakeoverReply[] = [];
     let isHolding = true;
     const replies = Promise.all(
@@ -114,14 +118,14 @@ export class Side {
           reply.epoch === version?.epoch && reply.signed?.takeover.id === this.takeover?.id;
         if (isOfThisSide) this.#signers.addRemoved(clusterId, reply.removedDisks);
         if (isHolding) held.push(reply);
-        else this.consider(reply.signed);
+        else this.#onOffer(reply.signed);
       }),
     );
     void replies.then(() => (this.#asking = undefined));
     this.#asking = Promise.race([replies, sleep(timing.takeoverWaitMs, undefined, { ref: false })]).then(
       () => {
         isHolding = false;
-        for (const signed of offersIn(held)) this.consider(signed);
+        for (const signed of offersIn(held)) this.#onOffer(signed);
       },
     );
     return this.#asking;
@@ -135,9 +139,11 @@ export class Side {
     if (reason !== undefined)
       return log({ reason }, 'a takeover is ignored, because no peer of this cluster has signed it');
     const status = this.#signers.statusOf(signed); // T4
+    if (status === 'removed')
+      return log({ peer: signed.takeover.peer }, 'a takeover is ignored, because its peer was removed');
+    if (this.#maybeAskAbout(signed)) return;
     if (status === 'known') this.#follow(signed, true);
-    else if (status === 'unknown') peers.learn([...peers.urls, signed.takeover.api]);
-    else log({ peer: signed.takeover.peer }, 'a takeover is ignored, because its peer was removed');
+    else peers.learn([...peers.urls, signed.takeover.api]);
   }
 
   /** Returns the reason to refuse this leader, if any. */
@@ -160,6 +166,8 @@ export class Side {
       return `${signed.takeover.peer} has taken over, but was removed from the cluster: to follow it anyway, run \`orion cluster join\` on this machine, or delete ${file}`;
     }
     if (relation === 'rival') return 'this leader has a rival takeover: choose with `orion cluster prevail`';
+    if (relation === 'supersedes' && this.#maybeAskAbout(signed))
+      return 'this leader has taken over, and the other peers are being asked about it';
     return this.#follow(signed, relation === 'supersedes');
   }
 
@@ -171,6 +179,22 @@ export class Side {
   close(): void {
     this.#closing.abort();
     this.#isLeaving = true;
+  }
+
+  /** A takeover that needs no further round of questions. */
+  #onOffer(signed: SignedTakeover | undefined): void {
+    if (signed !== undefined) this.#asked.add(signed.takeover.id);
+    this.consider(signed);
+  }
+
+  /** T5. Returns true if the takeover has to wait for the replies. It is then considered again. */
+  #maybeAskAbout(signed: SignedTakeover): boolean {
+    const { nodeId, peers } = this.#options;
+    const { id, peer } = signed.takeover;
+    if (peer === nodeId || peers.urls.length === 1) this.#asked.add(id);
+    if (this.#asked.has(id)) return false;
+    void this.ask().then(() => this.#onOffer(signed));
+    return true;
   }
 
   #relationOf(other: Takeover): Relation {
@@ -191,7 +215,7 @@ export class Side {
       writeSide(directory, { signed, ...(isLeaving && { isLeaving }) }); // T2
     } catch (error) {
       log({ error: messageOf(error) }, 'cannot save the takeover');
-      return 'the takeover cannot be saved';
+      if (!isLeaving) return 'the takeover cannot be saved';
     }
     this.#signed = signed;
     if (!isLeaving) return undefined;

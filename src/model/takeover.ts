@@ -41,6 +41,8 @@ export interface AwayPeer extends FormerPeer {
   /** Its disk and key when it was left behind. Present while it may prevail as a rival (takeover-signers.ts). */
   readonly signer?: { readonly storeId: string; readonly key?: string };
   readonly gaveWayAt?: string;
+  /** It has heard of this side's takeover, and goes on. */
+  readonly refusedAt?: string;
   /** A user has removed it or its node. */
   readonly isRemoved?: true;
 }
@@ -56,14 +58,18 @@ export interface TakeoverRow {
   readonly rival?: Takeover;
 }
 
-/** A restored cluster has none, since it has another id. */
-export const awayPeersOf = ({
-  clusterId,
-  security: { takeover },
-}: {
+interface ViewFacts {
   readonly clusterId: string;
   readonly security: { readonly takeover: TakeoverRow | undefined };
-}): readonly AwayPeer[] => (takeover?.own?.takeover.clusterId === clusterId ? takeover.away : []);
+}
+
+/** A restored cluster has none, since it has another id. */
+export const awayPeersOf = ({ clusterId, security: { takeover } }: ViewFacts): readonly AwayPeer[] =>
+  takeover?.own?.takeover.clusterId === clusterId ? takeover.away : [];
+
+/** The rival in the backup of a restored cluster does not count. */
+export const rivalOf = ({ clusterId, security: { takeover } }: ViewFacts): Takeover | undefined =>
+  takeover?.rival?.clusterId === clusterId ? takeover.rival : undefined;
 
 /** The most entries in each list of a takeover. The oldest are dropped. */
 export const takeoverListMax = 64;

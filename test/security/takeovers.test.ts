@@ -6,18 +6,20 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { DesiredSet } from '../../agent/session/desired.ts';
 import { PeerBook } from '../../agent/session/peers.ts';
 import { Side } from '../../agent/session/side.ts';
 import { forgetSigners } from '../../agent/session/signers-file.ts';
 import { findTakeovers } from '../../src/features/alerts/find-takeovers.ts';
 import { Sides } from '../../src/features/takeovers/sides.ts';
+import { present } from '../../src/lib/assert.ts';
 import { systemClock } from '../../src/lib/clock.ts';
 import { Prng } from '../../src/lib/prng.ts';
 import type { CommandBody } from '../../src/model/command.ts';
 import type { TakeoverReply } from '../../src/model/takeover-schema.ts';
 import { lineageOf, relationOf, type SignedTakeover, type Takeover } from '../../src/model/takeover.ts';
+import { unfinishedSuffix } from '../../src/platform/fs/durable-file.ts';
 import { nodeHttp } from '../../src/platform/net/node-http.ts';
 import { foundCluster } from '../../src/platform/pki/bootstrap.ts';
 import { issueHere } from '../../src/platform/pki/certificate.ts';
@@ -125,6 +127,8 @@ class PeerSide {
   leader: string | null = 'pi-1';
   epoch = 0;
   own: SignedTakeover | undefined;
+  credentials = agent;
+  isDiskFull = false;
 
   constructor() {
     this.join('pi-1', 'own');
@@ -173,13 +177,19 @@ class PeerSide {
       view: state,
       cluster: () => ({ leader: this.leader, self, peers }),
       configuration: { removed: this.removed },
-      giveWay: () => acts.push('gives way'),
+      gaveWayTo: undefined as SignedTakeover | undefined,
+      giveWay: (signed: SignedTakeover) => {
+        own.gaveWayTo = signed;
+        acts.push('gives way');
+      },
       propose: (command: CommandBody) => acts.push(this.lab.refusal(command) ?? command.kind),
     };
     return new Sides({
       peer: own as unknown as Peer,
-      credentials: () => agent,
-      save: () => {},
+      credentials: () => this.credentials,
+      save: () => {
+        if (this.isDiskFull) throw new Error('ENOSPC');
+      },
       compare: async () => undefined,
       clock: systemClock,
       log: () => {},
@@ -263,6 +273,35 @@ describe('a peer', () => {
     expect(await side.meet('another')).toBe('');
     side.takeOver();
     expect(await side.meet()).toBe('takeover.rival');
+  });
+
+  test('with a full disk stops, and reports that it has given way only once that is saved', async () => {
+    const [side, acts] = [new PeerSide(), []];
+    const sides = side.sides(acts);
+    side.isDiskFull = true;
+    await expect(sides.consider(sign({ clusterId: side.lab.state.clusterId }))).rejects.toThrow('ENOSPC');
+    expect(acts).toEqual(['gives way']);
+    expect(() => sides.reply()).toThrow('ENOSPC');
+    side.isDiskFull = false;
+    expect(sides.reply().hasGivenWay).toBe(true);
+  });
+
+  test('responds to a peer that offers an earlier takeover, whose CA has been replaced since', async () => {
+    const side = new PeerSide();
+    side.takeOver();
+    const earlier = present(side.own, 'it has taken over');
+    side.takeOver();
+    side.credentials = await (await testCluster()).credentialsOf({ role: 'peer', name: 'pi-1' });
+    await expect(side.sides().consider(earlier)).resolves.toBeUndefined();
+  });
+
+  test('of a restored cluster forgets the rival in its backup', async () => {
+    const side = new PeerSide();
+    side.revoke();
+    side.apply({ kind: 'takeover.rival', rival: sign({ clusterId: 'burnt' }).takeover });
+    expect(() => side.sides().prevail()).toThrow('no rival');
+    expect(await side.meet()).toBe('takeover.rival');
+    expect([...findTakeovers({ view: side.lab.state })]).toHaveLength(1);
   });
 
   test('that has joined since the takeover does not prevail with a key that the rival cannot know', async () => {
@@ -366,6 +405,27 @@ describe('an agent', () => {
     expect(side.onWelcome({ ...welcome, epoch: 1, takeover: sign() })).toContain('gives way');
   });
 
+  /** The agent can still read its file `name`. */
+  const failWrites = (directory: string, name: string): void =>
+    mkdirSync(join(directory, `${name}${unfinishedSuffix}`));
+
+  test('with a full disk remembers a removal, until a user chooses that peer', async () => {
+    const { side, directory } = await (await told({ keys: ['own', keyOf(peer)] }))();
+    side.onWelcome(welcome);
+    failWrites(directory, 'signers.json');
+    side.onSigners({ type: 'signers', keys: ['own'], removedDisks: [facts.storeId] });
+    expect(side.onWelcome({ ...welcome, epoch: 1, takeover: sign() })).toContain('was removed');
+    forgetSigners(directory);
+    expect(side.onWelcome({ ...welcome, epoch: 1, takeover: sign() })).toContain('gives way');
+  });
+
+  test('with a full disk still stops for a takeover', async () => {
+    const { side, directory } = await (await agentOf('pi-1'))();
+    failWrites(directory, 'takeover.json');
+    expect(side.onWelcome({ ...welcome, epoch: 1, takeover: sign() })).toContain('gives way');
+    await side.left;
+  });
+
   test('follows a member at once, and a peer that it does not know only when that leads', async () => {
     const known = await told({ keys: [keyOf(peer)] });
     (await known()).side.consider(sign());
@@ -414,6 +474,19 @@ describe('an agent', () => {
     const urls = await peersWith({ signed: sign(), epoch: 1 }, second);
     const { side } = await (await agentOf('pi-1', { urls, isSecure: false }))();
     expect(side.takeover?.peer).toBe(followed);
+  });
+
+  test.for([
+    ['refuses its leader if another peer has removed that', [facts.storeId], 'was removed'],
+    ['follows it if none has', [], 'gives way'],
+  ] as const)('that meets a takeover after its start %s', async ([, removedDisks, outcome]) => {
+    const urls = await peersWith({}, { removedDisks });
+    const { side, peers } = await (await agentOf('pi-1', { urls: urls.slice(0, 1), isSecure: false }))();
+    peers.learn(urls);
+    const offer = { ...welcome, epoch: 1, takeover: sign() };
+    side.onWelcome(offer);
+    await side.ask();
+    await vi.waitFor(() => expect(side.onWelcome(offer)).toContain(outcome));
   });
 
   test('at its start follows the rival that has removed the other', async () => {

@@ -1,12 +1,13 @@
-// Finds a rival takeover, and former peers that have given way and wait to rejoin.
+// Finds a rival takeover, former peers that refuse to give way, and those that have given way and wait to rejoin.
 
-import { awayPeersOf } from '../../model/takeover.ts';
+import { awayPeersOf, rivalOf } from '../../model/takeover.ts';
 import type { Facts, Finding } from './finding.ts';
 
 export function* findTakeovers({ view }: Pick<Facts, 'view'>): Generator<Finding> {
-  const { own, rival } = view.security.takeover ?? {};
+  const own = view.security.takeover?.own;
+  const rival = rivalOf(view);
   const away = awayPeersOf(view);
-  if (rival?.clusterId === view.clusterId) {
+  if (rival !== undefined) {
     // A side that descends from this one sees no rival, and one whose peer is no signer of this side prevails in vain.
     const isOneSided =
       own?.takeover.clusterId !== view.clusterId ||
@@ -21,6 +22,18 @@ export function* findTakeovers({ view }: Pick<Facts, 'view'>): Generator<Finding
       subject: rival.peer,
       severity: 'critical',
       summary: `${rival.peer} has taken over at ${rival.time}, and runs the apps, too: ${hint}`,
+      forMs: 0,
+    };
+  }
+  for (const { name, refusedAt, gaveWayAt, isRemoved } of away) {
+    if (refusedAt === undefined || gaveWayAt !== undefined || isRemoved === true || name === rival?.peer)
+      continue;
+    yield {
+      kind: 'problem',
+      alert: 'takeover-rival',
+      subject: name,
+      severity: 'critical',
+      summary: `${name} does not give way, because its side has removed or does not know the peer of this takeover. Both sides run the apps: run \`orion cluster invite\` on the side that is to stay, and its line on each machine of the other`,
       forMs: 0,
     };
   }

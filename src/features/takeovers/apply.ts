@@ -57,8 +57,14 @@ function recordRival({ security }: Overlay, { rival }: CommandOf<'takeover.rival
 function recordReturn(overlay: Overlay, { peer, step }: CommandOf<'takeover.return'>): ApplyResult {
   const { security, time } = overlay;
   const row = security.takeover;
+  if (row === undefined) return { kind: 'done' };
   if (step === 'gave-way') dismissFormerPeer(overlay, peer, { gaveWayAt: time });
-  else if (row !== undefined) security.put({ ...row, away: row.away.filter(({ name }) => name !== peer) });
+  else if (step === 'refused')
+    security.put({
+      ...row,
+      away: row.away.map((one) => (one.name === peer ? { refusedAt: time, ...one } : one)),
+    });
+  else security.put({ ...row, away: row.away.filter(({ name }) => name !== peer) });
   return { kind: 'done' };
 }
 

@@ -17,7 +17,11 @@ export type TakeoverCommand =
     }
   /** Ignored if this side has followed or overruled it, which a peer that lags may not know. */
   | { readonly kind: 'takeover.rival'; readonly rival: Takeover }
-  | { readonly kind: 'takeover.return'; readonly peer: string; readonly step: 'gave-way' | 'rejoined' }
+  | {
+      readonly kind: 'takeover.return';
+      readonly peer: string;
+      readonly step: 'gave-way' | 'refused' | 'rejoined';
+    }
   /** `orion cluster remove` of a former peer, which is no member any more. */
   | { readonly kind: 'takeover.remove'; readonly peer: string };
 

@@ -1,7 +1,7 @@
 // Decides what a peer does about the takeover of another side (docs/internals/takeover.md).
 //
 // S1. Only a takeover with the signature of a peer counts, however it has arrived.
-// S2. The takeover is on the disk before the peer stops, and before any other machine hears that it has given way.
+// S2. The takeover is on the disk before the other side hears that this peer has given way. With a full disk, the peer stops anyway.
 // S3. Only a signer of this side (src/model/takeover-signers.ts) supersedes it. The takeover of any other peer is a rival, even if it claims
 //     to have prevailed, or any old disk could end a healthy cluster. Without a leader, a peer may not know the keys of the newest members.
 
@@ -15,6 +15,7 @@ import {
   lineageOf,
   type Relation,
   relationOf,
+  rivalOf,
   type SignedTakeover,
 } from '../../model/takeover.ts';
 import type { Credentials } from '../../platform/pki/credentials.ts';
@@ -38,6 +39,7 @@ interface SidesOptions {
 export class Sides {
   readonly #options: SidesOptions;
   #askedMs = Number.NEGATIVE_INFINITY;
+  #unsaved: SignedTakeover | undefined;
 
   constructor(options: SidesOptions) {
     this.#options = options;
@@ -73,10 +75,12 @@ export class Sides {
     return this.#askedMs;
   }
 
+  /** Throws while the takeover to which this peer has given way cannot be saved (S2). */
   reply(): TakeoverReply {
     const { peer, clock } = this.#options;
     const { gaveWayTo, view, epoch } = peer;
     this.#askedMs = clock.monotonicMs();
+    this.#maybeSave();
     if (gaveWayTo !== undefined)
       return { signed: gaveWayTo, hasGivenWay: true, epoch, away: [], removedDisks: [] };
     const away = awayPeersOf(view).map(({ name }) => name);
@@ -92,19 +96,22 @@ export class Sides {
 
   /** Throws FORBIDDEN (S1), or what a write throws. */
   async consider(signed: SignedTakeover): Promise<void> {
-    const { peer, credentials, save, log } = this.#options;
+    const { peer, credentials, log } = this.#options;
     const { takeover } = signed;
+    const relation = this.#relationOf(signed);
+    // Its CA may have been replaced since, and the caller still needs the reply.
+    if (relation === 'past') return;
     const forgery = forgeryOf(signed, credentials());
     if (forgery !== undefined)
       throw new OrionError('FORBIDDEN', `No peer of this cluster has signed this takeover: ${forgery}.`);
     if (peer.gaveWayTo !== undefined) return;
-    const relation = this.#relationOf(signed);
     if (relation === 'supersedes') {
-      save(signed); // S2
-      return peer.giveWay(signed);
+      this.#unsaved = signed;
+      peer.giveWay(signed);
+      return this.#maybeSave(); // S2
     }
     // One rival at a time, so that several do not keep replacing each other.
-    const known = peer.view.security.takeover?.rival;
+    const known = rivalOf(peer.view);
     const isNews = known === undefined || takeover.follows.some(({ id }) => id === known.id);
     if (relation !== 'rival' || !isNews) return;
     await peer.propose({ kind: 'takeover.rival', rival: takeover }, undefined);
@@ -130,7 +137,8 @@ export class Sides {
   /** Signs the takeover to which the rival gives way. Throws CONFLICT if there is none. */
   overrule(): SignedTakeover {
     const { peer, credentials, clock } = this.#options;
-    const { own, rival } = peer.view.security.takeover ?? {};
+    const own = peer.view.security.takeover?.own;
+    const rival = rivalOf(peer.view);
     const { self, peers } = peer.cluster();
     const { storeId, api } = peers.find(({ id }) => id === self) ?? {};
     if (rival === undefined || typeof storeId !== 'string' || api === undefined)
@@ -152,6 +160,11 @@ export class Sides {
       overrules: lineageOf(rival).flatMap(({ id }) => (shared.has(id) ? [] : id)),
     };
     return signTakeover(facts, own?.takeover, credentials());
+  }
+
+  #maybeSave(): void {
+    if (this.#unsaved !== undefined) this.#options.save(this.#unsaved);
+    this.#unsaved = undefined;
   }
 
   #relationOf(signed: SignedTakeover): Relation {

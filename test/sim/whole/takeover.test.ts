@@ -176,8 +176,18 @@ test('the leader calls former peers less often the longer they are silent, and a
   expect(await callsWithin(run, survivor, 10_000)).toBeGreaterThan(0);
 });
 
+test('the leader of the old side keeps asking its silent member, so that it gives way soon after a long split', async () => {
+  const { run, others } = await split(0);
+  for (let minute = 0; minute < 4; minute += 1) await run.pass(60_000);
+  const leader = present(
+    run.leaders.find((one) => others.includes(one)),
+    'the old side has a majority',
+  );
+  expect(await callsWithin(run, leader, 60_000)).toBeGreaterThanOrEqual(10);
+});
+
 test.for([0, 1, 2])(
-  'removed former peers are not called, and still give way (to machine %i)',
+  'removed former peers are rarely called, and still give way (to machine %i)',
   async (place) => {
     const { run, survivor, others } = await split(place);
     await run.ask([survivor], () => ({ kind: 'node.delete', name: others[0]?.name ?? '', force: true }));
@@ -205,5 +215,21 @@ test('a rival that a user has removed cannot prevail, and gives way when it is o
     await run.ask([side], () => ({ kind: 'takeover.record', signed }));
     await run.pass(20_000);
     expect(run.leaders).toEqual(side === rival ? [survivor, rival] : [survivor]);
+    expect(alertsOn(survivor).includes('takeover-rival pi-2')).toBe(side === rival);
+    if (side === rival) expect(alertsOn(rival)).toContain('takeover-rival pi-1');
   }
+});
+
+test('two rivals that have removed each other both raise an alert once one has restarted', async () => {
+  const { run, survivor, others } = await split(0);
+  const [rival, third] = others as [SimMachine, SimMachine];
+  third.peer.crash('power');
+  await takeOver(run, rival);
+  await run.ask([survivor], () => ({ kind: 'takeover.remove', peer: rival.name }));
+  await run.ask([rival], () => ({ kind: 'takeover.remove', peer: survivor.name }));
+  await run.pass(10_000);
+  run.heal();
+  run.reboot(rival);
+  await run.pass(20_000);
+  expect([alertsOn(survivor), alertsOn(rival)]).toEqual([['takeover-rival pi-2'], ['takeover-rival pi-1']]);
 });
