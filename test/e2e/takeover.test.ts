@@ -4,6 +4,7 @@ import { randomInt } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { readSigners } from '../../agent/session/signers-file.ts';
 import { stopAgent } from '../../agent/stopping.ts';
 import { orion as runCli } from '../cli/terminal.ts';
 import { currentBuild } from '../released/build.ts';
@@ -109,6 +110,10 @@ test('a takeover on the old disk of a removed peer stops no app of a machine tha
   const { orion, first, second, powerOff, takeover, joining, startsOn } = await twoMachines();
   await powerOff(second);
   await orion('cluster', 'remove', 'second', '--yes');
+  await until(
+    'the agent knows of the removal',
+    () => readSigners(join(first.directory, 'agent'))?.removedDisks.length === 1,
+  );
   await powerOff(first);
   await expect(takeover('--yes')).rejects.toThrow('start it as before');
   await second.start(currentBuild, joining);
