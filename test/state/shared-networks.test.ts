@@ -145,6 +145,10 @@ test('the row is derived again when a job changes, or a secret becomes reserved'
     networksKey,
   );
   expect(keysOfChange({ before: job, after: job && { ...job } })).not.toContain(networksKey);
-  const repository = { kind: 'Repository', spec: { credentials: 'token', role: 'admin' } } as Repository;
+  const repository = {
+    kind: 'Repository',
+    metadata: { name: 'site' },
+    spec: { credentials: 'token', role: 'admin' },
+  } as Repository;
   expect(keysOfChange({ before: undefined, after: repository })).toContain(networksKey);
 });
