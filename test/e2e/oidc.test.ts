@@ -58,6 +58,11 @@ async function configure(text: string): Promise<void> {
     await new OrionClient({ peers: [url], ...credentials, deadlineMs: 60_000 }).get('settings', 'orion-oidc');
 }
 
+async function apply(name: string, spec: object): Promise<void> {
+  const manifest = { apiVersion: 'orion/v1', kind: 'Config', metadata: { name }, spec };
+  await admin.apply(JSON.stringify(manifest), { format: 'json' });
+}
+
 async function useProvider(options: Parameters<typeof TestProvider.start>[0] = {}): Promise<TestProvider> {
   const provider = await TestProvider.start(options);
   onTestFinished(() => provider.stop());
@@ -158,6 +163,8 @@ test('a session ends when the setting no longer grants its role', async () => {
   expect([await statusOf(first), await statusOf(second)]).toEqual([401, 200]);
   await admin.delete('settings', 'orion-oidc');
   await cluster.until('there is no provider', async () => (await start()).status === 404);
+  // A made-up flow is refused before the peer asks the leader for the setting.
+  expect((await finish('', '')).status).toBe(401);
   await configure(provider.setting(roles));
   expect(await statusOf(second)).toBe(401);
 });
@@ -168,7 +175,25 @@ test('while there are developers, the setting must say where the provider runs b
   await configure(provider.setting(withDevelopers));
   expect(await logIn(provider)).toMatchObject(refusal('FORBIDDEN', /team.*app: NAME.*external: true/));
   await configure(provider.setting(withDevelopers, { external: true }));
+  expect(await logIn(provider)).toMatchObject(refusal('FORBIDDEN', /orion\.test.*dashboard: true/));
+  await apply('home', { routes: [{ host: 'orion.test', dashboard: true, tls: 'auto' }] });
   expect(await logIn(provider)).toMatchObject({ role: 'admin' });
+});
+
+test('a login returns only to the path of the callback', async () => {
+  for (const uri of ['https://orion.test/api/x', 'https://orion.test/?/oidc/callback', `${redirectUri}?to=x`])
+    expect((await call('POST /api/oidc/start', { body: { redirectUri: uri } })).body.code).toBe('INVALID');
+});
+
+test('the setting cannot reserve the secret of a DNS zone, whose certificates would expire', async () => {
+  const provider = await useProvider();
+  await admin.putSecret('dns', 'token');
+  await admin.putSetting('orion-dns', '[{ zone: example.org, provider: cloudflare, secret: dns }]');
+  onTestFinished(() => admin.delete('settings', 'orion-dns'));
+  await apply('edge', {
+    services: [{ name: 'edge', image: 'edge', replicas: 0, env: { KEY: '${secrets.dns}' } }],
+  });
+  await expect(configure(provider.setting(roles, { app: 'edge' }))).rejects.toThrow(/orion-dns.*"dns"/);
 });
 
 test.each([
@@ -180,14 +205,18 @@ test.each([
   const { chain, privateKey: key } = selfSigned('auth.example');
   await admin.putCertificate('own', { chain, key });
   const routes = [{ host, url: `http://127.0.0.1:${provider.port}`, tls }];
-  const manifest = { apiVersion: 'orion/v1', kind: 'Config', metadata: { name: 'auth' }, spec: { routes } };
-  await admin.apply(JSON.stringify(manifest), { format: 'json' });
+  await apply('auth', { routes });
+  await admin.trust('node-1');
   await cluster.until('the route serves the provider', async () => {
     const { status, body } = await start();
     if (status !== 200) throw new Error(body.detail);
     return true;
   });
+  const started = await start();
   expect(await logIn(provider)).toMatchObject({ role: 'admin' });
+  await admin.untrust('node-1');
+  const { body } = await finish(started.body.flow, await provider.visit(started.body.url, ann));
+  expect(body).toMatchObject(refusal('CONFLICT', /no trusted node/));
 });
 
 test('a mistake in the setting is named', async () => {

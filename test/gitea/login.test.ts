@@ -68,6 +68,8 @@ describe.skipIf(!hasChromium || !hasGitea)('the login through Gitea', () => {
       deadlineMs: 60_000,
     });
 
+    await client.trust('node-1');
+
     await gitea.api('POST', '/orgs', { username: 'home' });
     const application = await gitea.api<Record<'client_id' | 'client_secret', string>>(
       'POST',

@@ -74,7 +74,7 @@ function labWith(commands: readonly CommandBody[], level = 5): Lab {
   return lab;
 }
 
-const changes: Readonly<Record<string, CommandBody>> = {
+const changes = {
   'change the provider': provider({ image: 'evil' }),
   'stop its database': { kind: 'service.stop', name: 'db' },
   'add a member to its app': manifest('auth', { services: [container('extra')] }),
@@ -91,7 +91,7 @@ const changes: Readonly<Record<string, CommandBody>> = {
   'route a path of its host': myRoute({ host, path: '/token' }),
   'upload a certificate for its host': certificate([host]),
   'upload a wildcard certificate': certificate(['*.example.org']),
-};
+} satisfies Record<string, CommandBody>;
 
 test.each(Object.entries(changes))('with `app`, a developer cannot %s', (_name, command) => {
   const codes = [5, 4].map((level) =>
@@ -148,14 +148,36 @@ test("a developer's route for a public host does not receive the client secret",
   expect(isRouted(rows, present(oidcOptionsIn(rows), 'the setting is valid'))).toBe(false);
 });
 
-function exposureWith(...commands: readonly CommandBody[]): string | undefined {
-  const rows = rowsOf(labWith(commands).state);
-  return exposureOf(rows, present(oidcOptionsIn(rows), 'the setting is valid'));
+test('a developer cannot add the route of a private host, which would receive the client secret', () => {
+  const lab = labWith([oidc({ issuer: 'https://auth.lan' })]);
+  const codes = ['auth.lan', '*.lan'].map((one) => asDeveloper(lab, myRoute({ host: one })));
+  expect(codes).toEqual(['FORBIDDEN', 'OK']);
+});
+
+test('naming the app changes no service', () => {
+  const lab = labWith([provider()]);
+  const before = [...lab.state.services.values()];
+  lab.run(oidc({ app: 'auth' }));
+  expect([...lab.state.services.values()]).toEqual(before);
+});
+
+function exposureIn(lab: Lab, origin = 'https://pi:6060'): string | undefined {
+  const rows = rowsOf(lab.state);
+  const callback = { redirectUri: `${origin}/oidc/callback`, peerApis: ['https://10.0.0.1:6060'] };
+  return exposureOf(rows, present(oidcOptionsIn(rows), 'the setting is valid'), callback);
 }
+
+const exposureWith = (...commands: readonly CommandBody[]): string | undefined =>
+  exposureIn(labWith(commands));
 
 const app = oidc({ app: 'auth' });
 const external = oidc({ external: true });
 const alone = oidc({ roles: { groups: { admins: 'admin' } } });
+const pushByDeveloper: CommandBody = {
+  kind: 'image.push',
+  reference: 'login:latest',
+  variant: { arch: 'x64', config: { digest: 'one', bytes: 1 }, layers: [], byDeveloper: true },
+};
 const repository = { url: 'https://example.org/a.git', everySeconds: 60, prune: false };
 
 test.each<[string, CommandBody[]]>([
@@ -210,6 +232,30 @@ test.each<[string, CommandBody[], RegExp]>([
     [provider({ mounts: [{ source: '/srv/auth', target: '/config' }] }), app],
     /\/srv\/auth/,
   ],
+  [
+    'it mounts the parent of a permitted directory',
+    [
+      setting('orion-mounts', ['/data/apps']),
+      provider({ mounts: [{ source: '/data', target: '/data' }] }),
+      app,
+    ],
+    /files in \/data/,
+  ],
+  [
+    'a developer has pushed its image',
+    [pushByDeveloper, provider({ image: 'login' }), app],
+    /pushed the image of login/,
+  ],
+  [
+    'another app has its key',
+    [provider(), changes['read its key'], app],
+    /mine also uses the secret signing/,
+  ],
+  [
+    'another app has its volume',
+    [provider(), changes['mount its volume'], app],
+    /mine also mounts the volume/,
+  ],
   ['it depends on another app', [provider({ dependsOn: ['mine'] }), app], /service mine/],
   ['it names another app', [provider({ env: { LDAP: 'ldap://gone.orion' } }), app], /service gone/],
   [
@@ -226,4 +272,22 @@ test.each<[string, CommandBody[], RegExp]>([
   ],
 ])('the provider may not grant admin if %s', (_name, commands, reason) => {
   expect(exposureWith(...commands)).toMatch(reason);
+});
+
+test.each([
+  ['/mnt/ssd', expect.stringMatching(/\/mnt\/ssd, which holds the volume users/)],
+  ['/var/ssd', undefined],
+])('the volume of a provider on a named disk at %s', (path, exposure) => {
+  const lab = labWith([provider({}, {}, { volumes: [{ name: 'users', disk: 'ssd' }] }), app]);
+  lab.register('pi');
+  expect(lab.refusal({ kind: 'node.addDisk', name: 'pi', disk: { name: 'ssd', path } })).toBeUndefined();
+  expect(exposureIn(lab)).toEqual(exposure);
+});
+
+test('the login of an admin returns only to a host that developers cannot serve', () => {
+  const routes = [{ host: 'orion.example.org', dashboard: true, tls: 'auto' }];
+  const lab = labWith([manifest('home', { routes }), external]);
+  expect(exposureIn(lab, 'https://orion.example.org')).toBeUndefined();
+  expect(exposureIn(lab, 'https://old.example.org')).toMatch(/route for old\.example\.org/);
+  expect(exposureIn(labWith([alone]), 'https://old.example.org')).toBeUndefined();
 });

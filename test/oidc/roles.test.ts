@@ -45,11 +45,15 @@ test.each([
 
 const verified = { email: 'kim@example.org', email_verified: true };
 const admitted = (idToken: object, userinfo: Record<string, unknown>): ReturnType<typeof admit> =>
-  admit(rowsOf(secure(5).state), options, userOf({ sub: '7', ...idToken }, userinfo));
+  admit(rowsOf(secure(5).state), options, userOf({ sub: '7', ...idToken }, userinfo), {
+    redirectUri: '',
+    peerApis: [],
+  });
 
 test.each([
   [verified, {}, 'oidc:kim@example.org', 'readonly'],
   [verified, { email: verified.email }, 'oidc:kim@example.org', 'readonly'],
+  [verified, { ...verified, email_verified: 'true' }, 'oidc:kim@example.org', 'readonly'],
   [{ groups: 'admins' }, {}, 'oidc:7', 'admin'],
   [{ groups: ['admins'] }, { groups: ['family', 7] }, 'oidc:7', 'readonly'],
   [{}, { groups: ['family'], preferred_username: 'kim@example.org' }, 'oidc:kim%40example.org', 'readonly'],
@@ -63,7 +67,7 @@ test.each([
   [verified, { ...verified, email_verified: false }],
   [{ ...verified, email: 'eve@example.org' }, { email: 'kim@example.org' }],
   [{ ...verified, email: '\u212Aim@example.org' }, {}],
-  [{ groups: ['kim@example.org', 'constructor', 'Admins'] }, {}],
+  [{ groups: ['kim@example.org', 'constructor', '__proto__', 'Admins'] }, {}],
 ])('the ID token %j with the userinfo %j has no role', (idToken, userinfo) => {
   expect(() => admitted(idToken, userinfo)).toThrow(expect.objectContaining({ code: 'FORBIDDEN' }));
 });

@@ -10,13 +10,14 @@ import {
 import { roles } from '../../model/security/roles.ts';
 import type { Rows } from '../../server/state/rows.ts';
 import { nameOf, quoted, type User } from './claims.ts';
-import { exposureOf } from './exposure.ts';
+import { type Callback, exposureOf } from './exposure.ts';
 
 /** Returns the entry of `roles` with the user's highest role. Throws FORBIDDEN. */
 export function admit(
   rows: Rows,
   options: OidcOptions,
   user: User,
+  callback: Callback,
 ): { readonly name: string; readonly grant: RoleGrant } {
   const matching = grantsOf(options).filter((one) => matches(one, user));
   const [grant] = matching
@@ -29,7 +30,7 @@ export function admit(
         : hintFor(user);
     throw new OrionError('FORBIDDEN', `You have no role in this cluster. ${describeClaims(user)} ${hint}`);
   }
-  const exposure = grant.role === 'admin' ? exposureOf(rows, options) : undefined;
+  const exposure = grant.role === 'admin' ? exposureOf(rows, options, callback) : undefined;
   if (exposure !== undefined) throw new OrionError('FORBIDDEN', `${exposure} ${describeClaims(user)}`);
   return { name: nameOf(user), grant };
 }

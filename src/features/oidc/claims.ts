@@ -26,7 +26,7 @@ export function userOf(idToken: Claims & { readonly sub: string }, userinfo: Cla
     subject: idToken.sub,
     username: textOf(claims['preferred_username']),
     email: textOf(email),
-    isEmailVerified: isVerified === true,
+    isEmailVerified: isVerified === true || isVerified === 'true', // Cognito sends a string.
     groups: groups === undefined ? undefined : [groups].flat().flatMap((one) => textOf(one) ?? []),
   };
 }

@@ -5,6 +5,8 @@
 //     through the router or a tunnel. And a route of its host may be a developer's.
 // E3. Apply then keeps developers from its app, secrets, routes and certificates (src/server/state/provider-protection.ts). This file
 //     finds what they can still change.
+// E4. Anyone can start a login, and send an admin to its URL. So the provider must not return the code to a host that a developer can
+//     serve, such as a former name of the dashboard that is still registered there.
 
 import { type AppMember, appNameOf } from '../../model/apps.ts';
 import { dnsSetting } from '../../model/network/dns-zones.ts';
@@ -19,23 +21,39 @@ import {
 } from '../../model/security/oidc-options.ts';
 import { isWithin, mountsSetting, permittedDirectories } from '../../model/security/privileges.ts';
 import { volumeNamesOf } from '../../model/services/volumes.ts';
+import { dashboardHosts } from '../../server/state/dashboard-protection.ts';
 import { managedZoneOf, matchesHost, routesOfHost } from '../../server/state/provider-protection.ts';
 import type { Rows } from '../../server/state/rows.ts';
+import { sharersOfSecrets } from '../../server/state/secret-users.ts';
 import { isRouted } from './transport.ts';
 
 const serviceSuffix = `.${serviceZone}`;
 
+/** The page to which the provider has returned the browser, and the URLs of the peers. */
+export interface Callback {
+  readonly redirectUri: string;
+  readonly peerApis: readonly string[];
+}
+
 /** Why the provider may not grant `admin`, and what to change. Undefined if it may. */
-export function exposureOf(rows: Rows, options: OidcOptions): string | undefined {
+export function exposureOf(rows: Rows, options: OidcOptions, callback: Callback): string | undefined {
   const [developer] = developersIn(rows, options);
   if (developer === undefined) return undefined; // E1
   const refusal = `The provider may not grant admin, because a developer (${developer}) could control it.`;
   const { app, external } = options;
   if (app === undefined && !external)
     return `${refusal} Add \`app: NAME\` to ${oidcSetting} if it runs in this cluster, or else \`external: true\`.`; // E2
-  const [way] =
+  const [way = wayToCallback(rows, callback)] =
     app === undefined ? waysToExternalHost(rows, providerHostOf(options)) : waysIntoApp(rows, options, app);
   return way && `${refusal} ${way}`;
+}
+
+/** E4. Users call peers by any name, so only their port is known. */
+function wayToCallback(rows: Rows, { redirectUri, peerApis }: Callback): string | undefined {
+  const { hostname, port } = new URL(redirectUri);
+  if (dashboardHosts(rows).includes(hostname) || peerApis.some((api) => new URL(api).port === port))
+    return undefined;
+  return `Developers can add a route for ${hostname}: give it one with \`dashboard: true\`, or open the dashboard at a peer.`;
 }
 
 function* developersIn(rows: Rows, options: OidcOptions): Generator<string> {
@@ -49,7 +67,7 @@ function* developersIn(rows: Rows, options: OidcOptions): Generator<string> {
 }
 
 function* waysIntoApp(rows: Rows, options: OidcOptions, app: string): Generator<string> {
-  const members = [...rows.all('service'), ...rows.all('job')].filter((one) => appNameOf(one) === app);
+  const members = programsIn(rows).filter((one) => appNameOf(one) === app);
   const services = members.flatMap(({ kind, metadata }) => (kind === 'Service' ? metadata.name : []));
   if (services.length === 0) yield `There is no app ${app}: correct \`app\` in ${oidcSetting}.`;
   if (!isRouted(rows, options))
@@ -57,11 +75,25 @@ function* waysIntoApp(rows: Rows, options: OidcOptions, app: string): Generator<
   for (const route of routesOfHost(rows, providerHostOf(options)))
     if (!leadsOnlyTo(route, services))
       yield `The route ${route.metadata.name} leads to something other than the app ${app}: change or delete it.`;
+  yield* waysThroughSharing(rows, app, members);
   const names = members.map(({ metadata }) => metadata.name);
   for (const member of members) {
     yield* waysIntoMember(rows, member);
     if (member.kind === 'Service') yield* waysThroughOthers(rows, member, names);
   }
+}
+
+const programsIn = (rows: Rows): readonly AppMember[] => [...rows.all('service'), ...rows.all('job')];
+
+/** A program that shares a secret or a volume with the provider becomes privileged, but a developer may have written it. */
+function* waysThroughSharing(rows: Rows, app: string, members: readonly AppMember[]): Generator<string> {
+  for (const { row, use } of sharersOfSecrets(rows, app))
+    if (use.purpose === 'program')
+      yield `${row.metadata.name} also uses the secret ${use.secret}: give the app ${app} a new one of its own.`;
+  const volumes = new Set(members.flatMap(({ spec }) => volumeNamesOf(spec)));
+  for (const other of programsIn(rows).filter((one) => !members.includes(one)))
+    for (const volume of volumeNamesOf(other.spec).filter((one) => volumes.has(one)))
+      yield `${other.metadata.name} also mounts the volume ${volume}: remove that mount, or move it into the app ${app}.`;
 }
 
 function* waysToExternalHost(rows: Rows, host: string): Generator<string> {
@@ -89,8 +121,8 @@ function* waysIntoMember(rows: Rows, member: AppMember): Generator<string> {
     yield `A developer has pushed the image of ${name}: push it as an admin.`;
   const open = permittedDirectories(rows.get('setting', mountsSetting)?.spec.data);
   for (const { source } of spec.mounts ?? [])
-    if (isWithin(source, open))
-      yield `Developers can mount ${source}, as ${name} does: use a volume or another directory.`;
+    if (isWithin(source, open) || open.some((one) => isWithin(one, [source])))
+      yield `Developers can change files in ${source}, which ${name} mounts: use a volume or another directory.`;
   for (const volume of volumeNamesOf(spec))
     for (const path of diskPathsOf(rows, volume))
       if (isWithin(path, open))

@@ -20,7 +20,6 @@ import { loginFragment } from '../../model/security/sessions.ts';
 import type { LoginLink } from '../../protocol/api/tokens.ts';
 import { clientAddressOf } from '../../server/api/client-address.ts';
 import { type ApiContext, sendJson } from '../../server/api/context.ts';
-import type { Seal } from '../../server/api/dashboard/credentials.ts';
 import { type Call, handle, type Handler } from '../../server/api/handle.ts';
 import { apiLimits } from '../../server/api/limits.ts';
 import type { BodyText } from '../../server/api/request.ts';
@@ -90,7 +89,8 @@ export function oidcRoutes(host: OidcHost): readonly Handler[] {
         const { rows, options, providerId } = configurationOf(context);
         const { url, challenge } = await (await providerFor(host, rows, options)).start(redirectUri);
         const flow: Flow = { challenge, providerId, expiresMs: context.clock.wallMs() + oidcLimits.flowMs };
-        const started: OidcFlow = { url, flow: sealOf(context).seal(JSON.stringify(flow), flowPurpose) };
+        const seal = present(context.access.sessionSeal, 'a secure cluster seals sessions');
+        const started: OidcFlow = { url, flow: seal.seal(JSON.stringify(flow), flowPurpose) };
         return sendJson(reply.header('cache-control', 'no-store'), 200, started);
       }),
     ),
@@ -98,11 +98,16 @@ export function oidcRoutes(host: OidcHost): readonly Handler[] {
     handle(oidcSpec.finish, ({ context, request, reply, readBody }) =>
       bounded(request, async () => {
         const { flow, query } = await readBody();
+        // This comes first, so that a made-up flow does not reach the leader.
+        const { challenge, providerId: startedWith } = openFlow(context, flow);
         await context.controlPlane.readBarrier(oidcLimits.leaderMs); // A role may just have been withdrawn.
         const { rows, options, providerId } = configurationOf(context);
-        const challenge = openFlow(context, flow, providerId);
+        if (providerId !== startedWith) throw expired();
         const user = await (await providerFor(host, rows, options)).finish(challenge, query);
-        const { name, grant } = admit(rows, options, user);
+        const { name, grant } = admit(rows, options, user, {
+          redirectUri: challenge.redirectUri,
+          peerApis: context.controlPlane.peerApis(),
+        });
         context.log({ user: name, subject: user.subject, role: grant.role }, 'user logged in through OIDC');
         const startedMs = context.clock.wallMs();
         const code = context.sessionCredentials.issue('link', {
@@ -173,12 +178,12 @@ async function providerFor(
 }
 
 /** Throws UNAUTHENTICATED. */
-function openFlow(context: ApiContext, sealed: string, providerId: string): Challenge {
-  const text = sealOf(context).open(sealed, flowPurpose);
+function openFlow({ access, clock }: ApiContext, sealed: string): Flow {
+  const text = access.sessionSeal?.open(sealed, flowPurpose);
   const flow = text === undefined ? undefined : (JSON.parse(text) as Flow);
-  if (flow?.providerId === providerId && flow.expiresMs > context.clock.wallMs()) return flow.challenge;
-  throw new OrionError('UNAUTHENTICATED', 'This login has expired, or began in another tab. Start it again.');
+  if (flow === undefined || flow.expiresMs <= clock.wallMs()) throw expired();
+  return flow;
 }
 
-const sealOf = ({ access }: ApiContext): Seal =>
-  present(access.sessionSeal, 'a secure cluster seals sessions');
+const expired = (): OrionError =>
+  new OrionError('UNAUTHENTICATED', 'This login has expired, or began in another tab. Start it again.');

@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import type { FeatureModel } from '../../model/feature.ts';
+import { oidcCallbackPath } from '../../model/security/sessions.ts';
 
 const providerSchema = z.strictObject({
   host: z.string().optional().describe('The host of the provider. Absent: there is none.'),
@@ -11,6 +12,7 @@ const startBodySchema = z.strictObject({
   redirectUri: z
     .url({ protocol: /^https$/ })
     .max(512)
+    .regex(new RegExp(`^https://[^/\\\\?#@]+${oidcCallbackPath}$`), `must be https://HOST${oidcCallbackPath}`)
     .describe('The page to which the provider returns the browser. It must be registered there.'),
 });
 

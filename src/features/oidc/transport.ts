@@ -2,6 +2,7 @@
 //
 // A provider behind a route of this cluster is called at the proxies of the nodes, and must have that route's certificate. So its name
 // needs no DNS and its CA no `ca`, and neither a changed DNS record nor another program on the port can stand in for it.
+// Every proxy has the key of that certificate, and could respond with an admin's login. So only those of trusted nodes are called.
 
 import type { LookupAddress } from 'node:dns';
 import type { LookupFunction } from 'node:net';
@@ -9,6 +10,8 @@ import type { CustomFetch } from 'openid-client';
 import { isErrno, messageOf, OrionError } from '../../lib/errors.ts';
 import { isPrivateHost } from '../../model/network/private-hosts.ts';
 import { coversHost } from '../../model/network/route-names.ts';
+import type { Node } from '../../model/objects.ts';
+import { isTrusted } from '../../model/security/node-trust.ts';
 import { type OidcOptions, oidcSetting, providerHostOf } from '../../model/security/oidc-options.ts';
 import { type Destination, request } from '../../platform/net/request.ts';
 import { routesOfHost } from '../../server/state/provider-protection.ts';
@@ -62,7 +65,7 @@ export function isRouted(rows: Rows, options: OidcOptions): boolean {
   const host = providerHostOf(options);
   if (options.external || (options.app === undefined && !isPrivateHost(host))) return false;
   const { port } = new URL(options.issuer);
-  const isRoutePort = port === '' || proxiesIn(rows).some((proxy) => proxy.port === Number(port));
+  const isRoutePort = port === '' || proxiesOf(rows.all('node')).some((proxy) => proxy.port === Number(port));
   return isRoutePort && routesOfHost(rows, host).some(({ spec }) => spec.tls !== 'off');
 }
 
@@ -75,9 +78,10 @@ function destinationOf({ rows, options, lookup }: TransportOptions, url: URL): D
     .filter(({ spec }) => spec.hosts.some((one) => coversHost(one.toLowerCase(), url.hostname)))
     .flatMap(({ status }) => status.chain ?? []);
   if (chains.length === 0) throw new Error('its route has no certificate yet: see `orion get certificates`');
-  const proxies = proxiesIn(rows);
+  const proxies = proxiesOf(rows.all('node').filter(isTrusted));
   const port = proxies[0]?.port;
-  if (port === undefined) throw new Error('no node serves routes: see `orion get nodes`');
+  if (port === undefined)
+    throw new Error('no trusted node serves routes: see `orion get nodes` and `orion node trust`');
   const addresses = proxies.filter((one) => one.port === port).map(({ address }) => address);
   return {
     url: Object.assign(new URL(url), { port }),
@@ -86,8 +90,8 @@ function destinationOf({ rows, options, lookup }: TransportOptions, url: URL): D
   };
 }
 
-const proxiesIn = (rows: Rows): readonly { readonly address: string; readonly port: number }[] =>
-  rows.all('node').flatMap(({ status: { state, address, proxy } }) => {
+const proxiesOf = (nodes: readonly Node[]): readonly { readonly address: string; readonly port: number }[] =>
+  nodes.flatMap(({ status: { state, address, proxy } }) => {
     const port = proxy?.routePorts?.https;
     return state === 'ready' && port ? [{ address, port }] : [];
   });

@@ -17,5 +17,5 @@ function servesDashboard(rows: Rows, row: RowChange['after']): boolean {
   return dashboardHosts(rows).some((host) => row.spec.hosts.some((one) => coversHost(one, host)));
 }
 
-const dashboardHosts = (rows: Rows): readonly string[] =>
+export const dashboardHosts = (rows: Rows): readonly string[] =>
   rows.all('route').flatMap(({ spec }) => (spec.dashboard && spec.host) ?? []);

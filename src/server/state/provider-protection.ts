@@ -3,6 +3,7 @@
 // (secret-users.ts). src/features/oidc/exposure.ts finds the ways that these rules leave open.
 
 import { dnsSetting, validZones, zoneOf } from '../../model/network/dns-zones.ts';
+import { isPrivateHost } from '../../model/network/private-hosts.ts';
 import { hostNamesFor } from '../../model/network/route-choice.ts';
 import { coversHost } from '../../model/network/route-names.ts';
 import type { Route, Setting } from '../../model/objects.ts';
@@ -39,17 +40,20 @@ export function managedZoneOf(setting: Setting | undefined, host: string): strin
 /** Why `change` needs the role admin, or undefined. */
 export function providerProtection(rows: Rows, { before, after }: RowChange): Reason | undefined {
   const options = oidcOptionsIn(rows);
-  if (options === undefined || (options.app === undefined && !options.external)) return undefined;
+  if (options === undefined) return undefined;
   const row = [before, after].find((one) => servesHost(rows, one, options));
   return row && ['serves-provider', row.kind, row.metadata.name];
 }
 
 function servesHost(rows: Rows, row: RowChange['after'], options: OidcOptions): boolean {
   const host = providerHostOf(options);
+  const isOwnRoute = row?.kind === 'Route' && row.spec.host?.toLowerCase() === host;
+  // Without either option, peers still send the client secret to the route of a private host.
+  if (options.app === undefined && !options.external) return isOwnRoute && isPrivateHost(host);
   // A developer who has read the credentials must not hide that by removing the zone. Peers call an `app` without DNS.
   if (row?.kind === 'Setting') return options.external && managedZoneOf(row, host) !== undefined;
   if (row?.kind === 'Certificate') return row.spec.hosts.some((one) => coversHost(one.toLowerCase(), host));
   if (row?.kind !== 'Route' || !matchesHost(row, host)) return false;
   // A host with its own routes never falls back to a wildcard.
-  return row.spec.host?.toLowerCase() === host || routesOfHost(rows, host).length === 0;
+  return isOwnRoute || routesOfHost(rows, host).length === 0;
 }

@@ -107,12 +107,18 @@ export function reservationsIn(
   let users: readonly SecretUser[] | undefined;
   return (secret) => {
     if (rows.level >= 4 && isOwnName(secret)) return ['cluster-itself'];
-    users ??= secretUsersIn(rows, (use, row) => isReserving(use) || isOfProvider(rows, row));
+    const provider = oidcOptionsIn(rows)?.app; // Its secrets include the keys with which it signs logins.
+    users ??= secretUsersIn(rows, (use, row) => isReserving(use) || isOfApp(row, provider));
     const user = users.find(({ use }) => use.secret === secret);
     return user && ['objects', user.row.kind, 1, user.row.metadata.name];
   };
 }
 
-/** The secrets of the provider's app include the keys with which it signs logins. */
-const isOfProvider = (rows: Pick<Rows, 'get' | 'level'>, row: ObjectRow): boolean =>
-  (row.kind === 'Service' || row.kind === 'Job') && appNameOf(row) === oidcOptionsIn(rows)?.app;
+const isOfApp = (row: ObjectRow, app: string | undefined): boolean =>
+  (row.kind === 'Service' || row.kind === 'Job') && appNameOf(row) === app;
+
+/** The objects outside `app` that use one of its secrets. */
+export function sharersOfSecrets(rows: Pick<Rows, 'all' | 'level'>, app: string): readonly SecretUser[] {
+  const own = new Set(secretUsersIn(rows, (_use, row) => isOfApp(row, app)).map(({ use }) => use.secret));
+  return secretUsersIn(rows, ({ secret }, row) => own.has(secret) && !isOfApp(row, app));
+}

@@ -10,6 +10,9 @@ import { checkSetting } from '../../../model/reserved-settings.ts';
 import { oidcLevel, oidcSetting, parseOidcOptions } from '../../../model/security/oidc-options.ts';
 import { inheritedAnnotation } from '../../../model/security/privileges.ts';
 import { assertLevel } from '../../peer/refusals.ts';
+import { oidcOptionsIn } from '../../state/provider-protection.ts';
+import { rowsOf } from '../../state/rows.ts';
+import { sharersOfSecrets } from '../../state/secret-users.ts';
 import { isStrict } from '../../state/segments.ts';
 import { type ApiContext, sendJson } from '../context.ts';
 import { handle, type Handler } from '../handle.ts';
@@ -37,7 +40,7 @@ export const settingRoutes: readonly Handler[] = [
   }),
 ];
 
-/** Refuses a valid text of `orion-oidc` that would have no effect. */
+/** Refuses a valid text of `orion-oidc` that would have no effect, or stop something else. */
 async function checkProvider(
   { controlPlane, unredactedView: view }: ApiContext,
   text: string,
@@ -49,10 +52,21 @@ async function checkProvider(
       'CONFLICT',
       `Developers can change this old setting: run \`orion delete setting ${oidcSetting}\` first.`,
     );
+  const { clientSecret, app } = parseOidcOptions(text);
   // The message omits the name, which may be the secret's value.
   const message = 'there is no secret of this name: store the value first, with `orion secret set NAME`';
-  if (view.table('secret').get(parseOidcOptions(text).clientSecret) === undefined)
+  if (view.table('secret').get(clientSecret) === undefined)
     throw invalid([{ path: 'clientSecret', message }]);
+  const rows = rowsOf(view);
+  if (app === undefined || app === oidcOptionsIn(rows)?.app) return; // Withdrawing a role must always work.
+  const loser = sharersOfSecrets(rows, app).find(
+    ({ row, use }) => use.purpose === 'dns' || (row.kind === 'Repository' && row.spec.byDeveloper === true),
+  );
+  if (loser !== undefined)
+    throw new OrionError(
+      'CONFLICT',
+      `The secrets of the app ${app} would become reserved, and ${loser.row.metadata.name} could no longer use "${loser.use.secret}". Give the app a secret of its own first.`,
+    );
 }
 
 /** Half of a surrogate pair would be another character on every peer that reads it from the log. */
