@@ -22,12 +22,11 @@ import { labelVersion, versionLabelIn } from '../versions/store.ts';
 import { Access } from './access.ts';
 import { Channel, type Purpose } from './channel.ts';
 import { CopyStore } from './copy-store.ts';
-import { detachBeforePromotion, detachByPrecopy } from './detaching.ts';
+import { detachBeforePromotion, type DetachBudget, detachByPrecopy, newDetachBudget } from './detaching.ts';
 import { isOffered, removeReplaced, storeEntry } from './entry-receiver.ts';
 import type { EntryOffer } from './entry-sender.ts';
 import { beingRead } from './keeper.ts';
 import type { KeptGenerationReader } from './kept-generation-reader.ts';
-import { copierLimits } from './limits.ts';
 import { writePrecopy } from './precopying.ts';
 import { type Host, receiveGroup } from './receiver.ts';
 import { recheck } from './recheck.ts';
@@ -127,6 +126,12 @@ export class Copies {
       epoch,
       wasWhole: whole !== undefined || isDamaged,
     }));
+  }
+
+  /** It grows with the files and blocks of the copy, and needs no reading. */
+  indexBytesOf(uid: string): number {
+    const { index } = filesOf(this.#store.directoryOf(uid), uid);
+    return unlessUnreadable(() => fs.statSync(index).size) ?? 0;
   }
 
   /** Whether a former directory of the volume is the base of its first transfer (reuse.ts). */
@@ -334,13 +339,14 @@ export class Copies {
   take(
     uid: string,
     use: (copy: OpenCopy & { readonly isShared: boolean }) => Promise<void> | void,
+    budget?: DetachBudget,
   ): Promise<void> {
     return this.#leave(uid, async () => {
       await this.#store.catchUp(uid);
       const copy = this.#whole(uid);
       labelVersion(dirname(copy.data), copy.version);
       await this.#unshare(uid);
-      await this.#detachAtPromotion(uid);
+      await this.#detachAtPromotion(uid, budget);
       await use({ ...copy, isShared: this.#markShared(uid) });
       await this.#store.remove(uid);
     });
@@ -455,10 +461,13 @@ export class Copies {
     return keptIn(kept).some(({ id, cause }) => cause !== 'spare' && entries.includes(join(kept, id)));
   }
 
-  async #detachAtPromotion(uid: string): Promise<void> {
+  async #detachAtPromotion(uid: string, budget = newDetachBudget()): Promise<void> {
     for (const entry of dependentsOf(this.#store.keptOf(uid), uid))
       unlessUnreadable(() => detachByPrecopy(entry));
-    await this.#detach(uid, { signal: AbortSignal.timeout(copierLimits.detachMs) });
+    if (budget.leftMs <= 0) return;
+    const [beganMs, signal] = [performance.now(), AbortSignal.timeout(Math.ceil(budget.leftMs))];
+    await this.#detach(uid, { signal });
+    budget.leftMs = signal.aborted ? 0 : budget.leftMs - (performance.now() - beganMs);
   }
 
   #withoutPrecopy(uid: string): string[] {

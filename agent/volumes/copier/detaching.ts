@@ -21,6 +21,13 @@ import { isIndexWithin, type Size } from './sizes.ts';
 import { withThin } from './thin-data.ts';
 import { Damage, type Work } from './work.ts';
 
+/** The time for which the services still wait. All volumes of a group draw on one. */
+export interface DetachBudget {
+  leftMs: number;
+}
+
+export const newDetachBudget = (): DetachBudget => ({ leftMs: copierLimits.detachMs });
+
 /** Only for a promotion that is certain, since a claimed precopy no longer gives way. */
 export function detachByPrecopy(entry: string): void {
   claimPrecopy(entry);

@@ -95,7 +95,7 @@ export const copierLimits = {
   namedFilesMax: 8,
   /** A larger index gets its stamps only after the promotion (inheritance.ts). */
   inheritBytes: 2 * MiB,
-  /** How long a failover saves the files that kept data shares with the copy (detaching.ts). */
+  /** How long the failover of a group saves the files that kept data shares with its copies (detaching.ts). */
   detachMs: 60_000,
   /** It saves all files of an entry up to this size, which an SSD copies in that time. */
   databaseBytes: 8_192 * MiB,

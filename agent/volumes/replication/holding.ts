@@ -16,6 +16,7 @@ import type { Log } from '../../../src/lib/log.ts';
 import type { VolumeEpoch, VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { GroupOrder, VolumeNotice } from '../../../src/protocol/agent/volume-orders.ts';
 import type { Copies, ReceivingHost, ThinSource } from '../copier/copies.ts';
+import { newDetachBudget } from '../copier/detaching.ts';
 import type { Heritage } from '../copier/findings.ts';
 import type { OpenCopy } from '../copier/records.ts';
 import { causeToKeepDiscarded } from '../copier/succession.ts';
@@ -197,10 +198,11 @@ export class Holding {
     return this.#options.copies.revert(uid, entry, use).finally(this.#options.onChange);
   }
 
-  /** The copies that `use` does not move away stay. */
+  /** The copies that `use` does not move away stay. The smallest is first, so that a library leaves time for the kept data of a database. */
   async take(volumes: readonly VolumeId[], use: Taker): Promise<void> {
     const { copies, onChange } = this.#options;
     const taken: (OpenCopy & Heritage)[] = [];
+    const budget = newDetachBudget();
     const unused = new OrionError('CONFLICT', 'the copies were not used');
     const takeAll = async ([next, ...rest]: readonly VolumeId[]): Promise<void> => {
       if (next === undefined) {
@@ -209,14 +211,15 @@ export class Holding {
         return;
       }
       if (!copies.list().some(({ uid }) => uid === next.uid)) return takeAll(rest);
-      await copies.take(next.uid, (copy) => {
+      const takeRest = (copy: OpenCopy & { readonly isShared: boolean }): Promise<void> => {
         taken.push({ ...copy, isVerified: this.#verifiedFor.has(copy.uid) });
         return takeAll(rest);
-      });
+      };
+      await copies.take(next.uid, takeRest, budget);
     };
     for (const { uid } of volumes) this.#endLoans(uid, 'the copy has become the volume');
     try {
-      await takeAll(volumes);
+      await takeAll(volumes.toSorted((a, b) => copies.indexBytesOf(a.uid) - copies.indexBytesOf(b.uid)));
     } catch (error) {
       for (const { uid, data } of taken) if (!existsSync(data)) await copies.discard(uid);
       if (error !== unused) throw error;
