@@ -346,7 +346,11 @@ async function keepWhatItReplaces(
   const { name, uid, epoch } = offer;
   const { origin, exclude = [] } = termsOf?.(uid) ?? {};
   const generation = store.generationOf(uid);
-  const copy = { epoch: store.records.get(uid)?.epoch ?? epoch, generation };
+  const copy = {
+    epoch: store.records.get(uid)?.epoch ?? epoch,
+    generation,
+    wasAway: !store.uptimes.has(uid),
+  };
   const cause = causeToKeep(copy, { epoch, origin, doubt, replacedEpoch });
   if (before === undefined || (passes === 0 && cause === undefined && !volume.hasNewIndex))
     return () => Promise.resolve();

@@ -8,6 +8,8 @@ export interface Predecessor {
   readonly epoch: number;
   /** Undefined if damage has made it unknown. */
   readonly generation: Numbered | undefined;
+  /** Its holder has restarted since the last transfer. */
+  readonly wasAway?: boolean;
 }
 
 /** The owner cannot vouch for the data that follows this generation, so holders keep a copy that is not later. */
@@ -26,12 +28,20 @@ export interface Successor {
 const isSuperseded = ({ epoch, generation }: Predecessor, next: Successor): boolean =>
   epoch < next.epoch && !(generation !== undefined && descendsFrom(next.origin, generation));
 
+/** An owner that was rolled back meanwhile may have passed the number of the copy, and the new epoch has no lineage to show that. */
+const mayBeUndone = ({ generation, wasAway }: Predecessor, { origin }: Successor): boolean =>
+  wasAway === true &&
+  origin?.kind === 'copy' &&
+  generation?.epoch === origin.generation.epoch &&
+  generation.number < origin.generation.number;
+
 /** Undefined: `next` continues the copy, and may overwrite it unless it is a collapse (collapse.ts). */
 export function causeToKeep(copy: Predecessor, next: Successor): KeptCause | 'replaced' | undefined {
   if (isSuperseded(copy, next)) return copy.epoch === next.replacedEpoch ? 'replaced' : 'superseded';
   const { doubt } = next;
   const generation = copy.generation ?? { epoch: copy.epoch, number: 0 };
-  return doubt !== undefined && compareGenerations(generation, doubt) <= 0 ? doubt.cause : undefined;
+  if (doubt !== undefined && compareGenerations(generation, doubt) <= 0) return doubt.cause;
+  return mayBeUndone(copy, next) ? 'spare' : undefined;
 }
 
 /** Undefined: it can be removed. */

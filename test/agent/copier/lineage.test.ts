@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { Descent, LineageFile } from '../../../agent/volumes/copier/lineage.ts';
 import type { Pushed, SentVolume } from '../../../agent/volumes/copier/sender.ts';
+import { present } from '../../../src/lib/assert.ts';
 import type { Witness } from '../../../src/protocol/agent/volume-orders.ts';
 import { duplicate, newRig, type TestHolder } from '../../copier/rig.ts';
 
@@ -79,6 +80,18 @@ test('higher numbers that it reaches with another holder do not hide the rollbac
 
   await owner.push('accepted', [ahead], { ...owner.volume, epoch: 2 });
   expect(owner.diaryOn(ahead)).toBe('accepted');
+});
+
+test('a holder that was off during both the rollback and a move keeps its newer data', async () => {
+  const { owner, ahead, behind } = await rolledBack();
+  await ahead.restart();
+  for (const text of ['one', 'two']) await owner.push(text, [behind]);
+  const generation = present(behind.copies.list()[0], 'it has a copy').generation;
+  for (const holder of [ahead, behind])
+    holder.host = { termsOf: () => ({ origin: { kind: 'copy', generation }, exclude: [] }) };
+  await owner.push('moved', [ahead, behind], { ...owner.volume, epoch: 2 });
+  const diaries = ahead.kept().map(({ data }) => fs.readFileSync(join(data, 'diary'), 'utf8'));
+  expect([diaries, owner.diaryOn(ahead), behind.kept()]).toEqual([['tuesday'], 'moved', []]);
 });
 
 test('the holder refuses by itself, if the owner does not compare', async () => {
