@@ -1,6 +1,7 @@
 // Carries out the leader's orders for restic: backups, restore tests, and the staging of restores.
 //
-// A1. Backups run one group at a time, and so do tests. Work whose order is gone is aborted, and has ended before the next begins.
+// A1. Backups run one group at a time, and so do tests. But the other groups pass a backup that takes long, such as the first of a
+//     library. Work whose order is gone is aborted, and has ended before the next on its volume begins.
 // A2. Only the order of a leader starts work. It goes on without a leader: restic's locks keep two writers of a repository apart.
 // A3. restic reads a generation whose uid is that of the order. It is held only while restic reads it.
 
@@ -19,6 +20,7 @@ import type {
 } from '../../src/protocol/agent/backup-orders.ts';
 import type { VolumeOrders, VolumeState } from '../../src/protocol/agent/volume-orders.ts';
 import { retryAfterSilence } from '../shares/shares.ts';
+import { Turns } from '../turns.ts';
 import type {
   ExtensionState,
   HeldGeneration,
@@ -55,16 +57,21 @@ interface Task {
   result?: VolumeState['results'][number];
 }
 
-/** A backup whose repository is open. */
-interface Run {
+interface Member {
   readonly order: BackupOrder;
   readonly task: Task;
+}
+
+/** A backup whose repository is open. */
+interface Run extends Member {
   readonly repository: OpenRepository;
   readonly earlier: readonly Listed[] | undefined;
   outcome?: BackupOutcome;
 }
 
 const errorCharsMax = 4_096;
+/** After this time, the next group no longer waits for a backup (A1). */
+const turnMs = 5 * 60_000;
 
 export class Backups implements VolumeExtension {
   readonly #options: BackupsOptions;
@@ -74,6 +81,8 @@ export class Backups implements VolumeExtension {
   /** A1: the last work of each kind. Neither rejects. */
   #backups = Promise.resolve();
   #tests = Promise.resolve();
+  /** A1, by the name of a volume, which is that of its repository. */
+  readonly #turns = new Turns();
 
   constructor(options: BackupsOptions) {
     this.#options = options;
@@ -92,9 +101,7 @@ export class Backups implements VolumeExtension {
         ({ id, volume }) => !this.#tasks.has(id) && volumes.some(({ uid }) => uid === volume.uid),
       );
       const members = batch.map((order) => ({ order, task: this.#add(order, 'waiting for another backup') }));
-      if (members.length === 0) continue;
-      // The group keeps one slot, so its generation is not held while it waits.
-      this.#backups = this.#backups.then(() => inResticSlot('background', {}, () => this.#backUp(members)));
+      if (members.length > 0) this.#backups = this.#backups.then(() => this.#takeTurn(members));
     }
     for (const order of tests.filter(({ id }) => !this.#tasks.has(id))) {
       const task = this.#add(order, 'waiting for another restore test');
@@ -192,7 +199,20 @@ export class Backups implements VolumeExtension {
     });
   }
 
-  async #backUp(members: readonly { readonly order: BackupOrder; readonly task: Task }[]): Promise<void> {
+  /** A1. Resolves when the next group may begin. */
+  #takeTurn(members: readonly Member[]): Promise<void> {
+    return new Promise((endTurn) => {
+      const backUp = (): Promise<void> => {
+        const timer = setTimeout(endTurn, turnMs);
+        return this.#backUp(members).finally(() => clearTimeout(timer));
+      };
+      const names = members.map(({ task }) => task.name);
+      // The group keeps one slot, so its generation is not held while it waits.
+      void this.#turns.take(names, () => inResticSlot('background', {}, backUp)).finally(endTurn);
+    });
+  }
+
+  async #backUp(members: readonly Member[]): Promise<void> {
     const runs: Run[] = [];
     for (const { order, task } of members) {
       await this.#attempt(task, async ({ signal, onProgress }) => {
@@ -254,7 +274,7 @@ export class Backups implements VolumeExtension {
       }
     };
     try {
-      const work = this.#workOf(runs.map(({ task }) => task));
+      const work = { ...this.#workOf(runs.map(({ task }) => task)), reader: 'backup' } as const;
       const isUntouched = (): boolean =>
         !work.signal.aborted && runs.every(({ task }) => task.result === undefined);
       await retryAfterSilence(() => this.#options.host.withGenerations(volumes, work, write), isUntouched);

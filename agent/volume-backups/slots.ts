@@ -3,26 +3,31 @@
 // S1. Work runs one restic at a time, and never waits for a second slot.
 // S2. Its deadlines begin, and it holds data, only once it has its slot.
 // S3. Background work leaves a slot for restores, and the two leave one for queries, which are short.
+// S4. A download lasts as long as its client likes, so downloads leave a slot for a restore or for background work.
 
 import type { Work } from '../volumes/replication/jobs.ts';
 
 /** The most urgent first. */
-const kinds = ['query', 'restore', 'background'] as const;
+const kinds = ['query', 'restore', 'download', 'background'] as const;
 type Kind = (typeof kinds)[number];
 
 /** S3. The slots that a kind and all less urgent ones may have together. */
-const slotsMax: Readonly<Record<Kind, number>> = { query: 4, restore: 3, background: 2 };
+const slotsMax: Readonly<Record<Kind, number>> = { query: 4, restore: 3, download: 3, background: 2 };
+/** S4. */
+const downloadsMax = 2;
 const minuteMs = 60_000;
 
-const running: Record<Kind, number> = { query: 0, restore: 0, background: 0 };
+const running: Record<Kind, number> = { query: 0, restore: 0, download: 0, background: 0 };
 /** In the order of arrival. The limits on calls, requests and volumes bound them. */
 const waiting: Readonly<Record<Kind, Set<() => void>>> = {
   query: new Set(),
   restore: new Set(),
+  download: new Set(),
   background: new Set(),
 };
 
 const hasFreeSlot = (kind: Kind): boolean =>
+  (kind !== 'download' || running.download < downloadsMax) &&
   kinds
     .slice(0, kinds.indexOf(kind) + 1)
     .every((one, at) => kinds.slice(at).reduce((sum, other) => sum + running[other], 0) < slotsMax[one]);

@@ -64,7 +64,8 @@ export class StateUpload {
     if (step.offset === 0) await fs.writeFile(this.#file, '', { mode: 0o600 });
     if ((await fs.stat(this.#file)).size !== step.offset) throw new Error('a part of the backup was lost');
     if ('order' in step)
-      return inResticSlot('background', { signal }, () =>
+      // It is small, and long backups may have both background slots.
+      return inResticSlot('restore', { signal }, () =>
         this.#store(step.order, AbortSignal.any([signal, AbortSignal.timeout(stateUploadMs)])),
       );
     if ((await freeBytesIn(this.#directory)) < step.text.length)

@@ -55,3 +55,11 @@ test('a waiting restore keeps reporting new progress, and an aborted one takes n
   await work.fail('restore0');
   expect([work.running(), vi.getTimerCount()]).toEqual(['restore1 restore2 background3', 0]);
 });
+
+test('stalled downloads leave a slot for a backup or a restore', async () => {
+  const work = start('download', 'download', 'download', 'background', 'restore');
+  expect(work.running()).toBe('download0 download1 background3');
+  await work.fail('background3');
+  await work.fail('download0');
+  expect(work.running()).toBe('download1 restore4 download2');
+});

@@ -1,10 +1,14 @@
 // How long a holder lets kept data delay a failover, and a reader hold up copies and backups.
 
 import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { KeptGenerationReader } from '../../agent/volumes/copier/kept-generation-reader.ts';
 import { copierLimits } from '../../agent/volumes/copier/limits.ts';
+import type { CopierConfig, Loan } from '../../agent/volumes/replication/calls.ts';
 import { Holding } from '../../agent/volumes/replication/holding.ts';
 import { MiB } from '../../src/lib/limits.ts';
 import { keeping, newRig, type TestHolder } from './rig.ts';
@@ -15,8 +19,8 @@ function withLimits(changes: Partial<Record<keyof typeof copierLimits, number>>)
   onTestFinished(() => void Object.assign(copierLimits, limits));
 }
 
-function holdingOn({ copies }: TestHolder): Holding {
-  const options = { copies, place: { use: () => {} }, onChange: () => {}, onError: () => {}, log: () => {} };
+function holdingOn({ copies }: TestHolder, onChange = (): void => {}): Holding {
+  const options = { copies, place: { use: () => {} }, onChange, onError: () => {}, log: () => {} };
   return new Holding(options as unknown as ConstructorParameters<typeof Holding>[0]);
 }
 
@@ -47,4 +51,70 @@ test('the volumes of a failover share one time limit for their kept data, and th
   expect(stalls).toBe(1);
   const shared = holder.kept().filter(({ home }) => holder.dependents().some((id) => home.endsWith(id)));
   expect(shared.map(({ name }) => name).toSorted()).toEqual(['films', 'music', 'photos']);
+});
+
+/** A holder whose copy of 120 files has a reader that never ends by itself. */
+async function beingRead(reader: Loan['reader'], isLegacy = false) {
+  const rig = newRig();
+  const files = Object.fromEntries(Array.from({ length: 120 }, (_, at) => [`mail/${at}`, 'text']));
+  const volume = rig.volume('db', files);
+  const holder = await rig.holder();
+  await rig.push([volume], [holder]);
+  let onChange: (() => void) | undefined;
+  const holding = holdingOn(holder, () => onChange?.());
+  const held = [{ owner: 'owner', volumes: [volume], keepers: isLegacy ? undefined : [] }];
+  holding.configure({ owned: [], held, discard: [], awaited: [] } as unknown as CopierConfig);
+  holder.receive = (stream) =>
+    new Promise<void>((resolve) => {
+      onChange = resolve;
+      holding.receive(stream, 'owner', () => Promise.resolve(false));
+    });
+  const hold = (kind: Loan['reader'], read: Parameters<Holding['hold']>[2]): Promise<void> =>
+    holding.hold({ id: '', volumes: [volume], reader: kind }, new AbortController().signal, read);
+  const signal = await new Promise<AbortSignal>((resolve) => {
+    hold(reader, async (_, ended = new AbortController().signal) => {
+      resolve(ended);
+      await once(ended, 'abort');
+    }).catch(() => {});
+  });
+  return { rig, volume, holder, signal, read: (kind: Loan['reader']) => hold(kind, () => Promise.resolve()) };
+}
+
+test.each([
+  ['download', true],
+  ['backup', true],
+  [undefined, false],
+] as const)('a reader (%s) that holds up a copy for too long is ended: %s', async (reader, isEnded) => {
+  const { rig, volume, holder, signal } = await beingRead(reader);
+  // The holder has to keep the generation before this collapse, which it cannot do under a reader.
+  fs.rmSync(join(volume.data, 'mail'), { recursive: true });
+  await expect(rig.push([volume], [holder])).rejects.toThrow('is being read');
+  expect(signal.aborted).toBe(false);
+  withLimits({ readerGraceMs: 0 });
+  await expect(rig.push([volume], [holder])).rejects.toThrow('is being read');
+  expect(signal.aborted).toBe(isEnded);
+  await rig.push([volume], [holder]).catch(() => {});
+  expect([holder.numbers(), holder.kept().length]).toEqual(isEnded ? [[2], 1] : [[1], 0]);
+});
+
+test('a download that holds up a backup for too long is ended, but not for another download', async () => {
+  const { rig, volume, holder, signal, read } = await beingRead('download');
+  fs.writeFileSync(join(volume.data, 'new'), 'text');
+  await rig.push([volume], [holder]);
+  await expect(read('backup')).rejects.toThrow('is being read');
+  withLimits({ readerGraceMs: 0 });
+  await expect(read('download')).rejects.toThrow('is being read');
+  expect(signal.aborted).toBe(false);
+  await expect(read('backup')).rejects.toThrow('is being read');
+  expect(signal.reason).toMatchObject({ message: expect.stringContaining('held up a backup') });
+  await setImmediate();
+  await read('backup');
+});
+
+test('a backup goes on under a leader of 0.3.0, where each one holds up the copies', async () => {
+  const { rig, volume, holder, signal } = await beingRead('backup', true);
+  withLimits({ readerGraceMs: 0 });
+  fs.writeFileSync(join(volume.data, 'new'), 'text');
+  await expect(rig.push([volume], [holder])).rejects.toThrow('is being read');
+  expect(signal.aborted).toBe(false);
 });

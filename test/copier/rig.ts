@@ -169,12 +169,17 @@ export class TestHolder implements Holder {
 
   connect(): Promise<Duplex> {
     const [ours, theirs] = pipePair((chunk) => this.tap(chunk));
+    this.received = this.receive(theirs);
+    return Promise.resolve(ours);
+  }
+
+  /** Never rejects. */
+  receive(stream: Duplex): Promise<unknown> {
     const host: ReceivingHost = {
       ...this.host,
       onEntry: (offer, channel) => this.copies.receiveEntry(offer, channel, { live: this.live }),
     };
-    this.received = this.copies.receive(theirs, () => this.admit(), host).catch(() => {});
-    return Promise.resolve(ours);
+    return this.copies.receive(stream, () => this.admit(), host).catch(() => {});
   }
 
   /** As after kill -9. */

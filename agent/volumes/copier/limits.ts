@@ -88,6 +88,8 @@ export const copierLimits = {
   lingerMs: 5_000,
   /** How often a holder saves the time of an unchanged copy. */
   saveTimeMs: 3_600_000,
+  /** How long a backup or a download may hold up other work on its copy (L5 of replication/holding.ts). */
+  readerGraceMs: 600_000,
   /** With more differences, a verification reads the whole copy again. */
   suspectsMax: 10_000,
   /** The damaged files that an owner remembers, and those that a message names. */

@@ -29,6 +29,7 @@ import { parcelEnd } from './parcel.ts';
 
 /** Each has a process. */
 const requestsMax = 8;
+const slotKinds = { list: 'query', download: 'download', send: 'restore' } as const;
 
 type Data<Kind> = Extract<FilesRequest['data'], { kind: Kind }>;
 type Reading = Omit<ReadJob, 'from'> & { readonly volume: VolumeId };
@@ -148,7 +149,8 @@ export class FileRequests implements VolumeExtension {
     const replaced = new OrionError('NOT_FOUND', 'A newer copy has replaced that one: see the history.');
     // An owner would copy the whole volume.
     if (this.#groupOf(reading.volume)?.owner === this.#node.nodeId) throw replaced;
-    const work = { signal: transfer.signal, onProgress: () => {} };
+    const reader = reading.action === 'download' ? reading.action : undefined;
+    const work = { signal: transfer.signal, onProgress: () => {}, reader };
     await this.#host.withGenerations([reading.volume], work, async ([held], signal) => {
       if (held === undefined || compareGenerations(held.generation, generation) !== 0) throw replaced;
       await runJob(
@@ -167,7 +169,7 @@ export class FileRequests implements VolumeExtension {
     const { output, signal } = transfer;
     const node = { directory: this.#node.directory, clock: layout.clock };
     const read = <Result>(work: (files: BackupFiles) => Promise<Result>): Promise<Result> =>
-      inResticSlot(reading.action === 'list' ? 'query' : 'restore', { signal }, async () => {
+      inResticSlot(slotKinds[reading.action], { signal }, async () => {
         const open = await openRepository(node, repository, signal);
         return work(new BackupFiles(open, { snapshot, path: reading.path, signal }));
       });

@@ -48,7 +48,7 @@ export async function exportVolume(
   if (live?.isUsed === false && (await packInPlace())) return;
   if (withExcluded) throw new Error('No copy has the excluded paths of the volume: stop its services.');
   try {
-    await host.withGenerations([volume], work, async (held, released) => {
+    await host.withGenerations([volume], { ...work, reader: 'download' }, async (held, released) => {
       for (const { data } of held)
         await pack({ data, exclude: [] }, frames, AbortSignal.any([signal, released]));
     });

@@ -11,10 +11,10 @@ import type { Pause } from '../copier/writers.ts';
 import { unlessUnreadable } from '../directories.ts';
 import { VolumeLayout } from '../layout.ts';
 import type { Pausing } from '../pausing/pausing.ts';
-import type { AgentCalls, CopierState, Loan } from '../replication/calls.ts';
+import type { AgentCalls, CopierState } from '../replication/calls.ts';
 import type { Work } from '../replication/jobs.ts';
 import { CopierProcess, type CopierProcessOptions } from './copier-process.ts';
-import type { HeldGeneration } from './extension.ts';
+import type { HeldGeneration, LoanTerms } from './extension.ts';
 
 interface CopierClientOptions extends Omit<CopierProcessOptions, 'handlers' | 'onExit'> {
   readonly pausing: Pick<Pausing, 'writersOf' | 'resumeAll'>;
@@ -48,14 +48,15 @@ export class CopierClient {
   async borrow<Result>(
     terms: 'hold' | 'take',
     volumes: readonly VolumeId[],
-    work: (Work & Pick<Loan, 'isExclusive'>) | undefined,
+    work: (Work & LoanTerms) | undefined,
     read: (held: readonly HeldGeneration[], signal: AbortSignal) => Promise<Result>,
   ): Promise<Result> {
     const id = randomUUID();
     let reading: Promise<Result> | undefined;
     this.#readers.set(id, async (held, signal) => void (await (reading = read(held, signal))));
     try {
-      await this.process.call(terms, { id, volumes, isExclusive: work?.isExclusive === true }, work);
+      const loan = { id, volumes, isExclusive: work?.isExclusive === true, reader: work?.reader };
+      await this.process.call(terms, loan, work);
       return await present(reading, 'the copier calls the reader before it returns');
     } finally {
       this.#readers.delete(id);

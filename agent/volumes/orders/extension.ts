@@ -35,11 +35,19 @@ export interface VolumeHost {
    */
   withGenerations<Result>(
     volumes: readonly VolumeId[],
-    work: Work & { readonly isExclusive?: boolean },
+    work: Work & LoanTerms,
     read: (held: readonly HeldGeneration[], signal: AbortSignal) => Promise<Result>,
   ): Promise<Result>;
   /** The state of an extension, or the kept data, has changed. */
   onChange(): void;
+}
+
+/** How a reader uses the copies of a holder. */
+export interface LoanTerms {
+  /** The reader also needs their indexes, so they take no transfers meanwhile. */
+  readonly isExclusive?: boolean;
+  /** These can be repeated, so they give way (L5 of ../replication/holding.ts). */
+  readonly reader?: 'backup' | 'download' | undefined;
 }
 
 /** The data of a restore or an import. */

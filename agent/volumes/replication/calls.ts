@@ -11,7 +11,7 @@ import type {
   Witness,
 } from '../../../src/protocol/agent/volume-orders.ts';
 import type { Pause } from '../copier/writers.ts';
-import type { HeldGeneration } from '../orders/extension.ts';
+import type { HeldGeneration, LoanTerms } from '../orders/extension.ts';
 import type { Placement } from '../places/sites.ts';
 import type { JobName, Work } from './jobs.ts';
 
@@ -68,11 +68,9 @@ export interface CopyRequest {
 }
 
 /** Copies that the copier passes to `read` of the agent, with this id. */
-export interface Loan {
+export interface Loan extends LoanTerms {
   readonly id: string;
   readonly volumes: readonly VolumeId[];
-  /** The reader also needs their indexes, so they take no transfers meanwhile. */
-  readonly isExclusive?: boolean;
 }
 
 export interface CopierCalls {

@@ -6,11 +6,13 @@
 //     A damaged one stays until its volume is deleted, because it may be all that is left.
 // L4. A copy that the orders discard becomes kept data if it may be the last of its generation (copier/succession.ts). So does
 //     the copy of a node that a restore or an import has made the owner, at once: as a copy, it could not be restored.
+// L5. A backup or a download that holds up a copy has a grace period to finish, and so has a download that holds up a backup.
+//     The first retry after that ends its loan.
 
 import { existsSync } from 'node:fs';
 import type { Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { messageOf, OrionError } from '../../../src/lib/errors.ts';
+import { isOrionError, messageOf, OrionError } from '../../../src/lib/errors.ts';
 import { randomHex } from '../../../src/lib/hash.ts';
 import type { Log } from '../../../src/lib/log.ts';
 import type { VolumeEpoch, VolumeId } from '../../../src/model/services/volume-schema.ts';
@@ -18,6 +20,7 @@ import type { GroupOrder, VolumeNotice } from '../../../src/protocol/agent/volum
 import type { Copies, ReceivingHost, ThinSource } from '../copier/copies.ts';
 import { newDetachBudget } from '../copier/detaching.ts';
 import type { Heritage } from '../copier/findings.ts';
+import { copierLimits } from '../copier/limits.ts';
 import type { OpenCopy } from '../copier/records.ts';
 import { causeToKeepDiscarded } from '../copier/succession.ts';
 import type { Live } from '../copier/thin-data.ts';
@@ -36,6 +39,12 @@ const lateOrdersMs = 10_000;
 type Taker = (copies: readonly (OpenCopy & Heritage)[]) => Promise<void>;
 type Reader = (held: readonly HeldGeneration[], signal?: AbortSignal) => Promise<void>;
 
+interface OpenLoan extends Pick<Loan, 'reader'> {
+  readonly uids: readonly string[];
+  /** When it first held up other work (L5). */
+  blockingMs?: number;
+}
+
 interface HoldingOptions {
   readonly nodeId: string;
   readonly copies: Copies;
@@ -50,7 +59,7 @@ export class Holding {
   readonly #options: HoldingOptions;
   #held: CopierConfig['held'] = [];
   #unready: readonly string[] = [];
-  readonly #loans = new Map<AbortController, readonly string[]>();
+  readonly #loans = new Map<AbortController, OpenLoan>();
   readonly #verifying = new Set<string>();
   readonly #discarding = new Set<string>();
   /** By uid: the last damage. It stays after its repair, so that the leader gets to see it. */
@@ -151,7 +160,7 @@ export class Holding {
         },
         {
           onEntry,
-          isLegacy: () => this.#held.some(({ keepers }) => keepers === undefined),
+          isLegacy: () => this.#isLegacy,
           isArriving: (uid) => this.#moveOf(uid) !== undefined,
           interruptReaders: (uid) => this.#endLoans(uid, 'a rollout has needed the copy', 'STALE'),
           versions: this.#options.versions,
@@ -172,16 +181,26 @@ export class Holding {
       .then(() => {
         for (const copy of reused) void this.verify(copy);
       })
-      .catch(onError)
+      .catch((error: unknown) => {
+        // Without backlogs, each reader holds up all copies, and a long backup could never finish.
+        if (isOrionError(error, 'BUSY') && !this.#isLegacy) this.#recall(reading.uids, 'copy');
+        onError(error);
+      })
       .finally(end);
   }
 
-  hold({ volumes, isExclusive = false }: Loan, signal: AbortSignal, read: Reader): Promise<void> {
+  hold({ volumes, isExclusive = false, reader }: Loan, signal: AbortSignal, read: Reader): Promise<void> {
     const uids = volumes.map(({ uid }) => uid);
-    return this.lend(uids, signal, async (ended) => {
-      const { copies, release } = await this.#options.copies.pin(uids, { isExclusive });
+    const use = async (ended: AbortSignal): Promise<void> => {
+      const { copies, release } = await this.#options.copies
+        .pin(uids, { isExclusive })
+        .catch((error: unknown) => {
+          if (isOrionError(error, 'BUSY') && reader === 'backup') this.#recall(uids, 'backup');
+          throw error;
+        });
       await read(copies, ended).finally(release);
-    });
+    };
+    return this.lend(uids, signal, use, reader);
   }
 
   stageThin(source: ThinSource, live: Live, work: Work): ReturnType<Copies['stageThin']> {
@@ -274,9 +293,10 @@ export class Holding {
     uids: readonly string[],
     signal: AbortSignal,
     use: (signal: AbortSignal) => Promise<Result>,
+    reader?: Loan['reader'],
   ): Promise<Result> {
     const loan = new AbortController();
-    this.#loans.set(loan, uids);
+    this.#loans.set(loan, { uids, reader });
     try {
       return await use(AbortSignal.any([signal, loan.signal]));
     } catch (error) {
@@ -323,7 +343,25 @@ export class Holding {
 
   /** Aborts the readers of a copy that is needed at once (L2). */
   #endLoans(uid: string, reason: string, code: 'CONFLICT' | 'STALE' = 'CONFLICT'): void {
-    for (const [loan, uids] of this.#loans) if (uids.includes(uid)) loan.abort(new OrionError(code, reason));
+    for (const [loan, { uids }] of this.#loans)
+      if (uids.includes(uid)) loan.abort(new OrionError(code, reason));
+  }
+
+  /** L5. The readers of these copies have just held up `work`. */
+  #recall(uids: readonly string[], work: 'copy' | 'backup'): void {
+    const [nowMs, { readerGraceMs }] = [performance.now(), copierLimits];
+    const reason = `it has held up a ${work} of the volume for ${readerGraceMs / 60_000} minutes`;
+    for (const [controller, loan] of this.#loans) {
+      if (loan.reader === undefined || loan.reader === work || !loan.uids.some((uid) => uids.includes(uid)))
+        continue;
+      loan.blockingMs ??= nowMs;
+      if (nowMs - loan.blockingMs >= readerGraceMs) controller.abort(new OrionError('CONFLICT', reason));
+    }
+  }
+
+  /** The cluster may still return to a release without backlogs and thin data. */
+  get #isLegacy(): boolean {
+    return this.#held.some(({ keepers }) => keepers === undefined);
   }
 
   /** Removes a copy, or keeps its data if it may be the last of its generation (L4). */
