@@ -107,6 +107,28 @@ test.each([
   expect(world.row('redis').status).toMatchObject(status);
 });
 
+test('a backup from before a volume was added needs consent, and leaves that volume alone', async () => {
+  const { world } = await started(true, ['added']);
+  const listWithAdded = async (volume: Volume) =>
+    volume.metadata.name === 'added'
+      ? (await list(world.row('files')))
+          .slice(0, 1)
+          .map((one) => Object.assign(one, { snapshot: 'c0000002' }))
+      : list(volume);
+  const ask = await followerOf(world, { backups: { list: listWithAdded } });
+  expect((await ask<AppHistory>(history, '200', { path })).moments.slice(1)).toMatchObject([
+    { id: 'a0000003', isComplete: false, isPartial: false },
+    { lacks: ['cache'], isComplete: true },
+    { id: 'a0000001', lacks: ['added', 'cache'], isPartial: true },
+  ]);
+  await ask(restore, '409 CONFLICT', { path, body: { at: day(1) } });
+  await ask(restore, '202', { path, body: { at: day(1), partial: true } });
+  expect(['added', 'files'].map((name) => world.row(name).status.operation?.source)).toMatchObject([
+    undefined,
+    { snapshot: 'b0000001' },
+  ]);
+});
+
 test('an app without `together` is restored group by group', async () => {
   const { ask } = await started(false);
   await ask(restore, '422 INVALID', { path });

@@ -97,7 +97,7 @@ export const appVolumeRoutes = (parts: HistoryParts): readonly Handler[] => [
     if (moment.isPartial && body.partial !== true)
       throw new OrionError(
         'CONFLICT',
-        `The moment ${moment.id} lacks ${moment.lacks.join(', ')}, without backups: set "partial" to restore the other volumes.`,
+        `The moment ${moment.id} lacks ${moment.lacks.join(', ')}, without backups by then: set "partial" to restore the other volumes.`,
       );
     const restored = listed.flatMap(({ volume, entries }) => {
       const entry = entries.find(({ id }) => id === moment.entries[volume.metadata.name]?.id);

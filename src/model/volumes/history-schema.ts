@@ -104,7 +104,9 @@ const momentSchema = z.strictObject({
     ),
   isPartial: z
     .boolean()
-    .describe('An incomplete backup that lacks only volumes without backups. A restore needs `partial`.'),
+    .describe(
+      'An incomplete backup that lacks only volumes without a backup of that time or earlier. A restore needs `partial`.',
+    ),
 });
 
 export const appHistorySchema = z.strictObject({

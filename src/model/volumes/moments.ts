@@ -11,7 +11,7 @@ import { fnv1a } from '../../lib/fnv.ts';
 import type { Node, Volume } from '../objects.ts';
 import type { AppHistory, HistoryEntry, Moment } from './history-schema.ts';
 import { assertWhole, isOwn, isWhole, lastMsOf, newestFirst } from './history.ts';
-import { hasOwnBackup, isAnchored, isCache, isExpendable } from './policy.ts';
+import { isAnchored, isCache, isExpendable } from './policy.ts';
 
 /** M3. Longer than the usual grace periods of a stop. */
 const setAsideMs = 120_000;
@@ -64,14 +64,7 @@ export function momentsOf(
 ): Moment[] {
   // A volume that has never had data misses nothing.
   const used = group.filter(({ volume, entries }) => volume.status.phase === 'ready' || entries.length > 0);
-  const withoutBackups = new Set(
-    used
-      .filter(
-        ({ volume, entries }) =>
-          !hasOwnBackup(volume) && !entries.some((one) => one.kind === 'backup' && isOwn(one)),
-      )
-      .map(({ volume }) => volume),
-  );
+  const firstBackupMs = new Map(used.map(({ volume, entries }) => [volume, firstBackupMsOf(entries)]));
   const moments = entriesByMoment(group).map((entries): Moment => {
     const lacking = used
       .map(({ volume }) => volume)
@@ -83,6 +76,9 @@ export function momentsOf(
       isCache(one) ||
       (isAnchored(one) && !isBackup && lead.node === one.status.node) ||
       (isExpendable(one) && (isBackup || isLost(one)));
+    // Such as one that was added later. Any other has an earlier backup, which may be in a complete set.
+    const hadNoBackup = (one: Volume): boolean =>
+      (firstBackupMs.get(one) ?? Infinity) > Date.parse(lead.time);
     const isComplete = lacking.every(mayLack) && isWhole(lead);
     return {
       id: idOf(entries),
@@ -93,11 +89,16 @@ export function momentsOf(
       entries,
       lacks: lacking.map(({ metadata }) => metadata.name),
       isComplete,
-      isPartial: !isComplete && isBackup && lacking.every((one) => withoutBackups.has(one)),
+      isPartial: !isComplete && isBackup && lacking.every(hadNoBackup),
     };
   });
   return inOrder(moments, group);
 }
+
+const firstBackupMsOf = (entries: readonly HistoryEntry[]): number =>
+  Math.min(
+    ...entries.filter((one) => one.kind === 'backup' && isOwn(one)).map(({ time }) => Date.parse(time)),
+  );
 
 const isRestorable = ({ isComplete, isPartial }: Moment): boolean => isComplete || isPartial;
 

@@ -210,7 +210,7 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
       const { name: volume } = one.metadata;
       const own = history.moments.flatMap(({ entries }) => entries[volume] ?? []);
       const fate = fateOf(one, hasReachableCopy(own, nodes), skipped.includes(volume));
-      this.say(`warning: ${volume} has no backup, and is not restored: ${fate}`);
+      this.say(`warning: ${volume} has no backup of that time, and is not restored: ${fate}`);
     }
     if (asks || (!this.yes && unsaved.length > 0)) {
       this.say(keptText);
