@@ -1,5 +1,6 @@
 // The real binary in a terminal of 80 by 24: its help, its progress, and the hints of `orion backup`.
 
+import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
@@ -69,14 +70,32 @@ test('backup says what it has not saved, and names the command for the app that 
   expect(await orion(['apply', '-f', file], env())).toMatchObject({ exitCode: 0 });
   const backUp = (name: string) => orion(['backup', join(cluster.directory, name)], env());
 
-  const plain = await backUp('home.backup');
-  expect(plain.stderr).toMatch(/^Saved: .*state.*\nNot saved: .*volumes.*\n.*orion volume backup APP\n$/);
-  for (const name of ['photos.tar', 'photos-web']) {
+  const typed = async (name: string): Promise<string> =>
+    (
+      await orion(
+        ['backup', join(cluster.directory, name)],
+        { ...env(), NO_COLOR: '1' },
+        {},
+        { isTerminal: true },
+      )
+    ).stderr;
+  expect(await typed('home.backup')).toMatch(
+    /^Saved: .*state.*\nNot saved: .*volumes.*\n.*orion volume backup APP\n$/,
+  );
+  for (const name of ['photos.tar', 'photos-web'])
+    expect(await typed(name)).toMatch(/\nwarning: .*\n +orion volume backup app\/photos\n$/);
+  // Cron mails whatever a job writes to standard error.
+  for (const name of ['nightly.backup', 'photos.backup']) {
     const { exitCode, stdout, stderr } = await backUp(name);
-    expect([exitCode, existsSync(join(cluster.directory, name))]).toEqual([0, true]);
+    expect([exitCode, existsSync(join(cluster.directory, name)), stderr]).toEqual([0, true, '']);
     expect(stdout).toMatch(/^\S+: cluster e2e at index .*\n$/);
-    expect(stderr).toMatch(/\nwarning: .*\n +orion volume backup app\/photos\n$/);
   }
+  const bare = spawnSync(process.execPath, [mainFile, 'backup', 'photos-web', '--force'], {
+    cwd: cluster.directory,
+    env: env(),
+    encoding: 'utf8',
+  });
+  expect(bare.stderr).toContain('orion volume backup app/photos');
   mkdirSync(join(cluster.directory, 'photos'));
   expect(await backUp('photos')).toMatchObject({
     exitCode: 2,

@@ -8,6 +8,7 @@ import { appNameOf, appNamesOf } from '../../../model/apps.ts';
 import { World } from '../../../views/model/world.ts';
 import { givenNameOf } from '../../../views/volumes/given-name.ts';
 import { readWorld } from '../../connection/read-world.ts';
+import { isTerminal } from '../../is-terminal.ts';
 import { ClientCommand } from '../../orion-command.ts';
 import { saveBackup } from './save-backup.ts';
 
@@ -42,6 +43,9 @@ export class BackupCommand extends ClientCommand {
         `It lacks the files of ${header.lost.length} version(s) of services, which no peer has: apply these services again.`,
       );
     }
+    // Cron mails whatever a job writes to standard error. The file of such a job has a directory or an extension.
+    const mayBeMistake = this.#meant !== undefined && !/[./]/.test(this.file);
+    if (!isTerminal(this.context.stderr) && !mayBeMistake) return;
     this.say('Saved: the state of the cluster, with the definitions of all apps.');
     this.say('Not saved: the data of any app, in volumes or in directories.');
     this.say(this.#warning() ?? 'To back that up: orion volume backup APP');
