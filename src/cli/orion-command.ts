@@ -22,6 +22,8 @@ import { remarkLines, type TableStyle } from './output/table.ts';
 export abstract class OrionCommand extends Command<Context> {
   /** What the process exits with when `run` resolves. */
   protected exitCode = exitOk;
+  /** Once set, a terminal shows volumes by the names that users gave them. */
+  protected volumeNames: VolumeNames | undefined;
 
   /** The command itself; a throw becomes its exit code by the table in exit.ts. */
   protected abstract run(): Promise<void>;
@@ -68,13 +70,19 @@ export abstract class OrionCommand extends Command<Context> {
 
   /** Writes one line for the user to standard error. */
   protected say(text: string): void {
-    this.context.stderr.write(`${escapedAroundPaint(text)}\n`);
+    this.context.stderr.write(`${escapedAroundPaint(this.named(text))}\n`);
   }
 
   /** Data: standard output. A file or a pipe gets it unchanged. */
   protected print(text: string): void {
     const { stdout } = this.context;
     stdout.write(isTerminal(stdout) ? escapedAroundPaint(text) : text);
+  }
+
+  /** `text` as `stream` shows it. */
+  protected named(text: string, stream = this.context.stderr): string {
+    const names = isTerminal(stream) ? this.volumeNames : undefined;
+    return names === undefined ? text : aroundPaint(text, (part) => names.inText(part));
   }
 
   /** Colours for standard output, where a person reads it. */
@@ -113,7 +121,6 @@ export abstract class ClientCommand extends OrionCommand {
   protected readonly userAgent: string | undefined;
   #access: ClusterAccess | undefined;
   #hasSuggested = false;
-  #volumeNames: VolumeNames | undefined;
 
   override async execute(): Promise<number> {
     const code = await super.execute();
@@ -140,18 +147,15 @@ export abstract class ClientCommand extends OrionCommand {
 
   protected override say(text: string): void {
     this.noteSuggestions(text);
-    super.say(this.named(text));
+    super.say(text);
   }
 
-  /** From now on, a terminal shows volumes by the names that users gave them. */
   protected async readVolumeNames(): Promise<void> {
     const { stdout, stderr } = this.context;
-    if (this.#volumeNames !== undefined || !(isTerminal(stdout) || isTerminal(stderr))) return;
+    if (this.volumeNames !== undefined || !(isTerminal(stdout) || isTerminal(stderr))) return;
     const { VolumeNames } = await import('../views/volumes/volume-names.ts');
     const { listIfKnown } = await import('./connection/endpoints.ts');
-    this.#volumeNames = new VolumeNames(
-      await listIfKnown(this.client(), 'volumes', { consistency: 'stale' }),
-    );
+    this.volumeNames = new VolumeNames(await listIfKnown(this.client(), 'volumes', { consistency: 'stale' }));
   }
 
   /** Reads the names if `text` may need them. It is the result of the command, so a failure only leaves the stored names. */
@@ -159,15 +163,9 @@ export abstract class ClientCommand extends OrionCommand {
     if (/volume/i.test(text)) await this.readVolumeNames().catch(() => undefined);
   }
 
-  /** `text` as `stream` shows it after `readVolumeNames`. */
-  protected named(text: string, stream = this.context.stderr): string {
-    const names = isTerminal(stream) ? this.#volumeNames : undefined;
-    return names === undefined ? text : aroundPaint(text, (part) => names.inText(part));
-  }
-
   protected override tableStyle(format: OutputFormat): TableStyle {
     const isForUser = format === 'table' && isTerminal(this.context.stdout);
-    return { ...super.tableStyle(format), volumeNames: isForUser ? this.#volumeNames : undefined };
+    return { ...super.tableStyle(format), volumeNames: isForUser ? this.volumeNames : undefined };
   }
 
   protected override async beforeError(error: unknown): Promise<void> {
@@ -193,9 +191,9 @@ export abstract class ClientCommand extends OrionCommand {
 
   protected override advise(error: unknown): string | undefined {
     const [, missing] = /^There is no (?=.*volume)\D*?"([^" /]+)"/i.exec(messageOf(error)) ?? [];
-    const meant = missing === undefined ? [] : (this.#volumeNames?.matching(undefined, missing) ?? []);
+    const meant = missing === undefined ? [] : (this.volumeNames?.matching(undefined, missing) ?? []);
     if (meant.length === 0) return this.#access?.advise(error);
-    return `Did you mean ${meant.map((name) => this.#volumeNames?.of(name)).join(', or ')}?`;
+    return `Did you mean ${meant.map((name) => this.volumeNames?.of(name)).join(', or ')}?`;
   }
 
   protected override finish(): void {

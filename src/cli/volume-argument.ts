@@ -4,6 +4,7 @@
 // A2. A name that matches several volumes, or lacks its app, is refused with the candidates.
 
 import type { OrionClient } from '../client/index.ts';
+import { Names, volumeOfTitle } from '../importing/compose/translate/names.ts';
 import { OrionError } from '../lib/errors.ts';
 import type { Volume } from '../model/objects.ts';
 import { formatBytes } from '../views/text.ts';
@@ -44,8 +45,19 @@ export async function findVolume(client: OrionClient, word: string): Promise<str
   }
   const own = app === undefined ? '' : listed(names.matching(app, undefined));
   const hint = own === '' ? ': see `orion get volumes`.' : `. The app has:${own}`;
-  throw new OrionError('NOT_FOUND', `There is no volume "${word}"${hint}`);
+  const former = app === undefined ? undefined : storedNameOf(app, title);
+  const backups =
+    former === undefined || volumes.some(({ metadata }) => metadata.name === former)
+      ? ''
+      : `\nIf it was deleted, \`orion volume history ${former}\` lists its backups.`;
+  throw new OrionError('NOT_FOUND', `There is no volume "${word}"${hint}${backups}`);
 }
+
+/** The name that the import of a Compose file usually gives it. */
+const storedNameOf = (app: string, title: string): string =>
+  title.includes('/')
+    ? volumeOfTitle(app, title.replace(/(?<=[^.])\/+$/, '').replace(':/', ' /'))
+    : new Names(app).of(title);
 
 const summaryOf = ({ status: { node, sizeBytes, usedBy } }: Volume): string =>
   [

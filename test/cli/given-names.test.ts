@@ -58,6 +58,10 @@ test.each([
   ],
   ['photos-db mounts the volume photos-db', 'photos-db mounts the volume photos db'],
   ['volumes/STORED/data, STORED.tar, { name: STORED }, --as STORED, STORED-2', undefined],
+  ['orion silence backup-old STORED --for 7d', undefined],
+  ['add `backup` to STORED, photos-db in spec.volumes of its manifest', undefined],
+  ['orion events --for volume/STORED', undefined],
+  ['docker run -v STORED:/data --volume photos-db:/db restic --tag STORED', undefined],
 ])('in a message, only the mentions of volumes change: %s', (text, expected = text) => {
   const names = new VolumeNames([library, owned('photos', 'photos-db')]);
   const stored = (one: string): string => one.replaceAll('STORED', nameOf(library));
@@ -158,6 +162,16 @@ test.each([
     expect([exitCode > 0, stderr]).toEqual([true, expect.stringMatching(message)]);
   }
   expect(writesOf(api)).toEqual([]);
+});
+
+test('a name without a volume leads to the backups that a deleted one has left', async () => {
+  const api = await cluster();
+  const hintFor = async (...words: string[]): Promise<string | undefined> =>
+    /`orion volume history (.*)`/.exec((await onTerminal(api, 'volume', 'restore', ...words)).stderr)?.[1];
+  expect(await hintFor('wiki', './pages/')).toBe(volumeOfTitle('wiki', './pages'));
+  expect(await hintFor('wiki', 'pg_data')).toBe('wiki-pg-data');
+  // That stored name belongs to the app photos-pr-1.
+  expect(await hintFor('photos', nameOf(directory('photos-pr-1', './library')).slice(7))).toBeUndefined();
 });
 
 test('one plain word is a stored name, even if only a given name matches it', async () => {

@@ -10,6 +10,8 @@ import { orion as runCli } from '../cli/terminal.ts';
 import { currentBuild } from '../released/build.ts';
 import { accessTo, clientFor, eventually, invitationIn, Machine, orionOf } from '../released/installed.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
+import { mainFile } from './program.ts';
+import { canDraw, Pane } from './tmux.ts';
 import { until } from './until.ts';
 
 /** The app has started once on the first, and the second has a copy. */
@@ -33,7 +35,7 @@ async function twoMachines() {
     name: 'diary',
     runtime: 'command',
     command: ['sh', '-c', script],
-    mounts: [{ volume: 'diary' }],
+    mounts: [{ volume: 'diary' }, { volume: 'diary-pages' }],
   };
   const spec = { volumes: [{ name: 'diary' }], services: [service] };
   writeFileSync(
@@ -75,11 +77,20 @@ test('the second of two machines takes over, also after an interruption, and the
     stderr: expect.stringContaining('assumes that first is turned off'),
   });
 
+  if (canDraw) {
+    const command = `${process.execPath} ${mainFile} cluster takeover --data-dir ${second.directory}`;
+    const pane = new Pane({ command, env: { HOME: root }, width: 200 });
+    onTestFinished(() => pane.stop());
+    await pane.shows('assumes that');
+    expect(pane.text()).toContain('volume diary pages continues from a copy');
+    pane.keys('n', 'Enter');
+  }
+
   await second.stop();
   await expect(takeover('--yes')).rejects.toThrow('start it as before, and repeat this command');
   await second.start(currentBuild, joining);
   await expect(takeover()).rejects.toThrow('pass --yes');
-  expect(await takeover('--yes')).toContain('volume/diary failed over to second');
+  expect(await takeover('--yes')).toContain('volume/diary-pages failed over to second');
   await until('the app continues', () => startsOn(second) === 'start\nstart\n');
   expect(await takeover()).toContain('there is nothing to do');
   expect(await orion('cluster', 'status')).toContain('first was lost in a takeover');
@@ -117,7 +128,7 @@ test('a takeover on the old disk of a removed peer stops no app of a machine tha
   await powerOff(first);
   await expect(takeover('--yes')).rejects.toThrow('start it as before');
   await second.start(currentBuild, joining);
-  expect(await takeover('--yes')).toContain('volume/diary failed over to second');
+  expect(await takeover('--yes')).toContain('volume/diary-pages failed over to second');
 
   await first.start(currentBuild, ['init']);
   await until('the app starts on its own data', () => startsOn(first) === 'start\nstart\n');

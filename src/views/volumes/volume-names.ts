@@ -29,9 +29,15 @@ function mayMean(typed: string, { name, title }: Named): boolean {
   return typed === name || keyOf(typed) === keyOf(title) || hasDigestOf(name, `./${path}`);
 }
 
-/** A word that may be a stored name, with the text before it if that says that it is a volume. Not within a path or YAML. */
-const mentions =
-  /(orion volume \w+ |\b[Vv]olumes? "?|\b[Vv]olume\/)?(?<![\w.=-]|(?<!olume)\/|(?:name|volume): |--as )([a-z0-9][a-z0-9-]*)(?![\w/-]|\.\w)/g;
+/** Text that says that the next word is a volume. */
+const volumeNoun = /orion volume \w+ |\b[Vv]olumes? "?|\b[Vv]olume\//;
+/** Around a name where only the stored one works: in a path, in a manifest, as the value of an option, or as the subject of a silence. */
+const storedAfter = /[\w.=-]|(?<!olume)\/|(?:name|volume): | --?[a-z-]+ (?:volume\/)?|orion silence \S+ /;
+const storedBefore = /[\w/-]|\.\w|(?:, [\w-]+)* in spec\.volumes/;
+const mentions = new RegExp(
+  `(${volumeNoun.source})?(?<!${storedAfter.source})([a-z0-9][a-z0-9-]*)(?!${storedBefore.source})`,
+  'g',
+);
 
 export class VolumeNames {
   readonly #byApp: ReadonlyMap<string, readonly Named[]>;

@@ -12,6 +12,7 @@ import type { Node, Volume } from '../../../model/objects.ts';
 import { isTakenOver } from '../../../model/taken-over.ts';
 import type { LastState } from '../../../protocol/recovery.ts';
 import { failoverWarning } from '../../../views/explain/volume-text.ts';
+import { VolumeNames } from '../../../views/volumes/volume-names.ts';
 import { confirm } from '../../confirm.ts';
 import { exitFailed } from '../../exit.ts';
 import { clientOfPeer } from '../cluster-facts.ts';
@@ -58,12 +59,17 @@ export class ClusterTakeoverCommand extends MachineCommand {
     return this.#failOverAll(client, machine, undefined); // T2
   }
 
+  protected override print(text: string): void {
+    super.print(this.named(text, this.context.stdout));
+  }
+
   /** Makes this peer the only voter, unless an interrupted command has done so. Returns what the user has accepted. */
   async #recover(machine: InstalledMachine): Promise<Promised> {
     const { directory, context } = this;
     const peer = stoppedPeerOf(machine, directory);
     const read = await this.#paused(() => context.programs.readLastState(peer));
     const { result: state } = read;
+    this.volumeNames = new VolumeNames(state.volumes);
     const isBegun = state.found.voters.join() === machine.name && state.nodes.some(isTakenOver); // T2
     if (isBegun && state.gaveWayTo === undefined) return assertRunning(read, new Map());
     const found = await this.#survey(state, machine);
@@ -132,11 +138,12 @@ export class ClusterTakeoverCommand extends MachineCommand {
     promised: Promised | undefined,
   ): Promise<void> {
     this.#updateContexts(peers);
-    const { lost, failovers, blocked } = await untilAvailable(
+    const { lost, failovers, blocked, volumes } = await untilAvailable(
       { runner: startedRunner },
       () => readRemainder(client, name),
       'the apps cannot fail over yet, so repeat this command',
     );
+    this.volumeNames = new VolumeNames(volumes);
     await this.#confirmLosses(failovers.filter((one) => !isPromised(one, promised ?? new Map())));
     for (const failover of failovers) await this.#failOver(client, failover);
     for (const { volume, reason } of blocked)

@@ -21,6 +21,8 @@ export interface Remainder {
   readonly failovers: readonly Failover[];
   /** The groups that cannot fail over. Each reason has a hint. */
   readonly blocked: readonly { readonly volume: Volume; readonly reason: string }[];
+  /** All of the cluster, unless no node is lost. */
+  readonly volumes: readonly Volume[];
 }
 
 export const groupNamesOf = ({ metadata, status }: Volume): readonly string[] =>
@@ -30,19 +32,21 @@ export const groupNamesOf = ({ metadata, status }: Volume): readonly string[] =>
 export async function readRemainder(client: OrionClient, self: string): Promise<Remainder> {
   const { items: nodes } = await client.listAll('nodes');
   const lost = nodes.filter(isTakenOver);
-  if (lost.length === 0) return { lost, failovers: [], blocked: [] };
+  if (lost.length === 0) return { lost, failovers: [], blocked: [], volumes: [] };
   const { nodes: connected } = await client.stats();
   const awaited = nodes.find(
     ({ metadata: { name }, status }) =>
       connected[name] === undefined && (status.state !== 'down' || name === self),
   );
   if (awaited !== undefined) throw new Error(`the agent of ${awaited.metadata.name} has not connected`);
-  const volumes = (await client.listAll('volumes')).items.filter(
+  const { items: volumes } = await client.listAll('volumes');
+  const stranded = volumes.filter(
     ({ status }) => status.phase === 'ready' && lost.some(({ metadata }) => metadata.name === status.node),
   );
-  const choices = leadsOf({ volumes }).map((volume) => ({ volume, choice: choiceOf(volume) }));
+  const choices = leadsOf({ volumes: stranded }).map((volume) => ({ volume, choice: choiceOf(volume) }));
   return {
     lost,
+    volumes,
     failovers: choices.flatMap(({ volume, choice }) =>
       typeof choice === 'string' ? [] : { volume, target: choice },
     ),
