@@ -11,7 +11,9 @@ export function invitationNotes(
 ): readonly string[] {
   return [
     `Anyone with this link can log in as ${name}, once, until ${timeText(expiresAt)}.`,
-    created ? [] : `The token ${name} exists already, and is unchanged. Its earlier link no longer works.`,
+    created
+      ? []
+      : `${name} was invited before, so this link logs in another device. An unused earlier link no longer works.`,
     origins.length > 0
       ? []
       : 'The link works only on this machine: the peers have only loopback addresses, and no route has `dashboard: true`.',

@@ -222,6 +222,24 @@ test('a check leaves an invitation usable, and a refusal says why it is not', as
   expect(await answerTo('accept', late)).toContain('has expired');
 });
 
+test('an unused invitation ends with the token that made it, and a used one does not', async () => {
+  const { run, send, statusFor, invite } = setUp();
+  const accept = (code: string) => send('POST', `${invitations}/accept`, {}, { code });
+  const [session, unused] = [ticketOf(await accept(await invite('a'))), await invite('a')];
+  run({ kind: 'token.delete', name: 'root' });
+  run({ kind: 'token.create', name: 'root', role: 'admin' });
+  expect((await accept(unused)).body).toContain('was revoked with the token that made it');
+  expect(await statusFor(session)).toBe(200);
+});
+
+test('a session says whether its user has no token to log in with', async () => {
+  const { send, logIn, invite, phoneOf } = setUp();
+  const first = await send('POST', `${invitations}/accept`, {}, { code: await invite('a'), remember: true });
+  const later = await logIn(deviceCookieOf(first));
+  const all = [first, later, await phoneOf(ticketOf(later)), await logIn(bearer('ann'))];
+  expect(all.map((one) => one.json<SessionResponse>().invited)).toEqual([true, true, undefined, undefined]);
+});
+
 test('below level 5, a session is not offered to be remembered', async () => {
   const { peer, logIn } = setUp();
   peer.view.level = 4;

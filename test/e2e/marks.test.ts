@@ -63,7 +63,7 @@ async function callersOf(scene: Scene, member: Site, hub: Site): Promise<readonl
   return callers;
 }
 
-/** Remembers a device of `readonly` by an invitation, and leaves another invitation for the sweep to use. */
+/** Remembers a device by an invitation, and leaves another invitation for the sweep to use. */
 async function markLogins(scene: Scene, member: Site): Promise<void> {
   const invite = async (name: string): Promise<string> => {
     const { path } = await clientOf(member).inviteUser({ name, role: 'readonly' });
@@ -72,7 +72,7 @@ async function markLogins(scene: Scene, member: Site): Promise<void> {
   const { headers } = await request(`${apiOf(member)}/api/session/invitations/accept`, {
     method: 'POST',
     security: { authorities: [member.ca] },
-    body: { code: await invite('readonly'), remember: true },
+    body: { code: await invite('visitor'), remember: true },
     timeoutMs: 60_000,
   });
   const cookie = /-device=([^;]+)/.exec(headers.get('set-cookie') ?? '')?.[1];

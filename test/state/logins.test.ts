@@ -31,7 +31,7 @@ const accept = (token: TokenRef, id: string): CommandBody => ({
 const idsIn = (lab: Lab): string[] => loginsOf(lab.state, 'ann', lab.time).devices.map(({ id }) => id);
 
 function newToken(lab: Lab, name = 'ann', ttlSeconds?: number): TokenRef {
-  lab.run({ kind: 'token.create', name, role: 'readonly', ttlSeconds });
+  lab.run(invite('unused', { name, ttlSeconds }));
   return { name, uid: present(lab.state.table('token').get(name), 'it was created').metadata.uid };
 }
 
@@ -58,7 +58,7 @@ test('a new token of the same name gets no device or invitation of the deleted o
   lab.run({ kind: 'token.delete', name: 'ann' });
   newToken(lab);
   expect([lab.refusal(add(ann, 'b')), lab.refusal(accept(ann, 'i'))]).toEqual(['CONFLICT', 'CONFLICT']);
-  expect(lab.state.security.logins('ann')).toBeUndefined();
+  expect(lab.state.security.logins('ann')).toMatchObject({ devices: [], invitation: 'unused' });
 });
 
 test('a restored cluster has no device or invitation of its backup', () => {
@@ -110,3 +110,12 @@ test('an invitation changes no existing token, and revives no expired one', () =
   expect(lab.refusal(invite('j'))).toBe('CONFLICT');
   expect(lab.state.table('token').get('ann')).toEqual(before);
 });
+
+test.each([{}, { machine: 'pi-1' }])(
+  'an invitation is refused for a token that no invitation created: %j',
+  (more) => {
+    const { lab } = setUp();
+    lab.run({ kind: 'token.create', name: 'root', role: 'admin', ...more });
+    expect(lab.refusal(invite('i', { name: 'root', role: 'admin' }))).toBe('CONFLICT');
+  },
+);

@@ -180,6 +180,12 @@ describe.skipIf(!hasChromium)('devices and invitations', () => {
     expect([page.url(), ...sent, cluster.logs()].join()).not.toContain(link.slice(-40));
     await returnAfter(page, 0.5);
     await untilIn(page);
+    const question = page
+      .waitForEvent('dialog')
+      .then((dialog) => dialog.dismiss().then(() => dialog.message()));
+    await button(page, 'Log out').click();
+    expect(await question).toContain('new invitation');
+    expect(await devicesOf('fay')).toHaveLength(1);
 
     await button(preview, 'Accept and log in').click();
     await see(preview, 'This invitation was used already');

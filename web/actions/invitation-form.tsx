@@ -6,6 +6,7 @@ import { parseLifetime } from '../../src/lib/duration.ts';
 import { type Role, roles } from '../../src/model/security/roles.ts';
 import type { InvitationLink } from '../../src/protocol/api/tokens.ts';
 import { invitationNotes } from '../../src/views/invitation-notes.ts';
+import { member } from '../federation/member.ts';
 import { readOrigins } from '../session/origins.ts';
 import { hub, useSession } from '../session/session.ts';
 import { type Field, Form } from '../ui/form.tsx';
@@ -19,6 +20,11 @@ export function InvitationForm(): VNode {
   useLayoutEffect(() => document.querySelector<HTMLElement>('dialog input')?.focus(), []);
   return (
     <Form verb="Create link" submit={(field) => invite(field, isRouted)}>
+      {member !== undefined && (
+        <p class="notice warn">
+          The person gets this role at the hub, and through it in all members, not only in {member}.
+        </p>
+      )}
       <label class="field">
         Name
         <input name="name" required />

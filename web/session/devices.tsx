@@ -68,7 +68,7 @@ function confirmRevocation({ id, browser, token }: RememberedDevice, onRevoked: 
     <Form verb="Revoke" submit={revoke}>
       <p>
         {browser} of <strong>{token}</strong> is logged out at once. The token and its other devices keep
-        working.
+        working. An invited person needs a new link to log that device in again.
       </p>
     </Form>
   ));

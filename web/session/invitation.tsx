@@ -71,7 +71,8 @@ export function InvitationPage({ code }: { readonly code: string }): VNode {
             <p class="dim">{roleTexts[invitation.role]}</p>
             <RememberField isChecked />
             <p class="dim small">
-              The link works once. Unless this device is remembered, your next visit needs a new one.
+              The link works once. You need a new one after you log out, and for your next visit unless this
+              device is remembered.
             </p>
           </>
         )}

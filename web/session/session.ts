@@ -4,14 +4,13 @@
 
 import { OrionClient } from '../../src/client/client.ts';
 import { Connection } from '../../src/client/connection.ts';
-import { memberPrefix } from '../../src/client/member.ts';
 import { randomUuid } from '../../src/client/random-uuid.ts';
 import type { Cluster } from '../../src/features/federation/schema.ts';
 import { isOrionError, messageOf } from '../../src/lib/errors.ts';
 import { fetchHttp, type HttpRequest } from '../../src/lib/http.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { includes, type Role } from '../../src/model/security/roles.ts';
-import { cookieKeyHeader, ticketProtocol } from '../../src/model/security/sessions.ts';
+import { cookieKeyHeader } from '../../src/model/security/sessions.ts';
 import { problemError } from '../../src/protocol/api/problem.ts';
 import type { SessionResponse } from '../../src/protocol/api/tokens.ts';
 import { member } from '../federation/member.ts';
@@ -67,16 +66,6 @@ export const client = member === undefined ? hub : clientOf(member);
 export const read = (route: string): Promise<string> =>
   new Connection({ peers: client.peers, cluster: member }, transport).text({ method: 'GET', path: route });
 
-/** A WebSocket to a peer that is up. */
-export async function openSocket(to: string): Promise<WebSocket> {
-  await client.cluster();
-  const [peer = location.origin] = client.peers;
-  const current = ticket();
-  // The peer repeats the first subprotocol in its answer.
-  const protocols = current === undefined ? [] : ['orion', ticketProtocol + current];
-  return new WebSocket(originOf(peer).replace('http', 'ws') + memberPrefix(member) + to, protocols);
-}
-
 interface SessionFacts {
   readonly name: string;
   readonly role: Role;
@@ -122,6 +111,7 @@ export function showInvitation(code: string): void {
 }
 
 export async function logOut(): Promise<void> {
+  if ('invited' in state.value && !confirm('Log out? You then need a new invitation to log in.')) return;
   clearTimeout(timer);
   state.set({ kind: 'leaving', ticket: ticket() }); // A silent peer delays the answer; the data disappears now.
   const response = await tellCluster('DELETE');

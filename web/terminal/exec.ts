@@ -4,7 +4,7 @@ import type { Terminal } from '@xterm/xterm';
 import { limits } from '../../src/lib/limits.ts';
 import { type TunnelFrameKind, tunnelFrames } from '../../src/protocol/agent/tunnel-frames.ts';
 import type { TerminalSize, TunnelRequest } from '../../src/protocol/agent/tunnel.ts';
-import { openSocket } from '../session/session.ts';
+import { openSocket } from '../session/socket.ts';
 
 /** A browser cannot pause a WebSocket, so output is skipped while this much waits to be drawn. */
 const backlogBytesMax = 4 * 1024 * 1024;

@@ -222,6 +222,8 @@ export const coreRefusals = {
   'no-device': (id: string) => `There is no device "${id}". \`orion token ls --devices\` lists them.`,
   'too-many-devices': (max: number) =>
     `A cluster remembers at most ${max} devices: ask an admin to revoke unused ones.`,
+  'token-not-invited': (name: string) =>
+    `The token "${name}" was not created by an invitation: choose another name. Its holder logs in with the token, or with \`orion ui\`.`,
   'token-has-role': (name: string, role: string) =>
     `The token "${name}" has the role ${role}, which an invitation does not change: choose another name, or revoke it first.`,
   'token-has-lifetime': (name: string) =>

@@ -4,7 +4,10 @@
 // D1. Only the command that adds a device creates its entry, so a use that races with a revocation cannot bring it back.
 // D2. The record is deleted with its token, and commands name the token by uid, so a new token of the same name inherits nothing.
 // D3. The record counts only in the cluster that wrote it. A restore starts a new cluster from a state that may lack revocations.
+// D4. An invitation logs in only as a token that an invitation created. Otherwise an admin could act as a machine or a program, and keep
+//     that access after their own token is revoked.
 
+import type { Token } from '../objects.ts';
 import type { Role } from './roles.ts';
 import type { Session } from './sessions.ts';
 
@@ -18,6 +21,11 @@ export const deviceIdleMs = deviceIdleDays * dayMs;
 export const deviceUseMs = dayMs;
 
 export const invitationMs = dayMs;
+
+/** The labels of a token that an invitation created. Its text is not handed out. */
+export const invitedLabels = { invited: 'true' } as const;
+
+export const isInvited = (token: Token | undefined): boolean => token?.metadata.labels['invited'] === 'true';
 
 export interface NewDevice {
   /** Such as `Firefox on Linux`. */
@@ -54,7 +62,7 @@ export type LoginCommand =
   | { readonly kind: 'device.add'; readonly token: TokenRef; readonly device: NewDevice }
   | { readonly kind: 'device.use'; readonly token: string; readonly id: string }
   | { readonly kind: 'device.revoke'; readonly token: string; readonly id: string }
-  /** Creates the token unless it exists with this role, and replaces its open invitation. */
+  /** Creates the token unless it exists with this role (D4), and replaces its open invitation. */
   | {
       readonly kind: 'invitation.create';
       readonly name: string;

@@ -43,6 +43,7 @@ export const sessionResponseSchema = z.strictObject({
     .optional()
     .describe('Another session made its login link. It ends with that session, and cannot make links.'),
   rememberable: z.literal(true).optional().describe('The browser is not remembered, and may ask to be.'),
+  invited: z.literal(true).optional().describe('After a logout, the user needs a new invitation.'),
 });
 
 export const loginLinkSchema = z.strictObject({

@@ -16,7 +16,7 @@ export class TokenInviteCommand extends OutputCommand {
     category: 'Access',
     description: 'Print a link that logs a browser in as NAME, once and within a day.',
     details:
-      'It creates the token NAME. If that exists with the same role, the link logs in another device, and replaces an unused link. ' +
+      'It creates the token NAME. For a NAME that was invited before, with the same role, the link logs in another device, and replaces an unused link. ' +
       `\`orion token revoke NAME\` ends the link and all its logins.\n\n${rolesHelp(roles)}`,
     examples: [['Let someone see the dashboard', '$0 token invite alice --role readonly']] as [
       string,

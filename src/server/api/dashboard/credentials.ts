@@ -36,6 +36,11 @@ export interface Seal {
 
 export type SessionSubject = TokenSubject & Required<Pick<TokenSubject, 'session'>>;
 
+export interface InvitationSubject extends SessionSubject {
+  /** The uid of the token that made it. Absent if a peer's certificate did. */
+  readonly author?: string | undefined;
+}
+
 interface Content {
   readonly subject: TokenSubject;
   readonly expiresMs: number;
@@ -92,8 +97,8 @@ export class SessionCredentials {
   }
 
   /** It also opens an old one, so that a refusal can give the reason. An invitation expires with its `session`. */
-  openInvitation(text: string): SessionSubject | undefined {
-    return this.#unseal({ form: 'invitation', text })?.subject as SessionSubject | undefined;
+  openInvitation(text: string): InvitationSubject | undefined {
+    return this.#unseal({ form: 'invitation', text })?.subject as InvitationSubject | undefined;
   }
 
   #unseal({ form, text, key }: Credential): Content | undefined {

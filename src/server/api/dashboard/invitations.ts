@@ -9,13 +9,13 @@ import { deviceIdOf, invitationMs, loginsOf } from '../../../model/security/logi
 import { hasEnded, invitationFragment } from '../../../model/security/sessions.ts';
 import type { Invitation, InvitationLink } from '../../../protocol/api/tokens.ts';
 import { timestamp } from '../../state/timestamp.ts';
-import { admitAs } from '../callers.ts';
+import { admitAs, tokenOf } from '../callers.ts';
 import { accepted, type ApiContext, sendJson } from '../context.ts';
 import { handle, handleKeyless, type Handler } from '../handle.ts';
 import { requireSigner } from '../resources/tokens.ts';
 import { jsonResponse, type Spec, unavailable, writing } from '../spec/route.ts';
 import { browserName } from './browser-name.ts';
-import type { SessionCredentials, SessionSubject } from './credentials.ts';
+import type { InvitationSubject, SessionCredentials } from './credentials.ts';
 import type { Logins } from './logins.ts';
 
 const common = { method: 'post', tag: 'tokens' } as const;
@@ -28,7 +28,7 @@ export const invitationSpec = {
     grantsAccess: true,
     summary: 'Make a link that logs a browser in as a token, once and within a day',
     description:
-      'It creates the token, unless that exists with the same role. An earlier link for the token stops working.',
+      'It creates the token, unless an earlier invitation has, with the same role. An earlier link for the token stops working.',
     body: { schema: 'InvitationBody', required: true },
     responses: { 201: jsonResponse('InvitationLink', 'the link') },
     errors: ['INVALID', 'CONFLICT', ...writing],
@@ -55,7 +55,7 @@ export const invitationSpec = {
 
 export function invitationRoutes(credentials: SessionCredentials, logins: Logins): readonly Handler[] {
   /** Throws UNAUTHENTICATED, with the reason. */
-  async function open(context: ApiContext, code: string): Promise<readonly [SessionSubject, Invitation]> {
+  async function open(context: ApiContext, code: string): Promise<readonly [InvitationSubject, Invitation]> {
     const subject = context.access.isLocked() ? credentials.openInvitation(code) : undefined;
     if (subject === undefined) throw refusal('is incomplete, or is not of this cluster');
     await context.controlPlane.readBarrier();
@@ -63,7 +63,7 @@ export function invitationRoutes(credentials: SessionCredentials, logins: Logins
   }
 
   return [
-    handleKeyless(invitationSpec.create, async ({ context, reply, view, readBody }, origin) => {
+    handleKeyless(invitationSpec.create, async ({ context, request, reply, view, readBody }, origin) => {
       const asked = await readBody();
       await requireSigner(context, view);
       const session = logins.newSession(invitationMs);
@@ -72,14 +72,10 @@ export function invitationRoutes(credentials: SessionCredentials, logins: Logins
       if (result.kind !== 'object') throw new Error(`an invitation answered ${result.kind}`);
       const { metadata, spec } = result.object as Token;
       const generation = view.security.cluster?.secrets.at(-1)?.generation ?? 0;
-      const code = credentials.issue('invitation', {
-        name: asked.name,
-        uid: metadata.uid,
-        generation,
-        session,
-      });
+      const author = tokenOf(request.raw)?.uid;
+      const subject: InvitationSubject = { name: asked.name, uid: metadata.uid, generation, session, author };
       return sendJson(reply, 201, {
-        path: `/${invitationFragment}${code}`,
+        path: `/${invitationFragment}${credentials.issue('invitation', subject)}`,
         expiresAt: timestamp(Math.min(session.endsMs, expiresMsOf(spec))),
         created: result.created,
       } satisfies InvitationLink);
@@ -92,7 +88,7 @@ export function invitationRoutes(credentials: SessionCredentials, logins: Logins
 
     handleKeyless(invitationSpec.accept, async ({ context, request, reply, readBody }, origin) => {
       const { code, remember = false } = await readBody();
-      const [subject, { name, role }] = await open(context, code);
+      const [{ author: _author, ...subject }, { name, role }] = await open(context, code);
       const session = logins.newSession();
       const { result } = await context.controlPlane.propose(
         {
@@ -113,8 +109,8 @@ export function invitationRoutes(credentials: SessionCredentials, logins: Logins
 }
 
 /** Throws UNAUTHENTICATED unless the invitation can be used. */
-function describe({ unredactedView: view, clock }: ApiContext, subject: SessionSubject): Invitation {
-  const { name, uid, session } = subject;
+function describe({ unredactedView: view, clock }: ApiContext, subject: InvitationSubject): Invitation {
+  const { name, uid, session, author } = subject;
   const nowMs = clock.wallMs();
   const token = view.table('token').get(name);
   const isOpen = loginsOf(view, name, nowMs).invitation === session.id;
@@ -123,6 +119,11 @@ function describe({ unredactedView: view, clock }: ApiContext, subject: SessionS
   if (token?.metadata.uid !== uid || token.spec.role === 'model') throw refusal('was revoked');
   if (expiresMsOf(token.spec) <= nowMs) throw refusal('has expired');
   if (!isOpen) throw refusal('was revoked, by a newer one or by a restore of the cluster');
+  if (
+    author !== undefined &&
+    ![...view.table('token').values()].some(({ metadata }) => metadata.uid === author)
+  )
+    throw refusal('was revoked with the token that made it');
   return { name, role: token.spec.role };
 }
 

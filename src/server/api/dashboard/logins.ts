@@ -4,7 +4,7 @@ import type { FastifyReply } from 'fastify';
 import type { IncomingMessage } from 'node:http';
 import type { Clock } from '../../../lib/clock.ts';
 import { randomId } from '../../../lib/hash.ts';
-import { deviceUseMs, findDevice, loginsOf } from '../../../model/security/logins.ts';
+import { deviceUseMs, findDevice, isInvited, loginsOf } from '../../../model/security/logins.ts';
 import type { Session } from '../../../model/security/sessions.ts';
 import type { ControlPlane } from '../../peer/control-plane.ts';
 import { callerOf } from '../callers.ts';
@@ -45,7 +45,8 @@ export class Logins {
     const { raw } = reply.request;
     const remembered = this.rememberedAs(raw);
     const subject = withDevice(login, remembered);
-    const isRemembered = subject.device !== undefined && !isLimited(subject); // A phone has the device of its parent.
+    const isOwn = !isLimited(subject); // A phone has the token and the device of its parent.
+    const isRemembered = isOwn && subject.device !== undefined;
     if (!isCrossOrigin(raw)) {
       reply.header('set-cookie', this.#credentials.cookie(raw, 'cookie', subject));
       const { session: _session, ...device } = subject;
@@ -54,14 +55,15 @@ export class Logins {
         reply.header('set-cookie', this.#credentials.cookie(raw, 'device', device));
     }
     if (isRemembered) this.#maybeRecordUse(subject);
-    const isRememberable = !isRemembered && !isLimited(subject) && this.#controlPlane.view.level >= 5;
+    const { view } = this.#controlPlane;
     return sendJson(reply, 200, {
       name: subject.name,
       role: callerOf(raw).role,
       ticket: this.#credentials.issue('ticket', subject),
       ...(isForwarded(raw.socket) && { routed: true }),
       ...(subject.parent !== undefined && { delegated: true }),
-      ...(isRememberable && { rememberable: true }),
+      ...(isOwn && !isRemembered && view.level >= 5 && { rememberable: true }),
+      ...(isOwn && isInvited(view.table('token').get(subject.name)) && { invited: true }),
     });
   }
 

@@ -6,6 +6,8 @@ import {
   deviceIdOf,
   deviceUseMs,
   findDevice,
+  invitedLabels,
+  isInvited,
   loginsOf,
   type LoginsRow,
   type NewDevice,
@@ -80,7 +82,9 @@ export function useInvitation(overlay: Overlay, command: CommandOf<'invitation.u
 function invitedToken(overlay: Overlay, command: CommandOf<'invitation.create'>): ApplyResult {
   const { name, role, ttlSeconds } = command;
   const token = overlay.get('token', name);
-  if (token === undefined) return createToken(overlay, { kind: 'token.create', name, role, ttlSeconds });
+  if (token === undefined)
+    return createToken(overlay, { kind: 'token.create', name, role, ttlSeconds }, invitedLabels);
+  if (!isInvited(token)) return refused('CONFLICT', ['token-not-invited', name]); // D4
   const { expiresAt } = token.spec;
   if (token.spec.role !== role) return refused('CONFLICT', ['token-has-role', name, token.spec.role]);
   if (expiresAt !== undefined && Date.parse(expiresAt) <= overlay.timeMs)

@@ -10,12 +10,16 @@ import type { Overlay } from '../overlay.ts';
 import { timestamp } from '../timestamp.ts';
 import { type CommandOf, notFound, refused, unmetPrecondition } from './validate.ts';
 
-export function createToken(overlay: Overlay, command: CommandOf<'token.create'>): ApplyResult {
+export function createToken(
+  overlay: Overlay,
+  command: CommandOf<'token.create'>,
+  given: Token['metadata']['labels'] = {},
+): ApplyResult {
   const { name, role, limits, ttlSeconds, machine } = command;
   if (overlay.get('token', name) !== undefined) return refused('CONFLICT', ['token-exists', name]);
   if (overlay.sizeBefore('token') >= stateLimits.tokensMax)
     return refused('CONFLICT', ['too-many-tokens', stateLimits.tokensMax]);
-  const labels = overlay.level >= 3 && machine !== undefined ? { [machineLabel]: machine } : {};
+  const labels = overlay.level >= 3 && machine !== undefined ? { [machineLabel]: machine } : given;
   const token: Token = {
     kind: 'Token',
     metadata: overlay.metadata({ name, labels }),
