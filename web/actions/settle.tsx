@@ -8,13 +8,11 @@ import type { ViewId } from '../../src/views/model/view-ids.ts';
 import { store } from '../live/store.ts';
 import { logsPath, pathOf } from '../paths.ts';
 import { navigate } from '../router.ts';
-import { lazy } from '../ui/lazy.tsx';
+import { type Field, Form } from '../ui/form.tsx';
 import { closeDialog, openDialog } from '../ui/modal.tsx';
 import { spans } from '../ui/text.tsx';
 import { toast } from '../ui/toast.tsx';
 import { editProgram } from './forms.tsx';
-
-const Prompt = lazy(async () => (await import('./prompt.tsx')).Prompt);
 
 /** The other views of an object are part of its first tab. */
 const tabs: Readonly<Partial<Record<ViewId, string>>> = {
@@ -38,7 +36,7 @@ export function settle(outcome: Outcome | undefined): void {
       openDialog(outcome.question.title, () => <Confirmation question={outcome.question} />);
       break;
     case 'prompt':
-      openDialog(outcome.title, () => <Prompt {...outcome} settle={settle} />);
+      openDialog(outcome.title, () => <Prompt {...outcome} />);
       break;
     case 'do':
       outcome.effects.forEach(perform);
@@ -110,5 +108,19 @@ function Confirmation({ question }: { readonly question: Question }): VNode {
         </button>
       </footer>
     </>
+  );
+}
+
+function Prompt({ title, text, onText }: Extract<Outcome, { kind: 'prompt' }>): VNode {
+  const submit = (field: Field): void => {
+    const next = onText(field('text'));
+    if (next.kind === 'say' && next.tone === 'warn') throw new Error(next.text);
+    closeDialog();
+    settle(next);
+  };
+  return (
+    <Form verb="Save" submit={submit}>
+      <input name="text" aria-label={title} defaultValue={text} />
+    </Form>
   );
 }
