@@ -188,6 +188,17 @@ test('the plan respects cordons, the space and capacity that its own moves take,
   expect([targets(), plan().staying?.[0]?.reason]).toEqual([undefined, like('… copies …')]);
 });
 
+test('the plan moves no copy of privileged data to an untrusted node', async () => {
+  const { world, crowd, plan } = await homelab();
+  await crowd([...four, 'e', 'f'], 140, { container: { privileged: true } });
+  const targets = (trusted: boolean): unknown => {
+    world.run({ kind: 'node.trust', name: 'n3', trusted });
+    return plan().dataMoves?.flatMap(({ kind, to }) => (kind === 'copy' ? to : []));
+  };
+  expect(targets(true)).toContain('n3');
+  expect(targets(false)).not.toContain('n3');
+});
+
 test('a synchronous volume moves only to its mirror', async () => {
   const { cluster, world, deploy, plan, openOnly } = await homelab();
   addMirrors(world);

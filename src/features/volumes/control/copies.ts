@@ -6,11 +6,13 @@ import type { Fenced } from '../../../model/preconditions.ts';
 import { freeCapacityOf, lastingFilters, misfit } from '../../../model/scheduling/fit.ts';
 import { assumingPaths } from '../../../model/scheduling/paths.ts';
 import { isWitness, workersOf } from '../../../model/scheduling/witness.ts';
+import { mayEntrust } from '../../../model/security/node-trust.ts';
 import type { VolumeEpoch } from '../../../model/services/volume-schema.ts';
 import type { CopyCommand } from '../../../model/volumes/copy-commands.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
 import { policyOf } from '../../../model/volumes/policy.ts';
 import type { MeasuredMemory } from '../../../server/control/scheduler/load.ts';
+import { Privileges } from '../../../server/state/privileged.ts';
 import type { View } from '../../../server/state/view.ts';
 import { copyIn, directoryIn, type VolumeStates } from './states.ts';
 
@@ -60,6 +62,11 @@ export function canRun({ users }: VolumeGroup, name: string, view: View): boolea
   const assumed = assumingPaths(node, users);
   return users.every((user) => misfit(user, assumed, free, lastingFilters) === undefined);
 }
+
+/** False if the group has privileged data, and the node is not trusted. Only a preference: a copy there is better than none. */
+export const isTrustedWith = ({ volumes }: VolumeGroup, node: string, view: View): boolean =>
+  mayEntrust(view, node) ||
+  Privileges.in(view).protectionOfVolumes(volumes.map(({ metadata }) => metadata.name)) === undefined;
 
 /** Whether the owner is connected, and can use each volume in its current epoch. */
 export function isServed({ node, volumes }: VolumeGroup, states: VolumeStates): boolean {

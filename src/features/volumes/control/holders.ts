@@ -32,6 +32,7 @@ import {
   hasCurrentCopy,
   isDown,
   isServed,
+  isTrustedWith,
   meritOf,
   type VolumeFacts,
   type VolumeStep,
@@ -209,6 +210,7 @@ export class HolderPass {
           !isCrowded(node, load),
           hasCurrentCopy(group, name, states),
           reusesFiles(group.volumes, name, this.#facts),
+          isTrustedWith(group, name, view),
         ];
         return { name, groups: groups.length, step: stepOf(node, load), merit: meritOf(merits) };
       })

@@ -19,7 +19,7 @@ import {
 } from '../../../model/volumes/mirrors.ts';
 import { disksOf, obstacleInDisks, placeProblem } from '../../../model/volumes/places.ts';
 import { rowsOf } from '../../../server/state/rows.ts';
-import { canRun, isDown, volumeEpoch, type VolumeFacts, type VolumeStep } from './copies.ts';
+import { canRun, isDown, isTrustedWith, volumeEpoch, type VolumeFacts, type VolumeStep } from './copies.ts';
 import type { SpareBytesOf } from './holders.ts';
 import { deviceOn, isMixed, mayLackWrites, phaseOn } from './mirror-facts.ts';
 import { spareBytesOn } from './space.ts';
@@ -153,6 +153,7 @@ function chooseMirror(
       canWriteThrough(node, view.level),
       status.arch === view.nodes.get(group.node)?.status.arch,
       !isHolder,
+      isTrustedWith(group, name, view),
     ].reduce((sum, one) => sum * 2 + Number(one), 0);
   };
   return [...view.nodes.values()]

@@ -1,7 +1,8 @@
 // Plans the moves of `orion rebalance --with-data`, without making them. Each is planned on the result of the previous ones.
 // R1. A group moves at most once, from the fullest node first, and only while its services are ready and its copies are whole.
 // R2. A synchronous volume moves only to its mirror. Any other move would leave it without one for a while.
-// R3. Copies move afterwards, so that the apps of each node would spread over the others if it were lost.
+// R3. Copies move afterwards, so that the apps of each node would spread over the others if it were lost. Those of privileged data
+//     move only to trusted nodes.
 // R4. Nothing moves to another architecture, where its data may be unreadable, unless a holder is there already.
 
 import { present } from '../../../lib/assert.ts';
@@ -32,7 +33,7 @@ import { proxyNodesOf } from '../../../server/control/scheduler/proxy-nodes.ts';
 import { isMovable } from '../../../server/control/scheduler/rebalance.ts';
 import { rowsOf } from '../../../server/state/rows.ts';
 import { copyLimits } from '../limits.ts';
-import { copiesWanted, hasCurrentCopy, isCopied, isDiscarding, isServed } from './copies.ts';
+import { copiesWanted, hasCurrentCopy, isCopied, isDiscarding, isServed, isTrustedWith } from './copies.ts';
 import { groupsIn } from './groups.ts';
 import { loadOfGroup, loadOfNode } from './loads.ts';
 import { bytesToSend, lacksSpace, type SpaceFacts } from './space.ts';
@@ -260,7 +261,7 @@ function copyMoveOf(tenant: Tenant, { tenants, sites, open }: Cluster, facts: Sp
     ) ?? obstacleToSend(tenant, site, facts);
   const to = open
     .map(afterLoss)
-    .filter((one) => isWorthMoving(copy, from, one))
+    .filter((one) => isWorthMoving(copy, from, one) && isTrustedWith(group, one.site.name, facts.view))
     .sort((a, b) => pressureWith(a, copy) - pressureWith(b, copy))
     .find(({ site }) => obstacleOn(site) === undefined);
   return to && { from: from.site, to: to.site };
