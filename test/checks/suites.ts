@@ -189,7 +189,7 @@ export const groups: readonly Group[] = [
     ),
     needing('podman runtimes', program('events', 'events/main.js --events 400')),
     needing(
-      'chromium podman venv',
+      'chromium file-systems podman venv',
       tests(
         'workloads',
         filesIn(

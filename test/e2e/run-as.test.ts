@@ -206,26 +206,62 @@ describe.skipIf(!canRun)('--run-as', () => {
     expect(runAsNobody(program, '-u').stdout).toBe(`${nobody().uid}\n`);
   });
 
-  test('mounts get nodev only for the user, and keep their other options', () => {
-    const point = join(temporaryDirectory(), 'a 1%s');
-    const show = 'findmnt -no VFS-OPTIONS "$0" | tail -1';
-    const line = `mkdir "$0" && mount -t tmpfs a "$0" && mount -t tmpfs -o ro,noexec b "$0" && "$@" && ${show}`;
-    const args = [
-      '--mount',
-      'sh',
-      '-c',
-      line,
-      point,
-      ...commandAs(nobody(), ['sh', '-c', `grep -F ' - tmpfs b ' /proc/self/mountinfo | cut -d ' ' -f 6`]),
-    ];
-    const { stdout } = spawnSync('unshare', args, { cwd: '/', encoding: 'utf8' });
-    expect(stdout).toBe('ro,nodev,noexec,relatime\nro,noexec,relatime\n');
+  test.each(['with', 'without'])(
+    '%s Perl, mounts get nodev only for the user, and keep their other options',
+    (how) => {
+      const programs = temporaryDirectory();
+      if (how === 'without') fs.symlinkSync('/bin/false', join(programs, 'perl'));
+      const env = { PATH: `${programs}:/usr/bin:/bin` };
+      const point = join(temporaryDirectory(), 'a 1%s');
+      const show = 'findmnt -no VFS-OPTIONS "$0" | tail -1';
+      const line = `mkdir "$0" && mount -t tmpfs a "$0" && mount -t tmpfs -o ro,noexec b "$0" && "$@" && ${show}`;
+      const args = [
+        '--mount',
+        'sh',
+        '-c',
+        line,
+        point,
+        ...commandAs(nobody(), ['sh', '-c', `grep -F ' - tmpfs b ' /proc/self/mountinfo | cut -d ' ' -f 6`]),
+      ];
+      const { stdout } = spawnSync('unshare', args, { cwd: '/', env, encoding: 'utf8' });
+      expect(stdout).toBe('ro,nodev,noexec,relatime\nro,noexec,relatime\n');
+    },
+  );
+
+  /** Runs `line` in its own mount namespace and directory. There, `share` mounts `files` with FUSE, and "$@" runs a program as the user. */
+  function withShare(line: string): string {
+    const setUp = `mkdir -p files/inner share && mknod -m 666 files/zero c 1 5 || exit
+      share() {
+        mergerfs -f -o dev,allow_other,cache.attr=0,cache.entry=0 "$PWD/files" share > /dev/null & server=$!
+        trap 'kill -9 $server' EXIT
+        until test -e share/zero; do kill -0 $server || exit; done
+      }`;
+    const args = ['--mount', 'sh', '-c', `${setUp}\n${line}`, 'sh', ...commandAs(nobody(), [])];
+    return spawnSync('unshare', args, { cwd: directoryOfNobody(), encoding: 'utf8' }).stdout;
+  }
+
+  test('a device file on a share does not work for the user', () => {
+    const count = 'head -c 1 share/zero | wc -c';
+    expect(withShare(`share; ${count}; "$@" ${count}; "$@" ls share`)).toBe('1\n0\ninner\nzero\n');
   });
 
-  test('a start does not touch file systems whose server may be down', () => {
+  test('a hung share, even with a mount inside, delays no start and gets nodev', () => {
+    const line = `share; mount -t tmpfs inner share/inner; kill -STOP $server
+      timeout -s KILL 20 "$@" grep -c " $PWD/share[^ ]* [^ ]*nodev" /proc/self/mountinfo`;
+    expect(withShare(line)).toBe('2\n');
+  });
+
+  test('a share that is mounted later reaches a running program', () => {
+    const line = `mount --make-rshared / && mkfifo -m 666 started mounted
+      "$@" sh -c 'echo > started; read line < mounted; ls share' & program=$!
+      read line < started; share; echo > mounted; wait $program`;
+    expect(withShare(line)).toBe('inner\nzero\n');
+  });
+
+  test('without Perl, a start does not touch file systems whose server may be down', () => {
     const programs = temporaryDirectory();
     const mounts = ['nfs4', 'cifs', 'fuse.sshfs', 'ext4'].map((type) => `echo ${type} rw /${type}`);
-    const scripts = { sed: mounts.join('\n'), mount: 'for last; do :; done; echo "$last"' };
+    const scripts = { perl: 'exit 127', sed: mounts.join('\n'), mount: 'for last; do :; done; echo "$last"' };
     for (const [name, source] of Object.entries(scripts))
       fs.writeFileSync(join(programs, name), `#!/bin/sh\n${source}\n`, { mode: 0o755 });
     const [program = '', ...args] = commandAs(nobody(), ['/bin/true']);
