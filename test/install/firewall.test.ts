@@ -10,6 +10,8 @@ import { fakeSystem, put } from './fake-system.ts';
 const link = { address: '10.0.0.1', device: 'eth0', sources: ['10.0.0.2', '10.0.0.3'] };
 const relay = { kind: 'port', protocol: 'tcp', port: 8_060 } as const;
 const allow = 'ufw allow 8060/tcp comment orion';
+const bridges = ['docker0', 'podman+', 'cni-podman+', 'orion+', 'br-+'];
+const namesOn = (bridge: string): string => `in on ${bridge} to 247.0.0.0/8`;
 
 test.each([
   ['allow tcp 22 0.0.0.0/0 any 0.0.0.0/0 OpenSSH - in', [allow]],
@@ -80,10 +82,38 @@ test('rules are added only with consent, and for the ports that this machine use
     '9160/tcp',
     '9260/tcp',
     '7060/udp',
-    'to 247.0.0.0/8',
+    ...bridges.map(namesOn),
   ]);
   put(`${system.root}/etc/default/ufw`, 'DEFAULT_INPUT_POLICY="ACCEPT"\n');
   expect(checkFirewall(host).state).toBe('good');
+});
+
+test.each([
+  ["orion's", ' comment=6f72696f6e', true],
+  ["an administrator's", '', false],
+])('%s rule that admits service names on all interfaces', async (_, comment, isReplaced) => {
+  const ran: string[] = [];
+  const system = await fakeSystem((...words) => {
+    if (words[0] === 'ufw') ran.push(words.slice(1).join(' '));
+    return '';
+  });
+  const host = { system, directory: system.root, place: undefined, members: [] };
+  for (const program of ['sbin/ufw', 'bin/docker']) put(`${system.root}/usr/${program}`, '');
+  put(`${system.root}/etc/ufw/ufw.conf`, 'ENABLED=yes\n');
+  const tuples = [
+    'allow tcp 6000:9999 0.0.0.0/0 any 0.0.0.0/0 in',
+    'allow udp 7060 0.0.0.0/0 any 0.0.0.0/0 in',
+    `allow any any 247.0.0.0/8 any 0.0.0.0/0 in${comment}`,
+  ];
+  put(`${system.root}/etc/ufw/user.rules`, tuples.map((tuple) => `### tuple ### ${tuple}\n`).join(''));
+  expect(checkFirewall(host).state).toBe(isReplaced ? 'warning' : 'good');
+  for (const agrees of [false, true])
+    expect(await offerRules(host, { say: () => {}, agrees: async () => agrees })).toBe(true);
+  const replacement = [
+    ...bridges.map((bridge) => `prepend allow ${namesOn(bridge)} comment orion`),
+    'delete allow to 247.0.0.0/8',
+  ];
+  expect(ran).toEqual(isReplaced ? replacement : []);
 });
 
 test('only peers need the port of Raft', async () => {

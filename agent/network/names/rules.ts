@@ -9,15 +9,13 @@
 import type { NetworkRowOf } from '../../../src/model/network/network-rows.ts';
 import {
   addressOfService,
+  containerBridges,
   routedAddressOf,
   routedRange,
 } from '../../../src/model/network/service-address.ts';
 
 /** By service. */
 export type ServicePorts = ReadonlyMap<string, NetworkRowOf['service']['ports']>;
-
-/** R3. Not `br-*`, Docker's default for further networks: administrators give such names to bridges with physical ports. */
-const localInterfaces = ['lo', 'docker0', 'podman*', 'cni-podman*', 'orion*'];
 
 /** R2. Nothing listens on this TCP port. */
 const closedPort = 1;
@@ -44,7 +42,7 @@ ${hooks.join('')}
 chain guard {
   type filter hook prerouting priority -300
   ip daddr != ${routedRange} return
-  ${[...localInterfaces, ...bridges].map((name) => `iifname "${name}" return`).join('\n  ')}
+  ${['lo', ...containerBridges, ...bridges].map((name) => `iifname "${name}" return`).join('\n  ')}
   drop
 }
 chain source { type nat hook input priority 90; ip daddr ${routedRange} snat to ip daddr; }

@@ -119,7 +119,8 @@ export class DoctorCommand extends MachineCommand {
     const agrees = async (): Promise<boolean> => {
       if (!isSecure)
         this.say('warning: for an insecure cluster, add rules that admit only its own machines instead');
-      if (!this.yes) await confirm(this.context, 'this opens these ports to all addresses');
+      if (!this.yes)
+        await confirm(this.context, 'this changes the firewall, and opens any listed port to all addresses');
       return true;
     };
     await offerRules(host, { say: (text) => this.say(text), agrees });

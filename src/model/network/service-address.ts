@@ -17,6 +17,9 @@ export function addressOfService(name: string): string {
 /** In the reserved range 240.0.0.0/4 (RFC 1112), which no network uses. Linux treats it as ordinary addresses. */
 export const routedRange = '247.0.0.0/8';
 
+/** Their containers reach that range. Not `br-*`, Docker's default for further networks: administrators give such names to bridges with physical ports. */
+export const containerBridges = ['docker0', 'podman*', 'cni-podman*', 'orion*'];
+
 export const routedAddressOf = (name: string): string => addressOfService(name).replace('127.', '247.');
 
 export const isRoutedAddress = (address: string): boolean => address.startsWith('247.');

@@ -8,7 +8,7 @@ import type { System } from '../system.ts';
 import { isFirewalldActive, readFirewalld } from './firewalld.ts';
 import { type Host, linkOf, needsOf } from './needs.ts';
 import type { CommandLine, Need, Port } from './rules.ts';
-import { isUfwActive, readUfw } from './ufw.ts';
+import { isUfwActive, narrowUfw, readUfw } from './ufw.ts';
 
 const firewalls = [
   { name: 'ufw', isActive: isUfwActive, read: readUfw },
@@ -29,6 +29,11 @@ function readFirewalls(host: Host): (needs: readonly Need[]) => readonly Command
     return [...new Map(commands.map((command) => [command.join(), command])).values()];
   };
 }
+
+const narrowingOf = (system: System): readonly CommandLine[] =>
+  isUfwActive(system) ? narrowUfw(system) : [];
+
+const tooWide = 'ufw admits the addresses of service names on all interfaces';
 
 const listed = (commands: readonly CommandLine[]): string =>
   commands
@@ -52,11 +57,14 @@ export function checkFirewall(host: Host, published: readonly Port[] = []): Resu
   const closed = published
     .map(({ port, protocol }) => ({ kind: 'port', port, protocol }) as const)
     .filter((need) => commandsFor([need]).length > 0);
-  if (closed.length === 0) return good(`${name} admits the traffic that orion needs`);
-  return warning(
-    `${name} blocks ports of services or routes: ${closed.map(({ port, protocol }) => `${port}/${protocol}`).join(', ')}`,
-    `open those that other machines should reach:${listed(commandsFor(closed))}`,
-  );
+  if (closed.length > 0)
+    return warning(
+      `${name} blocks ports of services or routes: ${closed.map(({ port, protocol }) => `${port}/${protocol}`).join(', ')}`,
+      `open those that other machines should reach:${listed(commandsFor(closed))}`,
+    );
+  const narrowing = narrowingOf(host.system);
+  if (narrowing.length > 0) return warning(tooWide, `\`orion doctor --fix\` runs:${listed(narrowing)}`);
+  return good(`${name} admits the traffic that orion needs`);
 }
 
 interface Dialogue {
@@ -64,16 +72,18 @@ interface Dialogue {
   readonly agrees: () => Promise<boolean>;
 }
 
-/** Shows the missing rules, and adds them if the user agrees. Returns false if some may be missing. Throws INTERNAL. */
+/** Shows the rules that are missing or too wide, and corrects them if the user agrees. Returns false if some may be missing. Throws INTERNAL. */
 export async function offerRules(host: Host, { say, agrees }: Dialogue): Promise<boolean> {
   const { system } = host;
   const name = firewallName(system);
   if (!system.isRoot) return name === '';
-  const missing = readFirewalls(host)(needsOf(host));
-  if (missing.length === 0) return true;
-  say(`${name} blocks traffic that orion needs. These commands admit it:${listed(missing)}`);
-  if (!(await agrees())) return false;
-  for (const command of missing) system.run(...command);
+  const [missing, narrowing] = [readFirewalls(host)(needsOf(host)), narrowingOf(system)];
+  if (missing.length + narrowing.length === 0) return true;
+  if (missing.length > 0)
+    say(`${name} blocks traffic that orion needs. These commands admit it:${listed(missing)}`);
+  if (narrowing.length > 0) say(`${tooWide}. These commands admit only containers:${listed(narrowing)}`);
+  if (!(await agrees())) return missing.length === 0;
+  for (const command of [...missing, ...narrowing]) system.run(...command);
   say(
     `the rules were added to ${name}. Ports that services publish stay closed: \`orion doctor\` shows how to open them`,
   );

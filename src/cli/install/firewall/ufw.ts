@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import { isIPv6 } from 'node:net';
 import { unreachable } from '../../../lib/assert.ts';
-import { routedRange } from '../../../model/network/service-address.ts';
+import { containerBridges, routedRange } from '../../../model/network/service-address.ts';
 import { readOr } from '../../../platform/process/proc-files.ts';
 import type { System } from '../system.ts';
 import {
@@ -29,46 +29,71 @@ export function isUfwActive(system: System): boolean {
 }
 
 export const readUfw =
-  ({ root }: System, link: Link): Admit =>
-  (need) => {
-    const { words, traffic } = describe(need, link);
-    const isRouted = need.kind === 'forward';
-    const policy = new RegExp(`^DEFAULT_${isRouted ? 'FORWARD' : 'INPUT'}_POLICY="?ACCEPT`, 'm');
-    const acceptsOthers = policy.test(readOr(`${root}/etc/default/ufw`));
-    const file = isIPv6(traffic[0]?.to ?? '') ? 'user6.rules' : 'user.rules';
-    const rules = parseRules(readOr(`${root}/etc/ufw/${file}`), isRouted);
-    const obstacles = traffic
-      .map((one) => decidingRule(rules, one))
-      .filter((rule) => !(rule?.accepts ?? acceptsOthers));
-    if (obstacles.length === 0) return [];
-    // A new rule comes last, so that bans of addresses still hold. ufw replaces a rule that differs only in its action.
-    const mustPrecede = obstacles.some(
-      (rule) => rule !== undefined && rule.from === undefined && wordsOf(rule) !== words,
-    );
-    const allow = `allow ${words} comment orion`;
-    // It would not prepend a rule that it has further down.
-    const steps = mustPrecede ? [`delete allow ${words}`, `prepend ${allow}`] : [allow];
-    return steps.map((step) => commandOf(isRouted ? `route ${step}` : step));
-  };
+  (system: System, link: Link): Admit =>
+  (need) =>
+    openingsOf(need, link).flatMap((opening) => admit(system, opening, need.kind === 'forward'));
+
+/** The commands that replace the rule of earlier releases, which admits the addresses of service names on all interfaces. */
+export function narrowUfw({ root }: System): readonly CommandLine[] {
+  const comment = Buffer.from('orion').toString('hex');
+  const tuple = `### tuple ### allow any any ${routedRange} any 0.0.0.0/0 in comment=${comment}`;
+  if (!readOr(`${root}/etc/ufw/user.rules`).split('\n').includes(tuple)) return [];
+  // The new rules come first: a denial may follow the old one, and would now cut containers off.
+  const added = namesOpenings.map(({ words }) => `prepend allow ${words} comment orion`);
+  return [...added, `delete allow to ${routedRange}`].map(commandOf);
+}
+
+/** The words of one rule, and the traffic that it is for. */
+interface Opening {
+  readonly words: string;
+  readonly traffic: readonly Traffic[];
+}
+
+function admit({ root }: System, { words, traffic }: Opening, isRouted: boolean): readonly CommandLine[] {
+  const policy = new RegExp(`^DEFAULT_${isRouted ? 'FORWARD' : 'INPUT'}_POLICY="?ACCEPT`, 'm');
+  const acceptsOthers = policy.test(readOr(`${root}/etc/default/ufw`));
+  const file = isIPv6(traffic[0]?.to ?? '') ? 'user6.rules' : 'user.rules';
+  const rules = parseRules(readOr(`${root}/etc/ufw/${file}`), isRouted);
+  const obstacles = traffic
+    .map((one) => decidingRule(rules, one))
+    .filter((rule) => !(rule?.accepts ?? acceptsOthers));
+  if (obstacles.length === 0) return [];
+  // A new rule comes last, so that bans of addresses still hold. ufw replaces a rule that differs only in its action.
+  const mustPrecede = obstacles.some(
+    (rule) => rule !== undefined && rule.from === undefined && wordsOf(rule) !== words,
+  );
+  const allow = `allow ${words} comment orion`;
+  // It would not prepend a rule that it has further down.
+  const steps = mustPrecede ? [`delete allow ${words}`, `prepend ${allow}`] : [allow];
+  return steps.map((step) => commandOf(isRouted ? `route ${step}` : step));
+}
 
 const commandOf = (words: string): CommandLine => ['ufw', ...words.split(' ')];
 
-function describe(need: Need, link: Link): { readonly words: string; readonly traffic: readonly Traffic[] } {
+/**
+ * ufw admits the loopback interface itself. Docker before 28 may route a container through the `br-ID` of a network that it has joined.
+ * The agent's own rules tell those from other bridges with such a name.
+ */
+const namesOpenings = [...containerBridges, 'br-*'].map((pattern): Opening => {
+  const device = pattern.replace('*', '+');
+  return { words: `in on ${device} to ${routedRange}`, traffic: [{ device, to: routedRange }] };
+});
+
+function openingsOf(need: Need, link: Link): readonly Opening[] {
   switch (need.kind) {
     case 'port':
-      return {
-        words: `${need.port}/${need.protocol}`,
-        traffic: trafficOf(need, link),
-      };
+      return [{ words: `${need.port}/${need.protocol}`, traffic: trafficOf(need, link) }];
     case 'names':
-      return { words: `to ${routedRange}`, traffic: [{ to: routedRange }] };
+      return namesOpenings;
     case 'dns':
-      return {
-        words: `in on ${need.bridges} to any port 53`,
-        traffic: [{ device: need.bridges, protocol: 'udp', port: 53 }],
-      };
+      return [
+        {
+          words: `in on ${need.bridges} to any port 53`,
+          traffic: [{ device: need.bridges, protocol: 'udp', port: 53 }],
+        },
+      ];
     case 'forward':
-      return { words: `in on ${need.bridges}`, traffic: [{ device: need.bridges }] };
+      return [{ words: `in on ${need.bridges}`, traffic: [{ device: need.bridges }] }];
     default:
       return unreachable(need);
   }
