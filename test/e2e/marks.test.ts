@@ -63,21 +63,23 @@ async function callersOf(scene: Scene, member: Site, hub: Site): Promise<readonl
   return callers;
 }
 
-/** Remembers a device by an invitation, and leaves another invitation for the sweep to use. */
-async function markLogins(scene: Scene, member: Site): Promise<void> {
-  const invite = async (name: string): Promise<string> => {
-    const { path } = await clientOf(member).inviteUser({ name, role: 'readonly' });
-    return scene.mark(`the invitation of ${name}`, undefined, [], path.replace(`/${invitationFragment}`, ''));
-  };
-  const { headers } = await request(`${apiOf(member)}/api/session/invitations/accept`, {
+/** Remembers a device of the token `readonly`, and makes an invitation for the sweep to use. */
+async function markLogins(scene: Scene, member: Site, callers: readonly Caller[]): Promise<void> {
+  const { headers } = await request(`${apiOf(member)}/api/session/devices`, {
     method: 'POST',
     security: { authorities: [member.ca] },
-    body: { code: await invite('visitor'), remember: true },
+    headers: { authorization: `Bearer ${callers.find(({ who }) => who === 'readonly')?.token}` },
     timeoutMs: 60_000,
   });
   const cookie = /-device=([^;]+)/.exec(headers.get('set-cookie') ?? '')?.[1];
   scene.mark('the cookie of a device', undefined, [], present(cookie, 'the device is remembered'));
-  const code = await invite('guest');
+  const { path } = await clientOf(member).inviteUser({ name: 'guest', role: 'readonly' });
+  const code = scene.mark(
+    'the invitation of guest',
+    undefined,
+    [],
+    path.replace(`/${invitationFragment}`, ''),
+  );
   scene.bodies['InvitationCodeBody'] = [{ code }];
   scene.bodies['AcceptInvitationBody'] = [{ code, remember: true }];
 }
@@ -164,7 +166,7 @@ beforeAll(async () => {
   await scene.build();
   const logins = await logInThroughProvider(scene, admin, { base: apiOf(member), ca: member.ca });
   const callers = await callersOf(scene, member, hub);
-  await markLogins(scene, member);
+  await markLogins(scene, member, callers);
 
   const markKeys = async (site: Site): Promise<readonly string[]> => {
     const keys = await keysOf(site.cluster, clientOf(site));
