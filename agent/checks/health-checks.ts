@@ -36,7 +36,7 @@ export interface CheckedProcess extends Running {
   readonly startedAt: string;
   /** An earlier agent started it. */
   readonly isAdopted: boolean;
-  /** Clients may use it already, even if no result was saved. That is not so if its agent died during the launch. */
+  /** An earlier agent has reported it as running, so clients may use it already, even if no result was saved. */
   readonly mayServe: boolean;
 }
 

@@ -611,7 +611,7 @@ export class Supervisor {
     if (isAttempt(assigned) || this.#checks.reportOf(assignmentId) !== undefined) return;
     const { process, startedAt } = phase;
     const runtime = this.#options.runtimes[assigned.workload.runtime];
-    const mayServe = adopted && before.phase.kind !== 'launching';
+    const mayServe = adopted && before.phase.kind === 'running';
     this.#checks.begin({ assigned, ports, runtime, process, startedAt, isAdopted: adopted, mayServe });
   }
 

@@ -196,24 +196,30 @@ test('an agent that died between a start and its record finds the process by its
   expect(found).toEqual(pids);
 });
 
-test('a process whose agent died during its launch is not ready before its check has passed', async () => {
-  const leader = await gateway();
-  leader.release = 2;
-  const dataDir = temporaryDirectory();
-  leader.desire({ ...assigned('a', script(forever)), health: { ready: { command: ['false'] } } });
-  const [pid] = await runAndKill(leader, dataDir, 'a');
-  const path = join(dataDir, 'replicas', 'a.json');
-  const record = JSON.parse(readFileSync(path, 'utf8'));
-  record.replica.phase = { kind: 'launching' };
-  writeFileSync(path, JSON.stringify(record));
-  rmSync(join(dataDir, 'replicas', 'a.health'));
-  const imageRecords = ['a', 'gone'].map((id) => join(dataDir, 'replicas', `${id}.run.image`));
-  for (const file of imageRecords) writeFileSync(file, '{}');
-  const before = leader.statuses.length;
-  await agentFor(leader, { dataDir });
-  expect(await leader.status('a', { state: 'running' }, before)).toMatchObject({ pid, ready: false });
-  expect(imageRecords.map(existsSync), 'only a replica keeps the record of its image').toEqual([true, false]);
-});
+test.each(['launching', 'starting'])(
+  'a process that is found %s is not ready before its check has passed',
+  async (kind) => {
+    const leader = await gateway();
+    leader.release = 2;
+    const dataDir = temporaryDirectory();
+    leader.desire({ ...assigned('a', script(forever)), health: { ready: { command: ['false'] } } });
+    const [pid] = await runAndKill(leader, dataDir, 'a');
+    const path = join(dataDir, 'replicas', 'a.json');
+    const record = JSON.parse(readFileSync(path, 'utf8'));
+    record.replica.phase = { ...(kind === 'starting' && record.replica.phase), kind };
+    writeFileSync(path, JSON.stringify(record));
+    rmSync(join(dataDir, 'replicas', 'a.health'));
+    const imageRecords = ['a', 'gone'].map((id) => join(dataDir, 'replicas', `${id}.run.image`));
+    for (const file of imageRecords) writeFileSync(file, '{}');
+    const before = leader.statuses.length;
+    await agentFor(leader, { dataDir });
+    expect(await leader.status('a', { state: 'running' }, before)).toMatchObject({ pid, ready: false });
+    expect(imageRecords.map(existsSync), 'only a replica keeps the record of its image').toEqual([
+      true,
+      false,
+    ]);
+  },
+);
 
 test('a pid that another process has by now is not adopted', async () => {
   const leader = await gateway();
