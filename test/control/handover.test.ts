@@ -53,6 +53,34 @@ describe.each(Object.entries(stopFirst))('with %s', (_, own) => {
   );
 });
 
+test.each([0, 86_400_000])(
+  "an old replica's stop does not count towards the deadline, with the log's time %i ms ahead",
+  async (aheadMs) => {
+    const world = new DataWorld();
+    const spec = { rollout: { strategy: 'recreate', deadlineSeconds: 60 } } as const;
+    await world.deploy(spec);
+    world.lab.logTimeMin = world.lab.time + aheadMs;
+    const pass = async (seconds: number): Promise<void> => {
+      for (const endMs = world.now + seconds * 1_000; world.now < endMs; await world.tick())
+        await world.commit();
+    };
+    world.apply({ ...spec, image: 'db:2' });
+    await pass(2);
+    const id = world.rows().find(isHeld)?.metadata.name ?? '';
+    for (const preparation of ['progressing', 'done'] as const)
+      world.run(world.lab.reporting(id, 'starting', { preparation }));
+    await pass(45);
+    for (const node of nodes) world.agent(node); // The old replica has stopped.
+    await pass(1);
+    world.run(world.lab.reporting(id, 'starting'));
+    await pass(45);
+    expect(world.rows().map((row) => [row.spec.revision, isHeld(row)])).toEqual([[2, false]]);
+    expect(world.condition('db', 'Progressing')).toMatch(/^True RollingOut/);
+    await pass(20);
+    expect(world.condition('db', 'Progressing')).toMatch(/^False .*not ready within 60 s/);
+  },
+);
+
 test("a replica on the host's network leaves a drained node", async () => {
   const world = new DataWorld(4);
   await world.deploy({ container: { network: 'host' } });

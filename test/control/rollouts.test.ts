@@ -229,13 +229,30 @@ test('a version that never becomes ready is reverted after `deadlineSeconds`, ov
   expect(results(world)).toEqual(['1 complete', '2 failed', '3 complete']);
 });
 
+/** The leader has led for a while, and its clock is a day behind the log's time. */
+async function worldBehindLog(service: Partial<ServiceSpec>): Promise<World> {
+  const world = await worldWith(service);
+  world.lab.logTimeMin = world.lab.time + 86_400_000;
+  await pass(world, 90);
+  return world;
+}
+
+test.each([{ healthySeconds: 30 }, { healthySeconds: 0, canary: { replicas: 1, seconds: 30 } }])(
+  "a rollout with %j waits that long while the log's time is ahead of the leader's clock",
+  async (rollout) => {
+    const world = await worldBehindLog({ replicas: 2, rollout });
+    apply(world, { replicas: 2, rollout, args: ['new'] });
+    await pass(world, 20);
+    expect(revisions(world).filter((revision) => revision === 2)).toEqual([2]);
+    await pass(world, 50);
+    expect(results(world)).toEqual(['1 complete', '2 complete']);
+  },
+);
+
 test("a rollout has its whole deadline while the log's time is ahead of the leader's clock", async () => {
   const service = { ...checked, replicas: 3, rollout: { deadlineSeconds: 60 } };
-  const world = await worldWith(service);
+  const world = await worldBehindLog(service);
   world.readiness = ({ spec }) => spec.workload.args[0] !== 'deaf';
-  world.clockBehindMs = 86_400_000;
-  world.lab.time += world.clockBehindMs;
-  await pass(world, 90);
   apply(world, { ...service, args: ['deaf'] });
   await pass(world, 40);
   expect(revisions(world)).toEqual([1, 1, 1, 2]);

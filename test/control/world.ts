@@ -21,8 +21,6 @@ interface Proposal {
 }
 
 export class World {
-  /** How far the leader's clock is behind the log's time. */
-  clockBehindMs = 0;
   readonly lab = new Lab();
   readonly memory = new MemoryPeaks(this.lab.state);
   readonly control: Control;
@@ -57,7 +55,7 @@ export class World {
       view: this.lab.state,
       propose: (term, body) => this.propose(term, body),
       nowMs: () => this.now,
-      wallMs: () => this.lab.time - this.clockBehindMs,
+      wallMs: () => this.lab.time,
       soon: (callback) => void setImmediate(callback),
       onError: (error) => this.errors.push(error),
       scores: new PluginScores({

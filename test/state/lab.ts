@@ -113,6 +113,8 @@ export class Lab {
   readonly log: Applicable[] = [];
   term = 1;
   time = startMs;
+  /** As after a leader whose clock was ahead, entries have this time until `time` reaches it. */
+  logTimeMin = 0;
 
   constructor(state: State = newState()) {
     this.state = state;
@@ -278,7 +280,8 @@ export class Lab {
 
   #apply(payload: Applicable['payload']): ApplyOutcome {
     this.time += 1_000;
-    const entry = { index: this.state.appliedIndex + 1, term: this.term, time: this.time, payload };
+    const time = Math.max(this.time, this.logTimeMin);
+    const entry = { index: this.state.appliedIndex + 1, term: this.term, time, payload };
     this.log.push(entry);
     const outcome = this.state.apply(entry);
     for (const row of rowsOf(this.state).values()) freeze(row);

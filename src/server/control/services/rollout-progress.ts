@@ -14,8 +14,8 @@
 //     still have reports.
 // P5. The clocks of leaders differ. A time that is in the future by this leader's clock counts as the moment
 //     at which it became leader.
-// P6. The log's time never goes back, so even this leader's own entries can be in its future. The deadline
-//     then counts from when it last saw the rollout change.
+// P6. The log's time never goes back, so even this leader's own entries can be in its future, all with the same
+//     time. So an event of a rollout counts from when this leader first saw it, if that is before its time.
 
 import { limits } from '../../../lib/limits.ts';
 import { rememberLast } from '../../../lib/remember-last.ts';
@@ -44,8 +44,8 @@ export interface RolloutProgress {
   readonly timeOf: TimeOf;
 }
 
-/** P6. By service: how far its rollout is, and since when this leader has seen that. */
-export type Sightings = Map<string, { readonly stage: string; readonly wallMs: number }>;
+/** P6. By service and event: when this leader first saw it, in milliseconds since 1970. */
+export type Sightings = Map<string, ReadonlyMap<string, number>>;
 
 interface ProgressInput {
   readonly service: Service;
@@ -58,11 +58,11 @@ interface ProgressInput {
   readonly sightings: Sightings;
 }
 
-/**
- * Parses a timestamp to milliseconds since 1970 (P5). Returns 0 for a replica that was ready before readiness
- * was recorded.
- */
+/** Parses a timestamp to milliseconds since 1970 (P5). Returns 0 without one. */
 type TimeOf = (text: string | undefined) => number;
+
+/** Like {@link TimeOf}, by P6. `event` tells apart those with the same timestamp. */
+type TimeOfEvent = (event: string, text: string | undefined) => number;
 
 /** Cached, because replicas placed by one entry share their timestamp. */
 const parseTime = rememberLast(Date.parse);
@@ -80,6 +80,9 @@ export function progressOf(input: ProgressInput): RolloutProgress {
     if (timeMs <= wallMs) return timeMs;
     return ledSinceMs <= wallMs ? ledSinceMs : 0; // P5; if that is also in the future, its own clock was set back
   };
+  const timeOfEvent = eventTimer(input);
+  const readySinceMs = ({ metadata, status: { readySince } }: Assignment): number =>
+    timeOfEvent(`${metadata.name} ready`, readySince);
   const revisions = view.revisionsOf(metadata.name).filter((row) => row.serviceUid === metadata.uid);
   const revision = revisions.find((row) => row.revision === status.revision);
   const isOver = revision === undefined || revision.result === 'complete';
@@ -88,7 +91,7 @@ export function progressOf(input: ProgressInput): RolloutProgress {
   /** A replica is healthy `healthySeconds` after it became ready, unless waiting would show nothing (P1). */
   const healthySinceMs = (one: Assignment): number => {
     const isProven = (!isReplacing && one.spec.replaces === undefined) || hasClosedPort(one);
-    return timeOf(one.status.readySince) + (isProven ? 0 : rules.healthySeconds * 1_000);
+    return readySinceMs(one) + (isProven ? 0 : rules.healthySeconds * 1_000);
   };
 
   const isHealthy = (one: Assignment): boolean => {
@@ -101,7 +104,7 @@ export function progressOf(input: ProgressInput): RolloutProgress {
   const asked = status.rollout;
   const isCanary =
     rules.canary !== undefined && !isOver && asked?.promoted !== true && revision.reverts === undefined; // P2
-  const canary = isCanary ? canaryOf(slots, { rules, isHealthy, wallMs, timeOf }) : undefined;
+  const canary = isCanary ? canaryOf(slots, { rules, isHealthy, wallMs, readySinceMs }) : undefined;
   if (canary?.provenMs !== undefined) times.push(canary.provenMs);
   const hold = !isOver && asked?.paused === true ? 'paused' : canary?.hold;
 
@@ -109,15 +112,8 @@ export function progressOf(input: ProgressInput): RolloutProgress {
   const mayBeLate =
     !isOver && !isDone && hold !== 'paused' && (hold === undefined || !current.every(isReady));
   let delay: string | undefined;
-  if (!mayBeLate) input.sightings.delete(metadata.name);
   if (mayBeLate && Number.isFinite(rules.deadlineSeconds)) {
-    const seenMs = recordSighting(input, current); // P6
-    const progressMs = lastProgressMs(service, current, {
-      revision,
-      healthySinceMs,
-      wallMs,
-      timeOf: (text) => (text !== undefined && parseTime(text) > wallMs ? seenMs : timeOf(text)),
-    });
+    const progressMs = lastProgressMs(service, current, { revision, healthySinceMs, wallMs, timeOfEvent });
     const dueMs = Math.max(
       progressMs + rules.deadlineSeconds * 1_000, // P3
       ledSinceMs + limits.rolloutGraceMs, // P4
@@ -130,24 +126,19 @@ export function progressOf(input: ProgressInput): RolloutProgress {
   return { rules, revision, isOver, isHealthy, isCanary, hold, delay, requeueAtMs, timeOf };
 }
 
-/** Returns since when the rollout has been at its present stage. */
-function recordSighting(
-  { service, sightings, wallMs }: ProgressInput,
-  current: readonly Assignment[],
-): number {
-  const { name, uid } = service.metadata;
-  const preparing = current.filter(({ status }) => status.preparation === 'progressing');
-  const stage = [
-    uid,
-    service.status.revision,
-    current.length,
-    preparing.length,
-    current.filter(isReady).length,
-  ].join();
-  const last = sightings.get(name);
-  if (last?.stage === stage && last.wallMs <= wallMs) return last.wallMs;
-  sightings.set(name, { stage, wallMs });
-  return wallMs;
+/** P6. It forgets the events that it is not asked for, so one that recurs counts again. */
+function eventTimer({ service: { metadata }, sightings, wallMs }: ProgressInput): TimeOfEvent {
+  const before = sightings.get(metadata.name);
+  const seen = new Map<string, number>();
+  sightings.delete(metadata.name);
+  return (event, text) => {
+    const timeMs = text === undefined ? 0 : parseTime(text);
+    const key = `${event} ${text}`;
+    const seenMs = Math.min(before?.get(key) ?? wallMs, wallMs);
+    if (timeMs <= seenMs) return timeMs;
+    sightings.set(metadata.name, seen.set(key, seenMs));
+    return seenMs;
+  };
 }
 
 const hasImageCheck = ({ spec, status }: Assignment): boolean =>
@@ -168,16 +159,16 @@ function canaryOf(
     rules,
     isHealthy,
     wallMs,
-    timeOf,
+    readySinceMs,
   }: Pick<RolloutProgress, 'rules' | 'isHealthy'> &
-    Pick<ProgressInput, 'wallMs'> & { readonly timeOf: TimeOf },
+    Pick<ProgressInput, 'wallMs'> & { readonly readySinceMs: (replica: Assignment) => number },
 ): { readonly hold: 'canary' | 'proven'; readonly provenMs?: number } | undefined {
   const { replicas = 0, seconds } = rules.canary ?? {};
   const tried = currentOf(slots);
   const isLastStep = !slots.some((slot) => slot.current === undefined && slot.old.some(isLive));
   if (isLastStep || tried.length < replicas) return undefined;
   if (seconds === undefined || !tried.every(isHealthy)) return { hold: 'canary' };
-  const provenMs = Math.max(...tried.map((one) => timeOf(one.status.readySince))) + seconds * 1_000;
+  const provenMs = Math.max(...tried.map(readySinceMs)) + seconds * 1_000;
   return { hold: provenMs <= wallMs ? 'proven' : 'canary', provenMs };
 }
 
@@ -188,19 +179,23 @@ function lastProgressMs(
     revision,
     healthySinceMs,
     wallMs,
-    timeOf,
+    timeOfEvent,
   }: {
     readonly revision: RevisionRow | undefined;
     readonly healthySinceMs: (replica: Assignment) => number;
     readonly wallMs: number;
-    readonly timeOf: TimeOf;
+    readonly timeOfEvent: TimeOfEvent;
   },
 ): number {
-  const started = current.map(({ metadata }) => timeOf(metadata.createdAt));
+  const started = current.map(({ metadata }) => timeOfEvent(`${metadata.name} created`, metadata.createdAt));
   const ready = current.filter(isReady).map((one) => Math.min(wallMs, healthySinceMs(one)));
-  const asked = [revision?.time, status.rollout?.since].map(timeOf);
-  const prepared = current.map((one) =>
-    one.status.preparation === 'progressing' ? wallMs : timeOf(one.status.progressAt),
+  const asked = [revision?.time, status.rollout?.since].map((time) =>
+    timeOfEvent(`revision ${status.revision}`, time),
+  );
+  const prepared = current.map(({ metadata, spec, status: { preparation, progressAt } }) =>
+    preparation === 'progressing'
+      ? wallMs
+      : timeOfEvent(`${metadata.name} ${spec.held ? 'prepared' : 'released'}`, progressAt),
   );
   return Math.max(...started, ...prepared, ...ready, ...asked);
 }

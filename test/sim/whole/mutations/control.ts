@@ -55,8 +55,8 @@ export const controlMutations: readonly Mutation[] = [
   },
   {
     name: 'a rollout waits for a time in the future that an earlier leader wrote',
-    source: 'P5 of src/server/control/services/rollout-progress.ts; found in this project',
+    source: 'P6 of src/server/control/services/rollout-progress.ts; found in this project',
     file: 'src/server/control/services/rollout-progress.ts',
-    edits: [{ find: 'if (timeMs <= wallMs) return timeMs;', replace: 'if (timeMs > 0) return timeMs;' }],
+    edits: [{ find: 'if (timeMs <= seenMs) return timeMs;', replace: 'if (timeMs > 0) return timeMs;' }],
   },
 ];
