@@ -10,7 +10,6 @@ import { cpus } from 'node:os';
 import { posix } from 'node:path';
 import type { Workload } from '../../../src/model/objects.ts';
 import { tmpfsOf } from '../../../src/model/services/container-options.ts';
-import { substituted } from '../../../src/model/services/substitution.ts';
 import { agentLimits } from '../../limits.ts';
 import { filePathsOf } from '../../llm/paths.ts';
 import { isIsolatedId, isolatedApp } from '../isolated.ts';
@@ -95,8 +94,7 @@ export function bodyOf(options: BodyOptions): {
   const { assigned, engine, image, volumes, disablesCheck, variables } = options;
   const { workload } = assigned;
   const { path, command, args, container = {}, resources } = workload;
-  const expanded = (word: string): string =>
-    substituted(expand(word, workload, options.ports), container.substitute, variables);
+  const expanded = (word: string): string => expand(word, workload, options.ports);
   const { cpu, memory } = resources.limits ?? {};
   const isHook = options.command !== undefined && workload.app !== isolatedApp;
   const network = networkPart({ ...options, isHook });

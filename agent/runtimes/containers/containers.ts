@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { hash128, randomHex } from '../../../src/lib/hash.ts';
 import { jobNameOf } from '../../../src/model/jobs/jobs.ts';
 import { joinedServicesOf, tmpfsOf } from '../../../src/model/services/container-options.ts';
+import { withSubstitutedCommand } from '../../../src/model/services/substitution.ts';
 import {
   answerMs,
   type Engine,
@@ -644,7 +645,11 @@ export class Containers {
     } as const;
     const { Id, Warnings } =
       opening === undefined
-        ? await this.#engine.ask<Made>({ method: 'POST', path, body })
+        ? await this.#engine.ask<Made>({
+            method: 'POST',
+            path,
+            body: withSubstitutedCommand(body, call.substitute, variables),
+          })
         : (JSON.parse(await text(await callWithSecrets({ ...call, opening, timeoutMs: answerMs }))) as Made);
     return {
       container: Id,

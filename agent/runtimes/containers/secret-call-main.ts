@@ -4,7 +4,7 @@
 import { isUtf8 } from 'node:buffer';
 import { chmodSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { substituted } from '../../../src/model/services/substitution.ts';
+import { substituted, withSubstitutedCommand } from '../../../src/model/services/substitution.ts';
 import { requestStream, type StreamedResponse } from '../../../src/platform/net/request.ts';
 import { serveHelper } from '../../../src/platform/process/serve-helper.ts';
 import { agentLimits } from '../../limits.ts';
@@ -57,20 +57,13 @@ function withSecrets(
     };
   const Env = [...call.body.Env, ...variables()];
   const values = Object.fromEntries(Env.map((pair) => pair.split(/=(.*)/s, 2) as [string, string]));
-  const filled = (text: string): string => substituted(text, call.substitute, values);
   for (const { secret, file, mode = 0o644 } of call.files) {
     const data = secretOf(secret);
     makePrivate(dirname(dirname(file)), dirname(file));
-    writeFileSync(file, isUtf8(data) ? filled(data.toString()) : data); // Again at each start.
+    writeFileSync(file, isUtf8(data) ? substituted(data.toString(), call.substitute, values) : data); // Again at each start.
     chmodSync(file, mode); // The program may run as any user. On the node, its directory keeps others out.
   }
-  const { Entrypoint, Cmd } = call.body;
-  const body = JSON.stringify({
-    ...call.body,
-    Env,
-    Entrypoint: Entrypoint?.map(filled),
-    Cmd: Cmd?.map(filled),
-  });
+  const body = JSON.stringify(withSubstitutedCommand({ ...call.body, Env }, call.substitute, values));
   return { headers, body };
 }
 

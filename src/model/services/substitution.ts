@@ -1,5 +1,5 @@
-// `container.substitute`: puts the values of variables into the command and the files of a container. The agent does this for
-// plain variables, and secret-call-main.ts for those with secrets.
+// `container.substitute`: puts the values of variables into the command and the files of a container. Each text is substituted once,
+// because a value may contain `${NAME}` itself: by secret-call-main.ts if it can have secrets, and otherwise by the agent.
 
 /** What the values may add to one text. A short text could repeat a long value thousands of times. */
 const addedCharsMax = 1_024 * 1_024;
@@ -21,4 +21,19 @@ export function substituted(
       );
     return value ?? whole;
   });
+}
+
+interface EngineCommand {
+  readonly Entrypoint?: readonly string[] | undefined;
+  readonly Cmd?: readonly string[] | undefined;
+}
+
+/** The request that creates a container, with its command {@link substituted}. */
+export function withSubstitutedCommand<Body extends EngineCommand>(
+  body: Body,
+  names: readonly string[] | undefined,
+  variables: Readonly<Record<string, string>>,
+): Body {
+  const filled = (word: string): string => substituted(word, names, variables);
+  return { ...body, Entrypoint: body.Entrypoint?.map(filled), Cmd: body.Cmd?.map(filled) };
 }

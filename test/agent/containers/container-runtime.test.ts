@@ -227,14 +227,14 @@ describe.skipIf(obstacle !== undefined)(
       const rig = new RuntimeRig(
         make,
         shell("/start '${WORD}' '${PLAIN}'; cat /run/conf", {
-          env: { PLAIN: 'open', OTHER: 'unused' },
+          env: { PLAIN: 'open${WORD}', OTHER: 'unused' }, // A value is not substituted again.
           usedSecrets,
           files: [{ setting: 'start', path: '/start', data: "#!/bin/sh\necho $@ '${PLAIN}'" }],
           container: { substitute: ['WORD', 'PLAIN'], executable: ['/start'] },
         }),
       );
       giveSecrets(rig, { word: 'hidden', conf: '${WORD} ${PLAIN} ${OTHER}\n' });
-      expect(await outputOf(rig)).toBe('hidden open open\nhidden open ${OTHER}\n');
+      expect(await outputOf(rig)).toBe('hidden open${WORD} open${WORD}\nhidden open${WORD} ${OTHER}\n');
     });
 
     test('an image is fetched once for all replicas that wait for it, and a private one with the secret of its service', async () => {
