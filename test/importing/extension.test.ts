@@ -68,6 +68,33 @@ test.each([
   });
 });
 
+test('numbers and booleans may be quoted, or come from variables', () => {
+  const volumesOf = (written: (value: string) => string): unknown => {
+    const settings = {
+      copies: 2,
+      pauseSeconds: 0.5,
+      manyWriters: false,
+      sync: true,
+      size: '20Gi',
+      failover: { afterSeconds: 30 },
+      backup: { to: 'nas', keep: { daily: 3 } },
+    };
+    const extension = JSON.stringify({ ...settings, volumes: { cache: { copies: 3, size: 2 ** 30 } } });
+    const text = compose.replace(
+      /x-orion:.*?services:/s,
+      () => `x-orion: ${extension.replaceAll(/(?<=:)(?:[\d.]+|true|false)/g, written)}\nservices:`,
+    );
+    return new ComposeApp(folderWith({ 'compose.yaml': text })).manifest.sections?.volumes;
+  };
+  const plain = volumesOf(String);
+  expect(plain).toMatchObject([
+    { copies: 2, size: 20 * 2 ** 30 },
+    { copies: 3, size: 2 ** 30 },
+  ]);
+  expect(volumesOf((value) => `"${value}"`)).toEqual(plain);
+  expect(volumesOf((value) => `"\${UNSET:-${value}}"`)).toEqual(plain);
+});
+
 test('the schema for editors checks only x-orion', () => {
   const validate = new Ajv({ strict: false }).compile(composeSchema());
   expect(validate(parse(compose))).toBe(true);
