@@ -50,6 +50,8 @@ const serviceFactsSchema = z.object({
   optionalDevices: z.array(z.string()).optional(),
   sharesGpu: z.literal(true).optional(),
   everyNode: z.literal(true).optional(),
+  /** `no` with `container.retry: false`. Release 0.4.0 sends none. */
+  restart: z.string().optional(),
   hasReachable: z.literal(true).optional(),
   imageVolumes: z.object({ isAutomatic: z.boolean() }).optional(),
 });
@@ -149,6 +151,7 @@ function serviceFactsOf(service: Service): ServiceFacts {
     }),
     ...(spec.resources.gpuMemory !== undefined && { sharesGpu: true }),
     ...(spec.everyNode === true && { everyNode: true }),
+    restart: spec.container?.retry === false ? 'no' : spec.restart,
     ...(spec.reachable !== undefined && { hasReachable: true }),
     ...(spec.imageVolumes && {
       imageVolumes: { isAutomatic: failsOverByItself(spec.imageVolumes) },

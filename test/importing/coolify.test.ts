@@ -1,14 +1,17 @@
 // Templates of Coolify, which are not valid Compose files.
 
 import { expect, test } from 'vitest';
-import { remoteCluster } from '../../src/importing/compose/translate/app.ts';
+import { type Cluster, remoteCluster } from '../../src/importing/compose/translate/app.ts';
+import { dataFactsOf } from '../../src/model/data-facts.ts';
+import type { ServiceSpec } from '../../src/model/objects.ts';
+import { applying, Lab } from '../state/lab.ts';
 import { ComposeApp } from './compose-app.ts';
 import { folderWith } from './folder.ts';
 
 const cluster = remoteCluster({ isSecure: true, settings: [], volumes: [], mountSources: [] });
 
-const appOf = (text: string, env = {}): ComposeApp =>
-  new ComposeApp(folderWith({ 'compose.yaml': text }), { env }, cluster);
+const appOf = (text: string, env = {}, known = cluster): ComposeApp =>
+  new ComposeApp(folderWith({ 'compose.yaml': text }), { env }, known);
 
 const template = `# slogan: A board.
 # port: 3000
@@ -96,3 +99,35 @@ test("any other file keeps Compose's errors", () => {
   expect(() => appOf(text('volumes: [files:/files]'), env)).toThrow('"files" is not defined');
   expect(() => appOf(text('user: "${ID:?1000}"'), env)).toThrow('ID is required');
 });
+
+const named = (variable: string): string => `services:
+  web: { image: web, environment: ["HOST=$${variable}", "A=\${ZONE:-UTC}", "B=$ZONE"] }
+  my-db: { image: db }`;
+
+function clusterWith(web?: Partial<ServiceSpec>): Cluster {
+  const lab = new Lab();
+  lab.raiseLevel(5);
+  if (web !== undefined) lab.run(applying('app', { 'app-web': web }));
+  const data = dataFactsOf({ level: 5, voters: 1, services: [...lab.state.services.values()], volumes: [] });
+  return { ...cluster, data };
+}
+
+test('an unset SERVICE_NAME_X makes a template only if X is a service', () => {
+  const webOf = (variable: string): ServiceSpec => appOf(named(variable), {}, clusterWith()).service('web');
+  expect(webOf('SERVICE_NAME_PREFIX')).toMatchObject({ env: { HOST: '', B: '' }, restart: 'on-failure' });
+  expect(webOf('SERVICE_NAME_MY_DB')).toMatchObject({ env: { HOST: 'my-db', B: 'UTC' }, restart: 'always' });
+});
+
+test.each<[string, string, Partial<ServiceSpec>]>([
+  ['0.4.0', '', { restart: 'always' }],
+  ['0.4.0', 'restart: "no"', { restart: 'on-failure' }],
+  ['a later release', '', { restart: 'on-failure' }],
+  ['a later release', 'restart: "no"', { restart: 'on-failure', container: { retry: false } }],
+])(
+  'with another SERVICE_NAME_X, a service of %s with {%s} keeps its restart policy',
+  (_, written, deployed) => {
+    const text = named('SERVICE_NAME_PREFIX').replace('] }', `], ${written} }`);
+    const { restart, container } = appOf(text, {}, clusterWith(deployed)).service('web');
+    expect([restart, container?.retry]).toEqual([deployed.restart, deployed.container?.retry]);
+  },
+);

@@ -11,7 +11,7 @@ import { isComposeName, mainFileIn, overrideFileIn } from './file-names.ts';
 import type { Scope, UnsetVariable, Variables } from './interpolation.ts';
 import { withUniqueItems } from './merge.ts';
 import { ModelReader } from './model.ts';
-import { type Template, templateIn } from './template.ts';
+import { type Dialect, dialectOf } from './template.ts';
 
 export interface LoadOptions {
   /** The environment of the shell. */
@@ -34,7 +34,7 @@ export interface LoadOptions {
   readonly engineInternals?: readonly string[] | undefined;
 }
 
-export interface Project {
+export interface Project extends Dialect {
   readonly name: string;
   readonly disk: ProjectDisk;
   /** Those that were merged, in their order. */
@@ -54,8 +54,6 @@ export interface Project {
   readonly inactive: ReadonlyMap<string, readonly string[]>;
   /** Invisible characters in values, each with file and line. */
   readonly oddities: readonly string[];
-  /** Undefined unless the file is a Coolify template. */
-  readonly template: Template | undefined;
 }
 
 /** As for the name of a directory. It is part of the name of each service and volume. */
@@ -84,7 +82,9 @@ export function loadProject(
   const files = options.files ?? (options.isExact === true ? paths : filesFor(disk, first, start, early));
   const directory = disk.absolute(dirname(files[0] ?? first));
   const known = directory === disk.absolute(start) ? early : envReader.withDotenv(early, dotenvIn(directory));
-  const template = templateIn(source.textOf(files[0] ?? first), known);
+  const { template, wasTemplate } = dialectOf(source.textOf(files[0] ?? first), known, () =>
+    files.flatMap((file) => documentsIn(disk, file)),
+  );
   const texts = { ...disk, textOf: (file: string) => template?.text(disk.textOf(file)) ?? disk.textOf(file) };
   const name = nameOf(files, options.name, { disk: texts, directory, variables: known, whenUnset });
   const variables = new Map(known).set('COMPOSE_PROJECT_NAME', name);
@@ -122,6 +122,7 @@ export function loadProject(
     inactive,
     oddities: [...reader.oddities],
     template,
+    wasTemplate,
   };
 }
 

@@ -22,12 +22,44 @@ const header = /^(?:#.*\r?\n){0,9}# (?:slogan|category): /;
 const ownKey =
   /^[ -]+(?:(?:exclude_from_hc|is_directory|isDirectory):|["']?SERVICE_(?:URL|FQDN)_\w+(?:=\/\S*)?["']? *\r?$)/m;
 
-/** Undefined if `text` is an ordinary Compose file. */
-export function templateIn(text: string, variables: Variables): Template | undefined {
+const namePrefix = 'SERVICE_NAME_';
+
+/** The services of `document`, by the variables that have their names. */
+function serviceNamesIn({ value }: SourceDocument): readonly (readonly [variable: string, title: string])[] {
+  const { services } = isRaw(value) ? value : {};
+  return Object.keys(isRaw(services) ? services : {}).map((title) => [
+    namePrefix + title.replaceAll(/[-.]/g, '_').toUpperCase(),
+    title,
+  ]);
+}
+
+export interface Dialect {
+  /** Undefined unless the file is a Coolify template. */
+  readonly template: Template | undefined;
+  /** Release 0.4.0 took the file for a template, as it did with any unset `SERVICE_NAME_X`. */
+  readonly wasTemplate: boolean;
+}
+
+/** `SERVICE_NAME_X` is a common name, so it is a sign of Coolify only if X is a service of the project's `documents`. */
+export function dialectOf(
+  text: string,
+  variables: Variables,
+  documents: () => readonly SourceDocument[],
+): Dialect {
   const body = text.replaceAll(/^ *#.*/gm, '').replaceAll('$$', '');
   const used = new Set([...body.matchAll(magicReference)].map(([, braced, bare = '']) => braced ?? bare));
-  const isTemplate = header.test(text) || ownKey.test(body) || [...used].some((name) => !variables.has(name));
-  return isTemplate ? new Template(text, used) : undefined;
+  const unset = [...used].filter((name) => !variables.has(name));
+  const isMarked =
+    header.test(text) || ownKey.test(body) || unset.some((name) => !name.startsWith(namePrefix));
+  const wasTemplate = isMarked || unset.length > 0;
+  const namesService = (): boolean =>
+    documents()
+      .flatMap(serviceNamesIn)
+      .some(([name]) => used.has(name) && !variables.has(name));
+  return {
+    template: isMarked || (wasTemplate && namesService()) ? new Template(text, used) : undefined,
+    wasTemplate,
+  };
 }
 
 export class Template {
@@ -61,9 +93,7 @@ export class Template {
       const written = document.writtenAt(path);
       return written?.includes('$') === true ? undefined : written;
     };
-    const { services } = isRaw(document.value) ? document.value : {};
-    for (const title of Object.keys(isRaw(services) ? services : {}))
-      this.#defaults.set(`SERVICE_NAME_${title.replaceAll(/[-.]/g, '_').toUpperCase()}`, title);
+    for (const [name, title] of serviceNamesIn(document)) this.#defaults.set(name, title);
     return { ...document, value: this.#rewritten(document.value, []), writtenAt };
   }
 

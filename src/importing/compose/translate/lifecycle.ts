@@ -116,8 +116,12 @@ function restartPolicyOf(service: Field): string | undefined {
 function setRestart({ service, draft, container }: Member, { project, storage }: App, isStep: boolean): void {
   const written = restartPolicyOf(service);
   const isOff = written === undefined || /^(?:no|none|false|)$/.test(written);
-  // Coolify adds `unless-stopped`.
-  const staysEnded = storage.hasLevel4 && project.template === undefined;
+  // Coolify adds `unless-stopped`. A service keeps the policy that 0.4.0 gave it as a template, because a change would restart it.
+  const known = storage.serviceNamed(draft.name);
+  const ofTemplate = written === undefined ? 'always' : 'on-failure';
+  const keepsPolicy =
+    project.wasTemplate && known !== undefined && (known.restart ?? ofTemplate) === ofTemplate;
+  const staysEnded = storage.hasLevel4 && project.template === undefined && !keepsPolicy;
   if (isStep) {
     draft.set('restart', 'never');
     draft.note(
