@@ -320,9 +320,32 @@ describe('behind Traefik', () => {
     expect(routesOf('wiki')).toEqual([]);
   });
 
-  test('the plan says that a route protects whole segments of a path', () => {
-    const wiki = wikiWith({ ...adminRule, 'routers.admin.middlewares': 'lan@file' });
-    expect(planOf([traefik([], { http: { middlewares } }), wiki]).rows['wiki']).toContain('/admin.php');
+  const lanOnly = { ...adminRule, 'routers.admin.middlewares': 'lan@file' };
+
+  test.each<Record<string, string>>([
+    {},
+    { 'routers.wiki.middlewares': 'wide', 'middlewares.wide.ipallowlist.sourcerange': '0.0.0.0/0' },
+  ])('a site gets no route that would serve /admin.php without the protection of /admin: %j', (labels) => {
+    const wiki = wikiWith({ ...lanOnly, ...labels });
+    const { rows, routesOf } = planOf([traefik([], { http: { middlewares } }), wiki]);
+    expect(rows['wiki']).toMatch(/^adopt \| no .*\/admin\.php/s);
+    expect(routesOf('wiki')).toEqual([]);
+  });
+
+  test.each<Record<string, string>>([
+    { 'routers.admin.rule': 'Host(`wiki.test`) && PathPrefix(`/admin/`)' },
+    { 'routers.wiki.rule': 'Host(`wiki.test`) && PathPrefix(`/public`)' },
+    { 'routers.wiki.rule': 'Host(`other.test`)' },
+    { 'routers.wiki.middlewares': 'lan@file' },
+  ])('a protected path has a route if no longer name escapes it: %j', (labels) => {
+    const { routesOf } = planOf([
+      traefik([], { http: { middlewares } }),
+      wikiWith({ ...lanOnly, ...labels }),
+    ]);
+    expect(routesOf('wiki')).toHaveLength(2);
+    expect(routesOf('wiki')).toContainEqual(
+      expect.objectContaining({ path: '/admin', allow: ['10.0.0.0/8'] }),
+    );
   });
 
   test('its file counts instead of its flags, and a container that it does not expose gets no route', () => {

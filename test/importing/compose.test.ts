@@ -4,8 +4,11 @@ import { chmodSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { Cluster } from '../../src/importing/compose/translate/app.ts';
+import { dataFactsOf } from '../../src/model/data-facts.ts';
 import { namePattern } from '../../src/model/names.ts';
+import { adoptedLabel } from '../../src/model/volumes/conversion.ts';
 import { differencesOf } from '../compose/compare.ts';
+import { applying, Lab } from '../state/lab.ts';
 import { appOf, ComposeApp, storedApp } from './compose-app.ts';
 import { folderWith } from './folder.ts';
 
@@ -162,6 +165,21 @@ describe('routes', () => {
   };
   const site = { 'routers.site.rule': 'Host(`a.example.org`)' };
   const admin = { 'routers.admin.rule': 'Host(`a.example.org`) && PathPrefix(`/admin`)' };
+
+  test.each([
+    [{}, 2],
+    [{ [adoptedLabel]: 'n1' }, 0],
+  ])('if /admin.php escapes a protected /admin, an app with the labels %j has %i routes', (labels, count) => {
+    const lab = new Lab();
+    lab.run(applying('app', { 'app-web': {} }));
+    const web = lab.service('app-web');
+    const services = [{ ...web, metadata: { ...web.metadata, labels } }];
+    const data = dataFactsOf({ level: 5, voters: 1, services, volumes: [] });
+    const lan = { 'routers.admin.middlewares': 'a', 'middlewares.a.ipallowlist.sourcerange': '10.0.0.0/8' };
+    const app = routed({ ...site, ...admin, ...lan }, clusterWith({ data }));
+    expect(app.summary.join()).toContain('/admin.php');
+    expect(app.routes).toHaveLength(count);
+  });
 
   test('rules, TLS and known middlewares are translated', () => {
     const app = storedApp('projects/traefik');

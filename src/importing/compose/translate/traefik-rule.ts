@@ -2,7 +2,10 @@
 
 export interface Match {
   readonly host?: string;
+  /** Without a final slash, as a route has it. */
   readonly path?: string;
+  /** As the rule has it. Traefik compares its characters, so `/login` also matches `/login.php`. */
+  readonly prefix?: string;
 }
 
 /** Bounds the nesting. */
@@ -47,7 +50,9 @@ export function matchesOf(rule: string, spend: (matches: number) => void): reado
     if (!isKnown) return [];
     spend(values.length);
     return values.map((value) =>
-      matcher === 'Host' ? { host: value.toLowerCase() } : { path: value.replace(/(?<=.)\/$/, '') },
+      matcher === 'Host'
+        ? { host: value.toLowerCase() }
+        : { path: value.replace(/(?<=.)\/$/, ''), prefix: value },
     );
   };
   const matches = either();

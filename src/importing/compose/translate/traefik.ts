@@ -7,11 +7,13 @@
 // T4. Behind a proxy that the setting `orion-hosts` lists, a container keeps its labels on any network, and gets routes only as
 //     that setting says.
 // T5. There, whatever may close a part of a site counts as a guard. Elsewhere, that would refuse files that earlier releases accept.
+// T6. A route matches whole segments, so `/login.php` can escape a protected `/login`. That is a guard there and in an adopted app.
 
 import { isLoopback } from '../../../lib/address.ts';
 import { validOrUndefined } from '../../../model/documents/yaml-setting.ts';
 import { hostProblem, serverUrlProblem } from '../../../model/manifest/route-rules.ts';
 import { parseMiddlewares } from '../../../model/network/middlewares.ts';
+import { isBelow } from '../../../model/network/route-choice.ts';
 import { middlewaresSetting } from '../../../model/network/setting-names.ts';
 import { costOfSearch } from '../load/budget.ts';
 import type { App, Member } from './app.ts';
@@ -142,6 +144,16 @@ function addRoutesOf(app: App, member: Member, labels: Labels, entrance: Entranc
   if (routers.length === 0)
     return draft.say("Traefik's labels have no HTTP router, so it gets no route: add one to spec.routes.");
   draft.note("Traefik's labels become spec.routes.");
+  for (const router of routers) {
+    const name = escapingName(member, router, routers);
+    if (name === undefined) continue;
+    if (entrance.middlewares.isStrict || app.adapts || app.storage.adoptedOn !== undefined)
+      router.guards.push(`its protection of longer names (${name})`); // T6
+    else
+      draft.say(
+        `The route for Traefik's router ${router.name} protects its path and what is below, but not a longer name such as ${name}.`,
+      );
+  }
   const closed = routers.filter(({ guards }) => guards.length > 0);
   // Of two routers for one place, such as for HTTP and HTTPS, the stricter one counts.
 
@@ -162,22 +174,28 @@ function addRoutesOf(app: App, member: Member, labels: Labels, entrance: Entranc
     // T5. A route with a host wins over one without, whatever their paths.
     const mayLose = entrance.middlewares.isStrict && router.matches?.some(({ host }) => host === undefined);
     if (!isAdded || mayLose === true) closed.push(router);
-    else reportPrefixes(member, router, routers);
   }
 }
 
-/** Traefik compares the characters of a path, and a route its segments. */
-function reportPrefixes({ draft, service }: Member, router: Router, all: readonly Router[]): void {
-  const paths = new Set(router.matches?.flatMap(({ path = '/' }) => (path === '/' ? [] : path)));
-  if (paths.size === 0) return;
-  const others = all.filter((one) => protectionsOf(one) < protectionsOf(router));
-  const matches = others.flatMap((one) => one.matches ?? []);
-  service.spend(costOfSearch(all.length + matches.length * (router.matches?.length ?? 0)));
-  if (!mayOverlap(matches, router.matches)) return;
-  const [first] = paths;
-  draft.say(
-    `The route for Traefik's router ${router.name} protects ${[...paths].join(', ')} and what is below, but not a longer name such as ${first}.php.`,
+const longer = ({ prefix }: Match): string => `${prefix}.php`;
+
+/** T6. A path that `router` protects in Traefik, and that the route of another router would serve without that protection. */
+function escapingName({ service }: Member, router: Router, all: readonly Router[]): string | undefined {
+  const { matches = [], options, guards } = router;
+  const partial = matches.filter(({ prefix = '/' }) => !prefix.endsWith('/'));
+  if (partial.length === 0 || guards.length > 0) return undefined;
+  const own = protections
+    .filter((key) => key in options)
+    .map((key) => [key, JSON.stringify(options[key])] as const);
+  service.spend(costOfSearch(all.length * own.length));
+  const weaker = all
+    .filter((other) => own.some(([key, value]) => JSON.stringify(other.options[key]) !== value))
+    .flatMap((other) => other.matches ?? []);
+  service.spend(costOfSearch(weaker.length * partial.length));
+  const escaping = partial.find((match) =>
+    weaker.some((other) => mayOverlap([other], [match]) && isBelow(longer(match), other.path ?? '/')),
   );
+  return escaping && longer(escaping);
 }
 
 /** Why `router` cannot become routes. `closed`: the protected routers that do not. */
