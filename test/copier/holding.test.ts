@@ -71,13 +71,15 @@ async function beingRead(reader: Loan['reader'], isLegacy = false) {
     });
   const hold = (kind: Loan['reader'], read: Parameters<Holding['hold']>[2]): Promise<void> =>
     holding.hold({ id: '', volumes: [volume], reader: kind }, new AbortController().signal, read);
-  const signal = await new Promise<AbortSignal>((resolve) => {
-    hold(reader, async (_, ended = new AbortController().signal) => {
-      resolve(ended);
-      await once(ended, 'abort');
-    }).catch(() => {});
-  });
-  return { rig, volume, holder, signal, read: (kind: Loan['reader']) => hold(kind, () => Promise.resolve()) };
+  const begin = (): Promise<AbortSignal> =>
+    new Promise((resolve) => {
+      hold(reader, async (_, ended = new AbortController().signal) => {
+        resolve(ended);
+        await once(ended, 'abort');
+      }).catch(() => {});
+    });
+  const read = (kind: Loan['reader']): Promise<void> => hold(kind, () => Promise.resolve());
+  return { rig, volume, holder, signal: await begin(), begin, read };
 }
 
 test.each([
@@ -95,6 +97,33 @@ test.each([
   expect(signal.aborted).toBe(isEnded);
   await rig.push([volume], [holder]).catch(() => {});
   expect([holder.numbers(), holder.kept().length]).toEqual(isEnded ? [[2], 1] : [[1], 0]);
+});
+
+test.each(['backup', 'download'] as const)(
+  'a %s that was ended may finish at its next try',
+  async (reader) => {
+    const { rig, volume, holder, signal, begin } = await beingRead(reader);
+    withLimits({ readerGraceMs: 0 });
+    fs.rmSync(join(volume.data, 'mail'), { recursive: true });
+    await expect(rig.push([volume], [holder])).rejects.toThrow('is being read');
+    await setImmediate();
+    const again = await begin();
+    await expect(rig.push([volume], [holder])).rejects.toThrow('is being read');
+    expect([signal.aborted, again.aborted]).toEqual([true, false]);
+  },
+);
+
+test('a backup gets a new grace period once a copy has passed it', async () => {
+  const { rig, volume, holder, signal } = await beingRead('backup');
+  const [mail, away] = [join(volume.data, 'mail'), rig.place()];
+  fs.renameSync(mail, away);
+  await expect(rig.push([volume], [holder])).rejects.toThrow('is being read');
+  fs.renameSync(away, mail);
+  await rig.push([volume], [holder]);
+  withLimits({ readerGraceMs: 1 });
+  fs.renameSync(mail, away);
+  await expect(rig.push([volume], [holder])).rejects.toThrow('is being read');
+  expect(signal.aborted).toBe(false);
 });
 
 test('a download that holds up a backup for too long is ended, but not for another download', async () => {

@@ -7,7 +7,7 @@
 // L4. A copy that the orders discard becomes kept data if it may be the last of its generation (copier/succession.ts). So does
 //     the copy of a node that a restore or an import has made the owner, at once: as a copy, it could not be restored.
 // L5. A backup or a download that holds up a copy has a grace period to finish, and so has a download that holds up a backup.
-//     The first retry after that ends its loan.
+//     The first retry after that ends its loan. Its repeat is left to finish, or a library might never get a backup or an export.
 
 import { existsSync } from 'node:fs';
 import type { Duplex } from 'node:stream';
@@ -35,14 +35,17 @@ const verification = { firstMs: 600_000, everyMs: 3_600_000, bytesPerSecond: 80_
 const progressMs = 1_000;
 /** The owner may have a small copy read for a move before its holder has the orders of that move. */
 const lateOrdersMs = 10_000;
+/** A reader that begins so soon after one of its kind was ended counts as its repeat (L5). */
+const repeatMs = 24 * 3_600_000;
 
 type Taker = (copies: readonly (OpenCopy & Heritage)[]) => Promise<void>;
 type Reader = (held: readonly HeldGeneration[], signal?: AbortSignal) => Promise<void>;
 
 interface OpenLoan extends Pick<Loan, 'reader'> {
   readonly uids: readonly string[];
-  /** When it first held up other work (L5). */
-  blockingMs?: number;
+  readonly isRepeat: boolean;
+  /** Since when it has held up each kind of work (L5). */
+  readonly blockingMs: Map<'copy' | 'backup', number>;
 }
 
 interface HoldingOptions {
@@ -60,6 +63,8 @@ export class Holding {
   #held: CopierConfig['held'] = [];
   #unready: readonly string[] = [];
   readonly #loans = new Map<AbortController, OpenLoan>();
+  /** By kind of reader and uid: when the last one was ended (L5). */
+  readonly #recalledMs = { backup: new Map<string, number>(), download: new Map<string, number>() };
   readonly #verifying = new Set<string>();
   readonly #discarding = new Set<string>();
   /** By uid: the last damage. It stays after its repair, so that the leader gets to see it. */
@@ -179,6 +184,8 @@ export class Holding {
         },
       )
       .then(() => {
+        for (const { uids, blockingMs } of this.#loans.values())
+          if (uids.some((uid) => reading.uids.includes(uid))) blockingMs.delete('copy');
         for (const copy of reused) void this.verify(copy);
       })
       .catch((error: unknown) => {
@@ -296,7 +303,10 @@ export class Holding {
     reader?: Loan['reader'],
   ): Promise<Result> {
     const loan = new AbortController();
-    this.#loans.set(loan, { uids, reader });
+    const isRepeat =
+      reader !== undefined &&
+      uids.some((uid) => performance.now() - (this.#recalledMs[reader].get(uid) ?? -Infinity) < repeatMs);
+    this.#loans.set(loan, { uids, reader, isRepeat, blockingMs: new Map() });
     try {
       return await use(AbortSignal.any([signal, loan.signal]));
     } catch (error) {
@@ -317,6 +327,7 @@ export class Holding {
   #forget(uid: string): void {
     for (const memory of [this.#damage, this.#verifiedFor, this.#verifiedMs, this.#arriving])
       memory.delete(uid);
+    for (const memory of Object.values(this.#recalledMs)) memory.delete(uid);
   }
 
   #ordered(uid: string): GroupOrder['volumes'][number] | undefined {
@@ -350,12 +361,15 @@ export class Holding {
   /** L5. The readers of these copies have just held up `work`. */
   #recall(uids: readonly string[], work: 'copy' | 'backup'): void {
     const [nowMs, { readerGraceMs }] = [performance.now(), copierLimits];
-    const reason = `it has held up a ${work} of the volume for ${readerGraceMs / 60_000} minutes`;
-    for (const [controller, loan] of this.#loans) {
-      if (loan.reader === undefined || loan.reader === work || !loan.uids.some((uid) => uids.includes(uid)))
-        continue;
-      loan.blockingMs ??= nowMs;
-      if (nowMs - loan.blockingMs >= readerGraceMs) controller.abort(new OrionError('CONFLICT', reason));
+    const reason = `it has held up a ${work} of the volume for ${readerGraceMs / 60_000} minutes; a second try within a day may finish`;
+    for (const [controller, { reader, uids: lent, isRepeat, blockingMs }] of this.#loans) {
+      if (reader === undefined || reader === work || isRepeat) continue;
+      if (!lent.some((uid) => uids.includes(uid))) continue;
+      const sinceMs = blockingMs.get(work) ?? nowMs;
+      blockingMs.set(work, sinceMs);
+      if (nowMs - sinceMs < readerGraceMs) continue;
+      for (const uid of lent) this.#recalledMs[reader].set(uid, nowMs);
+      controller.abort(new OrionError('CONFLICT', reason));
     }
   }
 
