@@ -6,7 +6,7 @@ import { OrionError } from '../../../lib/errors.ts';
 import type { Volume } from '../../../model/objects.ts';
 import type { PathRestore } from '../../../model/volumes/files-schema.ts';
 import type { AppRestoreBody, HistoryEntry, Moment } from '../../../model/volumes/history-schema.ts';
-import { assertWhole, chooseEntry } from '../../../model/volumes/history.ts';
+import { assertWhole, chooseEntry, lastMsOf } from '../../../model/volumes/history.ts';
 import { chooseMoments, hasReachableCopy, leadOf } from '../../../model/volumes/moments.ts';
 import { hasOwnBackup, isExpendable } from '../../../model/volumes/policy.ts';
 import {
@@ -188,6 +188,8 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
       { ...history, groups: needed.length > 0 ? needed : history.groups },
       at,
     );
+    if (this.yes && (at === undefined || lastMsOf(at) !== undefined))
+      for (const moment of moments) assertNoneLeftOut(name, moment, backedUp);
     if (needed.length > 1)
       this.say(
         `app/${name} lacks \`together: true\`, so only the volumes that a service ties together share a moment.`,
@@ -224,4 +226,18 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
       group: Object.keys(entries)[0],
     }));
   }
+}
+
+/** Without a question, only a moment that the user has named may leave out a volume that has backups, or should have some. */
+function assertNoneLeftOut(
+  app: string,
+  { id, isPartial, lacks }: Moment,
+  backedUp: ReadonlySet<string>,
+): void {
+  const missing = lacks.filter((one) => backedUp.has(one));
+  if (isPartial && missing.length > 0)
+    throw new OrionError(
+      'CONFLICT',
+      `the backup ${id} lacks ${missing.join(', ')}: \`orion volume restore app/${app} --at ${id}\` restores the other volumes, which may then not match`,
+    );
 }
