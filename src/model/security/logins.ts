@@ -7,7 +7,6 @@
 // D4. An invitation logs in only as a token that an invitation created. Otherwise an admin could act as a machine or a program, and keep
 //     that access after their own token is revoked.
 
-import type { Token } from '../objects.ts';
 import type { Role } from './roles.ts';
 import type { Session } from './sessions.ts';
 
@@ -25,7 +24,8 @@ export const invitationMs = dayMs;
 /** The labels of a token that an invitation created. Its text is not handed out. */
 export const invitedLabels = { invited: 'true' } as const;
 
-export const isInvited = (token: Token | undefined): boolean => token?.metadata.labels['invited'] === 'true';
+export const isInvited = (labels: Readonly<Record<string, string>> = {}): boolean =>
+  labels['invited'] === 'true';
 
 export interface NewDevice {
   /** Such as `Firefox on Linux`. */

@@ -63,7 +63,7 @@ export class Logins {
       ...(isForwarded(raw.socket) && { routed: true }),
       ...(subject.parent !== undefined && { delegated: true }),
       ...(isOwn && !isRemembered && view.level >= 5 && { rememberable: true }),
-      ...(isOwn && isInvited(view.table('token').get(subject.name)) && { invited: true }),
+      ...(isOwn && isInvited(view.table('token').get(subject.name)?.metadata.labels) && { invited: true }),
     });
   }
 

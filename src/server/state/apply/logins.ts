@@ -84,7 +84,7 @@ function invitedToken(overlay: Overlay, command: CommandOf<'invitation.create'>)
   const token = overlay.get('token', name);
   if (token === undefined)
     return createToken(overlay, { kind: 'token.create', name, role, ttlSeconds }, invitedLabels);
-  if (!isInvited(token)) return refused('CONFLICT', ['token-not-invited', name]); // D4
+  if (!isInvited(token.metadata.labels)) return refused('CONFLICT', ['token-not-invited', name]); // D4
   const { expiresAt } = token.spec;
   if (token.spec.role !== role) return refused('CONFLICT', ['token-has-role', name, token.spec.role]);
   if (expiresAt !== undefined && Date.parse(expiresAt) <= overlay.timeMs)
