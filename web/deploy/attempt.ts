@@ -123,8 +123,9 @@ export class Attempt extends Signal<State> {
 const exists = ({ kind, name }: StoredValue): boolean =>
   store.world.objects[kind === 'secret' ? 'Secret' : 'Setting'].has(name);
 
-function propose(form: AppForm, isSecure: boolean): Promise<Proposal> {
-  const { services, settings, objects, cluster } = store.world;
+async function propose(form: AppForm, isSecure: boolean): Promise<Proposal> {
+  const cluster = store.world.cluster ?? (await client.cluster()); // The first stats come after the objects.
+  const { services, settings, objects } = store.world;
   return proposalOf(form, {
     planRepository: (app, body) => client.repository(app).plan(body),
     factsFor: (app) =>
@@ -139,10 +140,10 @@ function propose(form: AppForm, isSecure: boolean): Promise<Proposal> {
         volumes: [...objects.Volume.values()],
         nodes: [...objects.Node.values()],
         stacks: {
-          level: cluster?.level?.active,
+          level: cluster.level?.active,
           isAdmin: may('admin'),
           routes: [...objects.Route.values()],
-          peers: cluster?.peers,
+          peers: cluster.peers,
         },
       }),
   });
