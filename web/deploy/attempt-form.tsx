@@ -6,6 +6,7 @@ import { printable } from '../../src/views/text.ts';
 import { Plan } from '../editor/plan.tsx';
 import { useSession } from '../session/session.ts';
 import { useSignal } from '../signal.ts';
+import { withCode } from '../ui/text.tsx';
 import { AppFields } from './app-fields.tsx';
 import type { Attempt, Planned, Step } from './attempt.ts';
 
@@ -80,7 +81,7 @@ function Review({ attempt, children }: Omit<Props, 'startOver'>): VNode {
       {'response' in step && (
         <>
           {step.proposal.notes.map((note) => (
-            <p class="notice">{printable(note)}</p>
+            <p class="notice">{withCode(note)}</p>
           ))}
           <Plan response={step.response} isBrief />
           <Confirmation planned={step} deploy={() => attempt.deploy(step)} />

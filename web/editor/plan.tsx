@@ -6,6 +6,8 @@ import { collectionOf } from '../../src/model/kinds.ts';
 import type { ApplyResponse } from '../../src/protocol/api/api.ts';
 import type { ObjectDiff, PlannedReplica } from '../../src/protocol/api/dry-run.ts';
 import { printable } from '../../src/views/text.ts';
+import { volumeNamesIn } from '../../src/views/volumes/volume-names.ts';
+import { store } from '../live/store.ts';
 
 const tones = { created: 'good', updated: 'warn', deleted: 'bad', unchanged: 'dim' } as const;
 
@@ -26,7 +28,7 @@ export function Plan({
         </p>
       ))}
       {changes.map(({ kind, name, action }) => {
-        const title = `${kind.toLowerCase()}/${name}`;
+        const title = volumeNamesIn(store.world).inText(`${kind.toLowerCase()}/${name}`);
         const isLinked = status === 'accepted' && action !== 'deleted';
         const fields =
           action === 'deleted' ? [] : diff.filter((one) => one.kind === kind && one.name === name);
