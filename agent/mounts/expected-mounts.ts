@@ -80,7 +80,7 @@ async function verify(
   return undefined;
 }
 
-/** E1. */
+/** The mount points that must be present for the source to show its data (E1). */
 function dependenciesOf({ path, isUserData }: Source, table: readonly FileSystem[]): readonly string[] {
   const around = fileSystemOf(path, table)?.point ?? '/';
   if (!isUserData) return around === path ? [path] : [];

@@ -147,7 +147,7 @@ export function diskProblem(
     .find((problem) => problem !== undefined);
 }
 
-/** G5. */
+/** Why the mount is refused, if it overlaps the root of a named disk (G5). */
 function overlapOf(source: string, resolved: string, diskRoots: readonly string[]): string | undefined {
   const root = diskRoots.find((one) => overlaps(one, resolved));
   return (

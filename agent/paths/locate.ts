@@ -87,7 +87,7 @@ interface Probe {
 /** L3. By mount and path, so that a file system that was mounted again is asked again. */
 const probes = new Map<string, Probe>();
 
-/** L2. */
+/** Examines the path in a child process, since its file system may hang (L2). */
 async function probeEntry(path: string, { id }: FileSystem, timeoutMs: number): Promise<Entry> {
   const key = `${id} ${path}`;
   const probe = probes.get(key) ?? {

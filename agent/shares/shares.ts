@@ -33,9 +33,9 @@ const linksMax = 40;
 interface Watched {
   readonly sentinel: Sentinel;
   readonly idle: NodeJS.Timeout;
-  /** H5. */
+  /** Makes the agent's calls on this share (H5). */
   deputy?: Deputy;
-  /** H3. */
+  /** The result of `hangs`, cached until the next `await` (H3). */
   verdict?: boolean | undefined;
 }
 

@@ -50,7 +50,7 @@ const toleranceMsMax = 60_000;
 export const startMsOf = ({ health }: Assigned, { check }: Pick<Isolated, 'check'>): number =>
   (health?.startSeconds ?? Math.max(startSecondsDefault, check?.startSeconds ?? 0)) * 1_000;
 
-/** K1. */
+/** The health check from the manifest, or else from the image (K1). */
 export const checkOf = (isolated: Isolated, { health }: Assigned): Check | undefined =>
   [health?.ready, health?.live, isolated.check?.check].find((one) => one && one.message === undefined);
 
@@ -79,7 +79,9 @@ export const awaitCommand = (
     isLate,
   });
 
-/** K2. */
+/**
+ * Repeats the attempt until it succeeds, the program exits, or time is up. Returns the failure, if any (K2).
+ */
 async function repeat(
   isolated: Isolated,
   { assigned, signal }: IsolateOptions,

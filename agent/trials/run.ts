@@ -188,7 +188,7 @@ export class TrialRun {
     return () => nowMs() - beganMs;
   }
 
-  /** R5. */
+  /** How long the service has to become ready (R5). */
   #deadlineMsOf({ deadlineSeconds, options }: Member, isolated: Isolated): number {
     const deadlineMs = (deadlineSeconds ?? rolloutDefaults.deadlineSeconds) * 1_000;
     const isControl = this.#options.baseline === undefined;

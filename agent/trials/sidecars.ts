@@ -19,7 +19,7 @@ export const networkProblem =
 const hasData = ({ service }: TrialService): boolean =>
   service.workload.volumes?.some(({ readOnly }) => readOnly !== true) === true;
 
-/** S1, S2. */
+/** The kind of sidecar that the service is, if any (S1, S2). */
 export function sidecarKindOf(
   one: TrialService,
   all: readonly TrialService[],

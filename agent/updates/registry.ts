@@ -176,7 +176,7 @@ export class Registry {
     return this.#transport.send(method, url, headers);
   }
 
-  /** G3. */
+  /** The error for a failed request. It never quotes the response (G3). */
   #refusal(response: BufferedResponse): Error {
     const { status } = response;
     if (status === 401 || status === 403) return this.#refusedLogin();

@@ -72,7 +72,7 @@ export interface Listed extends Snapshot {
   readonly reason: BackupReason | undefined;
   /** R8: the other volumes of its set. Empty in snapshots of 0.3.0. */
   readonly others: readonly string[];
-  /** R9. */
+  /** Which of the sides that share the repository made the snapshot (R9). */
   readonly side: string | undefined;
   readonly clusterId: string | undefined;
   readonly tags: readonly string[];

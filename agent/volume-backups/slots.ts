@@ -13,7 +13,7 @@ type Kind = (typeof kinds)[number];
 
 /** S3. The slots that a kind and all less urgent ones may have together. */
 const slotsMax: Readonly<Record<Kind, number>> = { query: 4, restore: 3, download: 3, background: 2 };
-/** S4. */
+/** Leaves a slot for a restore or for background work (S4). */
 const downloadsMax = 2;
 const minuteMs = 60_000;
 

@@ -193,7 +193,7 @@ export class Ports<Take, Listener extends ListeningSocket> {
     }
   }
 
-  /** P7. */
+  /** Whether the port must stay free a while longer, so that its former program can restart (P7). */
   #isTakeoverDelayed(listening: Listening<Listener>): boolean {
     const { port, result } = listening;
     if (typeof result !== 'object' || result.code !== 'EADDRINUSE') return false;

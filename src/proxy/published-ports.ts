@@ -124,7 +124,7 @@ export class PublishedPorts {
     ];
   }
 
-  /** P2. */
+  /** The addresses to listen on: only loopback, unless other machines may connect (P2). */
   #opened({ port, address }: Pick<KeptPort, 'port' | 'address'>): Place[] {
     if (address === undefined) return [{ host: this.#isExposed ? 'any' : 'loopback', port }];
     const host = this.#isExposed ? address : loopbackWithin(address);

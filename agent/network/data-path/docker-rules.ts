@@ -131,7 +131,7 @@ export const filledChainsOf = ({ filter = [] }: Tables): readonly string[] => [
   ...new Set(filter.filter((line) => line.startsWith('-A ')).map(chainOf)),
 ];
 
-/** D4. */
+/** Whether a saved rule of the user cannot be restored, so that published ports must stay closed (D4). */
 function isUnprotected(
   { tables: { filter = [] }, filled = [] }: Omit<Copy, 'daemon'>,
   current: Tables,

@@ -52,7 +52,7 @@ export function redirectionOf(network: NetworkRecord, running: ReadonlyMap<strin
 
 export interface Rules {
   readonly script: string;
-  /** R4. */
+  /** Whether the container also forwards TCP connections itself, for clients without rules (R4). */
   readonly forwards: boolean;
 }
 

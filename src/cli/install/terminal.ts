@@ -84,7 +84,7 @@ export class Terminal implements Runner {
     this.#pauses = peer && this.#servePauses(peer);
   }
 
-  /** T3. */
+  /** Lets other commands pause and resume the peer (T3). */
   #servePauses(peer: Child): Server {
     return servePauses(this.#options.directory, {
       pause: () => {

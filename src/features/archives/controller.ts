@@ -110,7 +110,7 @@ export class ArchiveController {
     if (nowMs - this.#lackingSinceMs >= archiveLimits.archiveAlarmMs) alarm(this.#trouble(missing));
   }
 
-  /** K4. */
+  /** On a witness, removes each archive that two other peers have (K4). */
   async #handOver(): Promise<void> {
     const { archives, controlPlane, clock } = this.#options;
     if (!archives.isWitness || clock.monotonicMs() < this.#handOverMs) return;

@@ -35,7 +35,7 @@ interface CopyingPeer {
 /** Polling interval per peer. */
 const askAgainMs = 100;
 
-/** C3. */
+/** How many peers must store an archive (C3). */
 function copiesNeeded(members: readonly CopyingPeer[]): number {
   const voters = members.filter(({ voter }) => voter);
   const majority = Math.floor(voters.length / 2) + 1;

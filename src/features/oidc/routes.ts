@@ -65,7 +65,7 @@ export const oidcSpec = {
 
 type OidcHost = Pick<PeerHost, 'openSecret' | 'lookup'>;
 
-/** O1. */
+/** The state of a login in progress, which the browser holds in sealed form (O1). */
 interface Flow {
   readonly challenge: Challenge;
   readonly providerId: string;

@@ -59,13 +59,13 @@ export class PathController extends LeaderLoop {
     this.#survey = undefined;
   }
 
-  /** Q2. */
+  /** Makes a node that has just connected due for a check of its paths (Q2). */
   onSession(node: string): void {
     this.#survey?.dueMs.delete(node);
     this.#survey?.known.delete(node);
   }
 
-  /** Q2. */
+  /** Makes nodes due for a check when a spec or a replica may have changed their paths (Q2). */
   onChanges(changes: readonly RowChange[]): void {
     if (this.#survey === undefined) return;
     if (changes.some(changesPaths)) {

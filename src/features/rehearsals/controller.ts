@@ -78,7 +78,7 @@ export class RehearsalController extends LeaderLoop {
     super.tick();
   }
 
-  /** R2. */
+  /** Whether the attempt must end, because its request is gone, or the app has changed or is busy (R2). */
   #mustGiveWay({ app: before, id }: Request): boolean {
     const { view } = this.#parts;
     const app = appIn(rowsOf(view), before.name);

@@ -50,7 +50,7 @@ type SearchScope = Readonly<Record<'nodes' | 'targets', readonly string[]>>;
 type Search = 'running' | { readonly node: string } | { readonly error: string };
 type Ending = { readonly error: string } | { readonly backup?: BackupOutcome | undefined };
 
-/** C6. */
+/** Whether the volume has a default backup that was tried, and has never succeeded (C6). */
 const hasOnlyFailed = ({ spec, status }: Volume): boolean =>
   spec.backup?.isDefault === true &&
   status.backup === undefined &&
@@ -133,7 +133,7 @@ export class BackupController extends LeaderLoop {
     return { kind: 'backup.schedule', fence: { term }, name, uid, schedules };
   }
 
-  /** C3, C5. */
+  /** The volumes of the group whose scheduled backup or restore test can start now (C3, C5). */
   #due({ volumes }: VolumeGroup): Readonly<Record<'backups' | 'tests', readonly Volume[]>> {
     const nowMs = this.#options.wallMs();
     const sets = volumes

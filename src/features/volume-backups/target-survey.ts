@@ -36,7 +36,7 @@ export interface Failed {
   readonly failure: string;
 }
 
-/** I5. */
+/** Whether the node could not look at the target, which says nothing about the target itself (I5). */
 export const hasFailed = ({ id, mayBeMissing }: Sighting): boolean =>
   id === undefined && mayBeMissing !== true;
 

@@ -51,7 +51,7 @@ export function testedServices(view: View, volume: Volume, node: string): readon
   return inStartOrder([...tested]);
 }
 
-/** E5. */
+/** The agents that a trial is planned for. `older`: those of 0.4.0, which cannot isolate tunnels (E5). */
 export type Agents = 'current' | 'older';
 
 /** E4. `own` stays in any case. */

@@ -58,7 +58,7 @@ export class WitnessHandOver extends LeaderLoop {
     return () => transfer(to);
   }
 
-  /** H1. */
+  /** The peers that are fit to take over as leader (H1). */
   #successors(nowMs: number): readonly string[] {
     const { peers, alarms, commitIndex } = this.#options.cluster();
     const isFit = ({ id, voter, witness, replication, match, lastContactMs }: PeerView): boolean =>

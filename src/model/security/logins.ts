@@ -44,7 +44,7 @@ export interface Device extends NewDevice {
 export interface LoginsRow {
   readonly kind: 'Logins';
   readonly token: string;
-  /** D3 */
+  /** The cluster that wrote the record. It counts in no other (D3). */
   readonly clusterId: string;
   /** The least recently used first. */
   readonly devices: readonly Device[];
@@ -52,7 +52,7 @@ export interface LoginsRow {
   readonly invitation?: string;
 }
 
-/** D2 */
+/** Identifies a token, and does not match a later one of the same name (D2). */
 export interface TokenRef {
   readonly name: string;
   readonly uid: string;

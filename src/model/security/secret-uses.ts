@@ -83,10 +83,10 @@ export const repositoryUse = (spec: {
 }): SecretUse | undefined =>
   field(spec.role === 'admin' ? 'adminRepository' : 'repository', 'credentials')(spec.credentials);
 
-/** U3. */
+/** Access to the cluster's key for mounted files (U3). */
 export const fileKeyUse = (key: string): SecretUse => use('files', 'mounts', fileKeySecret(key));
 
-/** U3. */
+/** Access to the cluster's secret for a certificate (U3). */
 export const certificateUse = (certificate: string): SecretUse =>
   use('certificate', '', certificateSecret(certificate));
 

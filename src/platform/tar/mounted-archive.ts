@@ -20,7 +20,7 @@ interface Owner {
 }
 
 export interface UnpackingPlace {
-  /** U1. */
+  /** The container's private directory, into which the files are unpacked (U1). */
   readonly directory: string;
   /** The owner of the engine's socket. */
   readonly engineUser: Owner;

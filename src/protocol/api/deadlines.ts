@@ -86,6 +86,6 @@ export function deadlineOf(method: string, target: string): Deadline | undefined
 export const responseMsOf = (method: string, target: string, usualMs: number = limits.responseMs): number =>
   (deadlineOf(method, target)?.ms ?? 0) + usualMs;
 
-/** D2 */
+/** Whether the request is read-only, so that a timeout leaves no doubt about its outcome (D2). */
 export const changesNothing = (method: string, target: string): boolean =>
   /^(GET|HEAD)$/i.test(method) || dryRun.test(target) || deadlineOf(method, target)?.changesNothing === true;

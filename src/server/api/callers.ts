@@ -231,7 +231,7 @@ export class Callers {
     return isExpired ? undefined : role;
   }
 
-  /** L7. */
+  /** The role of an OpenID Connect login, if the setting still grants it (L7). */
   #oidcRole(providerId: string, login: OidcLogin): Role | undefined {
     return isStillGranted(this.#controlPlane.view.settings.get(oidcSetting), providerId, login)
       ? login.role

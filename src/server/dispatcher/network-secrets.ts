@@ -96,7 +96,7 @@ export class NetworkSecrets {
     });
   }
 
-  /** N3. */
+  /** Schedules the incomplete deliveries again, with exponential backoff (N3). */
   #retryLater(): void {
     this.#cancelRetry ??= this.#options.clock.after(this.#retryMs, () => {
       this.#cancelRetry = undefined;

@@ -71,7 +71,7 @@ const news = new Set<string>([
   'recovery-sheet-outdated',
 ] satisfies BuiltInName[]);
 
-/** C2. */
+/** The states in which a program is the cause of its own failure (C2). */
 const ownFailures = new Set<State>(['crashing', 'failed', 'unready', 'reverted']);
 
 /** The causes that need a user, the most severe first. */

@@ -215,7 +215,7 @@ export class AdoptCommand extends ImportingCommand {
     return this.skip.some((name) => validName(name) === subject.name);
   }
 
-  /** D4. */
+  /** Undoes an earlier conversion that cannot continue and has left no app (D4). */
   async #maybeUndo(subject: Subject, { begun, cluster }: Setting): Promise<void> {
     const { name, project } = subject;
     const entry = begun.get(name);

@@ -87,7 +87,7 @@ export async function survey(state: LastState, probes: Probes): Promise<Survey> 
   return result;
 }
 
-/** S4, S5. */
+/** Throws if this peer is not the one that should take over (S4, S5). */
 async function assertBestSurvivor(
   { found, nodes }: LastState,
   { lost, otherPeers }: Survey,

@@ -119,7 +119,7 @@ export const isFromRegistry = (view: View, row: RevisionRow): boolean =>
 export const lacksTrust = (view: View, row: RevisionRow, node: string): boolean =>
   row.spec.container?.credentials !== undefined && isFromRegistry(view, row) && !mayEntrust(view, node);
 
-/** F1. */
+/** The current revision, and earlier ones that still have a replica (F1). */
 function revisionsInUse(view: View, { metadata: { name, uid }, status }: Service): readonly RevisionRow[] {
   const live = view.assignmentsOfService(name).filter(isLive);
   const used = new Set([status.revision, ...live.map(({ spec }) => spec.revision)]);

@@ -206,7 +206,7 @@ function reasonToLeave(
   return misfit && `${home} ${misfitText(misfit, viewed, free)}`;
 }
 
-/** P6. */
+/** Whether the app may move because its node lacks a path (P6). */
 function mayLeaveForPath({ members, replicas }: App, home: Node): boolean {
   const active = replicas.filter(isActiveReplica);
   const isAtHome = ({ spec }: Assignment): boolean => spec.node === home.metadata.name;

@@ -627,7 +627,7 @@ export class SchedulingPass {
 
 const nameOf = ({ candidate }: Place): string => candidate.standing.name;
 
-/** D13. */
+/** Whether the service is down, and so prefers a node that has its image (D13). */
 const prefersImage = (search: Search, { status }: Service): boolean =>
   status.prefetched !== undefined && !search.hasReplicas;
 

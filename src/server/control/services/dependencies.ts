@@ -74,7 +74,7 @@ function waitForLease(service: Service, view: View): Wait | undefined {
   return subject === undefined ? undefined : { subject };
 }
 
-/** W7. */
+/** The wait for a rollout that would restart the service again (W7). */
 function waitForRestart(service: Service, view: View): Wait | undefined {
   const { app, restartWith } = service.spec;
   const isRollingOut = ({ metadata, spec }: Service): boolean =>
@@ -107,7 +107,7 @@ function hasCurrentReplica(service: Service, view: View): boolean {
   return slots.length === 0 || (currentOf(slots).length > 0 && !replicas.every(isHeld));
 }
 
-/** W2, W6. */
+/** The wait for a dependency within the same app, if any (W2, W6). */
 function waitInAppFor(service: Service, dependency: Service, view: View): Wait | undefined {
   const wait = waitInApp(dependency, view);
   const own = revisionOf(service, view);

@@ -13,13 +13,13 @@ import type { Situation } from './rollout-steps.ts';
 import type { Slot } from './slots.ts';
 import { isSpent } from './trials.ts';
 
-/** Q3. */
+/** Whether the replica is on a silent or lost node, which may return with it (Q3). */
 function mayReturn(one: Assignment, node: Node | undefined): boolean {
   const isAway = one.status.state === 'lost' || (isReady(one) && !isServing(one, node));
   return isAway && one.spec.held !== true && one.spec.workload.restart !== 'never';
 }
 
-/** Q4. */
+/** Whether a `recreate` rollout is responsible for stopping the replica (Q4). */
 const awaitsRollout = (service: Service, { spec }: Assignment): boolean =>
   isRecreated(service) && spec.revision !== service.status.revision;
 

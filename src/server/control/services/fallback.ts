@@ -69,7 +69,7 @@ function fallbackOf(situation: Situation, { retried = [], isBlocked }: Findings)
 
 const isPrepared = (one: Assignment): boolean => isHeld(one) && one.status.preparation === 'done';
 
-/** F2. */
+/** The failure to record for the current revision, if any (F2). */
 function failureOf(
   { service, slots, rollout }: Situation,
   retried: readonly Assignment[],
@@ -124,7 +124,7 @@ export function planFallback(situation: Situation): FallbackPlan {
 const liveIn = ({ current, old }: Slot): readonly Assignment[] =>
   [...(current === undefined ? [] : [current]), ...old].filter(isLive);
 
-/** F4. */
+/** Whether the slot has no live replica other than failed or held successors (F4). */
 function isMissing(slot: Slot, { revision, failure }: Fallback): boolean {
   const isBroken = (one: Assignment): boolean =>
     one.metadata.name === failure?.replica ||

@@ -10,7 +10,7 @@ import { type StopCommand, stopping } from '../plan.ts';
 import { isMisplaced } from './relocation.ts';
 import { isStuck } from './slots.ts';
 
-/** N1. */
+/** Whether a returned replica has yet to report whether it serves (N1). */
 export const awaitsReport = (assignments: readonly Assignment[], { level, nodes }: View): boolean =>
   level >= 4 &&
   assignments.some(

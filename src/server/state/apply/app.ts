@@ -72,7 +72,7 @@ export function moveApp(overlay: Overlay, app: App, to: AppNode): Reason | undef
   return obstacle;
 }
 
-/** Y4. */
+/** Returns the app to the node on which it still runs, unless data pins it elsewhere (Y4). */
 export function moveAppBack(overlay: Overlay, app: App, node: string): void {
   if (pinsOf(app).some((pin) => pin.node !== node)) return;
   const replicas = app.replicas.filter((one) => !runsOnce(one));

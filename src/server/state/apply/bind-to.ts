@@ -51,7 +51,7 @@ export function bindNew(
   return undefined;
 }
 
-/** T3. */
+/** The refusal of a new directory that would start empty on the service's node (T3). */
 function refusedDirectory(overlay: Overlay, owner: Service, node: string): ApplyResult | undefined {
   const { name } = owner.metadata;
   const job = jobNameOf(name);

@@ -34,7 +34,7 @@ export function recordImage(overlay: Overlay, replica: Assignment, { id, digests
   if (overlay.level >= 4 && row.pullsImage === true) distrustTag(overlay, row, spec.node);
 }
 
-/** I4. */
+/** Whether replicas of an unpinned revision can fall back to its recorded image (I4). */
 const hasFallback = ({ level }: Overlay, row: RevisionRow): boolean =>
   level >= prefetchedLevel && !isPinned(row) && (row.image?.digests.length ?? 0) > 0;
 

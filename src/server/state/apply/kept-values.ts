@@ -65,7 +65,7 @@ export function keepSecretVersion(overlay: Overlay, { metadata: { name }, spec }
   return true;
 }
 
-/** K4. */
+/** Drops the earlier versions of a secret, since they may have leaked (K4). */
 export function forgetSecretVersions(overlay: Overlay, name: string): void {
   const rows = allRevisions(overlay).filter(({ kept }) => keptSecret(kept, name) !== undefined);
   for (const row of rows) overlay.putRevision(withField(row, 'kept', keptWithout(row.kept, 'secrets', name)));

@@ -117,7 +117,9 @@ interface Change {
   readonly isNewImage: boolean;
 }
 
-/** K6. */
+/**
+ * The order to keep data before the replica starts, with the edits and images that the agent compares (K6).
+ */
 function keepWithImages(
   overlay: Overlay,
   replica: Replica,
@@ -196,7 +198,7 @@ function expiringKeep(
   return volumes.length > 0 || keep.hasOtherGroups === true ? keep : undefined;
 }
 
-/** K7. */
+/** Adds the change of images to the order, which may then concern other groups of the app (K7). */
 function withChange(overlay: Overlay, member: AppMember, keep: RolloutKeep, change: Change): RolloutKeep {
   const { lastImage, isNewImage } = change;
   const app =

@@ -67,7 +67,7 @@ const isEmpty = (overlay: Overlay, name: string): boolean =>
 /** The machines that a volume needs, with its copies or its mirror. */
 const placesOf = ({ spec }: Volume): number => 1 + Math.max(policyOf(spec).copies, spec.sync ? 1 : 0);
 
-/** W4. */
+/** Why the node cannot become a witness, such as data that a drain would leave behind (W4). */
 function obstacleToWitness(overlay: Overlay, name: string): Reason | undefined {
   const { security } = overlay;
   if (security.cluster?.mode === 'locked' && security.credential('peer', name) === undefined)

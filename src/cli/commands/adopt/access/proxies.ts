@@ -16,7 +16,7 @@ export interface Proxy {
   readonly programs: readonly Program[];
   readonly served: readonly Subject[];
   readonly traefik: Traefik | undefined;
-  /** X1. */
+  /** Why the proxy is not converted, if it must stay (X1). */
   readonly stays: string | undefined;
 }
 
@@ -107,7 +107,7 @@ export function findProxies(all: readonly Subject[], limits: Limits): readonly P
   });
 }
 
-/** X1. */
+/** Why the proxy would stop working as an app (X1). */
 function reasonToStay(
   programs: readonly Program[],
   served: readonly Subject[],
@@ -133,7 +133,7 @@ function reasonToStay(
   );
 }
 
-/** X2. */
+/** Why the project must stay: its proxy finds it by something that an app would not have (X2). */
 export function tieTo(
   { subject: { name: proxy }, programs, traefik }: Proxy,
   subject: Subject,
