@@ -53,7 +53,7 @@ export function createModules(host: ModuleHost, core: CoreNeeds) {
     isDeleted: (uid) => volumes.isDeleted(uid),
     onPlace: () => volumes.onPlace(),
   });
-  const volumes = new Volumes({ ...host, orders: reconciler });
+  const volumes = new Volumes({ ...host, reconciler });
   const backups = volumeBackupModule(host, { reconciler, sources });
   const keeper = volumeHistoryModule(host, { reconciler, tunnels });
   const versions = versionModule(host, { reconciler });

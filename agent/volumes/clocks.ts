@@ -6,7 +6,7 @@
 import { uptime } from 'node:os';
 import type { VolumeState } from '../../src/protocol/agent/volume-orders.ts';
 
-/** K1. It includes the time in suspension. */
+/** The clock for durations (K1). It includes the time in suspension. */
 export const uptimeMs = (): number => Math.round(uptime() * 1_000);
 
 /** For a report that is sent now. */
@@ -26,7 +26,7 @@ const agreeMs = 10 * 60_000;
 /** A smaller difference may be the delay of a message. */
 const noiseMs = 5_000;
 
-/** K2. Until a leader has sent its time, it is this node's clock. */
+/** Estimates the leader's wall clock (K2). Until a leader has sent its time, it is this node's clock. */
 export class LeaderClock {
   /** The leader's wall clock minus this node's uptime. */
   #baseMs: number | undefined;
@@ -45,7 +45,7 @@ export class LeaderClock {
     return Math.abs(this.#aheadMs()) < agreeMs;
   }
 
-  /** `time`: by this node's clock, and recent. */
+  /** Converts a recent time of this node's clock to the leader's. */
   translate(time: string): string {
     return new Date(Date.parse(time) - this.#aheadMs()).toISOString();
   }

@@ -1,4 +1,6 @@
-// The directories of volumes, in `volumes/` of the agent's directory or on a named disk. Only the agent can change the first two levels.
+// Creates, finds and removes the directories of live volumes. They are in `volumes/` of the agent's
+// directory, or on a named disk; layout.ts has all other data. Only the agent can change the first two
+// levels.
 //
 //   NAME/volume.json   the marker, with the uid and the epoch
 //   NAME/version       the id of the version that has run on it (versions/store.ts)
@@ -39,7 +41,7 @@ export class VolumeDirectories {
     this.#sites = new Sites(agentDirectory, place, disks);
   }
 
-  /** D4. Why no volume can be created or removed now, or not the one with this name. */
+  /** Returns why no volume can be created or removed now, or not the one with this name (D4). */
   obstacle(name?: string): string | undefined {
     const ofAll = this.#sites.own.obstacle();
     if (ofAll !== undefined || name === undefined) return ofAll;
@@ -54,7 +56,7 @@ export class VolumeDirectories {
     return [...new Set([...sharesAround(path), ...sharesWithin(path)])];
   }
 
-  /** Without links. */
+  /** The volume's directory, with links resolved. */
   pathOf(name: string): string {
     return join(this.#sites.ofName(name).root, name);
   }
@@ -131,7 +133,10 @@ export class VolumeDirectories {
     fs.chmodSync(this.pathOf(name), 0o700);
   }
 
-  /** D1. `fill` creates `data` in the directory that it is given, and returns the marker. */
+  /**
+   * Creates a volume atomically (D1). `fill` creates `data` in the directory that it is given, and returns
+   * the marker.
+   */
   async create(
     name: string,
     fill: (directory: string) => Promise<VolumeMarker>,
@@ -162,7 +167,10 @@ export class VolumeDirectories {
     }
   }
 
-  /** D1, D2. Frees the name; {@link purge} removes the files. */
+  /**
+   * Renames the directory of a deleted volume, which frees its name (D1, D2). {@link purge} removes the
+   * files.
+   */
   retire({ name, uid }: VolumeId): void {
     const obstacle = this.obstacle(name);
     if (obstacle !== undefined) throw new Error(obstacle);
@@ -195,7 +203,10 @@ export class VolumeDirectories {
   }
 }
 
-/** What is damaged, or on a disk that fails, counts as missing. So it blocks no other volume, and can fail over. */
+/**
+ * Returns undefined if `read` throws, unless the error is inconclusive. Data that is damaged or on a failing
+ * disk thus counts as missing, so it blocks no other volume, and can fail over.
+ */
 export function unlessUnreadable<Result>(read: () => Result): Result | undefined {
   try {
     return read();
@@ -220,7 +231,7 @@ export function isEmpty(path: string): boolean {
   }
 }
 
-/** Even a chmod that changes nothing is a write, which wakes the disk. */
+/** Sets the mode only if it differs: even a chmod that changes nothing is a write, which wakes the disk. */
 export function ensureMode(path: string, mode: number): void {
   if ((fs.statSync(path).mode & 0o7777) !== mode) fs.chmodSync(path, mode);
 }

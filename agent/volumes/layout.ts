@@ -1,5 +1,7 @@
-// The data in `volumes/` that is not a live volume (directories.ts has those). It is on the same file system, so that a rename turns
-// one into the other, and only the agent can enter it. Each named disk has the same areas (places/sites.ts).
+// Locates and moves all data in `volumes/` that is not a live volume (directories.ts has those). Each kind of
+// data has an *area*, a hidden directory that only the agent can enter. The areas are on the file system of
+// the volumes, so that a rename turns one kind into another. Each named disk has the same areas
+// (places/sites.ts).
 //
 //   .copies/UID/           the copy of another node's volume
 //   .copies.notes/         the times and verifications of all copies; not on named disks (copier/notes.ts)
@@ -91,7 +93,7 @@ export function writeKeptRecord(directory: string, record: KeptRecord): void {
 export const markExpiring = (entry: KeptEntry): void =>
   writeKeptRecord(dirname(entry.path), { ...keptRecordSchema.parse(entry), isExpiring: true });
 
-/** Y1, for the copier, which knows only directories. Creates the parent of `to`. */
+/** Renames durably (Y1), and creates the parent of `to`. For the copier, which has no `VolumeLayout`. */
 export function moveDurably(from: string, to: string): void {
   if (fs.mkdirSync(dirname(to), { recursive: true, mode: 0o700 }) !== undefined)
     syncDirectory(dirname(dirname(to)));
@@ -111,7 +113,10 @@ export class VolumeLayout {
     this.versions = new VersionStore(this.sites.own);
   }
 
-  /** Without links. Creates nothing. By default on the disk that has the entry, or would get it. */
+  /**
+   * The path of an entry, with links resolved. Creates nothing. By default, it is on the disk that has the
+   * entry or would get it.
+   */
   pathOf(area: Area, entry = '', site = this.#siteOf(area, entry)): string {
     return join(site.root, `.${area}`, entry);
   }
@@ -172,7 +177,7 @@ export class VolumeLayout {
     );
   }
 
-  /** Y1. Durable when it returns. It stays on its disk. */
+  /** Renames `from` into an area on the same disk, durably (Y1). */
   move(from: string, area: Area, entry: string): void {
     const to = this.prepare(area, entry, this.sites.around(from));
     rename(from, to);
@@ -180,7 +185,9 @@ export class VolumeLayout {
     syncDirectory(dirname(from));
   }
 
-  /** Y1. `path` is gone when this returns; the promise is for its files. */
+  /**
+   * Removes `path`. It is gone when this returns (Y1), and the promise resolves when its files are deleted.
+   */
   discard(path: string): Promise<void> {
     if (!fs.existsSync(path)) return Promise.resolve();
     const entry = `discarded-${randomUUID()}`;
@@ -195,7 +202,10 @@ export class VolumeLayout {
     this.move(directory, 'kept', keptIdOf(record));
   }
 
-  /** Newest first. `path` has the files; its parent is the entry to discard. An entry without a valid record is left out. */
+  /**
+   * Lists the kept data, newest first. `path` has the files; its parent is the entry to discard. An entry
+   * without a valid record is left out.
+   */
   kept(): KeptEntry[] {
     return this.areasOf('kept')
       .flatMap(keptIn)

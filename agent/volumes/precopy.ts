@@ -1,4 +1,5 @@
-// The *precopy* of thin kept data (thin.ts) has all its blocks once more, so that a failover need not copy them while the app waits.
+// The states of a *precopy*: a second set of all blocks of a thin entry (thin.ts), written in advance so that
+// a failover need not copy them while the app waits. Each state is a name of the same directory:
 //
 //   .kept/ID/precopy/    written by copier/precopying.ts, and `complete` in it last
 //   .kept/ID/claimed/    the same directory, once the entry relies on it
@@ -13,16 +14,16 @@ import { isErrno } from '../../src/lib/errors.ts';
 import { rename, syncDirectory } from '../file-systems/operations.ts';
 
 export const precopyOf = (entry: string): string => join(entry, 'precopy');
-export const claimedOf = (entry: string): string => join(entry, 'claimed');
-const releasedOf = (entry: string): string => join(entry, 'released');
+export const claimedPrecopyOf = (entry: string): string => join(entry, 'claimed');
+const releasedPrecopyOf = (entry: string): string => join(entry, 'released');
 
 /** `directory`: the precopy, under its first or second name. */
 export const completeMarkOf = (directory: string): string => join(directory, 'complete');
 
 export const hasCompletePrecopy = (entry: string): boolean =>
-  [precopyOf(entry), claimedOf(entry)].some((directory) => fs.existsSync(completeMarkOf(directory)));
+  [precopyOf(entry), claimedPrecopyOf(entry)].some((directory) => fs.existsSync(completeMarkOf(directory)));
 
-export const wasReleased = (entry: string): boolean => fs.existsSync(releasedOf(entry));
+export const wasReleased = (entry: string): boolean => fs.existsSync(releasedPrecopyOf(entry));
 
 /** Undefined without a precopy. */
 export function precopyAgeMs(entry: string): number | undefined {
@@ -31,12 +32,12 @@ export function precopyAgeMs(entry: string): number | undefined {
 }
 
 /** Makes the precopy, if there is one, a lasting part of the entry. */
-export const claimPrecopy = (entry: string): void => renamePrecopy(entry, claimedOf(entry));
+export const claimPrecopy = (entry: string): void => renamePrecopy(entry, claimedPrecopyOf(entry));
 
 /** Returns the directory that the caller must remove to free the space, or undefined if there is none. */
 export function releasePrecopy(entry: string): string | undefined {
-  renamePrecopy(entry, releasedOf(entry));
-  const blocks = join(releasedOf(entry), 'saved');
+  renamePrecopy(entry, releasedPrecopyOf(entry));
+  const blocks = join(releasedPrecopyOf(entry), 'saved');
   return fs.existsSync(blocks) ? blocks : undefined;
 }
 

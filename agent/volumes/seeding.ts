@@ -1,4 +1,5 @@
-// The first content of a volume.
+// Fills a new volume from the image of its container, as Docker does. volumes.ts calls `seed` when it creates
+// the directory, and `seedLate` before each start, in case the volume is still empty.
 //
 // S1. A container's volume starts with the files, modes and owner that its image has at the target. The engine copies them into a
 //     directory that no service can reach, so the agent never unpacks an image itself.
@@ -47,13 +48,13 @@ export async function seed(directory: string, seeder: Seeder): Promise<Pick<Volu
     return {};
   }
   await runtime.createMountSource(assigned, data);
-  if (isOnBtrfs(data)) await recreate(data);
+  if (isOnBtrfs(data)) await recreateAsSubvolume(data);
   await copyImage(seeder, directory);
   return isRoot() && isEmpty(data) ? { emptyFor: [assigned.service] } : {};
 }
 
 /** Replaces an empty directory with a subvolume, and keeps its owner and mode. */
-async function recreate(directory: string): Promise<void> {
+async function recreateAsSubvolume(directory: string): Promise<void> {
   const { uid, gid, mode } = fs.lstatSync(directory);
   fs.rmdirSync(directory);
   await createDataDirectory(directory);
@@ -61,7 +62,10 @@ async function recreate(directory: string): Promise<void> {
   fs.chmodSync(directory, mode);
 }
 
-/** S1, S2. Fills `data` in `staged`. False if the image has nothing for it. */
+/**
+ * Fills `data` in `staged` from the image, without device files (S1, S2). Returns false if the image has
+ * nothing for it.
+ */
 export async function copyImage({ assigned, mount, runtime }: Seeder, staged: string): Promise<boolean> {
   const directory = join(staged, dataName);
   if (mount.target === undefined || mount.subPath !== undefined) return false;
@@ -72,7 +76,10 @@ export async function copyImage({ assigned, mount, runtime }: Seeder, staged: st
   return true;
 }
 
-/** S3. Returns the marker as it must be afterwards. */
+/**
+ * Lets this replica's image fill a volume that is still empty (S3). Returns the marker as it must be
+ * afterwards.
+ */
 export async function seedLate(
   directories: VolumeDirectories,
   marker: VolumeMarker,
@@ -115,7 +122,10 @@ async function hasEntries(path: string): Promise<boolean> {
   }
 }
 
-/** `data` must stay the same directory, because other containers may have mounted it. A rename follows no link. */
+/**
+ * Moves the entries one by one, because other containers may have mounted `data` itself. A rename follows no
+ * link.
+ */
 async function moveInto(data: string, incoming: string): Promise<void> {
   const { uid, gid, mode } = await fs.promises.stat(incoming);
   await fs.promises.chown(data, uid, gid);
@@ -128,7 +138,7 @@ async function moveInto(data: string, incoming: string): Promise<void> {
   }
 }
 
-/** S4. */
+/** Like {@link moveInto}, for a subvolume or a device, into which nothing can be renamed (S4). */
 async function cloneInto(data: string, incoming: string): Promise<void> {
   const inner = join(data, '.orion-incoming');
   await removeTree(inner);

@@ -20,7 +20,7 @@ export function spareBytesOf({
   return Math.floor(freeBytes - reserve);
 }
 
-/** The fullest first. */
+/** The used and total bytes of the disks of `paths`, the fullest first. */
 export async function usageOf(paths: readonly string[]): Promise<Disk[]> {
   const found = await Promise.all(paths.map((path) => spaceOf(path).catch(() => undefined)));
   return found

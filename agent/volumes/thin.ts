@@ -1,4 +1,6 @@
-// *Thin* kept data has an index of all its files, but only the content that its node would otherwise have lost.
+// Tracks the state of *thin* kept data, which works like a reverse incremental backup: an entry has an index
+// of all its files, but stores only the content that its node would otherwise have lost. The copier writes
+// such entries; these functions say what each one still depends on.
 //
 //   .kept/ID/kept.json, seal.json, index
 //   .kept/ID/saved/      removed files and overwritten blocks (copier/salvage.ts)
@@ -7,9 +9,11 @@
 //   .kept/ID/precopy/    see precopy.ts
 //   .kept/ID/detached    present if the entry has all its blocks, and needs no base
 //
-// N1. The rest is in its *base*: the node's copy of the volume. Blocks are found by their hashes, so a base that has changed never
-//     gives wrong data. When that copy becomes the volume, the entry is *shared* until it is detached (copier/detaching.ts).
-// N2. A base that leaves service lists the entries that need it, its *heirs*. It is not removed before them, but moves into one.
+// N1. The remaining content is in the entry's *base*: the node's copy of the volume. Blocks are found by
+//     their hashes, so a base that has changed never gives wrong data. When that copy becomes the volume, the
+//     entry is *shared* with it, until it gets its own blocks and is *detached* (copier/detaching.ts).
+// N2. A base that is no longer the copy or the volume lists the entries that need it, its *heirs*. It is
+//     never removed before them, but moves into the directory of one.
 
 import * as fs from 'node:fs';
 import { basename, dirname, join } from 'node:path';
@@ -28,15 +32,21 @@ const detachedFileOf = (entry: string): string => join(entry, 'detached');
 
 export const isDetached = (entry: string): boolean => fs.existsSync(detachedFileOf(entry));
 
-/** Its saved blocks must be durable. */
+/** Call it only once all blocks of the entry are saved durably. */
 export const markDetached = (entry: string): void => writeWhole(detachedFileOf(entry), {});
 
-/** Services may have changed its base, on whichever node that is now. Release 0.4.0 has written this file, too. */
+/**
+ * This file says that services may have changed the entry's base, on whichever node that is now. Release
+ * 0.4.0 writes it, too.
+ */
 const exposedFileOf = (entry: string): string => join(entry, 'exposed');
-/** Release 0.4.0 has not written this one, so an upgrade copies and moves nothing. */
+/**
+ * This file asks for the entry to be detached or moved. Release 0.4.0 does not write it, so an upgrade copies
+ * and moves nothing.
+ */
 const unsettledFileOf = (entry: string): string => join(entry, 'unsettled');
 
-/** Precedes the promotion of its base. */
+/** Call it before the entry's base is promoted. */
 export function markShared(entry: string): void {
   for (const file of [exposedFileOf(entry), unsettledFileOf(entry)]) fs.writeFileSync(file, '');
   syncDirectory(entry);
@@ -58,7 +68,7 @@ export const isDependent = ({ isThin, path }: KeptEntry): boolean =>
 export const lacksPrecopy = (entry: KeptEntry): boolean =>
   isDependent(entry) && !isShared(entry) && !hasCompletePrecopy(dirname(entry.path));
 
-/** For a shared entry. */
+/** The warning of a volume that has a shared entry. */
 export const sharingWarning = ({ name, uid, id }: KeptEntry): { uid: string; message: string } => ({
   uid,
   message: `the kept data ${id} has had no space of its own, and may lack files that the app has changed: add a holder or free some space, or run \`orion volume forget ${name} ${id}\``,
@@ -67,7 +77,7 @@ export const sharingWarning = ({ name, uid, id }: KeptEntry): { uid: string; mes
 const basesIn = (entry: string): string[] =>
   entriesIn(join(entry, 'bases')).map((name) => join(entry, 'bases', name));
 
-/** Their ids, also of those that are gone. */
+/** The ids of the entries that need `base`, including those that have been removed. */
 export const heirsOf = (base: string): readonly string[] =>
   unlessUnreadable(() => readWhole(join(base, heirsName), z.array(z.string()))) ?? [];
 
@@ -84,7 +94,7 @@ export const dependentsOf = (kept: string, uid: string): string[] =>
     .filter((entry) => entry.uid === uid && isDependent(entry))
     .map(({ path }) => dirname(path));
 
-/** N2. `heirs`: their directories. */
+/** Records which entries need `base` (N2). `heirs`: their directories. */
 export function setHeirs(base: string, heirs: readonly string[]): void {
   if (heirs.length === 0) fs.rmSync(join(base, heirsName), { force: true });
   else
@@ -94,7 +104,10 @@ export function setHeirs(base: string, heirs: readonly string[]): void {
     );
 }
 
-/** N2. Precedes the removal of `directory`, and moves away what other entries need of it, which may be all. */
+/**
+ * Call it before `directory` is removed. It moves each base in it, or `directory` itself, into an entry that
+ * still needs it (N2).
+ */
 export function passOn(directory: string, kept: string): void {
   for (const base of [...basesIn(directory), directory]) {
     const heir = heirsOf(base)

@@ -1,14 +1,17 @@
-// The volumes of this node: the replica step that creates and verifies them, and their removal (src/features/volumes/schema.ts).
+// Provides replicas with their volumes, and removes deleted volumes (src/features/volumes/schema.ts). The
+// supervisor runs `imageStep`, `earlyStep` and `step` before a replica starts. They create a new volume, or
+// verify that an existing one is the right one.
 //
-// V1. A directory is created only while the leader calls the volume new. The replica then waits until the log has the report, so
-//     the cluster never takes a volume with data for a new one.
+// V1. A directory is created only while the leader calls the volume new. The replica then waits until the
+//     leader has committed the creation, so that the cluster never mistakes a volume with data for a new one.
 // V2. Every start needs the marker with the volume's uid and epoch.
 // V3. Data is removed only when the leader sends its uid, and after the last replica with that uid has left. A directory that the
 //     cluster does not know, as after a restore, stays, and blocks a new volume of its name.
 // V4. The operations on one name run one at a time.
 // V5. The marker loses `isNew`, durably, before the first start. Until then another volume may replace the directory, but only
 //     while it is empty: an operator may have copied data into it.
-// V6. A replica waits while the orders hold its volume back (orders/reconciler.ts). From then until it has ended, it counts as a user.
+// V6. A replica waits while the orders block its volume (orders/reconciler.ts). It is then *admitted*, and
+//     counts as a user of the volume until it has ended.
 // V7. A held replica is prepared even if its volumes are still on another node. They are verified after its release.
 // V8. A replica with `asksForVolumes` waits until the leader has given each new VOLUME of its image a mount, or has declined.
 
@@ -41,17 +44,17 @@ import { seed, type Seeder, seedLate } from './seeding.ts';
 const pollMs = 50;
 
 interface VolumesOptions extends ModuleHost {
-  readonly orders: VolumeReconciler;
+  readonly reconciler: VolumeReconciler;
 }
 
 export class Volumes implements Lifecycle {
   readonly #options: VolumesOptions;
   readonly #directories: VolumeDirectories;
-  /** V1: one for each replica that waits. */
+  /** The new volumes whose creation the leader has yet to commit, once for each replica that waits (V1). */
   readonly #created = new Set<VolumeEpoch>();
-  /** V8, by assignment id. */
-  readonly #wanted = new Map<string, string[]>();
-  /** V3, by uid: the deletions that the leader sent last. */
+  /** By assignment id: the paths of its image for which a replica waits to get volumes (V8). */
+  readonly #wantedPaths = new Map<string, string[]>();
+  /** By uid: the deletions that the leader sent last (V3). */
   #deleted = new Map<string, { readonly volume: VolumeId; state: 'waiting' | 'removing' | 'removed' }>();
   /** Runs the operations on one name one at a time (V4). */
   readonly #turns = new Turns();
@@ -61,7 +64,8 @@ export class Volumes implements Lifecycle {
 
   readonly imageStep: ReplicaStep = {
     name: 'image volumes',
-    run: (launch) => (launch.replica.assigned.asksForVolumes === true ? this.#ask(launch) : undefined),
+    run: (launch) =>
+      launch.replica.assigned.asksForVolumes === true ? this.#requestImageVolumes(launch) : undefined,
   };
 
   /** Before the hold, so that a rollout fails before the old replica stops. */
@@ -69,7 +73,7 @@ export class Volumes implements Lifecycle {
     name: 'early volumes',
     run: (launch) => {
       const { assigned } = launch.replica;
-      this.#dismiss(assigned);
+      this.#endAdmission(assigned);
       return assigned.workload.volumes === undefined || this.areAway(assigned)
         ? undefined
         : retryAfterSilence(() => this.#provideAll(launch), launch.isWanted);
@@ -83,14 +87,14 @@ export class Volumes implements Lifecycle {
         ? undefined
         : retryAfterSilence(() => this.#admit(launch), launch.isWanted),
     teardown: (assigned, cause) => {
-      this.#dismiss(assigned);
+      this.#endAdmission(assigned);
       if (cause === 'removed') this.#removeUnused();
     },
   };
 
   constructor(options: VolumesOptions) {
     this.#options = options;
-    this.#directories = options.orders.directories;
+    this.#directories = options.reconciler.directories;
     options.on('volumes.remove', ({ volumes }) => this.#onDeleted(volumes));
   }
 
@@ -104,13 +108,13 @@ export class Volumes implements Lifecycle {
     const removed = [...this.#deleted.values()]
       .filter(({ state }) => state === 'removed')
       .map(({ volume }) => volume);
-    const wanted = [...this.#wanted].map(([assignmentId, paths]) => ({ assignmentId, paths }));
+    const wanted = [...this.#wantedPaths].map(([assignmentId, paths]) => ({ assignmentId, paths }));
     if (created.length + removed.length + wanted.length > 0)
       this.#options.send({ type: 'volumes', created, removed, ...(wanted.length > 0 && { wanted }) });
   }
 
   /** Waits for the volumes that the image needs (V8). */
-  async #ask(launch: Launch): Promise<void> {
+  async #requestImageVolumes(launch: Launch): Promise<void> {
     const { assignmentId, workload } = launch.latest();
     const found = (await this.#options.runtimes[workload.runtime].newImagePathsOf?.(launch.latest())) ?? [];
     const paths = found
@@ -124,10 +128,10 @@ export class Volumes implements Lifecycle {
       while (isWaiting()) await sleep(pollMs);
     };
     if (isWaiting()) {
-      this.#wanted.set(assignmentId, paths);
+      this.#wantedPaths.set(assignmentId, paths);
       this.#report();
       await launch.waitFor('the volumes of its image', untilAnswered());
-      this.#wanted.delete(assignmentId);
+      this.#wantedPaths.delete(assignmentId);
     }
     launch.replica = { ...launch.replica, assigned: launch.latest() };
   }
@@ -145,11 +149,11 @@ export class Volumes implements Lifecycle {
 
   onStatus({ state }: Status, replica: Assigned | undefined): void {
     if (replica?.workload.volumes === undefined) return;
-    this.#options.orders.onUse(replica);
-    if (state === 'failed') this.#options.orders.suspect(replica);
+    this.#options.reconciler.onUse(replica);
+    if (state === 'failed') this.#options.reconciler.suspect(replica);
   }
 
-  /** V3. A deletion waits while the place is missing. */
+  /** Retries the deletions that have waited for a missing place (V3). */
   onPlace(): void {
     this.#removeUnused();
   }
@@ -160,7 +164,7 @@ export class Volumes implements Lifecycle {
       const claim = claims.find(({ name }) => name === volume);
       return (
         claim === undefined ||
-        (claim.isNew === undefined && this.#options.orders.startBlocker(claim) !== undefined)
+        (claim.isNew === undefined && this.#options.reconciler.startBlocker(claim) !== undefined)
       );
     };
     return held === true && workload.volumes?.some(isAway) === true;
@@ -173,17 +177,20 @@ export class Volumes implements Lifecycle {
     return users.some(({ workload }) => mountsVolume(workload, name));
   }
 
-  /** V6. The orders and the disk may change while a volume is provided, so all are verified again in the turn of the admission. */
+  /**
+   * Provides the volumes, and admits the replica (V6). The orders and the disk may change meanwhile, so it
+   * verifies all volumes again, in the same turn as the admission.
+   */
   async #admit(launch: Launch): Promise<Failure | undefined> {
-    const { orders } = this.#options;
+    const { reconciler } = this.#options;
     for (;;) {
       const before = launch.latest().volumes ?? [];
       const failed = await this.#provideAll(launch);
       if (failed !== undefined || !launch.isWanted()) return failed;
       const assigned = launch.latest();
-      orders.inspect(assigned);
+      reconciler.inspect(assigned);
       const isSettled = before.every(
-        (claim) => (orders.startBlocker(claim) ?? orders.startError(claim)) === undefined,
+        (claim) => (reconciler.startBlocker(claim) ?? reconciler.startError(claim)) === undefined,
       );
       if (!isSettled || !isDeepStrictEqual(before, assigned.volumes)) continue;
       this.#admitted.set(assigned.assignmentId, assigned);
@@ -191,16 +198,16 @@ export class Volumes implements Lifecycle {
     }
   }
 
-  #dismiss(assigned: Assigned): void {
+  #endAdmission(assigned: Assigned): void {
     this.#admitted.delete(assigned.assignmentId);
-    if (assigned.workload.volumes !== undefined) this.#options.orders.onUse(assigned);
+    if (assigned.workload.volumes !== undefined) this.#options.reconciler.onUse(assigned);
   }
 
   async #provideAll(launch: Launch): Promise<Failure | undefined> {
     const { volumes = [] } = launch.replica.assigned.workload;
     // Whole volumes first: only their mounts get the files of the image.
     for (const mount of volumes.toSorted((a, b) => Number('subPath' in a) - Number('subPath' in b))) {
-      this.#options.orders.inspect(launch.latest());
+      this.#options.reconciler.inspect(launch.latest());
       await this.#untilAllowed(launch, mount);
       const problem = await launch
         .waitFor(`its volume ${mount.volume}`, this.#provide(launch, mount))
@@ -219,20 +226,20 @@ export class Volumes implements Lifecycle {
     const awaited = (): string | undefined => {
       const claim = launch.latest().volumes?.find(({ name }) => name === volume);
       if (claim === undefined || !launch.isWanted()) return undefined;
-      if (claim.isNew === true) return this.#options.orders.creationBlocker(claim);
-      return this.#options.orders.startBlocker(claim);
+      if (claim.isNew === true) return this.#options.reconciler.creationBlocker(claim);
+      return this.#options.reconciler.startBlocker(claim);
     };
     const whileAwaited = async (what: string): Promise<void> => {
       while (awaited() === what) await sleep(pollMs);
     };
     for (let what = awaited(); what !== undefined; what = awaited()) {
       // The start queue repeats the admission. A replica that still counted as a user would hold up a move or a failover.
-      if (this.#admitted.has(launch.latest().assignmentId)) this.#dismiss(launch.latest());
+      if (this.#admitted.has(launch.latest().assignmentId)) this.#endAdmission(launch.latest());
       await launch.waitFor(what, whileAwaited(what));
     }
   }
 
-  /** Returns why the replica cannot use the volume. */
+  /** Creates or opens one volume. Returns why the replica cannot use it, if so. */
   async #provide(launch: Launch, mount: VolumeMount): Promise<string | undefined> {
     const { volume: name } = mount;
     const { assigned } = launch.replica;
@@ -257,14 +264,14 @@ export class Volumes implements Lifecycle {
       if (!launch.isWanted()) return undefined;
       if (isNew === undefined)
         return (
-          this.#options.orders.startError(volume) ??
+          this.#options.reconciler.startError(volume) ??
           this.#turns.take([name], () => this.#open(volume, seeder))
         );
-      await waitWhile(() => this.#options.orders.place.isUndecided);
+      await waitWhile(() => this.#options.reconciler.place.isUndecided);
       await waitWhile(() => this.#deleted.has(this.#directories.markerOf(name)?.uid ?? ''));
       const problem = await this.#turns.take([name], () => this.#create(volume, seeder, disk));
       if (problem !== undefined) return problem;
-      this.#options.orders.onChange();
+      this.#options.reconciler.onChange();
       this.#created.add(volume);
       this.#report();
       await waitWhile(() => isDeepStrictEqual(claimNow(), claim)); // V1
@@ -328,7 +335,7 @@ export class Volumes implements Lifecycle {
     const { isNew: _isNew, ...used } = await seedLate(directories, marker, seeder);
     if (!isDeepStrictEqual(used, marker)) {
       directories.mark(name, used); // V5
-      this.#options.orders.onChange();
+      this.#options.reconciler.onChange();
     }
     directories.link(name);
     if (runtime.mountsAsRoot?.() !== true) directories.openPath(name);
@@ -354,8 +361,8 @@ export class Volumes implements Lifecycle {
       const isUsed = this.#options
         .assigned()
         .some(({ volumes }) => volumes?.some(({ uid }) => uid === volume.uid));
-      const { orders } = this.#options;
-      const isWithheld = orders.namedDisks.withholds(volume.uid) || orders.isUndecided(volume.uid);
+      const { reconciler } = this.#options;
+      const isWithheld = reconciler.namedDisks.withholds(volume.uid) || reconciler.isUndecided(volume.uid);
       if (deletion.state !== 'waiting' || isUsed || isWithheld) continue;
       deletion.state = 'removing';
       void this.#remove(volume).then((isRemoved) => {
@@ -368,12 +375,12 @@ export class Volumes implements Lifecycle {
   async #remove(volume: VolumeId): Promise<boolean> {
     const fields = { volume: volume.name, uid: volume.uid };
     try {
-      const endRemoval = this.#options.orders.beginRemoval();
-      await this.#options.orders.synchronous.remove(volume.uid);
+      const endRemoval = this.#options.reconciler.beginRemoval();
+      await this.#options.reconciler.synchronous.remove(volume.uid);
       await this.#turns.take([volume.name], () => this.#directories.retire(volume));
       const mounts = await this.#directories.purge(volume);
       if (mounts.length > 0) this.#options.log({ ...fields, mounts }, 'left the mounts in a deleted volume');
-      await this.#options.orders.remove(volume);
+      await this.#options.reconciler.remove(volume);
       endRemoval();
       this.#options.log(fields, 'volume removed');
       return true;

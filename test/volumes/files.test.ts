@@ -11,7 +11,7 @@ import { copyGeneration } from '../../agent/volumes/copier/local-copy.ts';
 import { temporaryName } from '../../agent/volumes/files/install.ts';
 import { type FileJob, outputOf, type ReadJob } from '../../agent/volumes/files/jobs.ts';
 import { parcelEnd } from '../../agent/volumes/files/parcel.ts';
-import { expiredOf } from '../../agent/volumes/history/retention.ts';
+import { expiredEntries } from '../../agent/volumes/history/retention.ts';
 import { keptIn, keptRecordOf } from '../../agent/volumes/layout.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import { decodeName, encodeName, namesInPath } from '../../src/model/volumes/file-names.ts';
@@ -173,7 +173,7 @@ test.skipIf(!canMountTmpfs)('a volume with its own file system gets the files on
 test('replaced files expire after a week, and push out no whole entry', () => {
   const whole = { uid: 'u', reason: 'replaced', hours: 300 } as const;
   const parts = [1, 2, 3, 200].map((hours) => Object.assign({}, whole, { hours, only: 'a' }));
-  expect(expiredOf([...parts, whole])).toEqual([parts[3]]);
+  expect(expiredEntries([...parts, whole])).toEqual([parts[3]]);
 });
 
 test.for([

@@ -226,7 +226,7 @@ test.skipIf(!canMount('mergerfs'))(
       ...parts,
       disks: { places: [], review: () => {}, hasChanged: () => false },
       owned: () => [group],
-      isComing: () => false,
+      awaitsPromotion: () => false,
       witnesses: () => [],
       onPlaceChange: () => {},
       onChange: () => {},

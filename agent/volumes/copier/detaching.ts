@@ -10,7 +10,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { isOrionError } from '../../../src/lib/errors.ts';
 import { syncFileSystem } from '../../file-systems/operations.ts';
-import { claimedOf, claimPrecopy, hasCompletePrecopy } from '../precopy.ts';
+import { claimedPrecopyOf, claimPrecopy, hasCompletePrecopy } from '../precopy.ts';
 import { isDetached, markDetached } from '../thin.ts';
 import { type Entry, parentOf } from './entry.ts';
 import { type Base, blocksOf, type KeptGenerationReader } from './kept-generation-reader.ts';
@@ -61,7 +61,7 @@ export async function detachBeforePromotion(
 export async function detach(entry: string, base: Base, work: Work): Promise<void> {
   const saveAll = (reader: KeptGenerationReader): Promise<boolean> =>
     saveFiles(reader, base.index, () => true);
-  const into = fs.existsSync(join(claimedOf(entry), 'saved')) ? claimedOf(entry) : entry;
+  const into = fs.existsSync(join(claimedPrecopyOf(entry), 'saved')) ? claimedPrecopyOf(entry) : entry;
   const isComplete = await withThin(entry, [base], work, saveAll, into);
   await syncFileSystem(entry, work.signal);
   if (isComplete) markDetached(entry);

@@ -7,7 +7,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { isOrionError, OrionError } from '../../../src/lib/errors.ts';
 import { syncDirectory, syncFileSystem } from '../../file-systems/operations.ts';
-import { claimedOf, completeMarkOf, precopyOf, releasePrecopy, wasReleased } from '../precopy.ts';
+import { claimedPrecopyOf, completeMarkOf, precopyOf, releasePrecopy, wasReleased } from '../precopy.ts';
 import { decodeEntry, shown } from './entry.ts';
 import { readFrames } from './frames.ts';
 import { summarize } from './index-file.ts';
@@ -21,7 +21,7 @@ import type { Work } from './work.ts';
 export async function writePrecopy(entry: string, copy: Base, work: Work): Promise<void> {
   if (wasReleased(entry)) throw new OrionError('DISK_FULL', 'it has needed that space for other data');
   // A promotion that failed has claimed the first one.
-  const directory = fs.existsSync(claimedOf(entry)) ? claimedOf(entry) : precopyOf(entry);
+  const directory = fs.existsSync(claimedPrecopyOf(entry)) ? claimedPrecopyOf(entry) : precopyOf(entry);
   if (!fs.existsSync(join(directory, 'saved'))) {
     requireSpaceForFullCopy((await summarize(join(entry, 'index'), work)).sizeBytes, entry);
     // Not with one recursive call, which would bring back an entry that has been removed.

@@ -16,7 +16,7 @@ import { isDirectory } from '../directories.ts';
 import { noteGivenUp } from '../given-up.ts';
 import { firstToGiveUp } from '../history/retention.ts';
 import { type KeptEntry, keptIn, keptRecordOf } from '../layout.ts';
-import { claimedOf } from '../precopy.ts';
+import { claimedPrecopyOf } from '../precopy.ts';
 import type { VersionStore } from '../versions/store.ts';
 import type { Access } from './access.ts';
 import { Backlog } from './backlog.ts';
@@ -165,7 +165,7 @@ async function giveUpExpiring(volumes: readonly Incoming[], { store }: Reception
 }
 
 const savedBytesOf = ({ path }: KeptEntry): number =>
-  savedBytesIn(dirname(path)) + savedBytesIn(claimedOf(dirname(path)));
+  savedBytesIn(dirname(path)) + savedBytesIn(claimedPrecopyOf(dirname(path)));
 
 /** Thin data needs the files of its generation in the copy, so it cannot wait in a backlog. */
 async function keepAsAsked(

@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path';
 import { messageOf } from '../../../src/lib/errors.ts';
 import type { Log } from '../../../src/lib/log.ts';
 import { type KeptEntry, keptIn } from '../layout.ts';
-import { claimedOf } from '../precopy.ts';
+import { claimedPrecopyOf } from '../precopy.ts';
 import { isUnsettled } from '../thin.ts';
 import type { VersionStore } from '../versions/store.ts';
 import type { Copies } from './copies.ts';
@@ -118,7 +118,7 @@ export class SharedEntries {
       signal.throwIfAborted();
       const work = new Work(directory, { signal, reserveBytes });
       const { sizeBytes } = await summarize(join(directory, 'index'), work);
-      requireSpaceForFullCopy(sizeBytes - savedBytesIn(claimedOf(directory)), directory);
+      requireSpaceForFullCopy(sizeBytes - savedBytesIn(claimedPrecopyOf(directory)), directory);
       const { data, sent } = liveOf(entry);
       await detach(directory, { data, index: sent?.file }, work);
       if (isUnsettled(entry)) return;

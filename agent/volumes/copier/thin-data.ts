@@ -8,7 +8,7 @@ import { syncDirectory } from '../../file-systems/operations.ts';
 import { entriesIn, isDirectory } from '../directories.ts';
 import { moveDurably } from '../layout.ts';
 import { changedName, dataName } from '../paths.ts';
-import { claimedOf } from '../precopy.ts';
+import { claimedPrecopyOf } from '../precopy.ts';
 import { inheritedBaseOf, passOn } from '../thin.ts';
 import { applyPass, claiming } from './applier.ts';
 import type { Target } from './differ.ts';
@@ -73,7 +73,7 @@ export function thinOptionsOf(entry: string, bases: readonly Base[], work: Work)
       : [{ data: join(inherited, dataName), index: join(inherited, 'index') }, ...bases];
   return {
     generation,
-    savedBlockDirectories: [entry, claimedOf(entry)],
+    savedBlockDirectories: [entry, claimedPrecopyOf(entry)],
     bases: all.filter(({ data }) => isDirectory(data)),
     work,
   };

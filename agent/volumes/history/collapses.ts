@@ -1,4 +1,5 @@
-// Reports the collapses whose earlier generations this node keeps (copier/keeper.ts).
+// Builds the notices about collapses. A volume has *collapsed* if a generation has lost most of its data; a
+// holder then keeps the generation from before (copier/keeper.ts).
 
 import type { VolumeNotice } from '../../../src/protocol/agent/volume-orders.ts';
 import type { Extent } from '../copier/collapse.ts';
@@ -7,7 +8,7 @@ import type { KeptEntry } from '../layout.ts';
 const extentText = ({ bytes, files }: Extent): string =>
   `${files} ${files === 1 ? 'file' : 'files'} (${Math.round(bytes / 2 ** 20)} MiB)`;
 
-/** The last one of each volume. `kept`: newest first. */
+/** Returns a notice for the last collapse of each volume. `kept`: newest first. */
 export function collapseNotices(kept: readonly KeptEntry[]): VolumeNotice[] {
   const collapses = kept.filter(({ collapse }) => collapse !== undefined);
   return collapses.flatMap(({ name, uid, id, collapse }): VolumeNotice[] => {

@@ -7,9 +7,9 @@ import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import { localCopyIn, moveDurably, type VolumeLayout } from '../layout.ts';
 import { isNearlyFull } from './fullness.ts';
 
-/** The rollout may have been replaced or undone. */
+/** An unused draft is removed after this long, since its rollout may have been replaced or undone. */
 const unusedMsMax = 6 * 3_600_000;
-const lookMs = 60_000;
+const pollMs = 60_000;
 
 export class Drafts {
   readonly #layout: VolumeLayout;
@@ -20,16 +20,16 @@ export class Drafts {
     this.#layout = layout;
   }
 
-  /** `directory`: that of the local copies. */
+  /** Takes a volume's draft out of `directory`, the scratch directory of the local copies. */
   store({ uid }: VolumeId, directory: string): void {
     const [from, entry] = [localCopyIn(directory, uid), `draft-${uid}`];
     const path = this.#layout.pathOf('scratch', entry, this.#layout.sites.around(from));
     this.#layout.move(from, 'scratch', entry);
     const untilMs = performance.now() + unusedMsMax;
-    const look = async (): Promise<void> => {
+    const discardIfDue = async (): Promise<void> => {
       if (performance.now() >= untilMs || isNearlyFull(path)) await this.#discard(uid);
     };
-    const timer = setInterval(() => void look().catch(() => {}), lookMs).unref();
+    const timer = setInterval(() => void discardIfDue().catch(() => {}), pollMs).unref();
     this.#drafts.set(uid, { path, timer });
   }
 

@@ -1,7 +1,9 @@
 // Finds the directory that an import reads, and refuses those that it must not read.
 //
-// I1. The directories of agents and peers have the keys of the cluster, and any service could mount the volume.
-// I2. A copy of files that a program is writing may be inconsistent, and the import cannot pause that program.
+// I1. It never reads the directory of an agent or a peer. Those have the keys of the cluster, and any service
+//     could mount the volume.
+// I2. It never reads files that a container is writing. The import cannot pause that container, so the copy
+//     could be inconsistent.
 
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -41,7 +43,7 @@ export interface ImportSurroundings {
   readonly agentDirectory: string;
 }
 
-/** Without links. Throws a message for the user. */
+/** Returns the source's directory, with links resolved. Throws a message for the user. */
 export async function directoryOf(source: ImportSource, surroundings: ImportSurroundings): Promise<string> {
   const path = await pathOf(source, surroundings);
   if (fs.statSync(path).isDirectory()) return path;
@@ -71,7 +73,7 @@ export async function pathOf(
   return path;
 }
 
-/** I2. Throws a message for the user. */
+/** Throws a message for the user if a running container can write to the source (I2). */
 export async function assertUnused(source: ImportSource, path: string, engine: ImportEngine): Promise<void> {
   const running = await engine
     .ask<readonly ListedContainer[]>({ path: '/containers/json' })

@@ -1,12 +1,13 @@
-// Lets a replica wait until the leader has had the data of its app kept that is outside of its own group
-// (src/features/volumes/other-groups.ts).
+// Before a replica starts a new image, all volumes of its app must be kept, also those in other groups and on
+// other nodes. The leader arranges that (src/features/volumes/other-groups.ts). This is the client: `keep`
+// repeats the request until the leader reports that it is done.
 
 import type { KeepProgress, KeepRequest } from '../../../src/protocol/agent/keeping.ts';
 import type { Launch } from '../../replicas/step.ts';
 
 const repeatMs = 1_000;
 /** An urgent start goes on after so many requests in a row without a leader, or with an unavailable volume. That outlasts a failover. */
-const fruitlessMax = 90;
+const stalledMax = 90;
 /** It does so after this many in any case, since the disk of another node may hang. */
 const requestsMax = 3_600;
 
@@ -28,10 +29,13 @@ export class OtherGroups {
     this.#listeners.get(progress.assignmentId)?.(progress);
   }
 
-  /** It also gives up when the replica is no longer wanted. `isUrgent`: no old version runs meanwhile. The leader may say so, too. */
+  /**
+   * Resolves when the data is kept, or the wait is given up, as it is for a replica that is no longer wanted.
+   * `isUrgent`: no old version serves meanwhile, so the wait is bounded. The leader may report that, too.
+   */
   keep(launch: Launch, request: KeepRequest, { isUrgent }: { readonly isUrgent: boolean }): Promise<Outcome> {
     const kept = new Promise<Outcome>((resolve) => {
-      let [requests, fruitless] = [0, 0];
+      let [requests, stalled] = [0, 0];
       let [mayGiveUp, lastObstacle] = [isUrgent, ''];
       const end = (outcome: Outcome): void => {
         clearInterval(timer);
@@ -39,14 +43,14 @@ export class OtherGroups {
         resolve(outcome);
       };
       const ask = (): void =>
-        !launch.isWanted() || (mayGiveUp && (fruitless++ >= fruitlessMax || requests++ >= requestsMax))
+        !launch.isWanted() || (mayGiveUp && (stalled++ >= stalledMax || requests++ >= requestsMax))
           ? end('givenUp')
           : this.#send(request);
       const timer = setInterval(ask, repeatMs);
       this.#listeners.set(request.assignmentId, ({ rollout, stage, isDone, unavailable, isAlone, error }) => {
         if (rollout !== request.rollout || stage !== request.stage) return;
         mayGiveUp = isUrgent || (isAlone && stage === 'final');
-        if (unavailable.length === 0) fruitless = 0;
+        if (unavailable.length === 0) stalled = 0;
         if (isDone) return end(error === undefined ? 'kept' : { error });
         const obstacle = unavailable.join(', ');
         // The wait for a volume is no progress, so the rollout's deadline ends it.

@@ -15,11 +15,11 @@ import { entriesIn, unlessUnreadable } from '../directories.ts';
 import { givenUpWarnings, noteGivenUp, pruneGivenUp } from '../given-up.ts';
 import type { KeptEntry, VolumeLayout } from '../layout.ts';
 import type { VolumeExtension, VolumeHost } from '../orders/extension.ts';
-import { pendingRevertOf } from '../orders/moved-original.ts';
+import { pendingRevertId } from '../orders/moved-original.ts';
 import { precopyAgeMs, releasePrecopy, wasReleased } from '../precopy.ts';
 import { isDependent, passOn } from '../thin.ts';
 import { isGettingFull, isNearlyFull } from './fullness.ts';
-import { expiredOf, firstToGiveUp, isAging } from './retention.ts';
+import { expiredEntries, firstToGiveUp, isAging } from './retention.ts';
 
 const hourMs = 3_600_000;
 
@@ -29,7 +29,7 @@ const agesSchema = z.record(z.string(), z.int());
 
 const ageFileOf = ({ path }: KeptEntry): string => join(dirname(path), 'age.json');
 
-function withAnotherHour(
+function addHourToAges(
   kept: readonly KeptEntry[],
   { sites }: VolumeLayout,
 ): (KeptEntry & { readonly hours: number })[] {
@@ -73,14 +73,17 @@ export class KeptRemoval implements VolumeExtension {
     void this.remove((kept) => kept.filter((one) => one.name === name && one.id === id));
   }
 
-  /** The chosen entries leave the history at once, except one that is being restored; the promise is for their files. Never rejects. */
+  /**
+   * Removes the entries that `choose` returns, except one that is being restored. They leave the history at
+   * once, and the promise resolves when their files are gone. Never rejects.
+   */
   async remove(choose: (kept: readonly KeptEntry[]) => readonly KeptEntry[]): Promise<void> {
     const { layout } = this.#host;
     try {
       const restored = new Set(
         layout
           .areasOf('staged')
-          .flatMap((area) => entriesIn(area).map((one) => pendingRevertOf(join(area, one)))),
+          .flatMap((area) => entriesIn(area).map((one) => pendingRevertId(join(area, one)))),
       );
       const removals = choose(layout.kept())
         .filter(({ id }) => !restored.has(id))
@@ -126,7 +129,10 @@ export class KeptRemoval implements VolumeExtension {
     }
   }
 
-  /** Also those whose week is over, and what a crash has left of others. */
+  /**
+   * Removes the precopies that are a week old or on a disk that is getting full, and finishes interrupted
+   * removals.
+   */
   async #releasePrecopies(): Promise<void> {
     const { layout } = this.#host;
     for (const { path } of layout
@@ -165,7 +171,7 @@ export class KeptRemoval implements VolumeExtension {
 
   /** An entry stays while it contains a mount, whose files may be in use elsewhere. */
   #expired(kept: readonly KeptEntry[]): readonly KeptEntry[] {
-    const expired = expiredOf(withAnotherHour(kept, this.#host.layout), this.#host.orders().endangered);
+    const expired = expiredEntries(addHourToAges(kept, this.#host.layout), this.#host.orders().endangered);
     return expired.filter(({ path }) => mountsWithin(path).length === 0);
   }
 }

@@ -50,7 +50,7 @@ export function surplusOfRollouts<One extends Entry>(
 }
 
 /** `kept`: newest first, which orders those of the same age. `endangered`: the uids of volumes that are unavailable or damaged. */
-export function expiredOf<One extends Aged>(
+export function expiredEntries<One extends Aged>(
   kept: readonly One[],
   endangered: readonly string[] = [],
 ): readonly One[] {

@@ -1,14 +1,21 @@
-// Keeps a generation of a group's volumes before a rollout can change them (src/server/state/apply/rollout-keep.ts).
+// Keeps a generation of a group's volumes before a rollout can change them, so that a user can go back to it
+// (src/server/state/apply/rollout-keep.ts). It adds two steps to the start of a replica: `earlyStep`, while
+// the old replica still runs, and `step`, after that has stopped. Updates call `draft` and `keepStopped`
+// instead.
 //
-// R1. No replica or hook of the rollout starts while the generation is being made. If that fails, the volumes get a warning. The
-//     start fails only if a manifest has asked for the generation: by default, a large or unreadable volume blocks no rollout.
+// R1. No replica or hook of the rollout starts while the generation is being made. If that fails, the volumes
+//     get a warning. The start fails only if a manifest requires the generation: by default, a large or
+//     unreadable volume blocks no rollout.
 // R2. Once a replica may have started, the generation is final. Its record names the rollout, so that holds for later agents too.
-// R3. A held replica makes the generation while its predecessor still runs, so neither a failure nor a long copy causes downtime. If
-//     that was quick, or is long ago, the replica makes it again after the stop, and it then has the last write.
-//     A copy that takes minutes is only drafted at first (drafts.ts), and always completed after the stop.
-// R4. The holders keep a large group (../replication/rollout-data.ts). The owner notes those rollouts, for R2 and its own retention.
-// R5. A start that is no such rollout keeps the data only if its image differs from the last one: an undo, a job, or a restart with
-//     `pull: always`. That entry is expiring, so it displaces no other, and its failure never fails the start.
+// R3. The early step makes the generation while the old replica still runs, so neither a failure nor a long
+//     copy causes downtime. If that was quick, or is long ago, the final step makes it again, and it then has
+//     the last write. A copy that takes minutes is only drafted at first (drafts.ts), and always completed in
+//     the final step.
+// R4. A large group is kept by its holders instead (../replication/rollout-data.ts). The owner lists those
+//     rollouts in a file, which it needs for R2 and for its own retention.
+// R5. Other starts keep the data only if their image differs from the last one: an undo, a job, or a restart
+//     with `pull: always`. Such an entry is expiring, so it displaces no other, and its failure never fails
+//     the start.
 // R6. Before another image, the other groups of the app are kept, too (other-groups.ts).
 
 import { join } from 'node:path';
@@ -39,20 +46,22 @@ import type { OtherGroups } from './other-groups.ts';
 import type { KeptRemoval } from './removal.ts';
 import { surplusOfRollouts } from './retention.ts';
 
-/** R3: the downtime that a second copy may always add. */
+/** A copy that took at most this long is always repeated after the stop, and adds that much downtime (R3). */
 const quickMs = 2_000;
-/** R3: a slower copy is made again once its age is this many times its duration. */
+/** A slower copy is repeated once its age is this many times its duration (R3). */
 const staleFactor = 30;
 
-/** R4. */
-const notedMax = 100;
+/** The length of each list of the rollouts whose data the holders keep (R4). */
+const holderRolloutsMax = 100;
 
 /** The attempts that are remembered. */
 const attemptsMax = 1_000;
 
 type Stage = KeepStage;
-/** R4. `keepBeforeRollout` counts only the first list. */
-type Notes = 'rollouts' | 'expiring';
+/**
+ * The two lists of the rollouts whose data the holders keep (R4). `keepBeforeRollout` counts only the first.
+ */
+type HolderList = 'rollouts' | 'expiring';
 /** The replica for which data is kept. It may be on another node. */
 type Waiter = Pick<Launch, 'isWanted' | 'onProgress'>;
 type Host = Pick<VolumeHost, 'layout' | 'orders' | 'run' | 'onChange'>;
@@ -71,14 +80,14 @@ export class RolloutKeeper implements VolumeExtension {
   readonly #host: Host;
   readonly #options: Options;
   /**
-   * By uid and rollout: from when the final stage repeats the last attempt (R3). Infinity: never (R2). `isNewImage`: it has not
-   * spared itself a slow copy.
+   * The last attempt, by uid and rollout. The final stage repeats it from `repeatFromMs` on (R3), which is
+   * Infinity once it is final (R2). `isNewImage`: it was for a new image, so it has not skipped a slow copy.
    */
-  readonly #attempts = new Map<string, { readonly againFromMs: number; readonly isNewImage: boolean }>();
+  readonly #attempts = new Map<string, { readonly repeatFromMs: number; readonly isNewImage: boolean }>();
   readonly #drafts: Drafts;
   /** By uid. */
   readonly #progress = new Map<string, Progress & Pick<VolumeId, 'uid'>>();
-  /** R5, by service: the last change of its image for which the data was kept. */
+  /** By service: the last change of its image for which the data was kept (R5). */
   readonly #keptBefore = new Map<string, string>();
   readonly #warnings = new Map<string, string>();
   /** The replicas of a group take turns, by the uids of its volumes. */
@@ -100,18 +109,21 @@ export class RolloutKeeper implements VolumeExtension {
     return {
       progress: [...this.#progress.values()],
       warnings: [...this.#warnings].flatMap(([uid, message]) =>
-        this.#ruleOf(uid).keepBeforeRollout > 0 ? { uid, message } : [],
+        this.#keepPolicyOf(uid).keepBeforeRollout > 0 ? { uid, message } : [],
       ),
     };
   }
 
-  /** For an update, while its services run. Rejects unless {@link keepStopped} has the space for all volumes. */
+  /**
+   * Prepares the copies for an update while its services run. Rejects unless {@link keepStopped} has the
+   * space for all volumes.
+   */
   async draft(volumes: RolloutKeep['volumes'], signal: AbortSignal): Promise<void> {
     const now = new Date(this.#host.layout.clock.nowMs()).toISOString();
     await this.#inTurn(volumes, () => this.#copyAll({ volumes, rollout: now, since: now }, 'draft', signal));
   }
 
-  /** For an update, which has stopped the services. Rejects unless all volumes are kept. */
+  /** Keeps the data for an update that has stopped the services. Rejects unless all volumes are kept. */
   keepStopped(keep: RolloutKeep, signal: AbortSignal): Promise<void> {
     return this.#inTurn(keep.volumes, async () => {
       await this.#copyAll(keep, 'final', signal);
@@ -119,7 +131,10 @@ export class RolloutKeeper implements VolumeExtension {
     });
   }
 
-  /** R6. For a replica outside of the group. Returns why that must not start, if so (R1). */
+  /**
+   * Keeps a group for a replica of the same app that does not mount it (R6). Returns why that replica must
+   * not start, if so (R1).
+   */
   async keepForOther(keep: RolloutKeep, stage: Stage, signal: AbortSignal): Promise<string | undefined> {
     const waiter = { isWanted: () => !signal.aborted, onProgress: () => {} };
     const failed = await this.#inTurn(keep.volumes, () => this.#keep(waiter, keep, stage));
@@ -141,7 +156,7 @@ export class RolloutKeeper implements VolumeExtension {
     { stage, isRestart }: { readonly stage: Stage; readonly isRestart: boolean },
   ): Promise<Failure | undefined> {
     const { assigned } = launch.replica;
-    const change = await this.#changeOf(assigned, ordered, isRestart);
+    const change = await this.#imageChangeOf(assigned, ordered, isRestart);
     const isCounted = !isRestart && ordered.isExpiring !== true;
     // R5. A start that fails before it has a container is repeated with the same two images.
     if (!isCounted && (change === undefined || this.#keptBefore.get(assigned.service) === change))
@@ -150,7 +165,7 @@ export class RolloutKeeper implements VolumeExtension {
     const keep: RolloutKeep = {
       ...ordered,
       ...(change !== undefined && { isNewImage: true }),
-      ...(!isCounted && { volumes: this.#groupOf(ordered), rollout, isExpiring: true }),
+      ...(!isCounted && { volumes: this.#currentGroupOf(ordered), rollout, isExpiring: true }),
     };
     const own = this.#inTurn(keep.volumes, () => this.#keep(launch, keep, stage));
     const failed = await launch.waitFor('a copy of its volumes from before the rollout', own);
@@ -163,7 +178,10 @@ export class RolloutKeeper implements VolumeExtension {
     return undefined;
   }
 
-  /** R6. Returns why the start must fail, if so. An image that only `pull: always` has brought never fails (R5). */
+  /**
+   * Waits until the app's other groups are kept (R6), and returns why the start must fail, if so. An image
+   * that only `pull: always` has brought never fails it (R5).
+   */
   async #keepOthers(launch: Launch, request: KeepRequest, isRestart: boolean): Promise<string | undefined> {
     const { keep, workload } = launch.replica.assigned;
     const isPulled = isRestart || (workload.container?.pull === 'always' && keep?.isNewImage !== true);
@@ -179,7 +197,11 @@ export class RolloutKeeper implements VolumeExtension {
   }
 
   /** Identifies the change of the image that this start brings, if any. */
-  async #changeOf(assigned: Assigned, keep: RolloutKeep, isRestart: boolean): Promise<string | undefined> {
+  async #imageChangeOf(
+    assigned: Assigned,
+    keep: RolloutKeep,
+    isRestart: boolean,
+  ): Promise<string | undefined> {
     const { run, image, source } = assigned.workload;
     // Each run of a job is a rollout of its own. One that the copy has made too late must not cost the next one its start, too.
     const occasion =
@@ -192,8 +214,8 @@ export class RolloutKeeper implements VolumeExtension {
     return JSON.stringify([occasion, last.id, next.id]);
   }
 
-  /** The group may have grown since the replica was assigned. */
-  #groupOf({ volumes }: RolloutKeep): RolloutKeep['volumes'] {
+  /** The volumes of the group as in the orders, since it may have grown since the replica was assigned. */
+  #currentGroupOf({ volumes }: RolloutKeep): RolloutKeep['volumes'] {
     const group = this.#host
       .orders()
       .groups.find((one) => one.volumes.some(({ uid }) => volumes.some((named) => named.uid === uid)));
@@ -212,16 +234,16 @@ export class RolloutKeeper implements VolumeExtension {
     const failed =
       due.length === 0 ? undefined : await this.#attempt(waiter, { ...keep, volumes: due }, stage);
     if (failed !== undefined || stage === 'early' || !waiter.isWanted()) return failed;
-    this.#note(keep, Infinity); // R2
+    this.#recordAttempt(keep, Infinity); // R2
     if (keep.isExpiring !== true) this.#removeSurplus(keep);
     return undefined;
   }
 
   #removeSurplus({ volumes, since, edits }: RolloutKeep): void {
     for (const { uid } of volumes) {
-      const rule = { uid, count: this.#ruleOf(uid).keepBeforeRollout, since, edits };
+      const rule = { uid, count: this.#keepPolicyOf(uid).keepBeforeRollout, since, edits };
       void this.#options.removal.remove((kept) => {
-        const noted = this.#noted(uid, 'rollouts').filter(
+        const noted = this.#keptByHolders(uid, 'rollouts').filter(
           (one) => !kept.some((entry) => entry.uid === uid && entry.rollout === one),
         );
         const { removed, expiring } = surplusOfRollouts(
@@ -235,11 +257,11 @@ export class RolloutKeeper implements VolumeExtension {
   }
 
   #isDue(uid: string, { rollout, isNewImage }: RolloutKeep, stage: Stage): boolean {
-    if (this.#ruleOf(uid).keepBeforeRollout === 0) return false;
+    if (this.#keepPolicyOf(uid).keepBeforeRollout === 0) return false;
     const last = this.#attempts.get(`${uid} ${rollout}`);
     if (last === undefined) return !this.#isKept(uid, rollout);
     if (isNewImage === true && !last.isNewImage && !this.#isKept(uid, rollout)) return true;
-    return stage === 'final' && performance.now() >= last.againFromMs;
+    return stage === 'final' && performance.now() >= last.repeatFromMs;
   }
 
   async #attempt(waiter: Waiter, keep: RolloutKeep, stage: Stage): Promise<Failure | undefined> {
@@ -250,27 +272,27 @@ export class RolloutKeeper implements VolumeExtension {
         this.#copy(keep, stage, { signal, onActivity: () => waiter.onProgress() }),
       );
       if (skipped !== undefined)
-        this.#giveUp(
+        this.#reportNotKept(
           skipped.volumes.filter(({ uid }) => !this.#isKept(uid, rollout)),
           skipped.reason,
           keep,
         );
       const tookMs = performance.now() - beganMs;
-      this.#note(keep, tookMs <= quickMs || drafted.length > 0 ? 0 : beganMs + tookMs * staleFactor);
+      this.#recordAttempt(keep, tookMs <= quickMs || drafted.length > 0 ? 0 : beganMs + tookMs * staleFactor);
       return undefined;
     } catch (error) {
       if (!waiter.isWanted()) return undefined;
       this.#options.log({ rollout, stage, error: messageOf(error) }, 'failed to keep volumes for a rollout');
       // A busy service may need too long a pause, which its stop makes unnecessary.
-      const isPassing = stage === 'early' && isOrionError(error, 'TIMEOUT', 'BUSY');
-      const lacking = isPassing ? [] : volumes.filter(({ uid }) => !this.#isKept(uid, rollout));
-      const failed = this.#giveUp(lacking, messageOf(error), keep);
-      if (failed === undefined) this.#note(keep, isPassing ? 0 : Infinity);
+      const isTransient = stage === 'early' && isOrionError(error, 'TIMEOUT', 'BUSY');
+      const lacking = isTransient ? [] : volumes.filter(({ uid }) => !this.#isKept(uid, rollout));
+      const failed = this.#reportNotKept(lacking, messageOf(error), keep);
+      if (failed === undefined) this.#recordAttempt(keep, isTransient ? 0 : Infinity);
       return failed;
     }
   }
 
-  /** For an update. Rejects if a volume is too large. */
+  /** Like `#copy`, but rejects if a volume is skipped because it is too large. */
   async #copyAll(keep: RolloutKeep, stage: RolloutRequest['stage'], signal: AbortSignal): Promise<void> {
     const { skipped } = await this.#copy({ ...keep, isNewImage: true }, stage, {
       signal,
@@ -297,7 +319,7 @@ export class RolloutKeeper implements VolumeExtension {
       host.layout.withScratchFor(volumes, async (directory) => {
         // An edit would drop the draft that another replica of its rollout needs.
         for (const volume of volumes)
-          if (keep.isNewImage === true || this.#ruleOf(volume.uid).isKeepRequired)
+          if (keep.isNewImage === true || this.#keepPolicyOf(volume.uid).isKeepRequired)
             await this.#drafts.take(volume, directory);
         const request = { ...keep, stage, directory, shiftMs: host.layout.clock.nowMs() - Date.now() };
         const data = await host.run('keepForRollout', request, { signal, onProgress });
@@ -313,15 +335,15 @@ export class RolloutKeeper implements VolumeExtension {
     }
   }
 
-  /** Turns the local copies in `directory` into kept data, and notes those of the holders. */
+  /** Turns the local copies in `directory` into kept data, and lists those of the holders. */
   #record({ volumes, rollout, isExpiring }: RolloutKeep, data: RolloutData, directory: string): void {
     const { layout } = this.#host;
     const { local = volumes, onHolders = [], expiring = [] } = data;
-    const notes = isExpiring === true ? 'expiring' : 'rollouts';
+    const list = isExpiring === true ? 'expiring' : 'rollouts';
     for (const { uid } of onHolders)
       writeWhole(
-        this.#notesOf(uid, notes),
-        [...new Set([...this.#noted(uid, notes), rollout])].slice(-notedMax),
+        this.#holderListFile(uid, list),
+        [...new Set([...this.#keptByHolders(uid, list), rollout])].slice(-holderRolloutsMax),
       );
     const time = layout.clock.translate(data.time); // The same for all, so that the history can match them.
     for (const { name, uid } of local) {
@@ -336,9 +358,13 @@ export class RolloutKeeper implements VolumeExtension {
   }
 
   /** Warns that no generation was kept, and fails the start only if a manifest requires one (R1). */
-  #giveUp(volumes: readonly VolumeId[], reason: string, { isExpiring }: RolloutKeep): Failure | undefined {
+  #reportNotKept(
+    volumes: readonly VolumeId[],
+    reason: string,
+    { isExpiring }: RolloutKeep,
+  ): Failure | undefined {
     const isRequired =
-      isExpiring !== true && volumes.some(({ uid }) => this.#ruleOf(uid).isKeepRequired === true);
+      isExpiring !== true && volumes.some(({ uid }) => this.#keepPolicyOf(uid).isKeepRequired === true);
     const outcome = isRequired ? 'a rollout cannot start' : 'the last rollout went on';
     const advice = `${reason.replace(/\.$/, '')}, or set keepBeforeRollout: 0`;
     for (const { uid } of volumes)
@@ -349,10 +375,10 @@ export class RolloutKeeper implements VolumeExtension {
     return failure('KEEP_FAILED', `the data of ${names} could not be kept before the rollout: ${advice}`);
   }
 
-  #note({ volumes, rollout, isNewImage }: RolloutKeep, againFromMs: number): void {
+  #recordAttempt({ volumes, rollout, isNewImage }: RolloutKeep, repeatFromMs: number): void {
     for (const key of volumes.map(({ uid }) => `${uid} ${rollout}`))
       this.#attempts.set(key, {
-        againFromMs,
+        repeatFromMs,
         isNewImage: isNewImage ?? this.#attempts.get(key)?.isNewImage ?? false,
       });
     for (const key of [...this.#attempts.keys()].slice(0, -attemptsMax)) this.#attempts.delete(key);
@@ -360,22 +386,25 @@ export class RolloutKeeper implements VolumeExtension {
 
   #isKept(uid: string, rollout: string): boolean {
     return (
-      [...this.#noted(uid, 'rollouts'), ...this.#noted(uid, 'expiring')].includes(rollout) ||
+      [...this.#keptByHolders(uid, 'rollouts'), ...this.#keptByHolders(uid, 'expiring')].includes(rollout) ||
       this.#host.layout.kept().some((one) => one.uid === uid && one.rollout === rollout)
     );
   }
 
-  /** R4. */
-  #noted(uid: string, notes: Notes): readonly string[] {
-    return unlessUnreadable(() => readWhole(this.#notesOf(uid, notes), z.array(z.string()))) ?? [];
+  /** The rollouts before which the holders have kept the volume (R4). */
+  #keptByHolders(uid: string, list: HolderList): readonly string[] {
+    return unlessUnreadable(() => readWhole(this.#holderListFile(uid, list), z.array(z.string()))) ?? [];
   }
 
-  #notesOf(uid: string, notes: Notes): string {
-    return join(this.#host.layout.pathOf('sending', uid), `${notes}.json`);
+  #holderListFile(uid: string, list: HolderList): string {
+    return join(this.#host.layout.pathOf('sending', uid), `${list}.json`);
   }
 
-  /** From the orders, so that a change reaches a replica that is failing. */
-  #ruleOf(uid: string): Pick<GroupOrder['volumes'][number], 'keepBeforeRollout' | 'isKeepRequired'> {
+  /**
+   * Reads the policy from the orders, not from the assignment, so that a change also reaches a replica that
+   * is failing.
+   */
+  #keepPolicyOf(uid: string): Pick<GroupOrder['volumes'][number], 'keepBeforeRollout' | 'isKeepRequired'> {
     const ordered = this.#host.orders().groups.flatMap(({ volumes }) => volumes);
     return ordered.find((one) => one.uid === uid) ?? policyOf({});
   }

@@ -62,7 +62,7 @@ async function stageImport(options: Options, source: ImportSource, staging: Stag
   await assertUnused(source, from, engine);
 }
 
-/** Returns the damage of the source, as does {@link stageCopy}. */
+/** Returns a description of the source's damage, if it has any. So does {@link stageCopy}. */
 async function stageKept(
   host: VolumeHost,
   { volume, id }: Extract<DataSource, { kind: 'kept' }>,
@@ -119,7 +119,7 @@ async function stageCopy(
   );
 }
 
-/** In this order, so that it also finds damage that appears while it copies. */
+/** Verifies the source after the copy, so that it also finds damage that appears meanwhile. */
 async function copyAndVerify(host: VolumeHost, from: string, staging: Staging): Promise<string | undefined> {
   await host.run('copyTree', { from, to: staging.data }, staging);
   return host.run('findDamage', { directory: dirname(from) }, staging);

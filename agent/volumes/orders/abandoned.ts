@@ -1,9 +1,13 @@
-// Sets the data aside that belongs to a side which has given way (parting.ts).
+// Turns abandoned volumes and copies into kept data. Data is *abandoned* if this node wrote it on the side of
+// a split cluster that has lost to a takeover; parting.ts decides that. The reconciler calls `review` until
+// none is left.
 //
-// A1. Until then, the volume is neither reported, started, sent, received nor removed. The leader would adopt a directory of a later
-//     epoch, and a transfer would overwrite a copy with the same numbers.
-// A2. That also holds while a disk is missing, which may have such data.
-// A3. The deletion of a volume on the new side knows nothing of the other side's data. That stays, as of an earlier volume.
+// A1. Until its data is set aside, a volume is neither reported, started, sent, received nor removed.
+//     Otherwise the leader would adopt a directory of a later epoch, and a transfer would overwrite a copy
+//     with the same numbers.
+// A2. A volume stays abandoned while any disk is missing, since that disk may have more of its data.
+// A3. A user who deletes the volume on the winning side has never seen the abandoned data. That data
+//     therefore gets another uid, and stays as the data of an earlier volume.
 
 import { dirname } from 'node:path';
 import { messageOf } from '../../../src/lib/errors.ts';
@@ -15,7 +19,7 @@ import type { VolumeParts } from './parts.ts';
 
 interface AbandonedOptions {
   readonly isDeleted: (uid: string) => boolean;
-  /** A volume is done. */
+  /** Called after each step, so that the reconciler reviews the volumes again. */
   readonly onDone: () => void;
   readonly log: Log;
 }
@@ -26,7 +30,7 @@ export class Abandoned {
   readonly #parts: VolumeParts;
   readonly #options: AbandonedOptions;
   /** The uids of the copies that the copier is setting aside. */
-  readonly #asked = new Set<string>();
+  readonly #pendingCopies = new Set<string>();
 
   constructor(parts: VolumeParts, options: AbandonedOptions) {
     this.#parts = parts;
@@ -48,14 +52,14 @@ export class Abandoned {
 
   async #setCopyAside(uid: string): Promise<void> {
     const { onDone, log } = this.#options;
-    if (this.#asked.has(uid)) return;
-    this.#asked.add(uid);
+    if (this.#pendingCopies.has(uid)) return;
+    this.#pendingCopies.add(uid);
     await this.#parts.copier.process
       .call('setAside', { uid })
       .catch((error: unknown) => log({ uid, error: messageOf(error) }, 'failed to set a copy aside'));
     onDone();
     setTimeout(() => {
-      this.#asked.delete(uid);
+      this.#pendingCopies.delete(uid);
       onDone();
     }, retryMs).unref();
   }

@@ -1,4 +1,6 @@
-// What a review has found on the disks. Until the next one, reports are built from this, and read no file (C1 of reconciler.ts).
+// A snapshot of the volumes, copies and kept data on this node's disks. The reconciler calls `readContents`
+// at the end of each review, and builds its reports from the result until the next one, so that a report
+// reads no file (C1 of reconciler.ts).
 
 import type { VolumeEpoch } from '../../../src/model/services/volume-schema.ts';
 import type { Place as PlaceReport } from '../../../src/model/volumes/place-schema.ts';
@@ -35,7 +37,7 @@ export function readContents(parts: VolumeParts, nodeId: string): Contents {
   const directories = readDirectories(parts);
   const kept = readKept(parts);
   const steady = orders.current.groups.filter((group) =>
-    group.owner === nodeId ? isServed(parts, group) : hasLeft(group, directories),
+    group.owner === nodeId ? isHealthyDirectory(parts, group) : hasNoDirectoryHere(group, directories),
   );
   return {
     places: [place, ...disks.places].map((one) => one.report()),
@@ -72,12 +74,12 @@ export function refreshLineages({ faults }: VolumeParts, contents: Contents, nam
       directory.lineage = faults.inspector.lineageOf(directory);
 }
 
-const isServed = ({ faults, directories }: VolumeParts, group: GroupOrder): boolean =>
+const isHealthyDirectory = ({ faults, directories }: VolumeParts, group: GroupOrder): boolean =>
   faults.faultOf(group) === undefined &&
   faults.stampsOf(group) !== undefined &&
   !group.volumes.some(({ name }) => directories.isOnDevice(name));
 
-const hasLeft = ({ volumes }: GroupOrder, directories: readonly VolumeEpoch[]): boolean =>
+const hasNoDirectoryHere = ({ volumes }: GroupOrder, directories: readonly VolumeEpoch[]): boolean =>
   volumes.every(({ name }) => directories.every((one) => one.name !== name));
 
 const readDirectories = ({ layout, directories, ownership, faults }: VolumeParts): Contents['directories'] =>

@@ -1,4 +1,5 @@
-// The agent's view of its copier: its last state, the pauses that it has asked for, and the directories that it holds for readers.
+// The agent's client of the copier process. It caches the state that the copier last reported, and serves the
+// copier's calls, such as those that pause services. Readers use `borrow` to access this node's copies.
 
 import { randomUUID } from 'node:crypto';
 import { dirname } from 'node:path';
@@ -64,7 +65,9 @@ export class CopierClient {
     }
   }
 
-  /** All that the copier has reported is about another directory. */
+  /**
+   * Restarts the copier and drops its reported state, because the directories that it describes have changed.
+   */
   forget(): void {
     this.process.restart();
     this.state = undefined;
@@ -94,7 +97,10 @@ export class CopierClient {
     };
   }
 
-  /** That a generation was still current at a later time is saved only now and then, so a new copier may not know it. */
+  /**
+   * Caches a report. The copier saves only occasionally that a copy is still current, so a restarted one may
+   * report an earlier time for the same generation. The cached time is then kept.
+   */
   #onState(state: CopierState): void {
     const copies = state.copies.map((copy) => {
       const known = this.state?.copies.find(({ uid }) => uid === copy.uid);
@@ -105,7 +111,7 @@ export class CopierClient {
     const last = this.problem === undefined ? this.state : undefined;
     this.state = { ...state, copies };
     this.problem = undefined;
-    if (last === undefined || outlineOf(last) !== outlineOf(state)) return this.#options.onChange();
+    if (last === undefined || stablePartOf(last) !== stablePartOf(state)) return this.#options.onChange();
     const sent = state.directories.filter(
       ({ pause }, at) => pause?.time !== last.directories[at]?.pause?.time,
     );
@@ -126,7 +132,7 @@ export class CopierClient {
 }
 
 /** The part of a state that regular copies leave as it is. */
-const outlineOf = ({
+const stablePartOf = ({
   copies,
   directories,
   progress: _progress,
@@ -139,7 +145,10 @@ const outlineOf = ({
     directories.map(({ uid, epoch, sizeBytes }) => [uid, epoch, sizeBytes === undefined]),
   ]);
 
-/** For a copier that has died before its first report: without these, a failover would pass this node over. */
+/**
+ * Reads the copies from disk, after a copier has died before its first report. Without them, a failover would
+ * not consider this node.
+ */
 function recordedCopies({ directory, disks }: CopierClientOptions): CopierState['copies'] | undefined {
   const layout = new VolumeLayout(directory, undefined, disks);
   try {

@@ -1,4 +1,5 @@
-// Runs the copier (replication/program.ts) while this node needs one.
+// Supervises the copier (replication/program.ts), the child process that reads, sends and stores data.
+// Callers use `configure` to say what it should do, and `call` for single requests; both start it if needed.
 //
 // P1. It runs while it is wanted or a call is in flight, and for `idleMs` after that.
 // P2. At most one copier works in a directory. It exits with its agent, and the next agent kills one that has not.
@@ -28,7 +29,9 @@ const restartBackoff = { baseMs: 200, maxMs: 30_000 };
 /** A copier that has run for this long resets the back-off. */
 const stableMs = 60_000;
 const exitPollMs = 20;
-/** P4. By then, its last calls to the other disks have ended. */
+/**
+ * How long to wait for a killed copier while a share hangs (P4). Its calls to other disks have ended by then.
+ */
 const exitMs = 3_000;
 /** The end of its standard error that is logged when it dies. */
 const errorCharsMax = 2_000;
@@ -49,8 +52,8 @@ interface Running {
 export class CopierProcess {
   readonly #options: CopierProcessOptions;
   readonly #identityFile: string;
-  /** Resolves when the next one may start. */
-  #turn: Promise<unknown>;
+  /** Resolves when the next copier may start. */
+  #mayStart: Promise<unknown>;
   #starting: Promise<Running> | undefined;
   #running: Running | undefined;
   #config: CopierConfig | undefined;
@@ -63,7 +66,7 @@ export class CopierProcess {
   constructor(options: CopierProcessOptions) {
     this.#options = options;
     this.#identityFile = join(options.directory, 'copier.json');
-    this.#turn = this.#killPrevious();
+    this.#mayStart = this.#killPrevious();
   }
 
   configure(config: CopierConfig, isWanted: boolean): void {
@@ -117,7 +120,7 @@ export class CopierProcess {
   }
 
   async #start(): Promise<Running> {
-    await this.#turn;
+    await this.#mayStart;
     if (this.#isClosed) throw new Error('the agent is stopping');
     const child = this.#fork();
     const link = new Link<AgentCalls, CopierCalls>(
@@ -129,7 +132,7 @@ export class CopierProcess {
     let errors = '';
     child.stderr?.on('data', (text: Buffer) => (errors = `${errors}${String(text)}`.slice(-errorCharsMax)));
     child.on('message', (message) => link.onMessage(message as LinkMessage));
-    this.#turn = new Promise<string>((resolve) => {
+    this.#mayStart = new Promise<string>((resolve) => {
       child.once('exit', (code, signal) => resolve(signal ?? `status ${code}`));
       child.on('error', (error) => resolve(messageOf(error)));
     }).then(async (cause) => {
@@ -157,12 +160,12 @@ export class CopierProcess {
         },
       );
     } catch (error) {
-      this.#turn = this.#turn.then(() => this.#replace(messageOf(error), ''));
+      this.#mayStart = this.#mayStart.then(() => this.#replace(messageOf(error), ''));
       throw error;
     }
   }
 
-  /** P3. Part of `#turn`, which the next one waits for. */
+  /** Logs the death of a copier, and waits out the back-off before the next one may start (P3). */
   async #replace(cause: string, errors: string): Promise<void> {
     const { nodeId, log } = this.#options;
     log({ cause, errors }, 'the copier has exited');
@@ -183,8 +186,8 @@ export class CopierProcess {
     this.#starting = undefined;
     if (running?.child.kill('SIGKILL') === true && problem === undefined) {
       const { child } = running;
-      this.#turn = Promise.race([
-        this.#turn,
+      this.#mayStart = Promise.race([
+        this.#mayStart,
         untilEnded(() => child.exitCode === null && child.signalCode === null),
       ]);
     }

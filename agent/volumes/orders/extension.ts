@@ -1,4 +1,6 @@
-// How restores, imports, backups and the like use the volumes of a node. Their modules add them with `extend`.
+// The plug-in interface of the volume reconciler. A feature, such as backups or imports, implements
+// `VolumeExtension`, registers it with `VolumeReconciler.extend`, and accesses this node's volumes through
+// `VolumeHost`.
 
 import type { VolumeEpoch, VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { DataSource, Generation } from '../../../src/model/volumes/status-schema.ts';
@@ -24,7 +26,7 @@ export interface VolumeHost {
     volume: VolumeId,
   ): { readonly data: string; readonly exclude: readonly string[]; readonly isUsed: boolean } | undefined;
   readonly layout: VolumeLayout;
-  /** The last accepted ones, also those of an earlier agent. */
+  /** The last accepted orders, which an earlier agent may have saved. */
   orders(): VolumeOrders;
   /** Runs a job in the copier process, which starts if needed. Rejects if that process dies. */
   run<Name extends JobName>(name: Name, input: JobInput<Name>, work: Work): Promise<JobOutput<Name>>;
@@ -46,7 +48,7 @@ export interface VolumeHost {
 export interface LoanTerms {
   /** The reader also needs their indexes, so they take no transfers meanwhile. */
   readonly isExclusive?: boolean;
-  /** These can be repeated, so they give way (L5 of ../replication/holding.ts). */
+  /** These readers can be repeated, so other work may abort them (L5 of ../replication/holding.ts). */
   readonly reader?: 'backup' | 'download' | undefined;
 }
 
@@ -58,6 +60,7 @@ export interface Staging extends Work {
   readonly data: string;
 }
 
+/** What an extension adds to the node's report. */
 export type ExtensionState = Partial<
   Pick<VolumeState, 'progress' | 'warnings' | 'notices' | 'results' | 'devices'>
 >;
@@ -69,7 +72,7 @@ export interface VolumeExtension {
   tasks?(group: GroupOrder): readonly Task[];
   /** Called with each order of a leader. */
   onOrders?(orders: VolumeOrders): void;
-  /** Precedes the removal of a deleted volume. The result is called after it. */
+  /** Called before a deleted volume is removed. The returned function is called afterwards. */
   onRemoval?(): () => void;
   /** Added to the node's report. */
   state?(): ExtensionState;

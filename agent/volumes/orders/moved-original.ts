@@ -1,5 +1,9 @@
-// Staged data that is still at its place: the mirror of a conversion, with `--move` its original, or the copy that a restore turns
-// back (copier/revert.ts). It is renamed only after the cluster has committed the operation, so a failure before that leaves it where it was.
+// Stages data by reference: the staged directory gets a small file that says where the data is, instead of
+// the data. Conversions use `stageMove` for their finished copy or, with `--move`, for the original. Restores
+// use `stageRevert` for a copy that will be reverted to thin kept data (copier/revert.ts).
+//
+// The data is renamed only after the cluster has committed the operation, so an earlier failure leaves it
+// where it was.
 
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -9,14 +13,14 @@ import { dataName } from '../paths.ts';
 const recordName = 'original';
 const revertName = 'revert';
 
-/** `id`: of thin kept data. */
+/** Records that the copy must be reverted to the thin kept data `id`. */
 export const stageRevert = (directory: string, id: string): void =>
   writeFile(join(directory, revertName), id);
 
 export const cancelRevert = (directory: string): void => fs.rmSync(join(directory, revertName));
 
 /** The id of the kept data to which the copier must still turn the copy back. */
-export function pendingRevertOf(directory: string): string | undefined {
+export function pendingRevertId(directory: string): string | undefined {
   const file = join(directory, revertName);
   return fs.existsSync(file) && !fs.existsSync(join(directory, dataName))
     ? fs.readFileSync(file, 'utf8')
@@ -35,7 +39,7 @@ export const hasMovedOriginal = (directory: string): boolean =>
   fs.existsSync(join(directory, dataName)) &&
   [recordName, revertName].some((name) => fs.existsSync(join(directory, name)));
 
-/** Afterwards, `directory` has a durable `data`. */
+/** Renames the referenced data into `directory`, durably. Does nothing if that has `data` already. */
 export function takeOriginal(directory: string): void {
   if (fs.existsSync(join(directory, dataName))) return;
   const original = fs.readFileSync(join(directory, recordName), 'utf8');

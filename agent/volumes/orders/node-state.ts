@@ -1,8 +1,9 @@
-// Builds the state of this node's volumes, as the leader gets it.
+// Builds the report about this node's volumes, which the reconciler sends to the leader. It reads no file.
 //
-// F1. A node acknowledges the fence of a group, which allows an automatic failover, only if every replica that mounts the group has
-//     `onIsolation: stop`. That must hold both in the saved assignments and in the supervisor, which informs the guard in the turn in
-//     which it learns of that. The next agent then stops it, too.
+// F1. A node acknowledges the fence of a group, which allows an automatic failover, only if every replica
+//     that mounts the group has `onIsolation: stop`. That must hold in the supervisor, which informs the
+//     guard process in the same turn, and in the saved assignments, so that the next agent stops the replica,
+//     too.
 
 import { mountsVolume } from '../../../src/model/services/volumes.ts';
 import { isWhole } from '../../../src/model/volumes/history.ts';
@@ -26,7 +27,7 @@ export function buildNodeState(
   host: ModuleHost,
 ): VolumeState {
   const { desired, assigned } = host;
-  const isKnown = recordsPlaces(host);
+  const isLevel4 = recordsPlaces(host);
   const { disks, orders, ownership, faults } = parts;
   const { state: copier, problem } = parts.copier;
   const { places, directories, missing, warnings, kept: all } = contents;
@@ -39,10 +40,10 @@ export function buildNodeState(
   const unusable = faulty.map(({ name, uid, epoch }) => ({ name, uid, epoch }));
   // A leader before 0.4.0 knows no faults. It must not take such a volume for a served one.
   const listed = directories
-    .filter(({ uid }) => isKnown || faulty.every((one) => one.uid !== uid))
+    .filter(({ uid }) => isLevel4 || faulty.every((one) => one.uid !== uid))
     .filter(({ uid }) => !orders.abandoned.includes(uid));
   // An older leader would take a part for a whole entry. Parts are last, since a long list is cut.
-  const kept = [...all.filter(isWhole), ...all.filter((one) => isKnown && !isWhole(one))];
+  const kept = [...all.filter(isWhole), ...all.filter((one) => isLevel4 && !isWhole(one))];
   const devices = work
     .flatMap((one) => one.devices ?? [])
     .filter(({ uid }) => !orders.abandoned.includes(uid));
@@ -52,52 +53,18 @@ export function buildNodeState(
   });
   return {
     ...(copier?.port !== undefined && { port: copier.port }),
-    directories: listed.map((directory) => describeDirectory(parts, directory, isKnown)),
+    directories: listed.map((directory) => describeDirectory(parts, directory, isLevel4)),
     missing: [...unusable, ...missing.filter(({ uid }) => unusable.every((one) => one.uid !== uid))],
-    ...(isKnown && { places, faults: faulty }),
-    ...(isKnown && disks.places.length > 0 && { space: disks.space() }),
+    ...(isLevel4 && { places, faults: faulty }),
+    ...(isLevel4 && disks.places.length > 0 && { space: disks.space() }),
     copies: (copier?.copies ?? []).flatMap((copy) => {
       if (!contents.copies.has(copy.uid) || orders.abandoned.includes(copy.uid)) return [];
       const disk = contents.copies.get(copy.uid);
-      return isKnown && disk !== undefined ? Object.assign({ disk }, copy) : copy;
+      return isLevel4 && disk !== undefined ? Object.assign({ disk }, copy) : copy;
     }),
-    kept: kept.map(
-      ({
-        name,
-        uid,
-        id,
-        reason,
-        cause,
-        time,
-        path,
-        only,
-        isReusable,
-        isExpiring,
-        isShared,
-        lacksPrecopy,
-        rollout,
-        disk,
-        version,
-      }) => ({
-        name,
-        uid,
-        id,
-        reason,
-        time,
-        path,
-        only,
-        cause: isKnown ? cause : undefined,
-        rollout: isKnown ? rollout : undefined,
-        disk: isKnown ? disk : undefined,
-        version,
-        isReusable: (isKnown && isReusable) || undefined,
-        isExpiring: isKnown ? isExpiring : undefined,
-        isShared: (isKnown && isShared) || undefined,
-        lacksPrecopy: (isKnown && lacksPrecopy) || undefined,
-      }),
-    ),
-    ...(isKnown && notices.length > 0 && { notices }),
-    ...(isKnown && devices.length > 0 && { devices }),
+    kept: kept.map(isLevel4 ? describeKept : describeKeptAtLevel3),
+    ...(isLevel4 && notices.length > 0 && { notices }),
+    ...(isLevel4 && devices.length > 0 && { devices }),
     fences: fenced.length === 0 ? [] : acknowledgedFences(fenced, [...(desired.set ?? []), ...assigned()]),
     progress: states.flatMap((one) => one.progress ?? []),
     warnings: states.flatMap((one) => one.warnings ?? []),
@@ -105,13 +72,34 @@ export function buildNodeState(
   };
 }
 
+type KeptOnDisk = Contents['kept'][number];
+type KeptReport = VolumeState['kept'][number];
+
+function describeKept(entry: KeptOnDisk): KeptReport {
+  const { cause, rollout, disk, isReusable, isExpiring, isShared, lacksPrecopy } = entry;
+  return {
+    ...describeKeptAtLevel3(entry),
+    cause,
+    rollout,
+    disk,
+    isReusable: isReusable || undefined,
+    isExpiring,
+    isShared: isShared || undefined,
+    lacksPrecopy: lacksPrecopy || undefined,
+  };
+}
+
+function describeKeptAtLevel3({ name, uid, id, reason, time, path, only, version }: KeptOnDisk): KeptReport {
+  return { name, uid, id, reason, time, path, only, version };
+}
+
 function describeDirectory(
   { copier, sizes }: VolumeParts,
   { name, uid, epoch, isNew, disk, lineage }: Contents['directories'][number],
-  isKnown: boolean,
+  isLevel4: boolean,
 ): VolumeState['directories'][number] {
   const stats = copier.state?.directories.find((one) => one.uid === uid && one.epoch === epoch);
-  return { ...stats, ...sizes.of(uid), name, uid, epoch, isNew, ...(isKnown && { disk, lineage }) };
+  return { ...stats, ...sizes.of(uid), name, uid, epoch, isNew, ...(isLevel4 && { disk, lineage }) };
 }
 
 /** `replicas` are the saved ones, and those of the supervisor (F1). */

@@ -1,4 +1,5 @@
-// The tasks that the orders ask of this node (tasks.ts runs them).
+// Translates the orders for a group into this node's tasks: stagings, requested copies, verifications and the
+// steps of a move. The reconciler passes the result to `Tasks` (tasks.ts), which runs them.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isOrionError } from '../../../src/lib/errors.ts';
@@ -22,18 +23,18 @@ export interface TaskContext {
   readonly extensions: readonly VolumeExtension[];
   readonly isUsed: (name: string) => boolean;
   readonly copy: (request: CopyRequest, work: Work) => Promise<Generations>;
-  /** Makes all that its services have written durable on its mirror. */
+  /** Makes all writes to a synchronous volume durable on its mirror. */
   readonly flush: (volume: VolumeId, signal: AbortSignal) => Promise<void>;
   readonly verify: (volumes: readonly VolumeId[], work: Work) => Promise<void>;
 }
 
-export function tasksOf(group: GroupOrder, context: TaskContext): Task[] {
+export function orderedTasks(group: GroupOrder, context: TaskContext): Task[] {
   const stagings = [
-    ...stagingsOf(group, context),
+    ...stagingTasks(group, context),
     ...context.extensions.flatMap((extension) => extension.tasks?.(group) ?? []),
   ];
   const { volumes, owner, copyTasks, verifyTasks = [] } = group;
-  if (owner !== context.nodeId || volumes.some((volume) => context.ownership.isComing(volume)))
+  if (owner !== context.nodeId || volumes.some((volume) => context.ownership.awaitsPromotion(volume)))
     return stagings;
   const copies = copyTasks.map((id): Task => ({
     id,
@@ -45,10 +46,10 @@ export function tasksOf(group: GroupOrder, context: TaskContext): Task[] {
     volumes,
     run: (work) => context.verify(volumes, work),
   }));
-  return [...stagings, ...copies, ...verifications, ...moveStepsOf(group, context)];
+  return [...stagings, ...copies, ...verifications, ...moveTasks(group, context)];
 }
 
-function stagingsOf({ volumes }: GroupOrder, { nodeId, layout, extensions }: TaskContext): Task[] {
+function stagingTasks({ volumes }: GroupOrder, { nodeId, layout, extensions }: TaskContext): Task[] {
   return volumes.flatMap(({ name, uid, epoch, operation }) => {
     if (operation?.source === undefined || operation.to !== nodeId) return [];
     const { id, source } = operation;
@@ -59,7 +60,7 @@ function stagingsOf({ volumes }: GroupOrder, { nodeId, layout, extensions }: Tas
   });
 }
 
-function moveStepsOf({ volumes }: GroupOrder, context: TaskContext): Task[] {
+function moveTasks({ volumes }: GroupOrder, context: TaskContext): Task[] {
   const operation = volumes.find((volume) => volume.operation?.kind === 'move')?.operation;
   if (operation === undefined) return [];
   const { id, to, step } = operation;

@@ -1,14 +1,22 @@
-// Makes the volume directories of this node match its orders: it promotes the origin of a new epoch, and sets outdated data aside.
+// Makes the volume directories of this node match its orders. The reconciler calls `review` after each
+// change.
+//
+// Each epoch of a volume has an *origin*, the data with which it begins: a copy, staged data, a mirror or the
+// present directory. On the owner, a *promotion* turns the origin into the volume's directory. On any node, a
+// directory of an earlier epoch is *outdated*, and is retired.
 //
 // W1. A directory is never merged into, overwritten, or moved while a program uses it.
-// W2. A promotion marks the complete data with its epoch, and then renames it into place. After a crash it is done again, unless the
-//     volume has that epoch. The copies of a group are promoted together or not at all, since they show one moment.
-// W3. An outdated directory is kept, unless its data is exactly what a move has committed. On a holder, that one becomes the
-//     copy, or stays until there is one. Elsewhere it is removed. Kept data expires only if a user has replaced it while it was served.
-//     A directory that contains a mount is always kept: the new owner may use the same share, which a removal would empty.
+// W2. A promotion marks the complete data with its epoch, and then renames it into place. After a crash it is
+//     repeated, unless the volume has that epoch already. The copies of a group are promoted together or not
+//     at all, since they show one moment.
+// W3. An outdated directory becomes kept data, which expires only if a user has replaced it while this node
+//     served it. The exception is a directory with exactly the data that a move has committed: a holder turns
+//     it into its copy, or keeps it until it has a copy, and other nodes remove it. A directory that contains
+//     a mount is always kept, because the new owner may use the same share, which a removal would empty.
 // W4. A directory whose final data has left for a move is marked durably. Nothing starts on it until a leader says that the move has
 //     ended without a commit.
-// W5. A directory whose files are in an image stays, until they are back in it or belong to a mirror (devices/contents.ts).
+// W5. A directory whose files are in the image of a synchronous volume stays in place, until they have been
+//     copied back or the image has become a mirror (devices/contents.ts).
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -29,23 +37,23 @@ import { type KeptRecord, keptRecordOf, type VolumeLayout } from '../layout.ts';
 import { dataName } from '../paths.ts';
 import type { CopierCalls, Generations } from '../replication/calls.ts';
 import { dependentsOf, passOn, setHeirs } from '../thin.ts';
-import { cancelRevert, hasStagedData, pendingRevertOf, takeOriginal } from './moved-original.ts';
+import { cancelRevert, hasStagedData, pendingRevertId, takeOriginal } from './moved-original.ts';
 
 const retryMs = 2_000;
 
 /** A volume as the orders name it. */
-type Ordered = VolumeEpoch & { readonly origin?: Origin | undefined };
+type OrderedVolume = VolumeEpoch & { readonly origin?: Origin | undefined };
 
 export interface OwnershipOptions {
   readonly nodeId: string;
   readonly layout: VolumeLayout;
   readonly directories: VolumeDirectories;
   readonly orders: () => VolumeOrders;
-  /** Whether the data of this uid is from a side that has given way (abandoned.ts). */
+  /** Whether this node's data of the volume is from the losing side of a takeover (abandoned.ts). */
   readonly isAbandoned: (uid: string) => boolean;
   /** Whether a program runs on the directory of this name, or is about to. */
   readonly isUsed: (name: string) => boolean;
-  /** Undefined while the copier has yet to tell. */
+  /** This node's copies. Undefined until the copier has reported them. */
   readonly copies: () => VolumeState['copies'] | undefined;
   /** Calls `use` while the copier leaves these copies alone. */
   readonly take: (volumes: readonly VolumeId[], use: (copies: Generations) => void) => Promise<void>;
@@ -64,7 +72,7 @@ export class Ownership {
   readonly #adoptions = new Map<string, 'running' | 'ended'>();
   /** By uid. */
   readonly #errors = new Map<string, string>();
-  /** W3, by uid: the last restore or import that began while this node served the volume. */
+  /** By uid: the id of the last restore or import that began while this node served the volume (W3). */
   readonly #replacements = new Map<string, string>();
   #retry: NodeJS.Timeout | undefined;
   #isClosed = false;
@@ -85,18 +93,18 @@ export class Ownership {
     return this.owned.find(({ volumes }) => volumes.some((one) => one.uid === uid));
   }
 
-  /** Whether its directory is here, with this epoch. */
+  /** Whether the volume's directory is on this node, with this uid and epoch. */
   has({ name, uid, epoch }: VolumeEpoch): boolean {
     const marker = this.#markerOf(name);
     return marker?.uid === uid && marker.epoch === epoch && this.#options.directories.hasData(name);
   }
 
-  /** Whether a promotion will bring its directory. */
-  isComing(volume: Ordered): boolean {
-    if (!this.#isDue(volume)) return false;
+  /** Whether the volume lacks its directory, and this node has the origin from which to promote it. */
+  awaitsPromotion(volume: OrderedVolume): boolean {
+    if (!this.#needsPromotion(volume)) return false;
     if (!isFromCopy(volume)) return this.#hasOrigin(volume);
     const group = this.owned.find(({ volumes }) => volumes.some(({ uid }) => uid === volume.uid));
-    const copied = group?.volumes.filter((one) => isFromCopy(one) && this.#isDue(one)) ?? [];
+    const copied = group?.volumes.filter((one) => isFromCopy(one) && this.#needsPromotion(one)) ?? [];
     return copied.every((one) => this.#hasOrigin(one)); // W2
   }
 
@@ -104,11 +112,11 @@ export class Ownership {
   mayBecomeCopy({ name, uid, epoch }: VolumeEpoch): boolean {
     const marker = this.#markerOf(name);
     if (marker?.uid !== uid || marker.epoch >= epoch) return false;
-    return this.#options.isUsed(name) || this.#adoptions.get(keyOf({ ...marker, name })) === 'running';
+    return this.#options.isUsed(name) || this.#adoptions.get(epochKeyOf({ ...marker, name })) === 'running';
   }
 
   /** The volume with this uid, if the orders mention it. */
-  ordered(uid: string): Ordered | undefined {
+  ordered(uid: string): OrderedVolume | undefined {
     const { groups, discard } = this.#options.orders();
     return [...groups.flatMap(({ volumes }) => volumes), ...discard].find((one) => one.uid === uid);
   }
@@ -116,7 +124,7 @@ export class Ownership {
   state(): Pick<VolumeState, 'missing' | 'warnings'> {
     const missing = this.owned
       .flatMap(({ volumes }) => volumes)
-      .filter((volume) => !this.has(volume) && !this.isComing(volume))
+      .filter((volume) => !this.has(volume) && !this.awaitsPromotion(volume))
       .filter(({ operation }) => (operation?.source ?? operation?.conversion) === undefined); // The operation brings the data.
     return {
       missing: missing.map(({ name, uid, epoch }) => ({ name, uid, epoch })),
@@ -139,7 +147,10 @@ export class Ownership {
     return this.#markerOf(name)?.handedOver !== undefined;
   }
 
-  /** `isConfirmed`: the orders are from the current leader, and saved. */
+  /**
+   * Promotes origins, and retires outdated directories. `isConfirmed`: the orders are from the current
+   * leader, and saved.
+   */
   review(isConfirmed: boolean): void {
     const mayRetry = this.#retry === undefined;
     if (mayRetry) this.#errors.clear();
@@ -148,13 +159,13 @@ export class Ownership {
         if (volume.operation?.source !== undefined && this.has(volume))
           this.#replacements.set(volume.uid, volume.operation.id);
       }
-      const coming = volumes.filter((volume) => this.isComing(volume));
+      const coming = volumes.filter((volume) => this.awaitsPromotion(volume));
       const copied = coming.filter(isFromCopy);
       if (mayRetry && copied.length > 0 && copied.every((one) => this.#isFree(one)))
         this.#promoteCopies(copied);
       for (const volume of coming.filter((one) => !isFromCopy(one) && this.#isFree(one)))
         this.#try(volume, () => this.#promoteStaged(volume, mayRetry));
-      for (const volume of isConfirmed ? volumes : []) this.#try(volume, () => this.#takeBack(volume));
+      for (const volume of isConfirmed ? volumes : []) this.#try(volume, () => this.#cancelHandOver(volume));
     }
     for (const directory of this.#options.directories.list())
       if (!this.#options.isAbandoned(directory.uid))
@@ -174,14 +185,14 @@ export class Ownership {
   }
 
   /** Whether its epoch has an origin, and has yet to get its directory. */
-  #isDue({ name, uid, epoch, origin }: Ordered): boolean {
+  #needsPromotion({ name, uid, epoch, origin }: OrderedVolume): boolean {
     if (origin === undefined) return false;
     const marker = this.#markerOf(name);
     return marker?.uid !== uid || marker.epoch < epoch;
   }
 
   /** Whether no program or promotion uses the directory, so that it may be moved (W1). */
-  #isFree({ name, uid, origin }: Ordered): boolean {
+  #isFree({ name, uid, origin }: OrderedVolume): boolean {
     const { isUsed, directories } = this.#options;
     return (
       !this.#promoting.has(uid) &&
@@ -191,22 +202,22 @@ export class Ownership {
     ); // W5
   }
 
-  #hasOrigin(volume: Ordered): boolean {
+  #hasOrigin(volume: OrderedVolume): boolean {
     const { name, uid, origin } = volume;
     if (origin?.kind === 'directory') return this.has({ name, uid, epoch: origin.epoch });
     if (origin?.kind === 'mirror') {
       const image = readImageRecord(this.#options.layout.pathOf('devices', uid));
       return image?.isWhole === true && image.id === origin.device;
     }
-    const source = this.#sourceOf(volume);
+    const source = this.#originDirectoryOf(volume);
     if (hangs(source) || !hasStagedData(source)) return false;
     const copies = this.#options.copies();
     if (!isFromCopy(volume) || copies === undefined) return true;
-    return isRecent(copies.find((copy) => copy.uid === uid)?.generation, volume);
+    return isCopyRecentEnough(copies.find((copy) => copy.uid === uid)?.generation, volume);
   }
 
   /** The directory whose `data` is the staged or copied origin. */
-  #sourceOf(volume: Ordered): string {
+  #originDirectoryOf(volume: OrderedVolume): string {
     const { layout } = this.#options;
     if (volume.origin?.kind === 'mirror') return join(layout.pathOf('devices', volume.uid), 'next');
     return volume.origin?.kind === 'staged'
@@ -214,22 +225,25 @@ export class Ownership {
       : layout.pathOf('copies', volume.uid);
   }
 
-  /** W2. The orders, the users and the copies may change until the copier lets go of them. */
-  #promoteCopies(volumes: readonly Ordered[]): void {
+  /**
+   * Promotes the copies of a group together (W2). It checks the orders, the users and the copies again, since
+   * they may change before the copier releases the copies.
+   */
+  #promoteCopies(volumes: readonly OrderedVolume[]): void {
     const { take, isUsed } = this.#options;
     const taking = take(volumes, (copies) => {
-      const owned = new Set(this.owned.flatMap((group) => group.volumes.map(keyOf)));
-      if (this.#isClosed || volumes.some((one) => !owned.has(keyOf(one)) || isUsed(one.name))) return;
-      if (!volumes.every((one) => isRecent(copies[one.uid], one)))
+      const owned = new Set(this.owned.flatMap((group) => group.volumes.map(epochKeyOf)));
+      if (this.#isClosed || volumes.some((one) => !owned.has(epochKeyOf(one)) || isUsed(one.name))) return;
+      if (!volumes.every((one) => isCopyRecentEnough(copies[one.uid], one)))
         throw new Error('its copy is not whole or too old');
       for (const volume of volumes) this.#promote(volume);
     });
-    this.#await(volumes, taking);
+    this.#awaitCopier(volumes, taking);
   }
 
-  #promoteStaged(volume: Ordered, mayRetry: boolean): void {
-    const source = this.#sourceOf(volume);
-    const id = pendingRevertOf(source);
+  #promoteStaged(volume: OrderedVolume, mayRetry: boolean): void {
+    const source = this.#originDirectoryOf(volume);
+    const id = pendingRevertId(source);
     if (id === undefined) return this.#promote(volume);
     const { name, uid, epoch } = volume;
     if (!mayRetry) return;
@@ -240,11 +254,11 @@ export class Ownership {
         if (isOrionError(error, 'NOT_FOUND', 'CONFLICT')) cancelRevert(source);
         throw error;
       });
-    this.#await([volume], reverting);
+    this.#awaitCopier([volume], reverting);
   }
 
   /** Leaves the volumes alone until the copier has done its part of their promotion. */
-  #await(volumes: readonly Ordered[], work: Promise<void>): void {
+  #awaitCopier(volumes: readonly OrderedVolume[], work: Promise<void>): void {
     const { onChange } = this.#options;
     for (const { uid } of volumes) this.#promoting.add(uid);
     void work
@@ -256,7 +270,7 @@ export class Ownership {
   }
 
   /** Marks the complete data with its epoch, and then renames it into place (W2). */
-  #promote(volume: Ordered): void {
+  #promote(volume: OrderedVolume): void {
     const { directories, log } = this.#options;
     const { name, uid, epoch, origin } = volume;
     const marker: VolumeMarker = { format: 1, uid, epoch };
@@ -264,27 +278,31 @@ export class Ownership {
       directories.mark(name, marker);
     } else {
       while (fs.existsSync(directories.pathOf(name))) this.#retire(volume, this.#markerOf(name));
-      if (origin?.kind === 'staged') takeOriginal(this.#sourceOf(volume));
-      if (origin?.kind === 'mirror') stageMountPoint(this.#sourceOf(volume));
-      directories.install(name, this.#sourceOf(volume), marker);
+      if (origin?.kind === 'staged') takeOriginal(this.#originDirectoryOf(volume));
+      if (origin?.kind === 'mirror') stageMountPoint(this.#originDirectoryOf(volume));
+      directories.install(name, this.#originDirectoryOf(volume), marker);
     }
     log({ volume: name, uid, epoch, origin }, 'volume promoted');
   }
 
   /** Removes the mark of a move that has ended without a commit (W4). */
-  #takeBack(volume: GroupOrder['volumes'][number]): void {
+  #cancelHandOver(volume: GroupOrder['volumes'][number]): void {
     const marker = this.#markerOf(volume.name);
     if (marker?.handedOver === undefined || !this.has(volume)) return;
     const { handedOver, ...usable } = marker;
     if (handedOver.operation !== volume.operation?.id) this.#options.directories.mark(volume.name, usable);
   }
 
-  /** W3. The owner keeps its directory until it has the origin. */
+  /**
+   * Retires a directory of an earlier epoch (W3). The owner keeps its directory until the promotion replaces
+   * it.
+   */
   #retireIfOutdated(directory: VolumeMarker & VolumeId): void {
     const { orders, isUsed, copies, directories } = this.#options;
     const volume = this.ordered(directory.uid);
     if (volume === undefined || volume.epoch <= directory.epoch || isUsed(directory.name)) return;
-    if (this.#adoptions.get(keyOf(directory)) === 'running' || directories.isOnDevice(directory.name)) return; // W5
+    if (this.#adoptions.get(epochKeyOf(directory)) === 'running' || directories.isOnDevice(directory.name))
+      return; // W5
     if (directories.sharesOf(directory.name).some(hangsAt)) return;
     const group = orders().groups.find(({ volumes }) => volumes.some(({ uid }) => uid === volume.uid));
     if (group?.owner === this.#options.nodeId) return;
@@ -296,10 +314,13 @@ export class Ownership {
     this.#retire({ ...volume, name: directory.name }, directory);
   }
 
-  /** W3. Once: if it fails, the owner sends a whole copy. */
+  /**
+   * Turns the directory that a move has left into this holder's copy (W3). It is tried once: after a failure,
+   * the owner sends a whole copy.
+   */
   #adopt({ name, uid, epoch, handedOver }: VolumeMarker & VolumeId): void {
     const { adopt, onChange, log } = this.#options;
-    const key = keyOf({ name, uid, epoch });
+    const key = epochKeyOf({ name, uid, epoch });
     if (handedOver === undefined || this.#adoptions.has(key)) return;
     this.#adoptions.set(key, 'running');
     void adopt({ name, uid, generation: handedOver.generation })
@@ -312,8 +333,8 @@ export class Ownership {
       });
   }
 
-  /** W3. Frees the name for `successor`. */
-  #retire(successor: Ordered, marker: VolumeMarker | undefined): void {
+  /** Keeps or removes the directory that has the name of `successor` (W3). */
+  #retire(successor: OrderedVolume, marker: VolumeMarker | undefined): void {
     const { layout, directories, log } = this.#options;
     const { name } = successor;
     const path = directories.pathOf(name);
@@ -332,14 +353,17 @@ export class Ownership {
       directories.link(name);
       return log({ volume: name }, 'moved volume removed');
     }
-    const record = this.#recordOf(successor, marker);
+    const record = this.#keptRecordFor(successor, marker);
     layout.keep(path, record);
     directories.link(name);
     log({ volume: name, reason: record.cause ?? record.reason }, 'volume directory set aside');
   }
 
-  /** Describes why an outdated directory is kept (W3). Those that one operation replaces get one time, by which the history matches them. */
-  #recordOf({ name, uid, origin }: Ordered, marker: VolumeMarker | undefined): KeptRecord {
+  /**
+   * Describes why an outdated directory is kept (W3). All directories that one operation replaces get the
+   * same time, by which the history groups them.
+   */
+  #keptRecordFor({ name, uid, origin }: OrderedVolume, marker: VolumeMarker | undefined): KeptRecord {
     const { layout } = this.#options;
     const now = new Date(layout.clock.nowMs()).toISOString();
     if (origin?.kind !== 'staged')
@@ -380,15 +404,15 @@ export class Ownership {
   }
 }
 
-const keyOf = ({ uid, epoch }: VolumeEpoch): string => `${uid}.${epoch}`;
+const epochKeyOf = ({ uid, epoch }: VolumeEpoch): string => `${uid}.${epoch}`;
 
-const isFromCopy = ({ origin }: Ordered): boolean => origin?.kind === 'copy';
+const isFromCopy = ({ origin }: OrderedVolume): boolean => origin?.kind === 'copy';
 
-const isRecent = (copy: Generation | undefined, { origin }: Ordered): boolean =>
+const isCopyRecentEnough = (copy: Generation | undefined, { origin }: OrderedVolume): boolean =>
   origin?.kind === 'copy' && copy !== undefined && compareGenerations(copy, origin.generation) >= 0;
 
 /** Whether the epoch of `volume` began with exactly the data of this directory. */
-function hasMoved({ uid, handedOver }: VolumeMarker, volume: Ordered): boolean {
+function hasMoved({ uid, handedOver }: VolumeMarker, volume: OrderedVolume): boolean {
   if (uid !== volume.uid || handedOver === undefined || volume.origin?.kind !== 'copy') return false;
   return compareGenerations(handedOver.generation, volume.origin.generation) === 0;
 }

@@ -1,12 +1,15 @@
-// Decides which data of a node belongs to the side that has given way to a takeover. Pure.
+// Decides which of a node's volumes and copies are abandoned when it rejoins a cluster after a takeover.
+// `SavedOrders` calls this pure function with the first orders of the winning side, and abandoned.ts sets the
+// data aside.
 //
-// Both sides count epochs and generations on from the same numbers, so neither shows where data is from. The node's last orders do.
-// What they name stays only if the new side continues exactly that history.
+// After a split, both sides continue from the same epochs and generations, so these numbers do not show which
+// side wrote some data. The node's last orders from before do. Data that they name stays in use only if the
+// new side continues exactly that history.
 
 import type { Takeover } from '../../../src/model/takeover.ts';
 import type { VolumeOrders } from '../../../src/protocol/agent/volume-orders.ts';
 
-interface Mention {
+interface Ownership {
   readonly epoch: number;
   /** Undefined for a copy that is being given up. */
   readonly owner: string | undefined;
@@ -23,23 +26,24 @@ interface Parting {
 
 /** The uids of the volumes whose directories and copies are to be set aside. */
 export function abandonedVolumes({ nodeId, before, after, takeover }: Parting): string[] {
-  const isRival = before.side !== undefined && takeover.follows.every(({ id }) => id !== before.side);
-  const hasStayed = (node = ''): boolean => !isRival && takeover.staying.includes(node);
-  const isContinued = (old: Mention, next: Mention | undefined): boolean => {
+  const followedOtherTakeover =
+    before.side !== undefined && takeover.follows.every(({ id }) => id !== before.side);
+  const hasStayed = (node = ''): boolean => !followedOtherTakeover && takeover.staying.includes(node);
+  const isContinued = (old: Ownership, next: Ownership | undefined): boolean => {
     if ((next?.epoch ?? Infinity) < old.epoch) return false;
     if (old.owner === nodeId) return next?.owner === nodeId;
     return (
       hasStayed(nodeId) || hasStayed(old.owner) || (next?.owner === old.owner && next?.epoch === old.epoch)
     );
   };
-  const continued = mentionsIn(after);
-  return [...mentionsIn(before.orders)].flatMap(([uid, old]) =>
+  const continued = ownershipsIn(after);
+  return [...ownershipsIn(before.orders)].flatMap(([uid, old]) =>
     isContinued(old, continued.get(uid)) ? [] : uid,
   );
 }
 
-const mentionsIn = ({ groups, discard }: VolumeOrders): ReadonlyMap<string, Mention> =>
-  new Map<string, Mention>([
+const ownershipsIn = ({ groups, discard }: VolumeOrders): ReadonlyMap<string, Ownership> =>
+  new Map<string, Ownership>([
     ...discard.map(({ uid, epoch }) => [uid, { epoch, owner: undefined }] as const),
     ...groups.flatMap(({ owner, volumes }) =>
       volumes.map(({ uid, epoch }) => [uid, { epoch, owner }] as const),

@@ -1,4 +1,5 @@
-// The parts that the reconciler of volumes owns. Its decisions, each in a file of this directory, read them.
+// The components of the volume reconciler. It creates them once, and passes them together to the functions in
+// this directory.
 
 import type { VolumeDirectories } from '../directories.ts';
 import type { VolumeLayout } from '../layout.ts';

@@ -9,7 +9,10 @@ import { versionLabelIn } from '../versions/store.ts';
 import type { VolumeHost } from './extension.ts';
 import type { VolumeParts } from './parts.ts';
 
-/** Reads the files again, and throws CONFLICT for a fault. `mustWrite`: a move also marks the directory. */
+/**
+ * Inspects the volumes again, and throws CONFLICT if they cannot be read. `mustWrite`: they must also be
+ * writable, since a move marks the directory.
+ */
 export function assertReadable(
   { place, directories, ownership, faults }: VolumeParts,
   volumes: readonly VolumeId[],
@@ -42,7 +45,7 @@ export function createGenerationReader(
 ): VolumeHost['withGenerations'] {
   const { layout, ownership, copier } = parts;
   return async (volumes, work, readAny) => {
-    // A reader takes the files of a disk that has gone meanwhile for absent ones.
+    // If a disk vanishes during the read, its files look deleted. So check the disk afterwards.
     const read: typeof readAny = async (held, signal) => {
       const result = await readAny(held, signal);
       for (const { data } of held) layout.sites.around(data).use();

@@ -1,13 +1,22 @@
-// Carries out the leader's orders about volumes, and reports their state (src/protocol/agent/volume-orders.ts).
+// The control loop for this node's volumes. The leader sends complete *orders*
+// (src/protocol/agent/volume-orders.ts). A *review* compares them with the disks, starts the work that
+// follows, and reports the node's complete state.
 //
-// C1. A review derives all work from the orders and the disk, and follows each change of either (watch.ts). The frequent events
-//     need none while their volumes are steady (contents.ts): starts, stops and regular copies only renew the report.
-// C2. Copies and promotions go on from saved orders. Tasks wait for a leader's, since theirs may have ended.
+// Replicas ask `startBlocker` and `startError` before they start (../volumes.ts). Other features plug in with
+// `extend` (extension.ts).
+//
+// C1. Each change of the orders or the disks (watch.ts) causes a review, which derives all work again. Starts,
+//     stops and regular copies are frequent, so they only renew the report while their volumes are steady
+//     (contents.ts).
+// C2. Copies and promotions continue from saved orders. Tasks wait for orders from a leader, since their
+//     operations may have ended.
 // C3. Nothing starts on a volume that the orders call outdated, or whose workloads a move, restore or import has stopped.
 // C4. With automatic failover, a start needs the orders of the current session: the volume may have failed over since the last one.
 //     But a replica that was running on a long lease when the session ended may restart, since any successor waits for that lease.
-// C5. The first report waits for the copier, so that the leader never takes a holder for one without copies.
-// C6. The files decide over the orders: a volume with a fault neither runs nor is copied (places/faults.ts).
+// C5. The first report waits for the copier. Otherwise the leader would conclude that this holder has no
+//     copies.
+// C6. The files take precedence over the orders: a volume with a fault neither runs nor is copied
+//     (places/faults.ts).
 
 import { once } from 'node:events';
 import { dirname } from 'node:path';
@@ -39,7 +48,7 @@ import { CopierClient } from './copier-client.ts';
 import { configureCopier } from './copier-settings.ts';
 import type { VolumeExtension, VolumeHost } from './extension.ts';
 import { buildNodeState, recordsPlaces } from './node-state.ts';
-import { type TaskContext, tasksOf } from './ordered-tasks.ts';
+import { type TaskContext, orderedTasks } from './ordered-tasks.ts';
 import { Ownership } from './ownership.ts';
 import type { VolumeParts } from './parts.ts';
 import { assertReadable, createGenerationReader } from './reading.ts';
@@ -84,16 +93,17 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
   readonly #parts: VolumeParts;
   readonly #extensions: VolumeExtension[] = [];
   /** The last orders are from: the disk, an earlier session of this agent, or the current one. */
-  #source: 'disk' | 'earlier' | 'session' = 'disk';
+  #ordersSource: 'disk' | 'earlier' | 'session' = 'disk';
   /** When the last assignments came from a leader that sends orders. */
   #assignmentsMs = -Infinity;
   /** Between two sessions: the uids of the volumes on which replicas may restart (C4). */
-  #leased: readonly string[] = [];
+  #leasedUids: readonly string[] = [];
+  /** The copies on other nodes that the leader has named, since they may be ahead of this node's volumes. */
   #witnesses: readonly Witness[] = [];
   #diskErrors = 0;
   #phase: 'new' | 'running' | 'closed' = 'new';
-  /** Of the last orders. */
-  #identities: VolumeOrders['places'];
+  /** The identities of this node's places, as in the last orders. */
+  #placeIdentities: VolumeOrders['places'];
   /** Undefined until a review has succeeded, and after one has failed. */
   #contents: Contents | undefined;
   #isCopierWanted = false;
@@ -112,7 +122,8 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
       name: defaultPlace,
       root: volumesDirectoryOf(directory),
       agentDirectory: directory,
-      awaitsOrders: () => this.#phase === 'running' && this.#source === 'disk' && recordsPlaces(options),
+      awaitsOrders: () =>
+        this.#phase === 'running' && this.#ordersSource === 'disk' && recordsPlaces(options),
     }));
     const disks = (this.namedDisks = new NamedDisks({ ...options, orders: () => this.orders() }));
     this.layout = new VolumeLayout(directory, place, disks);
@@ -180,7 +191,10 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
     this.#inBackground(this.#emptyScratch());
   }
 
-  /** It lists the entries at once. A share that does not respond keeps them until the next start. */
+  /**
+   * Removes the scratch data of earlier agents. It lists the entries synchronously, so it spares new work. On
+   * a share that does not respond, they stay until the next start.
+   */
   async #emptyScratch(): Promise<void> {
     const paths = this.layout.entriesOf('scratch').map((entry) => this.layout.pathOf('scratch', entry));
     for (const path of paths) unmountOverlays(path);
@@ -197,7 +211,7 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
       directories,
       memory: memoryDirectoryOf(directory),
       owned: () => this.#ownership.owned,
-      isComing: (volume) => this.#ownership.isComing(volume),
+      awaitsPromotion: (volume) => this.#ownership.awaitsPromotion(volume),
       witnesses: () => [...this.#witnesses, ...(this.#copier.state?.witnesses ?? [])],
       isCompared: (uid) => this.#copier.state?.compared?.includes(uid) === true,
       isUsed,
@@ -239,15 +253,15 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
   }
 
   onWelcome(): void {
-    this.#leased = [];
+    this.#leasedUids = [];
     this.#reporter.reset();
     this.onChange();
   }
 
   onSessionEnd(): void {
-    if (this.#source !== 'session') return;
-    this.#source = 'earlier';
-    this.#leased = this.#options
+    if (this.#ordersSource !== 'session') return;
+    this.#ordersSource = 'earlier';
+    this.#leasedUids = this.#options
       .supervisor()
       .running.flatMap(({ assigned: { leaseSeconds, volumes = [] } }) =>
         leaseSeconds === undefined ? [] : volumes.map(({ uid }) => uid),
@@ -264,20 +278,26 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
   #onOrders(message: Extract<AgentDown, { type: 'volumes.orders' }>): string | undefined {
     const clusterId = this.#options.clusterId() ?? '';
     const { type: _type, version, wallMs, places, witnesses = [], devices = [], ...orders } = message;
-    const last = [this.#source, this.#orders.side, this.orders(), this.#identities, this.synchronous.orders];
+    const last = [
+      this.#ordersSource,
+      this.#orders.side,
+      this.orders(),
+      this.#placeIdentities,
+      this.synchronous.orders,
+    ];
     const { nodeId, side } = this.#options;
     if (!this.#orders.accept({ clusterId, version, orders }, { nodeId, takeover: side.takeover }))
       return 'the orders about volumes are older than those already accepted';
-    const isFirst = this.#source === 'disk';
+    const isFirst = this.#ordersSource === 'disk';
     this.layout.clock.onLeaderTime(wallMs);
-    this.#source = 'session';
+    this.#ordersSource = 'session';
     this.#witnesses = witnesses;
-    this.#identities = places;
+    this.#placeIdentities = places;
     this.synchronous.orders = devices;
     this.place.onOrders(places);
     this.namedDisks.onOrders(places);
-    // A regular copy is a witness for a moment, if its holder reports it first.
-    if (isDeepStrictEqual(last, [this.#source, this.#orders.side, orders, places, devices]))
+    // If a holder reports a regular copy before the owner does, the leader briefly names it as a witness.
+    if (isDeepStrictEqual(last, [this.#ordersSource, this.#orders.side, orders, places, devices]))
       this.#onCopied(witnesses.flatMap(({ uid }) => this.#ownership.ordered(uid)?.name ?? []));
     else this.#review();
     if (isFirst || side.takeover !== undefined) this.#options.onPlace();
@@ -285,12 +305,13 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
     return undefined;
   }
 
+  /** Schedules a review. */
   onChange(): void {
     this.#isReviewDue = true;
     this.#scheduleUpdate();
   }
 
-  /** A replica may have begun or ceased to use its volumes. */
+  /** Called when a replica may have started or stopped using its volumes. */
   onUse(replica: Assigned): void {
     if (this.#areSteady(volumeNamesOf(replica))) this.#scheduleUpdate();
     else this.onChange();
@@ -329,13 +350,16 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
     return this.#orders.current;
   }
 
-  /** Whether this node's data of the volume is, or may be, from a side that has given way (A1 of abandoned.ts). */
+  /**
+   * Whether this node's data of the volume is, or may be, from the losing side of a takeover (A1 of
+   * abandoned.ts).
+   */
   isUndecided(uid: string): boolean {
-    return this.#isParting || this.#orders.abandoned.includes(uid);
+    return this.#awaitsOrdersAfterTakeover || this.#orders.abandoned.includes(uid);
   }
 
   /** The first orders after a takeover have yet to arrive. */
-  get #isParting(): boolean {
+  get #awaitsOrdersAfterTakeover(): boolean {
     const { takeover } = this.#options.side;
     return takeover !== undefined && takeover.id !== this.#orders.side;
   }
@@ -386,7 +410,7 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
     return spareBytesIn({ root: this.place.root, problem });
   }
 
-  /** A replica has failed, so the disks of its volumes get a test write. */
+  /** Schedules a test write on the disks of a replica that has failed. */
   suspect(replica: Assigned): void {
     this.#attempt(() => {
       this.place.suspect();
@@ -411,7 +435,7 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
     const awaited = group && this.#faults.startBlocker(group, claim);
     if (awaited !== undefined) return awaited;
     const volume = group?.volumes.find((one) => one.uid === uid && one.epoch === epoch);
-    if (volume !== undefined && ownership.isComing(volume)) return `the data of its volume ${name}`;
+    if (volume !== undefined && ownership.awaitsPromotion(volume)) return `the data of its volume ${name}`;
     if (volume?.operation !== undefined && volume.operation.step !== 'preparing')
       return `the ${volume.operation.kind} of its volume ${name}`;
     if (ownership.has(claim) && !this.synchronous.isReadyFor(claim))
@@ -421,7 +445,7 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
     const needsOrders = group?.fence !== undefined || (mayGetOrders && recordsPlaces(this.#options));
     const isInDoubt = ownership.has(claim)
       ? ownership.isHandedOver(name) ||
-        (needsOrders && this.#source !== 'session' && !this.#leased.includes(uid))
+        (needsOrders && this.#ordersSource !== 'session' && !this.#leasedUids.includes(uid))
       : volume === undefined && mayGetOrders;
     return isInDoubt ? `the leader to confirm that its volume ${name} is on this node` : undefined;
   }
@@ -465,7 +489,7 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
     clearTimeout(this.#retry);
     this.#isReviewDue = false;
     this.#attempt(() => this.#orders.save());
-    this.#attempt(() => this.#follow());
+    this.#attempt(() => this.#reconcile());
   }
 
   #attempt(step: () => void): void {
@@ -479,8 +503,8 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
     }
   }
 
-  #follow(): void {
-    const isConfirmed = this.#source === 'session' && this.#orders.isSaved;
+  #reconcile(): void {
+    const isConfirmed = this.#ordersSource === 'session' && this.#orders.isSaved;
     const { diskErrors = 0 } = this.#copier.state ?? {};
     if (diskErrors > this.#diskErrors)
       for (const place of [this.place, ...this.namedDisks.places]) place.suspect();
@@ -497,7 +521,7 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
     this.#faults.review(isConfirmed);
     this.synchronous.review();
     this.#isCopierWanted = configureCopier(this.#parts, this.#options);
-    if (this.#source !== 'disk') this.#followTasks(); // C2
+    if (this.#ordersSource !== 'disk') this.#reconcileTasks(); // C2
     this.#contents = readContents(this.#parts, this.#options.nodeId);
     this.#watch.follow(this.#contents);
     this.#report(this.#contents);
@@ -505,12 +529,12 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
 
   #report(contents: Contents): void {
     const isKnown = this.#copier.state !== undefined || !this.#isCopierWanted; // C5
-    if (!isKnown || this.synchronous.isLoading || this.#isParting) return;
+    if (!isKnown || this.synchronous.isLoading || this.#awaitsOrdersAfterTakeover) return;
     const work = [this.#tasks.state(), ...this.#extensions.map((one) => one.state?.() ?? {})];
     this.#reporter.report(buildNodeState(this.#parts, contents, work, this.#options));
   }
 
-  #followTasks(): void {
+  #reconcileTasks(): void {
     const context: TaskContext = {
       nodeId: this.#options.nodeId,
       layout: this.layout,
@@ -531,7 +555,7 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
         return this.#copier.process.call('verify', volumes, work);
       },
     };
-    this.#tasks.want(this.orders().groups.flatMap((group) => tasksOf(group, context)));
+    this.#tasks.want(this.orders().groups.flatMap((group) => orderedTasks(group, context)));
     for (const path of abandonedStagings(this.layout, this.orders()))
       if (!this.namedDisks.isFaulty(this.layout.sites.around(path)))
         this.#inBackground(this.layout.discard(path));

@@ -1,16 +1,18 @@
-// Sends the state of this node's volumes to the leader when it has changed.
+// Sends the state of this node's volumes to the leader. The reconciler calls `report` after each update;
+// unchanged states are dropped.
 //
-// R1. A change of times, sizes or progress alone waits until `intervalMs` after the last report. Any other may end a downtime.
+// R1. A change of only times, sizes or progress waits until `intervalMs` after the last report. Any other
+//     change is sent at once, because it may end a downtime.
 
 import type { VolumeState } from '../../../src/protocol/agent/volume-orders.ts';
 
 const intervalMs = 1_000;
-/** As in the schema. */
+/** The limits of the message's schema. */
 const listMax = 4_096;
 const messageCharsMax = 4_096;
 const activityCharsMax = 200;
 
-const measurements = new Set([
+const statFields = new Set([
   'time',
   'uptimeMs',
   'sizeBytes',
@@ -22,7 +24,7 @@ const measurements = new Set([
 
 export class Reporter {
   readonly #send: (state: VolumeState) => void;
-  #sent = { text: '', essence: '', atMs: -Infinity };
+  #sent = { text: '', withoutStats: '', atMs: -Infinity };
   #later: NodeJS.Timeout | undefined;
 
   constructor(send: (state: VolumeState) => void) {
@@ -33,22 +35,22 @@ export class Reporter {
     clearTimeout(this.#later);
     const text = JSON.stringify(state);
     if (text === this.#sent.text) return;
-    const essence = JSON.stringify(state, (key, value: unknown) =>
-      measurements.has(key) ? undefined : value,
+    const withoutStats = JSON.stringify(state, (key, value: unknown) =>
+      statFields.has(key) ? undefined : value,
     );
     const send = (): void => {
-      this.#sent = { text, essence, atMs: performance.now() };
+      this.#sent = { text, withoutStats, atMs: performance.now() };
       this.#send(bounded(state));
     };
     const waitMs = this.#sent.atMs + intervalMs - performance.now();
-    if (essence !== this.#sent.essence || waitMs <= 0) send();
+    if (withoutStats !== this.#sent.withoutStats || waitMs <= 0) send();
     else this.#later = setTimeout(send, waitMs); // R1
   }
 
   /** The session has ended, so the next report is sent whatever it says. */
   reset(): void {
     clearTimeout(this.#later);
-    this.#sent = { text: '', essence: '', atMs: -Infinity };
+    this.#sent = { text: '', withoutStats: '', atMs: -Infinity };
   }
 }
 
@@ -56,14 +58,14 @@ export class Reporter {
 const bounded = (state: VolumeState): VolumeState => ({
   ...state,
   kept: state.kept.slice(0, listMax),
-  progress: cut(state.progress, 'activity', activityCharsMax),
-  warnings: cut(state.warnings, 'message', messageCharsMax),
-  ...(state.notices !== undefined && { notices: cut(state.notices, 'message', messageCharsMax) }),
-  results: cut(state.results, 'error', messageCharsMax),
+  progress: truncated(state.progress, 'activity', activityCharsMax),
+  warnings: truncated(state.warnings, 'message', messageCharsMax),
+  ...(state.notices !== undefined && { notices: truncated(state.notices, 'message', messageCharsMax) }),
+  results: truncated(state.results, 'error', messageCharsMax),
 });
 
 /** Bounds a list, and the text in `field` of its items. */
-function cut<Item>(list: readonly Item[], field: keyof Item, charsMax: number): Item[] {
+function truncated<Item>(list: readonly Item[], field: keyof Item, charsMax: number): Item[] {
   const shortened = (item: Item): Item => {
     const text = item[field];
     return typeof text === 'string' ? { ...item, [field]: text.slice(0, charsMax) } : item;

@@ -1,7 +1,8 @@
-// The orders about volumes, as sent by the last accepted leader. They are saved, so that copies go on without a leader.
+// Holds the last accepted orders about volumes, and persists them, so that copies continue without a leader.
+// The reconciler calls `accept` for each message, and `save` in each review.
 //
 // S1. Orders are accepted only if their version is not below the highest accepted from that cluster.
-// S2. They apply even if they cannot be saved, because they may free the disk. Only a change is written.
+// S2. Orders apply even if they cannot be saved, because they may free the disk. Only a change is written.
 // S3. The first orders after a takeover need no later version, and decide which data is abandoned (parting.ts).
 
 import { join } from 'node:path';
@@ -19,7 +20,7 @@ export class SavedOrders {
   readonly #path: string;
   #record: SavedOrdersRecord | undefined;
   #saved: VolumeOrders;
-  #hasPartingChanged = false;
+  #hasUnsavedTakeover = false;
 
   /** Throws CONFIG_INVALID if the file is damaged. */
   constructor(agentDirectory: string) {
@@ -32,16 +33,18 @@ export class SavedOrders {
     return this.#record?.orders ?? none;
   }
 
+  /** The id of the takeover whose leader has sent the orders, if any. */
   get side(): string | undefined {
     return this.#record?.side;
   }
 
+  /** The uids of the volumes whose data has yet to be set aside (abandoned.ts). */
   get abandoned(): readonly string[] {
     return this.#record?.abandoned ?? [];
   }
 
   get isSaved(): boolean {
-    return this.#saved === this.current && !this.#hasPartingChanged;
+    return this.#saved === this.current && !this.#hasUnsavedTakeover;
   }
 
   /** Returns false for orders that are older than the last ones from that cluster (S1). */
@@ -56,7 +59,7 @@ export class SavedOrders {
       for (const uid of abandonedVolumes({ nodeId, before: last, after: record.orders, takeover }))
         abandoned.add(uid);
     } else if (last !== undefined && compareVersions(record.version, last.version) < 0) return false;
-    this.#hasPartingChanged ||= takeover?.id !== this.side;
+    this.#hasUnsavedTakeover ||= takeover?.id !== this.side;
     const orders = isDeepStrictEqual(record.orders, this.#saved) ? this.#saved : record.orders;
     const parting = takeover && { side: takeover.id, abandoned: [...abandoned] };
     this.#record = { ...record, format: 1, orders, ...parting };
@@ -65,16 +68,16 @@ export class SavedOrders {
 
   endAbandoned(uid: string): void {
     this.#record &&= { ...this.#record, abandoned: this.abandoned.filter((one) => one !== uid) };
-    this.#hasPartingChanged = true;
+    this.#hasUnsavedTakeover = true;
   }
 
-  /** S2. Throws on I/O errors, and may be retried. */
+  /** Writes the orders if they have changed (S2). Throws on I/O errors, and may be retried. */
   save(): void {
     if (this.isSaved) return;
     // Only a leader starts restic or a transfer of kept data, and earlier releases could not open a file with those orders.
     const { restic: _restic, keptTransfers: _keptTransfers, ...orders } = this.current;
     writeWhole(this.#path, { ...this.#record, orders });
     this.#saved = this.current;
-    this.#hasPartingChanged = false;
+    this.#hasUnsavedTakeover = false;
   }
 }

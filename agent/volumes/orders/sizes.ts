@@ -1,4 +1,5 @@
-// Measures the volumes that the copier does not, because they have no copy yet, or get none. One at a time, and rarely.
+// Measures with `du` the volumes that the copier does not measure, because they have no copy. Callers list
+// them with `want`, and read the last results with `of`. It walks one volume at a time, and rarely.
 //
 // A walk may wake a disk. So none is made while the file system has as many bytes in use as at the last one.
 
@@ -12,8 +13,8 @@ const firstMs = 3_000;
 const intervalMs = 60_000;
 /** The interval doubles up to this while a volume keeps its size. */
 const intervalMsMax = 900_000;
-/** Measuring takes at most one part in this many of the time. */
-const stretch = 200;
+/** The rest after a walk is at least this many times as long as the walk. */
+const restPerWalk = 200;
 
 interface Measured {
   readonly name: string;
@@ -88,7 +89,7 @@ export class Sizes {
         ? Math.min(2 * last.restMs, intervalMsMax)
         : intervalMs;
     if (Number.isInteger(sizeBytes)) Object.assign(volume, { sizeBytes, last: { data, usedBytes, restMs } });
-    return Math.min(Math.max(restMs, (performance.now() - startMs) * stretch), 86_400_000);
+    return Math.min(Math.max(restMs, (performance.now() - startMs) * restPerWalk), 86_400_000);
   }
 }
 

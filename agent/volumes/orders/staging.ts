@@ -8,7 +8,7 @@ import { isDirectory } from '../directories.ts';
 import type { VolumeLayout } from '../layout.ts';
 import { dataName } from '../paths.ts';
 import type { Staging, VolumeExtension } from './extension.ts';
-import { hasMovedOriginal, pendingRevertOf } from './moved-original.ts';
+import { hasMovedOriginal, pendingRevertId } from './moved-original.ts';
 
 /** Does nothing if an earlier agent has completed it. */
 export async function stage(
@@ -23,7 +23,7 @@ export async function stage(
   await layout.withScratch(async (directory) => {
     const data = join(directory, dataName);
     for (const extension of extensions) await extension.stage?.({ ...staging, data });
-    if (!isDirectory(data) && pendingRevertOf(directory) === undefined)
+    if (!isDirectory(data) && pendingRevertId(directory) === undefined)
       throw new Error(`this agent cannot read a source of kind ${staging.source.kind}`);
     await syncFileSystem(directory, staging.signal);
     layout.move(directory, 'staged', entry);

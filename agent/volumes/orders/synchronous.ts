@@ -1,4 +1,5 @@
-// Connects the synchronous volumes (../devices/) to the reconciler. A node without any does not load their code.
+// The reconciler's adapter for synchronous volumes (../devices/). It loads their code when the node gets its
+// first one, and implements the `DevicesHost` that this code needs.
 
 import { join } from 'node:path';
 import { messageOf } from '../../../src/lib/errors.ts';
@@ -32,7 +33,7 @@ export class Synchronous implements VolumeExtension {
     this.#options = options;
   }
 
-  /** Its state is not known yet. */
+  /** Whether the code is still being loaded, so that the state of the devices is unknown. */
   get isLoading(): boolean {
     return this.#loading !== undefined && this.devices === undefined;
   }

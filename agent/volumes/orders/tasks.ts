@@ -1,6 +1,9 @@
-// Runs the requested copies and the steps of moves, restores and imports, and keeps their results.
+// Runs the one-off tasks that the orders ask for, such as requested copies and the steps of moves, restores
+// and imports. The reconciler passes the complete list to `want` in each review, and reports `state` to the
+// leader.
 //
-// T1. A task runs once while it is wanted, and is aborted when it is not. Its result is reported until then (O4 of volume-orders.ts).
+// T1. A task runs once, and is aborted when it is no longer wanted. Its result is reported for as long as it
+//     is wanted (O4 of volume-orders.ts).
 
 import { messageOf } from '../../../src/lib/errors.ts';
 import type { Log } from '../../../src/lib/log.ts';

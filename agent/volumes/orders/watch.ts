@@ -1,8 +1,11 @@
-// Notices the changes of the disks that no event announces, such as a disk that fails, or a directory that a user replaces.
+// Polls for changes of the disks that no event announces, such as a disk that fails, or a directory that a
+// user replaces. The reconciler calls `follow` after each review, and gets `onChange` when another one is
+// needed.
 //
-// Each look costs the same for any number of volumes: it covers the places and the mounts in them, and the volumes take turns.
-// That is enough, because each start and each copy checks its own volumes. It writes nothing, and reads only what the kernel has cached.
-// A place or a volume with a share is left to its sentinel while it is intact, or hangs (H2 of shares/shares.ts).
+// A poll costs the same for any number of volumes: it covers the places and the mounts in them, and the
+// volumes take turns. That is enough, because each start and each copy checks its own volumes. It writes
+// nothing, and reads only what the kernel has cached. A place or a volume with a share is left to that
+// share's sentinel while it is intact, or hangs (H2 of shares/shares.ts).
 
 import { join } from 'node:path';
 import { unescaped } from '../../../src/platform/fs/mount-table.ts';
@@ -17,8 +20,8 @@ import type { Place } from '../places/place.ts';
 import type { Contents } from './contents.ts';
 import type { VolumeParts } from './parts.ts';
 
-const lookMs = 1_000;
-const volumesPerLook = 2;
+const pollMs = 1_000;
+const volumesPerPoll = 2;
 /** The directories of a place in which a user or the copier may add and remove entries. */
 const listedAreas = ['', '.kept', '.sending'];
 
@@ -34,7 +37,7 @@ export class Watch {
   #places: readonly Place[] = [];
   /** Without links. */
   #roots: readonly string[] = [];
-  /** The names of the volumes that take turns, and of those that each look inspects. */
+  /** The names of the volumes that take turns, and of those that each poll inspects. */
   #steady: readonly string[] = [];
   #unsteady: readonly string[] = [];
   /** What each sentinel observes, by the mount point of its share. */
@@ -62,7 +65,7 @@ export class Watch {
     this.#observed.clear();
     for (const root of this.#roots) this.#observeSharesOf(root);
     if (places.some(({ id, problem }) => (id ?? problem) !== undefined))
-      this.#timer ??= setInterval(() => this.#look(), lookMs);
+      this.#timer ??= setInterval(() => this.#poll(), pollMs);
   }
 
   close(): void {
@@ -86,7 +89,7 @@ export class Watch {
     }
   }
 
-  #look(): void {
+  #poll(): void {
     const { place, disks, faults } = this.#parts;
     const { onChange, onSpace } = this.#options;
     const last = this.#seen;
@@ -100,7 +103,10 @@ export class Watch {
     }
   }
 
-  /** It includes the findings of the last review, which may have met a fault that came and went between two looks. */
+  /**
+   * A text that changes with the places. It includes the findings of the last review, which may have seen a
+   * fault that came and went between two polls.
+   */
   #describePlaces(): string {
     const mounts = unescaped(readOr('/proc/self/mountinfo')).split('\n');
     return JSON.stringify([
@@ -117,7 +123,7 @@ export class Watch {
 
   #nextVolumes(): readonly string[] {
     const from = this.#turn < this.#steady.length ? this.#turn : 0;
-    this.#turn = from + volumesPerLook;
+    this.#turn = from + volumesPerPoll;
     return [...this.#unsteady, ...this.#steady.slice(from, this.#turn)];
   }
 }

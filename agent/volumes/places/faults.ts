@@ -29,7 +29,7 @@ export interface FaultsOptions extends InspectorOptions {
   readonly disks: NamedDisks;
   readonly owned: () => readonly GroupOrder[];
   /** Whether a promotion will bring the volume's directory. */
-  readonly isComing: (volume: GroupOrder['volumes'][number]) => boolean;
+  readonly awaitsPromotion: (volume: GroupOrder['volumes'][number]) => boolean;
   readonly witnesses: () => readonly Witness[];
   /** F3. Whether the copier has asked the holders about this volume. */
   readonly isCompared: (uid: string) => boolean;
@@ -73,7 +73,7 @@ export class Faults {
 
   /** Reads the files again. `isConfirmed`: the orders are those of the current leader. */
   review(isConfirmed = false): void {
-    const { place, disks, layout, owned, isComing, witnesses, onChange } = this.#options;
+    const { place, disks, layout, owned, awaitsPromotion, witnesses, onChange } = this.#options;
     this.followPlace();
     if (this.#isPostponed) return;
     const volumes = owned().flatMap((group) => group.volumes);
@@ -86,7 +86,7 @@ export class Faults {
         .filter(
           (volume) =>
             report.problem !== undefined ||
-            !isComing(volume) ||
+            !awaitsPromotion(volume) ||
             disks.isFaulty(layout.sites.ofVolume(volume.uid)),
         )
         .map(({ name, uid, epoch }) => {

@@ -6,7 +6,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { copierLimits } from '../../../agent/volumes/copier/limits.ts';
 import { givenUpWarnings } from '../../../agent/volumes/given-up.ts';
 import { KeptRemoval } from '../../../agent/volumes/history/removal.ts';
-import { expiredOf, surplusOfRollouts } from '../../../agent/volumes/history/retention.ts';
+import { expiredEntries, surplusOfRollouts } from '../../../agent/volumes/history/retention.ts';
 import { keptRecordOf, VolumeLayout } from '../../../agent/volumes/layout.ts';
 import { precopyOf } from '../../../agent/volumes/precopy.ts';
 import { stampsOf } from '../../copier/rig.ts';
@@ -22,7 +22,7 @@ const aged = (why: Parameters<typeof keptRecordOf>[1], days: number) => ({
 
 test('replaced data expires after a week, except the newest three', () => {
   const expired = (...ages: number[]): number[] =>
-    expiredOf(ages.map((days) => aged('replaced', days))).map(({ hours }) => hours / 24);
+    expiredEntries(ages.map((days) => aged('replaced', days))).map(({ hours }) => hours / 24);
   expect([expired(1, 2, 3, 6, 8), expired(40, 10, 20, 30)]).toEqual([[8], [40]]);
 });
 
@@ -35,7 +35,7 @@ test('data that may exist nowhere else never expires', () => {
     aged('spare', 8),
     aged('collapse', 7),
   ];
-  expect([expiredOf(kept), expiredOf(kept, [volume.uid])]).toEqual([[aged('spare', 8)], []]);
+  expect([expiredEntries(kept), expiredEntries(kept, [volume.uid])]).toEqual([[aged('spare', 8)], []]);
 });
 
 test('the newest rollout is the one that began last, whatever the clock of the node showed', () => {
@@ -58,7 +58,7 @@ test('the data from before a change of images expires a week after an edit has d
     expiring: [],
   });
   expect(surplusOfRollouts([expiring], { ...rule, count: 0 }).removed).toEqual([expiring]);
-  expect([168, 169].map((hours) => expiredOf([{ ...expiring, hours }]).length)).toEqual([0, 1]);
+  expect([168, 169].map((hours) => expiredEntries([{ ...expiring, hours }]).length)).toEqual([0, 1]);
 });
 
 test('a disk that is nearly full gives up only expiring data, with a warning', async () => {

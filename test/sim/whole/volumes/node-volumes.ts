@@ -69,7 +69,7 @@ export class NodeVolumes implements AgentVolumes {
       place,
       copier,
       owned: () => this.#owned(),
-      isComing: (volume) => this.#originOf(volume) !== undefined,
+      awaitsPromotion: (volume) => this.#originOf(volume) !== undefined,
     });
     this.#look();
   }

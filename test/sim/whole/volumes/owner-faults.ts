@@ -16,7 +16,7 @@ interface OwnerFaultsOptions {
   readonly place: SimPlace;
   readonly copier: SimCopier;
   readonly owned: () => readonly Ordered[];
-  readonly isComing: (volume: Ordered) => boolean;
+  readonly awaitsPromotion: (volume: Ordered) => boolean;
 }
 
 export class OwnerFaults {
@@ -62,10 +62,10 @@ export class OwnerFaults {
   }
 
   #found(): VolumeFault[] {
-    const { place, owned, isComing } = this.#options;
+    const { place, owned, awaitsPromotion } = this.#options;
     return owned().flatMap((volume): VolumeFault | [] => {
       const { name, uid, epoch } = volume;
-      const directory = isComing(volume) ? undefined : place.readable?.directories.get(uid);
+      const directory = awaitsPromotion(volume) ? undefined : place.readable?.directories.get(uid);
       const isOutdated = directory !== undefined && (directory.epoch < epoch || directory.isBehind);
       const fault = isOutdated ? ({ kind: 'heldBack', message: 'it is outdated' } as const) : place.problem;
       return fault === undefined ? [] : { name, uid, epoch, kind: fault.kind, message: fault.message };
