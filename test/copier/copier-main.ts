@@ -5,7 +5,7 @@ import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { Socket } from 'node:net';
 import { join } from 'node:path';
-import { Copies, type ReceivingHost } from '../../agent/volumes/copier/copies.ts';
+import { Copies, type ReceiveHooks } from '../../agent/volumes/copier/copies.ts';
 import { Sender, type SentVolume } from '../../agent/volumes/copier/sender.ts';
 import { SharedEntries } from '../../agent/volumes/copier/shared-entries.ts';
 import { singleShelf } from '../../agent/volumes/copier/shelves.ts';
@@ -88,7 +88,7 @@ async function handOver(copies: Copies, uid: string): Promise<void> {
 
 async function receive(copies: Copies): Promise<void> {
   const { release } = await copies.pin(pinned);
-  const host: ReceivingHost = { onEntry: (offer, channel) => copies.receiveEntry(offer, channel, { live }) };
+  const host: ReceiveHooks = { onEntry: (offer, channel) => copies.receiveEntry(offer, channel, { live }) };
   await copies.receive(stream, () => {}, host).finally(release);
 }
 

@@ -5,7 +5,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { copierLimits } from '../../agent/volumes/copier/limits.ts';
-import { type MirrorOptions, mirrorTree } from '../../agent/volumes/copier/mirror.ts';
+import { type ResumableCopyOptions, copyResumably } from '../../agent/volumes/copier/mirror.ts';
 import { Tree } from '../../agent/volumes/copier/tree.ts';
 import { applyEdit, edits } from './edits.ts';
 import {
@@ -24,8 +24,11 @@ const runs = Number(process.env['COPIER_RUNS'] ?? 16);
 function mirrorOf(rig: Rig, files: Readonly<Record<string, string | Buffer>> = {}) {
   const { data: from } = rig.volume('original', files);
   const directory = rig.place();
-  const run = (isFinal: boolean, options: Partial<MirrorOptions> = {}): Promise<void> =>
-    mirrorTree({ from, directory, isFinal }, { mappedInodes: () => new Set(), reserveBytes: 0, ...options });
+  const run = (isFinal: boolean, options: Partial<ResumableCopyOptions> = {}): Promise<void> =>
+    copyResumably(
+      { from, directory, isFinal },
+      { mappedInodes: () => new Set(), reserveBytes: 0, ...options },
+    );
   /** Fails at the first lookup for which `isDue` holds, with everything before it in the journal. */
   async function interrupt(isDue: (path: string) => boolean, checkpointMs = 0): Promise<void> {
     const stop = watchLookups((path) => {

@@ -7,8 +7,8 @@ import { dirname, join } from 'node:path';
 import { Duplex } from 'node:stream';
 import { onTestFinished, vi } from 'vitest';
 import { traitsOf } from '../../agent/file-systems/traits.ts';
-import { Copies, type ReceivingHost } from '../../agent/volumes/copier/copies.ts';
-import { offerOf, sendEntry } from '../../agent/volumes/copier/entry-sender.ts';
+import { Copies, type ReceiveHooks } from '../../agent/volumes/copier/copies.ts';
+import { buildEntryOffer, sendEntry } from '../../agent/volumes/copier/entry-sender.ts';
 import { decodeEntry, encodeEntry, pathFrom } from '../../agent/volumes/copier/entry.ts';
 import { FrameBuffer, readFrames } from '../../agent/volumes/copier/frames.ts';
 import type { Holder } from '../../agent/volumes/copier/holder-link.ts';
@@ -155,7 +155,7 @@ export class TestHolder implements Holder {
   copies: Copies;
   tap: (chunk: Buffer) => Buffer | undefined = (chunk) => chunk;
   admit: () => void = () => {};
-  host: ReceivingHost = {};
+  host: ReceiveHooks = {};
   /** The files of the volume, once this is its node. */
   live: string | undefined;
   /** Settles when its side of the last transfer has ended. */
@@ -175,7 +175,7 @@ export class TestHolder implements Holder {
 
   /** Never rejects. */
   receive(stream: Duplex): Promise<unknown> {
-    const host: ReceivingHost = {
+    const host: ReceiveHooks = {
       ...this.host,
       onEntry: (offer, channel) => this.copies.receiveEntry(offer, channel, { live: this.live }),
     };
@@ -212,7 +212,7 @@ export class TestHolder implements Holder {
   async sendKept(to: Pick<TestHolder, 'connect' | 'received'>): Promise<boolean> {
     const entry = present(keptIn(`${this.directory}.kept`).at(-1), 'it has kept data');
     const source = { uid: entry.uid, entry: dirname(entry.path) };
-    const sent = sendEntry(await to.connect(), await offerOf(entry), {
+    const sent = sendEntry(await to.connect(), await buildEntryOffer(entry), {
       read: (use) => this.copies.readEntry(source, {}, use),
       bytesPerSecond: Infinity,
     });

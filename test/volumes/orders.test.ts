@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { asDamaged, filesOf, writeRecord } from '../../agent/volumes/copier/records.ts';
+import { asDamaged, copyPaths, writeRecord } from '../../agent/volumes/copier/records.ts';
 import { VolumeDirectories } from '../../agent/volumes/directories.ts';
 import { Sizes } from '../../agent/volumes/orders/sizes.ts';
 import { Faults } from '../../agent/volumes/places/faults.ts';
@@ -268,11 +268,11 @@ test('a damaged copy stays although no order names it', async () => {
   order(holder);
   await holder.restart(() => {
     writeRecord(copies, asDamaged(claim));
-    fs.mkdirSync(filesOf(copies, 'uid-2').data, { recursive: true });
+    fs.mkdirSync(copyPaths(copies, 'uid-2').data, { recursive: true });
     writeRecord(copies, { ...claim, uid: 'uid-2' });
   });
   await until('the unfinished copy is gone', () => fs.readdirSync(copies).length < 2);
-  expect(rowsIn(filesOf(copies, db.uid).data)).toBe('x');
+  expect(rowsIn(copyPaths(copies, db.uid).data)).toBe('x');
 });
 
 test('a requested copy fails during a move, whose target alone would get it', async () => {

@@ -11,8 +11,8 @@ import { link, syncFileSystem } from '../../file-systems/operations.ts';
 import { mountsWithin } from '../../mounts/mount-points.ts';
 import { writeAttributes } from './attributes.ts';
 import { zeroBlock } from './blocks.ts';
-import { type Change, spaceOf } from './changes.ts';
-import { type Entry, isBelow, parentOf, separator, shown } from './entry.ts';
+import { type Change, diskBytesFor } from './changes.ts';
+import { type Entry, isBelow, parentOf, separator, quotePath } from './entry.ts';
 import { syncFile, writeAll } from './frames.ts';
 import { copierLimits } from './limits.ts';
 import { pagesOf } from './pages.ts';
@@ -29,10 +29,10 @@ export const isRoot = (): boolean => process.getuid?.() === 0;
 type Apply = (change: Change) => Promise<void>;
 
 /** For changes whose space was not checked before. */
-export const claiming =
+export const withSpaceCheck =
   (apply: Apply, work: Work): Apply =>
   (change) => {
-    work.claim(spaceOf(change));
+    work.claim(diskBytesFor(change));
     return apply(change);
   };
 
@@ -122,7 +122,7 @@ class Applier {
     await this.#finishUpTo(path);
     const parent = this.#unfinished.at(-1);
     if (path !== '' && (parent?.kind !== 'directory' || parent.path !== parentOf(path)))
-      throw new Damage(`the change of ${shown(path)} does not follow its directory`);
+      throw new Damage(`the change of ${quotePath(path)} does not follow its directory`);
   }
 
   async #finishUpTo(path: string): Promise<void> {
@@ -217,7 +217,7 @@ class Applier {
       );
     }
     if (entry.kind !== 'symlink') fs.chmodSync(name, entry.mode);
-    const seconds = secondsOf(entry);
+    const seconds = mtimeInSeconds(entry);
     fs.lutimesSync(name, seconds, seconds);
     if (!this.#isPlain) this.#withoutAttributes.push(entry);
     const isSyncable = entry.kind === 'file' || entry.kind === 'directory';
@@ -226,13 +226,15 @@ class Applier {
 }
 
 /** Half a microsecond survives the rounding. Node takes a negative number for "now", but not a string. */
-export const secondsOf = ({ mtimeUs }: Entry): string => String((mtimeUs + (mtimeUs < 0 ? -0.5 : 0.5)) / 1e6);
+export const mtimeInSeconds = ({ mtimeUs }: Entry): string =>
+  String((mtimeUs + (mtimeUs < 0 ? -0.5 : 0.5)) / 1e6);
 
 const fifoName = '.orion-fifo-5c1e7a90';
 
 export function requireKind(name: Buffer, path: string, kind: Entry['kind']): fs.Stats {
   const stats = fs.lstatSync(name, { throwIfNoEntry: false });
   const isRight = kind === 'file' ? stats?.isFile() : kind === 'directory' && stats?.isDirectory();
-  if (stats === undefined || isRight !== true) throw new Damage(`the copy lacks the ${kind} ${shown(path)}`);
+  if (stats === undefined || isRight !== true)
+    throw new Damage(`the copy lacks the ${kind} ${quotePath(path)}`);
   return stats;
 }

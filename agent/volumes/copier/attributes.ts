@@ -4,7 +4,7 @@
 
 import * as fs from 'node:fs';
 import type { RunOptions } from '../../../src/platform/process/run.ts';
-import { type Entry, shown } from './entry.ts';
+import { type Entry, quotePath } from './entry.ts';
 import { copierLimits } from './limits.ts';
 import { batchTool, toolHandlePath, tryTool } from './tools.ts';
 import type { Tree } from './tree.ts';
@@ -76,7 +76,7 @@ async function set(files: readonly Opened[], args: string[], input: string, work
   if (problem.includes('No space left')) throw Object.assign(new Error(problem), { code: 'ENOSPC' });
   const [, handle = '3', reason = problem] = /\/fd\/(\d+): (.*)/.exec(problem) ?? [];
   const path = files[Number(handle) - 3]?.entry.path ?? '';
-  work.warn(`cannot copy the extended attributes or ACL of ${shown(path)}: ${reason}`);
+  work.warn(`cannot copy the extended attributes or ACL of ${quotePath(path)}: ${reason}`);
 }
 
 async function inspect(

@@ -16,8 +16,8 @@ import { entriesIn } from '../directories.ts';
 import { dataName } from '../paths.ts';
 import { copierLimits } from './limits.ts';
 import type { PathFilter } from './path-filter.ts';
-import type { Dated } from './records.ts';
-import { applyStoredPass, stashOf } from './stored-pass.ts';
+import type { DatedIndex } from './records.ts';
+import { applyStoredPass, stashPath } from './stored-pass.ts';
 import type { Work } from './work.ts';
 
 /** In a commit: the number of its first pass, and whether it replaces the earlier ones (B2). */
@@ -28,7 +28,7 @@ type Deferral = z.infer<typeof deferralSchema>;
 /** The state of a backlog in memory. A copier that starts applies each backlog that it finds. */
 export class Backlog {
   /** The generation that the files show. */
-  readonly base: Dated;
+  readonly base: DatedIndex;
   /** See `Incoming`. It covers all passes. */
   readonly touched: PathFilter;
   /** The most space that applying it takes, since each pass frees its own. */
@@ -76,7 +76,7 @@ export function defer(passes: readonly string[], directory: string, { first, isR
     if (Number.parseInt(name, 10) < first) removeTreeSync(join(directory, name));
   for (const [position, pass] of passes.entries()) {
     const to = join(directory, String(first + position));
-    if (fs.existsSync(stashOf(pass))) rename(stashOf(pass), stashOf(to));
+    if (fs.existsSync(stashPath(pass))) rename(stashPath(pass), stashPath(to));
     if (fs.existsSync(pass)) rename(pass, to);
   }
   syncDirectory(directory);

@@ -10,11 +10,11 @@ import { messageOf, OrionError } from '../../../src/lib/errors.ts';
 import type { CopyMethod } from '../../../src/model/volumes/status-schema.ts';
 import { hasReflinks } from '../../file-systems/traits.ts';
 import { Hasher } from './blocks.ts';
-import { encodeEntry, type Entry, isUnread, shown } from './entry.ts';
+import { encodeEntry, type Entry, isUnread, quotePath } from './entry.ts';
 import { writeFrames } from './frames.ts';
 import { batchesIn, type Summary } from './index-file.ts';
 import { copierLimits } from './limits.ts';
-import { inputOf, type PassOptions, runPass } from './pass.ts';
+import { passInputFrom, type PassOptions, runPass } from './pass.ts';
 import { allEntries, type Scan, scanEntries, visitChangedFiles } from './scan.ts';
 import { spoolFile, SpoolReader } from './spool.ts';
 import { createSnapshot, dropSnapshot, isSubvolume } from './subvolumes.ts';
@@ -50,7 +50,7 @@ export interface Choice {
   /** Whether its pause is short without a draft. */
   readonly isShort: boolean;
   /** The changed files are known to be small. */
-  readonly isSlight?: boolean;
+  readonly hasSmallChanges?: boolean;
 }
 
 /** The cheapest method that the file systems of `volumes` and `scratches` all have. */
@@ -72,12 +72,13 @@ export async function chooseCaptureMethod(
       canSnapshot &&= isSubvolume(data) && !tree.hasMounts;
     });
   }
-  const isSlight = changedBytes <= copierLimits.cheapReadBytes && changedFiles <= copierLimits.clonesMax;
-  if (canSnapshot) return { method: 'snapshot', isShort: true, isSlight };
+  const hasSmallChanges =
+    changedBytes <= copierLimits.cheapReadBytes && changedFiles <= copierLimits.clonesMax;
+  if (canSnapshot) return { method: 'snapshot', isShort: true, hasSmallChanges };
   // Writes to a cloned file fragment it, and each extent slows the next clone. Reading it may then be faster.
   if ((lastMs.reflink ?? 0) > Math.max(copierLimits.slowClonesMs, lastMs.pause ?? 0))
     return { method: 'pause', isShort: false };
-  return { method: 'reflink', isShort: changedFiles <= copierLimits.clonesMax, isSlight };
+  return { method: 'reflink', isShort: changedFiles <= copierLimits.clonesMax, hasSmallChanges };
 }
 
 /** A snapshot keeps inode numbers and times, so the previous index applies to it. */
@@ -88,7 +89,9 @@ async function takeSnapshot(options: MethodOptions): Promise<Delivery> {
   });
   return async (targets) => {
     try {
-      return await Tree.with(place, (tree) => runPass(inputOf({ ...scan, tree }), { ...options, targets }));
+      return await Tree.with(place, (tree) =>
+        runPass(passInputFrom({ ...scan, tree }), { ...options, targets }),
+      );
     } finally {
       await dropSnapshot(place);
     }
@@ -156,6 +159,6 @@ function openPaused(tree: Tree, entry: Entry): number {
   if (file !== undefined) return file;
   throw new OrionError(
     'BUSY',
-    `${shown(entry.path)} vanished while the services were paused: another program writes to the volume`,
+    `${quotePath(entry.path)} vanished while the services were paused: another program writes to the volume`,
   );
 }

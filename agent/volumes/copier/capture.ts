@@ -28,13 +28,13 @@ import {
   type PauseLengths,
   captureMethods,
 } from './capture-methods.ts';
-import { type Change, spaceOf } from './changes.ts';
+import { type Change, diskBytesFor } from './changes.ts';
 import type { Target } from './differ.ts';
 import { pathFrom } from './entry.ts';
 import type { Summary } from './index-file.ts';
 import { copierLimits } from './limits.ts';
 import type { PageSums } from './pages.ts';
-import { inputOf, type RotPolicy, runPass } from './pass.ts';
+import { passInputFrom, type RotPolicy, runPass } from './pass.ts';
 import {
   compareStamps,
   type Index,
@@ -155,7 +155,7 @@ export async function capture(
   return { captured, indexes };
 }
 
-export async function scanStartOf(writers: Writers | undefined): Promise<ScanStart> {
+export async function beginScan(writers: Writers | undefined): Promise<ScanStart> {
   const timeMs = Date.now();
   return { timeMs, mapped: (await writers?.mappedInodes()) ?? new Set() };
 }
@@ -165,7 +165,7 @@ class Capture {
   checkCpuMs = 0;
   readonly #options: CaptureOptions;
   readonly #work: Work;
-  #places = 0;
+  #scratchPaths = 0;
   #sentBytes = 0;
   /** With the number of volumes for which it was made. */
   #choice: (Choice & { readonly volumes: number }) | undefined;
@@ -198,16 +198,16 @@ class Capture {
         (await this.#draftUntilQuiet(changed)) ?? { timeMs: scanStart.timeMs, method: 'quiet', pauseMs: 0 }
       );
     if (pausing === undefined) return (await this.#draftUntilQuiet(changed)) ?? failAsBusy();
-    const isRestless = isPatient && (await this.#awaitLargeFiles(scanStart));
-    const { method, isShort, isSlight = false } = await this.#choose(scanStart);
+    const keepsChanging = isPatient && (await this.#awaitLargeFiles(scanStart));
+    const { method, isShort, hasSmallChanges = false } = await this.#chooseMethod(scanStart);
     const isBehind =
       this.#visits > copierLimits.trackedEntriesMin || this.volumes.some(({ isSent }) => !isSent);
-    if (isShort && !isSlight && !isBehind) return this.#pauseUntilWhole(scanStart, pausing);
-    const maxMs = isRestless && !isBehind && method === 'pause' ? pauseLengths.undrafted : undefined;
+    if (isShort && !hasSmallChanges && !isBehind) return this.#pauseUntilConsistent(scanStart, pausing);
+    const maxMs = keepsChanging && !isBehind && method === 'pause' ? pauseLengths.undrafted : undefined;
     delete pauseLengths.undrafted;
     if (maxMs !== undefined) {
       try {
-        const moment = await this.#pauseUntilWhole(scanStart, {
+        const moment = await this.#pauseUntilConsistent(scanStart, {
           ...pausing,
           pauseMs: Math.min(maxMs, pausing.pauseMs),
         });
@@ -222,9 +222,9 @@ class Capture {
     const quiet = await this.#draftUntilQuiet(changed);
     if (quiet !== undefined) return quiet;
     const draftMs = performance.now() - beganMs;
-    const moment = await this.#pauseUntilWhole(scanStart, pausing);
+    const moment = await this.#pauseUntilConsistent(scanStart, pausing);
     // A slower draft has filled the page cache, or has sent much.
-    if (isRestless && maxMs === undefined && draftMs < withSlack(moment.pauseMs))
+    if (keepsChanging && maxMs === undefined && draftMs < withSlack(moment.pauseMs))
       pauseLengths.undrafted = withSlack(moment.pauseMs);
     return moment;
   }
@@ -249,7 +249,7 @@ class Capture {
     for (const volume of this.#active) {
       const { sizeBytes = 0, entries = 0 } = volume.index ?? {};
       if (sizeBytes < largeFileBytes) continue;
-      const scope = await this.#scopeOf(volume, scanStart);
+      const scope = await this.#scanScope(volume, scanStart);
       if ((scope.selection?.size ?? entries) > trackedEntriesMin) continue;
       await scanning(volume, scope, (scan) =>
         visitChangedFiles(scan, ({ size, ctimeNs }) => {
@@ -263,13 +263,13 @@ class Capture {
   }
 
   /** For the volumes that are not idle. */
-  async #choose(scanStart: ScanStart): Promise<Choice> {
+  async #chooseMethod(scanStart: ScanStart): Promise<Choice> {
     if (this.#isCloneRefused) return { method: 'pause', isShort: false };
     const active = this.#active;
     if (this.#choice?.volumes === active.length) return this.#choice;
     const scans = active.map((volume) => ({
       data: volume.data,
-      scan: () => this.#scopeOf(volume, scanStart),
+      scan: () => this.#scanScope(volume, scanStart),
     }));
     const choice = await chooseCaptureMethod(
       scans,
@@ -281,13 +281,15 @@ class Capture {
   }
 
   /** It ends, since each repetition has one idle volume less (G5), or has given up clones. */
-  async #pauseUntilWhole(scanStart: ScanStart, pausing: Pausing): Promise<Moment> {
+  async #pauseUntilConsistent(scanStart: ScanStart, pausing: Pausing): Promise<Moment> {
     for (;;) {
-      const moment = await this.#pause(await this.#choose(scanStart), pausing).catch((error: unknown) => {
-        if (!(error instanceof CloneRefused)) throw error;
-        this.#isCloneRefused = true;
-        return this.#draftUntilQuiet(this.#active);
-      });
+      const moment = await this.#pause(await this.#chooseMethod(scanStart), pausing).catch(
+        (error: unknown) => {
+          if (!(error instanceof CloneRefused)) throw error;
+          this.#isCloneRefused = true;
+          return this.#draftUntilQuiet(this.#active);
+        },
+      );
       if (moment !== undefined) return moment;
     }
   }
@@ -321,7 +323,7 @@ class Capture {
     let [isMapped, cpuMs] = [false, 0];
     for (const volume of this.volumes) {
       const [before, readBefore] = [process.cpuUsage(), this.#work.readBytes];
-      const scope = await this.#scopeOf(volume, scanStart);
+      const scope = await this.#scanScope(volume, scanStart);
       const stamps = volume.isSent ? await scanning(volume, scope, compareStamps) : 'changed';
       volume.isMapped = stamps === 'mapped';
       isMapped ||= volume.isMapped;
@@ -344,7 +346,7 @@ class Capture {
     const index = present(volume.index, 'a volume that was sent has an index');
     if (stamps === 'young' && volume.hasPasses && this.#options.isAtRest === true) return true;
     const isEqual = async (scan: Scan): Promise<boolean> => {
-      const visited = { ...inputOf(scan), batches: scanEntries(scan) };
+      const visited = { ...passInputFrom(scan), batches: scanEntries(scan) };
       const { digest } = await runPass(visited, {
         key: volume.key,
         targets: [],
@@ -364,19 +366,19 @@ class Capture {
 
   async #draft(volume: Volume): Promise<void> {
     const { key, rot, pageSums } = volume;
-    const scope = await this.#scopeOf(volume, await this.#scanStart());
-    const file = this.#place(volume);
+    const scope = await this.#scanScope(volume, await this.#scanStart());
+    const file = this.#newScratchPath(volume);
     await this.#deliver(volume, { file, scanStart: scope.scanStart, mark: scope.mark }, (targets) =>
       scanning(volume, scope, (scan) =>
-        runPass(inputOf(scan), { key, targets, file, work: this.#work, rot, pageSums }),
+        runPass(passInputFrom(scan), { key, targets, file, work: this.#work, rot, pageSums }),
       ),
     );
   }
 
   /** G5. Only a read during the pause proves anything about a mapped file. */
-  async #reviewIdle(scanStart: ScanStart, isPaused: boolean): Promise<void> {
+  async #recheckIdle(scanStart: ScanStart, isPaused: boolean): Promise<void> {
     for (const volume of this.volumes.filter(({ isIdle, isMapped }) => isIdle && isMapped === isPaused)) {
-      const scope = await this.#scopeOf(volume, scanStart);
+      const scope = await this.#scanScope(volume, scanStart);
       const stamps = await scanning(volume, scope, compareStamps);
       volume.isIdle =
         stamps !== 'changed' &&
@@ -386,10 +388,10 @@ class Capture {
   }
 
   /** Undefined if an idle volume has changed (G5). */
-  async #pause({ method, isSlight = false }: Choice, pausing: Pausing): Promise<Moment | undefined> {
+  async #pause({ method, hasSmallChanges = false }: Choice, pausing: Pausing): Promise<Moment | undefined> {
     const [work, active, scratches] = [this.#work, this.#active, this.#createScratches()];
     // Snapshots and reflinks wait for cached data to be written. Most of it can be written before the pause.
-    if (method !== 'pause' && !isSlight)
+    if (method !== 'pause' && !hasSmallChanges)
       for (const scratch of scratches) await syncFileSystem(scratch, work.signal);
     const scanStart = await this.#scanStart();
     const givenUp = new OrionError(
@@ -409,12 +411,12 @@ class Capture {
     try {
       await work.within(pausing.pauseMs, givenUp, async () => {
         this.#noteVersions();
-        await this.#reviewIdle(scanStart, true);
+        await this.#recheckIdle(scanStart, true);
         for (const volume of active) {
-          const [file, place] = [this.#place(volume), this.#place(volume)];
+          const [file, place] = [this.#newScratchPath(volume), this.#newScratchPath(volume)];
           places.push(place);
           const { data, key, pageSums } = volume;
-          const scan = await this.#scopeOf(volume, scanStart);
+          const scan = await this.#scanScope(volume, scanStart);
           if (scan.selection !== undefined && (await scanning(volume, scan, compareStamps)) === 'same')
             continue;
           const delivery = await captureMethods[method]({ data, key, scan, file, place, work, pageSums });
@@ -429,7 +431,7 @@ class Capture {
     }
     const { isWhole, milliseconds } = await resume();
     if (!isWhole) throw givenUp;
-    await this.#reviewIdle(scanStart, false);
+    await this.#recheckIdle(scanStart, false);
     for (const { volume, file, scan, delivery } of preserved)
       await this.#deliver(volume, { file, scanStart, mark: scan.mark }, delivery);
     return this.#active.length === active.length ? { timeMs, method, pauseMs: milliseconds } : undefined;
@@ -448,7 +450,7 @@ class Capture {
       const base = (volume.isSent ? volume.index : destination.base)?.file;
       return destination.take((send) => {
         const counting = (change: Change): Promise<void> => {
-          this.#sentBytes += spaceOf(change);
+          this.#sentBytes += diskBytesFor(change);
           return send(change);
         };
         const { refuse, takesMoves, takesPatches } = destination;
@@ -468,14 +470,14 @@ class Capture {
   }
 
   #scanStart(): Promise<ScanStart> {
-    return scanStartOf(this.#options.pausing?.writers);
+    return beginScan(this.#options.pausing?.writers);
   }
 
   get #visits(): number {
     return this.volumes.reduce((sum, { visits }) => sum + visits, 0);
   }
 
-  async #scopeOf(
+  async #scanScope(
     { data, exclude, index, destinations, tracking }: Volume,
     scanStart: ScanStart,
   ): Promise<Scope> {
@@ -502,9 +504,9 @@ class Capture {
     return [...new Set(this.#active.map(({ scratch }) => scratch))];
   }
 
-  #place({ scratch }: Volume): string {
+  #newScratchPath({ scratch }: Volume): string {
     this.#work.writeTo(scratch);
-    return join(scratch, String(this.#places++));
+    return join(scratch, String(this.#scratchPaths++));
   }
 }
 

@@ -9,11 +9,11 @@ import type { Work } from './work.ts';
 
 const { inode, mtime, path, size, hashes } = partsOfEntry;
 
-/** Each returns a checksum of the key, from the binary form. `start` is the size and the first block, and `looks` the name, size and mtime. */
+/** Each returns a checksum of the key, from the binary form. `start` is the size and the first block. */
 const checksums = {
   inode: (body: Buffer): number => crc32(inode(body)),
   path: (body: Buffer): number => crc32(path(body)),
-  looks: (body: Buffer): number =>
+  nameSizeMtime: (body: Buffer): number =>
     crc32(path(body).subarray(path(body).lastIndexOf(0)), crc32(mtime(body), crc32(size(body)))),
   content: (body: Buffer): number => crc32(hashes(body), crc32(size(body))),
   start: (body: Buffer): number => crc32(hashes(body).subarray(0, hashBytes), crc32(size(body))),

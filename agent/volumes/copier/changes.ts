@@ -5,7 +5,7 @@
 
 import { unreachable } from '../../../src/lib/assert.ts';
 import { OrionError } from '../../../src/lib/errors.ts';
-import { decodeEntry, encodeEntry, type Entry, noBytes, shown } from './entry.ts';
+import { decodeEntry, encodeEntry, type Entry, noBytes, quotePath } from './entry.ts';
 import { copierLimits } from './limits.ts';
 
 export type Change =
@@ -53,7 +53,8 @@ export function decodeChange(body: Buffer): Change {
       const entry = decodeEntry(body.subarray(1));
       assertValidEntry(entry);
       if (body[0] !== tags.move) return { kind: 'put', entry, isNew: body[0] === tags.putNew };
-      if (entry.kind !== 'file') throw new OrionError('MALFORMED', `invalid move to ${shown(entry.path)}`);
+      if (entry.kind !== 'file')
+        throw new OrionError('MALFORMED', `invalid move to ${quotePath(entry.path)}`);
       return { kind: 'put', entry: { ...entry, target: '' }, isNew: true, from: validate(entry.target) };
     }
     case tags.block:
@@ -71,11 +72,12 @@ export function decodeChange(body: Buffer): Change {
 export function assertValidEntry(entry: Entry): void {
   if (entry.path !== '' || entry.kind !== 'directory') validate(entry.path);
   if (entry.kind === 'link') validate(entry.target);
-  if (!isCopyable(entry.size)) throw new OrionError('MALFORMED', `invalid size of ${shown(entry.path)}`);
+  if (!isCopyable(entry.size)) throw new OrionError('MALFORMED', `invalid size of ${quotePath(entry.path)}`);
 }
 
 export function assertCopyable({ path, size }: Entry): void {
-  if (!isCopyable(size)) throw new OrionError('TOO_LARGE', `${shown(path)} is larger than 1 TiB; exclude it`);
+  if (!isCopyable(size))
+    throw new OrionError('TOO_LARGE', `${quotePath(path)} is larger than 1 TiB; exclude it`);
 }
 
 const isCopyable = (size: number): boolean =>
@@ -86,11 +88,11 @@ const isName = (name: string): boolean => !['', '.', '..'].includes(name) && !na
 function validate(path: string): string {
   const [root, ...names] = path.split('\0');
   if (root === '' && names.length > 0 && names.every(isName)) return path;
-  throw new OrionError('MALFORMED', `invalid path ${shown(path)}`);
+  throw new OrionError('MALFORMED', `invalid path ${quotePath(path)}`);
 }
 
 /** The disk space that `change` may take. That of a file is mostly in its blocks. */
-export function spaceOf(change: Change): number {
+export function diskBytesFor(change: Change): number {
   if (change.kind === 'block') return change.data.length || copierLimits.blockBytes;
   const isOnlyName =
     change.kind === 'put' &&

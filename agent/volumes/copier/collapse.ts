@@ -8,48 +8,48 @@
 
 import { MiB } from '../../../src/lib/limits.ts';
 
-export interface Extent {
+export interface TreeSize {
   readonly bytes: number;
   /** All entries other than directories. */
   readonly files: number;
 }
 
 /** A measure in which it was no peak is 0. */
-export interface Peak extends Extent {
+export interface Peak extends TreeSize {
   readonly ageMs: number;
 }
 
 const measures = ['bytes', 'files'] as const;
 /** A smaller volume does not collapse. */
-const minimum: Extent = { bytes: 10 * MiB, files: 100 };
+const minimum: TreeSize = { bytes: 10 * MiB, files: 100 };
 const windowMs = 3_600_000;
 const spacingMs = 900_000;
 
 export const hasExpired = ({ ageMs }: Pick<Peak, 'ageMs'>): boolean => ageMs > windowMs + spacingMs;
 
-export interface Verdict<One extends Peak> {
+export interface CollapseCheck<One extends Peak> {
   /** Z1. The peaks to keep, oldest first. */
   readonly collapsed: readonly One[];
   /** Z1. This step alone is a collapse. */
   readonly isSudden: boolean;
   /** Z2. The current generation becomes a peak of this extent. */
-  readonly rising: Extent | undefined;
+  readonly rising: TreeSize | undefined;
   /** The peaks that still matter after the step. */
   readonly staying: readonly One[];
 }
 
 /** `peaks`: oldest first. */
-export function judgeStep<One extends Peak>(
+export function detectCollapse<One extends Peak>(
   peaks: readonly One[],
-  { current, next }: Readonly<Record<'current' | 'next', Extent>>,
-): Verdict<One> {
-  const isHalved = (before: Extent, measure: keyof Extent): boolean =>
+  { current, next }: Readonly<Record<'current' | 'next', TreeSize>>,
+): CollapseCheck<One> {
+  const isHalved = (before: TreeSize, measure: keyof TreeSize): boolean =>
     before[measure] >= minimum[measure] && next[measure] * 2 < before[measure];
   const oldest = new Set(measures.map((measure) => peaks.find((peak) => isHalved(peak, measure))));
   const collapsed = peaks.filter((peak) => oldest.has(peak));
   const isSudden = measures.some((measure) => isHalved(current, measure));
   if (isSudden || collapsed.length > 0) return { collapsed, isSudden, rising: undefined, staying: [] };
-  const uncovered = (measure: keyof Extent): number => {
+  const uncovered = (measure: keyof TreeSize): number => {
     const isCovered = peaks.some((peak) => peak.ageMs < spacingMs && peak[measure] >= current[measure]);
     const shrinks = current[measure] >= minimum[measure] && next[measure] < current[measure];
     return shrinks && !isCovered ? current[measure] : 0;

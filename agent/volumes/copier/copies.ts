@@ -25,20 +25,20 @@ import { CopyStore } from './copy-store.ts';
 import { detachBeforePromotion, type DetachBudget, detachByPrecopy, newDetachBudget } from './detaching.ts';
 import { isOffered, removeReplaced, storeEntry } from './entry-receiver.ts';
 import type { EntryOffer } from './entry-sender.ts';
-import { beingRead } from './keeper.ts';
+import { beingReadError } from './keeper.ts';
 import type { KeptGenerationReader } from './kept-generation-reader.ts';
 import { writePrecopy } from './precopying.ts';
-import { type Host, receiveGroup } from './receiver.ts';
+import { type HolderHooks, receiveGroup } from './receiver.ts';
 import { recheck } from './recheck.ts';
-import { filesOf, type OpenCopy, type Sealed, type WholeCopy } from './records.ts';
+import { copyPaths, type OpenCopy, type KeyedIndex, type WholeCopy } from './records.ts';
 import { revert, tryRevert } from './revert.ts';
-import { Rounds } from './rounds.ts';
+import { VerificationSchedule } from './rounds.ts';
 import type { Sender } from './sender.ts';
 import { type Shelves, singleShelf } from './shelves.ts';
 import { isIndexWithin } from './sizes.ts';
 import { removeStaleLinks } from './stale-links.ts';
 import type { Predecessor } from './succession.ts';
-import { basesOfLive, copyThin, type Live, withThin } from './thin-data.ts';
+import { basesOfLive, copyThin, type LiveVolume, withThinReader } from './thin-data.ts';
 import { verifyCopy } from './verify.ts';
 import { type CopyOptions, Work } from './work.ts';
 
@@ -47,7 +47,7 @@ export type StoredCopy = VolumeId & { readonly epoch: number };
 export type ThinSource = Readonly<Record<'uid' | 'entry' | 'to', string>> & { readonly mayRevert: boolean };
 
 /** What {@link Copies.receive} needs besides the terms of a push. */
-export interface ReceivingHost extends Host, Pick<CopyOptions, 'onProgress'> {
+export interface ReceiveHooks extends HolderHooks, Pick<CopyOptions, 'onProgress'> {
   readonly isArriving?: (uid: string) => boolean;
   /** The connection brings kept data, for {@link Copies.receiveEntry}. False: the sender should try again later. */
   readonly onEntry?: (offer: EntryOffer, channel: Channel) => Promise<boolean>;
@@ -64,12 +64,12 @@ export interface CopiesOptions {
 }
 
 export class Copies {
-  readonly rounds: Rounds;
+  readonly rounds: VerificationSchedule;
   readonly #options: CopiesOptions;
   readonly #store: CopyStore;
   readonly #access = new Access();
   /** The copies that are being taken or removed. */
-  readonly #leaving = new Set<string>();
+  readonly #withdrawing = new Set<string>();
   /** By uid: the thin entries that were detached for a move to this node. */
   readonly #detached = new Map<string, readonly string[]>();
   readonly #verifications = new Set<{ readonly uid: string; readonly left: AbortController }>();
@@ -80,7 +80,7 @@ export class Copies {
       options.shelves ??
         singleShelf(options.directory, options.keptDirectory ?? join(dirname(options.directory), '.kept')),
     );
-    this.rounds = new Rounds(this.#store);
+    this.rounds = new VerificationSchedule(this.#store);
   }
 
   /** Finishes or drops interrupted updates. */
@@ -130,7 +130,7 @@ export class Copies {
 
   /** It grows with the files and blocks of the copy, and needs no reading. */
   indexBytesOf(uid: string): number {
-    const { index } = filesOf(this.#store.directoryOf(uid), uid);
+    const { index } = copyPaths(this.#store.directoryOf(uid), uid);
     return unlessUnreadable(() => fs.statSync(index).size) ?? 0;
   }
 
@@ -146,12 +146,12 @@ export class Copies {
   async receive(
     stream: Duplex,
     admit: (volumes: StoredCopy[], purpose: Purpose | undefined) => void,
-    host: ReceivingHost = {},
+    hooks: ReceiveHooks = {},
   ): Promise<{ warnings: string[] }> {
     const { directory, reserveBytes } = this.#options;
     const channel = new Channel(stream);
     const aborted = new AbortController();
-    const work = new Work(directory, { reserveBytes, signal: aborted.signal, onProgress: host.onProgress });
+    const work = new Work(directory, { reserveBytes, signal: aborted.signal, onProgress: hooks.onProgress });
     const abort = (): void => {
       const reason = new OrionError('CONFLICT', 'the transfer was superseded');
       aborted.abort(reason);
@@ -160,7 +160,7 @@ export class Copies {
     try {
       const first = await channel.receive('hello', 'entry');
       if (first.kind === 'entry') {
-        const isStored = (await host.onEntry?.(first, channel)) === true;
+        const isStored = (await hooks.onEntry?.(first, channel)) === true;
         await channel.finish(isStored ? { kind: 'done', warnings: [] } : { kind: 'later' });
         return { warnings: [] };
       }
@@ -178,17 +178,20 @@ export class Copies {
       await this.#access.write(uids, { isUrgent: true, abort }, async () => {
         check();
         for (const uid of uids) {
-          if (host.isArriving?.(uid) !== true) this.#detached.delete(uid);
+          if (hooks.isArriving?.(uid) !== true) this.#detached.delete(uid);
           else if (purpose === 'verify') {
             await this.#store.settle([uid]);
-            const hasEnded = await this.#detach(uid, { signal: aborted.signal, onProgress: host.onProgress });
+            const hasEnded = await this.#detach(uid, {
+              signal: aborted.signal,
+              onProgress: hooks.onProgress,
+            });
             check();
             if (hasEnded) this.#detached.set(uid, this.#withoutPrecopy(uid));
           }
         }
         const [store, access, journal] = [this.#store, this.#access, this.#store.newJournal()];
         return receiveGroup(volumes, {
-          ...host,
+          ...hooks,
           channel,
           journal,
           work,
@@ -249,14 +252,14 @@ export class Copies {
   /** Lends a reader of the kept data in the directory `entry`, which must have checksums. `live`: the volume on this node. */
   async readEntry(
     { uid, entry }: Pick<ThinSource, 'uid' | 'entry'>,
-    { live, signal }: { readonly live?: Live | undefined; readonly signal?: AbortSignal },
+    { live, signal }: { readonly live?: LiveVolume | undefined; readonly signal?: AbortSignal },
     use: (reader: KeptGenerationReader) => Promise<void>,
   ): Promise<void> {
     const [work, own] = [new Work(entry, { signal }), { data: join(entry, dataName), index: undefined }];
-    if (isDetached(entry) || fs.existsSync(own.data)) return withThin(entry, [own], work, use);
-    const release = await this.#freeze([uid], false);
+    if (isDetached(entry) || fs.existsSync(own.data)) return withThinReader(entry, [own], work, use);
+    const release = await this.#pinCurrent([uid], false);
     const bases = live === undefined ? [] : [{ data: live.data, index: live.sent?.file }];
-    return withThin(entry, [this.#store.baseOf(uid), ...bases], work, use).finally(release);
+    return withThinReader(entry, [this.#store.baseOf(uid), ...bases], work, use).finally(release);
   }
 
   /** Writes the precopy of the thin kept data in the directory `entry` (../precopy.ts). */
@@ -270,10 +273,10 @@ export class Copies {
     uids: readonly string[],
     { isExclusive = false } = {},
   ): Promise<{ copies: OpenCopy[]; release: () => void }> {
-    const release = await this.#freeze(uids, isExclusive);
+    const release = await this.#pinCurrent(uids, isExclusive);
     try {
-      const copies = uids.map((uid) => this.#whole(uid));
-      for (const { name, uid } of copies) if (this.#store.isBehind(uid)) throw beingRead(name);
+      const copies = uids.map((uid) => this.#requireWhole(uid));
+      for (const { name, uid } of copies) if (this.#store.isBehind(uid)) throw beingReadError(name);
       return { copies, release };
     } catch (error) {
       release();
@@ -287,10 +290,10 @@ export class Copies {
    */
   async stageThin(
     { uid, entry, to, mayRevert }: ThinSource,
-    live: Live | undefined,
+    live: LiveVolume | undefined,
     options: CopyOptions,
   ): Promise<{ readonly damage: string | undefined; readonly reverts: boolean }> {
-    const release = await this.#freeze([uid], false);
+    const release = await this.#pinCurrent([uid], false);
     // Transfers replace the index of the copy meanwhile.
     const [{ data, index }, file] = [this.#store.baseOf(uid), `${to}.index`];
     const liveIndex = `${to}.live`;
@@ -305,10 +308,14 @@ export class Copies {
       });
       const bases =
         live === undefined || isDetached(entry) ? [] : await basesOfLive(live, entry, liveIndex, scanning);
-      return await withThin(entry, [{ data, index: known ? file : index }, ...bases], work, async (reader) =>
-        known?.key === reader.options.generation.key && !(await isIndexWithin('small', file, work))
-          ? { reverts: true, damage: await tryRevert(reader, data, { ...known, file }) }
-          : { reverts: false, damage: await copyThin(reader, to) },
+      return await withThinReader(
+        entry,
+        [{ data, index: known ? file : index }, ...bases],
+        work,
+        async (reader) =>
+          known?.key === reader.options.generation.key && !(await isIndexWithin('small', file, work))
+            ? { reverts: true, damage: await tryRevert(reader, data, { ...known, file }) }
+            : { reverts: false, damage: await copyThin(reader, to) },
       );
     } finally {
       release();
@@ -320,13 +327,13 @@ export class Copies {
   revert(
     uid: string,
     entry: string,
-    use: (copy: { data: string; index: Sealed }) => Promise<void>,
+    use: (copy: { data: string; index: KeyedIndex }) => Promise<void>,
   ): Promise<void> {
-    return this.#leave(uid, async () => {
+    return this.#withdraw(uid, async () => {
       await this.#store.catchUp(uid);
       const copy = this.#store.baseOf(uid);
       const work = new Work(this.#store.directoryOf(uid), { reserveBytes: 0 });
-      const index = await withThin(entry, [copy], work, (reader) => revert(uid, reader, this.#store));
+      const index = await withThinReader(entry, [copy], work, (reader) => revert(uid, reader, this.#store));
       await this.#unshare(uid);
       await this.#detachAtPromotion(uid);
       this.#markShared(uid);
@@ -341,9 +348,9 @@ export class Copies {
     use: (copy: OpenCopy & { readonly isShared: boolean }) => Promise<void> | void,
     budget?: DetachBudget,
   ): Promise<void> {
-    return this.#leave(uid, async () => {
+    return this.#withdraw(uid, async () => {
       await this.#store.catchUp(uid);
-      const copy = this.#whole(uid);
+      const copy = this.#requireWhole(uid);
       labelVersion(dirname(copy.data), copy.version);
       await this.#unshare(uid);
       await this.#detachAtPromotion(uid, budget);
@@ -369,12 +376,12 @@ export class Copies {
     // Its services may have left unwritten data.
     await syncFileSystem(data);
     let isAdopted = false;
-    await this.#leave(uid, async () => {
+    await this.#withdraw(uid, async () => {
       await this.#store.catchUp(uid);
       // The new owner may have been quicker.
       if ((this.#store.records.get(uid)?.whole?.generation.epoch ?? 0) > generation.epoch) return;
       await this.#store.remove(uid);
-      const files = filesOf(this.#store.directoryOf(uid), uid);
+      const files = copyPaths(this.#store.directoryOf(uid), uid);
       const whole = { generation, key, digest, version: versionLabelIn(dirname(data)) };
       this.#store.notes.noteUnread(uid);
       this.#store.add({ name, uid, epoch: generation.epoch, whole }, () => {
@@ -395,7 +402,7 @@ export class Copies {
     causeOf: (copy: Predecessor) => KeptCause | undefined,
   ): Promise<KeptCause | undefined> {
     let cause: KeptCause | undefined;
-    await this.#leave(uid, async () => {
+    await this.#withdraw(uid, async () => {
       const stored = this.stored().find((one) => one.uid === uid);
       const generation = this.#store.generationOf(uid);
       cause = stored?.wasWhole === true ? causeOf({ epoch: stored.epoch, generation }) : undefined;
@@ -407,7 +414,7 @@ export class Copies {
   }
 
   discard(uid: string): Promise<void> {
-    return this.#leave(uid, () => this.#remove(uid, true));
+    return this.#withdraw(uid, () => this.#remove(uid, true));
   }
 
   /**
@@ -487,7 +494,7 @@ export class Copies {
   }
 
   /** Waits until the files of `uids` are current, or stay behind for another reader. Returns the function that releases them. */
-  async #freeze(uids: readonly string[], isExclusive: boolean): Promise<() => void> {
+  async #pinCurrent(uids: readonly string[], isExclusive: boolean): Promise<() => void> {
     const isDue = (uid: string): boolean => this.#store.isBehind(uid) && !this.#access.isPinned(uid);
     const catchUp = async (): Promise<void> => {
       for (const uid of uids.filter(isDue))
@@ -499,7 +506,7 @@ export class Copies {
       await this.#store.settle(uids);
       await catchUp();
     }
-    if (uids.some((uid) => this.#leaving.has(uid)))
+    if (uids.some((uid) => this.#withdrawing.has(uid)))
       throw new OrionError('NOT_FOUND', 'the copy is being removed');
     const release = this.#access.pin(uids, isExclusive);
     return () => {
@@ -516,24 +523,24 @@ export class Copies {
     await this.#store.settle([uid]).catch(() => {});
   }
 
-  #whole(uid: string): OpenCopy {
+  #requireWhole(uid: string): OpenCopy {
     recheck(this.#store);
     const { name = '', whole } = this.#store.records.get(uid) ?? {};
     if (whole === undefined) throw new OrionError('NOT_FOUND', 'this node has no whole copy of the volume');
-    const { data, index: file } = filesOf(this.#store.directoryOf(uid), uid);
+    const { data, index: file } = copyPaths(this.#store.directoryOf(uid), uid);
     const { generation, key, digest, version } = whole;
     return { name, uid, generation, version, data, index: { file, key, digest } };
   }
 
-  #leave(uid: string, task: () => Promise<void>): Promise<void> {
+  #withdraw(uid: string, task: () => Promise<void>): Promise<void> {
     for (const verification of this.#verifications) if (verification.uid === uid) verification.left.abort();
     return this.#access.write([uid], { isUrgent: true }, async () => {
-      this.#leaving.add(uid);
+      this.#withdrawing.add(uid);
       try {
         await this.#access.released(uid);
         await task();
       } finally {
-        this.#leaving.delete(uid);
+        this.#withdrawing.delete(uid);
       }
     });
   }

@@ -15,7 +15,7 @@ import { endDoubt, isDoubted, matchesIndex } from './doubted.ts';
 import { type Commit, Journal, journalPrefix } from './journal.ts';
 import { Keeper } from './keeper.ts';
 import { Notes } from './notes.ts';
-import { asDamaged, type CopyRecord, filesOf, readRecord, writeRecord } from './records.ts';
+import { asDamaged, type CopyRecord, copyPaths, readRecord, writeRecord } from './records.ts';
 import { removeAll } from './removal.ts';
 import { writeSeal } from './seals.ts';
 import type { Shelves } from './shelves.ts';
@@ -66,7 +66,7 @@ export class CopyStore {
     for (const { directory, disk } of [main, ...this.shelves.others()]) {
       for (const name of disk === undefined ? fs.readdirSync(directory) : entriesIn(directory)) {
         if (name.startsWith(journalPrefix)) journals.add(name);
-        else if (name.startsWith('.') || !isDirectory(filesOf(directory, name).data))
+        else if (name.startsWith('.') || !isDirectory(copyPaths(directory, name).data))
           await removeAll(join(directory, name));
         else this.#loadRecord(name);
       }
@@ -85,7 +85,7 @@ export class CopyStore {
   /** Creates the directory of a copy. `fill` adds what must be durable before the copy counts. */
   add(record: CopyRecord, fill: () => void = () => {}): void {
     const directory = this.directoryOf(record.uid);
-    if (fs.mkdirSync(filesOf(directory, record.uid).home, { recursive: true, mode: 0o700 }) === directory)
+    if (fs.mkdirSync(copyPaths(directory, record.uid).home, { recursive: true, mode: 0o700 }) === directory)
       syncDirectory(dirname(directory));
     syncDirectory(directory);
     writeRecord(directory, record);
@@ -112,10 +112,10 @@ export class CopyStore {
   /** Turns a copy into kept data, with one rename. Its journal must be applied. */
   async setAside(record: KeptRecord): Promise<void> {
     const { uid } = record;
-    const { home } = filesOf(this.directoryOf(uid), uid);
+    const { home } = copyPaths(this.directoryOf(uid), uid);
     const whole = this.records.get(uid)?.whole;
     await this.keeper.forget(uid);
-    if (whole !== undefined) writeSeal(home, { ...whole, file: filesOf(this.directoryOf(uid), uid).index });
+    if (whole !== undefined) writeSeal(home, { ...whole, file: copyPaths(this.directoryOf(uid), uid).index });
     else fs.rmSync(join(home, sealName), { force: true });
     setHeirs(home, dependentsOf(this.keptOf(uid), uid));
     writeKeptRecord(home, { ...record, version: whole?.version });
@@ -160,12 +160,12 @@ export class CopyStore {
 
   /** Whether its files lack passes of a backlog. */
   isBehind(uid: string): boolean {
-    return fs.existsSync(filesOf(this.directoryOf(uid), uid).backlog);
+    return fs.existsSync(copyPaths(this.directoryOf(uid), uid).backlog);
   }
 
   /** Its files, with their index. */
   baseOf(uid: string): Readonly<Record<'data' | 'index', string>> {
-    const { data, index } = filesOf(this.directoryOf(uid), uid);
+    const { data, index } = copyPaths(this.directoryOf(uid), uid);
     return { data, index: this.backlogs.get(uid)?.base.file ?? index };
   }
 
@@ -173,7 +173,7 @@ export class CopyStore {
   async catchUp(uid: string): Promise<void> {
     await this.settle([uid]);
     if (!this.isBehind(uid)) return;
-    const { home, backlog } = filesOf(this.directoryOf(uid), uid);
+    const { home, backlog } = copyPaths(this.directoryOf(uid), uid);
     this.backlogs.delete(uid);
     await applyBacklog(backlog, new Work(this.directoryOf(uid), {})).catch((error: unknown) => {
       if (!isDamage(error)) throw error;
@@ -187,7 +187,7 @@ export class CopyStore {
 
   /** Thin kept data inherits its files, unless the volume is deleted. */
   async remove(uid: string, { isDeleted = false } = {}): Promise<void> {
-    const { home, data, index } = filesOf(this.directoryOf(uid), uid);
+    const { home, data, index } = copyPaths(this.directoryOf(uid), uid);
     if (!isDeleted && isDirectory(data) && fs.existsSync(index)) {
       setHeirs(home, dependentsOf(this.keptOf(uid), uid));
       passOn(home, this.keptOf(uid));
@@ -219,7 +219,7 @@ export class CopyStore {
 
   async #checkIfDoubted(uid: string): Promise<void> {
     const directory = this.directoryOf(uid);
-    const { home } = filesOf(directory, uid);
+    const { home } = copyPaths(directory, uid);
     const isAtRest =
       this.records.get(uid)?.whole !== undefined && this.isSettled([uid]) && !this.isBehind(uid);
     if (!isDoubted(home, isAtRest)) return;

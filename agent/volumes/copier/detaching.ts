@@ -15,10 +15,10 @@ import { isDetached, markDetached } from '../thin.ts';
 import { type Entry, parentOf } from './entry.ts';
 import { type Base, blocksOf, type KeptGenerationReader } from './kept-generation-reader.ts';
 import { copierLimits } from './limits.ts';
-import { entriesOf } from './rebuild.ts';
+import { generationEntries } from './rebuild.ts';
 import { busyMarkOf } from './salvage.ts';
-import { isIndexWithin, type Size } from './sizes.ts';
-import { withThin } from './thin-data.ts';
+import { isIndexWithin, type SizeClass } from './sizes.ts';
+import { withThinReader } from './thin-data.ts';
 import { Damage, type Work } from './work.ts';
 
 /** The time for which the services still wait. All volumes of a group draw on one. */
@@ -40,7 +40,7 @@ export async function detachBeforePromotion(
   copy: Base,
   work: Work,
 ): Promise<void> {
-  const isWithin = (size: Size, entry: string): Promise<boolean> =>
+  const isWithin = (size: SizeClass, entry: string): Promise<boolean> =>
     isIndexWithin(size, join(entry, 'index'), work);
   const passes = [
     async (entry: string): Promise<void> =>
@@ -62,7 +62,7 @@ export async function detach(entry: string, base: Base, work: Work): Promise<voi
   const saveAll = (reader: KeptGenerationReader): Promise<boolean> =>
     saveFiles(reader, base.index, () => true);
   const into = fs.existsSync(join(claimedPrecopyOf(entry), 'saved')) ? claimedPrecopyOf(entry) : entry;
-  const isComplete = await withThin(entry, [base], work, saveAll, into);
+  const isComplete = await withThinReader(entry, [base], work, saveAll, into);
   await syncFileSystem(entry, work.signal);
   if (isComplete) markDetached(entry);
 }
@@ -71,7 +71,7 @@ export async function detach(entry: string, base: Base, work: Work): Promise<voi
 async function saveBusyDirectories(entry: string, base: Base, work: Work): Promise<void> {
   let budgetBytes: number = copierLimits.affordableBytes;
   let last: { readonly directory: string; readonly isBusy: boolean } | undefined;
-  await withThin(entry, [base], work, (reader) =>
+  await withThinReader(entry, [base], work, (reader) =>
     saveFiles(reader, base.index, (file) => {
       const directory = parentOf(file.path);
       if (last?.directory !== directory) last = { directory, isBusy: fs.existsSync(busyMarkOf(entry, file)) };
@@ -94,7 +94,11 @@ async function saveFiles(
   const index = baseIndex ?? reader.options.generation.file;
   let isComplete = true;
   await reader.load();
-  for await (const { entry, whole } of entriesOf(reader, index, (file) => file.size > 0 && isWanted(file)))
+  for await (const { entry, whole } of generationEntries(
+    reader,
+    index,
+    (file) => file.size > 0 && isWanted(file),
+  ))
     if (whole === undefined && (await reader.save(entry, blocksOf(entry))).length > 0) isComplete = false;
   return isComplete;
 }

@@ -78,7 +78,7 @@ export class Differ {
     const isKept = known?.kind === entry.kind && (entry.kind === 'file' || entry.kind === 'directory');
     this.#leaveFor(entry.path);
     const kept = isKept ? known : undefined;
-    const source = await this.#sourceOf(entry, kept, firstHash, work);
+    const source = await this.#findMoveSource(entry, kept, firstHash, work);
     if (source !== undefined && isKept) this.#replaced.add(entry.path);
     await this.#send({
       kind: 'put',
@@ -127,7 +127,7 @@ export class Differ {
   }
 
   /** D1. `kept`: the file that the target has at this path. */
-  async #sourceOf(
+  async #findMoveSource(
     entry: Entry,
     kept: Entry | undefined,
     firstHash: () => Buffer,

@@ -15,7 +15,7 @@ import { Catalog } from './catalog.ts';
 import { assertValidEntry } from './changes.ts';
 import type { Channel } from './channel.ts';
 import type { EntryOffer } from './entry-sender.ts';
-import { decodeEntry, type Entry, hasSameContent, noBytes, shown } from './entry.ts';
+import { decodeEntry, type Entry, hasSameContent, noBytes, quotePath } from './entry.ts';
 import { readFrames, writeAll } from './frames.ts';
 import { IndexReader, writeIndex } from './index-file.ts';
 import { type Base, blocksOf, type KeptGenerationReader } from './kept-generation-reader.ts';
@@ -24,10 +24,10 @@ import { removeAll } from './removal.ts';
 import { busyMarkOf } from './salvage.ts';
 import type { Shelf } from './shelves.ts';
 import { requireSpaceForFullCopy } from './sizes.ts';
-import { makeThin, removeEntry, withThin } from './thin-data.ts';
+import { makeThin, removeEntry, withThinReader } from './thin-data.ts';
 import type { Work } from './work.ts';
 
-export interface EntryReception {
+export interface EntryContext {
   readonly channel: Channel;
   readonly shelf: Shelf;
   /** The node's copy or volume. With an index, the entry depends on it, and it must not change meanwhile. */
@@ -43,8 +43,8 @@ export const isOffered = (entry: KeptEntry, { id, record }: EntryOffer): boolean
   (entry.uid === record.uid && record.rollout !== undefined && entry.rollout === record.rollout);
 
 /** Throws DISK_FULL. */
-export async function storeEntry(offer: EntryOffer, reception: EntryReception): Promise<void> {
-  const { channel, shelf, base, replaced, work } = reception;
+export async function storeEntry(offer: EntryOffer, context: EntryContext): Promise<void> {
+  const { channel, shelf, base, replaced, work } = context;
   fs.mkdirSync(shelf.directory, { recursive: true, mode: 0o700 });
   work.writeTo(shelf.directory);
   work.requireSpace(0);
@@ -53,9 +53,9 @@ export async function storeEntry(offer: EntryOffer, reception: EntryReception): 
   try {
     fs.mkdirSync(entry, 0o700);
     await channel.send({ kind: 'ready' });
-    await receiveIndex(entry, offer, reception);
+    await receiveIndex(entry, offer, context);
     const local = { data: base.data, index: undefined };
-    await withThin(entry, [local], work, (reader) => receiveBlocks(entry, reader, reception));
+    await withThinReader(entry, [local], work, (reader) => receiveBlocks(entry, reader, context));
     await syncFileSystem(entry, work.signal);
     if (base.index === undefined) markDetached(entry);
     writeKeptRecord(entry, offer.record);
@@ -83,7 +83,7 @@ export async function removeReplaced(shelf: Shelf): Promise<void> {
 async function receiveIndex(
   entry: string,
   offer: EntryOffer,
-  { channel, work }: EntryReception,
+  { channel, work }: EntryContext,
 ): Promise<void> {
   const file = join(entry, 'index');
   let last: string | undefined;
@@ -106,7 +106,7 @@ async function receiveIndex(
 async function receiveBlocks(
   entry: string,
   reader: KeptGenerationReader,
-  { channel, base, work }: EntryReception,
+  { channel, base, work }: EntryContext,
 ): Promise<void> {
   const byPath = new IndexReader(base.index);
   const byContent =
@@ -140,7 +140,7 @@ async function fetchBlocks(
 ): Promise<void> {
   const { generation, work } = reader.options;
   const hasher = new Hasher(generation.key);
-  const damaged = (): Error => new OrionError('CONFLICT', `${shown(file.path)} has arrived damaged`);
+  const damaged = (): Error => new OrionError('CONFLICT', `${quotePath(file.path)} has arrived damaged`);
   const saved = fs.openSync(reader.placeOf(file), 'r+');
   let received = 0;
   try {

@@ -15,7 +15,7 @@ import { type KeptEntry, keptRecordSchema } from '../layout.ts';
 import type { VersionStore } from '../versions/store.ts';
 import { blockCountOf } from './blocks.ts';
 import { Channel, type MessageOf } from './channel.ts';
-import { type Entry, shown } from './entry.ts';
+import { type Entry, quotePath } from './entry.ts';
 import { readFrames } from './frames.ts';
 import { IndexReader, summarize } from './index-file.ts';
 import type { KeptGenerationReader } from './kept-generation-reader.ts';
@@ -31,7 +31,10 @@ export interface EntrySource {
 }
 
 /** Throws if the entry has no intact index. */
-export async function offerOf(entry: KeptEntry, versions?: Pick<VersionStore, 'read'>): Promise<EntryOffer> {
+export async function buildEntryOffer(
+  entry: KeptEntry,
+  versions?: Pick<VersionStore, 'read'>,
+): Promise<EntryOffer> {
   const directory = dirname(entry.path);
   const seal = readSeal(directory);
   const summary = seal && (await summarize(seal.file, new Work(directory, {})));
@@ -82,7 +85,7 @@ async function serve(channel: Channel, reader: KeptGenerationReader, bytesPerSec
         if (file === undefined || block >= blockCountOf(file.size))
           throw new OrionError('MALFORMED', 'a block was asked for that the entry does not have');
         const { data, isIntact } = await reader.read(file, block);
-        if (!isIntact) throw new OrionError('CONFLICT', `${shown(file.path)} is damaged in it`);
+        if (!isIntact) throw new OrionError('CONFLICT', `${quotePath(file.path)} is damaged in it`);
         await channel.sendData(data);
         await limit(data.length);
       }

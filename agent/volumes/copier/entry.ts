@@ -68,14 +68,14 @@ export const pathFrom = (text: string): string =>
     .join('');
 
 /** For messages. */
-export const shown = (path: string): string =>
+export const quotePath = (path: string): string =>
   JSON.stringify(Buffer.from(path.slice(1).replaceAll(separator, '/') || '.', 'latin1').toString());
 
 /** For messages: `"a", "b" and 3 more`. Long paths lose their beginning. */
-export function namesOf(paths: readonly string[]): string {
+export function quotePaths(paths: readonly string[]): string {
   const names = paths
     .slice(0, copierLimits.namedFilesMax)
-    .map((path) => shown(path.length > 120 ? `${separator}...${path.slice(-120)}` : path));
+    .map((path) => quotePath(path.length > 120 ? `${separator}...${path.slice(-120)}` : path));
   return names.join(', ') + (paths.length > names.length ? ` and ${paths.length - names.length} more` : '');
 }
 

@@ -43,7 +43,7 @@ export interface DamagedFile {
 }
 
 /** Of a copy that becomes the volume. */
-export interface Heritage {
+export interface Provenance {
   /** It was read for the move that ends now. */
   readonly isVerified: boolean;
   /** Kept data on this node needs some of its files. */
@@ -89,7 +89,7 @@ export class Findings {
   }
 
   /** The volume continues from a copy of `generation`. */
-  inherit({ epoch, number }: Numbered, { isVerified, isShared = false }: Heritage): void {
+  inherit({ epoch, number }: Numbered, { isVerified, isShared = false }: Provenance): void {
     if (isVerified && !isShared) return this.#save(none);
     const doubt = { epoch, number, cause: 'spare' } as const;
     this.#save({

@@ -15,10 +15,10 @@ const chunkBytes = 4 * copierLimits.blockBytes;
 export const fsync: (file: number) => Promise<void> = promisify(fs.fsync);
 
 /** A buffer of at least `bytes` that begins with `kept`. Reuse matters: the garbage collector frees large buffers late. */
-function withRoom(buffer: Buffer, kept: Buffer, bytes: number): Buffer {
-  const roomy = bytes <= buffer.length ? buffer : Buffer.allocUnsafe(Math.max(bytes, 2 * buffer.length));
-  kept.copy(roomy);
-  return roomy;
+function withCapacity(buffer: Buffer, kept: Buffer, bytes: number): Buffer {
+  const larger = bytes <= buffer.length ? buffer : Buffer.allocUnsafe(Math.max(bytes, 2 * buffer.length));
+  kept.copy(larger);
+  return larger;
 }
 
 /** Collects frames, so that small ones share a write. */
@@ -35,7 +35,7 @@ export class FrameBuffer {
     const start = this.#bytes + headerBytes;
     const end = parts.reduce((sum, { length }) => sum + length, start);
     if (end > this.#buffer.length)
-      this.#buffer = withRoom(this.#buffer, this.#buffer.subarray(0, this.#bytes), end);
+      this.#buffer = withCapacity(this.#buffer, this.#buffer.subarray(0, this.#bytes), end);
     let at = start;
     for (const part of parts) at += part.copy(this.#buffer, at);
     this.#buffer.writeUInt32LE(end - start, this.#bytes);
@@ -64,7 +64,7 @@ export class FrameParser {
   push(chunk: Buffer): void {
     if (this.#end + chunk.length > this.#buffer.length) {
       const rest = this.#buffer.subarray(this.#start, this.#end);
-      this.#buffer = withRoom(this.#buffer, rest, rest.length + chunk.length);
+      this.#buffer = withCapacity(this.#buffer, rest, rest.length + chunk.length);
       [this.#start, this.#end] = [0, rest.length];
     }
     this.#end += chunk.copy(this.#buffer, this.#end);

@@ -9,7 +9,7 @@ import { uptimeMs } from '../clocks.ts';
 import type { Destination } from './capture.ts';
 import { encodeChange } from './changes.ts';
 import { Channel, type MessageOf, type Offer, type Purpose } from './channel.ts';
-import { shown } from './entry.ts';
+import { quotePath } from './entry.ts';
 import { writeFrames } from './frames.ts';
 import { rateLimit, type Work } from './work.ts';
 
@@ -19,7 +19,7 @@ export interface Holder {
 }
 
 /** What a holder has of one volume. */
-interface Holding extends Pick<Destination, 'takesMoves' | 'takesPatches'> {
+interface RemoteCopy extends Pick<Destination, 'takesMoves' | 'takesPatches'> {
   readonly base: NonNullable<Destination['base']>;
   readonly generation: Generation | undefined;
   /** Present if it has read its copy. */
@@ -39,7 +39,7 @@ export interface LinkOptions {
 export class HolderLink {
   readonly node: string;
   /** By uid. */
-  readonly holdings = new Map<string, Holding>();
+  readonly holdings = new Map<string, RemoteCopy>();
   error: string | undefined;
   readonly #holder: Holder;
   readonly #options: LinkOptions;
@@ -105,7 +105,7 @@ export class HolderLink {
       takesPatches: holding.takesPatches,
       refuse: ({ path }) =>
         this.#fail(
-          `it needs ${shown(path)}, which is damaged on the volume's node; replace or delete that file`,
+          `it needs ${quotePath(path)}, which is damaged on the volume's node; replace or delete that file`,
         ),
       take: async (pass) => {
         let isBegun = false;

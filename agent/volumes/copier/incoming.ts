@@ -8,18 +8,18 @@ import * as fs from 'node:fs';
 import { OrionError } from '../../../src/lib/errors.ts';
 import { link, rename, syncFileSystem } from '../../file-systems/operations.ts';
 import { isEmpty } from '../directories.ts';
-import { applyPass, claiming } from './applier.ts';
+import { applyPass, withSpaceCheck } from './applier.ts';
 import type { Backlog } from './backlog.ts';
-import { type Change, encodeChange, spaceOf } from './changes.ts';
+import { type Change, encodeChange, diskBytesFor } from './changes.ts';
 import type { Offer } from './channel.ts';
 import { writeFrames } from './frames.ts';
 import { writeIndex } from './index-file.ts';
 import type { Journal } from './journal.ts';
 import { Merger } from './merger.ts';
-import { inputOf, runPass } from './pass.ts';
+import { passInputFrom, runPass } from './pass.ts';
 import { PathFilter } from './path-filter.ts';
-import { type CopyRecord, filesOf, type Sealed } from './records.ts';
-import { stashOf } from './stored-pass.ts';
+import { type CopyRecord, copyPaths, type KeyedIndex } from './records.ts';
+import { stashPath } from './stored-pass.ts';
 import { Tree } from './tree.ts';
 import type { Work } from './work.ts';
 
@@ -38,7 +38,7 @@ export class Incoming {
   readonly offer: Offer;
   readonly whole: CopyRecord['whole'];
   /** The index of its data before this transfer. Undefined for a first copy. */
-  before: Sealed | undefined;
+  before: KeyedIndex | undefined;
   /** Of what it has with all passes so far. */
   digest: string;
   /** The passes in the journal, and the most space and inodes that applying them takes. */
@@ -63,7 +63,7 @@ export class Incoming {
     transfer: Transfer,
     backlog?: Backlog,
   ) {
-    const { data, index } = filesOf(transfer.directory, offer.uid);
+    const { data, index } = copyPaths(transfer.directory, offer.uid);
     this.offer = offer;
     this.whole = whole;
     const known = whole ?? reused;
@@ -83,7 +83,7 @@ export class Incoming {
   }
 
   /** With all passes so far. */
-  get after(): Sealed {
+  get after(): KeyedIndex {
     return { file: this.#index, key: this.offer.key, digest: this.digest };
   }
 
@@ -111,7 +111,7 @@ export class Incoming {
       return applyPass(this.#data, work, (apply) =>
         this.#receive(feed, (change) => {
           if ('from' in change) throw new OrionError('MALFORMED', 'a first copy takes no moves');
-          return claiming(apply, work)(change);
+          return withSpaceCheck(apply, work)(change);
         }),
       );
     }
@@ -120,12 +120,12 @@ export class Incoming {
     return writeFrames(file, work, (add) =>
       this.#receive(feed, (change) => {
         add(...encodeChange(change));
-        this.spaceBytes += spaceOf(change);
+        this.spaceBytes += diskBytesFor(change);
         if (change.kind !== 'put') return;
         const { entry, isNew, from } = change;
         if (isNew && from === undefined) this.newFiles++;
         else this.touched.add(from ?? entry.path);
-        if (from !== undefined && moves++ === 0) fs.mkdirSync(stashOf(file), 0o700);
+        if (from !== undefined && moves++ === 0) fs.mkdirSync(stashPath(file), 0o700);
       }),
     );
   }
@@ -139,7 +139,7 @@ export class Incoming {
     this.#index = journal.indexFile(this.offer.uid);
     const scanStart = { timeMs: 0, mapped: new Set<bigint>() };
     const { digest } = await Tree.with(this.#data, (tree) => {
-      const input = inputOf({ tree, excluded: new Set(), previous: undefined, scanStart, work });
+      const input = passInputFrom({ tree, excluded: new Set(), previous: undefined, scanStart, work });
       return runPass(input, {
         key: this.offer.key,
         targets: [],

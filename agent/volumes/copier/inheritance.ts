@@ -37,7 +37,7 @@ export async function inheritIndex(
   const scanStart = { timeMs: promotedMs ?? Date.now(), mapped: new Set<bigint>() };
   const damaged: Entry[] = [];
   const [tree, received] = [new Tree(data), new IndexReader(from)];
-  const looks = promotedMs === undefined ? undefined : new Catalog(from, 'looks');
+  const byNameSizeMtime = promotedMs === undefined ? undefined : new Catalog(from, 'nameSizeMtime');
   const sinceNs = BigInt(scanStart.timeMs - copierLimits.tickMs) * 1_000_000n;
   const note = (entry: Entry): void => {
     if (damaged.length >= copierLimits.damagedFilesMax) return;
@@ -51,27 +51,29 @@ export async function inheritIndex(
         if (work.isDue) await work.yield();
       }
     };
-    await looks?.load(work);
+    await byNameSizeMtime?.load(work);
     for (const entry of tree.walk(new Set(), work)) {
       if ((received.peek()?.path ?? entry.path) < entry.path) await addBefore(entry.path);
       const known = received.take(entry.path);
       if (known === undefined) continue;
       const isAlike = known.kind === entry.kind && known.size === entry.size && known.target === entry.target;
       const isSame =
-        isAlike && (looks === undefined || (entry.ctimeNs < sinceNs && isUnmistakable(entry, known, looks)));
+        isAlike &&
+        (byNameSizeMtime === undefined ||
+          (entry.ctimeNs < sinceNs && isUnmistakable(entry, known, byNameSizeMtime)));
       add(isSame ? { ...entry, attributes: known.attributes, hashes: known.hashes } : unstamped(known));
-      if (!isAlike && (looks === undefined || entry.kind !== 'link')) note(entry);
+      if (!isAlike && (byNameSizeMtime === undefined || entry.kind !== 'link')) note(entry);
       if (work.isDue) await work.yield();
     }
     return addBefore(undefined);
-  }).finally(() => [tree, received, looks].forEach((one) => one?.close()));
+  }).finally(() => [tree, received, byNameSizeMtime].forEach((one) => one?.close()));
   return { index: { ...summary, file: to, scanStart }, damaged };
 }
 
 /** A renamed directory brings its files to other paths without a change of their stamps. */
-function isUnmistakable(entry: Entry, known: Entry, looks: Catalog): boolean {
+function isUnmistakable(entry: Entry, known: Entry, byNameSizeMtime: Catalog): boolean {
   const twinsMax = 8;
-  const twins = entry.size === 0 ? [] : looks.find(entry, () => true, twinsMax);
+  const twins = entry.size === 0 ? [] : byNameSizeMtime.find(entry, () => true, twinsMax);
   return (
     entry.mtimeUs === known.mtimeUs &&
     twins.length < twinsMax &&

@@ -28,7 +28,7 @@ import { syncFile } from './frames.ts';
 import { copierLimits } from './limits.ts';
 import { Notes, withTime } from './notes.ts';
 import { peaksName } from './peaks.ts';
-import { asDamaged, type CopyRecord, filesOf, readRecord, recordSchema, writeRecord } from './records.ts';
+import { asDamaged, type CopyRecord, copyPaths, readRecord, recordSchema, writeRecord } from './records.ts';
 import { removeAll } from './removal.ts';
 import type { Shelves } from './shelves.ts';
 import { applyStoredPass } from './stored-pass.ts';
@@ -65,7 +65,7 @@ export class Journal {
   /** J3. With the part for this volume. */
   create(uid: string): void {
     fs.mkdirSync(this.path, { recursive: true, mode: 0o700 });
-    const part = this.#partOf(uid);
+    const part = this.#partDirectory(uid);
     if (fs.existsSync(part)) return;
     syncDirectory(dirname(this.path));
     fs.mkdirSync(part, 0o700);
@@ -81,25 +81,25 @@ export class Journal {
   }
 
   passFile(uid: string, pass: number): string {
-    return join(this.#partOf(uid), `${uid}.${pass}`);
+    return join(this.#partDirectory(uid), `${uid}.${pass}`);
   }
 
   indexFile(uid: string): string {
-    return join(this.#partOf(uid), `${uid}.index`);
+    return join(this.#partDirectory(uid), `${uid}.index`);
   }
 
   /** Each of its entries is complete before the commit. */
   keptDirectory(uid: string): string {
-    return join(this.#partOf(uid), `${uid}.kept`);
+    return join(this.#partDirectory(uid), `${uid}.kept`);
   }
 
   /** After the commit. The peaks go first, because they share files with these entries. */
   releaseKept(uid: string): void {
     const { directory, kept } = this.#shelves.of(uid);
-    const { home } = filesOf(directory, uid);
+    const { home } = copyPaths(directory, uid);
     for (const id of entriesIn(this.keptDirectory(uid))) {
       if (fs.existsSync(join(home, peaksName))) {
-        rename(join(home, peaksName), join(this.#partOf(uid), `${uid}.${peaksName}`));
+        rename(join(home, peaksName), join(this.#partDirectory(uid), `${uid}.${peaksName}`));
         syncDirectory(home);
       }
       moveDurably(join(this.keptDirectory(uid), id), join(kept, id));
@@ -113,7 +113,7 @@ export class Journal {
 
   /** `expected`: the commit that will probably follow. It is synced with the other files, so that they share their flushes. */
   async sync(expected: Commit): Promise<void> {
-    const draft = JSON.stringify(this.#located(expected));
+    const draft = JSON.stringify(this.#withDisks(expected));
     fs.mkdirSync(this.path, { recursive: true, mode: 0o700 });
     fs.writeFileSync(join(this.path, 'commit.draft'), draft, { mode: 0o600 });
     for (const path of [...this.#parts(), this.path]) {
@@ -126,7 +126,7 @@ export class Journal {
 
   /** J1. Follows {@link sync}. Returns the entries with their disks. */
   commit(entries: Commit): Commit {
-    const [commit, file] = [this.#located(entries), join(this.path, 'commit.json')];
+    const [commit, file] = [this.#withDisks(entries), join(this.path, 'commit.json')];
     if (JSON.stringify(commit) === this.#draft) {
       rename(join(this.path, 'commit.draft'), file);
       syncDirectory(this.path);
@@ -155,7 +155,7 @@ export class Journal {
     for (const entry of due) {
       const { uid } = entry.record;
       // It was discarded meanwhile.
-      if (!fs.existsSync(filesOf(this.#shelves.of(uid).directory, uid).data)) continue;
+      if (!fs.existsSync(copyPaths(this.#shelves.of(uid).directory, uid).data)) continue;
       records.push(this.#applyTime(entry) ? entry.record : await this.#applyFiles(entry, work));
     }
     for (const { record } of due) this.releaseKept(record.uid);
@@ -187,7 +187,7 @@ export class Journal {
 
   async #applyFiles({ record, passes, isPlain, deferral }: Commit[number], work: Work): Promise<CopyRecord> {
     const { directory } = this.#shelves.of(record.uid);
-    const { home, data, index, backlog } = filesOf(directory, record.uid);
+    const { home, data, index, backlog } = copyPaths(directory, record.uid);
     const installIndex = (): void => {
       if (fs.existsSync(this.indexFile(record.uid))) rename(this.indexFile(record.uid), index);
     };
@@ -213,11 +213,11 @@ export class Journal {
     return applied;
   }
 
-  #located(entries: Commit): Commit {
+  #withDisks(entries: Commit): Commit {
     return entries.map((entry) => Object.assign({ disk: this.#shelves.of(entry.record.uid).disk }, entry));
   }
 
-  #partOf(uid: string): string {
+  #partDirectory(uid: string): string {
     return join(this.#shelves.of(uid).directory, this.#name);
   }
 

@@ -14,7 +14,7 @@ import { syncFileSystem } from '../../file-systems/operations.ts';
 import { keptIdOf, type KeptRecord, keptRecordOf, writeKeptRecord } from '../layout.ts';
 import { dataName } from '../paths.ts';
 import { dependentsOf, setHeirs } from '../thin.ts';
-import { type Extent, hasExpired, judgeStep } from './collapse.ts';
+import { type TreeSize, hasExpired, detectCollapse } from './collapse.ts';
 import { decodeEntry, isBelow, pathFrom } from './entry.ts';
 import { readFrames } from './frames.ts';
 import { IndexReader } from './index-file.ts';
@@ -25,7 +25,7 @@ import { lossesBetween } from './losses.ts';
 import type { PathFilter } from './path-filter.ts';
 import { Peaks, type StoredPeak } from './peaks.ts';
 import { rebuild } from './rebuild.ts';
-import { type Dated, filesOf, type Sealed } from './records.ts';
+import { type DatedIndex, copyPaths, type KeyedIndex } from './records.ts';
 import { removeAll } from './removal.ts';
 import { Salvage, type Salvaged } from './salvage.ts';
 import { readSeal, writeSeal } from './seals.ts';
@@ -38,13 +38,13 @@ import { Tree } from './tree.ts';
 import { Damage, type Work } from './work.ts';
 
 /** What a transfer does to one copy. */
-export interface Step extends VolumeId {
+export interface CopyUpdate extends VolumeId {
   /** What its files show. */
-  readonly current: Dated;
-  readonly next: Sealed;
+  readonly current: DatedIndex;
+  readonly next: KeyedIndex;
   readonly touched: PathFilter;
   /** Present if its passes go to a backlog: the last generation. Nothing can be kept then. */
-  readonly deferredFrom?: Sealed | undefined;
+  readonly deferredFrom?: KeyedIndex | undefined;
   /** `current` is kept already, as thin data. */
   readonly isOnlyBase?: boolean;
   /** The cluster may still return to a release without thin data. */
@@ -57,14 +57,14 @@ export interface Step extends VolumeId {
   readonly exclude: readonly string[];
 }
 
-type Keep = {
+type PlannedEntry = {
   readonly peak: StoredPeak;
   readonly record: KeptRecord;
   readonly isThin?: boolean;
   readonly heirs?: readonly string[];
 };
 
-export const beingRead = (name: string): Error =>
+export const beingReadError = (name: string): Error =>
   new OrionError('BUSY', `its copy of ${name} is being read, such as for a backup`);
 
 export class Keeper {
@@ -72,9 +72,9 @@ export class Keeper {
   /** The uids whose transfer was refused for lack of space. None of their peaks expires (K2). */
   readonly #refused = new Set<string>();
   /** By uid: the last collapse that was kept. The further steps of the same loss add nothing to it. */
-  readonly #lastKept = new Map<string, Sealed & { readonly atMs: number }>();
+  readonly #lastKept = new Map<string, KeyedIndex & { readonly atMs: number }>();
   /** By uid: the last generation that was measured. */
-  readonly #extents = new Map<string, { readonly of: string; readonly extent: Extent }>();
+  readonly #treeSizes = new Map<string, { readonly of: string; readonly treeSize: TreeSize }>();
 
   constructor(shelves: Shelves) {
     this.#shelves = shelves;
@@ -92,12 +92,12 @@ export class Keeper {
 
   /** Gives up all peaks of a copy. */
   forget(uid: string): Promise<void> {
-    for (const memory of [this.#refused, this.#lastKept, this.#extents]) memory.delete(uid);
+    for (const memory of [this.#refused, this.#lastKept, this.#treeSizes]) memory.delete(uid);
     return this.#peaksOf(uid).retain([]);
   }
 
   /** K1. Returns the function to call once the journal is applied. Throws DISK_FULL (K2). */
-  async prepare(step: Step, journal: Journal, work: Work): Promise<() => Promise<void>> {
+  async prepare(step: CopyUpdate, journal: Journal, work: Work): Promise<() => Promise<void>> {
     const { uid } = step;
     const peaks = this.#peaksOf(uid);
     const savedBlockDirectories = peaks.savedBlockDirectories();
@@ -155,25 +155,25 @@ export class Keeper {
 
   /** Opens a peak for the current generation if it is kept, or may yet have to be. */
   async #plan(
-    step: Step,
+    step: CopyUpdate,
     heirs: readonly string[],
     work: Work,
-  ): Promise<{ keeps: Keep[]; staying: readonly StoredPeak[]; opened: StoredPeak | undefined }> {
+  ): Promise<{ keeps: PlannedEntry[]; staying: readonly StoredPeak[]; opened: StoredPeak | undefined }> {
     const peaks = this.#peaksOf(step.uid);
     const cause =
       (step.isOnlyBase === true ? undefined : step.cause) ?? (heirs.length > 0 ? 'spare' : undefined);
-    const latest = step.deferredFrom && (await this.#extentOf(step.deferredFrom, step, work));
-    const current = await this.#extentOf(step.current, step, work);
-    const next = await this.#extentOf(step.next, step, work);
+    const latest = step.deferredFrom && (await this.#measureCached(step.deferredFrom, step, work));
+    const current = await this.#measureCached(step.current, step, work);
+    const next = await this.#measureCached(step.next, step, work);
     // Other data is no loss of this data.
     const isOther = cause === 'superseded' || cause === 'replaced' || step.isOnlyBase === true;
-    const verdict = judgeStep(isOther ? [] : peaks.list(), { current, next: isOther ? current : next });
+    const verdict = detectCollapse(isOther ? [] : peaks.list(), { current, next: isOther ? current : next });
     const keepsCurrent = cause !== undefined || verdict.isSudden;
     if (
       latest &&
-      (keepsCurrent || verdict.collapsed.length > 0 || judgeStep([], { current: latest, next }).isSudden)
+      (keepsCurrent || verdict.collapsed.length > 0 || detectCollapse([], { current: latest, next }).isSudden)
     )
-      throw beingRead(step.name);
+      throw beingReadError(step.name);
     const rising =
       peaks.savedBlockDirectories().length < copierLimits.savedBlockDirectoriesMax
         ? verdict.rising
@@ -182,37 +182,41 @@ export class Keeper {
       keepsCurrent || rising !== undefined
         ? peaks.open(step.current, rising ?? { bytes: 0, files: 0 })
         : undefined;
-    const keepOf = (peak: StoredPeak, why: Step['cause'], before: Extent | undefined): Keep => {
+    const planEntry = (
+      peak: StoredPeak,
+      why: CopyUpdate['cause'],
+      before: TreeSize | undefined,
+    ): PlannedEntry => {
       const collapse = before && { before, after: next };
       const record = { ...keptRecordOf(step, why ?? 'collapse', peak.time), version: peak.version };
       return { peak, record: { ...record, ...(collapse !== undefined && { collapse }) } };
     };
-    const keeps: Keep[] = [];
+    const keeps: PlannedEntry[] = [];
     for (const peak of verdict.collapsed.filter(
       ({ savedBlockDirectory }) => !keepsCurrent || savedBlockDirectory !== opened?.savedBlockDirectory,
     ))
-      keeps.push(keepOf(peak, undefined, await measure(peak.file, step.exclude, work)));
+      keeps.push(planEntry(peak, undefined, await measure(peak.file, step.exclude, work)));
     if (keepsCurrent && opened !== undefined) {
       const why = cause === 'spare' && verdict.isSudden ? undefined : cause;
       const mustBeWhole =
         verdict.isSudden || heirs.length > 0 || step.isLegacy === true || opened.key !== step.next.key;
       const isThin = !mustBeWhole && !(await isIndexWithin('small', opened.file, work)); // K3
-      keeps.push({ ...keepOf(opened, why, verdict.isSudden ? current : undefined), isThin, heirs });
+      keeps.push({ ...planEntry(opened, why, verdict.isSudden ? current : undefined), isThin, heirs });
     }
     return { keeps, staying: [...verdict.staying, ...(opened ? [opened] : [])], opened };
   }
 
   /** Returns the first collapse that it has rebuilt, with the place that its index will have. */
   async #build(
-    step: Step,
-    { keeps, thin }: { readonly keeps: readonly Keep[]; readonly thin: readonly Salvaged[] },
+    step: CopyUpdate,
+    { keeps, thin }: { readonly keeps: readonly PlannedEntry[]; readonly thin: readonly Salvaged[] },
     journal: Journal,
     work: Work,
-  ): Promise<Sealed | undefined> {
+  ): Promise<KeyedIndex | undefined> {
     const peaks = this.#peaksOf(step.uid);
     const [savedBlockDirectories, { data }] = [
       peaks.savedBlockDirectories(),
-      filesOf(this.#shelves.of(step.uid).directory, step.uid),
+      copyPaths(this.#shelves.of(step.uid).directory, step.uid),
     ];
     const entries = keeps.map((keep) => ({
       keep,
@@ -265,11 +269,11 @@ export class Keeper {
   }
 
   /** Leaves out a collapse that has no file of its own. */
-  async #withoutRedundant(uid: string, keeps: readonly Keep[], work: Work): Promise<Keep[]> {
+  async #withoutRedundant(uid: string, keeps: readonly PlannedEntry[], work: Work): Promise<PlannedEntry[]> {
     const last = this.#lastKept.get(uid);
     const isRecent = last !== undefined && !hasExpired({ ageMs: performance.now() - last.atMs });
-    const covers: Sealed[] = isRecent && fs.existsSync(last.file) ? [last] : [];
-    const needed: Keep[] = [];
+    const covers: KeyedIndex[] = isRecent && fs.existsSync(last.file) ? [last] : [];
+    const needed: PlannedEntry[] = [];
     for (const keep of keeps) {
       let isCovered = false;
       for (const cover of keep.record.cause === 'collapse' && !keep.heirs?.length ? covers : [])
@@ -281,23 +285,27 @@ export class Keeper {
     return needed;
   }
 
-  async #extentOf({ file, digest }: Sealed, { uid, exclude }: Step, work: Work): Promise<Extent> {
+  async #measureCached(
+    { file, digest }: KeyedIndex,
+    { uid, exclude }: CopyUpdate,
+    work: Work,
+  ): Promise<TreeSize> {
     const of = JSON.stringify([digest, exclude]);
-    const known = this.#extents.get(uid);
-    const extent = known?.of === of ? known.extent : await measure(file, exclude, work);
-    this.#extents.set(uid, { of, extent });
-    return extent;
+    const known = this.#treeSizes.get(uid);
+    const treeSize = known?.of === of ? known.treeSize : await measure(file, exclude, work);
+    this.#treeSizes.set(uid, { of, treeSize });
+    return treeSize;
   }
 
   #peaksOf(uid: string): Peaks {
-    return new Peaks(filesOf(this.#shelves.of(uid).directory, uid).home);
+    return new Peaks(copyPaths(this.#shelves.of(uid).directory, uid).home);
   }
 }
 
 /** Returns whether anything was written. Thin data that was removed meanwhile, or whose index is damaged, stops no transfer. */
 async function save(
   salvaged: readonly Salvaged[],
-  { current, next, touched }: Step,
+  { current, next, touched }: CopyUpdate,
   copy: Tree,
   work: Work,
 ): Promise<boolean> {
@@ -321,7 +329,7 @@ async function save(
   }
 }
 
-async function measure(index: string, exclude: readonly string[], work: Work): Promise<Extent> {
+async function measure(index: string, exclude: readonly string[], work: Work): Promise<TreeSize> {
   const excluded = exclude.map(pathFrom).filter((path) => path !== '');
   let [bytes, files] = [0, 0];
   for (const body of readFrames(index)) {
@@ -335,7 +343,7 @@ async function measure(index: string, exclude: readonly string[], work: Work): P
 }
 
 /** Whether `whole` has each entry of `part`, with the same content. */
-async function isWithin(part: Sealed, whole: Sealed, work: Work): Promise<boolean> {
+async function isWithin(part: KeyedIndex, whole: KeyedIndex, work: Work): Promise<boolean> {
   const index = new IndexReader(whole.file);
   try {
     for (const body of readFrames(part.file)) {

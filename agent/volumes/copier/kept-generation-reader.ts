@@ -14,7 +14,7 @@ import { Catalog } from './catalog.ts';
 import { type Entry, hasSameContent } from './entry.ts';
 import { writeAll } from './frames.ts';
 import { copierLimits } from './limits.ts';
-import type { Sealed } from './records.ts';
+import type { KeyedIndex } from './records.ts';
 import { handlePath, Tree } from './tree.ts';
 import type { Work } from './work.ts';
 
@@ -27,18 +27,18 @@ export interface Base {
 }
 
 export interface KeptGenerationOptions {
-  readonly generation: Sealed;
+  readonly generation: KeyedIndex;
   /** The directories with its `saved`, its own first. */
   readonly savedBlockDirectories: readonly string[];
   readonly bases: readonly Base[];
   readonly work: Work;
 }
 
-const nameOf = (bytes: Buffer): string => createHash('sha256').update(bytes).digest('hex').slice(0, 32);
+const shortHash = (bytes: Buffer): string => createHash('sha256').update(bytes).digest('hex').slice(0, 32);
 
-export const pathName = ({ path }: Pick<Entry, 'path'>): string => nameOf(Buffer.from(path, 'latin1'));
+export const pathName = ({ path }: Pick<Entry, 'path'>): string => shortHash(Buffer.from(path, 'latin1'));
 
-export const contentName = ({ size, hashes }: Entry): string => `${nameOf(hashes)}-${size}`;
+export const contentName = ({ size, hashes }: Entry): string => `${shortHash(hashes)}-${size}`;
 
 export const blocksOf = ({ size }: Entry): number[] =>
   Array.from({ length: blockCountOf(size) }, (_, block) => block);

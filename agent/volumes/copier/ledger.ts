@@ -15,7 +15,7 @@ import { newKey } from './blocks.ts';
 import { fsync, syncFile } from './frames.ts';
 import { batchesIn, summarize } from './index-file.ts';
 import { copierLimits } from './limits.ts';
-import { keySchema, type Sealed } from './records.ts';
+import { keySchema, type KeyedIndex } from './records.ts';
 import type { Index, ScanStart } from './scan.ts';
 import { readSmall, writeSmall } from './small-records.ts';
 import { Tree } from './tree.ts';
@@ -78,7 +78,9 @@ const scanStartIn = ({ timeMs, mapped, isSynced }: z.infer<typeof recordSchema>)
 });
 
 /** The last index without reading it, for the agent. Undefined if there is none. */
-export function recordedIndexIn(directory: string): (Sealed & { readonly scanStart: ScanStart }) | undefined {
+export function recordedIndexIn(
+  directory: string,
+): (KeyedIndex & { readonly scanStart: ScanStart }) | undefined {
   const record = unlessUnreadable(() => readSmall(join(directory, recordName), recordSchema));
   if (record === undefined) return undefined;
   return {

@@ -102,13 +102,13 @@ export class LineageFile {
 }
 
 /** One volume during a push. The sender calls the methods in this order. */
-export class Descent {
+export class LineageCheck {
   readonly #volume: VolumeEpoch;
   readonly #file: LineageFile;
   readonly #lineage: Lineage;
-  readonly #options: DescentOptions;
+  readonly #options: LineageCheckOptions;
 
-  constructor(volume: VolumeEpoch, file: LineageFile, options: DescentOptions) {
+  constructor(volume: VolumeEpoch, file: LineageFile, options: LineageCheckOptions) {
     this.#volume = volume;
     this.#file = file;
     this.#lineage = file.read();
@@ -142,7 +142,7 @@ export class Descent {
   }
 }
 
-interface DescentOptions {
+interface LineageCheckOptions {
   /** With the copy that is ahead, if there is one. */
   readonly onCompared: (witness: Witness | undefined) => void;
   /** Throws unless the capture has read the volume's own directories. */

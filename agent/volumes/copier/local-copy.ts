@@ -11,16 +11,16 @@ import { OrionError } from '../../../src/lib/errors.ts';
 import { syncDirectory } from '../../file-systems/operations.ts';
 import { hasReflinks } from '../../file-systems/traits.ts';
 import { labelVersion } from '../versions/store.ts';
-import { applyPass, claiming } from './applier.ts';
+import { applyPass, withSpaceCheck } from './applier.ts';
 import { newKey } from './blocks.ts';
 import { cloneFile, CloneRefused } from './capture-methods.ts';
-import { capture, type Captured, type CaptureOptions, scanStartOf, type Source } from './capture.ts';
+import { capture, type Captured, type CaptureOptions, beginScan, type Source } from './capture.ts';
 import type { Change } from './changes.ts';
 import { type Entry, pathFrom } from './entry.ts';
 import { syncFile } from './frames.ts';
 import { summarize, type Summary } from './index-file.ts';
 import { type PassOptions, runPass } from './pass.ts';
-import type { Sealed } from './records.ts';
+import type { KeyedIndex } from './records.ts';
 import { removeAll } from './removal.ts';
 import { type ScanStart, scanEntries } from './scan.ts';
 import { readSeal, writeSeal } from './seals.ts';
@@ -113,7 +113,7 @@ async function prepare(
     if (draft !== undefined) {
       const { key, file, scanStart } = draft;
       const index = { ...(await summarize(file, work)), file, scanStart };
-      sources.push(sourceOf(volume, { key, scratch, index }, work));
+      sources.push(captureSourceFor(volume, { key, scratch, index }, work));
       continue;
     }
     const files = sizes
@@ -122,7 +122,7 @@ async function prepare(
     work.writeTo(scratch);
     work.requireSpace(0, files);
     const key = newKey();
-    const scanStart = await scanStartOf(pausing?.writers);
+    const scanStart = await beginScan(pausing?.writers);
     const file = join(scratch, `cloned.${sources.length}`);
     const cloned = hasReflinks(scratch) ? await cloneTree(volume, { key, file, work, scanStart }) : undefined;
     if (cloned === undefined) {
@@ -131,7 +131,9 @@ async function prepare(
       work.requireSpace(bytes, files);
       await createDataDirectory(volume.to);
     }
-    sources.push(sourceOf(volume, { key, scratch, index: cloned && { ...cloned, file, scanStart } }, work));
+    sources.push(
+      captureSourceFor(volume, { key, scratch, index: cloned && { ...cloned, file, scanStart } }, work),
+    );
   }
   return sources;
 }
@@ -172,7 +174,7 @@ async function cloneTree(
           fs.fchmodSync(openedFile(), 0o600);
           return fs.openSync(handlePath(openedFile()), 'r');
         };
-        const put = claiming(apply, work);
+        const put = withSpaceCheck(apply, work);
         const send = (change: Change): Promise<void> | undefined =>
           change.kind === 'block' ? undefined : put(change);
         const targets = [{ base: undefined, send }];
@@ -186,7 +188,7 @@ async function cloneTree(
   }
 }
 
-function draftAt(to: string): (Sealed & { readonly scanStart: ScanStart }) | undefined {
+function draftAt(to: string): (KeyedIndex & { readonly scanStart: ScanStart }) | undefined {
   const seal = fs.existsSync(to) ? readSeal(dirname(to)) : undefined;
   return seal?.scanStart && { ...seal, scanStart: seal.scanStart };
 }
@@ -201,7 +203,7 @@ function validate({ data, to, isSealed }: LocalCopy): void {
     );
 }
 
-const sourceOf = (
+const captureSourceFor = (
   { data, to, exclude = [], versionNow }: LocalCopy,
   { key, scratch, index }: Pick<Source, 'key' | 'scratch' | 'index'>,
   work: Work,
@@ -216,7 +218,7 @@ const sourceOf = (
     {
       // Without a digest, since a draft may mix several moments.
       base: index && { file: index.file, digest: '' },
-      take: (pass) => applyPass(to, work, (apply) => pass(claiming(apply, work))),
+      take: (pass) => applyPass(to, work, (apply) => pass(withSpaceCheck(apply, work))),
     },
   ],
 });

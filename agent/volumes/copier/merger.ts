@@ -5,7 +5,7 @@ import { OrionError } from '../../../src/lib/errors.ts';
 import { blockCountOf, hashBytes, Hasher, unreadableHash } from './blocks.ts';
 import { Catalog, entryBytesMin } from './catalog.ts';
 import type { Change } from './changes.ts';
-import { type Entry, isBelow, shown } from './entry.ts';
+import { type Entry, isBelow, quotePath } from './entry.ts';
 import { IndexReader } from './index-file.ts';
 import { copierLimits } from './limits.ts';
 import { pagesOf, type Patch, patchBetween } from './pages.ts';
@@ -129,7 +129,7 @@ export class Merger {
       ({ path }) => path === source.path,
     );
     if (found?.entry.kind !== 'file' || found.entry.size !== source.size)
-      throw new OrionError('MALFORMED', `invalid move from ${shown(source.path)}`);
+      throw new OrionError('MALFORMED', `invalid move from ${quotePath(source.path)}`);
     this.copiedBytes += source.size;
     this.#note(found.offset, source.size, taken);
     return found.entry;

@@ -14,9 +14,9 @@ import { join } from 'node:path';
 import { OrionError } from '../../../src/lib/errors.ts';
 import { rename, syncDirectory, syncFileSystem, writeFile } from '../../file-systems/operations.ts';
 import { dataName } from '../paths.ts';
-import { applyPass, claiming } from './applier.ts';
+import { applyPass, withSpaceCheck } from './applier.ts';
 import { blockCountOf, hashBytes, newKey, unreadableHash } from './blocks.ts';
-import { type Change, spaceOf } from './changes.ts';
+import { type Change, diskBytesFor } from './changes.ts';
 import { encodeEntry, type Entry, hasSameMetadata, isUnread } from './entry.ts';
 import { FrameBuffer, readFrames, syncFile, writeAll } from './frames.ts';
 import { IndexReader, writeIndex } from './index-file.ts';
@@ -29,7 +29,7 @@ import { createDataDirectory } from './subvolumes.ts';
 import { Tree } from './tree.ts';
 import { type CopyOptions, Damage, Work } from './work.ts';
 
-export interface Mirror {
+export interface ResumableCopy {
   readonly from: string;
   /** Private, and on the file system of the volumes. */
   readonly directory: string;
@@ -37,7 +37,7 @@ export interface Mirror {
   readonly isFinal: boolean;
 }
 
-export interface MirrorOptions extends CopyOptions {
+export interface ResumableCopyOptions extends CopyOptions {
   /** The inodes that any process has mapped shared and writable. */
   readonly mappedInodes: () => ReadonlySet<bigint>;
   /** How much work an interruption can lose. */
@@ -55,8 +55,8 @@ const filesIn = (directory: string): Record<'data' | 'key' | 'index' | 'journal'
 });
 
 /** The copy is durable when this resolves. A final one throws BUSY if the directory keeps changing. */
-export async function mirrorTree(mirror: Mirror, options: MirrorOptions): Promise<void> {
-  const { from, directory, isFinal } = mirror;
+export async function copyResumably(copy: ResumableCopy, options: ResumableCopyOptions): Promise<void> {
+  const { from, directory, isFinal } = copy;
   await prepare(directory, options);
   const work = new Work(directory, options);
   if (!isFinal) {
@@ -72,7 +72,7 @@ export async function mirrorTree(mirror: Mirror, options: MirrorOptions): Promis
   }
   let previousBytes = Infinity;
   for (let passes = 0; passes < copierLimits.draftsMax; passes++) {
-    const bytes = await runMirrorPass(mirror, work, options);
+    const bytes = await runJournaledPass(copy, work, options);
     const isShrinking = bytes > copierLimits.draftBytesMin && bytes < previousBytes * 0.75;
     if (isFinal ? bytes === 0 : !isShrinking) return;
     previousBytes = bytes;
@@ -100,10 +100,10 @@ async function prepare(directory: string, options: CopyOptions): Promise<void> {
 }
 
 /** Returns the bytes of its changes. */
-async function runMirrorPass(
-  { from, directory }: Mirror,
+async function runJournaledPass(
+  { from, directory }: ResumableCopy,
   work: Work,
-  options: MirrorOptions,
+  options: ResumableCopyOptions,
 ): Promise<number> {
   const { data, key, index, journal: journalPath } = filesIn(directory);
   const scanStart = { timeMs: Date.now(), mapped: options.mappedInodes() };
@@ -122,8 +122,8 @@ async function runMirrorPass(
     await Tree.with(from, (tree) =>
       applyPass(data, work, (apply) => {
         const send = (change: Change): Promise<void> => {
-          bytes += spaceOf(change);
-          return claiming(apply, work)(change);
+          bytes += diskBytesFor(change);
+          return withSpaceCheck(apply, work)(change);
         };
         const scan = { tree, excluded: new Set<string>(), previous, scanStart, work };
         return runPass(

@@ -18,7 +18,7 @@ import { readSmall, writeSmall } from './small-records.ts';
 
 const timeSchema = z.object({ of: recordSchema.shape.whole, time: z.iso.datetime() });
 
-const readingSchema = z.object({
+const verificationSchema = z.object({
   /** When the last verification ended, and the digest with which it began. */
   timeMs: z.number(),
   digest: z.string(),
@@ -29,7 +29,7 @@ const readingSchema = z.object({
   position: z.object({ path: z.string(), suspects: z.array(z.string()) }).optional(),
 });
 
-export type Reading = z.infer<typeof readingSchema>;
+export type VerificationState = z.infer<typeof verificationSchema>;
 
 export const withTime = (record: CopyRecord, time: string): CopyRecord => ({
   ...record,
@@ -39,7 +39,7 @@ export const withTime = (record: CopyRecord, time: string): CopyRecord => ({
 export class Notes {
   readonly #directory: string;
   /** O2. By uid. */
-  readonly #readings = new Map<string, Reading>();
+  readonly #readings = new Map<string, VerificationState>();
 
   /** `main`: the directory of the main shelf. */
   constructor(main: string) {
@@ -56,11 +56,11 @@ export class Notes {
     this.#write(`${stored.uid}.time`, { of: stored.whole, time });
   }
 
-  readingOf(uid: string): Reading | undefined {
-    return this.#readings.get(uid) ?? this.#read(`${uid}.reading`, readingSchema);
+  readingOf(uid: string): VerificationState | undefined {
+    return this.#readings.get(uid) ?? this.#read(`${uid}.reading`, verificationSchema);
   }
 
-  noteReading(uid: string, reading: Reading): void {
+  noteReading(uid: string, reading: VerificationState): void {
     this.#readings.set(uid, reading);
     try {
       this.#write(`${uid}.reading`, reading);

@@ -9,7 +9,7 @@ import * as fs from 'node:fs';
 import { blockCountOf, hashAt, hashBytes, Hasher, unreadableHash, zeroHash } from './blocks.ts';
 import { assertCopyable } from './changes.ts';
 import { Differ, type Target } from './differ.ts';
-import { type Entry, isUnread, noBytes, shown } from './entry.ts';
+import { type Entry, isUnread, noBytes, quotePath } from './entry.ts';
 import { type Summary, writeIndex } from './index-file.ts';
 import type { PageSums } from './pages.ts';
 import { allEntries, type Scan, scanEntries } from './scan.ts';
@@ -47,7 +47,7 @@ export interface PassOptions {
   readonly pageSums?: PageSums | undefined;
 }
 
-export const inputOf = (scan: Scan): PassInput => ({
+export const passInputFrom = (scan: Scan): PassInput => ({
   batches: allEntries(scanEntries(scan), scan),
   open: (entry) => scan.tree.openFile(entry),
 });
@@ -76,7 +76,7 @@ export async function runPass(input: PassInput, options: PassOptions): Promise<S
 type Run = PassOptions & { readonly hasher: Hasher; readonly differs: readonly Differ[] };
 
 export const unreadable = ({ path }: Entry): Error =>
-  Object.assign(new Error(`the disk cannot read ${shown(path)}`), { code: 'EIO', syscall: 'read' });
+  Object.assign(new Error(`the disk cannot read ${quotePath(path)}`), { code: 'EIO', syscall: 'read' });
 
 /** `behind`: the differs that have not skipped it. */
 async function sendEntry(entry: Entry, input: PassInput, behind: readonly Differ[], run: Run): Promise<void> {

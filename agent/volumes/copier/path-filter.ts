@@ -8,18 +8,18 @@ export class PathFilter {
   #bits: Uint8Array | undefined;
 
   add(path: string): void {
-    const [byte, bit] = placeOf(path);
+    const [byte, bit] = bitPosition(path);
     this.#bits ??= new Uint8Array(filterBytes);
     this.#bits[byte] = (this.#bits[byte] ?? 0) | bit;
   }
 
   mayHave(path: string): boolean {
-    const [byte, bit] = placeOf(path);
+    const [byte, bit] = bitPosition(path);
     return ((this.#bits?.[byte] ?? 0) & bit) !== 0;
   }
 }
 
-function placeOf(path: string): [number, number] {
+function bitPosition(path: string): [number, number] {
   const hash = crc32(path);
   return [(hash >>> 3) % filterBytes, 1 << (hash & 7)];
 }

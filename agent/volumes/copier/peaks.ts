@@ -12,8 +12,8 @@ import { randomHex } from '../../../src/lib/hash.ts';
 import { link, syncDirectory } from '../../file-systems/operations.ts';
 import { readWhole, writeWhole } from '../../files.ts';
 import { entriesIn, unlessUnreadable } from '../directories.ts';
-import type { Extent, Peak } from './collapse.ts';
-import { type Dated, keySchema } from './records.ts';
+import type { TreeSize, Peak } from './collapse.ts';
+import { type DatedIndex, keySchema } from './records.ts';
 import { removeAll } from './removal.ts';
 
 export const peaksName = 'peaks';
@@ -32,7 +32,7 @@ const recordSchema = z.object({
 
 const thisProcess = randomHex(8);
 
-export interface StoredPeak extends Peak, Dated {
+export interface StoredPeak extends Peak, DatedIndex {
   readonly savedBlockDirectory: string;
 }
 
@@ -57,7 +57,7 @@ export class Peaks {
   }
 
   /** Makes the current generation a peak, durably. It may be one already, after a transfer that has failed. */
-  open(generation: Dated, extent: Extent): StoredPeak {
+  open(generation: DatedIndex, treeSize: TreeSize): StoredPeak {
     const { file, key, digest, time, version } = generation;
     const last = this.savedBlockDirectories().at(-1);
     const same = this.list().find((peak) => peak.savedBlockDirectory === last && peak.digest === digest);
@@ -70,8 +70,8 @@ export class Peaks {
         syncDirectory(path);
     }
     const [bytes, files] = [
-      Math.max(extent.bytes, same?.bytes ?? 0),
-      Math.max(extent.files, same?.files ?? 0),
+      Math.max(treeSize.bytes, same?.bytes ?? 0),
+      Math.max(treeSize.files, same?.files ?? 0),
     ];
     const opened = { process: thisProcess, atMs: performance.now() };
     writeWhole(join(savedBlockDirectory, recordName), { key, digest, time, version, bytes, files, opened });

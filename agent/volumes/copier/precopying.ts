@@ -8,13 +8,13 @@ import { join } from 'node:path';
 import { isOrionError, OrionError } from '../../../src/lib/errors.ts';
 import { syncDirectory, syncFileSystem } from '../../file-systems/operations.ts';
 import { claimedPrecopyOf, completeMarkOf, precopyOf, releasePrecopy, wasReleased } from '../precopy.ts';
-import { decodeEntry, shown } from './entry.ts';
+import { decodeEntry, quotePath } from './entry.ts';
 import { readFrames } from './frames.ts';
 import { summarize } from './index-file.ts';
 import { type Base, blocksOf, type KeptGenerationReader } from './kept-generation-reader.ts';
 import { removeAll } from './removal.ts';
 import { requireSpaceForFullCopy } from './sizes.ts';
-import { withThin } from './thin-data.ts';
+import { withThinReader } from './thin-data.ts';
 import type { Work } from './work.ts';
 
 /** `entry`: its directory. Throws DISK_FULL. */
@@ -29,7 +29,7 @@ export async function writePrecopy(entry: string, copy: Base, work: Work): Promi
     fs.mkdirSync(join(directory, 'saved'), 0o700);
   }
   try {
-    await withThin(entry, [copy], work, saveAll, directory);
+    await withThinReader(entry, [copy], work, saveAll, directory);
   } catch (error) {
     if (isOrionError(error, 'DISK_FULL')) await removePrecopy(entry);
     throw error;
@@ -55,5 +55,5 @@ async function saveAll(reader: KeptGenerationReader): Promise<void> {
     if (work.isDue) await work.yield();
   }
   if (missed !== undefined)
-    throw new OrionError('NOT_FOUND', `${shown(missed)} has just changed, or is damaged`);
+    throw new OrionError('NOT_FOUND', `${quotePath(missed)} has just changed, or is damaged`);
 }

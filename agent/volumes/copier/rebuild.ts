@@ -3,7 +3,7 @@
 import * as fs from 'node:fs';
 import { link } from '../../file-systems/operations.ts';
 import { hasReflinks } from '../../file-systems/traits.ts';
-import { applyPass, claiming } from './applier.ts';
+import { applyPass, withSpaceCheck } from './applier.ts';
 import { Catalog } from './catalog.ts';
 import { decodeEntry, type Entry, hasSameContent } from './entry.ts';
 import { readFrames } from './frames.ts';
@@ -19,7 +19,7 @@ export async function rebuild(
   const { savedBlockDirectories, work } = reader.options;
   let neededBytes = spareBytes;
   if (!hasReflinks(savedBlockDirectories[0] ?? '')) {
-    for await (const { entry, whole } of entriesOf(reader, nextIndex))
+    for await (const { entry, whole } of generationEntries(reader, nextIndex))
       if (entry.size > 0 && whole === undefined)
         neededBytes += missingBytes(entry, blocksOf(entry), reader.placeOf(entry));
   }
@@ -27,16 +27,16 @@ export async function rebuild(
   fs.mkdirSync(to, 0o700);
   await Tree.with(to, (tree) =>
     applyPass(to, work, async (apply) => {
-      for await (const { entry, whole } of entriesOf(reader, nextIndex)) {
+      for await (const { entry, whole } of generationEntries(reader, nextIndex)) {
         if (entry.size > 0) link(whole ?? (await reader.complete(entry)), tree.at(entry.path));
-        await claiming(apply, work)({ kind: 'put', entry, isNew: entry.size === 0 });
+        await withSpaceCheck(apply, work)({ kind: 'put', entry, isNew: entry.size === 0 });
       }
     }),
   );
 }
 
 /** `whole`: a saved file that is exactly the entry, and that the copy with the index `next` does not have. */
-export async function* entriesOf(
+export async function* generationEntries(
   reader: KeptGenerationReader,
   next: string,
   isWanted: (entry: Entry) => boolean = () => true,

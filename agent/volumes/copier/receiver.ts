@@ -27,12 +27,12 @@ import { readFrames } from './frames.ts';
 import { Incoming, type Transfer } from './incoming.ts';
 import { summarize } from './index-file.ts';
 import type { Commit } from './journal.ts';
-import { beingRead } from './keeper.ts';
+import { beingReadError } from './keeper.ts';
 import { copierLimits } from './limits.ts';
 import { assertDescends } from './lineage.ts';
 import { removePrecopy } from './precopying.ts';
 import { recheck } from './recheck.ts';
-import { filesOf } from './records.ts';
+import { copyPaths } from './records.ts';
 import { reuseKept } from './reuse.ts';
 import { addRolloutEntry } from './rollout-entries.ts';
 import { createDataDirectory } from './subvolumes.ts';
@@ -42,7 +42,7 @@ import { findDamage } from './verify.ts';
 import { Damage } from './work.ts';
 
 /** What the holder knows from its orders, and wants to know. */
-export interface Host extends Pick<Transfer, 'isLegacy'> {
+export interface HolderHooks extends Pick<Transfer, 'isLegacy'> {
   readonly termsOf?: (
     uid: string,
   ) => { readonly origin?: Origin | undefined; readonly exclude: readonly string[] } | undefined;
@@ -53,7 +53,7 @@ export interface Host extends Pick<Transfer, 'isLegacy'> {
   readonly versions?: Pick<VersionStore, 'read' | 'add'>;
 }
 
-export interface Reception extends Omit<Transfer, 'directory'>, Host {
+export interface ReceiveContext extends Omit<Transfer, 'directory'>, HolderHooks {
   readonly channel: Channel;
   readonly purpose: Purpose | undefined;
   readonly store: CopyStore;
@@ -62,43 +62,41 @@ export interface Reception extends Omit<Transfer, 'directory'>, Host {
   readonly admit: () => void;
 }
 
-export async function receiveGroup(offers: readonly Offer[], reception: Reception): Promise<void> {
-  const { channel, journal, store } = reception;
+export async function receiveGroup(offers: readonly Offer[], context: ReceiveContext): Promise<void> {
+  const { channel, journal, store } = context;
   const uids = offers.map(({ uid }) => uid);
   await store.settle(uids);
-  for (const uid of uids)
-    if (store.isBehind(uid) && !reception.access.isPinned(uid)) await store.catchUp(uid);
+  for (const uid of uids) if (store.isBehind(uid) && !context.access.isPinned(uid)) await store.catchUp(uid);
   recheck(store, uids);
   const volumes: Incoming[] = [];
   const verdicts = new Map<string, MessageOf<'base'>['verified']>();
   for (const offer of offers) {
-    if (reception.purpose === 'verify')
-      verdicts.set(offer.uid, { damage: await verify(offer.uid, reception) });
-    volumes.push(await prepare(offer, reception));
+    if (context.purpose === 'verify') verdicts.set(offer.uid, { damage: await verify(offer.uid, context) });
+    volumes.push(await prepare(offer, context));
   }
   let current: Incoming | undefined;
   try {
-    for (current of volumes) await sendBase(current, verdicts.get(current.offer.uid), reception);
+    for (current of volumes) await sendBase(current, verdicts.get(current.offer.uid), context);
     // After the base, from which the owner learns that it must hold the volume back.
     for (const { offer } of volumes) assertDescends(offer, store.generationOf(offer.uid));
     for (;;) {
       const message = await channel.receive('pass', 'commit');
       current = message.kind === 'pass' ? volumes[uids.indexOf(message.uid)] : undefined;
       if (message.kind === 'commit') {
-        for (const text of message.versions ?? []) reception.versions?.add(text);
-        await commitDated(volumes, message, reception);
-        return await keepAsAsked(offers, message, reception);
+        for (const text of message.versions ?? []) context.versions?.add(text);
+        await commitDated(volumes, message, context);
+        return await keepAsAsked(offers, message, context);
       }
       if (current === undefined)
         throw new OrionError('MALFORMED', 'changes of a volume that was not offered');
-      refuseIfPinned(current, reception);
+      refuseIfPinned(current, context);
       await current.receivePass((take) => channel.receiveData((body) => take(decodeChange(body))));
     }
   } catch (error) {
     if (error instanceof Damage && current !== undefined) store.markDamaged(current.offer.uid);
     if (isOrionError(error, 'DISK_FULL')) {
-      await giveUpReuse(volumes, reception);
-      await giveUpKept(volumes, reception).catch(() => {}); // The next attempt tries again.
+      await giveUpReuse(volumes, context);
+      await giveUpKept(volumes, context).catch(() => {}); // The next attempt tries again.
     }
     throw error;
   } finally {
@@ -109,7 +107,7 @@ export async function receiveGroup(offers: readonly Offer[], reception: Receptio
 async function sendBase(
   volume: Incoming,
   verified: MessageOf<'base'>['verified'],
-  { channel, store, isLegacy, versions }: Reception,
+  { channel, store, isLegacy, versions }: ReceiveContext,
 ): Promise<void> {
   await volume.prepare();
   const { file, digest } = volume.after;
@@ -125,7 +123,10 @@ async function sendBase(
 }
 
 /** Changes take their space twice, and a first copy once. The kept data gets its files back. */
-async function giveUpReuse(volumes: readonly Incoming[], { store, access, work }: Reception): Promise<void> {
+async function giveUpReuse(
+  volumes: readonly Incoming[],
+  { store, access, work }: ReceiveContext,
+): Promise<void> {
   for (const {
     offer: { uid },
     before,
@@ -138,18 +139,18 @@ async function giveUpReuse(volumes: readonly Incoming[], { store, access, work }
 }
 
 /** Precopies go first, since their entries stay whole. */
-async function giveUpKept(volumes: readonly Incoming[], reception: Reception): Promise<void> {
-  const areas = new Set(volumes.map(({ offer }) => reception.store.keptOf(offer.uid)));
+async function giveUpKept(volumes: readonly Incoming[], context: ReceiveContext): Promise<void> {
+  const areas = new Set(volumes.map(({ offer }) => context.store.keptOf(offer.uid)));
   for (const { path } of [...areas].flatMap(keptIn).toReversed())
     if (await removePrecopy(dirname(path))) return;
-  await giveUpExpiring(volumes, reception);
+  await giveUpExpiring(volumes, context);
 }
 
 /**
  * A current copy comes before an expiring entry, which grows with each transfer. One goes for each failure, and only if it is as large
  * as the changes that did not fit. None goes for a collapse, after which it may be the last good data.
  */
-async function giveUpExpiring(volumes: readonly Incoming[], { store }: Reception): Promise<void> {
+async function giveUpExpiring(volumes: readonly Incoming[], { store }: ReceiveContext): Promise<void> {
   if (volumes.some(({ offer }) => store.keeper.isRefused(offer.uid))) return;
   const changedBytes = volumes.reduce((sum, { spaceBytes }) => sum + spaceBytes, 0);
   const entry = firstToGiveUp(
@@ -171,7 +172,7 @@ const savedBytesOf = ({ path }: KeptEntry): number =>
 async function keepAsAsked(
   offers: readonly Offer[],
   { volumes }: MessageOf<'commit'>,
-  { store, access, interruptReaders }: Reception,
+  { store, access, interruptReaders }: ReceiveContext,
 ): Promise<void> {
   for (const [position, { uid }] of offers.entries()) {
     const keep = volumes[position]?.keep;
@@ -186,9 +187,9 @@ async function keepAsAsked(
 }
 
 /** A damaged copy is marked, so that this transfer or a later one repairs it. */
-async function verify(uid: string, { store, work, onVerified }: Reception): Promise<string | undefined> {
+async function verify(uid: string, { store, work, onVerified }: ReceiveContext): Promise<string | undefined> {
   const { whole, isDamaged = false } = store.records.get(uid) ?? {};
-  const { data, index } = filesOf(store.directoryOf(uid), uid);
+  const { data, index } = copyPaths(store.directoryOf(uid), uid);
   const earlier = isDamaged ? 'it was damaged, and had not been repaired yet' : undefined;
   const damage =
     whole === undefined
@@ -199,12 +200,12 @@ async function verify(uid: string, { store, work, onVerified }: Reception): Prom
   return damage;
 }
 
-async function prepare(offer: Offer, reception: Reception): Promise<Incoming> {
-  const { store } = reception;
+async function prepare(offer: Offer, context: ReceiveContext): Promise<Incoming> {
+  const { store } = context;
   const { name, uid, epoch } = offer;
   const directory = store.directoryOf(uid);
-  const { home, data, index } = filesOf(directory, uid);
-  if (!isDirectory(data) && reception.isLegacy?.() !== true) await reuseKept(offer, store, reception.work);
+  const { home, data, index } = copyPaths(directory, uid);
+  if (!isDirectory(data) && context.isLegacy?.() !== true) await reuseKept(offer, store, context.work);
   const record = isDirectory(data) ? store.records.get(uid) : undefined;
   if (record?.whole !== undefined && record.epoch > epoch)
     throw new OrionError('CONFLICT', `its copy of ${name} is of the later epoch ${record.epoch}`);
@@ -219,22 +220,22 @@ async function prepare(offer: Offer, reception: Reception): Promise<Incoming> {
   }
   const backlog = store.backlogs.get(uid);
   if (store.isBehind(uid) && (backlog === undefined || record?.whole?.key !== offer.key))
-    throw beingRead(name);
-  return new Incoming(offer, store.records.get(uid) ?? {}, { ...reception, directory }, backlog);
+    throw beingReadError(name);
+  return new Incoming(offer, store.records.get(uid) ?? {}, { ...context, directory }, backlog);
 }
 
 /** Unless its passes can go to a backlog. */
 function refuseIfPinned(
   { offer: { name, uid, key }, whole }: Incoming,
-  { access, journal, isLegacy }: Reception,
+  { access, journal, isLegacy }: ReceiveContext,
 ): void {
   if (!access.isPinned(uid)) return;
   const hasKept = fs.existsSync(journal.keptDirectory(uid));
   if (access.isPinnedExclusively(uid) || whole?.key !== key || hasKept || isLegacy?.() === true)
-    throw beingRead(name);
+    throw beingReadError(name);
 }
 
-function deferralOf(volume: Incoming, { store, access }: Reception): Commit[number]['deferral'] {
+function addToBacklog(volume: Incoming, { store, access }: ReceiveContext): Commit[number]['deferral'] {
   const {
     offer: { uid },
     before,
@@ -244,7 +245,7 @@ function deferralOf(volume: Incoming, { store, access }: Reception): Commit[numb
   } = volume;
   if (volume.backlog === undefined && passes > 0 && access.isPinned(uid) && before && whole) {
     const base = { ...before, time: whole.generation.time, version: whole.version };
-    store.backlogs.set(uid, new Backlog(filesOf(store.directoryOf(uid), uid).backlog, base, touched));
+    store.backlogs.set(uid, new Backlog(copyPaths(store.directoryOf(uid), uid).backlog, base, touched));
   }
   return store.backlogs.get(uid)?.add(volume);
 }
@@ -253,27 +254,27 @@ function deferralOf(volume: Incoming, { store, access }: Reception): Commit[numb
 async function commitDated(
   volumes: readonly Incoming[],
   message: MessageOf<'commit'>,
-  reception: Reception,
+  context: ReceiveContext,
 ): Promise<void> {
   const { ageMs } = message;
-  if (ageMs === undefined) return commit(volumes, message, reception);
+  if (ageMs === undefined) return commit(volumes, message, context);
   const now = clockReading();
   // Clocks that are right still differ a little.
   const latest = new Date(now.wallMs - ageMs + 1_000).toISOString();
   const dated = message.volumes.map((one) =>
     one.generation.time > latest ? { ...one, generation: { ...one.generation, time: latest } } : one,
   );
-  await commit(volumes, { ...message, volumes: dated }, reception, now.uptimeMs - ageMs);
+  await commit(volumes, { ...message, volumes: dated }, context, now.uptimeMs - ageMs);
 }
 
 async function commit(
   volumes: readonly Incoming[],
   message: MessageOf<'commit'>,
-  reception: Reception,
+  context: ReceiveContext,
   uptimeMs?: number,
 ): Promise<void> {
-  const { admit, journal, store, work } = reception;
-  const planned = volumes.map((volume, position) => commitOf(volume, message.volumes[position]));
+  const { admit, journal, store, work } = context;
+  const planned = volumes.map((volume, position) => journalEntryFor(volume, message.volumes[position]));
   const uids = volumes.map(({ offer }) => offer.uid);
   const isSame = ({ whole, hasNewIndex }: Incoming, position: number): boolean => {
     const next = message.volumes[position];
@@ -292,14 +293,14 @@ async function commit(
     return;
   }
   const directories = uids.map((uid) => store.directoryOf(uid));
-  const needsIn = (directory: string): Needs =>
-    needsOf(volumes.filter((_, at) => directories[at] === directory));
+  const needsIn = (directory: string): SpaceNeeds =>
+    sumSpaceNeeds(volumes.filter((_, at) => directories[at] === directory));
   const followUps: (() => Promise<void>)[] = [];
   for (const [position, volume] of volumes.entries()) {
     const directory = store.directoryOf(volume.offer.uid);
     work.writeTo(directory);
     const hints = { ...message.volumes[position], spaceBytes: needsIn(directory).spaceBytes };
-    followUps.push(await keepWhatItReplaces(volume, hints, reception));
+    followUps.push(await keepWhatItReplaces(volume, hints, context));
   }
   await journal.sync(planned);
   for (const directory of new Set(directories)) {
@@ -308,10 +309,10 @@ async function commit(
     if (spaceBytes > 0) work.requireSpace(spaceBytes + backlogBytes, newFiles);
   }
   admit();
-  for (const volume of volumes) if (volume.passes > 0) refuseIfPinned(volume, reception);
+  for (const volume of volumes) if (volume.passes > 0) refuseIfPinned(volume, context);
   store.commit(
     journal,
-    volumes.map((volume, at) => Object.assign({ deferral: deferralOf(volume, reception) }, planned[at])),
+    volumes.map((volume, at) => Object.assign({ deferral: addToBacklog(volume, context) }, planned[at])),
   );
   store.date(planned, uptimeMs);
   await store.settle(uids, (warning) => work.warn(warning));
@@ -323,10 +324,10 @@ async function commit(
   for (const followUp of followUps) await followUp();
 }
 
-type Needs = Record<'spaceBytes' | 'backlogBytes' | 'newFiles', number>;
+type SpaceNeeds = Record<'spaceBytes' | 'backlogBytes' | 'newFiles', number>;
 
 /** Of the volumes on one disk. */
-const needsOf = (volumes: readonly Incoming[]): Needs => ({
+const sumSpaceNeeds = (volumes: readonly Incoming[]): SpaceNeeds => ({
   spaceBytes: volumes.reduce((sum, { spaceBytes }) => sum + spaceBytes, 0),
   backlogBytes: Math.max(...volumes.map(({ backlog }) => backlog?.spaceBytes ?? 0)),
   newFiles: volumes.reduce((sum, { newFiles }) => sum + newFiles, 0),
@@ -340,7 +341,7 @@ async function keepWhatItReplaces(
     replacedEpoch,
     spaceBytes,
   }: Partial<MessageOf<'commit'>['volumes'][number]> & { spaceBytes: number },
-  { store, access, journal, work, termsOf, isLegacy }: Reception,
+  { store, access, journal, work, termsOf, isLegacy }: ReceiveContext,
 ): Promise<() => Promise<void>> {
   const { before, after: next, passes, offer, backlog, touched } = volume;
   const { name, uid, epoch } = offer;
@@ -384,7 +385,7 @@ async function keepWhatItReplaces(
   }
 }
 
-function commitOf(
+function journalEntryFor(
   volume: Incoming,
   next: MessageOf<'commit'>['volumes'][number] | undefined,
 ): Commit[number] {

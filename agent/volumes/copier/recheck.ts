@@ -3,7 +3,7 @@
 import { compareGenerations } from '../../../src/model/volumes/generations.ts';
 import { isDirectory, unlessUnreadable } from '../directories.ts';
 import type { CopyStore } from './copy-store.ts';
-import { filesOf, readRecord } from './records.ts';
+import { copyPaths, readRecord } from './records.ts';
 
 /** Only the time of a generation, and a commit whose journal is still to be applied, may be ahead of the disk. */
 export function recheck(store: CopyStore, uids: Iterable<string> = store.records.keys()): void {
@@ -13,7 +13,7 @@ export function recheck(store: CopyStore, uids: Iterable<string> = store.records
     if (whole === undefined || !store.isSettled([uid])) continue;
     const directory = store.directoryOf(uid);
     const stored = unlessUnreadable(() =>
-      isDirectory(filesOf(directory, uid).data) ? readRecord(directory, uid) : undefined,
+      isDirectory(copyPaths(directory, uid).data) ? readRecord(directory, uid) : undefined,
     );
     if (stored === undefined) records.delete(uid);
     else if (

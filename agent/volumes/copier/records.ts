@@ -34,7 +34,7 @@ export const recordSchema = volumeEpochSchema.extend({
 export type CopyRecord = z.infer<typeof recordSchema>;
 
 /** The index of a tree, with the key of its hashes. */
-export interface Sealed {
+export interface KeyedIndex {
   readonly file: string;
   readonly key: string;
   readonly digest: string;
@@ -47,7 +47,7 @@ export const asDamaged = (record: CopyRecord): CopyRecord => ({
   isDamaged: true,
 });
 
-export function filesOf(
+export function copyPaths(
   directory: string,
   uid: string,
 ): Record<'home' | 'record' | 'index' | 'data' | 'backlog', string> {
@@ -62,10 +62,10 @@ export function filesOf(
 }
 
 export const readRecord = (directory: string, uid: string): CopyRecord | undefined =>
-  readWhole(filesOf(directory, uid).record, recordSchema);
+  readWhole(copyPaths(directory, uid).record, recordSchema);
 
 export const writeRecord = (directory: string, record: CopyRecord): void =>
-  writeSmall(filesOf(directory, record.uid).record, record);
+  writeSmall(copyPaths(directory, record.uid).record, record);
 
 export type WholeCopy = VolumeId & {
   readonly generation: Generation;
@@ -74,10 +74,10 @@ export type WholeCopy = VolumeId & {
 };
 
 /** A generation as its kept data would describe it. */
-export interface Dated extends Sealed {
+export interface DatedIndex extends KeyedIndex {
   /** The moment that its data shows. */
   readonly time: string;
   readonly version?: string | undefined;
 }
 
-export type OpenCopy = WholeCopy & { readonly data: string; readonly index: Sealed };
+export type OpenCopy = WholeCopy & { readonly data: string; readonly index: KeyedIndex };

@@ -13,8 +13,8 @@ import { heirsOf, setHeirs } from '../thin.ts';
 import type { Offer } from './channel.ts';
 import type { CopyStore } from './copy-store.ts';
 import type { Summary } from './index-file.ts';
-import { inputOf, runPass } from './pass.ts';
-import { filesOf } from './records.ts';
+import { passInputFrom, runPass } from './pass.ts';
+import { copyPaths } from './records.ts';
 import type { Index } from './scan.ts';
 import { readSeal } from './seals.ts';
 import { areWithin, isIndexWithin } from './sizes.ts';
@@ -42,7 +42,7 @@ export async function reuseKept(
   const reused = { key, digest: summary.digest };
   // The orders may have named another disk meanwhile.
   if (store.keptOf(uid) !== kept) return;
-  const files = filesOf(store.directoryOf(uid), uid);
+  const files = copyPaths(store.directoryOf(uid), uid);
   fs.rmSync(join(entry, sealName), { force: true });
   makeThin(entry, { ...reused, file });
   store.add({ name, uid, epoch, reused }, () => {
@@ -80,7 +80,7 @@ async function indexIfLarge(
     if (await areWithin('small', [{ data }], work)) return undefined;
     fs.rmSync(file, { force: true });
     return await Tree.with(data, (tree) =>
-      runPass(inputOf({ ...scan, tree }), { key, targets: [], file, work }),
+      runPass(passInputFrom({ ...scan, tree }), { key, targets: [], file, work }),
     );
   } catch (error) {
     if (!isDamage(error)) throw error;

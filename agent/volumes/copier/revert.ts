@@ -4,11 +4,11 @@
 // generation of the volume's present epoch, so it is never listed as a copy.
 
 import { OrionError } from '../../../src/lib/errors.ts';
-import { type Change, spaceOf } from './changes.ts';
+import { type Change, diskBytesFor } from './changes.ts';
 import type { CopyStore } from './copy-store.ts';
 import { Incoming } from './incoming.ts';
 import type { KeptGenerationReader } from './kept-generation-reader.ts';
-import type { Sealed } from './records.ts';
+import type { KeyedIndex } from './records.ts';
 import { sendThin } from './thin-data.ts';
 import { findDamage } from './verify.ts';
 
@@ -16,13 +16,13 @@ import { findDamage } from './verify.ts';
 export async function tryRevert(
   reader: KeptGenerationReader,
   data: string,
-  index: Sealed,
+  index: KeyedIndex,
 ): Promise<string | undefined> {
   let bytes = 0;
   const damage = await sendThin(reader, {
     base: index.file,
     takesMoves: true,
-    send: (change) => void (bytes += spaceOf(change)),
+    send: (change) => void (bytes += diskBytesFor(change)),
   });
   // Once in the journal, and once in the copy or with the data that it replaces.
   reader.options.work.requireSpace(2 * bytes);
@@ -30,7 +30,11 @@ export async function tryRevert(
 }
 
 /** Can be repeated. Returns the index of the copy. */
-export async function revert(uid: string, reader: KeptGenerationReader, store: CopyStore): Promise<Sealed> {
+export async function revert(
+  uid: string,
+  reader: KeptGenerationReader,
+  store: CopyStore,
+): Promise<KeyedIndex> {
   const { generation, work } = reader.options;
   const { key, digest } = generation;
   const [record, journal] = [store.records.get(uid), store.newJournal()];

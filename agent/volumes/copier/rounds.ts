@@ -7,7 +7,7 @@
 
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { CopyStore } from './copy-store.ts';
-import type { Reading } from './notes.ts';
+import type { VerificationState } from './notes.ts';
 import { isUnreadable } from './probe.ts';
 import { isIndexWithin } from './sizes.ts';
 import type { Bookmark } from './verify.ts';
@@ -19,13 +19,13 @@ const monthMs = 30 * dayMs;
 const notePositionMs = 60_000;
 
 /** A date in the future shows that the clock was set. */
-const ageOf = ({ timeMs }: Pick<Reading, 'timeMs'>): number => Math.abs(Date.now() - timeMs);
+const ageOf = ({ timeMs }: Pick<VerificationState, 'timeMs'>): number => Math.abs(Date.now() - timeMs);
 
-const probedMsOf = ({ timeMs, probedMs }: Reading): number => probedMs ?? timeMs;
+const probedMsOf = ({ timeMs, probedMs }: VerificationState): number => probedMs ?? timeMs;
 
-type Held = VolumeId & { readonly digest: string; readonly last: Reading };
+type Held = VolumeId & { readonly digest: string; readonly last: VerificationState };
 
-export class Rounds {
+export class VerificationSchedule {
   readonly #store: CopyStore;
 
   constructor(store: CopyStore) {
@@ -54,7 +54,7 @@ export class Rounds {
       if (!isDue || disk === this.#store.shelves.main.directory) continue;
       for (const { uid } of copies) {
         if (await isUnreadable(this.#store.baseOf(uid).index)) lost.push(uid);
-        else this.#note(uid, { ...this.#lastOf(uid), probedMs: Date.now() });
+        else this.#note(uid, { ...this.#lastVerification(uid), probedMs: Date.now() });
       }
     }
     for (const uid of lost) {
@@ -69,7 +69,7 @@ export class Rounds {
 
   /** V3. For one verification. */
   bookmarkOf(uid: string): Bookmark {
-    const last = this.#lastOf(uid);
+    const last = this.#lastVerification(uid);
     const digest = this.#store.records.get(uid)?.whole?.digest ?? '';
     let notedMs = Date.now();
     return {
@@ -91,14 +91,14 @@ export class Rounds {
       const disk = this.#store.directoryOf(uid);
       disks.set(disk, [
         ...(disks.get(disk) ?? []),
-        { name, uid, digest: whole.digest, last: this.#lastOf(uid) },
+        { name, uid, digest: whole.digest, last: this.#lastVerification(uid) },
       ]);
     }
     return disks;
   }
 
   /** A copy without a note has just arrived, or release 0.4.0 has read it daily. */
-  #lastOf(uid: string): Reading {
+  #lastVerification(uid: string): VerificationState {
     const noted = this.#store.notes.readingOf(uid);
     const reading = noted ?? { timeMs: Date.now(), digest: '' };
     if (noted === undefined) this.#note(uid, reading);
@@ -106,7 +106,7 @@ export class Rounds {
   }
 
   /** The answer is noted, since it takes the index on the copy's disk. A damaged index is for the verification to report. */
-  async #isSmall(uid: string, last: Reading): Promise<boolean> {
+  async #isSmall(uid: string, last: VerificationState): Promise<boolean> {
     if (last.isLarge === true) return false;
     const { data, index } = this.#store.baseOf(uid);
     const isSmall = await isIndexWithin('affordable', index, new Work(data, {})).catch(() => true);
@@ -114,7 +114,7 @@ export class Rounds {
     return isSmall;
   }
 
-  #note(uid: string, reading: Reading): void {
+  #note(uid: string, reading: VerificationState): void {
     if (this.#store.records.has(uid)) this.#store.notes.noteReading(uid, reading);
   }
 }

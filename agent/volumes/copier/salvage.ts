@@ -17,12 +17,12 @@ import { IndexReader } from './index-file.ts';
 import { blocksOf, contentName, pathName, KeptGenerationReader, savedIn } from './kept-generation-reader.ts';
 import { copierLimits } from './limits.ts';
 import type { Loss } from './losses.ts';
-import type { Sealed } from './records.ts';
+import type { KeyedIndex } from './records.ts';
 import type { Tree } from './tree.ts';
 import type { Work } from './work.ts';
 
 export interface Salvaged {
-  readonly generation: Sealed;
+  readonly generation: KeyedIndex;
   /** The directory that gets what is saved. */
   readonly savedBlockDirectory: string;
   /** `older`: a later peak saves all that this one has at the same paths. */

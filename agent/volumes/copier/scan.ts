@@ -49,7 +49,7 @@ export const isUnchanged = (scan: Scan, known: Entry, entry: Entry, settledNs: b
   hasSameStamp(known, entry) && entry.ctimeNs < settledNs && !isMapped(scan, entry);
 
 /** Finds the entries of a scan in the previous index. Must be closed. */
-class Previous {
+class PreviousIndex {
   readonly #scan: Scan;
   readonly #settledNs: bigint;
   readonly #index: IndexReader;
@@ -94,7 +94,7 @@ class Previous {
 /** The visited entries with their attributes, in batches. Only unchanged files have hashes. */
 export async function* scanEntries(scan: Scan): AsyncGenerator<readonly Entry[], void> {
   const { tree, work } = scan;
-  const previous = new Previous(scan);
+  const previous = new PreviousIndex(scan);
   let batch: Entry[] = [];
   let changed: Entry[] = [];
   try {
@@ -124,7 +124,7 @@ export const allEntries = (visited: Batches, { selection, previous, work }: Omit
 export async function previousDigestOf(scan: Scan): Promise<string | undefined> {
   const { tree, excluded, selection, work } = scan;
   if (selection === undefined) return scan.previous?.digest;
-  const previous = new Previous(scan);
+  const previous = new PreviousIndex(scan);
   const { digest } = await writeIndex(undefined, work, async (add) => {
     for (const entry of tree.walk(excluded, work, scan)) {
       add(previous.at(entry) ?? blankEntry);
@@ -137,7 +137,7 @@ export async function previousDigestOf(scan: Scan): Promise<string | undefined> 
 /** Calls `visit` with each file that a pass might read. */
 export async function visitChangedFiles(scan: Scan, visit: (entry: Entry) => void): Promise<void> {
   const { tree, work } = scan;
-  const previous = new Previous(scan);
+  const previous = new PreviousIndex(scan);
   try {
     for (const entry of tree.walk(scan.excluded, work, scan)) {
       if (entry.kind === 'file' && !previous.isSame(previous.at(entry), entry)) visit(entry);
@@ -153,7 +153,7 @@ export async function compareStamps(scan: Scan): Promise<'same' | 'young' | 'map
   const { tree, selection, work } = scan;
   if (selection?.hasTrees === true) return 'changed';
   const settledNs = settledNsOf(scan);
-  const previous = new Previous(scan);
+  const previous = new PreviousIndex(scan);
   let result: 'same' | 'young' | 'mapped' = 'same';
   let count = 0;
   try {

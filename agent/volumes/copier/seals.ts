@@ -7,8 +7,8 @@ import { link } from '../../file-systems/operations.ts';
 import { readWhole, writeWhole } from '../../files.ts';
 import { unlessUnreadable } from '../directories.ts';
 import { dataName, doubtName, sealName } from '../paths.ts';
-import { namesOf } from './entry.ts';
-import { keySchema, readRecord, type Sealed } from './records.ts';
+import { quotePaths } from './entry.ts';
+import { keySchema, readRecord, type KeyedIndex } from './records.ts';
 import type { ScanStart } from './scan.ts';
 import { scrub } from './scrub.ts';
 import { findDamage } from './verify.ts';
@@ -21,7 +21,7 @@ const sealSchema = z.object({
   outset: z.object({ timeMs: z.number(), mapped: z.array(z.string().regex(/^\d+$/)) }).optional(),
 });
 
-export function writeSeal(directory: string, { file, key, digest }: Sealed, scanStart?: ScanStart): void {
+export function writeSeal(directory: string, { file, key, digest }: KeyedIndex, scanStart?: ScanStart): void {
   const index = join(directory, 'index');
   if (file !== index) {
     fs.rmSync(index, { force: true });
@@ -33,7 +33,7 @@ export function writeSeal(directory: string, { file, key, digest }: Sealed, scan
 
 export function readSeal(
   directory: string,
-): (Sealed & { readonly scanStart: ScanStart | undefined }) | undefined {
+): (KeyedIndex & { readonly scanStart: ScanStart | undefined }) | undefined {
   const seal: z.infer<typeof sealSchema> | undefined =
     unlessUnreadable(() => readWhole(join(directory, sealName), sealSchema)) ??
     unlessUnreadable(() => readRecord(dirname(directory), basename(directory)))?.whole;
@@ -64,7 +64,7 @@ export async function findDamageIn(directory: string, options: CopyOptions): Pro
       work,
     });
     const paths = rotten.map(({ path }) => path);
-    return paths.length === 0 ? undefined : `${namesOf(paths)} changed without a write`;
+    return paths.length === 0 ? undefined : `${quotePaths(paths)} changed without a write`;
   } catch (error) {
     if (error instanceof Damage) return 'its index is damaged';
     throw error;

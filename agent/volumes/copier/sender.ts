@@ -12,19 +12,19 @@ import { branchStampsOf } from '../../file-systems/branch-marks.ts';
 import { link } from '../../file-systems/operations.ts';
 import { Turns } from '../../turns.ts';
 import type { PauseLengths } from './capture-methods.ts';
-import { capture, type Captured, scanStartOf, type Source } from './capture.ts';
+import { capture, type Captured, beginScan, type Source } from './capture.ts';
 import type { Keep, MessageOf, Purpose } from './channel.ts';
 import { pathFrom } from './entry.ts';
-import { Findings, type Heritage } from './findings.ts';
+import { Findings, type Provenance } from './findings.ts';
 import { type Holder, HolderLink, type LinkOptions } from './holder-link.ts';
 import { inheritIndex } from './inheritance.ts';
 import { type Ledger, readLedger, syncLedger, updateLedger } from './ledger.ts';
 import { copierLimits } from './limits.ts';
-import type { Descent } from './lineage.ts';
+import type { LineageCheck } from './lineage.ts';
 import { measure } from './local-copy.ts';
 import { PageSums } from './pages.ts';
 import type { RotPolicy } from './pass.ts';
-import type { OpenCopy, Sealed } from './records.ts';
+import type { OpenCopy, KeyedIndex } from './records.ts';
 import { removeAll } from './removal.ts';
 import { compareStamps } from './scan.ts';
 import { scrub } from './scrub.ts';
@@ -40,7 +40,7 @@ export interface SentVolume {
   readonly epoch: number;
   readonly data: string;
   readonly exclude: readonly string[];
-  readonly descent?: Descent;
+  readonly descent?: LineageCheck;
   /** See `Successor` in succession.ts. */
   readonly replacedEpoch?: number | undefined;
   readonly versionNow?: Source['versionNow'];
@@ -90,7 +90,7 @@ export class Sender {
   readonly #directory: string;
   readonly #locate: (uid: string) => string;
   /** By uid: the directory of its ledger at the last use. */
-  readonly #homes = new Map<string, string>();
+  readonly #ledgerDirectories = new Map<string, string>();
   readonly #reserveBytes: number | undefined;
   readonly #ledgers = new Map<string, Ledger>();
   readonly #findings = new Map<string, Findings>();
@@ -126,7 +126,7 @@ export class Sender {
     assert(push.holders.length > 0, 'a push has a holder');
     if (uids.some((uid) => this.#busy.has(uid)))
       throw new OrionError('BUSY', 'a copy is already in progress');
-    const homes = uids.map((uid) => this.#homeOf(uid));
+    const homes = uids.map((uid) => this.#ledgerDirectory(uid));
     // The volumes on one disk share one.
     const scratches = homes.map((home) =>
       join(homes.find((one) => dirname(one) === dirname(home)) ?? home, 'scratch'),
@@ -174,9 +174,9 @@ export class Sender {
   }
 
   /** The index of `data`, if all of it is still as it was when `generation` was sent. */
-  async indexOf(uid: string, generation: Generation, data: string): Promise<Sealed | undefined> {
+  async indexOf(uid: string, generation: Generation, data: string): Promise<KeyedIndex | undefined> {
     const work = new Work(this.#directory, {});
-    const { key, last, index } = await this.#ledgerOf(uid, data, work);
+    const { key, last, index } = await this.#loadLedger(uid, data, work);
     if (index === undefined || last === undefined || compareGenerations(last, generation) !== 0)
       return undefined;
     const stamps = await Tree.with(data, (tree) =>
@@ -188,22 +188,23 @@ export class Sender {
   /** L3 of ledger.ts. After a push, and not during one. */
   async sync({ uid, data }: SentVolume): Promise<void> {
     const ledger = this.#ledgers.get(uid);
-    if (ledger !== undefined) this.#ledgers.set(uid, await syncLedger(this.#homeOf(uid), ledger, data));
+    if (ledger !== undefined)
+      this.#ledgers.set(uid, await syncLedger(this.#ledgerDirectory(uid), ledger, data));
   }
 
   findingsOf(uid: string): Findings {
     if (this.#main !== undefined) return this.#main.findingsOf(uid);
-    const home = this.#homeOf(uid);
+    const home = this.#ledgerDirectory(uid);
     const findings = this.#findings.get(uid) ?? new Findings(home);
     this.#findings.set(uid, findings);
     return findings;
   }
 
   /** Takes over the checksums of a copy that is about to become the volume. */
-  async inherit(copy: OpenCopy, heritage: Heritage): Promise<void> {
+  async inherit(copy: OpenCopy, provenance: Provenance): Promise<void> {
     const { uid, generation, data } = copy;
-    const [directory, findings] = [this.#homeOf(uid), this.findingsOf(uid)];
-    findings.inherit(generation, heritage);
+    const [directory, findings] = [this.#ledgerDirectory(uid), this.findingsOf(uid)];
+    findings.inherit(generation, provenance);
     fs.mkdirSync(directory, { recursive: true, mode: 0o700 });
     const { file: from, key, digest } = copy.index;
     return this.#loading.take([uid], async () => {
@@ -214,7 +215,7 @@ export class Sender {
       const file = join(directory, 'index.inherited');
       fs.rmSync(file, { force: true });
       link(from, file);
-      const index = { file, digest, sizeBytes: 0, entries: 0, scanStart: await scanStartOf(undefined) };
+      const index = { file, digest, sizeBytes: 0, entries: 0, scanStart: await beginScan(undefined) };
       const empty = { key, last: undefined, index: undefined };
       this.#ledgers.set(
         uid,
@@ -226,8 +227,8 @@ export class Sender {
   /** Reads a volume, and adds its damage to the findings. Pushes may run meanwhile. */
   async check({ uid, epoch, data, exclude }: SentVolume, check: Check): Promise<void> {
     const work = new Work(this.#directory, check);
-    const scanStart = await scanStartOf(check.writers);
-    const { key, last, index } = await this.#ledgerOf(uid, data, work);
+    const scanStart = await beginScan(check.writers);
+    const { key, last, index } = await this.#loadLedger(uid, data, work);
     const limit = rateLimit(check.bytesPerSecond, check.signal);
     const excluded = new Set(exclude.map(pathFrom));
     const found = await scrub({
@@ -262,7 +263,7 @@ export class Sender {
     this.#pageSums.delete(uid);
     this.#trackers.get(uid)?.close();
     this.#trackers.delete(uid);
-    this.#homes.delete(uid);
+    this.#ledgerDirectories.delete(uid);
     return removeAll(this.#locate(uid));
   }
 
@@ -283,14 +284,14 @@ export class Sender {
     const { links, work, scratchOf, signal } = run;
     const volumes: (SentVolume & { readonly ledger: Ledger })[] = [];
     for (const volume of push.volumes)
-      volumes.push({ ...volume, ledger: await this.#ledgerOf(volume.uid, volume.data, work) });
+      volumes.push({ ...volume, ledger: await this.#loadLedger(volume.uid, volume.data, work) });
     const first = present(volumes[0], 'a group has a volume').uid;
     const offersTo = ({ node }: HolderLink, position: number): Parameters<HolderLink['open']>[0] =>
       volumes.map(({ name, uid, epoch, descent, ledger: { key, index } }) => ({
         offer: { name, uid, epoch, key, digest: index?.digest, follows: descent?.follows(node) },
         own: index?.file ?? '',
         // Located late, since its disk may go while the holder responds.
-        theirs: () => join(this.#homeOf(uid), 'scratch', `base.${position}.${uid}`),
+        theirs: () => join(this.#ledgerDirectory(uid), 'scratch', `base.${position}.${uid}`),
       }));
     await Promise.all(links.map((link, position) => link.open(offersTo(link, position))));
     for (const { uid, descent } of volumes)
@@ -347,7 +348,7 @@ export class Sender {
       const findings = this.findingsOf(uid);
       if (ledger.last !== undefined && ledger.last.digest !== index.digest)
         await findings.review(index.file, ledger.last, work);
-      const number = numberOf(
+      const number = chooseGenerationNumber(
         { uid, epoch, digest: index.digest, floor: descent?.highest ?? 0, doubt: findings.doubt },
         ledger,
         links,
@@ -357,7 +358,10 @@ export class Sender {
         links.flatMap(({ node, error }) => (error === undefined ? node : [])),
         number,
       );
-      this.#ledgers.set(uid, await updateLedger(this.#homeOf(uid), ledger, { epoch, number }, index));
+      this.#ledgers.set(
+        uid,
+        await updateLedger(this.#ledgerDirectory(uid), ledger, { epoch, number }, index),
+      );
       commit.push({
         digest: index.digest,
         generation: { epoch, number, time: captured.time },
@@ -380,9 +384,9 @@ export class Sender {
     };
   }
 
-  #ledgerOf(uid: string, data: string, work: Work): Promise<Ledger> {
+  #loadLedger(uid: string, data: string, work: Work): Promise<Ledger> {
     return this.#loading.take([uid], async () => {
-      const home = this.#homeOf(uid);
+      const home = this.#ledgerDirectory(uid);
       const ledger = this.#ledgers.get(uid) ?? (await readLedger(home, work));
       const { key, last, index, isUnstamped } = ledger;
       if (isUnstamped && last !== undefined && index !== undefined)
@@ -399,7 +403,7 @@ export class Sender {
     generation: Numbered,
     files: Omit<Parameters<typeof inheritIndex>[0], 'to'>,
   ): Promise<Ledger> {
-    const [directory, findings] = [this.#homeOf(uid), this.findingsOf(uid)];
+    const [directory, findings] = [this.#ledgerDirectory(uid), this.findingsOf(uid)];
     const work = new Work(directory, { reserveBytes: 0 });
     const { index, damaged } = await inheritIndex({ ...files, to: join(directory, 'index.stamped') }, work);
     findings.add(
@@ -421,21 +425,21 @@ export class Sender {
   }
 
   /** A restore may bring a volume to another disk. It keeps its key, with which the holders have indexed their data. */
-  #homeOf(uid: string): string {
+  #ledgerDirectory(uid: string): string {
     const home = this.#locate(uid);
-    if ((this.#homes.get(uid) ?? home) !== home) {
+    if ((this.#ledgerDirectories.get(uid) ?? home) !== home) {
       const ledger = this.#ledgers.get(uid);
       if (ledger !== undefined)
         this.#ledgers.set(uid, { key: ledger.key, last: ledger.last, index: undefined });
       this.#findings.delete(uid);
     }
-    this.#homes.set(uid, home);
+    this.#ledgerDirectories.set(uid, home);
     return home;
   }
 }
 
 /** Holders and the lineage count too, in case the ledger was lost. A generation in doubt is not repeated: holders would keep it again. */
-function numberOf(
+function chooseGenerationNumber(
   {
     uid,
     epoch,

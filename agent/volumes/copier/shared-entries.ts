@@ -12,12 +12,12 @@ import { isUnsettled } from '../thin.ts';
 import type { VersionStore } from '../versions/store.ts';
 import type { Copies } from './copies.ts';
 import { detach } from './detaching.ts';
-import { type EntryOffer, offerOf, sendEntry } from './entry-sender.ts';
+import { type EntryOffer, buildEntryOffer, sendEntry } from './entry-sender.ts';
 import type { Holder } from './holder-link.ts';
 import { summarize } from './index-file.ts';
 import type { Shelves } from './shelves.ts';
 import { requireSpaceForFullCopy } from './sizes.ts';
-import { type Live, removeEntry, savedBytesIn } from './thin-data.ts';
+import { type LiveVolume, removeEntry, savedBytesIn } from './thin-data.ts';
 import { Work } from './work.ts';
 
 /** After a holder has refused an entry. Each attempt may wake two disks. */
@@ -27,7 +27,7 @@ export interface SharedEntriesOptions {
   readonly copies: Pick<Copies, 'readEntry'>;
   readonly shelves: Pick<Shelves, 'of'>;
   readonly versions?: Pick<VersionStore, 'read'>;
-  readonly liveOf: (entry: KeptEntry) => Live;
+  readonly liveOf: (entry: KeptEntry) => LiveVolume;
   /** An entry has left this node, or has got its own blocks. */
   readonly onChange: () => void;
   readonly log: Log;
@@ -91,7 +91,7 @@ export class SharedEntries {
   async #moveTo(holder: Holder, shared: Shared, signal: AbortSignal): Promise<boolean> {
     const { copies, shelves, liveOf, onChange, log } = this.#options;
     const { id, uid, path } = shared.entry;
-    shared.offer ??= await offerOf(shared.entry, this.#options.versions);
+    shared.offer ??= await buildEntryOffer(shared.entry, this.#options.versions);
     const stream = await holder.connect().catch(() => undefined);
     if (stream === undefined) return false;
     const isTaken = await sendEntry(stream, shared.offer, {

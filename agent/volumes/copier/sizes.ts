@@ -14,12 +14,12 @@ import type { Work } from './work.ts';
  * See limits.ts. `awaited`: services may wait for a full copy of it. That is affordable data, and more on a small disk with space.
  * `fitting`: a full copy leaves enough free space, however long it takes. `database`: it fits, and may well be a database.
  */
-export type Size = 'small' | 'affordable' | 'awaited' | 'database' | 'fitting';
+export type SizeClass = 'small' | 'affordable' | 'awaited' | 'database' | 'fitting';
 
 /** Stands for the inode of an entry, and the time that it takes to create it. */
 const entryBytes = 4_096;
 
-function limitOf(size: Size, path: string): number {
+function limitBytesFor(size: SizeClass, path: string): number {
   const { sizeBytes, freeBytes } = readDiskSpaceSync(path);
   if (size === 'fitting') return freeBytes * copierLimits.freeShare;
   if (size === 'database') return Math.min(copierLimits.databaseBytes, freeBytes * copierLimits.freeShare);
@@ -39,7 +39,7 @@ export function requireSpaceForFullCopy(sizeBytes: number, directory: string): v
     );
 }
 
-async function shareOf(entries: Iterable<Entry>, limitBytes: number, work: Work): Promise<number> {
+async function shareOfLimit(entries: Iterable<Entry>, limitBytes: number, work: Work): Promise<number> {
   let bytes = 0;
   for (const { size } of entries) {
     bytes += size + entryBytes;
@@ -51,21 +51,21 @@ async function shareOf(entries: Iterable<Entry>, limitBytes: number, work: Work)
 
 /** For all of these directories together. */
 export async function areWithin(
-  size: Size,
+  size: SizeClass,
   trees: readonly { readonly data: string; readonly exclude?: readonly string[] | undefined }[],
   work: Work,
 ): Promise<boolean> {
   let share = 0;
   for (const { data, exclude = [] } of trees)
     share += await Tree.with(data, (tree) =>
-      shareOf(tree.walk(new Set(exclude.map(pathFrom)), work), limitOf(size, data), work),
+      shareOfLimit(tree.walk(new Set(exclude.map(pathFrom)), work), limitBytesFor(size, data), work),
     );
   return share <= 1;
 }
 
-export async function isIndexWithin(size: Size, index: string, work: Work): Promise<boolean> {
+export async function isIndexWithin(size: SizeClass, index: string, work: Work): Promise<boolean> {
   function* entries(): Generator<Entry, void> {
     for (const body of readFrames(index)) yield decodeEntry(body);
   }
-  return (await shareOf(entries(), limitOf(size, index), work)) <= 1;
+  return (await shareOfLimit(entries(), limitBytesFor(size, index), work)) <= 1;
 }

@@ -4,7 +4,7 @@ import * as fs from 'node:fs';
 import { OrionError } from '../../../src/lib/errors.ts';
 import { blockCountOf, hashAt, hashBytes, type Hasher, unreadableHash, zeroHash } from './blocks.ts';
 import { assertCopyable, type Change, decodeChange, encodeChange } from './changes.ts';
-import { type Entry, noBytes, shown } from './entry.ts';
+import { type Entry, noBytes, quotePath } from './entry.ts';
 import { type FrameBuffer, readFrames } from './frames.ts';
 import { unreadable } from './pass.ts';
 import type { Work } from './work.ts';
@@ -48,7 +48,7 @@ export class SpoolReader {
       if (change.kind === 'put') this.#path = change.entry.path;
       else if (change.kind === 'block' && this.#path === path && change.block === block) return change.data;
     }
-    throw new OrionError('INTERNAL', `the pause has not preserved ${shown(path)}`);
+    throw new OrionError('INTERNAL', `the pause has not preserved ${quotePath(path)}`);
   }
 
   close(): void {

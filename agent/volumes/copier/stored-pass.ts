@@ -23,7 +23,7 @@ import { Tree } from './tree.ts';
 import { Damage, type Work } from './work.ts';
 
 /** It must exist before a pass with moves is committed. */
-export const stashOf = (pass: string): string => `${pass}.moves`;
+export const stashPath = (pass: string): string => `${pass}.moves`;
 
 function* changesIn(pass: string): Generator<Change, void> {
   for (const body of readFrames(pass)) yield decodeChange(body);
@@ -40,7 +40,7 @@ export async function applyStoredPass(
   work: Work,
   options: StoredPassOptions = {},
 ): Promise<void> {
-  const [stash, taken, ready] = [stashOf(pass), `${pass}.taken`, `${pass}.ready`];
+  const [stash, taken, ready] = [stashPath(pass), `${pass}.taken`, `${pass}.ready`];
   if (!fs.existsSync(pass)) return removeAll(ready);
   const advance = async (from: string, to: string): Promise<void> => {
     await syncFileSystem(from);
@@ -87,7 +87,7 @@ const takeSources = (pass: string, root: string, work: Work): Promise<void> =>
       if (work.isDue) await work.yield();
       if (change.kind !== 'put' || change.from === undefined) continue;
       requireKind(tree.at(change.from), change.from, 'file');
-      await share(tree.at(change.from), join(stashOf(pass), String(moves++)), work);
+      await share(tree.at(change.from), join(stashPath(pass), String(moves++)), work);
     }
   });
 

@@ -10,14 +10,14 @@ import { moveDurably } from '../layout.ts';
 import { changedName, dataName } from '../paths.ts';
 import { claimedPrecopyOf } from '../precopy.ts';
 import { inheritedBaseOf, passOn } from '../thin.ts';
-import { applyPass, claiming } from './applier.ts';
+import { applyPass, withSpaceCheck } from './applier.ts';
 import type { Target } from './differ.ts';
-import { type Entry, namesOf } from './entry.ts';
+import { type Entry, quotePaths } from './entry.ts';
 import { batchesIn, summarize } from './index-file.ts';
 import { type Base, KeptGenerationReader, type KeptGenerationOptions } from './kept-generation-reader.ts';
 import { copierLimits } from './limits.ts';
-import { inputOf, runPass } from './pass.ts';
-import type { Sealed } from './records.ts';
+import { passInputFrom, runPass } from './pass.ts';
+import type { KeyedIndex } from './records.ts';
 import { removeAll } from './removal.ts';
 import type { ScanStart } from './scan.ts';
 import { readSeal, writeSeal } from './seals.ts';
@@ -27,7 +27,7 @@ import { Tree } from './tree.ts';
 import type { Work } from './work.ts';
 
 /** Gives the directory `entry` all but its record. The file of the index must be durable. */
-export function makeThin(entry: string, generation: Sealed): void {
+export function makeThin(entry: string, generation: KeyedIndex): void {
   for (const name of ['saved', changedName])
     fs.mkdirSync(join(entry, name), { recursive: true, mode: 0o700 });
   writeSeal(entry, generation);
@@ -49,20 +49,20 @@ export function savedBytesIn(directory: string): number {
 }
 
 /** `bases`: the copy and the volume, whether they exist or not. `into`: the directory that gets the blocks which the reader saves. */
-export async function withThin<T>(
+export async function withThinReader<T>(
   entry: string,
   bases: readonly Base[],
   work: Work,
   use: (reader: KeptGenerationReader) => Promise<T>,
   into = entry,
 ): Promise<T> {
-  const options = thinOptionsOf(entry, bases, work);
+  const options = thinReaderOptions(entry, bases, work);
   const savedBlockDirectories = [...new Set([into, ...options.savedBlockDirectories])];
   const reader = new KeptGenerationReader({ ...options, savedBlockDirectories });
   return use(reader).finally(() => reader.close());
 }
 
-export function thinOptionsOf(entry: string, bases: readonly Base[], work: Work): KeptGenerationOptions {
+export function thinReaderOptions(entry: string, bases: readonly Base[], work: Work): KeptGenerationOptions {
   const generation = readSeal(entry);
   if (generation === undefined)
     throw new OrionError('NOT_FOUND', 'the kept data was removed, or has lost its checksums');
@@ -80,14 +80,14 @@ export function thinOptionsOf(entry: string, bases: readonly Base[], work: Work)
 }
 
 /** The directory of a volume, whether it exists or not, and the index of its last copy. */
-export interface Live {
+export interface LiveVolume {
   readonly data: string;
-  readonly sent: (Sealed & { readonly scanStart: ScanStart }) | undefined;
+  readonly sent: (KeyedIndex & { readonly scanStart: ScanStart }) | undefined;
 }
 
 /** Services may have renamed shared files since the last copy, so this writes a current index to `file`. */
 export async function basesOfLive(
-  { data, sent }: Live,
+  { data, sent }: LiveVolume,
   entry: string,
   file: string,
   work: Work,
@@ -104,7 +104,9 @@ export async function basesOfLive(
   const bases = [{ data, index: sent?.file }];
   try {
     fs.rmSync(file, { force: true });
-    await Tree.with(data, (tree) => runPass(inputOf({ ...scan, tree }), { key, targets: [], file, work }));
+    await Tree.with(data, (tree) =>
+      runPass(passInputFrom({ ...scan, tree }), { key, targets: [], file, work }),
+    );
     return [...bases, { data, index: file }];
   } catch {
     // A volume that cannot be read whole is a reason for a restore.
@@ -129,7 +131,7 @@ export async function sendThin(reader: KeptGenerationReader, target: Target): Pr
     { key, targets: [target], file: undefined, work },
   );
   if (digest !== generation.digest) return 'its index is damaged';
-  return damaged.size === 0 ? undefined : `this node no longer has all of ${namesOf([...damaged])}`;
+  return damaged.size === 0 ? undefined : `this node no longer has all of ${quotePaths([...damaged])}`;
 }
 
 /** Creates the directory `to` with all files, and describes their damage. */
@@ -138,5 +140,7 @@ export async function copyThin(reader: KeptGenerationReader, to: string): Promis
   await reader.load();
   work.totalBytes = (await summarize(generation.file, work)).sizeBytes;
   await createDataDirectory(to);
-  return applyPass(to, work, (apply) => sendThin(reader, { base: undefined, send: claiming(apply, work) }));
+  return applyPass(to, work, (apply) =>
+    sendThin(reader, { base: undefined, send: withSpaceCheck(apply, work) }),
+  );
 }

@@ -9,7 +9,7 @@
 
 import * as fs from 'node:fs';
 import { isErrno, OrionError } from '../../../src/lib/errors.ts';
-import { blankEntry, type Entry, isBelow, noBytes, parentOf, separator, shown } from './entry.ts';
+import { blankEntry, type Entry, isBelow, noBytes, parentOf, separator, quotePath } from './entry.ts';
 import { copierLimits } from './limits.ts';
 import { PoolDirectory } from './pool-directory.ts';
 import type { Work } from './work.ts';
@@ -130,7 +130,9 @@ export class Tree {
   /** Without attributes and hashes. Sockets and device files count as FIFOs, and each name of a file as a file. */
   entryAt(path: string): Entry | undefined {
     const found = this.#inspect(path);
-    return found && entryOf(path, kindsByType.get(typeOf(found.stats)) ?? 'fifo', found.stats, found.target);
+    return (
+      found && entryFromStats(path, kindsByType.get(typeOf(found.stats)) ?? 'fifo', found.stats, found.target)
+    );
   }
 
   /** In descending order. */
@@ -163,16 +165,19 @@ export class Tree {
       const type = typeOf(stats);
       const kind = kindsByType.get(type);
       if (kind === undefined) {
-        if (type !== S_IFSOCK) work.warn(`the device file ${shown(path)} is not copied`);
+        if (type !== S_IFSOCK) work.warn(`the device file ${quotePath(path)} is not copied`);
         continue;
       }
       if (levels.length > copierLimits.depthMax || path.length > copierLimits.pathBytesMax)
-        throw new OrionError('TOO_LARGE', `${shown(path.slice(0, 200))}… is nested too deeply; exclude it`);
+        throw new OrionError(
+          'TOO_LARGE',
+          `${quotePath(path.slice(0, 200))}… is nested too deeply; exclude it`,
+        );
       const first = kind === 'file' ? links.firstPathOf(path, stats) : undefined;
       if (kind === 'file' && first === undefined)
         this.usedBytes += Math.min(Number(stats.size), Number(stats.blocks) * 512);
       yield first === undefined
-        ? entryOf(path, kind, stats, target)
+        ? entryFromStats(path, kind, stats, target)
         : { ...blankEntry, path, kind: 'link', target: first };
       if (kind !== 'directory') continue;
       const selected = parent?.isWhole === true ? undefined : selection?.namesIn(path);
@@ -224,7 +229,7 @@ export class Tree {
       if (!isErrno(error, 'EACCES')) throw error;
       throw new OrionError(
         'FORBIDDEN',
-        `the agent may not read ${shown(path)} in ${this.#root}; run it as root, or exclude that path`,
+        `the agent may not read ${quotePath(path)} in ${this.#root}; run it as root, or exclude that path`,
       );
     }
   }
@@ -259,7 +264,7 @@ class HardLinks {
   }
 }
 
-const entryOf = (path: string, kind: Entry['kind'], stats: fs.BigIntStats, target: string): Entry => ({
+const entryFromStats = (path: string, kind: Entry['kind'], stats: fs.BigIntStats, target: string): Entry => ({
   path,
   kind,
   mode: Number(stats.mode) & 0o7777,

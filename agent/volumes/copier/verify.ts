@@ -7,11 +7,11 @@ import { messageOf } from '../../../src/lib/errors.ts';
 import type { Access } from './access.ts';
 import { isRoot } from './applier.ts';
 import { hashAt, Hasher } from './blocks.ts';
-import { type Entry, namesOf, shown } from './entry.ts';
+import { type Entry, quotePaths, quotePath } from './entry.ts';
 import { IndexReader, summarize } from './index-file.ts';
 import { copierLimits } from './limits.ts';
-import type { Reading } from './notes.ts';
-import { type CopyRecord, filesOf, type Sealed } from './records.ts';
+import type { VerificationState } from './notes.ts';
+import { type CopyRecord, copyPaths, type KeyedIndex } from './records.ts';
 import { Tree } from './tree.ts';
 import { isDamage, rateLimit, Work } from './work.ts';
 
@@ -26,7 +26,7 @@ interface VerifiedStore {
 
 /** Lets the first reading continue after a restart. */
 export interface Bookmark {
-  readonly position: Reading['position'];
+  readonly position: VerificationState['position'];
   /** All before `path` was read. */
   advance(path: string, suspects: readonly string[]): void;
   end(): void;
@@ -43,7 +43,7 @@ export interface VerifyOptions {
 /** Reads a tree that does not change meanwhile, and describes its damage. */
 export async function findDamage(
   data: string,
-  { file, key, digest }: Sealed,
+  { file, key, digest }: KeyedIndex,
   work: Work,
 ): Promise<string | undefined> {
   return describeDamage(
@@ -62,7 +62,7 @@ async function describeDamage(
       return 'its index is damaged';
     const [first, ...others] = isSuspect ? await findDifferences(verification) : [];
     if (first === undefined) return undefined;
-    return `${shown(first)} differs from its checksum${others.length === 0 ? '' : `, as well as ${namesOf(others)}`}`;
+    return `${quotePath(first)} differs from its checksum${others.length === 0 ? '' : `, as well as ${quotePaths(others)}`}`;
   } catch (error) {
     if (!isDamage(error)) throw error;
     return messageOf(error);
@@ -72,7 +72,7 @@ async function describeDamage(
 /** Marks a damaged copy, and describes the damage. */
 export async function verifyCopy(uid: string, options: VerifyOptions): Promise<string | undefined> {
   const { store, access, signal, bytesPerSecond, bookmark } = options;
-  const { data, index } = filesOf(store.directoryOf(uid), uid);
+  const { data, index } = copyPaths(store.directoryOf(uid), uid);
   const work = new Work(store.directoryOf(uid), { signal });
   const key = store.records.get(uid)?.whole?.key;
   if (key === undefined || store.isBehind(uid)) return undefined;

@@ -2,7 +2,7 @@
 
 import { OrionError } from '../../../src/lib/errors.ts';
 import { nameBytesMax } from '../../../src/model/volumes/file-names.ts';
-import { type Entry, parentOf, separator, shown } from '../copier/entry.ts';
+import { type Entry, parentOf, separator, quotePath } from '../copier/entry.ts';
 import type { Tree } from '../copier/tree.ts';
 import type { Source } from './sources.ts';
 
@@ -20,7 +20,7 @@ export async function assertNoJournal(source: Source, path: string): Promise<voi
     if (((await source.find(journal))?.size ?? 0) > 0)
       throw new OrionError(
         'CONFLICT',
-        `${shown(path)} is incomplete without its journal ${shown(journal)}: restore their directory, or the whole volume.`,
+        `${quotePath(path)} is incomplete without its journal ${quotePath(journal)}: restore their directory, or the whole volume.`,
       );
   }
 }
@@ -45,7 +45,7 @@ export function assertNoDatabase(tree: Tree, written: readonly Entry[]): void {
     if (isInDatabase(parentOf(path)) || journals.some((ending) => mixesJournal(path, ending)))
       throw new OrionError(
         'CONFLICT',
-        `${shown(path)} is part of a database, whose files only work together: restore the whole volume, or a path outside of the database.`,
+        `${quotePath(path)} is part of a database, whose files only work together: restore the whole volume, or a path outside of the database.`,
       );
   }
 }

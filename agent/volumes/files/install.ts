@@ -5,7 +5,7 @@
 
 import * as fs from 'node:fs';
 import { isErrno } from '../../../src/lib/errors.ts';
-import { isRoot, secondsOf } from '../copier/applier.ts';
+import { isRoot, mtimeInSeconds } from '../copier/applier.ts';
 import { writeAttributes } from '../copier/attributes.ts';
 import { type Entry, hasSameStamp, parentOf, separator } from '../copier/entry.ts';
 import { syncFile, writeAll } from '../copier/frames.ts';
@@ -82,7 +82,7 @@ async function fill(file: number, content: string, entry: Entry, work: Work): Pr
 async function setMetadata(handle: number, entry: Entry, work: Work): Promise<void> {
   const own = handlePath(handle);
   if (isRoot()) fs.chownSync(own, entry.uid, entry.gid);
-  fs.utimesSync(own, secondsOf(entry), secondsOf(entry));
+  fs.utimesSync(own, mtimeInSeconds(entry), mtimeInSeconds(entry));
   if (entry.kind === 'symlink') return;
   // A setuid bit must not pass to another owner.
   fs.fchmodSync(handle, fs.fstatSync(handle).uid === entry.uid ? entry.mode : entry.mode & 0o777);

@@ -7,7 +7,7 @@ import type { VolumeFiles } from '../../../src/model/volumes/files-schema.ts';
 import { separator } from '../copier/entry.ts';
 import { recordedIndexIn } from '../copier/ledger.ts';
 import { readSeal } from '../copier/seals.ts';
-import { thinOptionsOf } from '../copier/thin-data.ts';
+import { thinReaderOptions } from '../copier/thin-data.ts';
 import { Tree } from '../copier/tree.ts';
 import { Work } from '../copier/work.ts';
 import { dataName } from '../paths.ts';
@@ -75,7 +75,7 @@ function sourceOf({ action, from }: ReadJob, work: Work): Source {
       { data: join(from.copy, dataName), index: join(from.copy, 'index') },
       { data: from.live, index: recordedIndexIn(from.sending)?.file },
     ];
-    return new IndexSource(thinOptionsOf(from.thin, bases, work));
+    return new IndexSource(thinReaderOptions(from.thin, bases, work));
   }
   const { data, seal } = from;
   const generation = seal === undefined || action === 'list' ? undefined : readSeal(seal);

@@ -3,7 +3,7 @@
 import * as fs from 'node:fs';
 import { OrionError } from '../../../src/lib/errors.ts';
 import { groupBy } from '../../../src/lib/group-by.ts';
-import { type Entry, shown } from '../copier/entry.ts';
+import { type Entry, quotePath } from '../copier/entry.ts';
 import type { Tree } from '../copier/tree.ts';
 import { entriesIn, unlessUnreadable } from '../directories.ts';
 import { mappedFilesOf, writableFilesOf } from '../pausing/processes.ts';
@@ -19,7 +19,7 @@ export function assertClosed(tree: Tree, entries: Iterable<Entry>): void {
     if (kind === 'file' && links.get(inode)?.some(isSame) === true)
       throw new OrionError(
         'CONFLICT',
-        `A program has ${shown(path)} open for writing. If it is a database, restore the whole volume. Otherwise, stop its service first.`,
+        `A program has ${quotePath(path)} open for writing. If it is a database, restore the whole volume. Otherwise, stop its service first.`,
       );
   }
 }

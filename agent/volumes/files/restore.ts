@@ -9,9 +9,9 @@ import { join } from 'node:path';
 import { messageOf, OrionError } from '../../../src/lib/errors.ts';
 import type { PathRestored } from '../../../src/model/volumes/files-schema.ts';
 import { syncFileSystem } from '../../file-systems/operations.ts';
-import { applyPass, claiming } from '../copier/applier.ts';
-import { type Change, spaceOf } from '../copier/changes.ts';
-import { type Entry, hasSameMetadata, isBelow, pathFrom, separator, shown } from '../copier/entry.ts';
+import { applyPass, withSpaceCheck } from '../copier/applier.ts';
+import { type Change, diskBytesFor } from '../copier/changes.ts';
+import { type Entry, hasSameMetadata, isBelow, pathFrom, separator, quotePath } from '../copier/entry.ts';
 import { writeAll } from '../copier/frames.ts';
 import { copierLimits } from '../copier/limits.ts';
 import type { Tree } from '../copier/tree.ts';
@@ -87,7 +87,7 @@ export class PathRestore {
     };
     for await (const change of parcel) {
       await this.#work.yield();
-      this.#work.claim(spaceOf(change));
+      this.#work.claim(diskBytesFor(change));
       if (change.kind === 'block' && last !== undefined) {
         writeAll(last.file, change.data, change.block * copierLimits.blockBytes);
       } else if (change.kind === 'put' && isOnBranch(change.entry.path, path)) {
@@ -95,7 +95,7 @@ export class PathRestore {
         const content = join(this.#to.scratch, String(this.#steps.length)); // It overwrites one that needed no step.
         last = { entry: change.entry, content, file: fs.openSync(content, 'w+', 0o600) };
         fs.ftruncateSync(last.file, change.entry.size);
-      } else throw new Error(`The transfer has data that is not part of ${shown(path)}.`);
+      } else throw new Error(`The transfer has data that is not part of ${quotePath(path)}.`);
     }
     await finish();
   }
@@ -109,14 +109,14 @@ export class PathRestore {
       if (former.kind === 'fifo' || (former.kind === 'directory') !== (entry.kind === 'directory'))
         throw new OrionError(
           'CONFLICT',
-          `${shown(path)} is no longer a ${entry.kind} in the volume: rename or remove it first.`,
+          `${quotePath(path)} is no longer a ${entry.kind} in the volume: rename or remove it first.`,
         );
       if (former.kind === 'directory') return void this.#parents.push(former);
       if (await this.#isSame(entry, file, former)) return;
       if (this.#to.mounted.some((one) => pathFrom(one) === path))
         throw new OrionError(
           'CONFLICT',
-          `${shown(path)} is mounted as a single file: stop its service first.`,
+          `${quotePath(path)} is mounted as a single file: stop its service first.`,
         );
       this.#replaced.push(...this.#parents.splice(0), former);
     }
@@ -145,7 +145,7 @@ export class PathRestore {
     fs.mkdirSync(join(directory, partName), { recursive: true, mode: 0o700 });
     await applyPass(join(directory, partName), this.#work, async (apply) => {
       for await (const change of changesOf(this.#live, this.#live.withAttributes(this.#replaced)))
-        await claiming(apply, this.#work)(change);
+        await withSpaceCheck(apply, this.#work)(change);
     });
     return directory;
   }

@@ -7,7 +7,7 @@ import { OrionError } from '../../../src/lib/errors.ts';
 import { readAttributes } from '../copier/attributes.ts';
 import { blockCountOf } from '../copier/blocks.ts';
 import { Catalog } from '../copier/catalog.ts';
-import { decodeEntry, type Entry, isBelow, parentOf, separator, shown } from '../copier/entry.ts';
+import { decodeEntry, type Entry, isBelow, parentOf, separator, quotePath } from '../copier/entry.ts';
 import { readFrames } from '../copier/frames.ts';
 import { KeptGenerationReader, type KeptGenerationOptions } from '../copier/kept-generation-reader.ts';
 import { copierLimits } from '../copier/limits.ts';
@@ -33,7 +33,7 @@ export const isOnBranch = (one: string, path: string): boolean =>
 export const changedMeanwhile = (path: string): OrionError =>
   new OrionError(
     'CONFLICT',
-    `${shown(path)} has changed meanwhile: try again, or stop the program that writes it.`,
+    `${quotePath(path)} has changed meanwhile: try again, or stop the program that writes it.`,
   );
 
 export class TreeSource implements Source {
@@ -145,7 +145,7 @@ export class IndexSource implements Source {
       if (!read.isIntact)
         throw new OrionError(
           'CONFLICT',
-          `${shown(entry.path)} is damaged in this entry of the history: choose another one.`,
+          `${quotePath(entry.path)} is damaged in this entry of the history: choose another one.`,
         );
       yield read.data;
     }

@@ -2,10 +2,10 @@
 // holder then keeps the generation from before (copier/keeper.ts).
 
 import type { VolumeNotice } from '../../../src/protocol/agent/volume-orders.ts';
-import type { Extent } from '../copier/collapse.ts';
+import type { TreeSize } from '../copier/collapse.ts';
 import type { KeptEntry } from '../layout.ts';
 
-const extentText = ({ bytes, files }: Extent): string =>
+const extentText = ({ bytes, files }: TreeSize): string =>
   `${files} ${files === 1 ? 'file' : 'files'} (${Math.round(bytes / 2 ** 20)} MiB)`;
 
 /** Returns a notice for the last collapse of each volume. `kept`: newest first. */

@@ -4,13 +4,13 @@ import { OrionError } from '../../../src/lib/errors.ts';
 import type { VolumeEpoch, VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { Witness } from '../../../src/protocol/agent/volume-orders.ts';
 import { ownMountPoints } from '../../mounts/mount-points.ts';
-import { Descent, LineageFile } from '../copier/lineage.ts';
+import { LineageCheck, LineageFile } from '../copier/lineage.ts';
 import type { VolumeDirectories } from '../directories.ts';
 import type { VolumeLayout } from '../layout.ts';
 import { stampOf, survey } from '../places/sights.ts';
 import type { CopierConfig, CopierState } from './calls.ts';
 
-interface DescentsOptions {
+interface LineageChecksOptions {
   readonly layout: VolumeLayout;
   readonly directories: VolumeDirectories;
   /** See places/memory.ts. */
@@ -18,13 +18,13 @@ interface DescentsOptions {
   readonly onChange: () => void;
 }
 
-export class Descents {
-  readonly #options: DescentsOptions;
+export class LineageChecks {
+  readonly #options: LineageChecksOptions;
   #stamps: CopierConfig['stamps'];
   /** By uid: the copy that was ahead at the last comparison. */
   readonly #compared = new Map<string, Witness | undefined>();
 
-  constructor(options: DescentsOptions) {
+  constructor(options: LineageChecksOptions) {
     this.#options = options;
   }
 
@@ -40,12 +40,12 @@ export class Descents {
   }
 
   /** For one push. */
-  of(volume: VolumeEpoch): Descent {
+  of(volume: VolumeEpoch): LineageCheck {
     const { layout, directories, memory, onChange } = this.#options;
     const { name, uid } = volume;
     const paths = { directory: directories.pathOf(name), ledger: layout.pathOf('sending', uid), memory };
     const stamp = this.#stampOf(name);
-    return new Descent(volume, new LineageFile(volume, paths), {
+    return new LineageCheck(volume, new LineageFile(volume, paths), {
       onCompared: (witness) => {
         const isNews = !this.#compared.has(uid) || witness !== undefined;
         this.#compared.set(uid, witness);

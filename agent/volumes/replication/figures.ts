@@ -6,7 +6,7 @@ import type { CopierState } from './calls.ts';
 
 const dayMs = 86_400_000;
 
-export class Figures {
+export class CopyStats {
   #report: CopierState['directories'][number];
   /** The bytes sent and the time passed since the first copy, which sends everything. Both fade within about a day. */
   #traffic: { readonly bytes: number; readonly spanMs: number; readonly atMs: number } | undefined;

@@ -17,13 +17,13 @@ import { randomHex } from '../../../src/lib/hash.ts';
 import type { Log } from '../../../src/lib/log.ts';
 import type { VolumeEpoch, VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { GroupOrder, VolumeNotice } from '../../../src/protocol/agent/volume-orders.ts';
-import type { Copies, ReceivingHost, ThinSource } from '../copier/copies.ts';
+import type { Copies, ReceiveHooks, ThinSource } from '../copier/copies.ts';
 import { newDetachBudget } from '../copier/detaching.ts';
-import type { Heritage } from '../copier/findings.ts';
+import type { Provenance } from '../copier/findings.ts';
 import { copierLimits } from '../copier/limits.ts';
 import type { OpenCopy } from '../copier/records.ts';
 import { causeToKeepDiscarded } from '../copier/succession.ts';
-import type { Live } from '../copier/thin-data.ts';
+import type { LiveVolume } from '../copier/thin-data.ts';
 import type { HeldGeneration } from '../orders/extension.ts';
 import type { PlaceGuard } from '../places/guard.ts';
 import type { VersionStore } from '../versions/store.ts';
@@ -38,7 +38,7 @@ const lateOrdersMs = 10_000;
 /** A reader that begins so soon after one of its kind was ended counts as its repeat (L5). */
 const repeatMs = 24 * 3_600_000;
 
-type Taker = (copies: readonly (OpenCopy & Heritage)[]) => Promise<void>;
+type Taker = (copies: readonly (OpenCopy & Provenance)[]) => Promise<void>;
 type Reader = (held: readonly HeldGeneration[], signal?: AbortSignal) => Promise<void>;
 
 interface OpenLoan extends Pick<Loan, 'reader'> {
@@ -64,7 +64,7 @@ export class Holding {
   #unready: readonly string[] = [];
   readonly #loans = new Map<AbortController, OpenLoan>();
   /** By kind of reader and uid: when the last one was ended (L5). */
-  readonly #recalledMs = { backup: new Map<string, number>(), download: new Map<string, number>() };
+  readonly #readerEndedMs = { backup: new Map<string, number>(), download: new Map<string, number>() };
   readonly #verifying = new Set<string>();
   readonly #discarding = new Set<string>();
   /** By uid: the last damage. It stays after its repair, so that the leader gets to see it. */
@@ -88,7 +88,7 @@ export class Holding {
     this.#unready = unready;
     const stored = copies.stored();
     for (const { uid } of held.flatMap(({ volumes }) => volumes)) {
-      const move = this.#moveOf(uid);
+      const move = this.#incomingMoveId(uid);
       const isJustRead = performance.now() - (this.#verifiedMs.get(uid) ?? -Infinity) < lateOrdersMs;
       if (move !== undefined && isJustRead) this.#verifiedFor.set(uid, move);
       if (this.#verifiedFor.get(uid) !== move) this.#verifiedFor.delete(uid);
@@ -135,7 +135,7 @@ export class Holding {
     });
     const progress = [...this.#readings].flatMap(({ uids, doneBytes }) =>
       (doneBytes === 0 ? [] : uids).flatMap((uid) => {
-        const id = this.#moveOf(uid);
+        const id = this.#incomingMoveId(uid);
         return id === undefined ? [] : { uid, id, activity: `verifying the copy on ${nodeId}`, doneBytes };
       }),
     );
@@ -143,7 +143,7 @@ export class Holding {
   }
 
   /** The owner gets the reason of a failure, and reports it. */
-  receive(stream: Duplex, from: string | undefined, onEntry: NonNullable<ReceivingHost['onEntry']>): void {
+  receive(stream: Duplex, from: string | undefined, onEntry: NonNullable<ReceiveHooks['onEntry']>): void {
     const { copies, onChange, onError } = this.#options;
     const reading = { uids: [] as readonly string[], doneBytes: 0 };
     let shownMs = performance.now();
@@ -166,12 +166,12 @@ export class Holding {
         {
           onEntry,
           isLegacy: () => this.#isLegacy,
-          isArriving: (uid) => this.#moveOf(uid) !== undefined,
+          isArriving: (uid) => this.#incomingMoveId(uid) !== undefined,
           interruptReaders: (uid) => this.#endLoans(uid, 'a rollout has needed the copy', 'STALE'),
           versions: this.#options.versions,
-          termsOf: (uid) => this.#ordered(uid),
+          termsOf: (uid) => this.#volumeOrder(uid),
           onVerified: (uid, damage) => {
-            const move = this.#moveOf(uid);
+            const move = this.#incomingMoveId(uid);
             if (move !== undefined) this.#verifiedFor.set(uid, move);
             this.#verifiedMs.set(uid, performance.now());
             this.#noteDamage(uid, damage);
@@ -190,7 +190,7 @@ export class Holding {
       })
       .catch((error: unknown) => {
         // Without backlogs, each reader holds up all copies, and a long backup could never finish.
-        if (isOrionError(error, 'BUSY') && !this.#isLegacy) this.#recall(reading.uids, 'copy');
+        if (isOrionError(error, 'BUSY') && !this.#isLegacy) this.#endBlockingReaders(reading.uids, 'copy');
         onError(error);
       })
       .finally(end);
@@ -202,7 +202,7 @@ export class Holding {
       const { copies, release } = await this.#options.copies
         .pin(uids, { isExclusive })
         .catch((error: unknown) => {
-          if (isOrionError(error, 'BUSY') && reader === 'backup') this.#recall(uids, 'backup');
+          if (isOrionError(error, 'BUSY') && reader === 'backup') this.#endBlockingReaders(uids, 'backup');
           throw error;
         });
       await read(copies, ended).finally(release);
@@ -210,7 +210,7 @@ export class Holding {
     return this.lend(uids, signal, use, reader);
   }
 
-  stageThin(source: ThinSource, live: Live, work: Work): ReturnType<Copies['stageThin']> {
+  stageThin(source: ThinSource, live: LiveVolume, work: Work): ReturnType<Copies['stageThin']> {
     const onProgress = (doneBytes: number, totalBytes?: number): void =>
       work.onProgress({ activity: 'copying', doneBytes, totalBytes });
     return this.lend([source.uid], work.signal, (signal) =>
@@ -227,7 +227,7 @@ export class Holding {
   /** The copies that `use` does not move away stay. The smallest is first, so that a library leaves time for the kept data of a database. */
   async take(volumes: readonly VolumeId[], use: Taker): Promise<void> {
     const { copies, onChange } = this.#options;
-    const taken: (OpenCopy & Heritage)[] = [];
+    const taken: (OpenCopy & Provenance)[] = [];
     const budget = newDetachBudget();
     const unused = new OrionError('CONFLICT', 'the copies were not used');
     const takeAll = async ([next, ...rest]: readonly VolumeId[]): Promise<void> => {
@@ -305,7 +305,7 @@ export class Holding {
     const loan = new AbortController();
     const isRepeat =
       reader !== undefined &&
-      uids.some((uid) => performance.now() - (this.#recalledMs[reader].get(uid) ?? -Infinity) < repeatMs);
+      uids.some((uid) => performance.now() - (this.#readerEndedMs[reader].get(uid) ?? -Infinity) < repeatMs);
     this.#loans.set(loan, { uids, reader, isRepeat, blockingMs: new Map() });
     try {
       return await use(AbortSignal.any([signal, loan.signal]));
@@ -319,7 +319,7 @@ export class Holding {
   #noteDamage(uid: string, text: string | undefined): void {
     const { onChange, log } = this.#options;
     if (text === undefined) return;
-    log({ volume: this.#ordered(uid)?.name ?? uid, damage: text }, 'a copy is damaged');
+    log({ volume: this.#volumeOrder(uid)?.name ?? uid, damage: text }, 'a copy is damaged');
     this.#damage.set(uid, { id: `copy-${randomHex(8)}`, text });
     onChange();
   }
@@ -327,16 +327,16 @@ export class Holding {
   #forget(uid: string): void {
     for (const memory of [this.#damage, this.#verifiedFor, this.#verifiedMs, this.#arriving])
       memory.delete(uid);
-    for (const memory of Object.values(this.#recalledMs)) memory.delete(uid);
+    for (const memory of Object.values(this.#readerEndedMs)) memory.delete(uid);
   }
 
-  #ordered(uid: string): GroupOrder['volumes'][number] | undefined {
+  #volumeOrder(uid: string): GroupOrder['volumes'][number] | undefined {
     return this.#held.flatMap(({ volumes }) => volumes).find((one) => one.uid === uid);
   }
 
   /** The id of its move to this node. */
-  #moveOf(uid: string): string | undefined {
-    const operation = this.#ordered(uid)?.operation;
+  #incomingMoveId(uid: string): string | undefined {
+    const operation = this.#volumeOrder(uid)?.operation;
     return operation?.kind === 'move' && operation.to === this.#options.nodeId ? operation.id : undefined;
   }
 
@@ -359,7 +359,7 @@ export class Holding {
   }
 
   /** L5. The readers of these copies have just held up `work`. */
-  #recall(uids: readonly string[], work: 'copy' | 'backup'): void {
+  #endBlockingReaders(uids: readonly string[], work: 'copy' | 'backup'): void {
     const [nowMs, { readerGraceMs }] = [performance.now(), copierLimits];
     const reason = `it has held up a ${work} of the volume for ${readerGraceMs / 60_000} minutes; a second try within a day may finish`;
     for (const [controller, { reader, uids: lent, isRepeat, blockingMs }] of this.#loans) {
@@ -368,7 +368,7 @@ export class Holding {
       const sinceMs = blockingMs.get(work) ?? nowMs;
       blockingMs.set(work, sinceMs);
       if (nowMs - sinceMs < readerGraceMs) continue;
-      for (const uid of lent) this.#recalledMs[reader].set(uid, nowMs);
+      for (const uid of lent) this.#readerEndedMs[reader].set(uid, nowMs);
       controller.abort(new OrionError('CONFLICT', reason));
     }
   }

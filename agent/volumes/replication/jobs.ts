@@ -8,7 +8,7 @@ import { hasReflinks } from '../../file-systems/traits.ts';
 import type { Copies, ThinSource } from '../copier/copies.ts';
 import { fingerprintOf } from '../copier/fingerprint.ts';
 import { copyTree } from '../copier/local-copy.ts';
-import { type Mirror, type MirrorOptions, mirrorTree } from '../copier/mirror.ts';
+import { type ResumableCopy, type ResumableCopyOptions, copyResumably } from '../copier/mirror.ts';
 import { findDamageIn } from '../copier/seals.ts';
 import { areWithin } from '../copier/sizes.ts';
 import { Work as CopierWork } from '../copier/work.ts';
@@ -53,7 +53,7 @@ export interface JobContext extends Work {
   copyLocally(volumes: readonly VolumeId[], directory: string): Promise<Pick<Generation, 'time'>>;
 }
 
-let lastMirror = Promise.resolve();
+let lastResumableCopy = Promise.resolve();
 
 export const jobs = {
   copyLocally: (
@@ -81,17 +81,17 @@ export const jobs = {
     }),
   /** One at a time, since an aborted one may still write. */
   mirrorTree: (
-    { reserveBytes, ...mirror }: Mirror & Pick<MirrorOptions, 'reserveBytes'>,
+    { reserveBytes, ...copy }: ResumableCopy & Pick<ResumableCopyOptions, 'reserveBytes'>,
     { signal, onProgress }: JobContext,
   ) => {
-    const options: MirrorOptions = {
+    const options: ResumableCopyOptions = {
       signal,
       reserveBytes,
       mappedInodes: allMappedInodes,
       onProgress: (doneBytes, totalBytes) => onProgress({ activity: 'copying', doneBytes, totalBytes }),
     };
-    const done = lastMirror.then(() => mirrorTree(mirror, options));
-    lastMirror = done.catch(() => {});
+    const done = lastResumableCopy.then(() => copyResumably(copy, options));
+    lastResumableCopy = done.catch(() => {});
     return done;
   },
   /** `directory` has kept data or a pinned copy. */

@@ -12,8 +12,8 @@ import type { NodeTransport } from '../../network/node-transport.ts';
 import { Turns } from '../../turns.ts';
 import type { Channel } from '../copier/channel.ts';
 import type { Copies } from '../copier/copies.ts';
-import { type EntryOffer, offerOf, sendEntry } from '../copier/entry-sender.ts';
-import type { Live } from '../copier/thin-data.ts';
+import { type EntryOffer, buildEntryOffer, sendEntry } from '../copier/entry-sender.ts';
+import type { LiveVolume } from '../copier/thin-data.ts';
 import type { VolumeLayout } from '../layout.ts';
 import { lacksPrecopy } from '../thin.ts';
 import type { CopierConfig, CopierState } from './calls.ts';
@@ -30,7 +30,7 @@ interface KeptTransfersOptions {
   readonly holding: Pick<Holding, 'lend'>;
   readonly layout: VolumeLayout;
   readonly transport: Pick<NodeTransport, 'connect'>;
-  readonly liveOf: (volume: VolumeId) => Live;
+  readonly liveOf: (volume: VolumeId) => LiveVolume;
   /** An entry has arrived, or has got its precopy. */
   readonly onKeptChange: () => void;
   readonly onChange: () => void;
@@ -157,7 +157,7 @@ export class KeptTransfers {
     sending.ended.signal.throwIfAborted();
     const entry = layout.kept().find((one) => one.id === id && one.uid === uid);
     if (entry === undefined) return;
-    sending.offer ??= await offerOf(entry, layout.versions);
+    sending.offer ??= await buildEntryOffer(entry, layout.versions);
     // The second node has it only for the week in which it must outlast the loss of a machine.
     const offer = { ...sending.offer, record: { ...sending.offer.record, isExpiring: true as const } };
     await sendEntry(await transport.connect({ node, address, port: sending.port }), offer, {

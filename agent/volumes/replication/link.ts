@@ -77,7 +77,7 @@ export class Link<Own extends Calls<Own>, Other extends Calls<Other>> {
       case 'done':
         return this.#pending.get(message.id)?.resolve(message.output);
       case 'failed':
-        return this.#pending.get(message.id)?.reject(errorOf(message));
+        return this.#pending.get(message.id)?.reject(decodeError(message));
     }
   }
 
@@ -114,5 +114,5 @@ export class Link<Own extends Calls<Own>, Other extends Calls<Other>> {
   }
 }
 
-const errorOf = ({ error, code }: Extract<LinkMessage, { kind: 'failed' }>): Error =>
+const decodeError = ({ error, code }: Extract<LinkMessage, { kind: 'failed' }>): Error =>
   code === undefined ? new Error(error) : new OrionError(code, error);

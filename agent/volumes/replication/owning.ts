@@ -17,7 +17,7 @@ import type { GroupOrder } from '../../../src/protocol/agent/volume-orders.ts';
 import { ownMountPoints } from '../../mounts/mount-points.ts';
 import type { NodeTransport } from '../../network/node-transport.ts';
 import { Turns } from '../../turns.ts';
-import type { Heritage } from '../copier/findings.ts';
+import type { Provenance } from '../copier/findings.ts';
 import { copyGeneration } from '../copier/local-copy.ts';
 import type { OpenCopy } from '../copier/records.ts';
 import type { Push, Pushed, Sender } from '../copier/sender.ts';
@@ -28,38 +28,38 @@ import { dataName } from '../paths.ts';
 import type { Senders } from '../places/spare.ts';
 import { versionLabelIn } from '../versions/store.ts';
 import type { CopierConfig, CopierState, CopyRequest, Generations } from './calls.ts';
-import type { Descents } from './descents.ts';
-import { Figures } from './figures.ts';
+import type { LineageChecks } from './descents.ts';
+import { CopyStats } from './figures.ts';
 import type { RolloutData, RolloutRequest, Work } from './jobs.ts';
 import { keepForRollout } from './rollout-data.ts';
 import {
   type Attempt,
-  costMsOf,
-  dueMsOf,
+  copyCostMs,
+  nextCopyDueMs,
   isCopiedRegularly,
-  lastPlanOf,
-  moveOf,
+  planShutdownCopy,
+  activeMove,
   type Plan,
-  planOf,
+  planCopy,
 } from './schedule.ts';
 import { Scrubber } from './scrubber.ts';
 import type { TimedWriters } from './writers.ts';
 
 /** How long a requested copy waits for holders that have only just got their orders. */
-const portMs = 10_000;
+const ordersWaitMs = 10_000;
 const progressMs = 1_000;
 /** A holder refuses a copy until it has its orders, so so many failures in a row are not reported. */
 const silentFailures = 2;
 /** Before the last copy of a shutdown is tried again, as while a holder ends a backup. */
 const lastRetriesMs = [500, 2_000];
 
-type Terms = Pick<Push, 'purpose' | 'onVerified' | 'isFinal' | 'keepOf'>;
+type PushOptions = Pick<Push, 'purpose' | 'onVerified' | 'isFinal' | 'keepOf'>;
 
 interface OwningOptions {
   readonly nodeId: string;
   readonly sender: Sender;
   readonly senders: Senders;
-  readonly descents: Descents;
+  readonly lineageChecks: LineageChecks;
   readonly sharedEntries: Pick<SharedEntries, 'handOver'>;
   readonly onError: (error: unknown) => void;
   readonly transport: Pick<NodeTransport, 'connect'>;
@@ -92,7 +92,7 @@ export class Owning {
   readonly #options: OwningOptions;
   readonly #groups = new Map<string, Group>();
   /** By uid and epoch. */
-  #figures = new Map<string, Figures>();
+  #stats = new Map<string, CopyStats>();
   /** Keeps each volume in one push at a time (U1). */
   readonly #turns = new Turns();
   readonly #events = new EventEmitter().setMaxListeners(0);
@@ -102,7 +102,7 @@ export class Owning {
 
   constructor(options: OwningOptions) {
     this.#options = options;
-    this.#scrubber = new Scrubber({ ...options, dataOf: (volume) => this.#dataOf(volume) });
+    this.#scrubber = new Scrubber({ ...options, dataOf: (volume) => this.#checkedDataPath(volume) });
   }
 
   configure({ owned, handedOver }: CopierConfig): void {
@@ -119,9 +119,7 @@ export class Owning {
       group.ended.abort(new Error('the volume has changed its node, its data or its group'));
     }
     const sent = owned.flatMap(({ volumes, holders }) => (holders.length > 0 ? volumes : []));
-    this.#figures = new Map(
-      sent.map((one) => [keyOf(one), this.#figures.get(keyOf(one)) ?? new Figures(one)]),
-    );
+    this.#stats = new Map(sent.map((one) => [keyOf(one), this.#stats.get(keyOf(one)) ?? new CopyStats(one)]));
     for (const [key, order] of orders) {
       const group = this.#groups.get(key) ?? {
         order,
@@ -145,7 +143,7 @@ export class Owning {
       group.order.volumes.map(({ uid }) => ({ uid, group })),
     );
     return {
-      directories: [...this.#figures.values()].map(({ report }) => report),
+      directories: [...this.#stats.values()].map(({ report }) => report),
       progress: volumes.flatMap(({ uid, group: { progress } }) => (progress ? { ...progress, uid } : [])),
       warnings: volumes.flatMap(({ uid, group }) => group.warnings.map((message) => ({ uid, message }))),
       notices: this.#scrubber.notices(),
@@ -153,7 +151,7 @@ export class Owning {
   }
 
   copy({ volumes, to, isFinal = false, verifies = false }: CopyRequest, work: Work): Promise<Generations> {
-    return this.#requested(volumes, work, async (group, own) => {
+    return this.#runRequested(volumes, work, async (group, own) => {
       const plan = await this.#planWithPorts(group, to, own.signal);
       return this.#pushToAll(group, plan, own, { isFinal, purpose: verifies ? 'verify' : undefined });
     });
@@ -161,18 +159,18 @@ export class Owning {
 
   /** Regular copies wait meanwhile, so that they overwrite nothing that it may find to be the intact version. */
   verify(volumes: readonly VolumeId[], work: Work): Promise<void> {
-    return this.#requested(volumes, work, async (group, own) => {
+    return this.#runRequested(volumes, work, async (group, own) => {
       const ordered = group.order.volumes;
       await this.#turns.take(uidsOf(ordered), () => this.#scrubber.check(ordered, own));
       const problems: string[] = [];
       const unread = new Set(group.order.holders.map(({ node }) => node));
-      const onVerified: Terms['onVerified'] = ({ node, uid, damage }) => {
+      const onVerified: PushOptions['onVerified'] = ({ node, uid, damage }) => {
         const name = ordered.find((one) => one.uid === uid)?.name;
         unread.delete(node);
         if (damage !== undefined) problems.push(`the copy of ${name} on ${node} was damaged: ${damage}`);
       };
       try {
-        if (unread.size > 0 && planOf(group.order).volumes.length > 0) {
+        if (unread.size > 0 && planCopy(group.order).volumes.length > 0) {
           const plan = await this.#planWithPorts(group, undefined, own.signal);
           await this.#pushToAll(group, plan, own, { purpose: 'verify', onVerified });
           if (problems.length > 0) problems.push('the copies are repaired');
@@ -191,22 +189,22 @@ export class Owning {
   async copyLast(work: Work): Promise<void> {
     const copyGroup = async (group: Group, own: Work): Promise<void> => {
       for (const delayMs of [...lastRetriesMs, undefined]) {
-        const plan = lastPlanOf(group.order);
-        if (plan.volumes.length === 0 || plan.holders.every(isDeaf)) return;
+        const plan = planShutdownCopy(group.order);
+        if (plan.volumes.length === 0 || plan.holders.every(lacksPort)) return;
         const beganMs = performance.now();
         try {
-          const listening = { ...plan, holders: plan.holders.filter((holder) => !isDeaf(holder)) };
+          const listening = { ...plan, holders: plan.holders.filter((holder) => !lacksPort(holder)) };
           await this.#pushToAll(group, listening, own, { isFinal: true, purpose: 'last' });
           return;
         } catch (error) {
           // A holder that does not respond has probably shut down, too.
-          if (delayMs === undefined || performance.now() - beganMs > portMs / 2) throw error;
+          if (delayMs === undefined || performance.now() - beganMs > ordersWaitMs / 2) throw error;
           await sleep(delayMs, undefined, { signal: own.signal });
         }
       }
     };
     const copies = [...this.#groups.values()].map(({ order: { volumes } }) =>
-      this.#requested(volumes, work, copyGroup).catch((error: unknown) => {
+      this.#runRequested(volumes, work, copyGroup).catch((error: unknown) => {
         const names = volumes.map(({ name }) => name);
         this.#options.log(
           { volumes: names, error: messageOf(error) },
@@ -218,7 +216,7 @@ export class Owning {
   }
 
   /** Runs `promote` after the sender has taken over the checksums of `copies`. A failure of that does not keep the services down. */
-  async inherit(copies: readonly (OpenCopy & Heritage)[], promote: () => Promise<void>): Promise<void> {
+  async inherit(copies: readonly (OpenCopy & Provenance)[], promote: () => Promise<void>): Promise<void> {
     const { sender, log } = this.#options;
     for (const { uid } of copies) this.#inheriting.add(uid);
     try {
@@ -245,17 +243,17 @@ export class Owning {
     work: Work,
     { isDraft = false } = {},
   ): Promise<{ time: string }> {
-    const order = this.#groupOf(volumes)?.order;
+    const order = this.#findGroup(volumes)?.order;
     const sources = volumes.map((volume) => {
       const home = localCopyIn(directory, volume.uid);
       mkdirSync(home, { recursive: true, mode: 0o700 });
       const exclude = order?.volumes.find(({ uid }) => uid === volume.uid)?.exclude;
       return {
-        data: this.#dataOf(volume),
+        data: this.#checkedDataPath(volume),
         to: join(home, dataName),
         exclude,
         isSealed: true,
-        versionNow: () => this.#versionOf(volume),
+        versionNow: () => this.#readVersionLabel(volume),
         disk: this.#options.layout.sites.around(home).disk,
       };
     });
@@ -267,7 +265,7 @@ export class Owning {
       onProgress: (doneBytes, totalBytes) =>
         work.onProgress({ activity: 'copying on its node', doneBytes, totalBytes }),
     });
-    for (const volume of volumes) this.#options.descents.assertUnchanged(volume);
+    for (const volume of volumes) this.#options.lineageChecks.assertUnchanged(volume);
     return { time };
   }
 
@@ -276,9 +274,9 @@ export class Owning {
     const askKeepers = async (group: Group, own: Work): Promise<void> => {
       await this.#awaitOrders(() => keepersIn(group.order).length > 0, own.signal);
       const { order } = group;
-      const [plan, holders] = [planOf(order), keepersIn(order)];
+      const [plan, holders] = [planCopy(order), keepersIn(order)];
       if (holders.length === 0) throw new OrionError('UNREACHABLE', 'it is not ready for copies');
-      const keepOf: Terms['keepOf'] = (uid, captured) => {
+      const keepOf: PushOptions['keepOf'] = (uid, captured) => {
         const count = order.volumes.find((one) => one.uid === uid)?.keepBeforeRollout ?? 0;
         const time = new Date(Date.parse(captured) + shiftMs).toISOString();
         return count > 0 && uidsOf(volumes).includes(uid)
@@ -289,21 +287,21 @@ export class Owning {
     };
     return keepForRollout(request, {
       signal: work.signal,
-      order: this.#groupOf(volumes)?.order,
-      dataOf: (volume) => this.#dataOf(volume),
+      order: this.#findGroup(volumes)?.order,
+      dataOf: (volume) => this.#checkedDataPath(volume),
       copyLocally: (some, directory) => this.copyLocally(some, directory, work),
       draftLocally: (some, directory) => this.copyLocally(some, directory, work, { isDraft: true }),
-      askKeepers: () => this.#requested(volumes, work, askKeepers),
+      askKeepers: () => this.#runRequested(volumes, work, askKeepers),
     });
   }
 
   /** U1. `run` gets work that also ends with the group. */
-  async #requested<Result>(
+  async #runRequested<Result>(
     volumes: readonly VolumeId[],
     work: Work,
     run: (group: Group, work: Work) => Promise<Result>,
   ): Promise<Result> {
-    const group = this.#groupOf(volumes);
+    const group = this.#findGroup(volumes);
     if (group === undefined) throw new OrionError('NOT_FOUND', 'its data is not on its node');
     group.requests += 1;
     this.#schedule(group);
@@ -316,16 +314,16 @@ export class Owning {
   }
 
   /** Rejects unless each holder of `plan` has taken it. */
-  async #pushToAll(group: Group, plan: Plan, work: Work, terms: Terms): Promise<Generations> {
+  async #pushToAll(group: Group, plan: Plan, work: Work, terms: PushOptions): Promise<Generations> {
     const pushed = await this.#push(group, plan, work, terms);
-    const [problem] = [...problemsOf(pushed), ...plan.holders.filter(isDeaf).map(deafnessOf)];
+    const [problem] = [...holderErrors(pushed), ...plan.holders.filter(lacksPort).map(notReadyMessage)];
     if (problem !== undefined) throw new OrionError('UNREACHABLE', problem);
     return Object.fromEntries(
       pushed.generations.map((generation, at) => [plan.volumes[at]?.uid ?? '', generation]),
     );
   }
 
-  #groupOf(volumes: readonly VolumeId[]): Group | undefined {
+  #findGroup(volumes: readonly VolumeId[]): Group | undefined {
     const has = ({ order }: Group, uid: string): boolean => order.volumes.some((one) => one.uid === uid);
     return [...this.#groups.values()].find((group) => volumes.every(({ uid }) => has(group, uid)));
   }
@@ -335,7 +333,7 @@ export class Owning {
     clearTimeout(group.timer);
     if (group.requests > 0 || group.order.holders.length === 0) return group.regular?.abort();
     if (group.regular !== undefined || group.ended.signal.aborted || !isCopiedRegularly(group.order)) return;
-    const waitMs = Math.max(0, dueMsOf(group.order, group.last) - performance.now());
+    const waitMs = Math.max(0, nextCopyDueMs(group.order, group.last) - performance.now());
     group.timer = setTimeout(() => void this.#copyRegularly(group), waitMs);
   }
 
@@ -350,7 +348,7 @@ export class Owning {
     };
     // Not `AbortSignal.any` with `ended`: in Node 20, that signal would keep a reference for every copy.
     const { signal } = group.regular;
-    await this.#push(group, planOf(group.order), { signal, onProgress }).catch(() => {}); // It has left a warning.
+    await this.#push(group, planCopy(group.order), { signal, onProgress }).catch(() => {}); // It has left a warning.
     group.regular = undefined;
     group.progress = undefined;
     this.#schedule(group);
@@ -358,18 +356,18 @@ export class Owning {
   }
 
   async #planWithPorts(group: Group, to: string | undefined, signal: AbortSignal): Promise<Plan> {
-    await this.#awaitOrders(() => !planOf(group.order, to).holders.some(isDeaf), signal);
-    if (to === undefined && moveOf(group.order) !== undefined)
+    await this.#awaitOrders(() => !planCopy(group.order, to).holders.some(lacksPort), signal);
+    if (to === undefined && activeMove(group.order) !== undefined)
       throw new OrionError('CONFLICT', 'a move is in progress; retry when it has ended');
-    const plan = planOf(group.order, to);
-    if (plan.volumes.length > 0 && !plan.holders.every(isDeaf)) return plan;
-    throw new OrionError('UNREACHABLE', plan.holders.map(deafnessOf)[0] ?? 'no node holds a copy of it');
+    const plan = planCopy(group.order, to);
+    if (plan.volumes.length > 0 && !plan.holders.every(lacksPort)) return plan;
+    throw new OrionError('UNREACHABLE', plan.holders.map(notReadyMessage)[0] ?? 'no node holds a copy of it');
   }
 
-  /** Resolves after `portMs` at the latest. */
+  /** Resolves after `ordersWaitMs` at the latest. */
   async #awaitOrders(areReady: () => boolean, signal: AbortSignal): Promise<void> {
     const patience = new AbortController();
-    const timer = setTimeout(() => patience.abort(), portMs);
+    const timer = setTimeout(() => patience.abort(), ordersWaitMs);
     const waiting = AbortSignal.any([signal, patience.signal]);
     while (!areReady() && !waiting.aborted)
       await once(this.#events, 'orders', { signal: waiting }).catch(() => {});
@@ -378,13 +376,13 @@ export class Owning {
   }
 
   /** Records the outcome, unless it was aborted. */
-  #push(group: Group, plan: Plan, work: Work, terms: Terms = {}): Promise<Pushed> {
+  #push(group: Group, plan: Plan, work: Work, terms: PushOptions = {}): Promise<Pushed> {
     const areServicesWaiting = terms.isFinal === true || terms.keepOf !== undefined;
     return this.#turns.take(uidsOf(plan.volumes), async () => {
       if (!areServicesWaiting) await this.#scrubber.awaitFirstResult(plan.volumes);
       work.signal.throwIfAborted();
       const { order } = group;
-      const { senders, descents, sharedEntries, transport, writersOf } = this.#options;
+      const { senders, lineageChecks, sharedEntries, transport, writersOf } = this.#options;
       const holders = plan.holders.flatMap(({ node, address, port }) =>
         port === undefined ? [] : { node, connect: () => transport.connect({ node, address, port }) },
       );
@@ -393,14 +391,14 @@ export class Owning {
       const writers = writersOf(plan.volumes.map(({ name }) => name));
       const beganMs = performance.now();
       const record = (problems: readonly string[], pushed?: Pushed): void => {
-        const costMs = costMsOf(writers.pausedMs(), pushed?.checkCpuMs ?? 0);
+        const costMs = copyCostMs(writers.pausedMs(), pushed?.checkCpuMs ?? 0);
         const failures = problems.length === 0 ? 0 : (group.last?.failures ?? 0) + 1;
         const isEmpty = pushed?.sizeBytes.every((bytes) => bytes === 0) === true;
         group.last = { beganMs, endedMs: performance.now(), costMs, failures, isEmpty, tried };
         this.#report(group, plan, problems, pushed);
       };
       const handOver = async (): Promise<void> => {
-        if (!areServicesWaiting && moveOf(order) === undefined)
+        if (!areServicesWaiting && activeMove(order) === undefined)
           await sharedEntries.handOver(uidsOf(plan.volumes), holders, work.signal);
       };
       try {
@@ -408,9 +406,9 @@ export class Owning {
         const sender = await senders.choose(uidsOf(plan.volumes));
         const volumes = plan.volumes.map((volume) => ({
           ...volume,
-          data: this.#dataOf(volume),
-          descent: descents.of(volume),
-          versionNow: () => this.#versionOf(volume),
+          data: this.#checkedDataPath(volume),
+          descent: lineageChecks.of(volume),
+          versionNow: () => this.#readVersionLabel(volume),
           replacedEpoch: this.#replacedEpochOf(order, volume.uid),
         }));
         const pushed = await sender.push({
@@ -421,12 +419,12 @@ export class Owning {
           hasOtherHolders: holders.length < order.holders.length,
           writers,
           pauseMs: order.pauseSeconds * 1_000,
-          isMoving: moveOf(order) !== undefined,
+          isMoving: activeMove(order) !== undefined,
           bytesPerSecond: areServicesWaiting ? Infinity : order.megabytesPerSecond * 1_000_000,
           signal: work.signal,
           onProgress: (doneBytes, totalBytes) => work.onProgress({ activity, doneBytes, totalBytes }),
         });
-        record(problemsOf(pushed), pushed);
+        record(holderErrors(pushed), pushed);
         // Without it, a restart is only more cautious. The services of a move do not wait for it.
         if (!areServicesWaiting || terms.purpose === 'last')
           for (const volume of volumes) await sender.sync(volume).catch(() => {});
@@ -456,11 +454,11 @@ export class Owning {
     group.warnings = warnings;
     if (pushed !== undefined)
       for (const [at, { uid, epoch }] of volumes.entries())
-        this.#figures.get(`${uid}.${epoch}`)?.add(pushed, at, endedMs);
+        this.#stats.get(`${uid}.${epoch}`)?.add(pushed, at, endedMs);
     this.#options.onChange();
   }
 
-  #versionOf({ name }: VolumeId): string | undefined {
+  #readVersionLabel({ name }: VolumeId): string | undefined {
     return versionLabelIn(this.#options.directories.pathOf(name));
   }
 
@@ -470,9 +468,9 @@ export class Owning {
   }
 
   /** Throws unless the directory has the volume's marker: an empty mount point must not replace a copy (U2). */
-  #dataOf({ name, uid, epoch }: VolumeId & { readonly epoch?: number }): string {
+  #checkedDataPath({ name, uid, epoch }: VolumeId & { readonly epoch?: number }): string {
     const { directories } = this.#options;
-    this.#options.descents.assertUnchanged({ name, uid });
+    this.#options.lineageChecks.assertUnchanged({ name, uid });
     const marker = directories.markerOf(name);
     const data = directories.dataOf(name);
     const hasFiles = !directories.isOnDevice(name) || ownMountPoints().has(data);
@@ -491,12 +489,12 @@ export class Owning {
   }
 }
 
-const isDeaf = ({ port }: Plan['holders'][number]): boolean => port === undefined;
+const lacksPort = ({ port }: Plan['holders'][number]): boolean => port === undefined;
 
 const keepersIn = (order: GroupOrder): Plan['holders'] =>
-  planOf(order).holders.filter((holder) => order.keepers?.includes(holder.node) && !isDeaf(holder));
+  planCopy(order).holders.filter((holder) => order.keepers?.includes(holder.node) && !lacksPort(holder));
 
-const deafnessOf = ({ node }: Plan['holders'][number]): string => `${node} is not ready for copies`;
+const notReadyMessage = ({ node }: Plan['holders'][number]): string => `${node} is not ready for copies`;
 
-const problemsOf = ({ holders }: Pushed): string[] =>
+const holderErrors = ({ holders }: Pushed): string[] =>
   holders.flatMap(({ node, error }) => (error === undefined ? [] : `${node}: ${error}`));

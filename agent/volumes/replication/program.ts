@@ -11,7 +11,7 @@ import { Copies } from '../copier/copies.ts';
 import { recordedIndexIn } from '../copier/ledger.ts';
 import { Sender } from '../copier/sender.ts';
 import { SharedEntries } from '../copier/shared-entries.ts';
-import type { Live } from '../copier/thin-data.ts';
+import type { LiveVolume } from '../copier/thin-data.ts';
 import { VolumeDirectories } from '../directories.ts';
 import { moveDurably, VolumeLayout } from '../layout.ts';
 import type { HeldGeneration } from '../orders/extension.ts';
@@ -23,7 +23,7 @@ import { memoryDirectoryOf } from '../places/memory.ts';
 import type { Disks } from '../places/sites.ts';
 import { Senders } from '../places/spare.ts';
 import type { AgentCalls, CopierCalls, CopierConfig, CopierState, Loan } from './calls.ts';
-import { Descents } from './descents.ts';
+import { LineageChecks } from './descents.ts';
 import { Holding } from './holding.ts';
 import { jobs } from './jobs.ts';
 import { KeptTransfers } from './kept-transfers.ts';
@@ -62,7 +62,7 @@ const sender = new Sender({
   directory: layout.prepare('sending'),
   homeOf: (uid) => layout.pathOf('sending', uid),
 });
-const log: Log = (fields, message) => tell('log', { fields, message });
+const log: Log = (fields, message) => notifyAgent('log', { fields, message });
 let heldUids: readonly string[] = [];
 let members: CopierConfig['members'];
 const transport = new NodeTransport({
@@ -78,9 +78,14 @@ const onError = (error: unknown): void => {
   diskErrors += Number(isDiskError(error));
   if (isOrionError(error, 'DISK_FULL')) onKeptChange(); // A holder may have given up an entry.
 };
-const descents = new Descents({ layout, directories, memory: memoryDirectoryOf(directory), onChange });
+const lineageChecks = new LineageChecks({
+  layout,
+  directories,
+  memory: memoryDirectoryOf(directory),
+  onChange,
+});
 const holding = new Holding({ nodeId, copies, versions: layout.versions, place, onError, onChange, log });
-const liveOf = ({ name, uid }: VolumeId): Live => ({
+const liveOf = ({ name, uid }: VolumeId): LiveVolume => ({
   data: directories.dataOf(name),
   sent: recordedIndexIn(layout.pathOf('sending', uid)),
 });
@@ -113,7 +118,7 @@ const owning = new Owning({
   nodeId,
   sender,
   senders: new Senders(sender, layout, directory),
-  descents,
+  lineageChecks,
   onError,
   transport,
   layout,
@@ -152,7 +157,7 @@ const link: Link<CopierCalls, AgentCalls> = new Link<CopierCalls, AgentCalls>(
       const listens = heldUids.length > 0 || config.keptTransfers?.some(({ to }) => to === nodeId) === true;
       void transport.configure({ credentials, insecure, listens });
       holding.configure(config);
-      descents.configure(config);
+      lineageChecks.configure(config);
       void sharedEntries.configure(config.owned.flatMap(({ volumes }) => volumes.map(({ uid }) => uid)));
       owning.configure(config);
       keptTransfers.configure(config);
@@ -204,7 +209,7 @@ function onChange(): void {
     const state = {
       ...own,
       ...held,
-      ...descents.state(),
+      ...lineageChecks.state(),
       diskErrors,
       keptChanges,
       warnings,
@@ -214,7 +219,7 @@ function onChange(): void {
     };
     const last = reported;
     reported = JSON.stringify(state);
-    if (reported !== last) tell('state', state);
+    if (reported !== last) notifyAgent('state', state);
   });
 }
 
@@ -224,7 +229,7 @@ function listenWarnings(): CopierState['warnings'] {
   return heldUids.map((uid) => ({ uid, message: `a holder cannot listen for copies: ${problem}` }));
 }
 
-function tell<Name extends 'log' | 'state'>(name: Name, input: Parameters<AgentCalls[Name]>[0]): void {
+function notifyAgent<Name extends 'log' | 'state'>(name: Name, input: Parameters<AgentCalls[Name]>[0]): void {
   link.call(name, input as never).catch(() => {});
 }
 

@@ -11,13 +11,13 @@ import { isOrionError, messageOf } from '../../../src/lib/errors.ts';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { GroupOrder } from '../../../src/protocol/agent/volume-orders.ts';
 import { hasReflinks } from '../../file-systems/traits.ts';
-import { areWithin, type Size } from '../copier/sizes.ts';
+import { areWithin, type SizeClass } from '../copier/sizes.ts';
 import { Work } from '../copier/work.ts';
 import { localCopyIn } from '../layout.ts';
 import { dataName } from '../paths.ts';
 import type { JobContext, RolloutData, RolloutRequest } from './jobs.ts';
 
-interface Ways extends Pick<JobContext, 'signal' | 'copyLocally'> {
+interface KeepContext extends Pick<JobContext, 'signal' | 'copyLocally'> {
   readonly order: GroupOrder | undefined;
   readonly dataOf: (volume: VolumeId) => string;
   readonly draftLocally: (volumes: readonly VolumeId[], directory: string) => Promise<unknown>;
@@ -29,40 +29,41 @@ type Volumes = readonly VolumeId[];
 
 const now = (): string => new Date().toISOString();
 
-export async function keepForRollout(request: RolloutRequest, ways: Ways): Promise<RolloutData> {
+export async function keepForRollout(request: RolloutRequest, context: KeepContext): Promise<RolloutData> {
   const { volumes, directory, stage, isNewImage } = request;
-  const { order } = ways;
-  const costs = new LocalCosts(directory, ways);
+  const { order } = context;
+  const costs = new LocalCosts(directory, context);
   if (order?.keepers === undefined || (await costs.are('small', volumes)))
-    return stage === 'draft' ? { time: now() } : ways.copyLocally(volumes, directory);
-  const isBeyond = async (some: Volumes): Promise<boolean> =>
-    (await costs.slowOf(some.filter((one) => !costs.isRequired(one)))).length > 0;
+    return stage === 'draft' ? { time: now() } : context.copyLocally(volumes, directory);
+  const hasOptionalSlowCopy = async (some: Volumes): Promise<boolean> =>
+    (await costs.filterSlow(some.filter((one) => !costs.isRequired(one)))).length > 0;
   // A new leader names no keeper until the holders have reported. Only a slow copy is worth that wait.
   const awaitsHolder = async (): Promise<boolean> =>
-    order.holders.some(({ port }) => port === undefined) && (await isBeyond(volumes));
+    order.holders.some(({ port }) => port === undefined) && (await hasOptionalSlowCopy(volumes));
   let obstacle = 'no holder can keep it';
   let onHolders: Volumes = [];
   try {
     if (order.keepers.length > 0 || (await awaitsHolder())) {
-      if (stage !== 'draft') await ways.askKeepers();
+      if (stage !== 'draft') await context.askKeepers();
       onHolders = volumes.filter((one) => costs.orderOf(one)?.isCopied);
     }
   } catch (error) {
-    if (ways.signal.aborted || isOrionError(error, 'TIMEOUT')) throw error;
+    if (context.signal.aborted || isOrionError(error, 'TIMEOUT')) throw error;
     obstacle = `its holder has not kept it (${messageOf(error)})`;
   }
-  const isAlsoLocal = order.volumes.some(({ isCopied }) => !isCopied) && !(await isBeyond(onHolders));
+  const isAlsoLocal =
+    order.volumes.some(({ isCopied }) => !isCopied) && !(await hasOptionalSlowCopy(onHolders));
   const left = volumes.filter((one) => isAlsoLocal || !onHolders.includes(one));
-  const slow = await costs.slowOf(left);
+  const slow = await costs.filterSlow(left);
   const optional = slow.filter((one) => !costs.isRequired(one));
-  const fitting = await costs.fittingOf(optional);
+  const fitting = await costs.filterFitting(optional);
   // An edit warns, too, so that the user can make space before the next new image.
   const tooLarge = optional.filter((one) => !fitting.includes(one));
   const local = left.filter((one) => !(isNewImage === true ? tooLarge : optional).includes(one));
   const isDrafted = stage !== 'final' && local.some((one) => slow.includes(one));
   const copied = isDrafted || stage === 'draft' ? [] : local;
-  if (isDrafted) await ways.draftLocally(local, directory);
-  const { time } = copied.length > 0 ? await ways.copyLocally(copied, directory) : { time: now() };
+  if (isDrafted) await context.draftLocally(local, directory);
+  const { time } = copied.length > 0 ? await context.copyLocally(copied, directory) : { time: now() };
   const reason = `it is too large for half of the free space, and ${obstacle}; free some space, or set keepBeforeRollout: 1 to use more of it`;
   return {
     time,
@@ -77,28 +78,28 @@ export async function keepForRollout(request: RolloutRequest, ways: Ways): Promi
 /** What local copies in `directory` would cost. */
 class LocalCosts {
   readonly #directory: string;
-  readonly #ways: Ways;
+  readonly #context: KeepContext;
 
-  constructor(directory: string, ways: Ways) {
+  constructor(directory: string, context: KeepContext) {
     this.#directory = directory;
-    this.#ways = ways;
+    this.#context = context;
   }
 
   orderOf({ uid }: VolumeId): GroupOrder['volumes'][number] | undefined {
-    return this.#ways.order?.volumes.find((one) => one.uid === uid);
+    return this.#context.order?.volumes.find((one) => one.uid === uid);
   }
 
   isRequired(volume: VolumeId): boolean {
     return this.orderOf(volume)?.isKeepRequired === true;
   }
 
-  are(size: Size, volumes: Volumes): Promise<boolean> {
-    const { dataOf, signal } = this.#ways;
+  are(size: SizeClass, volumes: Volumes): Promise<boolean> {
+    const { dataOf, signal } = this.#context;
     const trees = volumes.map((one) => ({ data: dataOf(one), exclude: this.orderOf(one)?.exclude }));
     return areWithin(size, trees, new Work(this.#directory, { signal }));
   }
 
-  async slowOf(volumes: Volumes): Promise<Volumes> {
+  async filterSlow(volumes: Volumes): Promise<Volumes> {
     const slow: VolumeId[] = [];
     for (const volume of volumes) {
       const isCloned = hasReflinks(dirname(localCopyIn(this.#directory, volume.uid)));
@@ -108,7 +109,7 @@ class LocalCosts {
   }
 
   /** A draft has taken its space already. */
-  async fittingOf(volumes: Volumes): Promise<Volumes> {
+  async filterFitting(volumes: Volumes): Promise<Volumes> {
     const drafted = volumes.filter(({ uid }) =>
       existsSync(join(localCopyIn(this.#directory, uid), dataName)),
     );

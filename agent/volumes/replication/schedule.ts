@@ -8,7 +8,7 @@ import { backoffMs } from '../../../src/lib/backoff.ts';
 import type { GroupOrder } from '../../../src/protocol/agent/volume-orders.ts';
 
 /** The time between copies is at least this multiple of their pauses and checks (E2). */
-const stretch = 50;
+const intervalPerCost = 50;
 const retryBaseMs = 1_000;
 /** An empty copy is renewed this soon, so that a new service does not fail over to nothing (E3). */
 const emptyMs = 5_000;
@@ -18,11 +18,11 @@ export interface Plan {
   readonly holders: GroupOrder['holders'];
 }
 
-export const moveOf = ({ volumes }: GroupOrder): GroupOrder['volumes'][number]['operation'] =>
+export const activeMove = ({ volumes }: GroupOrder): GroupOrder['volumes'][number]['operation'] =>
   volumes.find(({ operation }) => operation?.kind === 'move')?.operation;
 
 /** Chooses the volumes and holders of a copy. During a move, the target alone gets all files (E1). */
-export function planOf(group: GroupOrder, to = moveOf(group)?.to): Plan {
+export function planCopy(group: GroupOrder, to = activeMove(group)?.to): Plan {
   const volumes = group.volumes
     .filter(({ isCopied, operation }) => (to === undefined ? isCopied : operation?.isSwap !== true))
     .map(({ name, uid, epoch, exclude }) => ({ name, uid, epoch, exclude: to === undefined ? exclude : [] }));
@@ -30,22 +30,22 @@ export function planOf(group: GroupOrder, to = moveOf(group)?.to): Plan {
 }
 
 /** For a shutdown, which ends a move. But once that has its last copy, it may be committed, and the target must keep all files. */
-export function lastPlanOf(group: GroupOrder): Plan {
-  if (moveOf(group)?.step === 'finishing') return planOf(group);
-  return planOf({ ...group, volumes: group.volumes.map(({ operation: _operation, ...volume }) => volume) });
+export function planShutdownCopy(group: GroupOrder): Plan {
+  if (activeMove(group)?.step === 'finishing') return planCopy(group);
+  return planCopy({ ...group, volumes: group.volumes.map(({ operation: _operation, ...volume }) => volume) });
 }
 
 /** False while there is nothing to send or nobody to take it, and while the last copy of a move has priority. */
 export function isCopiedRegularly(group: GroupOrder): boolean {
-  const { volumes, holders } = planOf(group);
-  const isStopped = (moveOf(group)?.step ?? 'preparing') !== 'preparing';
+  const { volumes, holders } = planCopy(group);
+  const isStopped = (activeMove(group)?.step ?? 'preparing') !== 'preparing';
   return volumes.length > 0 && holders.some(({ port }) => port !== undefined) && !isStopped;
 }
 
 export interface Attempt {
   readonly beganMs: number;
   readonly endedMs: number;
-  /** See {@link costMsOf}. */
+  /** See {@link copyCostMs}. */
   readonly costMs: number;
   /** The number of copies in a row, up to this one, that a holder did not take. */
   readonly failures: number;
@@ -55,20 +55,20 @@ export interface Attempt {
 }
 
 /** E2. The CPU time of a check counts more, because it varies, and the rest of a push takes some, too. */
-export const costMsOf = (pausedMs: number, checkCpuMs: number): number =>
+export const copyCostMs = (pausedMs: number, checkCpuMs: number): number =>
   Math.max(pausedMs, 1.5 * checkCpuMs);
 
 /** E2. A holder that the last attempt has left out gets its copy at once. */
-export function dueMsOf(group: GroupOrder, last: Attempt | undefined): number {
+export function nextCopyDueMs(group: GroupOrder, last: Attempt | undefined): number {
   if (last === undefined) return 0;
   const { beganMs, endedMs, costMs, failures, isEmpty, tried } = last;
   const everyMs = Math.min(group.everySeconds * 1_000, isEmpty ? emptyMs : Infinity);
-  const isLeftOut = planOf(group).holders.some(
+  const isLeftOut = planCopy(group).holders.some(
     ({ node, port }) => port !== undefined && !tried.includes(node),
   );
   const wantedMs =
     failures > 0
       ? endedMs + backoffMs(failures - 1, 1, { baseMs: retryBaseMs, maxMs: everyMs })
       : beganMs + everyMs;
-  return Math.max(isLeftOut ? 0 : wantedMs, beganMs + costMs * stretch);
+  return Math.max(isLeftOut ? 0 : wantedMs, beganMs + costMs * intervalPerCost);
 }

@@ -8,7 +8,7 @@ import { messageOf } from '../../../src/lib/errors.ts';
 import type { Log } from '../../../src/lib/log.ts';
 import type { VolumeEpoch, VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { GroupOrder, VolumeNotice } from '../../../src/protocol/agent/volume-orders.ts';
-import { namesOf } from '../copier/entry.ts';
+import { quotePaths } from '../copier/entry.ts';
 import type { Sender, SentVolume } from '../copier/sender.ts';
 import type { Writers } from '../copier/writers.ts';
 import type { Work } from './jobs.ts';
@@ -94,7 +94,7 @@ export class Scrubber {
       const { paths, id } = sender.findingsOf(uid);
       if (paths.length === 0) return [];
       const hint = `replace or delete these files, and run \`orion volume verify ${name}\`, or restore an entry of \`orion volume history ${name}\``;
-      const message = `${name} is damaged on ${nodeId}, in ${namesOf(paths)}: ${hint}`;
+      const message = `${name} is damaged on ${nodeId}, in ${quotePaths(paths)}: ${hint}`;
       return [{ uid, id: `damage-${id}`, kind: 'damage', message }];
     });
   }

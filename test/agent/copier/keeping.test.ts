@@ -1,28 +1,36 @@
 // The decisions about which generations a holder keeps. test/copier/keeping.test.ts has them on real files.
 
 import { expect, test } from 'vitest';
-import { type Extent, hasExpired, judgeStep, type Peak } from '../../../agent/volumes/copier/collapse.ts';
+import {
+  type TreeSize,
+  hasExpired,
+  detectCollapse,
+  type Peak,
+} from '../../../agent/volumes/copier/collapse.ts';
 import { causeToKeep, causeToKeepDiscarded } from '../../../agent/volumes/copier/succession.ts';
 import { MiB } from '../../../src/lib/limits.ts';
 import type { Origin } from '../../../src/model/volumes/status-schema.ts';
 
 /** The steps, one every `minutes`, after which a holder keeps an earlier generation. */
-function collapsesIn(extents: readonly Extent[], minutes: number): number[] {
+function collapsesIn(extents: readonly TreeSize[], minutes: number): number[] {
   let peaks: readonly Peak[] = [];
   return extents.slice(1).flatMap((next, at) => {
     peaks = peaks
       .map((peak) => ({ ...peak, ageMs: peak.ageMs + minutes * 60_000 }))
       .filter((peak) => !hasExpired(peak));
-    const { collapsed, isSudden, rising, staying } = judgeStep(peaks, { current: extents[at] ?? next, next });
+    const { collapsed, isSudden, rising, staying } = detectCollapse(peaks, {
+      current: extents[at] ?? next,
+      next,
+    });
     peaks = rising === undefined ? staying : [...staying, { ...rising, ageMs: 0 }];
     return isSudden || collapsed.length > 0 ? at + 1 : [];
   });
 }
 
-const inFiles = (...counts: number[]): Extent[] => counts.map((files) => ({ files, bytes: 0 }));
-const inMiB = (...sizes: number[]): Extent[] => sizes.map((size) => ({ files: 3, bytes: size * MiB }));
+const inFiles = (...counts: number[]): TreeSize[] => counts.map((files) => ({ files, bytes: 0 }));
+const inMiB = (...sizes: number[]): TreeSize[] => sizes.map((size) => ({ files: 3, bytes: size * MiB }));
 
-test.each<[string, Extent[], number, number[]]>([
+test.each<[string, TreeSize[], number, number[]]>([
   ['more than half of the files', inFiles(100, 49), 1, [1]],
   ['exactly half', inFiles(100, 50), 1, []],
   ['all of a small volume', [{ files: 99, bytes: 9 * MiB }, ...inFiles(0)], 1, []],

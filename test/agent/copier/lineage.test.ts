@@ -3,7 +3,7 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { Descent, LineageFile } from '../../../agent/volumes/copier/lineage.ts';
+import { LineageCheck, LineageFile } from '../../../agent/volumes/copier/lineage.ts';
 import type { Pushed, SentVolume } from '../../../agent/volumes/copier/sender.ts';
 import { present } from '../../../src/lib/assert.ts';
 import type { Witness } from '../../../src/protocol/agent/volume-orders.ts';
@@ -20,10 +20,13 @@ class Owner {
     fs.mkdirSync(this.directory);
   }
 
-  descent(volume: SentVolume = this.volume): Descent {
+  descent(volume: SentVolume = this.volume): LineageCheck {
     const paths = { directory: this.directory, ledger: this.ledger, memory: join(this.rig.root, 'memory') };
     const onCompared = (witness: Witness | undefined): void => void (this.witness = witness);
-    return new Descent(volume, new LineageFile(volume, paths), { onCompared, assertUnchanged: () => {} });
+    return new LineageCheck(volume, new LineageFile(volume, paths), {
+      onCompared,
+      assertUnchanged: () => {},
+    });
   }
 
   push(text: string, holders: readonly TestHolder[], volume = this.volume): Promise<Pushed> {

@@ -1,7 +1,7 @@
 // What a group sends to whom, and when.
 
 import { expect, test } from 'vitest';
-import { dueMsOf, isCopiedRegularly, planOf } from '../../../agent/volumes/replication/schedule.ts';
+import { nextCopyDueMs, isCopiedRegularly, planCopy } from '../../../agent/volumes/replication/schedule.ts';
 import type { GroupOrder } from '../../../src/protocol/agent/volume-orders.ts';
 
 const volume = { epoch: 1, keepBeforeRollout: 1 };
@@ -27,11 +27,11 @@ const moving = (step: 'preparing' | 'stopping'): GroupOrder => ({
 });
 
 test('a move sends its target also what copies leave out, and no regular copy delays its last one', () => {
-  expect(planOf(group)).toMatchObject({
+  expect(planCopy(group)).toMatchObject({
     volumes: [{ name: 'db', exclude: ['cache'] }],
     holders: group.holders,
   });
-  expect(planOf(moving('preparing'))).toMatchObject({
+  expect(planCopy(moving('preparing'))).toMatchObject({
     volumes: [{ name: 'db', exclude: [] }, { name: 'thumbnails' }],
     holders: [{ node: 'pi-3' }],
   });
@@ -60,5 +60,5 @@ test.each([
   ['much later after a pause that was given up', { failures: 1, costMs: 5_000 }, 251_000],
   ['at once for a new holder', { tried: ['pi-2'] }, 1_000],
 ])('the next copy is due %s', (_, attempt, dueMs) => {
-  expect(dueMsOf(group, { ...last, ...attempt })).toBe(dueMs);
+  expect(nextCopyDueMs(group, { ...last, ...attempt })).toBe(dueMs);
 });

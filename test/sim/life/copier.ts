@@ -4,9 +4,9 @@ import { causeToKeep } from '../../../agent/volumes/copier/succession.ts';
 import { keptRecordOf } from '../../../agent/volumes/layout.ts';
 import {
   type Attempt,
-  dueMsOf,
+  nextCopyDueMs,
   isCopiedRegularly,
-  planOf,
+  planCopy,
 } from '../../../agent/volumes/replication/schedule.ts';
 import type { VolumeEpoch } from '../../../src/model/services/volume-schema.ts';
 import type { GroupOrder } from '../../../src/protocol/agent/volume-orders.ts';
@@ -27,7 +27,7 @@ export class Copier {
     for (const group of this.#node.owned.filter(isCopiedRegularly)) {
       const key = group.volumes.map(({ uid, epoch }) => `${uid}.${epoch}`).join();
       const last = this.#attempts.get(key);
-      if (nowMs < dueMsOf(group, last)) continue;
+      if (nowMs < nextCopyDueMs(group, last)) continue;
       const failures = this.send(group) === undefined ? (last?.failures ?? 0) + 1 : 0;
       const tried = group.holders.filter(({ port }) => port !== undefined).map(({ node }) => node);
       this.#attempts.set(key, { beganMs: nowMs, endedMs: nowMs, costMs: 0, failures, isEmpty: false, tried });
@@ -47,7 +47,7 @@ export class Copier {
 
   /** Returns the copies if all holders, or the target of a move, have taken them. */
   send(group: GroupOrder): readonly Copy[] | undefined {
-    const { volumes, holders } = planOf(group);
+    const { volumes, holders } = planCopy(group);
     const copies = volumes.flatMap((volume) => this.capture(volume) ?? []);
     if (copies.length < volumes.length) return undefined;
     const taken = holders.map(({ node }) => this.#sendTo(node, copies));

@@ -2,7 +2,7 @@
 // user or a fault can come between. Its result is reported until the orders no longer have it.
 
 import { createHash } from 'node:crypto';
-import { moveOf } from '../../../agent/volumes/replication/schedule.ts';
+import { activeMove } from '../../../agent/volumes/replication/schedule.ts';
 import type { DataSource } from '../../../src/model/volumes/status-schema.ts';
 import type { BackupOrder } from '../../../src/protocol/agent/backup-orders.ts';
 import type { GroupOrder, VolumeState } from '../../../src/protocol/agent/volume-orders.ts';
@@ -60,7 +60,7 @@ export class Tasks {
       });
     };
     const requested = group.copyTasks.map((id): Task => [id, () => copy({ id })]);
-    const move = moveOf(group);
+    const move = activeMove(group);
     if (move === undefined || move.step === 'stopping') return requested;
     const { id, step } = move;
     if (step === 'finishing' && group.volumes.some(({ name }) => node.isUsed(name))) return requested;

@@ -86,7 +86,7 @@ export class Inotify {
 
   /** `handle`: an open directory. `count`: the watches so far. */
   async watch(handle: number, count: number): Promise<number> {
-    if (count % 1_024 === 1_023) makeRoomFor(count);
+    if (count % 1_024 === 1_023) raiseWatchLimit(count);
     const watch = Number(await this.#ask(`/proc/${process.pid}/fd/${handle}`));
     if (watch >= 0) return watch;
     const code = getSystemErrorName(watch);
@@ -115,7 +115,7 @@ export class Inotify {
 }
 
 /** The limit covers all programs of the user, so a volume takes at most a quarter of it. */
-function makeRoomFor(count: number): void {
+function raiseWatchLimit(count: number): void {
   if (count > copierLimits.trackedDirectoriesMax) throw new Error('it has too many directories');
   try {
     if (Number(readOr(limitFile)) < 4 * count) fs.writeFileSync(limitFile, String(8 * count));
