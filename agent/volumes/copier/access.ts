@@ -1,4 +1,6 @@
-// Orders the users of a holder's copies: one writer for each, and any number of pins.
+// A lock for each copy on a holder. A transfer, a removal or a verification runs as the copy's only writer. A
+// reader, such as a backup, takes a *pin*. Pins do not block writers: a writer checks for them, and then
+// waits, refuses or uses a backlog (backlog.ts).
 
 interface Writer {
   readonly done: Promise<unknown>;

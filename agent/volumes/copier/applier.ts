@@ -1,8 +1,8 @@
-// Applies the changes of one pass to a directory that only the agent can reach.
+// Writes a stream of changes (changes.ts) into a directory that only the agent can reach. The caller gives
+// `applyPass` a function that feeds it the changes of one pass. The tree is durable when the call resolves.
 //
-// A1. Applying a pass again after an interruption gives the same tree, since it names each path once (C1) and only sets values.
-// A2. The tree is durable when `applyPass` resolves.
-// A3. A tree with a mount inside is not changed. The files there are not those of the copy.
+// Applying a pass again after an interruption gives the same tree, because a pass names each path once and
+// only sets values.
 
 import * as fs from 'node:fs';
 import { assert, present, unreachable } from '../../../src/lib/assert.ts';
@@ -28,7 +28,7 @@ export const isRoot = (): boolean => process.getuid?.() === 0;
 
 type Apply = (change: Change) => Promise<void>;
 
-/** For changes whose space was not checked before. */
+/** Makes `apply` throw DISK_FULL before a change that does not fit. For changes whose space was not checked before. */
 export const withSpaceCheck =
   (apply: Apply, work: Work): Apply =>
   (change) => {
@@ -48,7 +48,8 @@ export async function applyPass<T>(
   feed: (apply: Apply, openedFile: () => number) => Promise<T>,
   { isPlain = false }: ApplyOptions = {},
 ): Promise<T> {
-  const mount = mountsWithin(root).find((point) => point !== root); // A3
+  // The files of a mount are not those of the copy, and must not be changed.
+  const mount = mountsWithin(root).find((point) => point !== root);
   if (mount !== undefined) throw new Error(`something is mounted at ${mount}, inside a copy: unmount it`);
   return Tree.with(root, (tree) =>
     Tree.with(root, async (linked) => {
@@ -168,7 +169,7 @@ class Applier {
     }
   }
 
-  /** Arguments are UTF-8, so it starts with another name. */
+  /** Creates it under a temporary name, because the arguments of mkfifo must be UTF-8 and the real name need not be. */
   async #createFifo(path: string): Promise<void> {
     const directory = this.#tree.handleOf(parentOf(path));
     assert(directory !== undefined, 'the directory was put before');

@@ -1,11 +1,14 @@
-// Lets a pinned copy take transfers: their passes wait in UID/backlog/, numbered, until its readers have ended.
+// The queue of transfers that a holder has committed while a reader, such as a backup, has pinned the copy.
+// The files must not change then, so `defer` moves the passes to UID/backlog/, numbered, and `applyBacklog`
+// applies them after the last reader has ended.
 //
-// B1. The record and the index of such a copy are those of its last generation. Only its files are behind, and they catch up before
-//     anything else uses them.
-// B2. A backlog does not grow with time. Once it has doubled, the holder offers the index of its files as the base of a transfer,
-//     whose passes then replace all earlier ones.
+// B1. The record and the index of such a copy are those of its last generation. Only its files are behind,
+//     and they catch up before anything else uses them.
+// B2. A backlog does not grow with time. Once it has doubled, the holder offers the index of its files as the
+//     base of a transfer, whose passes then replace all earlier ones.
 //
-// Why not give the reader a tree of hard links: that changes the ctime of each file, so restic would read all of them in every backup.
+// Why not give the reader a tree of hard links: that changes the ctime of each file, so restic would read all
+// of them in every backup.
 
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -29,7 +32,7 @@ type Deferral = z.infer<typeof deferralSchema>;
 export class Backlog {
   /** The generation that the files show. */
   readonly base: DatedIndex;
-  /** See `Incoming`. It covers all passes. */
+  /** The paths whose files any of its passes writes to or moves. */
   readonly touched: PathFilter;
   /** The most space that applying it takes, since each pass frees its own. */
   spaceBytes = 0;
@@ -45,7 +48,7 @@ export class Backlog {
     syncDirectory(dirname(directory));
   }
 
-  /** B2. */
+  /** Whether the next transfer should replace the backlog instead of extending it (B2). */
   get isOvergrown(): boolean {
     const { firstBytes = 0, bytes = 0, passes = 0 } = this.#growth ?? {};
     return bytes > firstBytes + copierLimits.backlogBytes || passes > copierLimits.backlogPassesMax;
@@ -82,7 +85,7 @@ export function defer(passes: readonly string[], directory: string, { first, isR
   syncDirectory(directory);
 }
 
-/** B1. Can be repeated. The caller removes the directory. */
+/** Brings the files up to date (B1). Can be repeated. The caller removes the directory. */
 export async function applyBacklog(directory: string, work: Work): Promise<void> {
   const numbers = fs
     .readdirSync(directory)

@@ -1,7 +1,9 @@
-// The hashes of blocks.
+// Reads files in blocks of 64 KiB and hashes them. Indexes store these hashes, so comparing two indexes shows
+// which blocks must be sent.
 //
-// Why not SHA-256: hashing decides the length of a pause, and GMAC is several times faster. It resists collisions only while its key is
-// secret, so each volume has a random key that no service can read. Hashes are never shown, so the nonce can be fixed.
+// Why not SHA-256: hashing decides the length of a pause, and GMAC is several times faster. It resists
+// collisions only while its key is secret, so each volume has a random key that no service can read. Hashes
+// are never shown, so the nonce can be fixed.
 
 import { createCipheriv, randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';

@@ -1,7 +1,12 @@
-// The three ways to preserve a paused volume, so that its changes can be sent after the pause. All write only to the scratch directory.
+// The three ways to preserve a volume during a pause, so that its changes can be sent after the services have
+// resumed: a btrfs snapshot, reflinks of the changed files, or a spool of the changed blocks. All write only
+// to the scratch directory.
 //
-// Why pause for a snapshot: btrfs writes out cached data first, and takes the snapshot afterwards. Without a pause it shows what a power
-// cut would have left, and the volumes of a group show different moments.
+// capture.ts picks one with `chooseCaptureMethod`, runs it during the pause, and afterwards calls the
+// `Delivery` that it has returned.
+//
+// Why pause for a snapshot: btrfs writes out cached data first, and takes the snapshot afterwards. Without a
+// pause it shows what a power cut would have left, and the volumes of a group show different moments.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -42,7 +47,7 @@ export const captureMethods: Record<CaptureMethod, (options: MethodOptions) => P
   pause: spoolChangedBlocks,
 };
 
-/** How long the last pause of a group took with each method. `undrafted`: how long one without a draft may take (G6 of capture.ts). */
+/** How long the last pause of a group took with each method. `undrafted`: how long one without a draft may take (G4 of capture.ts). */
 export type PauseLengths = Partial<Record<CaptureMethod | 'undrafted', number>>;
 
 export interface Choice {

@@ -1,16 +1,24 @@
-// Brings destinations to the state that a group of volumes had at one moment, in the cheapest way that applies.
+// Takes a point-in-time copy of a group of volumes, and pauses their services as briefly as it can. The
+// caller gives `capture` a `Source` for each volume, with the destinations that should get its changes:
+// holders (sender.ts) or a local directory (local-copy.ts).
 //
-// A *draft* is a pass while the services run. It may mix several moments, but destinations then lack only what has changed since.
+// It works like the pre-copy phase of a live migration. It first checks for changes, and writes nothing if
+// there are none and all destinations are current. Otherwise it may run *drafts*: passes while the services
+// run. A draft may mix several moments, but afterwards the destinations lack only what has changed since. If
+// the volumes do not come to rest, it pauses the services and preserves the remaining changes
+// (capture-methods.ts).
 //
-// G1. The result is a state of all volumes at `time`: either nothing changed from before it was read until after `time`, or it was
-//     read or preserved during one whole pause.
-// G2. No destination is called during a pause, and a pause that exceeds `pauseMs` fails the capture.
-// G3. If nothing has changed and all destinations are current, nothing is written.
-// G4. A pause neither walks a tracked volume nor reads its index. Drafts take the walks that its changes need.
-// G5. Nothing is written for an *idle* volume, in which no change was found. A pause leaves it out, and a check afterwards shows that
-//     it was unchanged throughout. Otherwise the pause is repeated with it.
-// G6. A large file is read once where that is possible. The draft waits until its stamp has settled. If it never does, and the last
-//     draft has gained nothing, the pause comes without a draft. That pause is given up if it takes much longer than with one.
+// The result is the state of all volumes at `time`: either nothing changed from before it was read until
+// after `time`, or it was read or preserved during one uninterrupted pause.
+//
+// G1. No destination is called during a pause, and a pause that exceeds `pauseMs` fails the capture.
+// G2. A pause neither walks a tracked volume (tracking/tracker.ts) nor reads its index. Drafts do the walks
+//     that its changes need.
+// G3. Nothing is written for an *idle* volume, in which no change was found. A pause leaves it out, and a
+//     check afterwards shows that it was unchanged throughout. Otherwise the pause is repeated with it.
+// G4. A large file is read only once where that is possible. The draft waits until the file's timestamp is
+//     old enough to be trusted. If that never happens, and the last draft has gained nothing, the pause comes
+//     without a draft. That pause is abandoned if it takes much longer than with one.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -85,7 +93,7 @@ export interface CaptureOptions {
   readonly pauseLengths?: PauseLengths;
   /** The services have ended, so equal stamps count even if they are young. */
   readonly isAtRest?: boolean | undefined;
-  /** No service waits for it, so it may take its time (G6). */
+  /** No service waits for it, so it may take its time (G4). */
   readonly isPatient?: boolean;
   /** It ends after the drafts, without a pause. The result is then no state of the volumes, but a later capture can continue it. */
   readonly isDraft?: boolean;
@@ -112,11 +120,11 @@ interface Volume extends Source {
   /** Whether all destinations have `index`. */
   isSent: boolean;
   hasPasses: boolean;
-  /** G5. */
+  /** No change was found in it so far, so a pause leaves it out (G3). */
   isIdle: boolean;
   /** Whether its last check found equal stamps and mapped files. */
   isMapped: boolean;
-  /** G4. If it is tracked: how many entries its next scan would visit. */
+  /** If it is tracked: how many entries its next scan would visit (G2). */
   visits: number;
   /** At the last check or pause. */
   version?: string | undefined;
@@ -124,7 +132,7 @@ interface Volume extends Source {
 
 type Pausing = NonNullable<CaptureOptions['pausing']>;
 
-/** G6. The longest that still counts as about as long as `milliseconds`. */
+/** The limit for a pause without a draft, if the one with a draft took `milliseconds` (G4). */
 const withSlack = (milliseconds: number): number => 1.5 * milliseconds + 50;
 
 type Scope = Omit<Scan, 'tree'>;
@@ -188,6 +196,7 @@ class Capture {
     }));
   }
 
+  /** Brings all destinations to the state of one moment, and returns that moment. */
   async reachMoment(): Promise<Moment> {
     for (const { tracking, index } of this.volumes) tracking?.tracker.begin(index);
     const { scanStart, changed } = await this.#check();
@@ -229,7 +238,7 @@ class Capture {
     return moment;
   }
 
-  /** G6. True if large files have changed again meanwhile, and are most of what there is to read. */
+  /** Waits for large files to settle (G4). True if they have changed again, and are most of what there is to read. */
   async #awaitLargeFiles(scanStart: ScanStart): Promise<boolean> {
     const { waitMs } = await this.#surveyLargeFiles(scanStart);
     if (waitMs === 0) return false;
@@ -280,7 +289,7 @@ class Capture {
     return choice;
   }
 
-  /** It ends, since each repetition has one idle volume less (G5), or has given up clones. */
+  /** It ends, since each repetition has one idle volume less (G3), or has given up clones. */
   async #pauseUntilConsistent(scanStart: ScanStart, pausing: Pausing): Promise<Moment> {
     for (;;) {
       const moment = await this.#pause(await this.#chooseMethod(scanStart), pausing).catch(
@@ -375,7 +384,7 @@ class Capture {
     );
   }
 
-  /** G5. Only a read during the pause proves anything about a mapped file. */
+  /** Checks that idle volumes are still unchanged (G3). Only a read during the pause proves that for a mapped file. */
   async #recheckIdle(scanStart: ScanStart, isPaused: boolean): Promise<void> {
     for (const volume of this.volumes.filter(({ isIdle, isMapped }) => isIdle && isMapped === isPaused)) {
       const scope = await this.#scanScope(volume, scanStart);
@@ -387,7 +396,7 @@ class Capture {
     }
   }
 
-  /** Undefined if an idle volume has changed (G5). */
+  /** Preserves the changes during one pause, and then sends them. Undefined if an idle volume has changed (G3). */
   async #pause({ method, hasSmallChanges = false }: Choice, pausing: Pausing): Promise<Moment | undefined> {
     const [work, active, scratches] = [this.#work, this.#active, this.#createScratches()];
     // Snapshots and reflinks wait for cached data to be written. Most of it can be written before the pause.

@@ -1,4 +1,6 @@
-// Finds entries of an index by a key, without streaming it again. It takes 8 bytes of memory for each entry.
+// A lookup table for an index file (index-file.ts), which can otherwise only be read in order. Callers create
+// one for a key, such as the inode or the content, `load` it once, and then `find` entries. It takes 8 bytes
+// of memory for each entry.
 
 import * as fs from 'node:fs';
 import { crc32 } from 'node:zlib';

@@ -1,7 +1,8 @@
-// The changes that turn one tree into another, and their binary form.
+// The changes that turn one tree into another, and their binary form. The owner produces them (differ.ts),
+// and a holder applies them to its index (merger.ts) and its files (applier.ts).
 //
-// C1. The changes of one pass are in the order of their paths, and name each path once.
-// C2. Each follows a `put` of all its parent directories, which restores their times.
+// The changes of one pass are in the order of their paths, and name each path once. Each follows a `put` of
+// all its parent directories, which restores their times.
 
 import { unreachable } from '../../../src/lib/assert.ts';
 import { OrionError } from '../../../src/lib/errors.ts';

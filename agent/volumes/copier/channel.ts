@@ -1,4 +1,6 @@
-// The connection from an owner to a holder, for one copy of a group.
+// The replication protocol: the messages between an owner and a holder, and the `Channel` that carries them
+// over a stream. One connection transfers one generation of a group. holder-link.ts is the owner's side, and
+// receiver.ts the holder's.
 //
 //   owner                                holder
 //   hello                          ─▶

@@ -1,10 +1,15 @@
-// Decides when a volume has collapsed, and which earlier generations a holder must be able to rebuild until it knows. Pure.
+// Detects a *collapse*: a volume loses most of its data, as after an accidental `rm -rf`. Replication would
+// spread that loss, so the holder keeps the data from before it. keeper.ts calls `detectCollapse` for each
+// transfer, with the sizes before and after it. Pure.
 //
-// A *peak* is a generation after which the volume shrank.
+// A loss may span several transfers. So the holder remembers *peaks*: generations after which the volume
+// shrank.
 //
-// Z1. A volume collapses when it has less than half of the bytes or files of a peak, or of the generation before.
-// Z2. Each generation that shrinks is covered for an hour by a peak that is at least as large. A peak covers the generations of
-//     `spacingMs`, so there are few, and a slightly slower loss may also count as a collapse.
+// Z1. A volume collapses when it has less than half of the bytes or files of a peak, or of the generation
+//     before.
+// Z2. Each generation that shrinks is covered for an hour by a peak that is at least as large. A peak covers
+//     the generations of `spacingMs`, so there are few, and a slightly slower loss may also count as a
+//     collapse.
 
 import { MiB } from '../../../src/lib/limits.ts';
 
@@ -28,11 +33,11 @@ const spacingMs = 900_000;
 export const hasExpired = ({ ageMs }: Pick<Peak, 'ageMs'>): boolean => ageMs > windowMs + spacingMs;
 
 export interface CollapseCheck<One extends Peak> {
-  /** Z1. The peaks to keep, oldest first. */
+  /** The peaks from which the volume has collapsed (Z1), oldest first. */
   readonly collapsed: readonly One[];
-  /** Z1. This step alone is a collapse. */
+  /** This transfer alone is a collapse (Z1). */
   readonly isSudden: boolean;
-  /** Z2. The current generation becomes a peak of this extent. */
+  /** The current generation becomes a peak of this size (Z2). */
   readonly rising: TreeSize | undefined;
   /** The peaks that still matter after the step. */
   readonly staying: readonly One[];

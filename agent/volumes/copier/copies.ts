@@ -1,8 +1,12 @@
-// The copies that a node holds for other nodes. records.ts and journal.ts have the layout.
+// The copies that a node holds for other nodes, and the entry point for all work on them.
+// replication/holding.ts calls `receive` for each connection from an owner, `pin` to read a copy, `take` to
+// promote one to the volume, and `giveUp` or `discard` to remove one. records.ts and journal.ts describe the
+// files on disk.
 //
-// H1. A listed copy is one whole generation, and all copies of a transfer change together. Its directory is handed out only after
-//     its journal is applied.
-// H2. The files of a pinned copy do not change. Its transfers go to a backlog (backlog.ts).
+// A listed copy is one whole generation, and all copies of a transfer change together. Its directory is
+// handed out only after its journal is applied.
+//
+// H1. The files of a pinned copy do not change. Its transfers go to a backlog (backlog.ts).
 
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -46,7 +50,7 @@ export type StoredCopy = VolumeId & { readonly epoch: number };
 
 export type ThinSource = Readonly<Record<'uid' | 'entry' | 'to', string>> & { readonly mayRevert: boolean };
 
-/** What {@link Copies.receive} needs besides the terms of a push. */
+/** What {@link Copies.receive} needs besides the checks of `admit`. */
 export interface ReceiveHooks extends HolderHooks, Pick<CopyOptions, 'onProgress'> {
   readonly isArriving?: (uid: string) => boolean;
   /** The connection brings kept data, for {@link Copies.receiveEntry}. False: the sender should try again later. */
@@ -268,7 +272,10 @@ export class Copies {
     return writePrecopy(entry, this.#store.baseOf(uid), work);
   }
 
-  /** H2. With `isExclusive`, pushes that would change these copies are refused until `release`. Throws NOT_FOUND or BUSY. */
+  /**
+   * Keeps the files of these copies unchanged until `release` (H1). With `isExclusive`, pushes that would change them are refused
+   * instead of deferred. Throws NOT_FOUND or BUSY.
+   */
   async pin(
     uids: readonly string[],
     { isExclusive = false } = {},
@@ -532,6 +539,7 @@ export class Copies {
     return { name, uid, generation, version, data, index: { file, key, digest } };
   }
 
+  /** Runs `task`, which takes a copy out of use, after its transfers, verifications and pins have ended. */
   #withdraw(uid: string, task: () => Promise<void>): Promise<void> {
     for (const verification of this.#verifications) if (verification.uid === uid) verification.left.abort();
     return this.#access.write([uid], { isUrgent: true }, async () => {

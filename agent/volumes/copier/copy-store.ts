@@ -1,4 +1,6 @@
-// The records of a holder's copies, in memory and on the disk, and the journals that are committed but not yet applied.
+// The storage of a holder's copies: their records, in memory and on disk, and the journals that are committed
+// but not yet applied. `load` recovers from a crash. A transfer calls `commit`, and then `settle` to apply
+// its journal. The store takes no locks; copies.ts does that.
 
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -133,6 +135,7 @@ export class CopyStore {
     }
   }
 
+  /** Records the moment that the copies of `commit` show, as an uptime of this node. */
   date(commit: Commit, uptimeMs: number | undefined): void {
     for (const { record } of commit) this.uptimes.set(record.uid, uptimeMs);
   }
@@ -149,7 +152,7 @@ export class CopyStore {
     return this.#unappliedOf(uids).length === 0;
   }
 
-  /** J1. Applies the journals of `uids`. */
+  /** Applies the committed journals of `uids` (J1 of journal.ts). */
   async settle(uids: readonly string[], warn: (message: string) => void = () => {}): Promise<void> {
     for (const unapplied of this.#unappliedOf(uids)) {
       if (!this.#unapplied.has(unapplied)) continue;
@@ -238,7 +241,7 @@ export class CopyStore {
   }
 
   async #loadJournal(journal: Journal): Promise<void> {
-    let isInDoubt = !fs.existsSync(journal.path); // J3
+    let isInDoubt = !fs.existsSync(journal.path); // J3 of journal.ts
     try {
       const commit = journal.readCommit();
       if (commit !== undefined) {

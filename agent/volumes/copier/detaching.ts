@@ -1,10 +1,14 @@
-// Gives thin kept data (../thin.ts) its own blocks, because nothing saves the blocks that services overwrite in a live volume.
+// *Detaches* thin kept data (../thin.ts): copies the blocks that it shares with this node's copy. That is
+// needed when the copy is promoted to the volume, because nothing saves the blocks that services overwrite.
 //
-// A promotion detaches the entries that have a precopy (../precopy.ts), or are quick to copy. Of the others, it first saves the busy
-// directories, whose files the services will overwrite at once. A database also changes other files when it recovers, so the rest
-// follows unless it has the size of a library.
-// An entry that is left moves to a holder, or is detached while the services run (shared-entries.ts).
-// In case both fail, the holders keep the promoted generation as a spare, which has all the shared files (findings.ts).
+// The services wait for this work, so copies.ts gives it a time budget. It detaches the entries that have a
+// precopy (../precopy.ts), or are quick to copy. Of the others, it first saves the directories in which files
+// were overwritten before, since the services will do that again at once. A database also changes other files
+// when it recovers, so the rest follows unless it is as large as a media library.
+//
+// An entry that remains shared moves to a holder, or is detached while the services run (shared-entries.ts).
+// In case both fail, the holders keep the promoted generation as a spare, which has all the shared files
+// (findings.ts).
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -28,7 +32,7 @@ export interface DetachBudget {
 
 export const newDetachBudget = (): DetachBudget => ({ leftMs: copierLimits.detachMs });
 
-/** Only for a promotion that is certain, since a claimed precopy no longer gives way. */
+/** Only for a promotion that is certain, since a claimed precopy is no longer removed to free space. */
 export function detachByPrecopy(entry: string): void {
   claimPrecopy(entry);
   if (hasCompletePrecopy(entry)) markDetached(entry);

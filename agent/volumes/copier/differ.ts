@@ -1,7 +1,10 @@
-// Turns the entries of a pass into the changes that one target needs.
+// Computes the changes that one target needs, by merging the entries of a pass with the index that the target
+// has. pass.ts creates a `Differ` for each target. For each entry in path order, it calls `skip` or `begin`,
+// and then `sendBlock` for each block that the target `lacks`.
 //
-// D1. A file whose content the target has at another path is moved there. A file that is not read yet is recognised by its size and
-//     its first block. That is only a guess, after which the blocks that differ are sent as usual.
+// D1. A file whose content the target has at another path is moved there. A file that is not read yet is
+//     recognised by its size and its first block. That is only a guess, after which the blocks that differ
+//     are sent as usual.
 
 import { hashAt, zeroHash } from './blocks.ts';
 import { Catalog } from './catalog.ts';
@@ -25,7 +28,7 @@ export interface Target {
   readonly base: string | undefined;
   /** The data of a block is valid until this resolves. */
   send(change: Change): Promise<void> | void;
-  /** P2 of pass.ts. It will not get the new index. */
+  /** Called if it needs a block that is rotten on the owner (P1 of pass.ts). It will not get the new index. */
   readonly refuse?: ((entry: Entry) => void) | undefined;
   readonly takesMoves?: boolean | undefined;
   /** Present if it takes patches. */
@@ -126,7 +129,7 @@ export class Differ {
     for (const reader of [this.#base, this.#byContent, this.#byStart]) reader.close();
   }
 
-  /** D1. `kept`: the file that the target has at this path. */
+  /** The file of the target that `entry` was probably renamed from (D1). `kept`: its file at this path. */
   async #findMoveSource(
     entry: Entry,
     kept: Entry | undefined,
@@ -162,7 +165,7 @@ export class Differ {
       this.#parents.pop();
   }
 
-  /** Sends a change after a `put` of all its parent directories (C2 of changes.ts). */
+  /** Sends a change after a `put` of all its parent directories, as changes.ts requires. */
   async #send(change: Change): Promise<void> {
     for (const parent of this.#parents) {
       if (!parent.isPut) await this.#target.send({ kind: 'put', entry: parent.entry, isNew: false });

@@ -1,5 +1,6 @@
-// Checks a copy whose pool has lost a branch (places/lost-branches.ts), or has other branches than at its last check.
-// A branch takes whole files with it, so none needs to be read.
+// Checks whether a copy on a mergerfs pool still has all its files. copy-store.ts does that at its start if
+// the pool has lost a branch (places/lost-branches.ts), or has other branches than at the last check. A
+// branch takes whole files with it, so comparing the listing with the index is enough.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';

@@ -1,7 +1,12 @@
-// One name in a directory tree, and its binary form.
+// `Entry`: the metadata and block hashes of one name in a directory tree, and its binary form. Walks produce
+// entries, and indexes consist of them. (An entry of kept data is something else: see ../layout.ts.)
 //
-// A path has one character for each byte (latin1), since names need not be UTF-8. Each name is preceded by NUL, and the root is the
-// empty string. Paths thus sort in the order of a depth-first walk, and two trees are compared by merging two sorted streams.
+// An entry's *stamp* is its inode and ctime with its other metadata. Like git's stat cache, it shows without
+// a read that a file is unchanged.
+//
+// A path has one character for each byte (latin1), since names need not be UTF-8. Each name is preceded by
+// NUL, and the root is the empty string. Paths thus sort in the order of a depth-first walk, and two trees
+// are compared by merging two sorted streams.
 
 import { present } from '../../../src/lib/assert.ts';
 import { copierLimits } from './limits.ts';
@@ -67,7 +72,7 @@ export const pathFrom = (text: string): string =>
     .map((name) => separator + name)
     .join('');
 
-/** For messages. */
+/** Formats a path for messages. */
 export const quotePath = (path: string): string =>
   JSON.stringify(Buffer.from(path.slice(1).replaceAll(separator, '/') || '.', 'latin1').toString());
 

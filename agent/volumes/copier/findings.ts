@@ -1,8 +1,13 @@
-// What an owner knows about damage in one of its volumes: UID/findings.json, next to its ledger.
+// The damage that an owner has found in one of its volumes, stored as UID/findings.json next to its ledger.
+// sender.ts adds the damaged files that a check or a push finds, and replication/scrubber.ts reports them.
+//
+// The record also has the current *doubt* (succession.ts), which each commit passes on. It makes holders keep
+// their older copy, which may be the last intact one.
 //
 // F1. A damaged file is listed until a requested verification finds that it was replaced or removed.
-// F2. A file is *guarded* while holders may have its intact content. The generation that first has other content, as after a write
-//     to another part of the file, carries a doubt (succession.ts). That is recorded before any holder may commit it.
+// F2. A file is *guarded* while holders may have its intact content. The generation that first has other
+//     content, as after a write to another part of the file, carries a doubt (succession.ts). That is
+//     recorded before any holder may commit it.
 
 import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
@@ -38,11 +43,11 @@ type FindingsRecord = z.infer<typeof recordSchema>;
 
 export interface DamagedFile {
   readonly entry: Pick<Entry, 'path' | 'inode' | 'ctimeNs' | 'hashes'>;
-  /** F2. `entry` has the hashes of the intact content. */
+  /** Holders may have the intact content, whose hashes are in `entry` (F2). */
   readonly isGuarded: boolean;
 }
 
-/** Of a copy that becomes the volume. */
+/** What is known about a copy that becomes the volume. */
 export interface Provenance {
   /** It was read for the move that ends now. */
   readonly isVerified: boolean;
@@ -146,7 +151,7 @@ export class Findings {
     this.#save({ ...rest, ...(stays && { doubt }) });
   }
 
-  /** F2. `index` is of the generation after `last`. */
+  /** Raises a doubt if a guarded file has other content in `index`, the generation after `last` (F2). */
   async review(index: string, last: Numbered, work: Work): Promise<void> {
     const changed = new Set<string>();
     const reader = new IndexReader(index);

@@ -1,4 +1,5 @@
-// Shows whether a tree has stayed the same while another program has read it.
+// Hashes the metadata of a tree. A caller takes this fingerprint before and after another program has read
+// the tree; if both are equal, nothing has changed meanwhile.
 
 import { createHash } from 'node:crypto';
 import { encodeEntry, pathFrom } from './entry.ts';

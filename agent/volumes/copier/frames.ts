@@ -1,4 +1,5 @@
-// Frames, of which indexes, spools, journals and connections consist: a length, a CRC-32 and a body.
+// The record format of indexes, spools, journals and connections. A *frame* is a length, a CRC-32 and a body.
+// `writeFrames` and `readFrames` handle files, and `FrameBuffer` and `FrameParser` handle streams.
 
 import * as fs from 'node:fs';
 import { promisify } from 'node:util';

@@ -1,4 +1,6 @@
-// The owner's side of the connection to one holder. A failure ends only this link: its methods then do nothing.
+// The owner's side of the connection to one holder (channel.ts). sender.ts calls `open` to learn what the
+// holder has, captures into `destinationOf`, and calls `commit`. A failure ends only this link: it sets
+// `error`, and the methods then do nothing.
 
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';

@@ -1,8 +1,11 @@
-// One volume during a transfer to this holder.
+// The holder's state for one volume during a transfer. receiver.ts calls `prepare` to get the index that the
+// owner must compare with, and `receivePass` for each pass. It then commits the journal that these have
+// filled.
 //
-// I1. Changes to a copy that is whole or damaged go to the journal. A first copy has nothing to lose, and takes them directly: it needs
-//     no second space, and an interrupted one is the base of the next.
-// I2. The holder derives its new index from its old one and the data that has arrived. Its digest must equal the owner's.
+// I1. Changes to a copy that is whole or damaged go to the journal. A first copy has nothing to lose, and
+//     takes them directly: it needs no second space, and an interrupted one is the base of the next.
+// I2. The holder derives its new index from its old one and the data that has arrived. Its digest must equal
+//     the owner's.
 
 import * as fs from 'node:fs';
 import { OrionError } from '../../../src/lib/errors.ts';
@@ -45,7 +48,7 @@ export class Incoming {
   passes = 0;
   spaceBytes = 0;
   newFiles = 0;
-  /** See `ApplyOptions`. */
+  /** No changed entry has extended attributes (see `ApplyOptions`). */
   isPlain = true;
   /** The paths of the copy whose files are written to or moved. */
   readonly touched: PathFilter;

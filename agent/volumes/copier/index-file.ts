@@ -1,5 +1,7 @@
-// An index: the entries of a tree in the order of their paths, in a file. It is streamed, or searched through catalog.ts, but never loaded.
-// Its digest covers all that a copy must reproduce. Trees with equal digests under one key are equal.
+// Reads and writes an *index*: a file that lists all entries of a tree (entry.ts) in path order. It is
+// streamed, or searched through catalog.ts, but never loaded into memory.
+//
+// Its *digest* covers all that a copy must reproduce, so trees with equal digests under one key are equal.
 
 import { createHash } from 'node:crypto';
 import { decodeEntry, encodeEntry, type Entry, stampBytes } from './entry.ts';

@@ -1,10 +1,12 @@
-// Turns the index of a copy into the index of the volume that it becomes.
+// Turns the index of a copy into the index of the volume when that copy is promoted. sender.ts stores the
+// result in its ledger.
 //
-// It keeps the hashes, and takes the stamps from the files. So the new owner reads only what its services write, and can tell their
-// writes from damage that the copy had (scrub.ts).
+// It keeps the hashes, and takes the stamps from the files. So the new owner reads only what its services
+// write, and can tell their writes from damage that the copy had (scrub.ts).
 //
-// The services wait only for a small index. A large one gets its stamps while they run: the index has the time of the promotion, so
-// a later stamp proves nothing (S1 of scan.ts), and only differences with an earlier one are damage.
+// The services wait only for a small index. A large one gets its stamps while they run: the index has the
+// time of the promotion, so a later stamp proves nothing (S1 of scan.ts), and only differences with an
+// earlier one are damage.
 
 import * as fs from 'node:fs';
 import { unlessUnreadable } from '../directories.ts';

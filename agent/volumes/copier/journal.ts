@@ -1,17 +1,21 @@
-// The journal that updates the copies of a group atomically.
+// The write-ahead log with which a holder updates the copies of a group atomically. A transfer writes its
+// files here, and then calls `sync`, `commit` and `apply`. After a crash, copy-store.ts applies each journal
+// that has a commit, and removes the others.
 //
 //   .journal.ID/UID.N        the changes of pass N (stored-pass.ts)
 //   .journal.ID/UID.index    the index after all passes
 //   .journal.ID/UID.kept/    generations that become kept data (keeper.ts)
 //   .journal.ID/commit.json  the new records
 //
-// J1. No whole copy changes before commit.json is durable, which is after all other files of the journal. From then on the journal is
-//     applied, again after a crash, before anything reads its copies.
-// J2. A pass is removed once it is durably applied, so that it is never applied on top of a later one. The last one goes with
-//     the journal, which is durably gone before the next begins.
-// J3. The files of a copy on a named disk are in a *part*: a directory of the same name on that shelf. The main directory has the only
-//     commit.json, and exists before and after all parts. So a part without it is of an unknown outcome.
-// J4. The commit keeps the entries of absent disks, and only those, for the process that has these disks again.
+// J1. No whole copy changes before commit.json is durable, which is after all other files of the journal.
+//     From then on the journal is applied, again after a crash, before anything reads its copies.
+// J2. A pass is removed once it is durably applied, so that it is never applied on top of a later one. The
+//     last one goes with the journal, which is durably gone before the next begins.
+// J3. The files of a copy on a named disk are in a *part*: a directory of the same name on that shelf. The
+//     main directory has the only commit.json, and exists before and after all parts. So a part without it is
+//     of an unknown outcome.
+// J4. The commit keeps the entries of absent disks, and only those, for the process that has these disks
+//     again.
 // J5. A copy that gets only a new time has no part, and nothing is written to its named disk (notes.ts).
 
 import * as fs from 'node:fs';
@@ -62,7 +66,7 @@ export class Journal {
     this.#shelves = shelves;
   }
 
-  /** J3. With the part for this volume. */
+  /** Creates the main directory, and then the part on this volume's disk (J3). */
   create(uid: string): void {
     fs.mkdirSync(this.path, { recursive: true, mode: 0o700 });
     const part = this.#partDirectory(uid);
@@ -71,7 +75,7 @@ export class Journal {
     fs.mkdirSync(part, 0o700);
   }
 
-  /** J3. An absent disk may have a part, unless this process has begun the journal. */
+  /** Removes the parts first (J3). `keepsMain`: an absent disk may have a part, from an earlier process. */
   async remove({ keepsMain = false } = {}): Promise<void> {
     for (const part of this.#parts()) {
       await removeAll(part);
@@ -124,7 +128,7 @@ export class Journal {
     this.#draft = draft;
   }
 
-  /** J1. Follows {@link sync}. Returns the entries with their disks. */
+  /** The commit point (J1). Follows {@link sync}. Returns the entries with their disks. */
   commit(entries: Commit): Commit {
     const [commit, file] = [this.#withDisks(entries), join(this.path, 'commit.json')];
     if (JSON.stringify(commit) === this.#draft) {
@@ -171,7 +175,7 @@ export class Journal {
     return records;
   }
 
-  /** J5. False if more than the time changes. A record that has this time already may not be durable yet. */
+  /** Saves a new time (J5). False if more changes. A record that has this time already may not be durable yet. */
   #applyTime({ record, passes, deferral }: Commit[number]): boolean {
     if (passes > 0 || deferral?.isReplacing === true || fs.existsSync(this.indexFile(record.uid)))
       return false;

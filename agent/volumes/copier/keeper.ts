@@ -1,9 +1,15 @@
-// Keeps the generations that a transfer must not destroy: those before a collapse, and those that succession.ts names.
+// Turns generations that a transfer would destroy into kept data: those before a collapse (collapse.ts), and
+// those that succession.ts names. It also saves the blocks that the transfer would take from existing thin
+// data.
 //
-// K1. Such a generation is rebuilt in the journal before the commit, and becomes kept data when the journal is applied. So a crash
-//     leaves both the old copy and no entry, or both the new copy and the entry.
+// The holder calls `prepare` before each commit, and the function that it returns once the journal is
+// applied.
+//
+// K1. Such a generation is rebuilt in the journal before the commit, and becomes kept data when the journal
+//     is applied. So a crash leaves both the old copy and no entry, or both the new copy and the entry.
 // K2. Without the space for it, the transfer is refused, and no peak expires until one succeeds.
-// K3. A large generation that is not the start of a collapse becomes thin data (../thin.ts). Each transfer saves what it destroys of that.
+// K3. A large generation that is not the start of a collapse becomes thin data (../thin.ts). Each transfer
+//     saves what it destroys of that.
 // K4. Thin data cannot be compared with an index under another key. It then inherits a whole generation.
 
 import * as fs from 'node:fs';
@@ -96,7 +102,7 @@ export class Keeper {
     return this.#peaksOf(uid).retain([]);
   }
 
-  /** K1. Returns the function to call once the journal is applied. Throws DISK_FULL (K2). */
+  /** Writes what must be kept into the journal (K1). Returns the function to call once the journal is applied. Throws DISK_FULL (K2). */
   async prepare(step: CopyUpdate, journal: Journal, work: Work): Promise<() => Promise<void>> {
     const { uid } = step;
     const peaks = this.#peaksOf(uid);

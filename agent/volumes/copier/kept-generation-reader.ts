@@ -1,9 +1,13 @@
-// Reads an earlier generation from what was saved of it (salvage.ts), and from the trees that still have the rest.
+// Reads the blocks of an earlier generation that no longer exists as a whole directory: a peak (peaks.ts), or
+// thin kept data (../thin.ts). It looks for each block in what transfers have saved (salvage.ts) and in the
+// *bases*, the trees that still have the rest, and recognises it by its hash. `save` and `complete` copy such
+// blocks into the generation's own files:
 //
 //   saved/HASH.file      a hard link to a file that has left the copy, which takes no further space
 //   saved/HASH.blocks    overwritten blocks of a file at their offsets; a reflink of all of it, where that is possible
 //
-// HASH is that of the file's path. For a file that was moved before, or that the generation has twice, it is that of its content.
+// HASH is that of the file's path. For a file that was moved before, or that the generation has twice, it is
+// that of its content.
 
 import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
@@ -119,7 +123,7 @@ export class KeptGenerationReader {
     }
   }
 
-  /** Where {@link complete} puts it. */
+  /** The path of the file in which {@link save} and {@link complete} collect the blocks of `entry`. */
   placeOf(entry: Entry): string {
     return savedIn(this.options.savedBlockDirectories[0] ?? '', pathName(entry), 'blocks');
   }

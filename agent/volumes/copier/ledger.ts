@@ -1,9 +1,12 @@
-// What an owner remembers of a volume between copies: UID/sent.json, and the index that it names.
+// The *ledger* is what an owner remembers of a volume between pushes: the last generation, its index and the
+// key of its hashes. It is stored as UID/sent.json, next to that index. sender.ts reads it once, updates it
+// before each commit, and syncs it after the push.
 //
 // L1. A generation is recorded before any holder may commit it, so one number never stands for two states.
 // L2. The index is only a cache. Without it, the next copy reads all files.
-// L3. After a restart, files that had changed shortly before the last copy are read again. A power cut may have undone their data,
-//     but not their time stamps. That is needless once the volume was synced, and would take rot in those files for writes.
+// L3. After a restart, files that had changed shortly before the last copy are read again. A power cut may
+//     have undone their data, but not their time stamps. That is needless once the volume was synced, and
+//     would take rot in those files for writes.
 
 import * as fs from 'node:fs';
 import { basename, join } from 'node:path';
@@ -42,7 +45,7 @@ export interface Ledger {
   readonly key: string;
   readonly last: { readonly epoch: number; readonly number: number; readonly digest: string } | undefined;
   readonly index: Index | undefined;
-  /** L3. The start of the scan that was recorded with a synced volume. Infinity: a later one would gain nothing. */
+  /** The start of the scan that was recorded with a synced volume (L3). Infinity: a later one would gain nothing. */
   readonly syncedMs?: number | undefined;
   readonly isUnstamped?: true | undefined;
 }
@@ -91,7 +94,10 @@ export function recordedIndexIn(
   };
 }
 
-/** L3. Writes at most twice for each index: at first, and when its youngest files have settled (S1 of scan.ts). */
+/**
+ * Syncs the volume and records that, so that a restart need not read recent files again (L3). Writes at most twice for each
+ * index: at first, and when its youngest files have settled (S1 of scan.ts).
+ */
 export async function syncLedger(directory: string, ledger: Ledger, data: string): Promise<Ledger> {
   const { key, last, index, syncedMs } = ledger;
   if (last === undefined || index === undefined) return ledger;

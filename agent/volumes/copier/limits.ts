@@ -1,4 +1,4 @@
-// The bounds of the copy engine.
+// The limits and tuning constants of the copier.
 
 import { KiB, MiB } from '../../../src/lib/limits.ts';
 
@@ -43,7 +43,7 @@ export const copierLimits = {
   volumesMax: 256,
   /** The entries that a scan keeps in memory. */
   batchEntries: 1_024,
-  /** The entries that a mirror keeps in memory until their data is durable. */
+  /** The entries that a resumable copy (mirror.ts) keeps in memory until their data is durable. */
   journalEntriesMax: 50_000,
   /** The files of one call of getfattr. */
   attributeFilesMax: 256,
@@ -64,14 +64,14 @@ export const copierLimits = {
   draftBytesMin: 32 * MiB,
   /** Reading this much costs less than a pause, or a sync of the file system. */
   cheapReadBytes: 4 * MiB,
-  /** A copy takes care to read a file of this size only once (G6 of capture.ts). */
+  /** A copy takes care to read a file of this size only once (G4 of capture.ts). */
   largeFileBytes: 32 * MiB,
   /** With more changed files, one sync of the file system is cheaper than one for each. */
   fileSyncsMax: 128,
   /** The default reserve is the smaller of these. */
   reserveBytes: 1_024 * MiB,
   reserveShare: 0.1,
-  /** Replaces `reserveBytes` for earlier full copies of kept data, which must leave room for images and the growth of apps. */
+  /** Replaces `reserveBytes` for earlier full copies of kept data, which must leave space for images and the growth of apps. */
   roomyBytes: 20_480 * MiB,
   /** Replaces `reserveBytes` for an owner, whose files are few and temporary: a volume must be able to leave a disk that fills up. */
   ownerReserveBytes: 256 * MiB,
@@ -82,7 +82,7 @@ export const copierLimits = {
   warningsMax: 8,
   pingMs: 5_000,
   silenceMs: 60_000,
-  /** How long a holder that still answers may accept no data. */
+  /** How long a holder that still responds may accept no data. */
   stallMs: 300_000,
   /** How long a holder waits for the owner to read its last message. */
   lingerMs: 5_000,

@@ -1,9 +1,15 @@
-// Keeps the lineage of a volume (src/model/volumes/lineage.ts), and refuses a push that would overwrite writes which the owner lacks.
+// Detects an owner whose disk was rolled back, and refuses its push, which would overwrite writes that only a
+// holder still has.
 //
-// N1. It is in the volume's own directory, as `lineage.json`, so that it shares the fate of the data.
-// N2. An offer is durable before a holder may commit it. If the disk takes nothing, it is kept until the next boot. After that, the
-//     holder counts as ahead, which may be true: the last writes to a failing disk may not have reached it.
-// N3. The owner and the holder both check, so that one side of 0.4.0 is enough where the other keeps no lineage.
+// The *lineage* of a volume (src/model/volumes/lineage.ts) is the highest generation number that the owner
+// has offered to each holder. `LineageFile` stores it as `lineage.json` in the volume's own directory, so
+// that it is rolled back with the data. A copy with a higher number is *ahead*, and reveals the rollback.
+//
+// N1. An offer is durable before a holder may commit it. If the disk accepts no write, the offer is kept in
+//     memory until the next boot. After that, the holder counts as ahead, which may be true: the last writes
+//     to a failing disk may not have reached it.
+// N2. The owner and the holder both check, so that one side of 0.4.0 is enough where the other keeps no
+//     lineage.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -46,7 +52,7 @@ export interface LineagePaths {
   readonly directory: string;
   /** The directory of its ledger. */
   readonly ledger: string;
-  /** A directory in memory keeps the offers that the disk does not take (N2, places/memory.ts). */
+  /** A directory in memory keeps the offers that the disk does not take (N1, places/memory.ts). */
   readonly memory: string;
 }
 
@@ -70,7 +76,7 @@ export class LineageFile {
     return [unsaved, { offered: {}, inherited }].reduce(mergeLineages, this.#readFile(this.#file));
   }
 
-  /** N2. Writes only a change. */
+  /** Records that `nodes` may commit generation `number` (N1). Writes only if that is new. */
   offer(nodes: readonly string[], number: number): void {
     const lineage = withOffer(this.read(), nodes, number);
     if (isDeepStrictEqual(lineage, this.#readFile(this.#file))) return;
@@ -101,7 +107,7 @@ export class LineageFile {
   }
 }
 
-/** One volume during a push. The sender calls the methods in this order. */
+/** The owner's check of one volume during a push. The sender calls the methods in this order. */
 export class LineageCheck {
   readonly #volume: VolumeEpoch;
   readonly #file: LineageFile;
@@ -119,7 +125,7 @@ export class LineageCheck {
     return offeredTo(this.#lineage, node);
   }
 
-  /** N3. Throws if a copy is ahead. No holder then gets the push. */
+  /** Throws if a copy is ahead (N2). No holder then gets the push. */
   compare(copies: readonly { readonly node: string; readonly generation: Generation | undefined }[]): void {
     const { name, uid, epoch } = this.#volume;
     const { node, generation } =
@@ -135,7 +141,7 @@ export class LineageCheck {
     return Math.max(this.#lineage.inherited, ...Object.values(this.#lineage.offered));
   }
 
-  /** N2. Precedes the ledger, which then no longer shows an inherited generation. */
+  /** Records the offer (N1). Must precede the update of the ledger, which then no longer shows an inherited generation. */
   offer(nodes: readonly string[], number: number): void {
     this.#options.assertUnchanged();
     this.#file.offer(nodes, number);
@@ -149,7 +155,7 @@ interface LineageCheckOptions {
   readonly assertUnchanged: () => void;
 }
 
-/** N3, on the holder. */
+/** The holder's check (N2): throws if its copy is ahead of the owner. */
 export function assertDescends({ name, epoch, follows }: Offer, copy: Generation | undefined): void {
   if (follows !== undefined && isAhead(copy, { epoch, follows }))
     throw new OrionError('CONFLICT', `its copy of ${name} has writes that the owner lacks`);

@@ -1,8 +1,11 @@
-// Copies within one machine. Each `to` must not exist, and only the agent may enter its parent. It is durable when the copy
+// Copies directories within one machine. `copyGeneration` copies a group of volumes at one point in time, and
+// pauses their services if it must. `copyTree` copies a directory whose writers cannot be paused.
+//
+// Each destination `to` must not exist, and only the agent may enter its parent. It is durable when the copy
 // resolves, and removed if the copy fails.
 //
-// Only a *draft* may exist at `to`: a copy that was made without a pause, and whose seal has the stamps of its files. The next copy
-// to that place reads only what has changed since.
+// Only a *draft* may exist at `to`: a copy that was made without a pause, and whose seal has the stamps of
+// its files. The next copy to that place reads only what has changed since.
 
 import * as fs from 'node:fs';
 import { dirname, join, sep } from 'node:path';

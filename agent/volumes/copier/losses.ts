@@ -1,4 +1,6 @@
-// The files of a copy whose content a transfer takes from their paths. It compares indexes, so it holds for any number of passes.
+// Lists the files of a copy whose content a transfer will overwrite, remove or move, so that salvage.ts can
+// save it first. It compares the indexes before and after the transfer, so the number of passes does not
+// matter.
 
 import { Catalog } from './catalog.ts';
 import { type Entry, hasSameContent } from './entry.ts';

@@ -1,4 +1,6 @@
-// Applies the changes of a pass to an index.
+// Derives a holder's new index from its old one and the changes of a pass, and rejects changes that do not
+// fit. incoming.ts calls `merge` for each change as it arrives, and `copyBefore(undefined)` at the end. The
+// files of the copy are not changed.
 
 import * as fs from 'node:fs';
 import { OrionError } from '../../../src/lib/errors.ts';

@@ -1,13 +1,17 @@
-// Keeps a copy of a directory whose writers cannot be paused, and continues it after any interruption, a power cut included.
+// A resumable local copy of a directory whose writers cannot be paused. It continues after any interruption,
+// a power cut included. Callers run `copyResumably` while the app runs, and again with `isFinal` after it has
+// stopped. This has nothing to do with the DRBD mirror of a synchronous volume.
 //
 //   data/      the copy
 //   key        the key of the block hashes
 //   index      the entries that the copy had when this file was written, with the stamps of their originals
 //   journal    only after an interrupted pass: the entries that this pass has made durable
 //
-// M1. An entry has a stamp only if that stamp would show any later change of its original (S1 and S2 of scan.ts).
+// M1. An entry has a stamp only if that stamp would show any later change of its original (S1 and S2 of
+//     scan.ts).
 // M2. The journal exists before a pass changes the copy. So without it, the index describes the copy exactly.
-// M3. With it, a file of the copy counts only if the journal lists it, or if it is older than the index. The others are copied again.
+// M3. With it, a file of the copy counts only if the journal lists it, or if it is older than the index. The
+//     others are copied again.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -197,7 +201,7 @@ class Journal {
   }
 }
 
-/** M3. */
+/** Rebuilds the index after an interrupted pass, from the files that can still be trusted (M3). */
 async function recover(directory: string, work: Work): Promise<void> {
   const { data, index, journal, next } = filesIn(directory);
   cutTornEnd(journal);

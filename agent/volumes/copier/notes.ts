@@ -1,11 +1,12 @@
-// What a holder records about a copy without waking the copy's own disk. It is next to the main shelf:
+// Stores the facts about a copy that change often, so that recording them does not wake the copy's own disk.
+// They are next to the main shelf (shelves.ts):
 //
 //   .copies.notes/UID.time       a later time at which the recorded generation was still current
 //   .copies.notes/UID.reading    the state of its regular verification (rounds.ts)
 //
-// O1. A time counts only for exactly the record that it was noted for. So a new record ends it, also one that release 0.4.0 writes,
-//     and so does the rollback of a disk.
-// O2. A reading that cannot be written, as on a full disk, still holds for this process.
+// O1. A time counts only for exactly the record that it was noted for. So a new record ends it, also one that
+//     release 0.4.0 writes, and so does the rollback of a disk.
+// O2. If the state of a verification cannot be written, as on a full disk, this process keeps it in memory.
 
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -38,7 +39,7 @@ export const withTime = (record: CopyRecord, time: string): CopyRecord => ({
 
 export class Notes {
   readonly #directory: string;
-  /** O2. By uid. */
+  /** By uid: the state of its verification, also if it could not be written (O2). */
   readonly #readings = new Map<string, VerificationState>();
 
   /** `main`: the directory of the main shelf. */

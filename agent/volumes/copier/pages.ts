@@ -1,6 +1,9 @@
-// Sends only the changed pages of a block. A database that stops writes out its cache, and so touches a page or two in most blocks.
+// Patches: only the changed 8 KiB pages of a block. A database that stops writes out its cache, and so
+// touches a page or two in most blocks. The owner finds those pages with `PageSums`, which shortens the last
+// copy of a move. A holder finds them with `patchBetween`, to write less.
 //
-// The checksums of pages are weak, and only in the owner's memory during a move. The holder hashes the whole block (I2 of incoming.ts).
+// The checksums of pages are weak, and only in the owner's memory during a move. The holder hashes the whole
+// block (I2 of incoming.ts).
 
 import { crc32 } from 'node:zlib';
 import { zeroHash } from './blocks.ts';

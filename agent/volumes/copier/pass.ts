@@ -1,9 +1,13 @@
-// One pass over a tree. It writes the tree's index, and sends each target the changes from the index that the target has.
+// A *pass* is one run over the entries of a tree. `runPass` reads the changed files, writes the tree's new
+// index, and sends each target the changes from the index that the target has (differ.ts).
 //
-// P1. Each block is read once, for its hash and for all targets. So afterwards every target has exactly the new index, even if the
-//     files changed meanwhile. Whether that is a state of the tree at one moment is for capture.ts to decide.
-// P2. An unchanged file is read only for a target that lacks it. A block that then differs from the index is rotten, and overwrites no
-//     intact one: the index keeps its hash, and the targets that lack it fail. It is sent only if no holder can have the intact one.
+// Each block is read once, for its hash and for all targets. So afterwards every target has exactly the new
+// index, even if the files changed meanwhile. capture.ts decides whether that is the state of the tree at one
+// moment.
+//
+// P1. An unchanged file is read only for a target that lacks it. A block that then differs from the index is
+//     *rotten* (bit rot), and must not overwrite an intact one: the index keeps its hash, and the targets
+//     that lack it fail. It is sent only if no holder can have the intact one.
 
 import * as fs from 'node:fs';
 import { blockCountOf, hashAt, hashBytes, Hasher, unreadableHash, zeroHash } from './blocks.ts';
@@ -17,7 +21,7 @@ import { isUntouched } from './scrub.ts';
 import type { Batches } from './tracking/selection.ts';
 import type { Work } from './work.ts';
 
-/** Decides whether a rotten block is sent, and is notified of it (P2). */
+/** Decides whether a rotten block is sent, and is notified of it (P1). */
 export interface RotPolicy {
   /** Whether the targets are all the holders that the volume has. */
   hasAllHolders(): boolean;

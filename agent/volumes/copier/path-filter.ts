@@ -1,4 +1,5 @@
-// A set of paths in constant memory. It may also seem to have a path that was never added.
+// A Bloom filter for paths, with one hash function. It takes constant memory, and `mayHave` can return true
+// for a path that was never added.
 
 import { crc32 } from 'node:zlib';
 

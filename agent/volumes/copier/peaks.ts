@@ -1,4 +1,6 @@
-// The earlier generations of one copy that a holder can still rebuild (collapse.ts says which).
+// Stores the *peaks* of one copy: earlier generations that the holder can still rebuild if the volume turns
+// out to collapse (collapse.ts). keeper.ts opens one before a transfer that shrinks the volume, and calls
+// `retain` to drop those that no longer matter.
 //
 //   UID/peaks/N/peak.json, index     a peak; both are removed once it no longer matters
 //   UID/peaks/N/saved/               what transfers have removed or overwritten from then until the next peak (salvage.ts)

@@ -1,9 +1,12 @@
-// What a walk must ask the branches of a pool about one of its directories.
+// One directory of a mergerfs pool. A walk (tree.ts) uses it to check what the pool shows against the pool's
+// branches.
 //
-// A pool shows what a branch cannot read as absent, and a copy would lose it. It also caches the size and times of each name of a file
-// separately, so a write through one hard link does not show at the others for a while.
+// A pool shows what a branch cannot read as absent, and a copy would lose it. It also caches the size and
+// times of each name of a file separately, so a write through one hard link does not show at the others for a
+// while.
 //
-// A branch may leave and return during one walk. So whatever seems absent counts only if the place has no gap at that moment.
+// A branch may leave and return during one walk. So whatever seems absent counts only if no branch is missing
+// at that moment.
 
 import * as fs from 'node:fs';
 import { assertNoGap, markedRootOf } from '../../file-systems/branch-marks.ts';

@@ -1,7 +1,9 @@
-// Writes the precopy of thin kept data (../precopy.ts) on a holder.
+// Writes the *precopy* of thin kept data (../precopy.ts) on a holder: all its blocks, copied in advance so
+// that a failover need not wait for them.
 //
-// It neither pins the copy nor delays a transfer. Each block is found by its hash, in the copy or in what transfers have saved, so
-// only a file that changes or moves at that moment can be missed. The next attempt then continues.
+// It neither pins the copy nor delays a transfer. Each block is found by its hash, in the copy or in what
+// transfers have saved, so only a file that changes or moves at that moment can be missed. The next attempt
+// then continues.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';

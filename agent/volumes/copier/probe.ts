@@ -1,4 +1,5 @@
-// Asks a disk itself for a file. The page cache still answers for a disk that has died while it was mounted.
+// Tests whether a disk still works, with a read that bypasses the page cache. The cache keeps serving the
+// files of a disk that has died while it was mounted.
 
 /// <reference lib="es2024.arraybuffer" />
 

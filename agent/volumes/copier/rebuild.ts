@@ -1,4 +1,5 @@
-// Turns what was saved of a peak into a plain directory, which shares no inode with the copy once the transfer is applied.
+// Rebuilds a peak (peaks.ts) as a plain directory, from its saved blocks and the copy. keeper.ts does that
+// before it keeps the peak. The result shares no inode with the copy once the transfer is applied.
 
 import * as fs from 'node:fs';
 import { link } from '../../file-systems/operations.ts';

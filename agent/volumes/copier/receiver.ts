@@ -1,9 +1,13 @@
-// The holder's side of one transfer, from the owner's hello to the commit.
+// The holder's side of one transfer (channel.ts). `receiveGroup` reports to the owner what the holder has of
+// each volume, writes the arriving passes to a journal, keeps any generation that they must not destroy, and
+// commits. copies.ts calls it as the only writer of these copies.
 //
 // R1. A whole copy never goes back to an older generation.
-// R2. A transfer that changes nothing only updates the time in memory. That is saved every `saveTimeMs`, and an older time is safe.
+// R2. A transfer that changes nothing only updates the time in memory. That is saved every `saveTimeMs`, and
+//     an older time is safe.
 // R3. No commit destroys a generation that has to be kept (keeper.ts).
-// R4. The holder measures the age of a copy by its uptime. Only the date outlasts a restart, so it takes the earlier of both clocks.
+// R4. The holder measures the age of a copy by its uptime. Only the date outlasts a restart, so it takes the
+//     earlier of both clocks.
 
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
@@ -41,7 +45,7 @@ import { removeEntry, savedBytesIn } from './thin-data.ts';
 import { findDamage } from './verify.ts';
 import { Damage } from './work.ts';
 
-/** What the holder knows from its orders, and wants to know. */
+/** Callbacks through which a transfer reads the holder's orders, and reports to it. */
 export interface HolderHooks extends Pick<Transfer, 'isLegacy'> {
   readonly termsOf?: (
     uid: string,
@@ -122,7 +126,10 @@ async function sendBase(
   await channel.send({ kind: 'end', digest });
 }
 
-/** Changes take their space twice, and a first copy once. The kept data gets its files back. */
+/**
+ * On a full disk, drops a copy that began as a former directory (reuse.ts) if more than half of it changes: changes take their
+ * space twice, and a first copy once. The kept data gets its files back.
+ */
 async function giveUpReuse(
   volumes: readonly Incoming[],
   { store, access, work }: ReceiveContext,
@@ -138,7 +145,7 @@ async function giveUpReuse(
   }
 }
 
-/** Precopies go first, since their entries stay whole. */
+/** Frees space after a transfer has not fit. Precopies go first, since their entries stay whole. */
 async function giveUpKept(volumes: readonly Incoming[], context: ReceiveContext): Promise<void> {
   const areas = new Set(volumes.map(({ offer }) => context.store.keptOf(offer.uid)));
   for (const { path } of [...areas].flatMap(keptIn).toReversed())
@@ -168,7 +175,7 @@ async function giveUpExpiring(volumes: readonly Incoming[], { store }: ReceiveCo
 const savedBytesOf = ({ path }: KeptEntry): number =>
   savedBytesIn(dirname(path)) + savedBytesIn(claimedPrecopyOf(dirname(path)));
 
-/** Thin data needs the files of its generation in the copy, so it cannot wait in a backlog. */
+/** Keeps the new generation for a rollout if the owner asks. Thin data needs its files in the copy, so no backlog may remain. */
 async function keepAsAsked(
   offers: readonly Offer[],
   { volumes }: MessageOf<'commit'>,
@@ -224,7 +231,7 @@ async function prepare(offer: Offer, context: ReceiveContext): Promise<Incoming>
   return new Incoming(offer, store.records.get(uid) ?? {}, { ...context, directory }, backlog);
 }
 
-/** Unless its passes can go to a backlog. */
+/** Throws BUSY for a pinned copy, unless its passes can go to a backlog. */
 function refuseIfPinned(
   { offer: { name, uid, key }, whole }: Incoming,
   { access, journal, isLegacy }: ReceiveContext,
@@ -333,7 +340,7 @@ const sumSpaceNeeds = (volumes: readonly Incoming[]): SpaceNeeds => ({
   newFiles: volumes.reduce((sum, { newFiles }) => sum + newFiles, 0),
 });
 
-/** R3. Returns what to do after the commit. */
+/** Keeps the generations that this transfer must not destroy (R3). Returns what to do after the commit. */
 async function keepWhatItReplaces(
   volume: Incoming,
   {

@@ -1,4 +1,5 @@
-// Corrects a holder's records in memory by those on its disk, which may have been rolled back or emptied while the copier ran.
+// Compares a holder's records in memory with those on its disk, and lets the disk win. It may have been
+// rolled back or emptied while the copier ran.
 
 import { compareGenerations } from '../../../src/model/volumes/generations.ts';
 import { isDirectory, unlessUnreadable } from '../directories.ts';

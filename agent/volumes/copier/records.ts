@@ -1,4 +1,5 @@
-// The files of one copy on a holder.
+// The layout and the record of one copy on a holder. A copy is *whole* if its files are exactly one
+// generation of the volume. Only such a copy is reported to the leader.
 //
 //   UID/copy.json            the record; with `whole` if the copy is a whole generation
 //   UID/index, UID/data/     the index and the files

@@ -1,7 +1,8 @@
-// Turns a volume directory that this node has set aside, as after a failover, into the start of its copy.
+// Reuses a volume directory that this node has set aside, as after a failover, as the start of its copy. The
+// new owner then sends only the differences. receiver.ts tries this before a first transfer.
 //
-// The entry becomes thin (../thin.ts) with the one rename that takes its files. The first transfer then saves all that only this node
-// had, so no write is lost.
+// The entry becomes thin (../thin.ts) with the one rename that takes its files. The first transfer then saves
+// all that only this node had, so no write is lost.
 
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';

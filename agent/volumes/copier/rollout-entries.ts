@@ -1,4 +1,5 @@
-// Keeps the generation of a copy for a rollout on the volume's owner, as thin data. That only links its index.
+// Keeps the current generation of a copy as thin data, when the owner asks for that before a rollout. Only
+// the index is linked, so this takes no time and at first no space.
 
 import { dirname, join } from 'node:path';
 import { OrionError } from '../../../src/lib/errors.ts';

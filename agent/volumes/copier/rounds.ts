@@ -1,9 +1,14 @@
-// Decides when a holder reads its copies for damage, and remembers how far it has come.
+// Schedules the regular verification (scrub) of a holder's copies, and remembers its progress.
+// replication/holding.ts calls `probe` and `due` every hour, and verifies the copies that are due.
 //
-// V1. A small copy that has changed is read daily, and any other monthly.
-// V2. When a disk has to wake for a monthly reading, it also gets those that are half due. So they come to form one stretch.
-// V3. A restart neither repeats nor postpones a reading. An interrupted one continues at the file that it has noted last.
-// V4. Nothing else reaches a named disk whose copies do not change. So they are probed weekly, all at once (probe.ts).
+// A small copy that has changed is read daily, and any other monthly. When a disk has to wake for a monthly
+// verification, the copies that are half due are read, too, so that it wakes less often.
+//
+// A restart neither repeats nor postpones a verification. An interrupted one continues at the file that it
+// has recorded last.
+//
+// Nothing else touches a named disk whose copies do not change. So those are probed weekly, all at once
+// (probe.ts).
 
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { CopyStore } from './copy-store.ts';
@@ -46,7 +51,7 @@ export class VerificationSchedule {
     return due;
   }
 
-  /** V4. Marks the copies that their disk cannot read as damaged, and returns their uids. */
+  /** Marks the copies that their disk cannot read as damaged, and returns their uids. */
   async probe(): Promise<string[]> {
     const lost: string[] = [];
     for (const [disk, copies] of this.#byDisk()) {
@@ -67,7 +72,7 @@ export class VerificationSchedule {
     return lost;
   }
 
-  /** V3. For one verification. */
+  /** Lets one verification record its progress, and continue where the last one was interrupted. */
   bookmarkOf(uid: string): Bookmark {
     const last = this.#lastVerification(uid);
     const digest = this.#store.records.get(uid)?.whole?.digest ?? '';
@@ -105,7 +110,7 @@ export class VerificationSchedule {
     return reading;
   }
 
-  /** The answer is noted, since it takes the index on the copy's disk. A damaged index is for the verification to report. */
+  /** A large copy is recorded as such, since this check wakes its disk. A damaged index is for the verification to report. */
   async #isSmall(uid: string, last: VerificationState): Promise<boolean> {
     if (last.isLarge === true) return false;
     const { data, index } = this.#store.baseOf(uid);

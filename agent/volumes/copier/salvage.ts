@@ -1,9 +1,12 @@
-// Saves what a transfer is about to destroy of an earlier generation: a peak (peaks.ts), or thin kept data (../thin.ts).
+// Copy-on-write for an earlier generation that shares its blocks with the copy: a peak (peaks.ts), or thin
+// kept data (../thin.ts). Before a commit, keeper.ts passes each file that the transfer will change
+// (losses.ts) to `save`, which stores what the generation needs of it.
 //
 // Why not a tree of hard links: transfers and, after a failover, services write into the files of a copy.
 //
-// V1. Each block of the generation is saved, or in the copy: at its path, or in a file with the same content. Blocks are found by
-//     their hashes (kept-generation-reader.ts), so saving too much, as for a transfer that then fails, is harmless.
+// V1. Each block of the generation is saved, or in the copy: at its path, or in a file with the same content.
+//     Blocks are found by their hashes (kept-generation-reader.ts), so saving too much, as for a transfer
+//     that then fails, is harmless.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -58,7 +61,7 @@ export class Salvage {
     });
   }
 
-  /** V1. In the order of their paths. */
+  /** Saves what the generation would lose with this file (V1). Must be called in path order. */
   async save(loss: Loss): Promise<void> {
     const { had, after, fate } = loss;
     const known = await this.#index.seek(had.path, this.#reader.options.work);
@@ -122,7 +125,7 @@ export class Salvage {
     }
   }
 
-  /** Only a convenience, so it may fail, as for a path that is too long. */
+  /** Links a saved file under its real path, for users. Only a convenience, so it may fail, as for a path that is too long. */
   #show(saved: string, { path, size }: Entry): void {
     const at = (below: string): Buffer =>
       Buffer.concat([

@@ -1,10 +1,13 @@
-// Finds what has changed in a tree since its last index, without reading its files.
+// A *scan* finds what has changed in a tree since its last index, from metadata alone. `scanEntries` feeds a
+// pass (pass.ts), and gives unchanged files their known hashes. `compareStamps` only reports whether anything
+// has changed.
 //
-// S1. An entry counts as unchanged only if its inode, ctime, mtime, size, mode and owner are equal, and its ctime was already
-//     `settleMs` old when the last pass began.
-// S2. A file that was mapped shared and writable at the last pass, or is now, counts as changed, since such writes set no time. A
-//     mapping that came and went in between has set the ctime with its first write.
-// S3. A renamed directory leaves the stamps of its files as they are, so they count as unchanged at their new paths.
+// S1. An entry counts as unchanged only if its inode, ctime, mtime, size, mode and owner are equal, and its
+//     ctime was already `settleMs` old when the last pass began.
+// S2. A file that was mapped shared and writable at the last pass, or is now, counts as changed, since such
+//     writes set no time. A mapping that came and went in between has set the ctime with its first write.
+// S3. A renamed directory leaves the stamps of its files as they are, so they count as unchanged at their new
+//     paths.
 
 import { readAttributes } from './attributes.ts';
 import { Catalog } from './catalog.ts';
@@ -30,7 +33,7 @@ export interface Index extends Summary {
 
 export interface Scan extends WalkOptions, Pick<Index, 'mark'> {
   readonly selection?: Selection | undefined;
-  /** S3. */
+  /** Whether to recognise the unchanged files of a renamed directory (S3). */
   readonly followsMoves?: boolean;
   readonly tree: Tree;
   readonly excluded: ReadonlySet<string>;
@@ -76,7 +79,7 @@ class PreviousIndex {
     return known !== undefined && isUnchanged(this.#scan, known, entry, this.#settledNs);
   }
 
-  /** S3. */
+  /** Finds an unchanged file that had another path in the previous index (S3). */
   async moved(entry: Entry): Promise<Entry | undefined> {
     const { followsMoves, selection, work } = this.#scan;
     if (followsMoves !== true || entry.kind !== 'file' || !this.isSame(entry, entry)) return undefined;

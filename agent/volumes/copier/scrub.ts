@@ -1,7 +1,8 @@
-// Reads the files of a volume, whose services may be running, and compares them with its index.
+// Finds bit rot in a volume, whose services may be running: reads its files, and compares them with its
+// index. verify.ts does the same for a copy, which no service writes to.
 //
-// A file is *rotten* if it differs although its stamp proves that nothing has written to it (S1 and S2 of scan.ts), also after the
-// read. The index says nothing about other files.
+// A file is *rotten* if it differs although its stamp proves that nothing has written to it (S1 and S2 of
+// scan.ts), also after the read. The index says nothing about other files.
 
 import * as fs from 'node:fs';
 import { hashAt, Hasher, unreadableHash } from './blocks.ts';

@@ -1,4 +1,5 @@
-// The checksums next to kept data, so that a restore can verify it: DIRECTORY/seal.json and DIRECTORY/index, for DIRECTORY/data.
+// A *seal* is the index that is stored next to kept data, with its key and digest, so that a restore can
+// verify that data. For DIRECTORY/data, it consists of DIRECTORY/seal.json and DIRECTORY/index.
 
 import * as fs from 'node:fs';
 import { basename, dirname, join } from 'node:path';

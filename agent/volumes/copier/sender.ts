@@ -1,6 +1,9 @@
-// The owner's side of copies: captures a group, sends each holder what it lacks, and has all of them commit one generation.
+// The owner's side of replication. A *push* captures a group of volumes (capture.ts), sends each holder what
+// it lacks (holder-link.ts), and has all of them commit one generation. replication/owning.ts decides when to
+// call `push`. Between pushes, the sender keeps each volume's ledger, findings and change tracker.
 //
-// All holders are served by the same passes, so the slowest sets the pace. One that fails is dropped, and catches up in a later push.
+// All holders are served by the same passes, so the slowest sets the pace. One that fails is dropped, and
+// catches up in a later push.
 
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -62,7 +65,7 @@ export interface Push extends Omit<CopyOptions, 'reserveBytes'> {
   readonly keepOf?: (uid: string, time: string) => Keep | undefined;
   /** Returns the record of a version, for a holder that lacks it. */
   readonly readVersion?: LinkOptions['readVersion'];
-  /** The volumes have further holders, which may have the intact version of a rotten file (P2 of pass.ts). */
+  /** The volumes have further holders, which may have the intact version of a rotten file (P1 of pass.ts). */
   readonly hasOtherHolders?: boolean;
   /** A holder has read its copy, for the purpose `verify`. */
   readonly onVerified?:
@@ -73,7 +76,7 @@ export interface Push extends Omit<CopyOptions, 'reserveBytes'> {
 export interface Check extends Pick<CopyOptions, 'signal' | 'onProgress'> {
   readonly writers: Writers;
   readonly bytesPerSecond: number;
-  /** See `ScrubOptions`. */
+  /** Also reads the files that have changed since the index (see `ScrubOptions`). */
   readonly readsAll: boolean;
 }
 
@@ -185,7 +188,7 @@ export class Sender {
     return stamps === 'changed' ? undefined : { file: index.file, key, digest: index.digest };
   }
 
-  /** L3 of ledger.ts. After a push, and not during one. */
+  /** Syncs the volume, so that a restart reads less (L3 of ledger.ts). Call it after a push, and not during one. */
   async sync({ uid, data }: SentVolume): Promise<void> {
     const ledger = this.#ledgers.get(uid);
     if (ledger !== undefined)

@@ -1,7 +1,10 @@
-// Ends the sharing between thin kept data and a volume that has become live on this node (detaching.ts).
+// Protects thin kept data that still shares blocks with a volume after its promotion on this node
+// (detaching.ts), since the services may overwrite those. `configure` finds such entries and detaches them in
+// the background, and the owner calls `handOver` around its pushes.
 //
-// Each shared entry moves to a holder, where it takes only the space of its differences. That precedes the first push, which would
-// overwrite the blocks that the holder still has. Meanwhile the entry is detached here if it fits, since there may be no holder.
+// Each shared entry moves to a holder, where it takes only the space of its differences. That precedes the
+// first push, which would overwrite the blocks that the holder still has. Meanwhile the entry is detached
+// here if it fits, since there may be no holder.
 
 import { dirname, join } from 'node:path';
 import { messageOf } from '../../../src/lib/errors.ts';

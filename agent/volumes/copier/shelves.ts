@@ -1,4 +1,5 @@
-// Where a holder has its copies: one *shelf* on each disk. All files of one copy are on its shelf, since they are renamed and linked.
+// A *shelf* is the pair of directories in which a holder has its copies and its kept data on one disk. All
+// files of one copy are on the same shelf, since they are renamed and linked.
 
 export interface Shelf {
   /** Undefined for the main one. */

@@ -1,4 +1,6 @@
-// Whether data is small enough to be kept as a full copy. It reads only as many entries as the answer needs.
+// Decides whether data is small enough to be kept as a full copy. Callers ask whether directories
+// (`areWithin`) or an index (`isIndexWithin`) fit a `SizeClass`. Only as many entries are read as the result
+// needs.
 
 import { OrionError } from '../../../src/lib/errors.ts';
 import { MiB } from '../../../src/lib/limits.ts';
@@ -11,8 +13,12 @@ import { Tree } from './tree.ts';
 import type { Work } from './work.ts';
 
 /**
- * See limits.ts. `awaited`: services may wait for a full copy of it. That is affordable data, and more on a small disk with space.
- * `fitting`: a full copy leaves enough free space, however long it takes. `database`: it fits, and may well be a database.
+ * limits.ts has the numbers.
+ * - `small`: a full copy costs next to nothing.
+ * - `affordable`: a full copy is acceptable where the alternative is not to keep all of the data.
+ * - `awaited`: services may wait for a full copy. That is affordable data, and more on a small disk with free space.
+ * - `database`: it is `fitting`, and small enough to be a database.
+ * - `fitting`: a full copy leaves enough free space, however long it takes.
  */
 export type SizeClass = 'small' | 'affordable' | 'awaited' | 'database' | 'fitting';
 

@@ -1,7 +1,9 @@
-// The records that change with every copy. They are overwritten in place, which writes one block. Replacing a file also takes two
-// commits of the file system's own journal, and so writes about ten times as much.
+// Reads and writes the small JSON records that change with every copy. They are overwritten in place, which
+// writes one block. Replacing a file also takes two commits of the file system's own journal, and so writes
+// about ten times as much.
 //
-// W1. A record is overwritten only if it keeps its size, and fits one sector. So a power cut leaves the old or the new one.
+// A record is overwritten only if it keeps its size, and fits one sector. So a power cut leaves the old or
+// the new one.
 
 import * as fs from 'node:fs';
 import type { z } from 'zod';

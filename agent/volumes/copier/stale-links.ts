@@ -1,5 +1,9 @@
-// Keeps thin data from having hard links to live files. It links a file before the transfer that removes it is committed, so after
-// a failure the copy still has that file. Each transfer leaves a mark in the entry until it has succeeded.
+// Removes hard links between thin kept data and a copy that is about to become the volume, where services
+// would write through them.
+//
+// salvage.ts links a file before the transfer that removes it is committed, so after a failure the copy still
+// has that file. Each transfer therefore leaves a mark in the entry until it has succeeded, and only marked
+// entries are searched.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,5 @@
-// Applies a pass from its file, with the files that it moves, and removes it. It can be repeated after a crash at any point.
+// Applies a pass that was stored in a journal or a backlog to the files of a copy, and then removes it. It
+// can be repeated after a crash at any point.
 //
 // A pass that moves files has a *stash* next to it, whose name shows how far it has come:
 //
@@ -6,7 +7,8 @@
 //   PASS.taken/    the tree loses all that the pass removes or replaces; a file that still has another name is then copied
 //   PASS.ready/    the pass is applied, and links these files into place
 //
-// Why not rename them: a source may be needed twice, and its path or that of a parent may be the target of another move.
+// Why not rename them: a source may be needed twice, and its path or that of a parent may be the target of
+// another move.
 
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';

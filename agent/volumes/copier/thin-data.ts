@@ -1,4 +1,6 @@
-// Creates, reads and removes thin kept data (../thin.ts).
+// Creates, reads and removes *thin* kept data (../thin.ts): an index of an earlier generation, and only those
+// of its blocks that the node's copy no longer has. `withThinReader` opens it, and `sendThin` or `copyThin`
+// reproduce its files.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-// Runs the programs that do what Node cannot.
+// Runs the external programs for file operations that Node lacks, such as getfattr, mkfifo and btrfs.
 
 import { MiB } from '../../../src/lib/limits.ts';
 import { type Outcome, type RunOptions, tryRun } from '../../../src/platform/process/run.ts';

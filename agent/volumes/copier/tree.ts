@@ -1,10 +1,14 @@
-// Access to a directory tree that a service may change at any moment.
+// Walks a directory tree and opens its files safely, although a service may change it at any moment. Callers
+// use `Tree.with`, and then `walk` for the entries, `openFile` to read one, and `at` for a path to pass to
+// `fs`.
 //
-// T1. No symbolic link below the root is followed. Each directory is opened relative to its open parent. Node has no openat, so paths
-//     lead through /proc/self/fd.
-// T2. Only regular files are opened for reading, since opening a FIFO blocks, and opening a device can have effects.
-// T3. An entry is read only from the inode that the walk found. If its path leads elsewhere by then, it loses its stamp: a directory
-//     that is renamed and renamed back would otherwise leave wrong content under a stamp that is still valid.
+// T1. No symbolic link below the root is followed. Each directory is opened relative to its open parent. Node
+//     has no openat, so paths lead through /proc/self/fd.
+// T2. Only regular files are opened for reading, since opening a FIFO blocks, and opening a device can have
+//     effects.
+// T3. An entry is read only from the inode that the walk found. If its path leads elsewhere by then, it loses
+//     its stamp: a directory that is renamed and renamed back would otherwise leave wrong content under a
+//     stamp that is still valid.
 // T4. On a pool, a walk also asks the branches (pool-directory.ts).
 
 import * as fs from 'node:fs';
@@ -54,7 +58,7 @@ export class Tree {
   readonly #rootHandle: number;
   /** The directories that lead to the last path. */
   readonly #open: { readonly path: string; readonly handle: number }[] = [];
-  /** T4. The first directory on a pool that a walk has met. */
+  /** The first directory on a pool that a walk has met (T4). */
   #pool: PoolDirectory | undefined;
   /** Whether a walk has met another file system, or a nested subvolume. */
   hasMounts = false;
@@ -82,7 +86,7 @@ export class Tree {
     fs.closeSync(this.#rootHandle);
   }
 
-  /** T1. A name of `path` for calls that do not follow its last part. Valid until the next call. */
+  /** A name of `path` for calls that do not follow its last part (T1). Valid until the next call. */
   at(path: string): Buffer {
     const name = path === '' ? '.' : path.slice(path.lastIndexOf(separator) + 1);
     return Buffer.from(`${handlePath(this.#enter(parentOf(path)))}/${name}`, 'latin1');
@@ -93,7 +97,7 @@ export class Tree {
     return this.#unlessGone(path, () => fs.openSync(this.at(path), pathOnly | O_NOFOLLOW));
   }
 
-  /** T3. Like {@link handleOf}, for an entry of a walk. */
+  /** Like {@link handleOf}, but only if the path still has the inode that the walk found (T3). */
   handleOfEntry(entry: Entry): number | undefined {
     const handle = this.handleOf(entry.path);
     if (handle !== undefined) {
@@ -105,7 +109,7 @@ export class Tree {
     return undefined;
   }
 
-  /** T2, T3. Opens a file of a walk for reading. */
+  /** Opens a file of a walk for reading (T2, T3). Undefined if it is gone or was replaced. */
   openFile(entry: Entry): number | undefined {
     const handle = this.handleOfEntry(entry);
     if (handle === undefined) return undefined;
@@ -116,7 +120,7 @@ export class Tree {
     }
   }
 
-  /** T2. Opens whichever file has this path for reading. */
+  /** Opens whichever regular file has this path for reading (T2). */
   openAt(path: string): number | undefined {
     const handle = this.handleOf(path);
     if (handle === undefined) return undefined;
@@ -188,7 +192,7 @@ export class Tree {
     }
   }
 
-  /** T4. Undefined unless it is on a pool. */
+  /** Undefined unless it is on a pool (T4). */
   #pooled(directory: string): PoolDirectory | undefined {
     return this.#unlessGone(directory, () => PoolDirectory.at(handlePath(this.#enter(directory))));
   }

@@ -1,6 +1,8 @@
-// Compares the files of a copy with its index. Times and attributes are left out, since not every file system can keep them.
+// Finds damage in a copy or in kept data, by comparing its files with its index. Times and attributes are
+// left out, since not every file system can keep them.
 //
-// The first reading is slow, and lets pushes change the copy. So a difference counts only if a second reading without them confirms it.
+// `findDamage` reads a tree that does not change. `verifyCopy` reads slowly, and lets pushes change the copy
+// meanwhile. So a difference counts only if a second read confirms it, during which pushes wait.
 
 import * as fs from 'node:fs';
 import { messageOf } from '../../../src/lib/errors.ts';

@@ -1,6 +1,8 @@
-// What the steps of one copy share: cancellation, a turn for the event loop, the disk reserve and warnings.
+// `Work` is the context that all steps of one copy share: cancellation, progress, the disk reserve and
+// warnings. A step calls `claim` or `requireSpace` before it writes.
 //
-// The engine calls the file system synchronously, which takes a fraction of the CPU time of the thread pool. So each loop calls `yield`.
+// The engine calls the file system synchronously, which takes a fraction of the CPU time of the thread pool.
+// So each loop calls `yield`.
 
 import { setImmediate, setTimeout } from 'node:timers/promises';
 import { isErrno, OrionError } from '../../../src/lib/errors.ts';
@@ -62,7 +64,7 @@ export class Work {
     if (this.#warnings.size < copierLimits.warningsMax) this.#warnings.add(message);
   }
 
-  /** Lets hot loops skip the cost of `await`. */
+  /** Whether the time slice is over. Hot loops check it before `yield`, to skip the cost of `await`. */
   get isDue(): boolean {
     return performance.now() >= this.#sliceEndMs;
   }

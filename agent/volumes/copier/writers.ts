@@ -1,4 +1,5 @@
-// The port through which a copy observes and pauses the programs that write to a group of volumes.
+// The interface through which a capture observes and pauses the programs that write to a group of volumes.
+// ../replication/writers.ts implements it.
 
 export interface Pause {
   /**

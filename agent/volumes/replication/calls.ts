@@ -1,4 +1,5 @@
-// What the agent and its copier ask of each other (link.ts).
+// The RPC interface between the agent and its copier process: the calls in both directions, and their types.
+// link.ts carries them.
 
 import type { VolumeEpoch, VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { Generation } from '../../../src/model/volumes/status-schema.ts';

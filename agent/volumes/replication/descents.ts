@@ -1,4 +1,6 @@
-// The copier's checks that a push has the volume's own, latest data, and what these have found (copier/lineage.ts).
+// Checks that a push reads the volume's own, latest data: its directories were not unmounted or replaced, and
+// no holder has newer writes (copier/lineage.ts). owning.ts gets one `LineageCheck` for each volume of a
+// push, and the agent learns the results from `state`.
 
 import { OrionError } from '../../../src/lib/errors.ts';
 import type { VolumeEpoch, VolumeId } from '../../../src/model/services/volume-schema.ts';

@@ -1,4 +1,4 @@
-// What the owner reports about the copies of one volume.
+// The statistics that an owner reports for one volume: its size, the bytes sent per day, and its last pause.
 
 import type { VolumeEpoch } from '../../../src/model/services/volume-schema.ts';
 import type { Pushed } from '../copier/sender.ts';

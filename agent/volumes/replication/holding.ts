@@ -1,13 +1,22 @@
-// The copier as a holder: which pushes it admits, and when its copies are lent, verified and removed.
+// The copier's role as a holder. It applies the leader's orders to the copies on this node
+// (copier/copies.ts): it admits pushes, and lends, verifies and removes copies. program.ts passes it each
+// configuration, each connection and the agent's calls.
+//
+// A *loan* lets a reader, such as a backup, use a copy. It comes with a signal that aborts when the copy is
+// needed for something else.
 //
 // L1. A push is admitted only from the owner and in the epoch that the orders name.
-// L2. A failover, a move to this node, a deletion and the last copy of a shutdown do not wait for a reader: they end its loan.
-// L3. The leader knows only of whole copies. One that never was whole, as after a failed move, is removed once nothing will complete it.
-//     A damaged one stays until its volume is deleted, because it may be all that is left.
-// L4. A copy that the orders discard becomes kept data if it may be the last of its generation (copier/succession.ts). So does
-//     the copy of a node that a restore or an import has made the owner, at once: as a copy, it could not be restored.
-// L5. A backup or a download that holds up a copy has a grace period to finish, and so has a download that holds up a backup.
-//     The first retry after that ends its loan. Its repeat is left to finish, or a library might never get a backup or an export.
+// L2. A failover, a move to this node, a deletion and the last copy of a shutdown do not wait for a reader:
+//     they end its loan.
+// L3. The leader knows only of whole copies. One that never was whole, as after a failed move, is removed
+//     once nothing will complete it. A damaged one stays until its volume is deleted, because it may be all
+//     that is left.
+// L4. A copy that the orders discard becomes kept data if it may be the last of its generation
+//     (copier/succession.ts). So does the copy of a node that a restore or an import has made the owner, at
+//     once: as a copy, it could not be restored.
+// L5. A backup or a download that holds up a copy has a grace period to finish, and so has a download that
+//     holds up a backup. The first retry after that ends its loan. Its repeat is left to finish, or a library
+//     might never get a backup or an export.
 
 import { existsSync } from 'node:fs';
 import type { Duplex } from 'node:stream';
@@ -142,7 +151,7 @@ export class Holding {
     return { copies: whole, progress, notices };
   }
 
-  /** The owner gets the reason of a failure, and reports it. */
+  /** Handles a connection from another node. The sender gets the reason of a failure, and reports it. */
   receive(stream: Duplex, from: string | undefined, onEntry: NonNullable<ReceiveHooks['onEntry']>): void {
     const { copies, onChange, onError } = this.#options;
     const reading = { uids: [] as readonly string[], doneBytes: 0 };
@@ -196,6 +205,7 @@ export class Holding {
       .finally(end);
   }
 
+  /** Pins copies while `read` uses them. */
   hold({ volumes, isExclusive = false, reader }: Loan, signal: AbortSignal, read: Reader): Promise<void> {
     const uids = volumes.map(({ uid }) => uid);
     const use = async (ended: AbortSignal): Promise<void> => {
@@ -224,7 +234,10 @@ export class Holding {
     return this.#options.copies.revert(uid, entry, use).finally(this.#options.onChange);
   }
 
-  /** The copies that `use` does not move away stay. The smallest is first, so that a library leaves time for the kept data of a database. */
+  /**
+   * Promotes copies: `use` moves their directories away, and those that it leaves stay copies. The smallest is prepared first, so
+   * that a large media library does not use up the time for detaching the kept data of a database.
+   */
   async take(volumes: readonly VolumeId[], use: Taker): Promise<void> {
     const { copies, onChange } = this.#options;
     const taken: (OpenCopy & Provenance)[] = [];
@@ -358,7 +371,7 @@ export class Holding {
       if (uids.includes(uid)) loan.abort(new OrionError(code, reason));
   }
 
-  /** L5. The readers of these copies have just held up `work`. */
+  /** The readers of these copies have just held up `work`. Ends those whose grace period is over (L5). */
   #endBlockingReaders(uids: readonly string[], work: 'copy' | 'backup'): void {
     const [nowMs, { readerGraceMs }] = [performance.now(), copierLimits];
     const reason = `it has held up a ${work} of the volume for ${readerGraceMs / 60_000} minutes; a second try within a day may finish`;

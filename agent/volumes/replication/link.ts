@@ -1,7 +1,9 @@
-// Calls in both directions between the agent and its copier, over the IPC channel of the child process.
+// A small RPC layer between the agent and its copier, over the IPC channel of the child process. Each side
+// creates a `Link` with its handlers, passes it the arriving messages, and uses `call` for those of the other
+// side (calls.ts). A call can report progress and be aborted.
 //
-// K1. Each call settles once: with its result, or because the link has closed. An aborted call waits for its handler, so that the
-//     caller knows that the work has ended.
+// K1. Each call settles once: with its result, or because the link has closed. An aborted call waits for its
+//     handler, so that the caller knows that the work has ended.
 // K2. When the link closes, the signal of every running handler is aborted.
 
 import { type ErrorCode, isOrionError, messageOf, OrionError } from '../../../src/lib/errors.ts';

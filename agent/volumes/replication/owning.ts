@@ -1,6 +1,9 @@
-// The copier as an owner: runs the regular and the requested copies of this node's groups (schedule.ts says what and when).
+// The copier's role as an owner. It runs the regular pushes of this node's groups on a timer (schedule.ts),
+// and those that the agent requests for a move, a verification, a rollout or a shutdown. copier/sender.ts
+// does each push. program.ts passes it each configuration and the agent's calls.
 //
-// U1. A volume is in one push at a time. A requested copy ends a regular one, and so does a change of the group.
+// U1. A volume is in one push at a time. A requested copy ends a regular one, and so does a change of the
+//     group.
 // U2. Only a directory with the marker of the volume is read: an empty mount point must not replace a copy.
 // U3. The checksums of a volume stay for as long as its directory is here, unless it wants no copies.
 
@@ -48,7 +51,7 @@ import type { TimedWriters } from './writers.ts';
 /** How long a requested copy waits for holders that have only just got their orders. */
 const ordersWaitMs = 10_000;
 const progressMs = 1_000;
-/** A holder refuses a copy until it has its orders, so so many failures in a row are not reported. */
+/** This many failures in a row are not reported, because a holder refuses copies until it has its orders. */
 const silentFailures = 2;
 /** Before the last copy of a shutdown is tried again, as while a holder ends a backup. */
 const lastRetriesMs = [500, 2_000];
@@ -97,7 +100,7 @@ export class Owning {
   readonly #turns = new Turns();
   readonly #events = new EventEmitter().setMaxListeners(0);
   readonly #scrubber: Scrubber;
-  /** U3: the uids of copies that are becoming volumes. */
+  /** The uids of copies that are becoming volumes, whose checksums must stay (U3). */
   readonly #inheriting = new Set<string>();
 
   constructor(options: OwningOptions) {
@@ -295,7 +298,7 @@ export class Owning {
     });
   }
 
-  /** U1. `run` gets work that also ends with the group. */
+  /** Suspends the group's regular copies while `run` runs (U1). Its signal also aborts if the group changes. */
   async #runRequested<Result>(
     volumes: readonly VolumeId[],
     work: Work,

@@ -1,8 +1,11 @@
-// What a copy of a group sends to whom, and when the next one is due. Pure.
+// Plans the pushes of a group: `planCopy` says which volumes go to which holders, and `nextCopyDueMs` when.
+// Pure, so that the simulators share it with owning.ts.
 //
-// E1. During a move, the target alone gets copies, and gets all files. So each one shortens the last, and none undoes another.
+// E1. During a move, the target alone gets copies, and gets all files. So each one shortens the last, and
+//     none undoes another.
 // E2. Pauses and checks take at most 2 % of the time, also those of a copy that fails.
-// E3. An empty copy is replaced as soon as there is data, so that a new service does not fail over to nothing.
+// E3. An empty copy is replaced as soon as there is data, so that a new service does not fail over to
+//     nothing.
 
 import { backoffMs } from '../../../src/lib/backoff.ts';
 import type { GroupOrder } from '../../../src/protocol/agent/volume-orders.ts';
@@ -35,7 +38,7 @@ export function planShutdownCopy(group: GroupOrder): Plan {
   return planCopy({ ...group, volumes: group.volumes.map(({ operation: _operation, ...volume }) => volume) });
 }
 
-/** False while there is nothing to send or nobody to take it, and while the last copy of a move has priority. */
+/** False while there is nothing to send or no holder to take it, and while the last copy of a move has priority. */
 export function isCopiedRegularly(group: GroupOrder): boolean {
   const { volumes, holders } = planCopy(group);
   const isStopped = (activeMove(group)?.step ?? 'preparing') !== 'preparing';
@@ -54,11 +57,11 @@ export interface Attempt {
   readonly tried: readonly string[];
 }
 
-/** E2. The CPU time of a check counts more, because it varies, and the rest of a push takes some, too. */
+/** The cost of a push for E2. The CPU time of a check counts more, because it varies, and the rest of a push takes some, too. */
 export const copyCostMs = (pausedMs: number, checkCpuMs: number): number =>
   Math.max(pausedMs, 1.5 * checkCpuMs);
 
-/** E2. A holder that the last attempt has left out gets its copy at once. */
+/** When the next regular copy should begin (E2, E3). A holder that the last attempt has left out gets its copy at once. */
 export function nextCopyDueMs(group: GroupOrder, last: Attempt | undefined): number {
   if (last === undefined) return 0;
   const { beganMs, endedMs, costMs, failures, isEmpty, tried } = last;

@@ -1,7 +1,10 @@
-// Reads the volumes of an owner for damage, and reports it (copier/findings.ts has what is known).
+// Scrubs the volumes that this node owns, and reports their damage as notices. It runs when a user asks for a
+// verification, and after the promotion of an unverified copy. copier/findings.ts stores the results.
 //
-// N1. Data that came from an unread copy, as after a failover, is read in the background, again after each restart until that is done.
-// N2. The first copy of such data waits a moment for the result. Until there is one, holders keep their copies (copier/succession.ts).
+// N1. Data that came from an unread copy, as after a failover, is read in the background, again after each
+//     restart until that is done.
+// N2. The first copy of such data waits a moment for the result. Until there is one, holders keep their
+//     copies (copier/succession.ts).
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../../src/lib/errors.ts';
@@ -13,7 +16,7 @@ import type { Sender, SentVolume } from '../copier/sender.ts';
 import type { Writers } from '../copier/writers.ts';
 import type { Work } from './jobs.ts';
 
-/** N1. The services have just started, and need the disk. */
+/** The rate of a background check (N1). The services have just started, and need the disk. */
 const bytesPerSecond = 50_000_000;
 const retryMs = 60_000;
 /** The first copy of inherited data waits at most this long for the result of its check (N2). */

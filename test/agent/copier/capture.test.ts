@@ -132,7 +132,7 @@ describe.skipIf(!canCompare)('a push', () => {
     },
   );
 
-  test('is given up if its pause ends early or takes too long, and the services continue (G2)', async () => {
+  test('is given up if its pause ends early or takes too long, and the services continue (G1)', async () => {
     const rig = newRig();
     const volume = rig.volume('db', { file: 'one' });
     const holder = await rig.holder();

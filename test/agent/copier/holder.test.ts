@@ -56,7 +56,7 @@ describe.skipIf(!canCompare)('a holder', () => {
     expect(differences(volume.data, second.dataOf(volume))).toEqual([]);
   });
 
-  test('keeps a pinned copy as it is, and gives it away only after the release (H2)', async () => {
+  test('keeps a pinned copy as it is, and gives it away only after the release (H1)', async () => {
     const { rig, volume, holder, old } = await outdated();
     const { release } = await holder.copies.pin([volume.uid], { isExclusive: true });
     await expect(rig.push([volume], [holder])).rejects.toThrow(/is being read/);

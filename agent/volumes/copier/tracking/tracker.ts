@@ -1,13 +1,16 @@
-// Knows which paths of a large volume may have changed since each of its indexes, so that a scan need not walk the others.
+// Tracks which paths of a large volume may have changed, so that a scan need not walk the others. capture.ts
+// calls `begin` for each copy, and `narrow` before each scan. The events of inotify only say where to look:
+// stamps and hashes still decide what has changed.
 //
 // A *mark* is a point in the sequence of events. An index has the last mark from before its scan.
 //
-// Q1. Events only say where to look. Stamps and hashes still decide what has changed.
-// Q2. After any gap in the events, no earlier mark counts, and the next scan walks the whole tree. So does a regular slow check.
-// Q3. Writes through mmap or asynchronous I/O have no event until their file is closed. So files that are open for writing are always
-//     visited. They are listed before the events are taken, and visited once more afterwards: their events may have a former name.
-// Q4. An event names one path of a file. So a file with several names is visited under all of them. While there are few, that
-//     happens each time, since some names may be outside the volume.
+// Q1. After any gap in the events, no earlier mark counts, and the next scan walks the whole tree. So does a
+//     regular slow check.
+// Q2. Writes through mmap or asynchronous I/O have no event until their file is closed. So files that are
+//     open for writing are always visited. They are listed before the events are taken, and visited once more
+//     afterwards: their events may have a former name.
+// Q3. An event names one path of a file. So a file with several names is visited under all of them. While
+//     there are few, that happens each time, since some names may be outside the volume.
 
 import * as fs from 'node:fs';
 import { messageOf } from '../../../../src/lib/errors.ts';
@@ -35,14 +38,14 @@ export class Tracker {
   #watches: Watches | undefined;
   /** The root, mounts and excluded paths for which the watches were set. */
   #setting = '';
-  /** Q2. */
+  /** The first mark since which no event was lost, and when that was (Q1). */
   #complete = { fromMark: Infinity, sinceMs: 0 };
   /** By path: the mark of its last change. */
   readonly #entries = new Map<string, number>();
   readonly #trees = new Map<string, number>();
-  /** Q3. By inode: the mark up to which it is visited. */
+  /** By the inode of an open file: the mark up to which it is visited (Q2). */
   readonly #open = new Map<bigint, number>();
-  /** Q4. By inode: all names that it has had since the last full walk. */
+  /** By inode: all names that it has had since the last full walk (Q3). */
   readonly #linked = new Map<bigint, string[]>();
   #known: { readonly of: string; readonly catalog: Catalog } | undefined;
   #failure: { readonly message: string; readonly atMs: number } | undefined;
@@ -59,7 +62,7 @@ export class Tracker {
     for (const changes of [this.#entries, this.#trees, this.#open] as Map<unknown, number>[])
       for (const [key, changedAt] of changes) if (changedAt <= mark) changes.delete(key);
     const periodMs = Math.max(copierLimits.slowCheckMs, entries * copierLimits.slowCheckMsPerEntry);
-    if (performance.now() - this.#complete.sinceMs > periodMs) this.close(); // Q2
+    if (performance.now() - this.#complete.sinceMs > periodMs) this.close(); // Q1
   }
 
   /** Adds a mark to the scan of `data` that follows, and a selection if it can. */
@@ -76,7 +79,7 @@ export class Tracker {
         work.warn(`${untracked}: the file system of ${foreign} does not report them`);
       return scope;
     }
-    const open = await openInodes(); // Q3
+    const open = await openInodes(); // Q2
     const mounts = points.map(within);
     const mark = await this.#advance(scope, data, points);
     if (mark === undefined) return scope;
@@ -104,7 +107,7 @@ export class Tracker {
     return { ...scope, mark, onLinked, selection };
   }
 
-  /** Q2. It starts again when it is used. */
+  /** Stops tracking. The next use starts again, with a full walk (Q1). */
   close(): void {
     this.#watches?.close();
     this.#known?.catalog.close();
@@ -149,7 +152,7 @@ export class Tracker {
     return undefined;
   }
 
-  /** Q4. Also counts the entries. */
+  /** Adds the other hard links of the selected files (Q3), and counts the entries. */
   #addOtherNames(selection: Selection, data: string, { excluded, work }: Scope): Promise<void> {
     return Tree.with(data, async (tree) => {
       const inodes = new Set<bigint>();

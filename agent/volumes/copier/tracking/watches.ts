@@ -1,7 +1,8 @@
-// Watches every directory of a tree, and turns events into paths.
+// Sets an inotify watch on every directory of a tree, and turns events into paths. tracker.ts calls `start`
+// once, and `takeChanges` before each scan.
 //
-// W1. A directory that is new or was moved is reported as a whole tree, after it has got its watches. So no change in it is missed,
-//     although its events may be absent, or have its former path.
+// W1. A directory that is new or was moved is reported as a whole tree, after it has got its watches. So no
+//     change in it is missed, although its events may be absent, or have its former path.
 
 import * as fs from 'node:fs';
 import { separator } from '../entry.ts';
