@@ -5,6 +5,8 @@
 // - The previous holder accepts them by a local route, and responds to clients directly. It never names the address in ARP.
 //
 // Both need nftables. What a killed agent leaves behind does not affect other machines, and the next agent removes it.
+//
+// A handover lasts for up to 30 s, or 5 s if the previous holder's agent stops.
 
 import { readFile } from 'node:fs/promises';
 import { addressOfHex } from '../../src/platform/net/interfaces.ts';

@@ -2,6 +2,9 @@
 //
 // M1. The address has a lifetime, so the kernel removes it from a machine whose agent is frozen or dead.
 // M2. It has the prefix /32, so it adds no route, and is never the source of the machine's own connections.
+//
+// With `--own-mac`, the address is on the macvlan device `vip-orion`, and the holder sets `arp_ignore=1` and
+// `arp_announce=2` on its interface.
 
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { messageOf } from '../../src/lib/errors.ts';

@@ -1,6 +1,8 @@
 // The images that builds leave in the engine: base images, and one for each step. They are the cache of the next build.
 // A service keeps those of its last successful build and of its last failed one. `PulledImages` ensures that no image of a user
 // or of a container is removed. BuildKit keeps its steps as records instead of images.
+//
+// Cache mounts, and BuildKit's cache before Docker 23, are left to the engine.
 
 import { join } from 'node:path';
 import { z } from 'zod';

@@ -5,6 +5,10 @@
 //     id, and a bind mount there is read-only, of the validated context (context.ts) or of the root of a stage.
 // R3. ONBUILD triggers run unseen in a later stage, so they may not use mounts or other images.
 // R4. The engine gets only the stages that the target needs, because the others are not checked.
+//
+// Secret, cache and tmpfs mounts need Podman 4.3 or Docker 20.10, and heredocs Podman 5.0 or Docker 23. On Podman, `--mount`
+// may have variables only in `from` and in the `id` of a cache. A stage with another `--platform` can provide files, but
+// cannot have RUN or be the target. The argument BUILDKIT_SYNTAX is ignored.
 
 import { posix } from 'node:path';
 import { hash128 } from '../../src/lib/hash.ts';

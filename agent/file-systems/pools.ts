@@ -1,6 +1,10 @@
 // The branches of a mergerfs pool: the directories whose files it shows together.
 //
 // A pool hides the failures of a branch. Its files are then absent, and a change succeeds if it does on any other branch.
+//
+// Only a pool that is a disk has marks on its branches, in `orion-volumes/.branches`. A volume within which a pool is
+// mounted is held back while a branch lacks the directory that it had. After a user has given up a branch, kept data without
+// checksums can be restored only into a new volume.
 
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';

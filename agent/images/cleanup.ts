@@ -2,6 +2,8 @@
 // its replicas have changed, and now and then. An agent that has pulled nothing has no timer.
 //
 // When the disk is nearly full, the agent also asks for the spare images of earlier revisions (src/features/prefetch/control/spare-images.ts).
+//
+// The disk is nearly full if a new image does not fit, or if less than a quarter of it and less than 20 GiB is free.
 
 import { messageOf } from '../../src/lib/errors.ts';
 import type { ImageId } from '../../src/model/services/image-pin.ts';

@@ -1,4 +1,6 @@
 // Streams a stored image from the peers into the engine, where it gets the name `engineNameOf(image)`.
+//
+// A node fetches only the layers that it lacks, except with rootless Docker.
 
 import { createHash } from 'node:crypto';
 import { Readable } from 'node:stream';

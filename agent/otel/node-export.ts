@@ -1,4 +1,7 @@
 // Exports the logs of this node's replicas and the requests of its proxy, directly to the receiver.
+//
+// To avoid a loop, the output and requests of a collector in the cluster are not exported if `endpoint` is its name, route
+// or port, and lines that contain `orion.log.source` are dropped as echoes.
 
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';

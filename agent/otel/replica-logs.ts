@@ -1,5 +1,8 @@
 // Reads the new lines of all replicas as log records. The logs take turns within a time budget, so a flood delays neither the agent
 // nor the lines of other replicas.
+//
+// `service.instance.id` and `orion.replica.index` name the replica, `service.version` is the revision of a service, and
+// `orion.job.attempt` the attempt of a job.
 
 import { messageOf } from '../../src/lib/errors.ts';
 import type { Log } from '../../src/lib/log.ts';

@@ -1,4 +1,7 @@
 // Encodes the proxy's requests as log records and spans, by the semantic conventions for HTTP servers.
+//
+// Access logs also have `orion.route`, `orion.replica.id`, and `orion.request.duration` in seconds. A request without a
+// service has the `service.name` `orion-proxy`.
 
 import {
   type Attributes,

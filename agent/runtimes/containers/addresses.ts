@@ -2,6 +2,13 @@
 // resolve a name only once, so a service must be found at the same address after a crash or an update.
 //
 // Docker chooses the address itself on a network that was created without a subnet, as by orion 0.3.0. The book then records its choice.
+//
+// What the network of an app needs on its node:
+// - With Podman, `aardvark-dns`, or with its CNI backend the plugin `dnsname`. Otherwise names do not resolve.
+// - With Podman, `netavark` 1.9 or newer, or an agent and an engine that are root. Otherwise, when a container ends, the
+//   others of its app may lose DNS and their gateway for about a minute.
+// - `nftables`, and an agent that is root or the user of a rootless engine. Otherwise names also lead to unready containers,
+//   and after a start-first update, the old address leads nowhere.
 
 import { join } from 'node:path';
 import { messageOf } from '../../../src/lib/errors.ts';

@@ -5,6 +5,9 @@
 //     therefore cuts no connections.
 // P3. Without a successor, the holder stays named.
 // P4. A ready node that has yet to report to this leader keeps its entry in the status, so an election writes nothing.
+//
+// The address leaves a holder whose agent or proxy has not responded for 3 s. It waits 5 s if the holder has only lost
+// contact with the peers, or if its proxy cannot open a port that another node can.
 
 import type { AddressReport, AddressStatus } from '../../model/network/address-schema.ts';
 import { overdueMs } from '../../model/network/shared-address.ts';

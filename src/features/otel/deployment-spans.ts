@@ -1,4 +1,11 @@
 // The spans of a deployment that has ended. All ids derive from the service's uid and revision.
+//
+// - `deploy NAME` lasts from the start of the command to the end of the rollout. Its `orion.rollout.result` is `complete`,
+//   `failed`, `superseded` or `deleted`.
+// - `request` lasts from the start of the command, so it includes uploads, to the commit.
+// - `commit` lasts from the leader's proposal to its first action on the committed revision.
+// - `replica` lasts from the commit until the replica is ready. Within it, `schedule` ends with the placement, `prepare`
+//   with the first process, and `start` when it is ready.
 
 import { hash128 } from '../../lib/hash.ts';
 import { deploymentTraceId } from '../../model/otel-options.ts';

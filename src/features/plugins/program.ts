@@ -1,4 +1,7 @@
 // The program behind a [[plugin]]: its command line, and its environment with settings and secrets filled in.
+//
+// The program gets ORION_CLUSTER, ORION_PEER and ORION_PLUGIN, and inherits only PATH, HOME, LANG, TZ, TMPDIR and
+// NODE_EXTRA_CA_CERTS.
 
 import { OrionError } from '../../lib/errors.ts';
 import { partsOf } from '../../model/services/reference-parts.ts';

@@ -1,5 +1,8 @@
 // Prefetch: other nodes fetch the images of each app in advance, so that a failover needs no registry. Earlier images give way
 // when a disk is nearly full.
+//
+// A standby leaves a fifth of the engine's disk free, up to 20 GiB. An app without copies fails over to a node that has its
+// images, unless that node would be short of memory. Among holders, the newest copy comes first.
 
 import { eventLimits } from '../../lib/limits.ts';
 import { prefetchImage } from '../../protocol/agent/images.ts';

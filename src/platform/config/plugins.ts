@@ -1,4 +1,7 @@
 // The schema of [[plugin]] in cluster.toml (docs/guides/plugins.md).
+//
+// `email.port` follows `tls`: 587 for `starttls`, 465 for `implicit`, and 25 for `off`. The template `json` sends an object
+// with `cluster` and `events`. The leader restarts a plugin when one of its settings or secrets changes.
 
 import { z } from 'zod';
 import { pluginLimits } from '../../features/plugins/limits.ts';

@@ -1,4 +1,7 @@
 // Directories with a Dockerfile, which the cluster builds.
+//
+// A directory that also has a detected program runs as a process if it did so before, if no node has an engine, or with
+// `--command` or `--build`. `orion start ./Dockerfile` turns such a service into a container.
 
 import { basename, join } from 'node:path';
 import { portOfImage } from '../../importing/image-ports.ts';

@@ -1,4 +1,8 @@
 // The result of detection for `orion start`: the fields of the service, and a description for the user.
+//
+// A Node project runs its `start` script, unless that starts a framework's development server; else what a framework builds;
+// else `main` of package.json, or a file named `server`, `app`, `main` or `index`. An ecosystem file or a Procfile takes
+// precedence over a static site, and over a Dockerfile without such a program.
 
 export interface Program {
   /** The default name of the service. */

@@ -1,4 +1,8 @@
 // Ecosystem files of PM2 as manifests: each app becomes a service, or a job if it runs on a schedule.
+//
+// `script: 'serve'` becomes a static site. For a script that is missing or ignored by git, `build` runs the `build` script
+// of package.json. `PORT`, `port`, or the default in the program's source becomes a published port, and a `.env` that git
+// ignores becomes `envFile`. A job gets the time zone of this machine.
 
 import { existsSync } from 'node:fs';
 import { basename, dirname, extname, join, relative, resolve } from 'node:path';

@@ -1,4 +1,7 @@
 // Runs a component with `wasmtime serve`, if it is on the PATH and can enforce the service's permissions.
+//
+// wasmtime cannot restrict hosts or make a mount read-only, and a path may not contain `::`. Its cache is off, because a
+// service could change that through a mount. The flags were checked against the source of wasmtime.
 
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';

@@ -3,6 +3,12 @@
 // A1. A project that is left keeps working: nothing that it reaches or mounts is taken away, unless the plan names it as a tool.
 // A2. No two apps get one volume, so each can move alone. A path that two projects use stays on the machine.
 // A3. An app survives only if its clients can still reach it afterwards.
+//
+// Besides proxies and tools, these projects stay under Compose:
+// - Watchtower, a project that needs an edit, and one of which no container runs.
+// - One with a container that is unhealthy, paused or keeps crashing. On Podman before 5.1, also one with a restart policy.
+// - Projects that share a volume of the engine or a container's network, and one whose own network is used by a project that
+//   stays.
 
 import type { Neighbours } from '../../../importing/other-users.ts';
 import { isWithin } from '../../../model/security/privileges.ts';

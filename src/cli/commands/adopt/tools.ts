@@ -2,6 +2,10 @@
 //
 // T1. A mount of another project's data either keeps that data on the machine, or the plan warns that it will show outdated data.
 //     So a wrong guess here costs a failover or a needless warning, but hides nothing.
+//
+// A tool is recognised by its name, or because it mounts the directory of another project, or all data of two. Any other
+// program keeps the data that it mounts on the host. A dashboard that mounts their parent to show the use of a disk stays
+// under Compose, too.
 
 import type { Neighbours } from '../../../importing/other-users.ts';
 import { isWithin } from '../../../model/security/privileges.ts';

@@ -1,4 +1,7 @@
 // The machine on which `orion eject` runs, and on which Compose most likely continues.
+//
+// The command loads the images into its engine, leaves out optional devices and paths that it lacks, and joins its shared
+// networks. A port that an adoption has renumbered gets its old number only on the adopted machine.
 
 import { createReadStream, existsSync } from 'node:fs';
 import { text } from 'node:stream/consumers';

@@ -1,5 +1,7 @@
 // Finds an image on this machine and stores it in the cluster. Sockets come first. The programs cover engines without one at a known
 // path, such as Podman without its service, or Docker Desktop.
+//
+// The engine is the one that CONTAINER_HOST or DOCKER_HOST names, or else the first Docker or Podman that has the image.
 
 import { isOrionError, messageOf, OrionError } from '../../../lib/errors.ts';
 import { parseImageName } from '../../../model/services/image-name.ts';

@@ -4,6 +4,8 @@
 // R2. A move is complete when the old replica is gone. If its replacement fails or disappears, the command
 //     stops.
 // R3. Data moves only as the user has seen and confirmed it, so that part is not planned again.
+//
+// With `--with-data`, a holder keeps its copy until the new one is complete, and privileged apps move only for an admin.
 
 import { Option } from 'clipanion';
 import type { OrionClient } from '../../../client/index.ts';

@@ -1,6 +1,9 @@
 // The outbox groups waiting events into messages, and leaves out repetitions of an event that it has just reported.
 // An event is no repetition if its object has changed between Warning and Normal since: the last message must not be outdated.
 // The leader limits how many events wait for their acknowledgement, and so how many are here.
+//
+// The outbox sends at most one webhook call per second, or one email in 30 s. While the receiver fails, the plugin is
+// `failing`, and its events wait.
 
 import { eventLimits } from '../../../lib/limits.ts';
 import { lineOf, type Notice } from './channel.ts';

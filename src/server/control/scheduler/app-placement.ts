@@ -15,6 +15,11 @@
 // P7. An app that runs keeps to the node that its trials prepare. If one fails, it tries the other nodes, and then waits.
 // P8. An app waits for its node while that has lost contact, unless a failover has taken its data elsewhere, and given up its replicas.
 // P9. An app that runs stays on a node that no longer enforces strict isolation. Only its new replicas wait.
+//
+// An app with data waits longer before each return to its own proxy, up to 30 minutes.
+//
+// For the capacity of an app, a job counts as one task, and a service with `scale` as its `min`, or at least 1. Members that
+// wait for `dependsOn` count too. A stopped member needs no labels or devices, but its data still binds the app.
 
 import { limits } from '../../../lib/limits.ts';
 import type { Assignment, Node, Service } from '../../../model/objects.ts';

@@ -2,6 +2,8 @@
 //
 // X1. A proxy stays if it would no longer see its clients' addresses, or the containers that it forwards to.
 // X2. A project stays if its proxy knows it by something that its app would not have.
+//
+// A tunnel, and a Caddy in the host's network, are adopted. nginx, HAProxy and Apache are reloaded after each conversion.
 
 import { isLoopback } from '../../../../lib/address.ts';
 import type { OwnProxy } from '../../../../model/network/hosts.ts';
