@@ -1,8 +1,8 @@
-// Decides whether an isolated service works. Each function returns the problem, which may have its output, and so its secrets.
+// Readiness checks for the services of a trial (run.ts). A service is checked with the health check of its
+// manifest, or else with that of its image. Without either, it is enough that it listens, or keeps running.
 //
-// K1. Its check is that of its manifest, or else that of its image. Without one, it is enough that it listens, or keeps running.
-// K2. A failed check or command is repeated until it is too late, or the program has ended. A command that fails after the check
-//     has passed is not repeated: the service has started by then.
+// Each `await...` function resolves with undefined on success, and otherwise with the problem. That text may
+// include the output of the service, so the caller must mask its secrets.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Check, checkDefaults, startSecondsDefault } from '../../src/model/services/health.ts';
@@ -46,16 +46,16 @@ const commandMs = 30 * 60_000;
 const healthCheckMsMin = 15_000;
 const toleranceMsMax = 60_000;
 
-/** Its start period. */
-export const startMsOf = ({ health }: Assigned, { check }: Pick<Isolated, 'check'>): number =>
+/** The time that the service has to start, from its manifest or its image. */
+export const startPeriodMs = ({ health }: Assigned, { check }: Pick<Isolated, 'check'>): number =>
   (health?.startSeconds ?? Math.max(startSecondsDefault, check?.startSeconds ?? 0)) * 1_000;
 
-/** The health check from the manifest, or else from the image (K1). */
-export const checkOf = (isolated: Isolated, { health }: Assigned): Check | undefined =>
+/** The health check from the manifest, or else from the image. */
+export const healthCheckFor = (isolated: Isolated, { health }: Assigned): Check | undefined =>
   [health?.ready, health?.live, isolated.check?.check].find((one) => one && one.message === undefined);
 
 /** How long `check` may fail before a replica counts as unready. A single failure may be due to a busy machine. */
-export function toleranceMsOf(check: Check): number {
+export function failureToleranceMs(check: Check): number {
   const { failures = checkDefaults.failures, everySeconds = checkDefaults.everySeconds } = check;
   return Math.min(toleranceMsMax, Math.max(1, failures - 1) * everySeconds * 1_000);
 }
@@ -80,7 +80,8 @@ export const awaitCommand = (
   });
 
 /**
- * Repeats the attempt until it succeeds, the program exits, or time is up. Returns the failure, if any (K2).
+ * Repeats the attempt until it succeeds, the program exits, or time is up. A command that fails after the
+ * readiness check has passed is not repeated, since the service has started by then.
  */
 async function repeat(
   isolated: Isolated,
@@ -90,7 +91,7 @@ async function repeat(
   for (;;) {
     const hasStarted = readiness !== undefined && (await runOnce(readiness, signal)).hasSucceeded;
     const end = attempt && (await runOnce(attempt, signal));
-    const exit = await exitOf(isolated, assigned);
+    const exit = await describeExit(isolated, assigned);
     if (exit !== undefined || attempt === undefined || end?.hasSucceeded !== false) return exit;
     const problem = describeEnd(`${attempt.subject} of ${assigned.service}`, end);
     if (hasStarted || isLate()) return withOutput(problem, assigned, isolated);
@@ -106,8 +107,8 @@ export async function awaitPort(
 ): Promise<string | undefined> {
   if (ports.length === 0) await sleep(uncheckedMs, undefined, { signal });
   for (;;) {
-    const isOpen = ports.length === 0 || listeningOf(isolated).some((port) => ports.includes(port));
-    const exit = await exitOf(isolated, assigned);
+    const isOpen = ports.length === 0 || listeningPorts(isolated).some((port) => ports.includes(port));
+    const exit = await describeExit(isolated, assigned);
     if (exit !== undefined || isOpen) return exit;
     if (isLate()) break;
     await sleep(retryMs, undefined, { signal });
@@ -117,12 +118,12 @@ export async function awaitPort(
 }
 
 /** The TCP ports that are open in its network namespace. */
-export function listeningOf({ pid }: Isolated): readonly number[] {
+export function listeningPorts({ pid }: Isolated): readonly number[] {
   const sockets = readOr(`/proc/${pid}/net/tcp`) + readOr(`/proc/${pid}/net/tcp6`);
   return Array.from(sockets.matchAll(/:(\w{4}) 0+:0000 0A /g), ([, port = '']) => Number.parseInt(port, 16));
 }
 
-async function exitOf(isolated: Isolated, { service }: Assigned): Promise<string | undefined> {
+async function describeExit(isolated: Isolated, { service }: Assigned): Promise<string | undefined> {
   const exit = await isolated.endOf();
   return exit && describeEnd(`the service ${service}`, exit);
 }
@@ -147,7 +148,7 @@ const commandAttempt = (isolated: Isolated, argv: readonly string[], timeoutMs: 
 });
 
 function healthAttempt(isolated: Isolated, { assigned, ports }: IsolateOptions): Attempt | undefined {
-  const check = checkOf(isolated, assigned);
+  const check = healthCheckFor(isolated, assigned);
   if (check === undefined) return undefined;
   const timeoutMs = Math.max(healthCheckMsMin, (check.timeoutSeconds ?? 0) * 1_000);
   if (check.command !== undefined) return commandAttempt(isolated, check.command, timeoutMs);

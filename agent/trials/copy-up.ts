@@ -1,5 +1,6 @@
-// An overlay copies a file in full when a program first opens it for writing. PostgreSQL's recovery opens all files of its database
-// that way, to sync them. So a trial needs space for the whole database, and copies it before the clock of its service starts.
+// Accounts for the copy-up of overlayfs, which copies a file in full when a program first opens it for
+// writing. PostgreSQL's recovery opens all files of its database that way, to sync them. So a trial needs
+// space for the whole database, and copies it before the deadline of its service begins.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-// Decides which of its read-only mounts of the node an isolated service gets (I1 of ../runtimes/isolated.ts).
+// Decides which of its read-only bind mounts an isolated service gets (I1 of ../runtimes/isolated.ts).
 //
 // A read-only mount does not keep a program from using a socket or a pipe in it, which may lead to the live app. And a file system
 // that is mounted below it stays writable.
@@ -31,7 +31,10 @@ export async function withUsableMounts(
   for (const mount of wanted ?? []) {
     if (isSupplied(mount)) mounts.push(mount);
     else if (!isForgone(mount) && !systemPath.test(normalPath(mount.source))) {
-      const problem = await problemOf(directory, { ...assigned, workload: { ...workload, mounts: [mount] } });
+      const problem = await mountProblem(directory, {
+        ...assigned,
+        workload: { ...workload, mounts: [mount] },
+      });
       if (problem !== undefined) problems.push(problem);
       else if (!(await hasInnerMounts(mount)) && !(await mayHaveSocket(mount, signal))) mounts.push(mount);
     }
@@ -42,8 +45,8 @@ export async function withUsableMounts(
   };
 }
 
-/** As for a replica. A read-only source is never created. */
-const problemOf = async (directory: string, assigned: Assigned): Promise<string | undefined> =>
+/** Runs the checks that the mounts of a replica get. A read-only source is never created. */
+const mountProblem = async (directory: string, assigned: Assigned): Promise<string | undefined> =>
   (await findUnreachable(assigned)) ??
   (await prepareMounts(assigned, { hasStarted: true, create: async () => {} })) ??
   (await findUnmounted(directory, assigned.workload));

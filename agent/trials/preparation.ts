@@ -15,7 +15,10 @@ import { copyImage } from '../volumes/seeding.ts';
 import { TrialFailure } from './failure.ts';
 import { withUsableMounts } from './node-paths.ts';
 
-/** A trial asks about new images, about restored data, or about its node. */
+/**
+ * What a trial tests: new images (`update`), a backup (`restore`), or whether its node could take over
+ * (`rehearsal`).
+ */
 export type Purpose = 'update' | 'restore' | 'rehearsal';
 
 export interface TrialParts extends Pick<SharedParts, 'directory' | 'runtimes' | 'masking'> {
@@ -32,7 +35,10 @@ export function placeVolume(directory: string, name: string): string {
   return join(volumes, name, dataName);
 }
 
-/** Returns `isolated` with the paths of this node. Only a rehearsal fails for what the node lacks: no image or data is at fault. */
+/**
+ * Fetches the image and the files of the service, and returns it with the paths of this node. A missing path
+ * or device is a `TrialFailure` only in a rehearsal, which tests the node.
+ */
 export async function prepareService(
   parts: TrialParts,
   isolated: Assigned,
@@ -42,12 +48,12 @@ export async function prepareService(
   const { service } = isolated;
   const { assigned: mounted, problems } = await withUsableMounts(directory, isolated, signal);
   // A restore test also starts the services of other nodes, which have the paths.
-  const missing = (purpose === 'restore' ? undefined : problems[0]) ?? missingDeviceOf(isolated);
+  const missing = (purpose === 'restore' ? undefined : problems[0]) ?? findMissingDevice(isolated);
   const Failure = purpose === 'rehearsal' ? TrialFailure : Error;
   if (missing !== undefined) throw new Failure(`the service ${service} cannot start: ${missing}`);
   const assigned = withFilePaths(directory, placed(directory, mounted));
   const problem =
-    missingFileOf(directory, assigned) ??
+    findMissingFile(directory, assigned) ??
     (await sources.prepare(assigned, () => !signal.aborted)) ??
     (await obtainImage(parts, assigned, { purpose, signal }));
   signal.throwIfAborted();
@@ -58,12 +64,12 @@ export async function prepareService(
   return assigned;
 }
 
-function missingDeviceOf({ workload: { devices = [] } }: Assigned): string | undefined {
+function findMissingDevice({ workload: { devices = [] } }: Assigned): string | undefined {
   const missing = devices.find(({ source, optional }) => optional !== true && !fs.existsSync(source));
   return missing && `this node has no device ${missing.source}`;
 }
 
-function missingFileOf(directory: string, { workload: { namedFiles = [] } }: Assigned): string | undefined {
+function findMissingFile(directory: string, { workload: { namedFiles = [] } }: Assigned): string | undefined {
   const missing = namedFiles.find(({ sha256 }) => !fs.existsSync(join(filesDirectoryOf(directory), sha256)));
   return missing && `this node has not downloaded its file ${missing.name}`;
 }

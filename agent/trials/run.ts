@@ -1,11 +1,15 @@
-// One run of the services of a trial (trial.ts).
+// `TrialRun` starts the services of a trial (trial.ts) once, in isolation, and checks that they work. Callers
+// use `check`, then optionally `shutDown`, and always `remove`.
 //
-// R1. All images and paths are there, and all new volumes are filled, before the first service starts.
-// R2. A service starts once those that it depends on are ready, or as steps have exited with status 0.
-// R3. A service that exits while another one is still starting is restarted, since it may need that one without saying so.
-// R4. The run passes if all services become ready, all commands then succeed, and the services still run. With `steadyMs`, they
-//     must also stay ready for so long.
-// R5. A service has the deadline of its rollout to become ready. The control gets at least its start period, since it must recover.
+// R1. All images and paths are present, and all new volumes are filled, before the first service starts.
+// R2. A service starts once its dependencies are ready. A dependency that is a one-shot step must have exited
+//     with status 0.
+// R3. A service that exits while another one is still starting is restarted, since it may need that one
+//     without declaring it.
+// R4. The run passes if all services become ready, all test commands then succeed, and the services still
+//     run. With `steadyMs`, they must also stay ready for that long.
+// R5. A service has the deadline of its rollout to become ready. In the control run, it gets at least its
+//     start period, since it must recover as after a crash.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../src/lib/errors.ts';
@@ -22,11 +26,11 @@ import {
   awaitCheck,
   awaitCommand,
   awaitPort,
-  checkOf,
+  healthCheckFor,
   describeEnd,
-  listeningOf,
-  startMsOf,
-  toleranceMsOf,
+  listeningPorts,
+  startPeriodMs,
+  failureToleranceMs,
   withOutput,
 } from './check.ts';
 import { SidecarFailure, TrialFailure } from './failure.ts';
@@ -34,7 +38,7 @@ import { createVolumes, prepareService, type Purpose, type TrialParts } from './
 import { needsInternet, networkProblem, sidecarKindOf } from './sidecars.ts';
 import { stopCleanly } from './stopping.ts';
 
-/** How each service has done in the control. */
+/** What the control run has shown about each service, for comparison with its new image. */
 export type Baseline = ReadonlyMap<
   string,
   { readonly openPorts: readonly number[]; readonly uncleanStop: string | undefined }
@@ -53,27 +57,27 @@ export interface RunOptions {
   readonly onActivity: (activity: string) => void;
 }
 
-type Lack = Pick<Mount, 'source'> & { readonly target?: string | undefined };
+type WithheldPath = Pick<Mount, 'source'> & { readonly target?: string | undefined };
 
 interface Member extends TrialService {
   readonly name: string;
   options: IsolateOptions;
-  /** What it has in the cluster, and lacks here. */
-  readonly lacks: readonly Lack[];
+  /** The mounts and devices that it has in the cluster, but not in isolation. */
+  readonly withheld: readonly WithheldPath[];
   isolated?: Isolated | undefined;
   restarts: number;
 }
 
 const pollMs = 500;
 const restartMs = 2_000;
-/** After so many, no other service waits for it any more (R3). */
+/** After this many restarts, a service no longer counts as starting (R3). */
 const restartsMax = 10;
 const steadyPollMs = 2_000;
 /** How long the control waits for a sidecar. A tunnel that needs no other end is up at once. */
 const sidecarMs = { tunnel: 15_000, helper: 45_000 };
 /** A step may migrate all the data. */
 const stepMs = 30 * 60_000;
-/** Of the output in a failure. The result of a task has 2,000 characters. */
+/** Limits the output that a failure quotes. The result of a task has at most 2,000 characters. */
 const detailCharsMax = 1_300;
 
 export class TrialRun {
@@ -93,7 +97,7 @@ export class TrialRun {
     this.#signal = AbortSignal.any([options.signal, this.#failure.signal]);
   }
 
-  /** Leaves the services running, so `remove` must follow. */
+  /** Starts and checks the services. It leaves them running, so `remove` must follow. */
   async check(): Promise<void> {
     await this.#prepare(); // R1
     await this.#startAll();
@@ -106,7 +110,7 @@ export class TrialRun {
   async shutDown(): Promise<Baseline> {
     const baseline = [];
     const started = this.#members.flatMap(({ isolated, ...member }) =>
-      isolated === undefined ? [] : { ...member, isolated, openPorts: listeningOf(isolated) },
+      isolated === undefined ? [] : { ...member, isolated, openPorts: listeningPorts(isolated) },
     );
     for (const { name, isolated, options, openPorts } of started.toReversed()) {
       const uncleanStop = await stopCleanly(isolated, options.assigned, this.#options.signal);
@@ -130,7 +134,7 @@ export class TrialRun {
       const assigned = await prepareService(this.#parts, forIsolation(live, position), { purpose, signal });
       const ports = Object.fromEntries(workload.ports.map((port, at) => [port.name, trialPortOf(port, at)]));
       const options = { assigned, directory, ports, signal };
-      this.#members.push({ ...one, name, options, lacks: lacksOf(live, assigned), restarts: 0 });
+      this.#members.push({ ...one, name, options, withheld: withheldPaths(live, assigned), restarts: 0 });
     }
     await createVolumes(
       this.#parts,
@@ -140,7 +144,7 @@ export class TrialRun {
     signal.throwIfAborted();
   }
 
-  /** R2. The first failure ends the other starts. */
+  /** Starts each service after its dependencies (R2). The first failure aborts the other starts. */
   async #startAll(): Promise<void> {
     const starts = new Map<string, Promise<void>>();
     for (const member of this.#members) {
@@ -161,24 +165,24 @@ export class TrialRun {
     this.#setStarting(member, true);
     for (; ; member.restarts++) {
       const isolated = await this.#isolate(member);
-      const hadCompany = this.#hasCompany(member);
+      const wereOthersStarting = this.#areOthersStarting(member);
       const problem = await (member.isStep === true
         ? this.#awaitStep(member, isolated)
         : this.#awaitReady(member, isolated, elapsedMs));
       if (problem === undefined) return this.#setStarting(member, false);
       const mayRestart =
-        (hadCompany || this.#hasCompany(member)) &&
+        (wereOthersStarting || this.#areOthersStarting(member)) &&
         member.options.assigned.workload.restart !== 'never' &&
-        elapsedMs() < this.#deadlineMsOf(member, isolated) &&
+        elapsedMs() < this.#readyDeadlineMs(member, isolated) &&
         (await isolated.endOf()) !== undefined;
-      if (!mayRestart) throw await this.#errorOf(member, problem);
+      if (!mayRestart) throw await this.#classifyFailure(member, problem);
       await sleep(restartMs, undefined, { signal: this.#signal }); // R3
       member.isolated = undefined;
       await isolated.stop();
     }
   }
 
-  #hasCompany(member: Member): boolean {
+  #areOthersStarting(member: Member): boolean {
     return [...this.#starting].some((other) => other !== member && other.restarts < restartsMax);
   }
 
@@ -189,10 +193,10 @@ export class TrialRun {
   }
 
   /** How long the service has to become ready (R5). */
-  #deadlineMsOf({ deadlineSeconds, options }: Member, isolated: Isolated): number {
+  #readyDeadlineMs({ deadlineSeconds, options }: Member, isolated: Isolated): number {
     const deadlineMs = (deadlineSeconds ?? rolloutDefaults.deadlineSeconds) * 1_000;
     const isControl = this.#options.baseline === undefined;
-    return isControl ? Math.max(deadlineMs, startMsOf(options.assigned, isolated)) : deadlineMs;
+    return isControl ? Math.max(deadlineMs, startPeriodMs(options.assigned, isolated)) : deadlineMs;
   }
 
   async #isolate(member: Member): Promise<Isolated> {
@@ -214,7 +218,10 @@ export class TrialRun {
     }
   }
 
-  /** Returns the problem, as does {@link #awaitStep}. The restore test of a single service needs only its command. */
+  /**
+   * Resolves with the problem if the service does not become ready. The restore test of a single service
+   * needs only its command.
+   */
   async #awaitReady(
     member: Member,
     isolated: Isolated,
@@ -224,10 +231,10 @@ export class TrialRun {
     if (purpose === 'restore' && this.#members.length === 1 && member.commands.length > 0) return undefined;
     const { assigned } = member.options;
     const until = (limitMs: number): Promise<string | undefined> =>
-      checkOf(isolated, assigned) === undefined
+      healthCheckFor(isolated, assigned) === undefined
         ? this.#awaitUnchecked(member, isolated, (ms) => elapsedMs() > Math.min(ms, limitMs))
         : awaitCheck(isolated, member.options, () => elapsedMs() > limitMs);
-    const deadlineMs = this.#deadlineMsOf(member, isolated);
+    const deadlineMs = this.#readyDeadlineMs(member, isolated);
     const kind = baseline === undefined ? sidecarKindOf(member, this.#services) : undefined;
     let problem = await until(kind === undefined ? deadlineMs : sidecarMs[kind]);
     if (problem !== undefined && kind !== undefined && !this.#needsInternet(member, problem))
@@ -253,15 +260,15 @@ export class TrialRun {
     const declared = isShared ? [] : tcpPortsOf(member);
     const ports =
       declared.length > 0 || assigned.workload.volumes === undefined ? declared : isolated.exposedPorts;
-    const opened = this.#openedOf(member, ports);
+    const opened = this.#portsOpenInControl(member, ports);
     const isRequired = declared.length > 0 && opened !== undefined && opened.length > 0;
-    const waitMs = opened?.length === 0 ? limits.closedPortMs : startMsOf(assigned, isolated);
+    const waitMs = opened?.length === 0 ? limits.closedPortMs : startPeriodMs(assigned, isolated);
     const isLate = (): boolean => isPast(isRequired ? Infinity : Math.max(waitMs, limits.closedPortMs));
     return awaitPort(isolated, options, { ports, isRequired, isLate });
   }
 
   /** Those of `ports` on which it listened in the control. Undefined in the control itself. */
-  #openedOf({ name }: Member, ports: readonly number[]): readonly number[] | undefined {
+  #portsOpenInControl({ name }: Member, ports: readonly number[]): readonly number[] | undefined {
     return this.#options.baseline?.get(name)?.openPorts.filter((port) => ports.includes(port));
   }
 
@@ -282,29 +289,29 @@ export class TrialRun {
     const { name, isolated, options } = member;
     if (isolated === undefined) return;
     const { assigned } = options;
-    const isChecked = checkOf(isolated, assigned) !== undefined;
-    const limitMs = isChecked ? this.#deadlineMsOf(member, isolated) : startMsOf(assigned, isolated);
+    const isChecked = healthCheckFor(isolated, assigned) !== undefined;
+    const limitMs = isChecked ? this.#readyDeadlineMs(member, isolated) : startPeriodMs(assigned, isolated);
     for (const command of member.commands) {
       this.#options.onActivity(`running the test command in ${name}`);
       const elapsedMs = this.#stopwatch();
       const problem = await awaitCommand(isolated, options, command, () => elapsedMs() > limitMs);
-      if (problem !== undefined) throw await this.#errorOf(member, problem);
+      if (problem !== undefined) throw await this.#classifyFailure(member, problem);
     }
   }
 
-  /** R4. A check may fail for as long as a replica would stay ready. */
+  /** Watches the services for `steadyMs` (R4). A check may fail for as long as a replica would stay ready. */
   async #assertSteady(): Promise<void> {
     for (const endMs = performance.now() + (this.#options.steadyMs ?? 0); performance.now() < endMs;) {
       await sleep(steadyPollMs, undefined, { signal: this.#signal });
       for (const member of this.#members) {
         const { name, isolated, options } = member;
         await this.#assertRuns(member);
-        const check = isolated && checkOf(isolated, options.assigned);
+        const check = isolated && healthCheckFor(isolated, options.assigned);
         if (isolated === undefined || check === undefined || (await isolated.endOf()) !== undefined) continue;
         const elapsedMs = this.#stopwatch();
-        const problem = await awaitCheck(isolated, options, () => elapsedMs() > toleranceMsOf(check));
+        const problem = await awaitCheck(isolated, options, () => elapsedMs() > failureToleranceMs(check));
         if (problem !== undefined && !(await this.#hasCompleted(member)))
-          throw await this.#errorOf(member, `${name} was ready, and then ${problem}`);
+          throw await this.#classifyFailure(member, `${name} was ready, and then ${problem}`);
       }
     }
   }
@@ -312,13 +319,13 @@ export class TrialRun {
   async #assertRuns(member: Member): Promise<void> {
     const end = await member.isolated?.endOf();
     if (end !== undefined && !(await this.#hasCompleted(member)))
-      throw await this.#errorOf(member, describeEnd(`the service ${member.name}`, end));
+      throw await this.#classifyFailure(member, describeEnd(`the service ${member.name}`, end));
   }
 
   /** Whether a member of an app has exited as its restart policy allows. One that served in the control must go on serving. */
   async #hasCompleted(member: Member): Promise<boolean> {
     const { isolated, options } = member;
-    if (this.#openedOf(member, tcpPortsOf(member))?.[0] !== undefined) return false;
+    if (this.#portsOpenInControl(member, tcpPortsOf(member))?.[0] !== undefined) return false;
     if (this.#members.length === 1 || options.assigned.workload.restart === 'always') return false;
     return (await isolated?.endOf())?.hasSucceeded === true;
   }
@@ -330,7 +337,11 @@ export class TrialRun {
     if (first !== undefined) this.#options.onActivity(`waiting for ${first.name} in isolation`);
   }
 
-  /** The control of an update only has to show what works, and restored data reaches a helper only through its dependencies. */
+  /**
+   * Whether the problem is that of a sidecar without internet access. A helper is given the benefit of the
+   * doubt in the control run of an update, which only has to show what works, and in a restore test if it has
+   * no dependency through which restored data could reach it.
+   */
   #needsInternet(member: Member, problem: string): boolean {
     const { purpose, baseline } = this.#options;
     // A leader of 0.4.0 does not say which images are new, so any service may be what the trial is about.
@@ -340,11 +351,11 @@ export class TrialRun {
     return needsInternet(member, this.#services, { problem, isLenient });
   }
 
-  async #errorOf(member: Member, problem: string): Promise<Error> {
+  async #classifyFailure(member: Member, problem: string): Promise<Error> {
     const message = await this.#describe(member, problem);
     if (this.#needsInternet(member, problem)) return new SidecarFailure(member.name, message);
     // A rehearsal must not blame its node for a mount that the isolation has withheld.
-    const missesMount = member.lacks.some(({ source, target = source }) => problem.includes(target));
+    const missesMount = member.withheld.some(({ source, target = source }) => problem.includes(target));
     if (missesMount && this.#options.purpose === 'rehearsal') return new Error(message);
     const mayBeSkipped = this.#members.length > 1 && member.running === undefined;
     const hint = `\nIf ${member.name} needs the internet, give it the label ${skipTestLabel}.`;
@@ -352,7 +363,7 @@ export class TrialRun {
   }
 
   /** Masks the secrets of all members, since one may print those of another. Then shortens the output. */
-  async #describe({ name, lacks, options: own }: Member, problem: string): Promise<string> {
+  async #describe({ name, withheld, options: own }: Member, problem: string): Promise<string> {
     const { masking } = this.#parts;
     const [first = '', ...lines] = problem.split('\n');
     const summary = await masking.message(first, own.assigned);
@@ -360,7 +371,7 @@ export class TrialRun {
     for (const { options } of this.#members) detail = await masking.output(detail, options.assigned);
     const shown = detail.length > detailCharsMax ? `...${detail.slice(-detailCharsMax)}` : detail;
     const note =
-      lacks.length === 0 ? '' : `${name} ran without ${lacks.map(({ source }) => source).join(', ')}.`;
+      withheld.length === 0 ? '' : `${name} ran without ${withheld.map(({ source }) => source).join(', ')}.`;
     return [summary, shown, note].filter((line) => line !== '').join('\n');
   }
 }
@@ -368,12 +379,14 @@ export class TrialRun {
 const tcpPortsOf = ({ options, udpPorts = [] }: Member): readonly number[] =>
   Object.entries(options.ports).flatMap(([name, port]) => (udpPorts.includes(name) ? [] : port));
 
-const pathsOf = ({ workload: { mounts = [], devices = [], container } }: Assigned): readonly Lack[] => [
+const hostPaths = ({
+  workload: { mounts = [], devices = [], container },
+}: Assigned): readonly WithheldPath[] => [
   ...mounts,
   ...(container?.shares ?? []).map(({ device, target }) => ({ source: device, target })),
   ...devices,
 ];
 
 /** The mounts and devices of `live` that `isolated` does not have. */
-const lacksOf = (live: Assigned, isolated: Assigned): readonly Lack[] =>
-  pathsOf(live).filter((one) => pathsOf(isolated).every(({ source }) => source !== one.source));
+const withheldPaths = (live: Assigned, isolated: Assigned): readonly WithheldPath[] =>
+  hostPaths(live).filter((one) => hostPaths(isolated).every(({ source }) => source !== one.source));

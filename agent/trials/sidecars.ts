@@ -1,8 +1,5 @@
-// Recognises services that fail in a trial because they need the internet, and lets the others do without them. Pure.
-//
-// S1. A sidecar is a tunnel, which has /dev/net/tun, or a helper, which writes to no volume and has no port of its own.
-// S2. A service that the trial is about is none: it has a new image or a test command, is a step, or is the only one with data.
-// S3. A helper may also fail for its data or its node. Where the trial asks about those, its output must name a network problem.
+// A trial has no internet access, so a sidecar that needs it fails although nothing is wrong with the app.
+// This file recognises such sidecars, and rewires the other services to run without them (trial.ts). Pure.
 
 import {
   joinedServiceOf,
@@ -12,14 +9,18 @@ import {
 import { usesTun } from '../../src/model/services/node-mounts.ts';
 import type { TrialService } from '../../src/protocol/agent/backup-orders.ts';
 
-/** The words of C libraries, Go, Node and common tools. */
+/** Matches the network errors of C libraries, Go, Node and common tools. */
 export const networkProblem =
   /unreachable|no route|bad address|no such host|name resolution|not known|(not|n't|to) (resolve|reach)|\blookup\b|ENOTFOUND|EAI_AGAIN|E(NET|HOST)UNREACH|timed out|i\/o timeout|internet/i;
 
 const hasData = ({ service }: TrialService): boolean =>
   service.workload.volumes?.some(({ readOnly }) => readOnly !== true) === true;
 
-/** The kind of sidecar that the service is, if any (S1, S2). */
+/**
+ * A sidecar is a tunnel, which has /dev/net/tun, or a helper, which writes to no volume and has no port of
+ * its own. A service that the trial is meant to test is never one: it has a new image or a test command, is a
+ * step, or is the only one with data.
+ */
 export function sidecarKindOf(
   one: TrialService,
   all: readonly TrialService[],
@@ -33,7 +34,10 @@ export function sidecarKindOf(
   return !hasData(one) && (workload.ports.length === 0 || isJoined) ? 'helper' : undefined;
 }
 
-/** Whether `problem` of the sidecar `one` is put down to the missing internet. `isLenient`: S3 does not apply. */
+/**
+ * Whether `problem` is attributed to the missing internet access. A helper may also fail because of its data
+ * or its node, so its output must name a network error, unless `isLenient` is set.
+ */
 export function needsInternet(
   one: TrialService,
   all: readonly TrialService[],
@@ -43,24 +47,27 @@ export function needsInternet(
   return kind === 'tunnel' || (kind === 'helper' && (isLenient || networkProblem.test(problem)));
 }
 
-/** The first service that would join a namespace of an absent one gets its own, and the others join that. */
-export function withoutAbsent(services: readonly TrialService[]): readonly TrialService[] {
+/**
+ * Removes all references to services that are not in the list. The first service that would join a namespace
+ * of an absent one gets its own, and the others join that.
+ */
+export function withoutAbsentDependencies(services: readonly TrialService[]): readonly TrialService[] {
   const present = new Set(services.map(({ service }) => service.service));
   /** By option and absent service. */
-  const heirs = new Map<string, string>();
+  const newOwners = new Map<string, string>();
   return services.map((one) => {
     const container = { ...one.service.workload.container };
     const after = one.after.filter((name) => present.has(name));
     for (const option of namespaceOptions) {
       const owner = joinedServiceOf(container[option]);
       if (owner === undefined || present.has(owner)) continue;
-      const heir = heirs.get(`${option} ${owner}`);
-      if (heir === undefined) {
-        heirs.set(`${option} ${owner}`, one.service.service);
+      const newOwner = newOwners.get(`${option} ${owner}`);
+      if (newOwner === undefined) {
+        newOwners.set(`${option} ${owner}`, one.service.service);
         delete container[option];
       } else {
-        container[option] = `service:${heir}`;
-        after.push(heir);
+        container[option] = `service:${newOwner}`;
+        after.push(newOwner);
       }
     }
     const withOptions = (assigned: TrialService['service']): TrialService['service'] =>

@@ -18,7 +18,7 @@ export async function stopCleanly(
   const endMs = performance.now() + stop.graceSeconds * 1_000;
   while ((await isolated.endOf()) === undefined) {
     if (performance.now() > endMs)
-      return stop.graceSeconds > 0 && handles(isolated.pid, sent)
+      return stop.graceSeconds > 0 && handlesSignal(isolated.pid, sent)
         ? `the running version of ${service} did not stop within ${stop.graceSeconds} s (raise \`stop.graceSeconds\`, or \`stop_grace_period\` in Compose)`
         : undefined;
     await sleep(pollMs, undefined, { signal });
@@ -27,7 +27,7 @@ export async function stopCleanly(
 }
 
 /** Whether the process has a handler for the signal, or blocks it to wait for it. */
-const handles = (pid: number, signal: number): boolean =>
+const handlesSignal = (pid: number, signal: number): boolean =>
   [...readOr(`/proc/${pid}/status`).matchAll(/^Sig(?:Cgt|Blk):\s+(\w+)$/gm)].some(
     ([, mask]) => ((BigInt(`0x${mask}`) >> BigInt(signal - 1)) & 1n) === 1n,
   );

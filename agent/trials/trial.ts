@@ -1,11 +1,15 @@
-// A trial runs services in isolation on given directories (../runtimes/isolated.ts), and checks them. It knows nothing of where the
-// data or the images come from.
+// A trial runs the services of an app in isolation (../runtimes/isolated.ts) on a copy of its data, and
+// checks that they work. Updates, restore tests and rehearsals each prepare a directory with the data, and
+// then call `runTrial`.
 //
-// T1. It begins with the control: a run (run.ts) of the images that wrote the data. That data looks as after a power cut.
-// T2. If there are new images, the control stops as the live app would, and they run on the data that it leaves. Only a failure
-//     of that second run is their fault.
-// T3. A sidecar that needs the internet (sidecars.ts) is left out, and the control begins again.
-// T4. A node runs one trial at a time. A rehearsal gives way to any other.
+// It begins with the control run (run.ts), which starts the images that wrote the data. To them, the data
+// looks as it would after a power cut. A sidecar that needs the internet (sidecars.ts) is left out, and the
+// control run begins again.
+//
+// If there are new images, the control run stops as the live app would, and they start on the data that it
+// leaves. Only a failure of that second run is blamed on them.
+//
+// A node runs one trial at a time. Any other trial preempts a rehearsal.
 
 import type { TrialService } from '../../src/protocol/agent/backup-orders.ts';
 import { Turns } from '../turns.ts';
@@ -13,35 +17,38 @@ import { SidecarFailure, TrialFailure } from './failure.ts';
 import { withinMemory } from './memory.ts';
 import type { TrialParts } from './preparation.ts';
 import { type Baseline, type RunOptions, TrialRun } from './run.ts';
-import { withoutAbsent } from './sidecars.ts';
+import { withoutAbsentDependencies } from './sidecars.ts';
 
 export interface Trial extends Omit<RunOptions, 'baseline'> {
   /** Each follows those that it depends on. Several must all be containers. */
   readonly services: readonly TrialService[];
 }
 
-/** Isolated services have fixed names. */
+/** Serializes the trials, because isolated services have fixed names. */
 const turns = new Turns();
 /** One for each trial that has not ended. */
-const trials = new Set<{ readonly isRehearsal: boolean; readonly displaced: AbortController }>();
+const trials = new Set<{ readonly isRehearsal: boolean; readonly preempted: AbortController }>();
 
-/** Returns those that T3 has left out, or rejects with the first failure, which has no secrets. Nothing runs any more by then. */
+/**
+ * Resolves with the names of the sidecars that were left out, or rejects with the first failure, whose
+ * secrets are masked. All services have stopped by then.
+ */
 export async function runTrial(parts: TrialParts, trial: Trial): Promise<readonly string[]> {
   const reserved = trial.services.reduce((sum, { service }) => sum + service.workload.resources.memory, 0);
-  const own = { isRehearsal: trial.purpose === 'rehearsal', displaced: new AbortController() };
+  const own = { isRehearsal: trial.purpose === 'rehearsal', preempted: new AbortController() };
   trials.add(own);
   if ([...trials].some(({ isRehearsal }) => !isRehearsal))
-    for (const { isRehearsal, displaced } of trials)
-      if (isRehearsal) displaced.abort(new Error('it gave way to an update or a restore test')); // T4
+    for (const { isRehearsal, preempted } of trials)
+      if (isRehearsal) preempted.abort(new Error('it gave way to an update or a restore test'));
   try {
-    own.displaced.signal.throwIfAborted();
+    own.preempted.signal.throwIfAborted();
     return await turns.take(['trial'], () =>
       withinMemory(reserved, (short) =>
-        runAll(parts, { ...trial, signal: AbortSignal.any([trial.signal, short, own.displaced.signal]) }),
+        runAll(parts, { ...trial, signal: AbortSignal.any([trial.signal, short, own.preempted.signal]) }),
       ),
     );
   } catch (error) {
-    own.displaced.signal.throwIfAborted();
+    own.preempted.signal.throwIfAborted();
     throw error;
   } finally {
     trials.delete(own);
@@ -49,8 +56,8 @@ export async function runTrial(parts: TrialParts, trial: Trial): Promise<readonl
 }
 
 async function runAll(parts: TrialParts, trial: Trial): Promise<readonly string[]> {
-  const { services, baseline } = await runControl(parts, trial, withoutAbsent(trial.services));
-  const leftOut = namesOf(trial.services).filter((name) => !namesOf(services).includes(name));
+  const { services, baseline } = await runControl(parts, trial, withoutAbsentDependencies(trial.services));
+  const leftOut = serviceNames(trial.services).filter((name) => !serviceNames(services).includes(name));
   if (baseline === undefined) return leftOut;
   const run = new TrialRun(parts, services, { ...trial, baseline });
   try {
@@ -70,7 +77,7 @@ async function runAll(parts: TrialParts, trial: Trial): Promise<readonly string[
   }
 }
 
-const namesOf = (services: readonly TrialService[]): string[] =>
+const serviceNames = (services: readonly TrialService[]): string[] =>
   services.map(({ service }) => service.service);
 
 /** Returns the services that have worked and, if new images follow, how they did. */
@@ -84,7 +91,7 @@ async function runControl(
   let sidecar: string;
   try {
     await run.check();
-    return { services, ...(isUpdate && { baseline: await run.shutDown() }) }; // T2
+    return { services, ...(isUpdate && { baseline: await run.shutDown() }) };
   } catch (error) {
     if (!(error instanceof SidecarFailure))
       throw isUpdate && error instanceof TrialFailure
@@ -95,6 +102,6 @@ async function runControl(
   } finally {
     await run.remove();
   }
-  const others = services.filter(({ service }) => service.service !== sidecar); // T3
-  return runControl(parts, trial, withoutAbsent(others));
+  const others = services.filter(({ service }) => service.service !== sidecar);
+  return runControl(parts, trial, withoutAbsentDependencies(others));
 }

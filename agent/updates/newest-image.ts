@@ -17,9 +17,9 @@ export async function findNewestImage(
   question: RegistryQuestion,
 ): Promise<FoundImage> {
   const { tag, range, current, dates } = question;
-  if (tag !== undefined || parseTag(own) === undefined) return imageOf(registry, tag ?? own, question);
+  if (tag !== undefined || parseTag(own) === undefined) return resolveTag(registry, tag ?? own, question);
   const choice = new ReleaseChoice(registry, { tag: own, digests: current }, range, dates ?? {});
-  const found = await imageOf(
+  const found = await resolveTag(
     registry,
     range === undefined ? own : ((await choice.latest()) ?? own),
     question,
@@ -35,7 +35,7 @@ export async function findNewestImage(
   return { ...found, ...search, stray: choice.stray, dates: choice.dates };
 }
 
-async function imageOf(registry: Registry, tag: string, question: RegistryQuestion): Promise<FoundImage> {
+async function resolveTag(registry: Registry, tag: string, question: RegistryQuestion): Promise<FoundImage> {
   const { digest, isIndex } = await registry.describe(tag);
   if (question.current.includes(digest)) return { tag, digest, isCurrent: true };
   if (digest === question.seen) return { tag, digest };

@@ -1,7 +1,7 @@
 // Sends the requests of one check to a registry, its token service and its mirrors.
 //
 // A list of tags can have hundreds of pages. So each server gets one connection, the time limit applies to silence, and a request that
-// fails for a passing reason is repeated.
+// fails for a transient reason is retried.
 
 import { lookup } from 'node:dns';
 import { Agent, type OutgoingHttpHeaders } from 'node:http';
@@ -22,7 +22,7 @@ const transportLimits = {
   pausesMsMax: 90_000,
 } as const;
 
-const passingStatuses = new Set([429, 502, 503, 504]);
+const transientStatuses = new Set([429, 502, 503, 504]);
 const brokenConnectionCodes = new Set<unknown>(['ECONNRESET', 'EPIPE']);
 
 export interface TransportOptions {
@@ -68,7 +68,7 @@ export class RegistryTransport {
       this.#reached.add(url.origin);
       const pauseMs = Math.max(retryAfterMs(response) ?? 0, firstPauseMs * 2 ** (attempt - 1));
       pausedMs += pauseMs;
-      if (!passingStatuses.has(response.status) || isLast || pausedMs > pausesMsMax) return response;
+      if (!transientStatuses.has(response.status) || isLast || pausedMs > pausesMsMax) return response;
       await this.#options.sleep(pauseMs);
     }
   }

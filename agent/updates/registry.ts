@@ -1,8 +1,5 @@
-// Reads the tags and manifests of one repository, by the OCI distribution specification.
-//
-// G1. Credentials go only to the registry and to the token service that it names, and only over TLS unless the registry is insecure.
-// G2. A digest is read with HEAD, which Docker Hub does not count as a pull.
-// G3. An error never quotes a response: a developer chooses the host, and may not be able to reach it.
+// A minimal client of the OCI distribution API, which reads the tags and manifests of one repository. It runs
+// in a helper process (registry-main.ts), and pulls no layers.
 
 import { createSha256 } from '../../src/lib/hash.ts';
 import { parseJson } from '../../src/lib/json.ts';
@@ -30,7 +27,7 @@ export interface RegistryOptions extends TransportOptions {
   readonly login: Login | undefined;
 }
 
-export interface Described {
+export interface ManifestInfo {
   readonly digest: string;
   readonly isIndex: boolean;
 }
@@ -66,8 +63,11 @@ export class Registry {
     this.#base = new URL(`https://${host}/v2/${options.repository}/`);
   }
 
-  /** G2. The header with the digest is optional, and the manifest itself then gives it. */
-  async describe(tag: string): Promise<Described> {
+  /**
+   * Resolves a tag to its digest with HEAD, which Docker Hub does not count as a pull. If the optional digest
+   * header is missing, it hashes the manifest instead.
+   */
+  async describe(tag: string): Promise<ManifestInfo> {
     const { headers } = await this.#read('HEAD', `manifests/${tag}`);
     const countIn = (header: string): number => Number.parseInt(String(headers[header]), 10);
     this.#isShortOfPulls = countIn('ratelimit-remaining') <= countIn('ratelimit-limit') / 2;
@@ -84,7 +84,7 @@ export class Registry {
   }
 
   /** When the image was built, or the first one for Linux in an index. NaN if it does not say. This counts as a pull. */
-  async createdMs({ digest, isIndex }: Described): Promise<number> {
+  async createdMs({ digest, isIndex }: ManifestInfo): Promise<number> {
     const [image] = isIndex ? [...(await this.imagesIn(digest)).values()].flat() : [digest];
     if (!isDigest(image)) return Number.NaN;
     const manifest = parseJson((await this.#read('GET', `manifests/${image}`)).text);
@@ -147,7 +147,10 @@ export class Registry {
     throw new Error('the registry redirects too often');
   }
 
-  /** G1. Returns the value of the header Authorization. */
+  /**
+   * Responds to a challenge, and returns the value of the Authorization header. Credentials go only to the
+   * registry and to the token service that it names, and only over TLS unless the registry is insecure.
+   */
   async #authorize({ origin }: URL, challenge: string): Promise<string> {
     const { login, repository } = this.#options;
     const pair = origin === this.#base.origin && login && `${login.username}:${login.password}`;
@@ -176,7 +179,10 @@ export class Registry {
     return this.#transport.send(method, url, headers);
   }
 
-  /** The error for a failed request. It never quotes the response (G3). */
+  /**
+   * The error for a failed request. It never quotes the response: a developer chooses the host, and may not
+   * be able to reach it otherwise.
+   */
   #refusal(response: BufferedResponse): Error {
     const { status } = response;
     if (status === 401 || status === 403) return this.#refusedLogin();

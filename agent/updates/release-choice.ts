@@ -5,7 +5,7 @@
 
 import { higherTags } from '../../src/model/services/tag-ranges.ts';
 import { type ImageDates, releaseCandidatesMax } from '../../src/protocol/agent/updates.ts';
-import { type Described, NotInRegistry, type Registry } from './registry.ts';
+import { type ManifestInfo, NotInRegistry, type Registry } from './registry.ts';
 
 /** A fix for an earlier release may be this much newer than the latest release. */
 const backportMs = 90 * 86_400_000;
@@ -83,7 +83,7 @@ export class ReleaseChoice {
     }
   }
 
-  async #readDate(image: Described): Promise<number> {
+  async #readDate(image: ManifestInfo): Promise<number> {
     // Without a range, the result is only reported. Pulls that start a service are worth more.
     if (this.#range === undefined && this.#registry.isShortOfPulls)
       throw new Error("half of the registry's pull limit is used");

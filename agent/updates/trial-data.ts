@@ -1,5 +1,6 @@
-// Gives a trial the data of an app: a holder's pinned copy, or a local generation of the owner. Neither is changed. Of large data,
-// only the files that the app opens for writing are copied.
+// Gives a trial a writable view of the data of an app, without changing that data. `withData` pins a holder's
+// copy or a local generation of the owner, and `provideData` mounts an overlay on it or copies it. With an
+// overlay, only the files that the app opens for writing are copied.
 
 import { once } from 'node:events';
 import { statSync } from 'node:fs';
@@ -18,7 +19,7 @@ export type DataHost = Pick<VolumeHost, 'layout' | 'liveOf' | 'run' | 'withGener
 
 export interface Place {
   readonly held: readonly HeldGeneration[];
-  /** Of the trial. */
+  /** The scratch directory of the trial. */
   readonly directory: string;
   readonly signal: AbortSignal;
 }
@@ -27,7 +28,7 @@ export interface Place {
 const reserveShare = 0.1;
 const reserveBytesMax = 1024 ** 3;
 
-const workOf = (signal: AbortSignal): Work => ({ signal, onProgress: () => {} });
+const silentWork = (signal: AbortSignal): Work => ({ signal, onProgress: () => {} });
 
 /** The free space that a trial may use. Negative if there is none. */
 export function spareBytesIn(directory: string): number {
@@ -57,7 +58,7 @@ type Use = (held: readonly HeldGeneration[], signal: AbortSignal) => Promise<voi
 export async function withData(host: DataHost, groups: Groups, signal: AbortSignal, use: Use): Promise<void> {
   let work: Promise<void> | undefined;
   try {
-    await borrow(host, groups, signal, async (held, released) => {
+    await pinGroups(host, groups, signal, async (held, released) => {
       released.throwIfAborted();
       const aborted = once(released, 'abort');
       work = use(held, released);
@@ -69,7 +70,8 @@ export async function withData(host: DataHost, groups: Groups, signal: AbortSign
   }
 }
 
-async function borrow(
+/** Pins a generation of each group, one after the other, and calls `use` with all of them. */
+async function pinGroups(
   host: DataHost,
   [volumes, ...rest]: Groups,
   signal: AbortSignal,
@@ -78,15 +80,20 @@ async function borrow(
   if (volumes === undefined) return use([], signal);
   const trees = volumes.flatMap((volume) => host.liveOf(volume) ?? []);
   const isCheap = (directory: string): Promise<boolean> =>
-    host.run('isCheapToCopy', { trees, directory }, workOf(signal));
+    host.run('isCheapToCopy', { trees, directory }, silentWork(signal));
   if (trees.length > 0 && !(await host.layout.withScratch(isCheap)))
     throw new Error('the data is too large for a full copy, and its file system has no reflinks');
-  return host.withGenerations(volumes, workOf(signal), (held, released) =>
-    borrow(host, rest, AbortSignal.any([signal, released]), (others, all) => use([...held, ...others], all)),
+  return host.withGenerations(volumes, silentWork(signal), (held, released) =>
+    pinGroups(host, rest, AbortSignal.any([signal, released]), (others, all) =>
+      use([...held, ...others], all),
+    ),
   );
 }
 
-/** Throws before it copies databases for which there is no space. */
+/**
+ * Puts each volume into the directory of the trial. Throws before it copies databases for which there is no
+ * space.
+ */
 export async function provideData(
   host: DataHost,
   { held, directory, signal }: Place,
@@ -95,7 +102,7 @@ export async function provideData(
   let neededBytes = 0;
   for (const volume of held) {
     const data = placeVolume(directory, volume.name);
-    if ((await provide(host, volume, data, workOf(signal))) === 'copy') continue;
+    if ((await provideVolume(host, volume, data, silentWork(signal))) === 'copy') continue;
     const databases = await findDatabases(volume.data, signal);
     const isCloned = statSync(volume.data).dev === statSync(directory).dev && hasReflinks(directory);
     if (!isCloned) neededBytes += databases.bytes;
@@ -110,8 +117,11 @@ export async function provideData(
   return { hasOverlays: overlays.length > 0 };
 }
 
-/** Where an overlay cannot do all that a plain directory can, a cheap copy comes first. */
-async function provide(
+/**
+ * Prefers an overlay. In a user namespace, an overlay cannot do all that a plain directory can, so a cheap
+ * copy comes first there.
+ */
+async function provideVolume(
   host: DataHost,
   { name, data: from }: HeldGeneration,
   to: string,

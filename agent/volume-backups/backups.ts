@@ -1,9 +1,11 @@
-// Carries out the leader's orders for restic: backups, restore tests, and the staging of restores.
+// Runs this node's backups and restore tests, and stages the data of restores. The volume reconciler passes
+// it the leader's orders (`onOrders`), and sends its progress and results back (`state`).
 //
-// A1. Backups run one group at a time, and so do tests. But the other groups pass a backup that takes long, such as the first of a
-//     library. Work whose order is gone is aborted, and has ended before the next on its volume begins.
-// A2. Only the order of a leader starts work. It goes on without a leader: restic's locks keep two writers of a repository apart.
-// A3. restic reads a generation whose uid is that of the order. It is held only while restic reads it.
+// Only an order of the leader starts work, and work whose order is gone is aborted. Work continues while
+// there is no leader: restic's locks keep two writers of a repository apart.
+//
+// Backups run one group at a time, and so do tests. But the next group does not wait long for a slow backup,
+// such as the first one of a large library. Two backups of the same volume never overlap.
 
 import { dirname } from 'node:path';
 import { present } from '../../src/lib/assert.ts';
@@ -32,7 +34,7 @@ import type { Work } from '../volumes/replication/jobs.ts';
 import { labelVersion } from '../volumes/versions/store.ts';
 import { applyRetention } from './removal.ts';
 import {
-  type Listed,
+  type ListedSnapshot,
   type OpenRepository,
   openRepository,
   prepareRepository,
@@ -57,20 +59,20 @@ interface Task {
   result?: VolumeState['results'][number];
 }
 
-interface Member {
+interface OrderedBackup {
   readonly order: BackupOrder;
   readonly task: Task;
 }
 
 /** A backup whose repository is open. */
-interface Run extends Member {
+interface OpenBackup extends OrderedBackup {
   readonly repository: OpenRepository;
-  readonly earlier: readonly Listed[] | undefined;
+  readonly earlier: readonly ListedSnapshot[] | undefined;
   outcome?: BackupOutcome;
 }
 
 const errorCharsMax = 4_096;
-/** After this time, the next group no longer waits for a backup (A1). */
+/** After this time, the next group no longer waits for a backup. */
 const turnMs = 5 * 60_000;
 
 export class Backups implements VolumeExtension {
@@ -78,10 +80,10 @@ export class Backups implements VolumeExtension {
   /** By id, until their orders are gone. */
   readonly #tasks = new Map<string, Task>();
   #orders: BackupOrders | undefined;
-  /** A1: the last work of each kind. Neither rejects. */
+  /** The tails of the queues of backups and tests. Neither rejects. */
   #backups = Promise.resolve();
   #tests = Promise.resolve();
-  /** A1, by the name of a volume, which is that of its repository. */
+  /** Serializes the backups of each volume name, which is also the name of its repository. */
   readonly #turns = new Turns();
 
   constructor(options: BackupsOptions) {
@@ -199,8 +201,8 @@ export class Backups implements VolumeExtension {
     });
   }
 
-  /** A1. Resolves when the next group may begin. */
-  #takeTurn(members: readonly Member[]): Promise<void> {
+  /** Backs up one group. Resolves when the next group may begin. */
+  #takeTurn(members: readonly OrderedBackup[]): Promise<void> {
     return new Promise((endTurn) => {
       const backUp = (): Promise<void> => {
         const timer = setTimeout(endTurn, turnMs);
@@ -212,8 +214,8 @@ export class Backups implements VolumeExtension {
     });
   }
 
-  async #backUp(members: readonly Member[]): Promise<void> {
-    const runs: Run[] = [];
+  async #backUp(members: readonly OrderedBackup[]): Promise<void> {
+    const runs: OpenBackup[] = [];
     for (const { order, task } of members) {
       await this.#attempt(task, async ({ signal, onProgress }) => {
         onProgress({ activity: `opening the repository at ${order.repository.target}` });
@@ -247,8 +249,11 @@ export class Backups implements VolumeExtension {
     }
   }
 
-  /** A3. Gives each run its outcome, or ends its task. */
-  async #writeSnapshots(runs: readonly Run[]): Promise<void> {
+  /**
+   * Backs up one generation of the volumes, which is pinned only while restic reads it. Gives each run its
+   * outcome, or ends its task.
+   */
+  async #writeSnapshots(runs: readonly OpenBackup[]): Promise<void> {
     const volumes = runs.map(({ order }) => order.volume);
     const write = async (held: readonly HeldGeneration[], signal: AbortSignal): Promise<void> => {
       const time = this.#timeOf(present(held[0], 'a group has a volume'), runs[0]?.order.isOnOwner === true);

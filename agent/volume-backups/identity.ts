@@ -1,5 +1,7 @@
-// The identity of a backup target: the id of an empty restic repository below it. So it works for every kind of target, and a share
-// that hangs blocks restic, not the agent. That repository has no data, and so a password that is no secret.
+// Reads and creates the identity of a backup target, which distinguishes the real target from an unmounted
+// share or a replaced disk. The identity is the id of an empty restic repository at the target. So it works
+// for every kind of target, and a share that hangs blocks restic instead of the agent. That repository has no
+// data, so its password is no secret.
 
 import { z } from 'zod';
 import { messageOf } from '../../src/lib/errors.ts';
@@ -16,7 +18,7 @@ import { openMs, type Restic, ResticFailure, resticFor } from './restic.ts';
 import { inResticSlot } from './slots.ts';
 
 const configSchema = z.object({ id: z.string().max(64) });
-const late = 'the target did not respond in time';
+const timeoutMessage = 'the target did not respond in time';
 
 async function readIdentity(restic: Restic, signal: AbortSignal, isTest = false): Promise<string> {
   let text = '';
@@ -37,7 +39,7 @@ export async function verifyTarget(
   const { target, identity, credentials } = repository;
   if (identity === undefined) return;
   const restic = resticFor(directory, { location: identity.location, credentials });
-  const id = await within(signal, openMs, late, (limited) => readIdentity(restic, limited)).catch(
+  const id = await within(signal, openMs, timeoutMessage, (limited) => readIdentity(restic, limited)).catch(
     (cause: unknown) => {
       if (signal.aborted) throw cause;
       const state =
@@ -49,8 +51,8 @@ export async function verifyTarget(
     throw new Error(`the backup target "${target}" is missing: ${identity.location} belongs to another one`);
 }
 
-/** What this node sees at a target. */
-export async function sightTarget(
+/** Reports the identity that this node finds at a target. With `create`, it creates one if there is none. */
+export async function probeTarget(
   directory: string,
   place: TargetPlace,
   { create, isTest = false, isKnown = false }: SightManner,
@@ -68,7 +70,7 @@ export async function sightTarget(
   };
   // The end of the session must not interrupt the creation of an identity.
   const look = (): Promise<string> =>
-    within(new AbortController().signal, create ? 2 * openMs : openMs, late, read);
+    within(new AbortController().signal, create ? 2 * openMs : openMs, timeoutMessage, read);
   const seen = await inResticSlot('query', { ...(session && { signal: session }) }, look).then(
     (id) => ({ id }),
     (error: unknown) => ({

@@ -12,7 +12,7 @@ import type { AgentModule } from '../module.ts';
 import type { Sources } from '../sources/sources.ts';
 import type { VolumeReconciler } from '../volumes/orders/reconciler.ts';
 import { Backups } from './backups.ts';
-import { sightTarget } from './identity.ts';
+import { probeTarget } from './identity.ts';
 import { checkRepository, listRepository, readVersionInRepository } from './queries.ts';
 import { StateUpload } from './state-upload.ts';
 
@@ -27,7 +27,7 @@ export const volumeBackupModule: AgentModule<Needs, Lifecycle> = (host, { reconc
   const node = { directory, clock: reconciler.layout.clock };
   const stateUpload = new StateUpload(directory, node.clock);
   serve(sightBackupTarget, async ({ place, ...manner }, signal) => ({
-    sighting: await sightTarget(directory, place, manner, signal),
+    sighting: await probeTarget(directory, place, manner, signal),
   }));
   serve(listBackups, (request, signal) => listRepository(node, request, signal));
   serve(readBackupVersion, (request, signal) => readVersionInRepository(node, request, signal));

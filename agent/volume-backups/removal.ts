@@ -1,4 +1,5 @@
-// Removes the backups that retention gives up (src/model/volumes/retention.ts). A failure here never fails a backup.
+// Applies the retention policy (src/model/volumes/retention.ts) with `restic forget` and `restic prune`. A
+// failure here never fails a backup.
 
 import { messageOf } from '../../src/lib/errors.ts';
 import { backupsBefore, hasCollapsed } from '../../src/model/volumes/losses.ts';
@@ -6,7 +7,7 @@ import { type SetTimes, surplusOfSets } from '../../src/model/volumes/retention.
 import { neededByOtherSides } from '../../src/model/volumes/sides.ts';
 import type { BackupOrder, BackupOutcome } from '../../src/protocol/agent/backup-orders.ts';
 import { within } from '../deadline.ts';
-import { type Listed, listSnapshots, type OpenRepository } from './repository.ts';
+import { type ListedSnapshot, listSnapshots, type OpenRepository } from './repository.ts';
 import { ResticFailure } from './restic.ts';
 import { readMarks } from './takeover-marks.ts';
 
@@ -15,8 +16,9 @@ const removalMs = 6 * 3_600_000;
 const removedMax = 1_000;
 
 /**
- * Touches only the backups of this volume, none after its size has collapsed, and never the last one before a loss.
- * `timesOf`: of the volumes that were backed up with it. Returns why it has failed.
+ * Removes the surplus backups of this volume. It removes none after the size has collapsed, and never the
+ * last one before a loss. `timesOf` has the backup times of the volumes that were backed up with it. Returns
+ * the error, if any.
  */
 export async function applyRetention(
   repository: OpenRepository,
@@ -25,7 +27,7 @@ export async function applyRetention(
   timesOf: SetTimes = new Map(),
 ): Promise<string | undefined> {
   if (keep === undefined || hasCollapsed(expectedBytes, sizeBytes)) return undefined;
-  const surplus = (snapshots: readonly Listed[]): readonly Listed[] => {
+  const surplus = (snapshots: readonly ListedSnapshot[]): readonly ListedSnapshot[] => {
     const lastGood = new Set(losses.flatMap((loss) => backupsBefore(loss, snapshots)));
     const rules = { keep, nowMs: Date.parse(time), groupedWith, timesOf };
     return surplusOfSets(snapshots, rules).filter((one) => !lastGood.has(one));
@@ -33,11 +35,14 @@ export async function applyRetention(
   return removeBackups(repository, volume.uid, surplus, signal);
 }
 
-/** Returns why it has failed. `choose` gets the snapshots of `uid` on this side, newest first. */
+/**
+ * Removes the snapshots that `choose` selects from those of `uid` on this side, which it gets newest first.
+ * Returns the error, if any.
+ */
 export async function removeBackups(
   repository: OpenRepository,
   uid: string,
-  choose: (snapshots: readonly Listed[]) => readonly Listed[],
+  choose: (snapshots: readonly ListedSnapshot[]) => readonly ListedSnapshot[],
   outer: AbortSignal,
 ): Promise<string | undefined> {
   const remove = async (signal: AbortSignal): Promise<string | undefined> => {

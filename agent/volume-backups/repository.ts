@@ -1,4 +1,5 @@
-// The backups of one volume name: a restic repository whose snapshots have the directory `data`, and its version (versions.ts).
+// Opens, lists, writes and restores the restic repository of one volume name. Each snapshot has the directory
+// `data`, and a record of the version that wrote it (versions.ts). Callers begin with `openRepository`.
 //
 // R1. A snapshot is tagged with the uid of its volume, and retention touches only that uid. So a new volume never pushes out the
 //     backups of an earlier one of its name.
@@ -66,11 +67,11 @@ const backupLineSchema = z.union([
   }),
 ]);
 
-export interface Listed extends Snapshot {
-  /** R5. Absent in snapshots of 0.3.0. */
+export interface ListedSnapshot extends Snapshot {
+  /** Its position in the order of creation (R5). Absent in snapshots of 0.3.0. */
   readonly number: number | undefined;
   readonly reason: BackupReason | undefined;
-  /** R8: the other volumes of its set. Empty in snapshots of 0.3.0. */
+  /** The other volumes of its set (R8). Empty in snapshots of 0.3.0. */
   readonly others: readonly string[];
   /** Which of the sides that share the repository made the snapshot (R9). */
   readonly side: string | undefined;
@@ -82,14 +83,14 @@ export interface Listed extends Snapshot {
 export interface OpenRepository {
   readonly spec: Repository;
   readonly restic: Restic;
-  /** For the identity of its target, which has the marks of takeovers. */
+  /** Runs restic on the target's identity repository, which has the marks of takeovers. */
   readonly identity: Restic | undefined;
   readonly clock: LeaderClock;
   /** Rejects if the target has gone missing since. */
   readonly verify: (signal: AbortSignal) => Promise<void>;
 }
 
-/** R6. `directory`: the agent's. */
+/** Verifies the identity of the target (R6), and binds restic to the repository. `directory`: the agent's. */
 export async function openRepository(
   { directory, clock }: { readonly directory: string; readonly clock: LeaderClock },
   spec: Repository,
@@ -104,10 +105,10 @@ export async function openRepository(
 }
 
 /** The tag of the snapshot that follows `earlier` (R5). */
-export const nextNumberTag = (earlier: readonly Listed[] = []): string =>
+export const nextNumberTag = (earlier: readonly ListedSnapshot[] = []): string =>
   `${numberTag}${earlier.reduce((last, { number = 0 }) => Math.max(last, number), 0) + 1}`;
 
-/** R9: the tags of a snapshot of this side. */
+/** The tags that mark a snapshot as made by this side (R9). */
 export const sideTags = ({ clusterId, lineage = [] }: Repository): readonly string[] => [
   ...(clusterId === undefined ? [] : [`${clusterTag}${clusterId}`]),
   ...lineage.slice(-1).map(({ id }) => `${sideTag}${id}`),
@@ -116,19 +117,19 @@ export const sideTags = ({ clusterId, lineage = [] }: Repository): readonly stri
 /** As restic's `--time` takes it. */
 export const resticTime = (time: string): string => time.replace('T', ' ').replace('Z', '');
 
-/** In no order. */
-export async function readSnapshots(restic: Restic, signal: AbortSignal): Promise<readonly Listed[]> {
+/** All of orion's snapshots in the repository, in no particular order. */
+export async function readSnapshots(restic: Restic, signal: AbortSignal): Promise<readonly ListedSnapshot[]> {
   const json = await within(signal, openMs, 'the repository could not be opened in time', (limited) =>
-    jsonOf(restic, ['snapshots', '--host', host], limited),
+    readJson(restic, ['snapshots', '--host', host], limited),
   );
-  return (listSchema.parse(json) ?? []).map(listedOf);
+  return (listSchema.parse(json) ?? []).map(parseSnapshot);
 }
 
 /** Newest first. Undefined if the repository does not exist yet. */
 export async function listSnapshots(
   { spec, restic, clock }: OpenRepository,
   signal: AbortSignal,
-): Promise<readonly Listed[] | undefined> {
+): Promise<readonly ListedSnapshot[] | undefined> {
   try {
     const snapshots = inOrderOfCreation(await readSnapshots(restic, signal), clock.nowMs());
     const foreign = ofOtherClusters(snapshots, spec.clusterId);
@@ -147,7 +148,11 @@ export async function listSnapshots(
   }
 }
 
-function listedOf({ id, time, tags: written }: NonNullable<z.infer<typeof listSchema>>[number]): Listed {
+function parseSnapshot({
+  id,
+  time,
+  tags: written,
+}: NonNullable<z.infer<typeof listSchema>>[number]): ListedSnapshot {
   const tags = written ?? [];
   const number = Number(tags.find((tag) => tag.startsWith(numberTag))?.slice(numberTag.length));
   return {
@@ -175,7 +180,7 @@ function listedOf({ id, time, tags: written }: NonNullable<z.infer<typeof listSc
 export async function prepareRepository(
   repository: OpenRepository,
   signal: AbortSignal,
-): Promise<readonly Listed[] | undefined> {
+): Promise<readonly ListedSnapshot[] | undefined> {
   const { spec, restic, clock } = repository;
   const run = (command: string): Promise<void> =>
     within(signal, stalledMs, 'the target did not respond in time', (limited) =>
@@ -197,7 +202,7 @@ export async function prepareRepository(
   return snapshots;
 }
 
-/** `data` must not change meanwhile. `earlier`: from {@link prepareRepository}. */
+/** Backs up `data`, which must not change meanwhile. `earlier` is the result of {@link prepareRepository}. */
 export async function writeSnapshot(
   { restic }: OpenRepository,
   {
@@ -209,7 +214,7 @@ export async function writeSnapshot(
     version,
   }: {
     readonly order: BackupOrder;
-    readonly earlier: readonly Listed[] | undefined;
+    readonly earlier: readonly ListedSnapshot[] | undefined;
     readonly data: string;
     readonly time: string;
     readonly others?: readonly string[];
@@ -285,12 +290,12 @@ export async function restoreSnapshot(
   repository: OpenRepository,
   { snapshot, data }: { readonly snapshot: string; readonly data: string },
   work: Work,
-): Promise<Listed> {
+): Promise<ListedSnapshot> {
   const { restic } = repository;
   const { signal } = work;
   const listed = (await listSnapshots(repository, signal))?.find((one) => one.snapshot === snapshot);
   if (listed === undefined) throw new Error(`the backup ${snapshot} is not in its repository`);
-  const totalBytes = await sizeOf(restic, [snapshot], signal);
+  const totalBytes = await readSize(restic, [snapshot], signal);
   await unpackSnapshot(repository, { snapshot, data, totalBytes }, work);
   return listed;
 }
@@ -318,7 +323,7 @@ export async function unpackSnapshot(
   const freeBytes = await freeBytesIn(directory);
   // restic does not record holes. So only the attempt shows whether the files fit, unless even their stored form is too large.
   const mayFit = async (): Promise<boolean> =>
-    freeBytes > (include.length > 0 ? 0 : await sizeOf(restic, [snapshot, '--mode', 'raw-data'], signal));
+    freeBytes > (include.length > 0 ? 0 : await readSize(restic, [snapshot, '--mode', 'raw-data'], signal));
   if (freeBytes < totalBytes && !(keepsHoles && (await mayFit()))) throw problem;
   const target = fs.mkdtempSync(join(directory, 'restic-'));
   const deadline = deadlineOf(signal, stalledMs, 'the restore has made no progress for 30 minutes');
@@ -351,11 +356,11 @@ export async function unpackSnapshot(
   }
 }
 
-const sizeOf = async (restic: Restic, args: readonly string[], signal: AbortSignal): Promise<number> =>
-  z.object({ total_size: z.number() }).parse(await jsonOf(restic, ['stats', ...args], signal)).total_size;
+const readSize = async (restic: Restic, args: readonly string[], signal: AbortSignal): Promise<number> =>
+  z.object({ total_size: z.number() }).parse(await readJson(restic, ['stats', ...args], signal)).total_size;
 
 /** Reads from the repository without a lock, so a killed reader leaves none (R4). */
-async function jsonOf(restic: Restic, args: readonly string[], signal: AbortSignal): Promise<unknown> {
+async function readJson(restic: Restic, args: readonly string[], signal: AbortSignal): Promise<unknown> {
   let last = '';
   await restic([...args, '--json', '--no-lock'], { signal, onLine: (line) => (last = line) });
   return parseJson(last);

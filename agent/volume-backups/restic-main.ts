@@ -1,7 +1,7 @@
-// Runs one restic command for the agent, which never sees the secrets of a target (restic.ts).
+// The helper process that runs one restic command for the agent (restic.ts), so that the agent never sees the
+// secrets of a target. Secrets reach restic only through its environment, and are masked in its errors.
 //
-// M1. Secrets reach restic only through its environment, and are masked in its errors.
-// M2. restic ends when the agent disconnects or dies. It first gets time to remove its lock.
+// restic is ended when the agent disconnects or dies. It first gets time to remove its lock.
 
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';

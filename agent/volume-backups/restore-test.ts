@@ -7,7 +7,7 @@ import { runTrial } from '../trials/trial.ts';
 import type { VolumeHost } from '../volumes/orders/extension.ts';
 import type { Work } from '../volumes/replication/jobs.ts';
 import {
-  type Listed,
+  type ListedSnapshot,
   listSnapshots,
   type OpenRepository,
   openRepository,
@@ -34,7 +34,7 @@ export async function testRestore(parts: TestParts, order: TestOrder, work: Work
     const last: Source[] = [];
     for (const { repository, ...source } of order.sources)
       last.push({ ...source, repository: await openRepository(node, repository, signal) });
-    const sources = order.app === undefined ? last : await atOneMoment(last, signal);
+    const sources = order.app === undefined ? last : await consistentSources(last, signal);
     for (const { name, repository, snapshot } of sources)
       await restoreSnapshot(repository, { snapshot, data: placeVolume(directory, name) }, work);
   };
@@ -62,10 +62,13 @@ export async function testRestore(parts: TestParts, order: TestOrder, work: Work
 const servicesOf = ({ app, service, command, deadlineSeconds }: TestOrder): readonly TrialService[] =>
   app ?? [{ service, deadlineSeconds, after: [], commands: command === undefined ? [] : [command] }];
 
-/** Some volumes may have later backups than the others. Those go back to the set of the oldest, if they are part of it. */
-async function atOneMoment(last: readonly Source[], signal: AbortSignal): Promise<readonly Source[]> {
+/**
+ * Chooses snapshots of one point in time. A volume whose last backup is later than that of the others uses
+ * its snapshot from the oldest set, if it has one.
+ */
+async function consistentSources(last: readonly Source[], signal: AbortSignal): Promise<readonly Source[]> {
   if (last.length < 2) return last;
-  const lists: (readonly Listed[])[] = [];
+  const lists: (readonly ListedSnapshot[])[] = [];
   for (const { repository } of last) lists.push((await listSnapshots(repository, signal)) ?? []);
   const [oldest] = last
     .flatMap((source, at) => lists[at]?.find(({ snapshot }) => snapshot === source.snapshot)?.time ?? [])

@@ -1,9 +1,8 @@
-// Bounds the restic processes of a node, each of which needs 50 MiB or more. All work with restic runs in a slot.
+// A priority semaphore that bounds the restic processes of a node, each of which needs 50 MiB or more. All
+// work with restic runs inside `inResticSlot`.
 //
-// S1. Work runs one restic at a time, and never waits for a second slot.
-// S2. Its deadlines begin, and it holds data, only once it has its slot.
-// S3. Background work leaves a slot for restores, and the two leave one for queries, which are short.
-// S4. A download lasts as long as its client likes, so downloads leave a slot for a restore or for background work.
+// To avoid deadlocks, work runs one restic at a time, and never waits for a second slot. It starts its
+// deadlines and pins data only once it has its slot.
 
 import type { Work } from '../volumes/replication/jobs.ts';
 
@@ -11,9 +10,15 @@ import type { Work } from '../volumes/replication/jobs.ts';
 const kinds = ['query', 'restore', 'download', 'background'] as const;
 type Kind = (typeof kinds)[number];
 
-/** S3. The slots that a kind and all less urgent ones may have together. */
+/**
+ * The slots that a kind and all less urgent ones may have together. Background work leaves a slot for
+ * restores, and both leave one for queries, which are short.
+ */
 const slotsMax: Readonly<Record<Kind, number>> = { query: 4, restore: 3, download: 3, background: 2 };
-/** Leaves a slot for a restore or for background work (S4). */
+/**
+ * A download lasts as long as its client likes, so downloads leave a slot for a restore or for background
+ * work.
+ */
 const downloadsMax = 2;
 const minuteMs = 60_000;
 

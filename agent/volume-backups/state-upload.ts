@@ -18,7 +18,7 @@ import { freeBytesIn } from '../sources/disk-space.ts';
 import type { LeaderClock } from '../volumes/clocks.ts';
 import { removeBackups } from './removal.ts';
 import {
-  type Listed,
+  type ListedSnapshot,
   nextNumberTag,
   openRepository,
   prepareRepository,
@@ -83,7 +83,7 @@ export class StateUpload {
     const earlier = await prepareRepository(repository, signal);
     // A retry must not add a second snapshot, which would push out an older backup.
     const { lineage = [] } = spec;
-    const isSame = ({ uid, side, tags }: Listed): boolean =>
+    const isSame = ({ uid, side, tags }: ListedSnapshot): boolean =>
       uid === clusterId && side === lineage.at(-1)?.id && tags.includes(`name:${name}`);
     if (earlier?.some(isSame) !== true) {
       const sides = [...sideTags(spec), ...lineage.slice(0, -1).map(({ id }) => `${afterTag}${id}`)];
@@ -96,7 +96,7 @@ export class StateUpload {
     }
     if (isPath(spec.location)) await repository.verify(signal);
     await markTakeover(this.#directory, repository, signal);
-    const surplus = (own: readonly Listed[]): readonly Listed[] => {
+    const surplus = (own: readonly ListedSnapshot[]): readonly ListedSnapshot[] => {
       const young = protectedOf(own, Date.parse(time));
       return own
         .filter(({ tags }) => tags.includes(reason))

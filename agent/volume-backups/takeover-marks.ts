@@ -1,16 +1,17 @@
-// The marks of takeovers at a target: snapshots in the repository of its identity (T3 of src/model/volumes/sides.ts).
+// Records takeovers at a backup target, so that the retention of the other side spares the backups that this
+// side needs. Each mark is a snapshot in the target's identity repository (T3 of src/model/volumes/sides.ts).
 
 import * as fs from 'node:fs/promises';
 import { join } from 'node:path';
 import { sideTag } from '../../src/model/volumes/sides.ts';
-import { type Listed, type OpenRepository, readSnapshots, resticTime } from './repository.ts';
+import { type ListedSnapshot, type OpenRepository, readSnapshots, resticTime } from './repository.ts';
 
 const markFile = 'takeover-mark';
 
 export const readMarks = async (
   { identity }: OpenRepository,
   signal: AbortSignal,
-): Promise<readonly Listed[]> => (identity === undefined ? [] : readSnapshots(identity, signal));
+): Promise<readonly ListedSnapshot[]> => (identity === undefined ? [] : readSnapshots(identity, signal));
 
 /** Marks the latest takeover of this side, unless the target has its mark. `directory`: the agent's. */
 export async function markTakeover(

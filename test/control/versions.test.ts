@@ -5,7 +5,7 @@ import { findServices } from '../../src/features/alerts/find-services.ts';
 import type { Facts } from '../../src/features/alerts/finding.ts';
 import { alertLimits } from '../../src/features/alerts/limits.ts';
 import { planUndo } from '../../src/features/app-actions/state/undo-plan.ts';
-import { keptAtOf } from '../../src/features/updates/state/kept-at.ts';
+import { keptDataTime } from '../../src/features/updates/state/kept-at.ts';
 import { present } from '../../src/lib/assert.ts';
 import { appNamed } from '../../src/model/apps.ts';
 import { listNames } from '../../src/model/capabilities.ts';
@@ -458,6 +458,6 @@ describe('after a later image has failed', () => {
     const app = present(appNamed('shop', [...state.services.values()]), 'it runs');
     const plan = planUndo(app, state, Number(revision));
     expect(plan).toMatchObject({ targets: [{ service: 'web', revision: 1 }] });
-    expect(keptAtOf(app, rowsOf(state), Number(revision) + 1)).toBe(state.revisionsOf('web')[2]?.time);
+    expect(keptDataTime(app, rowsOf(state), Number(revision) + 1)).toBe(state.revisionsOf('web')[2]?.time);
   });
 });

@@ -5,7 +5,7 @@ import { surplusOfRollouts } from '../../agent/volumes/history/retention.ts';
 import { planUndo } from '../../src/features/app-actions/state/undo-plan.ts';
 import { planRestore, revisionWithData } from '../../src/features/updates/control/way-back.ts';
 import { appIn } from '../../src/features/updates/state/facts.ts';
-import { keptAtOf } from '../../src/features/updates/state/kept-at.ts';
+import { keptDataTime } from '../../src/features/updates/state/kept-at.ts';
 import { groupIn } from '../../src/features/volumes/control/groups.ts';
 import { keptTransfersOf } from '../../src/features/volumes/control/kept-transfers.ts';
 import { present } from '../../src/lib/assert.ts';
@@ -104,7 +104,7 @@ class Story {
       const plan = planUndo(app, facts.view, revision);
       return present('since' in plan ? plan.since : undefined, 'it can be undone');
     };
-    const keptAt = keptAtOf(app, rows, sinceOf(revisionWithData(facts, app, sinceOf(undefined)))) ?? '';
+    const keptAt = keptDataTime(app, rows, sinceOf(revisionWithData(facts, app, sinceOf(undefined)))) ?? '';
     const restore = planRestore(facts, groupIn(facts.view, this.world.row()), keptAt);
     return typeof restore === 'object' ? `${this.#names.get(keptAt)}@${restore.request.to}` : restore;
   }

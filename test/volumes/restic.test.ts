@@ -12,7 +12,7 @@ import { Backups, type BackupsOptions } from '../../agent/volume-backups/backups
 import { parseCredentials, withRestCredentials } from '../../agent/volume-backups/credentials.ts';
 import { failureIn } from '../../agent/volume-backups/failures.ts';
 import { BackupFiles } from '../../agent/volume-backups/files.ts';
-import { sightTarget } from '../../agent/volume-backups/identity.ts';
+import { probeTarget } from '../../agent/volume-backups/identity.ts';
 import { checkRepository, listRepository } from '../../agent/volume-backups/queries.ts';
 import { applyRetention } from '../../agent/volume-backups/removal.ts';
 import {
@@ -343,8 +343,8 @@ describe.for([
   test.skipIf(program === undefined)('a test fails where restic can read, but not write', async () => {
     const { directory } = new Bench(program);
     const place = { location: join(directory, '_target') };
-    const { id = '' } = await sightTarget(directory, place, { create: true, isTest: true });
-    const sight = (isTest: boolean) => sightTarget(directory, place, { create: false, isTest });
+    const { id = '' } = await probeTarget(directory, place, { create: true, isTest: true });
+    const sight = (isTest: boolean) => probeTarget(directory, place, { create: false, isTest });
     expect(await sight(true)).toMatchObject({ id });
     // Permissions would not stop root.
     fs.rmdirSync(join(place.location, 'locks'));
@@ -364,7 +364,7 @@ describe.for([
           location: `${s3.repository}/_target`,
           credentials: bench.repositoryWith(lines).password,
         };
-        return sightTarget(bench.directory, place, { create: true, isTest: true });
+        return probeTarget(bench.directory, place, { create: true, isTest: true });
       };
       expect((await sight(s3Credentials.replace(secretKey, 'mistyped'))).error).toMatch(
         /^restic \w+ failed.*(signature|denied)/i,
@@ -373,7 +373,7 @@ describe.for([
       const mayBeMissing = async (location: string, lines = s3Credentials): Promise<boolean | undefined> => {
         const place = { location, credentials: bench.repositoryWith(lines).password };
         const manner = { create: false, isTest: true, isKnown: true };
-        return (await sightTarget(bench.directory, place, manner)).mayBeMissing;
+        return (await probeTarget(bench.directory, place, manner)).mayBeMissing;
       };
       expect(await mayBeMissing(`${s3.repository}/gone`)).toBe(true);
       expect(await mayBeMissing(`${s3.repository}/_target`, s3Credentials.replace(secretKey, 'old'))).toBe(
@@ -392,8 +392,8 @@ describe.for([
     const bench = new Bench(program);
     const place = { location: join(bench.directory, '_target') };
     const data = bench.data('n1', { rows: 'old' });
-    expect((await sightTarget(bench.directory, place, { create: false })).id).toBeUndefined();
-    const { id = '' } = await sightTarget(bench.directory, place, { create: true });
+    expect((await probeTarget(bench.directory, place, { create: false })).id).toBeUndefined();
+    const { id = '' } = await probeTarget(bench.directory, place, { create: true });
     const repository = { ...bench.repositoryWith(password), identity: { ...place, id } };
     await expect(
       bench.backUp(data, 1, { repository: { ...repository, identity: { ...place, id: 'other' } } }),
@@ -505,7 +505,7 @@ describe.skipIf(systemRestic === undefined)('after a takeover on day 2', () => {
   /** The repository `name` as each side gets it. */
   async function sidesOf(bench: Bench, name: string): Promise<Record<'old' | 'taken', Repository>> {
     const place = { location: join(bench.directory, '_target') };
-    const { id = '' } = await sightTarget(bench.directory, place, { create: true });
+    const { id = '' } = await probeTarget(bench.directory, place, { create: true });
     const old = {
       ...bench.repositoryWith(password),
       location: join(bench.directory, name),
@@ -625,13 +625,13 @@ test.skipIf(systemRestic === undefined)(
     fs.writeFileSync(wrapper, script, { mode: 0o755 });
     const bench = new Bench(wrapper);
     const place = { location: bench.location };
-    await sightTarget(bench.directory, place, { create: true });
+    await probeTarget(bench.directory, place, { create: true });
     const body = { repository: bench.repositoryWith('orion') };
     const results = await Promise.all(
       [1, 2, 3].flatMap(() => [
         checkRepository(bench, body, work.signal),
         listRepository(bench, body, work.signal),
-        sightTarget(bench.directory, place, { create: false }),
+        probeTarget(bench.directory, place, { create: false }),
       ]),
     );
     expect(results.flatMap(({ error }) => error ?? [])).toEqual([]);

@@ -11,8 +11,8 @@ import type { WithSecrets } from '../../server/dispatcher/secrets.ts';
 import { currentRevisionOf } from '../apps/control/units.ts';
 import { developerDirectories } from '../paths/controller.ts';
 import { imageNeededOn } from '../prefetch/control/needed-image.ts';
-import { controlOn, triedGroups } from '../updates/trial-plan.ts';
-import { trialOf } from '../volume-backups/tested.ts';
+import { trialWithRunningImages, triedGroups } from '../updates/trial-plan.ts';
+import { describeTrial } from '../volume-backups/tested.ts';
 import type { VolumeFacts } from '../volumes/control/copies.ts';
 import type { Stage } from './plan.ts';
 import type { Verdict } from './schema.ts';
@@ -122,7 +122,9 @@ export class Attempt {
     const node = this.#node;
     await onActivity(`running in isolation on ${node}`);
     const areContainers = stage.services.every(({ spec }) => spec.runtime === 'container');
-    const tried = areContainers ? controlOn(view, app, node) : trialOf(view, stage.services, node);
+    const tried = areContainers
+      ? trialWithRunningImages(view, app, node)
+      : describeTrial(view, stage.services, node);
     const services = tried.map((one) => Object.assign(one, { service: withSecrets(node, one.service) }));
     const groups = triedGroups(view, app);
     const response = await agents.call(node, tryRunning, { services, groups }, { signal });

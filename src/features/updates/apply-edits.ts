@@ -1,5 +1,6 @@
-// Changes that users make to an app during its update, from level 5 on. One that does not end the update must not be lost when the
-// app returns to its earlier revisions, so it is noted, and made again afterwards.
+// Preserves the edits that users make to an app during its update, from level 5 on. A rollback returns the
+// services to earlier revisions, which would drop those edits. So `recordEdits` notes after each command
+// which fields have changed, and the rollback calls `repeatEdits` to apply them to the earlier revisions.
 
 import { type AppMembers, appNameOf } from '../../model/apps.ts';
 import { type Action, verdictUnder } from '../../model/holds/admission.ts';
@@ -13,36 +14,36 @@ import { recordEvent } from '../../server/state/apply/event.ts';
 import { beginRevision, currentOf } from '../../server/state/apply/revision.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { same } from '../../server/state/same.ts';
-import { changeRun, putUpdate } from './apply-run.ts';
+import { patchActiveUpdate, patchUpdateStatus } from './apply-run.ts';
 import { updateLimits } from './limits.ts';
 import { obstacleToEdit } from './state/edit-check.ts';
 import { appIn } from './state/facts.ts';
 
 /** The fields that name the version of a service, and so belong to its data. */
-const programOf = ({ runtime, image, dockerfile, source }: ServiceSpec): Partial<ServiceSpec> => ({
+const versionFields = ({ runtime, image, dockerfile, source }: ServiceSpec): Partial<ServiceSpec> => ({
   runtime,
   ...(image !== undefined && { image }),
   ...(dockerfile !== undefined && { dockerfile }),
   ...(source !== undefined && { source }),
 });
 
-function withProgramOf(other: ServiceSpec, spec: ServiceSpec): ServiceSpec {
+function withVersionOf(other: ServiceSpec, spec: ServiceSpec): ServiceSpec {
   const { image: _image, dockerfile: _dockerfile, source: _source, ...settings } = spec;
-  return { ...settings, ...programOf(other) };
+  return { ...settings, ...versionFields(other) };
 }
 
 /** What a return to an earlier revision replaces. */
-function revisedPartOf({ metadata, spec }: Service): object {
+function revertibleFields({ metadata, spec }: Service): object {
   const { replicas: _replicas, stopped: _stopped, ...rest } = spec;
   return [rest, metadata.labels];
 }
 
-const hasSameProgram = (a: RevisionRow, b: RevisionRow): boolean =>
-  same(programOf(a.spec), programOf(b.spec)) &&
+const hasSameVersion = (a: RevisionRow, b: RevisionRow): boolean =>
+  same(versionFields(a.spec), versionFields(b.spec)) &&
   (a.image === undefined || b.image === undefined || a.image.id === b.image.id);
 
-/** Runs after each command. */
-export function noteEdits(overlay: Overlay): void {
+/** Runs after each command, and records its changes in the updates that are in progress. */
+export function recordEdits(overlay: Overlay): void {
   if (overlay.level < 5) return;
   const isChanged = overlay.changes('service', ({ metadata, spec, status }) => [
     spec,
@@ -50,29 +51,29 @@ export function noteEdits(overlay: Overlay): void {
     status.revision,
   ]);
   const held = isChanged ? overlay.services().filter(activeUpdate) : [];
-  for (const service of held) noteEdit(overlay, service);
-  for (const name of new Set(held.map(appNameOf))) noteMembers(overlay, appIn(overlay, name));
+  for (const service of held) recordEdit(overlay, service);
+  for (const name of new Set(held.map(appNameOf))) recordMembership(overlay, appIn(overlay, name));
 }
 
-function noteEdit(overlay: Overlay, service: Service): void {
+function recordEdit(overlay: Overlay, service: Service): void {
   const before = overlay.before('service', service.metadata.name);
   const [run, earlier] = [activeUpdate(service), before && activeUpdate(before)];
   // An update changes its services only together with its step.
   if (before === undefined || run === undefined || run.id !== earlier?.id || run.step !== earlier.step)
     return;
-  const action = actionBetween(overlay, before, service);
+  const action = classifyChange(overlay, before, service);
   if (action === undefined) return;
   const edited =
     action === 'editImage' ? 'image' : (run.edited ?? (action === 'edit' ? 'settings' : undefined));
-  // Another revision than that of the run ends the update.
-  const follows =
+  // A revision that differs from `run.revision` ends the update, so a tolerated edit moves both.
+  const adoptsRevision =
     run.revision === before.status.revision && verdictUnder(holdOfService(service), action) !== 'preempt';
-  putUpdate(overlay, service.metadata.name, {
+  patchUpdateStatus(overlay, service.metadata.name, {
     run: {
       ...run,
-      ...(edited && { edited, editedFields: editedFieldsOf(overlay, before, service) }),
+      ...(edited && { edited, editedFields: accumulatedEditedFields(overlay, before, service) }),
       ...(action !== 'restart' && overlay.byDeveloper && { isEditedByDeveloper: true }),
-      ...(follows && { revision: service.status.revision }),
+      ...(adoptsRevision && { revision: service.status.revision }),
     },
   });
 }
@@ -80,8 +81,11 @@ function noteEdit(overlay: Overlay, service: Service): void {
 const differingKeys = (a: object, b: object): readonly string[] =>
   Object.keys({ ...a, ...b }).filter((key) => !same(Reflect.get(a, key), Reflect.get(b, key)));
 
-/** Those of this edit and of the earlier ones. Beyond a limit, all variables count as one field. */
-function editedFieldsOf(overlay: Overlay, before: Service, after: Service): string[] {
+/**
+ * The fields that this edit and earlier ones have changed. Beyond a limit, all variables count as the one
+ * field `env`.
+ */
+function accumulatedEditedFields(overlay: Overlay, before: Service, after: Service): string[] {
   const isRevised = before.status.revision !== after.status.revision;
   const fields = new Set([
     ...(activeUpdate(after)?.editedFields ?? []),
@@ -110,21 +114,24 @@ function withEditedFields(earlier: ServiceSpec, later: ServiceSpec, fields: read
   return { ...merged(earlier, later, (key) => fields.includes(key)), env };
 }
 
-function actionBetween(
+function classifyChange(
   overlay: Overlay,
   before: Service,
   after: Service,
 ): Extract<Action, 'editImage' | 'edit' | 'restart'> | undefined {
   const [from, to] = [currentOf(overlay, before), currentOf(overlay, after)];
   const isRevised = before.status.revision !== after.status.revision;
-  if (isRevised && from && to && (to.pullsImage === true || !hasSameProgram(from, to))) return 'editImage';
-  if (!same(revisedPartOf(before), revisedPartOf(after)) || (isRevised && to?.changedValues !== undefined))
+  if (isRevised && from && to && (to.pullsImage === true || !hasSameVersion(from, to))) return 'editImage';
+  if (
+    !same(revertibleFields(before), revertibleFields(after)) ||
+    (isRevised && to?.changedValues !== undefined)
+  )
     return 'edit';
   return isRevised ? 'restart' : undefined;
 }
 
-/** Lets an update go on without a deleted service, and with a new one, unless that preempts it. */
-function noteMembers(overlay: Overlay, app: AppMembers | undefined): void {
+/** Adjusts the update to a service that was added or deleted, unless that preempts the update. */
+function recordMembership(overlay: Overlay, app: AppMembers | undefined): void {
   const hold = app?.services.map(holdOfService).find(Boolean);
   if (app === undefined || hold === undefined) return;
   const added = app.services.filter((one) => activeUpdate(one) === undefined);
@@ -134,14 +141,16 @@ function noteMembers(overlay: Overlay, app: AppMembers | undefined): void {
   const { isEditedByDeveloper: _isEditedByDeveloper, droppedEdit: _droppedEdit, ...shared } = common;
   for (const { metadata, status } of added) {
     const run: UpdateRun = { ...shared, revision: status.revision, resumes: true, edited: 'new' };
-    putUpdate(overlay, metadata.name, { run });
+    patchUpdateStatus(overlay, metadata.name, { run });
   }
-  changeRun(overlay, app, { services: app.services.length });
+  patchActiveUpdate(overlay, app, { services: app.services.length });
 }
 
 /**
- * Makes the noted edits again, after the services have returned to their earlier revisions. `services`: their rows from before that.
- * An edit that has kept its image changes only its own fields, and gets the earlier image. So does a new service with the image of one that has returned.
+ * Applies the recorded edits again, after the services have returned to their earlier revisions. `services`
+ * are their rows from before that. An edit that left the image alone changes only its own fields, and runs
+ * the earlier image. A new service also gets the earlier image if it shares its image with a service that has
+ * returned.
  */
 export function repeatEdits(overlay: Overlay, services: readonly Service[]): void {
   const returned = services.filter((one) => activeUpdate(one)?.returnsTo !== undefined);
@@ -149,22 +158,22 @@ export function repeatEdits(overlay: Overlay, services: readonly Service[]): voi
     const [{ edited, editedFields = [] } = {}, own] = [activeUpdate(service), currentOf(overlay, service)];
     if (edited === undefined || own === undefined) continue;
     const { name } = service.metadata;
-    const model =
+    const imageSource =
       edited === 'new'
         ? returned.find(({ spec }) => spec.image !== undefined && spec.image === service.spec.image)
         : returned.find((one) => one === service);
     const [now, earlier] = [
       overlay.get('service', name),
-      overlay.revisionsOf(model?.metadata.name ?? '').at(-1),
+      overlay.revisionsOf(imageSource?.metadata.name ?? '').at(-1),
     ];
     if (now === undefined || earlier === undefined) continue;
-    const version = edited === 'image' && !namesEarlier(own, earlier) ? own : earlier;
-    const stays = (field: string): boolean => edited !== 'settings' || editedFields.includes(field);
-    const { labels } = (stays('labels') ? service : now).metadata;
-    const { kept } = stays('values') ? own : earlier;
+    const version = edited === 'image' && !namesEarlierImage(own, earlier) ? own : earlier;
+    const keepsEdit = (field: string): boolean => edited !== 'settings' || editedFields.includes(field);
+    const { labels } = (keepsEdit('labels') ? service : now).metadata;
+    const { kept } = keepsEdit('values') ? own : earlier;
     const spec =
       edited === 'settings' ? withEditedFields(now.spec, service.spec, editedFields) : service.spec;
-    const wanted = { ...now, metadata: { ...now.metadata, labels }, spec: withProgramOf(version.spec, spec) };
+    const wanted = { ...now, metadata: { ...now.metadata, labels }, spec: withVersionOf(version.spec, spec) };
     if (edited === 'settings' && same(wanted, now) && same(kept, earlier.kept)) continue;
     const obstacle =
       edited === 'new' ? undefined : obstacleToEdit(overlay, { earlier: now, edited: service, wanted });
@@ -183,11 +192,12 @@ export function repeatEdits(overlay: Overlay, services: readonly Service[]): voi
 }
 
 /**
- * A file that names the earlier image again means the digest that goes with the restored data. Until the undo has taken back an update,
- * that name stands for the updated image.
+ * Whether the edit names the image of the earlier revision. That name then means the digest that matches the
+ * restored data, although it stands for the updated image until the undo has ended.
  */
-const namesEarlier = (own: RevisionRow, earlier: RevisionRow): boolean =>
-  (same(programOf(own.spec), programOf(earlier.spec)) || hasReplaced(own, earlier.spec.image ?? '')) &&
+const namesEarlierImage = (own: RevisionRow, earlier: RevisionRow): boolean =>
+  (same(versionFields(own.spec), versionFields(earlier.spec)) ||
+    hasReplaced(own, earlier.spec.image ?? '')) &&
   own.pullsImage !== true &&
   same(own.pushed, earlier.pushed);
 
@@ -195,7 +205,7 @@ const namesEarlier = (own: RevisionRow, earlier: RevisionRow): boolean =>
 function dropEdit(overlay: Overlay, service: Service, obstacle: string): void {
   const [{ name, uid }, run] = [service.metadata, activeUpdate(service)];
   const message = `the change of ${name} during the undo was not applied, because ${obstacle}: apply it again`;
-  if (run !== undefined) putUpdate(overlay, name, { run: { ...run, droppedEdit: message } });
+  if (run !== undefined) patchUpdateStatus(overlay, name, { run: { ...run, droppedEdit: message } });
   const regarding = { kind: 'Service', name, uid };
   recordEvent(overlay, { regarding, type: 'Warning', reason: 'EditNotApplied', message, source: 'rollout' });
 }

@@ -5,7 +5,7 @@ import { appNameOf } from '../../model/apps.ts';
 import type { Service } from '../../model/objects.ts';
 import { versionLevel } from '../../model/services/same-image.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
-import { putUpdate } from './apply-run.ts';
+import { patchUpdateStatus } from './apply-run.ts';
 
 const hasFailedResult = ({ status }: Service): boolean => status.update?.result?.outcome === 'failed';
 
@@ -21,7 +21,7 @@ export function forgetFailedUpdates(overlay: Overlay): void {
       ({ metadata, status }) => overlay.get('service', metadata.name)?.status.revision !== status.revision,
     );
     if (!isRevised || !earlier.every(hasFailedResult) || !hasRecovered(overlay, earlier)) continue;
-    for (const { metadata } of members) putUpdate(overlay, metadata.name, { result: undefined });
+    for (const { metadata } of members) patchUpdateStatus(overlay, metadata.name, { result: undefined });
   }
 }
 

@@ -1,4 +1,6 @@
-// Takes an update from one step to the next, and ends it (U1 to U5 of schema.ts).
+// The state machine of an update (schema.ts). The controller proposes `update.advance` or `update.fail` when
+// a step has ended. These appliers then move the update to its next step, roll it back, or end it with a
+// result.
 
 import { unreachable } from '../../lib/assert.ts';
 import { type AppMembers, appNameOf } from '../../model/apps.ts';
@@ -19,12 +21,13 @@ import { type CommandOf, stale } from '../../server/state/apply/validate.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { appRevisionBefore } from '../app-actions/state/undo-plan.ts';
 import { repeatEdits } from './apply-edits.ts';
-import { changeRun, membersOf, putUpdate } from './apply-run.ts';
+import { patchActiveUpdate, servicesInUpdate, patchUpdateStatus } from './apply-run.ts';
 import { updateLimits } from './limits.ts';
-import { appIn, gapsInWayBack, obstacleInVolumes, volumesIn } from './state/facts.ts';
-import { interruptionOf, obstacleToResume } from './state/obstacles.ts';
+import { appIn, rollbackGaps, obstacleInVolumes, readyVolumes } from './state/facts.ts';
+import { interruptionReason, obstacleToResume } from './state/obstacles.ts';
 import { pinOfUpdate, replicasLeft } from './state/replicas.ts';
 
+/** Wraps an applier so that it runs only while the update is still in the step that the command names. */
 function inStep<Command extends CommandOf<'update.advance' | 'update.fail'>>(
   apply: (overlay: Overlay, app: AppMembers, run: UpdateRun, command: Command) => ApplyResult | void,
 ): (overlay: Overlay, command: Command) => ApplyResult {
@@ -37,11 +40,11 @@ function inStep<Command extends CommandOf<'update.advance' | 'update.fail'>>(
 }
 
 export const advance = inStep<CommandOf<'update.advance'>>((overlay, app, run) => {
-  const interruption = interruptionOf(app);
+  const interruption = interruptionReason(app);
   if (interruption !== undefined) return giveUp(overlay, app, run, { message: interruption });
   switch (run.step) {
     case 'preparing': {
-      if (run.isUndo === true) return refusedReturn(overlay, app) ?? stopApp(overlay, app);
+      if (run.isUndo === true) return validateRollback(overlay, app) ?? stopApp(overlay, app);
       const message =
         obstacleInVolumes(overlay, app) ?? (overlay.level < 5 ? undefined : obstacleToResume(overlay, app));
       return message === undefined ? stopApp(overlay, app) : giveUp(overlay, app, run, { message });
@@ -58,17 +61,17 @@ export const advance = inStep<CommandOf<'update.advance'>>((overlay, app, run) =
         );
       }
       if (run.isUndo === true)
-        return refusedReturn(overlay, app) ?? changeRun(overlay, app, { step: 'restoring' });
-      return changeRun(overlay, app, {
+        return validateRollback(overlay, app) ?? patchActiveUpdate(overlay, app, { step: 'restoring' });
+      return patchActiveUpdate(overlay, app, {
         step: 'keeping',
-        keptAt: volumesIn(overlay, app).length === 0 ? undefined : overlay.time,
-        noReturn: gapsInWayBack(overlay, app)[0],
+        keptAt: readyVolumes(overlay, app).length === 0 ? undefined : overlay.time,
+        noReturn: rollbackGaps(overlay, app)[0],
       });
     case 'keeping':
-      for (const service of membersOf(overlay, app)) switchImage(overlay, app, service);
+      for (const service of servicesInUpdate(overlay, app)) switchImage(overlay, app, service);
       return startApp(overlay, app);
     case 'restoring':
-      return returnToImages(overlay, app) ?? startApp(overlay, app);
+      return rollBackImages(overlay, app) ?? startApp(overlay, app);
     case 'starting':
       return succeed(overlay, app, run);
     default:
@@ -77,26 +80,32 @@ export const advance = inStep<CommandOf<'update.advance'>>((overlay, app, run) =
 });
 
 export const fail = inStep<CommandOf<'update.fail'>>((overlay, app, run, command) => {
-  const mayReturn =
+  const mayRollBack =
     run.step === 'starting' &&
     (run.noReturn ?? run.isUndo) === undefined &&
-    interruptionOf(app) === undefined; // U4
-  if (!mayReturn) return giveUp(overlay, app, run, command);
-  changeRun(overlay, app, { isUndo: true, failure: command.message });
+    interruptionReason(app) === undefined; // U4
+  if (!mayRollBack) return giveUp(overlay, app, run, command);
+  patchActiveUpdate(overlay, app, { isUndo: true, failure: command.message });
   return stopApp(overlay, app);
 });
 
 export function stopApp(overlay: Overlay, app: AppMembers): void {
-  changeRun(overlay, app, ({ spec }) => ({ step: 'stopping', resumes: spec.stopped !== true || undefined }));
+  patchActiveUpdate(overlay, app, ({ spec }) => ({
+    step: 'stopping',
+    resumes: spec.stopped !== true || undefined,
+  }));
   suspendApp(overlay, { kind: 'update', app });
 }
 
 function startApp(overlay: Overlay, app: AppMembers): void {
-  changeRun(overlay, app, ({ status }) => ({ step: 'starting', revision: status.revision }));
+  patchActiveUpdate(overlay, app, ({ status }) => ({ step: 'starting', revision: status.revision }));
   resumeApp(overlay, { kind: 'update', app });
 }
 
-/** The data may fit no images, so only a user starts the app again. Below level 5, the update has set the flags already. */
+/**
+ * After a partial restore, the data may match neither version, so only a user starts the app again. Below
+ * level 5, the update has already set `spec.stopped`.
+ */
 function leaveStopped(overlay: Overlay, app: AppMembers): void {
   if (overlay.level < 5) return;
   stopJobs(overlay, app.name);
@@ -104,6 +113,7 @@ function leaveStopped(overlay: Overlay, app: AppMembers): void {
     stopService(overlay, { kind: 'service.stop', name: metadata.name });
 }
 
+/** Begins a revision with the new image, if the update has one for this service. */
 function switchImage(overlay: Overlay, app: AppMembers, service: Service): void {
   const { metadata, spec, status } = service;
   const { image: exact, keptAt, actor = overlay.actor } = activeUpdate(service) ?? {};
@@ -121,15 +131,22 @@ function switchImage(overlay: Overlay, app: AppMembers, service: Service): void 
     { revision, commit: status.commit, kept: current?.kept, image: pin, replaced },
   );
   const row = overlay.revisionsOf(metadata.name).at(-1);
-  const keptOn = [...new Set(volumesIn(overlay, app).flatMap((one) => one.status.node ?? []))];
+  const keptOn = [...new Set(readyVolumes(overlay, app).flatMap((one) => one.status.node ?? []))];
   if (row !== undefined)
     overlay.putRevision({ ...row, actor, ...(keptAt !== undefined && { keptAt, keptOn }) });
-  putUpdate(overlay, metadata.name, { available: undefined, problem: undefined, failedChecks: undefined });
+  patchUpdateStatus(overlay, metadata.name, {
+    available: undefined,
+    problem: undefined,
+    failedChecks: undefined,
+  });
 }
 
-/** Why an earlier revision cannot run any more. That must be known before the data is replaced. */
-export function refusedReturn(overlay: Overlay, app: AppMembers): ApplyResult | undefined {
-  for (const service of membersOf(overlay, app)) {
+/**
+ * Returns a refusal if an earlier revision cannot run any more. That must be known before the data is
+ * replaced.
+ */
+export function validateRollback(overlay: Overlay, app: AppMembers): ApplyResult | undefined {
+  for (const service of servicesInUpdate(overlay, app)) {
     const target = overlay
       .revisionsOf(service.metadata.name)
       .find((one) => one.revision === activeUpdate(service)?.returnsTo);
@@ -139,9 +156,11 @@ export function refusedReturn(overlay: Overlay, app: AppMembers): ApplyResult | 
   return undefined;
 }
 
-/** Returns a refusal, if any. */
-function returnToImages(overlay: Overlay, app: AppMembers): ApplyResult | undefined {
-  const services = membersOf(overlay, app);
+/**
+ * Returns each service to its earlier revision, and repeats the edits since then. Returns a refusal, if any.
+ */
+function rollBackImages(overlay: Overlay, app: AppMembers): ApplyResult | undefined {
+  const services = servicesInUpdate(overlay, app);
   for (const service of services) {
     const revision = activeUpdate(service)?.returnsTo;
     if (revision === undefined) continue;
@@ -152,7 +171,7 @@ function returnToImages(overlay: Overlay, app: AppMembers): ApplyResult | undefi
   return undefined;
 }
 
-const imagesOf = ({ services }: AppMembers): string =>
+const describeNewImages = ({ services }: AppMembers): string =>
   [...new Set(services.flatMap((one) => activeUpdate(one)?.image ?? []))].map(shortImage).join(', ');
 
 function succeed(overlay: Overlay, app: AppMembers, { isUndo, failure, keptAt }: UpdateRun): void {
@@ -161,7 +180,7 @@ function succeed(overlay: Overlay, app: AppMembers, { isUndo, failure, keptAt }:
     .flatMap((one) => activeUpdate(one)?.droppedEdit ?? [])
     .map((text) => `; ${text}`)
     .join('');
-  if (isUndo !== true) end(overlay, app, 'updated', `it now runs ${imagesOf(app)}`);
+  if (isUndo !== true) end(overlay, app, 'updated', `it now runs ${describeNewImages(app)}`);
   else if (failure === undefined)
     end(overlay, app, 'undone', `it runs its earlier ${restored} again${dropped}`);
   else
@@ -169,32 +188,35 @@ function succeed(overlay: Overlay, app: AppMembers, { isUndo, failure, keptAt }:
       overlay,
       app,
       'reverted',
-      `${imagesOf(app)} failed, so it runs its earlier ${restored} again${dropped}: ${failure}`,
+      `${describeNewImages(app)} failed, so it runs its earlier ${restored} again${dropped}: ${failure}`,
     );
 }
 
-/** Ends the update at its present step. The services that it has stopped start again, as they are now. */
+/**
+ * Ends the update at its current step. The services that it has stopped start again with their current specs,
+ * unless `staysStopped` is set.
+ */
 function giveUp(
   overlay: Overlay,
   app: AppMembers,
   { step, isUndo, failure, noReturn, keptAt }: UpdateRun,
   { message, isRejected, staysStopped }: Omit<CommandOf<'update.fail'>, 'kind' | 'fence' | 'id' | 'step'>,
 ): void {
-  const undo = `\`orion rollout undo app/${app.name}${keptAt === undefined ? '' : ' --with-data'}${revisionFlagOf(overlay, app)}\``;
-  const images = imagesOf(app);
+  const undo = `\`orion rollout undo app/${app.name}${keptAt === undefined ? '' : ' --with-data'}${undoRevisionFlag(overlay, app)}\``;
+  const images = describeNewImages(app);
   if (step !== 'starting' && staysStopped !== true) startApp(overlay, app);
   if (staysStopped === true) leaveStopped(overlay, app);
   if (isRejected === true) {
     for (const one of app.services)
       if (activeUpdate(one)?.image !== undefined)
-        putUpdate(overlay, one.metadata.name, { rejected: activeUpdate(one)?.image });
+        patchUpdateStatus(overlay, one.metadata.name, { rejected: activeUpdate(one)?.image });
     end(overlay, app, 'rejected', `${images} failed the trial, and nothing was changed: ${message}`);
   } else if (staysStopped === true) {
     const hint = `see \`orion volume history app/${app.name}\` before \`orion start app/${app.name}\``;
     end(overlay, app, 'failed', `it was restored only in part, and stays stopped; ${hint}: ${message}`);
   } else if (step === 'starting' && isUndo === true)
     end(overlay, app, 'failed', `its earlier images and data are back, but do not work: ${message}`);
-  else if (step === 'starting' && overlay.level >= 5 && message === interruptionOf(app))
+  else if (step === 'starting' && overlay.level >= 5 && message === interruptionReason(app))
     end(overlay, app, 'failed', `it was interrupted while ${images} started; ${undo} goes back: ${message}`);
   else if (step === 'starting') {
     const why = noReturn === undefined ? '' : `, and stays because ${noReturn}`;
@@ -210,7 +232,7 @@ function giveUp(
 }
 
 /** Names the revision of the app from before the update. Otherwise an undo would only take back an edit that has followed. */
-function revisionFlagOf(overlay: Overlay, app: AppMembers): string {
+function undoRevisionFlag(overlay: Overlay, app: AppMembers): string {
   const indexes = app.services.flatMap((service) => {
     const { image, returnsTo = Infinity } = activeUpdate(service) ?? {};
     const switched = overlay.revisionsOf(service.metadata.name).find(({ revision }) => revision > returnsTo);
@@ -220,7 +242,7 @@ function revisionFlagOf(overlay: Overlay, app: AppMembers): string {
   return ` --to-revision ${appRevisionBefore(app, overlay, Math.min(...indexes))}`;
 }
 
-const reasons: Readonly<Record<UpdateResult['outcome'], string>> = {
+const eventReasons: Readonly<Record<UpdateResult['outcome'], string>> = {
   updated: 'Updated',
   undone: 'UpdateUndone',
   rejected: 'UpdateRejected',
@@ -231,11 +253,14 @@ const reasons: Readonly<Record<UpdateResult['outcome'], string>> = {
 
 function end(overlay: Overlay, app: AppMembers, outcome: UpdateResult['outcome'], text: string): void {
   const message = text.slice(0, updateLimits.messageCharsMax).replaceAll(/\p{Surrogate}/gu, '');
-  const members = membersOf(overlay, app);
+  const members = servicesInUpdate(overlay, app);
   for (const service of members) {
     const { name, uid } = service.metadata;
     const { id = '', image, returnsTo } = activeUpdate(service) ?? {};
-    putUpdate(overlay, name, { run: undefined, result: { id, outcome, message, time: overlay.time } });
+    patchUpdateStatus(overlay, name, {
+      run: undefined,
+      result: { id, outcome, message, time: overlay.time },
+    });
     if (returnsTo === undefined) continue;
     const row = currentOf(overlay, service);
     if (outcome === 'failed' && image !== undefined && row?.keptAt !== undefined)
@@ -243,7 +268,7 @@ function end(overlay: Overlay, app: AppMembers, outcome: UpdateResult['outcome']
     recordEvent(overlay, {
       regarding: { kind: 'Service', name, uid },
       type: outcome === 'updated' || outcome === 'undone' ? 'Normal' : 'Warning',
-      reason: reasons[outcome],
+      reason: eventReasons[outcome],
       message: message.split('\n')[0] ?? '',
       source: 'rollout',
     });

@@ -1,4 +1,5 @@
-// Records what checks have found, and begins updates and undos (U1 to U5 of schema.ts).
+// Registers the appliers of updates (schema.ts). This file has those that record the results of registry
+// checks, and that begin an update or an undo. apply-steps.ts has the later steps.
 
 import { type AppMembers, appNameOf } from '../../model/apps.ts';
 import type { ApplyResult } from '../../model/command.ts';
@@ -12,14 +13,14 @@ import { type CommandOf, refused } from '../../server/state/apply/validate.ts';
 import type { FeatureState } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { planUndo } from '../app-actions/state/undo-plan.ts';
-import { noteEdits } from './apply-edits.ts';
+import { recordEdits } from './apply-edits.ts';
 import { forgetFailedUpdates } from './apply-recovery.ts';
-import { changeRun, putUpdate } from './apply-run.ts';
-import { advance, fail, refusedReturn, stopApp } from './apply-steps.ts';
+import { patchActiveUpdate, patchUpdateStatus } from './apply-run.ts';
+import { advance, fail, validateRollback, stopApp } from './apply-steps.ts';
 import type { Finding, UpdateCommand } from './schema.ts';
-import { exposureOf } from './state/exposure.ts';
+import { whenExposed } from './state/exposure.ts';
 import { appIn, obstacleInVolumes, obstacleToUpdate } from './state/facts.ts';
-import { keptAtOf } from './state/kept-at.ts';
+import { keptDataTime } from './state/kept-at.ts';
 import { updateRoles } from './state/roles.ts';
 
 export const updateState = {
@@ -32,7 +33,7 @@ export const updateState = {
   },
   roles: updateRoles,
   afterCommand: (overlay) => {
-    noteEdits(overlay);
+    recordEdits(overlay);
     recordServing(overlay);
     forgetFailedUpdates(overlay);
   },
@@ -45,12 +46,12 @@ function recordFindings(overlay: Overlay, { findings }: CommandOf<'update.found'
     const known = service.status.update?.available;
     const since = known !== undefined && known.image === available?.image ? known.since : overlay.time;
     const failedChecks = (service.status.update?.failedChecks ?? 0) + 1;
-    putUpdate(overlay, name, {
+    patchUpdateStatus(overlay, name, {
       problem,
       ...(overlay.level >= 5 && { failedChecks: problem === undefined ? undefined : failedChecks }),
       ...(problem === undefined && { available: available && { ...available, since } }),
     });
-    if (problem === undefined && overlay.level >= 5) recordHigher(overlay, service, higher);
+    if (problem === undefined && overlay.level >= 5) recordHigherVersion(overlay, service, higher);
     if (available === undefined || available.image === known?.image) continue;
     recordEvent(overlay, {
       regarding: { kind: 'Service', name, uid: service.metadata.uid },
@@ -63,10 +64,14 @@ function recordFindings(overlay: Overlay, { findings }: CommandOf<'update.found'
   return { kind: 'done' };
 }
 
-function recordHigher(overlay: Overlay, { metadata, status }: Service, higher: Finding['higher']): void {
+function recordHigherVersion(
+  overlay: Overlay,
+  { metadata, status }: Service,
+  higher: Finding['higher'],
+): void {
   const known = status.update?.higher;
   const since = known !== undefined && known.tag === higher?.tag ? known.since : overlay.time;
-  putUpdate(overlay, metadata.name, { higher: higher && { ...higher, since } });
+  patchUpdateStatus(overlay, metadata.name, { higher: higher && { ...higher, since } });
 }
 
 /** An apply function that runs only if the app exists and has no update (U1). */
@@ -101,7 +106,7 @@ function startUpdate(
       revision,
       ...own,
     } as const;
-    putUpdate(overlay, metadata.name, {
+    patchUpdateStatus(overlay, metadata.name, {
       result: undefined,
       run: { ...run, ...(skipsTrial && { skipsTrial }) },
     });
@@ -125,32 +130,36 @@ function startUndo(
     services: app.services.length,
     isUndo: true,
   } as const;
-  const keptAt = keptAtOf(app, overlay, plan.since);
+  const keptAt = keptDataTime(app, overlay, plan.since);
   for (const { metadata, status } of app.services) {
     const returnsTo = plan.targets.find(({ service }) => service === metadata.name)?.revision;
     const own = { revision: status.revision, ...(returnsTo !== undefined && { returnsTo }) };
-    putUpdate(overlay, metadata.name, { result: undefined, run: { ...shared, keptAt, ...own } });
+    patchUpdateStatus(overlay, metadata.name, { result: undefined, run: { ...shared, keptAt, ...own } });
   }
   // From level 5 on, the app runs until the earlier images have been fetched.
   if (overlay.level < 5) stopApp(overlay, app);
-  return refusedReturn(overlay, app) ?? { kind: 'done' };
+  return validateRollback(overlay, app) ?? { kind: 'done' };
 }
 
-/** U4. A replica may also become ready while a failed update stops the app. */
+/**
+ * Runs after each command. Sets `noReturn` once a replica may have served a client with the new images, since
+ * a rollback would then lose its writes (U4). A replica may also become ready while a failed update stops the
+ * app.
+ */
 function recordServing(overlay: Overlay): void {
-  const serverOf = (replica: Assignment): Service | undefined => {
+  const servingService = (replica: Assignment): Service | undefined => {
     const service = overlay.get('service', replica.spec.service);
     const run = service && activeUpdate(service);
     if (service === undefined || run === undefined || run.noReturn !== undefined) return undefined;
     const hasNewImages =
       run.step === 'starting' ? run.isUndo !== true : run.step === 'stopping' && run.failure !== undefined;
     const exposure =
-      hasNewImages && replica.spec.desired === 'running' ? exposureOf(service, overlay) : undefined;
+      hasNewImages && replica.spec.desired === 'running' ? whenExposed(service, overlay) : undefined;
     return exposure === 'placed' || (exposure === 'ready' && isReady(replica)) ? service : undefined;
   };
   const mayHaveChanged = (): boolean =>
-    overlay.changes('assignment', (one) => serverOf(one)?.metadata.name) ||
-    overlay.changes('service', (one) => activeUpdate(one) && exposureOf(one, overlay));
+    overlay.changes('assignment', (one) => servingService(one)?.metadata.name) ||
+    overlay.changes('service', (one) => activeUpdate(one) && whenExposed(one, overlay));
   // From level 5 on, a route or another app may bring a client.
   const mayHaveClient = (): boolean =>
     overlay.level >= versionLevel &&
@@ -158,8 +167,9 @@ function recordServing(overlay: Overlay): void {
     overlay.services().some(activeUpdate);
   if (overlay.level < 4 || !(mayHaveChanged() || mayHaveClient())) return;
   for (const replica of overlay.all('assignment')) {
-    const service = serverOf(replica);
+    const service = servingService(replica);
     const app = service && appIn(overlay, appNameOf(service));
-    if (app !== undefined) changeRun(overlay, app, { noReturn: `${replica.spec.service} has served again` });
+    if (app !== undefined)
+      patchActiveUpdate(overlay, app, { noReturn: `${replica.spec.service} has served again` });
   }
 }

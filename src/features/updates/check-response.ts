@@ -13,7 +13,7 @@ import { type Rows, rowsOf } from '../../server/state/rows.ts';
 import type { View } from '../../server/state/view.ts';
 import type { CheckResult, RegistryChecks } from './checks.ts';
 import type { CheckBody, Checked, Finding } from './schema.ts';
-import { appIn, gapsInWayBack, whyNotUpdatable } from './state/facts.ts';
+import { appIn, rollbackGaps, whyNotUpdatable } from './state/facts.ts';
 import {
   haveOnePublisher,
   imageOf,
@@ -63,7 +63,7 @@ export async function checkOnRequest(parts: Parts, { to, ...subject }: CheckBody
           findings: await (twins ? lookUp(parts, twins, to) : lookUpForApp(parts, app, to)),
           notes: [],
         });
-  const gaps = gapsInWayBack(rows, app).map((gap) => `${gap}, so orion cannot go back by itself`);
+  const gaps = rollbackGaps(rows, app).map((gap) => `${gap}, so orion cannot go back by itself`);
   return { ...checked, warnings: [...splitWarnings(app, checked, to), ...gaps] };
 }
 

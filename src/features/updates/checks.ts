@@ -1,5 +1,7 @@
-// Asks registries for newer images, through one node for each service, and records what has changed.
-// Owns: the digests that it has compared, and their dates. Does not own: when a check is due (watch.ts).
+// Asks registries for newer images, and proposes the findings that differ from the services' status. The
+// leader does not contact a registry itself: it asks one agent for each service. The daily checks (watch.ts)
+// and the routes call it.
+// Owns: a cache of the digests that it has compared, and of their dates.
 
 import type { Clock } from '../../lib/clock.ts';
 import { groupBy } from '../../lib/group-by.ts';
@@ -18,10 +20,10 @@ import { same } from '../../server/state/same.ts';
 import type { View } from '../../server/state/view.ts';
 import { imageReplicaOf } from '../prefetch/control/plan.ts';
 import { updateLimits } from './limits.ts';
-import { commonVersion, findingOf, findingOfTag, type Lookup, type Lookups } from './offers.ts';
+import { commonVersion, findingForPolicy, findingForTag, type Lookup, type Lookups } from './offers.ts';
 import type { Finding } from './schema.ts';
-import { modeOf } from './state/facts.ts';
-import { rangeOf, versionGroupOf } from './state/shared-versions.ts';
+import { updateMode } from './state/facts.ts';
+import { effectiveTagRange, versionGroupOf } from './state/shared-versions.ts';
 
 export interface CheckParts {
   readonly view: View;
@@ -47,43 +49,45 @@ export interface CheckResult {
 
 export class RegistryChecks {
   readonly #parts: CheckParts;
-  /** By the pin's row: the last responses of the registry. They save requests that count as pulls. */
+  /** The last responses of the registry, by revision. They save requests that count as pulls. */
   readonly #seen = new WeakMap<object, Partial<Record<Query['purpose'], FoundImage>>>();
 
   constructor(parts: CheckParts) {
     this.#parts = parts;
   }
 
-  /** Follows the `update` of each service. Only news is written to the log. */
+  /** Checks each service by its `update` policy. Only changes are written to the log. */
   async check(term: number, services: readonly Service[]): Promise<CheckResult> {
     const { view, propose } = this.#parts;
     const apps = groupBy([...view.services.values()], appNameOf);
-    const members = services.map((service) => {
+    const targets = services.map((service) => {
       const app = apps.get(appNameOf(service)) ?? [];
-      return { service, group: versionGroupOf(app, service), range: rangeOf(app, service) };
+      return { service, group: versionGroupOf(app, service), range: effectiveTagRange(app, service) };
     });
     const latest = await this.#askAll(
-      members.map(({ service, range }) => ({ service, range, purpose: 'latest' })),
+      targets.map(({ service, range }) => ({ service, range, purpose: 'latest' })),
     );
-    const narrowed = members.flatMap(({ service, group, range }): Query | [] => {
+    const narrowed = targets.flatMap(({ service, group, range }): Query | [] => {
       const common = commonVersion(group, latest)?.join('.');
       return range === undefined || common === undefined
         ? []
         : { service, range: `${range} <=${common}`, purpose: 'common' };
     });
     const lookups = new Map([...latest, ...(await this.#askAll(narrowed))]);
-    const findings = members.map(({ service, group }) => findingOf(rowsOf(view), group, service, lookups));
-    const news = findings
+    const findings = targets.map(({ service, group }) =>
+      findingForPolicy(rowsOf(view), group, service, lookups),
+    );
+    const changed = findings
       .map((finding) => (view.level < 5 ? { ...finding, higher: undefined } : finding))
       .filter((finding) => {
         const service = view.services.get(finding.service);
         return (
           service !== undefined &&
-          modeOf(rowsOf(view), service) !== 'off' &&
-          isNews(service, finding, view.level)
+          updateMode(rowsOf(view), service) !== 'off' &&
+          needsRecording(service, finding, view.level)
         );
       });
-    if (news.length > 0) await propose(term, { kind: 'update.found', fence: { term }, findings: news });
+    if (changed.length > 0) await propose(term, { kind: 'update.found', fence: { term }, findings: changed });
     return { findings, notes: notesIn(latest) };
   }
 
@@ -93,7 +97,7 @@ export class RegistryChecks {
     const lookups = await this.#askAll(
       [...tags].map(([service, tag]) => ({ service, tag, purpose: 'named' })),
     );
-    return [...tags.keys()].map((one) => findingOfTag(rowsOf(view), one, lookups.get(one.metadata.name)));
+    return [...tags.keys()].map((one) => findingForTag(rowsOf(view), one, lookups.get(one.metadata.name)));
   }
 
   async #askAll(queries: readonly Query[]): Promise<Lookups> {
@@ -130,7 +134,10 @@ export class RegistryChecks {
     return { found };
   }
 
-  /** A node that runs the service has its credentials already, and has reached its registry. */
+  /**
+   * Chooses the node that asks the registry. One that runs the service is preferred: it already has the
+   * credentials, and has reached that registry.
+   */
   #nodeFor({ metadata, spec }: Service): string | undefined {
     const { view, agents } = this.#parts;
     const own = view
@@ -145,8 +152,11 @@ export class RegistryChecks {
   }
 }
 
-/** A lasting problem is recorded only until it raises its alert, since its text may differ each time. */
-function isNews(
+/**
+ * Whether the finding changes the status. A lasting problem is recorded only until it raises its alert, since
+ * its text may differ each time.
+ */
+function needsRecording(
   { status: { update } }: Service,
   { available, higher, problem }: Finding,
   level: number,

@@ -1,11 +1,13 @@
-// Takes each update through its steps (schema.ts). It owns only timers and calls in flight, which a new leader begins again.
+// The leader's controller for updates (schema.ts). On each tick, it does or awaits the work of the current
+// step of each update, and then proposes `update.advance` or `update.fail`. It owns only timers and calls in
+// flight, so a new leader repeats the current step.
 
 import { unreachable } from '../../lib/assert.ts';
 import { isOrionError, passingCodes } from '../../lib/errors.ts';
 import { type AppMembers, appNameOf } from '../../model/apps.ts';
 import type { CommandBody } from '../../model/command.ts';
 import { deadlineOfUpdate } from '../../model/holds/deadline.ts';
-import { attemptOf, restoreIdOf } from '../../model/holds/undo-restores.ts';
+import { restoreAttemptNumber, restoreIdOf } from '../../model/holds/undo-restores.ts';
 import { awaitedLease } from '../../model/services/leases.ts';
 import type { UpdateRun } from '../../model/services/update-schema.ts';
 import { activeUpdate, updateActivity } from '../../model/services/updates.ts';
@@ -13,34 +15,34 @@ import { secondsText } from '../../model/volumes/ages.ts';
 import type { Controller } from '../../server/control/leader-loop.ts';
 import { rowsOf } from '../../server/state/rows.ts';
 import type { RowChange } from '../../server/state/view.ts';
-import { type LastedMs, verdictOn } from './control/verdict.ts';
+import { type ConditionTimer, startupVerdict } from './control/verdict.ts';
 import { groupsOfApp, planRestore } from './control/way-back.ts';
 import { updateLimits } from './limits.ts';
 import { type Failure, Preparation, type PreparationParts } from './preparation.ts';
 import { appIn } from './state/facts.ts';
-import { interruptionOf } from './state/obstacles.ts';
+import { interruptionReason } from './state/obstacles.ts';
 import { replicasLeft } from './state/replicas.ts';
 
-/** `waits`: it is looked at again with the next tick. */
+/** The result of a step. `waits` means that the next tick evaluates it again. */
 type Outcome = 'done' | 'waits' | (Failure & { readonly staysStopped?: true });
 
-/** What this leader has of one step of one update. */
-interface Watch {
+/** This leader's in-memory state for one step of one update. */
+interface StepAttempt {
   readonly step: string;
   readonly ended: AbortController;
   /** When this leader first saw the step, in monotonic milliseconds. */
   readonly sinceMs: number;
-  /** By condition: since when it has held. */
+  /** For each condition, the time since which it has been true. */
   timers: ReadonlyMap<string, number>;
   isBusy: boolean;
 }
 
 export class UpdateController implements Controller {
   readonly #parts: PreparationParts & { readonly onError: (error: unknown) => void };
-  readonly #watches = new Map<string, Watch>();
+  readonly #attempts = new Map<string, StepAttempt>();
   #term = 0;
   /** False once a tick has found no update, so that an idle cluster reads no service. */
-  #mayHaveRuns = true;
+  #mayHaveUpdates = true;
 
   constructor(parts: PreparationParts & { readonly onError: (error: unknown) => void }) {
     this.#parts = parts;
@@ -49,21 +51,21 @@ export class UpdateController implements Controller {
   start(term: number): void {
     this.stop();
     this.#term = term;
-    this.#mayHaveRuns = true;
+    this.#mayHaveUpdates = true;
   }
 
   stop(): void {
-    this.#endWatches(new Set());
+    this.#abortOtherAttempts(new Set());
   }
 
   onChanges(changes: readonly RowChange[]): void {
-    this.#mayHaveRuns ||= changes.some(
+    this.#mayHaveUpdates ||= changes.some(
       ({ after }) => after?.kind === 'Service' && activeUpdate(after) !== undefined,
     );
   }
 
   tick(): void {
-    if (!this.#mayHaveRuns) return;
+    if (!this.#mayHaveUpdates) return;
     const { view, clock } = this.#parts;
     const keys = new Set<string>();
     for (const service of view.services.values()) {
@@ -73,79 +75,79 @@ export class UpdateController implements Controller {
       if (app === undefined) continue;
       const step = [run.id, run.step, run.isUndo].join();
       const { sinceMs = clock.monotonicMs() } =
-        [...this.#watches.values()].find((one) => one.step === step) ?? {};
+        [...this.#attempts.values()].find((one) => one.step === step) ?? {};
       // An interruption ends the calls in flight.
-      const interruption = interruptionOf(app) ?? delayOf(app, run, clock.monotonicMs() - sinceMs);
+      const interruption = interruptionReason(app) ?? stepTimeout(app, run, clock.monotonicMs() - sinceMs);
       const key = [step, interruption].join();
       if (keys.has(key)) continue;
       keys.add(key);
-      const watch = this.#watches.get(key) ?? {
+      const stepAttempt = this.#attempts.get(key) ?? {
         step,
         sinceMs,
         ended: new AbortController(),
         timers: new Map(),
         isBusy: false,
       };
-      this.#watches.set(key, watch);
-      if (!watch.isBusy) void this.#continue(app, run, watch, interruption);
+      this.#attempts.set(key, stepAttempt);
+      if (!stepAttempt.isBusy) void this.#continue(app, run, stepAttempt, interruption);
     }
-    this.#endWatches(keys);
-    this.#mayHaveRuns = keys.size > 0;
+    this.#abortOtherAttempts(keys);
+    this.#mayHaveUpdates = keys.size > 0;
   }
 
-  #endWatches(kept: ReadonlySet<string>): void {
-    for (const [key, { ended }] of this.#watches) {
+  #abortOtherAttempts(kept: ReadonlySet<string>): void {
+    for (const [key, { ended }] of this.#attempts) {
       if (kept.has(key)) continue;
       ended.abort();
-      this.#watches.delete(key);
+      this.#attempts.delete(key);
     }
   }
 
   async #continue(
     app: AppMembers,
     run: UpdateRun,
-    watch: Watch,
+    stepAttempt: StepAttempt,
     interruption: string | undefined,
   ): Promise<void> {
     const { clock, propose, onError } = this.#parts;
-    const [term, { signal }, earlier] = [this.#term, watch.ended, watch.timers];
+    const [term, { signal }, earlier] = [this.#term, stepAttempt.ended, stepAttempt.timers];
     const timers = new Map<string, number>();
-    const lastedMs: LastedMs = (condition) => {
+    const lastedMs: ConditionTimer = (condition) => {
       timers.set(condition, earlier.get(condition) ?? clock.monotonicMs());
       return clock.monotonicMs() - (timers.get(condition) ?? 0);
     };
-    const about = { fence: { term }, id: run.id, step: run.step };
-    Object.assign(watch, { timers, isBusy: true });
+    const atStep = { fence: { term }, id: run.id, step: run.step };
+    Object.assign(stepAttempt, { timers, isBusy: true });
     try {
       const outcome =
         interruption !== undefined
           ? { message: interruption }
-          : await this.#outcomeOf(app, run, lastedMs, signal);
+          : await this.#runStep(app, run, lastedMs, signal);
       if (outcome === 'waits' || signal.aborted) return;
       const command: CommandBody =
         outcome === 'done'
-          ? { kind: 'update.advance', ...about }
-          : { kind: 'update.fail', ...about, ...outcome };
+          ? { kind: 'update.advance', ...atStep }
+          : { kind: 'update.fail', ...atStep, ...outcome };
       const { result } = await propose(term, command);
       // The earlier revision cannot run any more.
       if (result.kind === 'refused' && result.code !== 'STALE')
         await propose(term, {
           kind: 'update.fail',
-          ...about,
+          ...atStep,
           message: result.message,
           ...(run.step === 'restoring' && { staysStopped: true }),
         });
     } catch (error) {
       if (!signal.aborted && !isOrionError(error, ...passingCodes)) onError(error);
     } finally {
-      watch.isBusy = false;
+      stepAttempt.isBusy = false;
     }
   }
 
-  async #outcomeOf(
+  async #runStep(
     app: AppMembers,
     run: UpdateRun,
-    lastedMs: LastedMs,
+    lastedMs: ConditionTimer,
     signal: AbortSignal,
   ): Promise<Outcome> {
     const { view } = this.#parts;
@@ -174,7 +176,7 @@ export class UpdateController implements Controller {
       case 'restoring':
         return keptAt === undefined ? 'done' : this.#restore(app, { id: run.id, keptAt }, lastedMs);
       case 'starting': {
-        const verdict = verdictOn(view, app, lastedMs);
+        const verdict = startupVerdict(view, app, lastedMs);
         if (typeof verdict === 'object') return { message: verdict.failure };
         return verdict === 'works' ? 'done' : 'waits';
       }
@@ -183,16 +185,19 @@ export class UpdateController implements Controller {
     }
   }
 
-  /** One group after the other. The id of each attempt has its number, so the volumes show how far it has come. */
+  /**
+   * Restores one group of volumes after the other. The id of each attempt includes its number, so the
+   * volumes' results show the progress, also to a new leader.
+   */
   async #restore(
     app: AppMembers,
     run: Record<'id' | 'keptAt', string>,
-    lastedMs: LastedMs,
+    lastedMs: ConditionTimer,
   ): Promise<Outcome> {
     const { view, propose } = this.#parts;
     const groups = groupsOfApp(view, app).map((group) => {
       const results = group.volumes.flatMap(({ status }) => status.results ?? []);
-      return { group, last: results.find(({ id }) => attemptOf(run.id, id) !== undefined) };
+      return { group, last: results.find(({ id }) => restoreAttemptNumber(run.id, id) !== undefined) };
     });
     if (groups.some(({ group }) => group.volumes.some(({ status }) => status.operation))) return 'waits';
     const left = groups.filter(({ last }) => last === undefined || last.error !== undefined);
@@ -204,7 +209,7 @@ export class UpdateController implements Controller {
     const at = plans.findIndex((one) => one !== undefined);
     const [plan, { last } = {}] = [plans.find((one) => typeof one === 'string') ?? plans[at], left[at]];
     if (plan === undefined) return 'done';
-    const attempt = (attemptOf(run.id, last?.id ?? '') ?? 0) + 1;
+    const attempt = (restoreAttemptNumber(run.id, last?.id ?? '') ?? 0) + 1;
     if (attempt > updateLimits.restoreAttemptsMax) return failure(last?.error ?? '');
     let obstacle = plan;
     if (typeof plan === 'object') {
@@ -221,8 +226,11 @@ export class UpdateController implements Controller {
   }
 }
 
-/** Says that the step has exceeded its time limit, if it has. `stopping` names the replica instead, and also waits for leases. */
-function delayOf(app: AppMembers, run: UpdateRun, inStepMs: number): string | undefined {
+/**
+ * The failure message if the step has exceeded its time limit. `stopping` has a check of its own, which names
+ * the replica and also waits for leases.
+ */
+function stepTimeout(app: AppMembers, run: UpdateRun, inStepMs: number): string | undefined {
   const { totalMs = Infinity } = run.step === 'stopping' ? {} : deadlineOfUpdate(run.step, app);
   return inStepMs > totalMs
     ? `${updateActivity(run)} took more than ${secondsText(totalMs / 1_000)}`

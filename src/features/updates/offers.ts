@@ -1,4 +1,5 @@
-// Turns the responses of registries into findings, so that the images of a group move together or not at all. Pure.
+// Turns the responses of registries into findings, the results that checks.ts records and reports. A new
+// version is offered only if all images of its version group (state/shared-versions.ts) have it. Pure.
 
 import { groupBy } from '../../lib/group-by.ts';
 import { appNameOf } from '../../model/apps.ts';
@@ -9,7 +10,7 @@ import { partsOfImage } from '../../model/services/updates.ts';
 import type { FoundImage } from '../../protocol/agent/updates.ts';
 import type { Rows } from '../../server/state/rows.ts';
 import type { Finding } from './schema.ts';
-import { appIn, currentRowOf, modeOf, whyNotUpdatable, whyTagStays } from './state/facts.ts';
+import { appIn, currentRevision, updateMode, whyNotUpdatable, whyTagStays } from './state/facts.ts';
 import {
   hasSeveralImages,
   imageOf,
@@ -28,7 +29,7 @@ export type Lookup =
 /** By the name of the service. A member of a group is absent if it was not asked. */
 export type Lookups = ReadonlyMap<string, Lookup>;
 
-/** The tag that the service could have now. After a failed check, the last news stays. */
+/** The tag that the service could have now. After a failed check, it is that of the last successful one. */
 function offeredTag(service: Service, lookups: Lookups): string {
   const { found, problem } = lookups.get(service.metadata.name) ?? {};
   const earlier = problem === undefined ? undefined : service.status.update?.available;
@@ -51,8 +52,13 @@ export function commonVersion(group: VersionGroup, lookups: Lookups): Version | 
   return offers.map(({ tag }) => parseTag(tag)?.version ?? []).sort(compareVersions)[0];
 }
 
-/** The finding of a check by the `update` of the services. */
-export function findingOf(rows: Rows, group: VersionGroup, service: Service, lookups: Lookups): Finding {
+/** The finding of a check that follows the `update` policy of the service. */
+export function findingForPolicy(
+  rows: Rows,
+  group: VersionGroup,
+  service: Service,
+  lookups: Lookups,
+): Finding {
   const lookup = lookups.get(service.metadata.name);
   if (lookup?.found === undefined) return failed(service, lookup);
   const offers = offersIn(group, lookups);
@@ -62,34 +68,34 @@ export function findingOf(rows: Rows, group: VersionGroup, service: Service, loo
   const behind = offers.find((one) => versionIn(one.tag) !== versionIn(tag))?.service;
   if (tag !== tagOf(service) && behind !== undefined) {
     const note = whyHeldBack(rows, { group, service, tag }, behind, lookups.get(behind.metadata.name));
-    return { ...about(service), ...(isCurrent !== true && { higher: { tag, note } }) };
+    return { ...emptyFinding(service), ...(isCurrent !== true && { higher: { tag, note } }) };
   }
   // An image that has not changed still gets the new tag of its group.
   const isGroupNew = group.some((one) => lookups.get(one.metadata.name)?.found?.isCurrent === false);
   const isNew = isCurrent !== true || (tag !== tagOf(service) && isGroupNew);
-  const higher = higherOf(rows, group, service, found);
+  const higher = higherVersion(rows, group, service, found);
   return {
-    ...about(service),
+    ...emptyFinding(service),
     ...(isNew && { available: offer(rows, group, service, found) }),
     ...(higher && { higher }),
   };
 }
 
 /** The finding for a tag that a user has named. */
-export function findingOfTag(rows: Rows, service: Service, lookup: Lookup | undefined): Finding {
+export function findingForTag(rows: Rows, service: Service, lookup: Lookup | undefined): Finding {
   if (lookup?.found === undefined) return failed(service, lookup);
   const { found } = lookup;
   const isNew = found.isCurrent !== true || found.tag !== tagOf(service);
-  return { ...about(service), ...(isNew && { available: offer(rows, [service], service, found) }) };
+  return { ...emptyFinding(service), ...(isNew && { available: offer(rows, [service], service, found) }) };
 }
 
-const about = ({ metadata, status }: Service): Finding => ({
+const emptyFinding = ({ metadata, status }: Service): Finding => ({
   service: metadata.name,
   revision: status.revision,
 });
 
 const failed = (service: Service, lookup: Lookup | undefined): Finding => ({
-  ...about(service),
+  ...emptyFinding(service),
   problem: lookup?.problem ?? 'its registry was not asked',
 });
 
@@ -100,7 +106,7 @@ function offer(
   { tag, digest }: FoundImage,
 ): Finding['available'] {
   const { name, version } = parseImageName(service.spec.image ?? '');
-  const [running] = currentRowOf(rows, service)?.image?.digests ?? [];
+  const [running] = currentRevision(rows, service)?.image?.digests ?? [];
   const current = `${name}:${version}${running === undefined ? '' : `@${parseImageName(running).version}`}`;
   const obstacle =
     whyTagStays(rows, service, tag) ??
@@ -119,19 +125,19 @@ function whyJobStays(rows: Rows, service: Service, tag: string): string | undefi
 }
 
 function whyNotAutomatic(rows: Rows, group: VersionGroup, service: Service, tag: string): string | undefined {
-  const app = modeOf(rows, service) === 'auto' ? appIn(rows, appNameOf(service)) : undefined;
+  const app = updateMode(rows, service) === 'auto' ? appIn(rows, appNameOf(service)) : undefined;
   if (app === undefined) return undefined;
   const moving = versionIn(tag) === versionIn(tagOf(service)) ? [service] : group;
   const images = [...groupBy(moving, imageOf).values()];
-  const [manual] = images.find((twins) => twins.every((one) => modeOf(rows, one) !== 'auto')) ?? [];
+  const [manual] = images.find((twins) => twins.every((one) => updateMode(rows, one) !== 'auto')) ?? [];
   if (manual !== undefined)
     return `${manual.metadata.name} shares its version, and is not updated automatically`;
   const names = moving.map(({ metadata }) => metadata.name);
   return obstacleToAutomatic(app, names);
 }
 
-/** A search that has failed leaves the earlier result. */
-function higherOf(
+/** The higher version to report. After a failed search, the earlier result stays. */
+function higherVersion(
   rows: Rows,
   group: VersionGroup,
   service: Service,
@@ -143,13 +149,13 @@ function higherOf(
     : { tag, note: `it has no range of tags; ${hintFor(rows, { group, service, tag })}` };
 }
 
-interface Move {
+interface TagChange {
   readonly group: VersionGroup;
   readonly service: Service;
   readonly tag: string;
 }
 
-function whyHeldBack(rows: Rows, move: Move, behind: Service, lookup: Lookup | undefined): string {
+function whyHeldBack(rows: Rows, move: TagChange, behind: Service, lookup: Lookup | undefined): string {
   const shares = `${behind.metadata.name} shares its version, and`;
   const unfit = whyNotUpdatable(rows, behind);
   if (unfit !== undefined) return `${shares} ${unfit}`;
@@ -159,7 +165,7 @@ function whyHeldBack(rows: Rows, move: Move, behind: Service, lookup: Lookup | u
   return `${shares} does not follow the same range; ${hintFor(rows, move)}`;
 }
 
-function hintFor(rows: Rows, { group, service, tag }: Move): string {
+function hintFor(rows: Rows, { group, service, tag }: TagChange): string {
   const target = hasSeveralImages(group) ? `app/${appNameOf(service)}` : service.metadata.name;
   return whyTagStays(rows, service, tag) ?? `run \`orion update ${target} --to ${tag}\``;
 }

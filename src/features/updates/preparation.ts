@@ -1,5 +1,6 @@
-// The steps of an update that agents carry out: fetching the images, the trial, and keeping the data. None changes what the app runs,
-// so a new leader repeats them.
+// The leader's side of the steps of an update that agents carry out: fetching the images, the trial, and
+// keeping the data. The controller creates a `Preparation` for each attempt at a step. Nothing here changes
+// what the app runs, so a new leader can repeat it.
 
 import type { Clock } from '../../lib/clock.ts';
 import type { AppMembers } from '../../model/apps.ts';
@@ -23,9 +24,9 @@ import { isCopied, type VolumeFacts } from '../volumes/control/copies.ts';
 import { unreportedNodes } from '../volumes/control/survivors.ts';
 import { groupsOfApp, planRestore } from './control/way-back.ts';
 import { updateLimits } from './limits.ts';
-import { isKept } from './state/facts.ts';
+import { keepsBeforeRollout } from './state/facts.ts';
 import { pinOfUpdate } from './state/replicas.ts';
-import { obstacleToTrial, trialNodes, trialOn, triedGroups } from './trial-plan.ts';
+import { obstacleToTrial, trialNodes, trialWithNewImages, triedGroups } from './trial-plan.ts';
 
 export interface PreparationParts extends VolumeFacts {
   readonly agents: Pick<Agents, 'call' | 'supports'>;
@@ -37,10 +38,11 @@ export interface PreparationParts extends VolumeFacts {
 
 export interface Failure {
   readonly message: string;
+  /** The new images are at fault: they have failed the trial. */
   readonly isRejected?: true;
 }
 
-/** Its methods reject once `signal` has aborted. */
+/** Each step resolves with its failure, if any, and rejects once `signal` has aborted. */
 export class Preparation {
   readonly #parts: PreparationParts;
   readonly #app: AppMembers;
@@ -59,21 +61,21 @@ export class Preparation {
     const targets = this.#app.services.filter((one) => activeUpdate(one)?.image !== undefined);
     const names = targets.map(({ metadata }) => metadata.name);
     const obstacle = skipsTrial ? undefined : obstacleToTrial(this.#app, names);
-    if (obstacle !== undefined) return untried(obstacle);
+    if (obstacle !== undefined) return cannotTry(obstacle);
     for (const service of targets) {
       const message = await this.#fetch(service);
       if (message !== undefined) return { message };
     }
-    return (skipsTrial ? undefined : await this.#try()) ?? this.#draft();
+    return (skipsTrial ? undefined : await this.#runTrial()) ?? this.#draft();
   }
 
   /** Begins the slow copies of large volumes, so that the stopped app waits only for the latest changes. */
   async #draft(): Promise<Failure | undefined> {
     const { view, agents } = this.#parts;
     for (const { node, volumes: all } of groupsOfApp(view, this.#app)) {
-      const volumes = all.filter(isKept).map(({ metadata: { name, uid } }) => ({ name, uid }));
+      const volumes = all.filter(keepsBeforeRollout).map(({ metadata: { name, uid } }) => ({ name, uid }));
       if (volumes.length === 0 || !agentSupports(view.nodes.get(node), 'level5')) continue;
-      const { error } = await this.#ask(node, (signal) =>
+      const { error } = await this.#callAgent(node, (signal) =>
         agents.call(node, draftForUpdate, { volumes }, { signal }),
       );
       if (error !== undefined) return { message: `its data could not be kept: ${error}` };
@@ -123,7 +125,9 @@ export class Preparation {
       .flatMap((rows) => (rows.slice(-1).every(isGood) ? [] : (rows.findLast(isGood)?.time ?? [])))
       .sort();
     for (const group of groupsOfApp(view, this.#app)) {
-      const volumes = group.volumes.filter(isKept).map(({ metadata: { name, uid } }) => ({ name, uid }));
+      const volumes = group.volumes
+        .filter(keepsBeforeRollout)
+        .map(({ metadata: { name, uid } }) => ({ name, uid }));
       if (volumes.length === 0) continue;
       const keep = {
         volumes,
@@ -132,7 +136,7 @@ export class Preparation {
         ...(view.level >= 5 && { edits: editsOf(view, group.users) }),
       };
       const ask = () =>
-        this.#ask(group.node, (signal) => agents.call(group.node, keepForUpdate, { keep }, { signal }));
+        this.#callAgent(group.node, (signal) => agents.call(group.node, keepForUpdate, { keep }, { signal }));
       let { error } = await ask();
       // After a change of the leader or a restart of an agent, the owner takes a moment to learn that a holder is ready.
       const endMs = clock.monotonicMs() + (holdersOf(group).length > 0 ? updateLimits.reconnectMs : 0);
@@ -175,52 +179,64 @@ export class Preparation {
   async #fetchOn(node: string, replica: Assigned): Promise<string | undefined> {
     const { agents, withSecrets } = this.#parts;
     const body = { replica: withSecrets(node, replica), isNeeded: true };
-    const { error } = await this.#ask(node, (signal) => agents.call(node, prefetchImage, body, { signal }));
+    const { error } = await this.#callAgent(node, (signal) =>
+      agents.call(node, prefetchImage, body, { signal }),
+    );
     return error === undefined
       ? undefined
       : `${node} could not fetch the image of ${replica.service}: ${error}`;
   }
 
-  /** On one node after the other, until one can run it. A node whose session ends meanwhile gets a second attempt. */
-  async #try(): Promise<Failure | undefined> {
+  /**
+   * Tries the candidate nodes in order, until one can run the trial. A node whose session ends meanwhile gets
+   * a second attempt.
+   */
+  async #runTrial(): Promise<Failure | undefined> {
     const obstacles = new Map<string, string>();
     const candidates = (): readonly string[] =>
       trialNodes(this.#parts, this.#app).filter((one) => !obstacles.has(one));
     // A new leader would otherwise pass over a holder that has not reported yet.
-    const isKnown = (): boolean => candidates().length > 0 && unreportedNodes(this.#parts).length === 0;
-    await this.#until(isKnown, updateLimits.reconnectMs);
+    const haveNodesReported = (): boolean =>
+      candidates().length > 0 && unreportedNodes(this.#parts).length === 0;
+    await this.#until(haveNodesReported, updateLimits.reconnectMs);
     for (let [node] = candidates(); node !== undefined; [node] = candidates()) {
       const at = node;
-      const isBack = (): Promise<boolean> =>
+      const hasReconnected = (): Promise<boolean> =>
         this.#until(
           () => this.#parts.agents.supports(at, 'level4') && candidates().includes(at),
           updateLimits.reconnectMs,
         );
-      const result = (await this.#tryOn(at)) ?? ((await isBack()) ? await this.#tryOn(at) : undefined);
+      const result =
+        (await this.#tryOn(at)) ?? ((await hasReconnected()) ? await this.#tryOn(at) : undefined);
       const { failure, obstacle } = result ?? { obstacle: 'it does not respond' };
       if (obstacle === undefined)
         return failure === undefined ? undefined : { message: failure, isRejected: true };
       obstacles.set(at, `on ${at}, ${obstacle}`);
     }
-    const anchored = anchoredIn(groupsOfApp(this.#parts.view, this.#app).flatMap(({ volumes }) => volumes));
+    const anchored = anchoredVolumeNames(
+      groupsOfApp(this.#parts.view, this.#app).flatMap(({ volumes }) => volumes),
+    );
     const reasons = [...obstacles.values()].join('; ') || 'no trusted node with an engine has all its data';
-    return untried(
+    return cannotTry(
       anchored === ''
         ? reasons
         : `${reasons}; without a copy or \`cache: true\`, ${anchored} cannot be tried on another node`,
     );
   }
 
-  /** Undefined if the node does not respond. */
+  /**
+   * Runs the trial on `node`. `failure` blames the images, and `obstacle` means that it could not run.
+   * Undefined if the node does not respond.
+   */
   async #tryOn(
     node: string,
   ): Promise<Partial<Record<'failure' | 'obstacle', string | undefined>> | undefined> {
     const { view, agents, withSecrets } = this.#parts;
     const groups = groupsOfApp(view, this.#app);
-    const obstacle = await this.#copy(groups.filter((group) => group.node !== node));
+    const obstacle = await this.#copyGroups(groups.filter((group) => group.node !== node));
     if (obstacle !== undefined) return { obstacle };
     const body = {
-      services: trialOn(view, this.#app, node).map((one) =>
+      services: trialWithNewImages(view, this.#app, node).map((one) =>
         Object.assign(one, {
           service: withSecrets(node, one.service),
           ...(one.running && { running: withSecrets(node, one.running) }),
@@ -234,17 +250,20 @@ export class Preparation {
   }
 
   /** Brings the holders up to date. Returns why that failed. */
-  async #copy(groups: readonly VolumeGroup[]): Promise<string | undefined> {
+  async #copyGroups(groups: readonly VolumeGroup[]): Promise<string | undefined> {
     for (const { volumes } of groups) {
       const name = volumes.find(isCopied)?.metadata.name;
-      const obstacle = name === undefined ? undefined : await this.#copyOf(name);
+      const obstacle = name === undefined ? undefined : await this.#copyVolume(name);
       if (obstacle !== undefined) return obstacle;
     }
     return undefined;
   }
 
-  /** A busy database may outlast the pause of a copy. The next attempt has less left to send. */
-  async #copyOf(name: string, attempt = 1): Promise<string | undefined> {
+  /**
+   * Has the group of the volume copied, with retries: a busy database may outlast the pause of a copy, and
+   * the next attempt has less to send.
+   */
+  async #copyVolume(name: string, attempt = 1): Promise<string | undefined> {
     const { view, propose, newId } = this.#parts;
     const id = newId();
     const status = () => view.table('volume').get(name)?.status;
@@ -256,12 +275,12 @@ export class Preparation {
     const error = status()?.results?.find((one) => one.id === id)?.error;
     if (error === undefined) return undefined;
     return attempt < updateLimits.copyAttemptsMax
-      ? this.#copyOf(name, attempt + 1)
+      ? this.#copyVolume(name, attempt + 1)
       : `its copy failed: ${error}`;
   }
 
   /** Calls an agent, and again if its session has ended meanwhile. */
-  async #ask(
+  async #callAgent(
     node: string,
     call: (signal: AbortSignal) => Promise<{ readonly error?: string | undefined } | undefined>,
   ): Promise<{ readonly error?: string | undefined }> {
@@ -277,7 +296,7 @@ export class Preparation {
     return { error: `the agent of ${node} does not respond, or is older than 0.4.0` };
   }
 
-  /** False after `timeoutMs`. */
+  /** Polls until `holds` is true. Resolves with false after `timeoutMs`. */
   async #until(holds: () => boolean, timeoutMs: number): Promise<boolean> {
     const { clock } = this.#parts;
     for (const endMs = clock.monotonicMs() + timeoutMs; ;) {
@@ -289,18 +308,18 @@ export class Preparation {
   }
 }
 
-const untried = (obstacle: string): Failure => ({
+const cannotTry = (obstacle: string): Failure => ({
   message: `it cannot be tried (${obstacle}); --no-trial updates without a trial`,
 });
 
-const anchoredIn = (volumes: readonly Volume[]): string =>
+const anchoredVolumeNames = (volumes: readonly Volume[]): string =>
   volumes
     .filter(isAnchored)
     .map(({ metadata }) => metadata.name)
     .join(', ');
 
 function keepHint({ volumes }: VolumeGroup): string {
-  const anchored = anchoredIn(volumes);
+  const anchored = anchoredVolumeNames(volumes);
   return anchored === ''
     ? 'give each of its volumes a copy'
     : `give ${anchored} a copy or \`cache: true\`, or set \`keepBeforeRollout: 1\` for the other volumes, so that their node keeps them, too`;

@@ -26,8 +26,8 @@ import type { RegistryChecks } from './checks.ts';
 import { groupsOfApp, planRestore, revisionWithData } from './control/way-back.ts';
 import type { RequestedChecks } from './requested-checks.ts';
 import type { DataUndoPlan, UpdateTarget } from './schema.ts';
-import { gapsInWayBack } from './state/facts.ts';
-import { keptAtOf } from './state/kept-at.ts';
+import { rollbackGaps } from './state/facts.ts';
+import { keptDataTime } from './state/kept-at.ts';
 import { leftBehind, versionGroups } from './state/shared-versions.ts';
 
 const common = { access: 'developer', linked: true, tag: 'updates' } as const;
@@ -162,7 +162,7 @@ function planDataUndo(facts: VolumeFacts, name: string, revision: number | undef
       `The data of "${name}" cannot be restored: ${obstacle}. \`orion volume history app/${name}\` lists what is left.`,
     );
   const restores = groupsOfApp(view, app).flatMap((group) => {
-    const restore = planRestore(facts, group, keptAtOf(app, rows, plan.since) ?? '');
+    const restore = planRestore(facts, group, keptDataTime(app, rows, plan.since) ?? '');
     if (typeof restore === 'string') throw refusal(restore);
     if (restore === undefined) return [];
     const { sources, to, isOwnerOutdated } = restore.request;
@@ -176,6 +176,6 @@ function planDataUndo(facts: VolumeFacts, name: string, revision: number | undef
     services: plan.targets.map(({ service }) => service),
     volumes: restores.flatMap(({ request }) => Object.keys(request.sources)),
     time: restores[0]?.time,
-    warnings: [...undoWarnings(view, app, plan), ...gapsInWayBack(rows, app)],
+    warnings: [...undoWarnings(view, app, plan), ...rollbackGaps(rows, app)],
   };
 }

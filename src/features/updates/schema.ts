@@ -1,15 +1,21 @@
-// Updates of apps to newer images. Their state is `status.update` of the services (src/model/services/update-schema.ts).
+// The commands and request bodies of updates. An update moves an app to newer images: it tries them on a copy
+// of the data, stops the app, keeps a snapshot of its data, and starts the new images. If they fail, it rolls
+// back both images and data. The leader's controller (controller.ts) does the work of each step, and apply
+// (apply-steps.ts) records the next step in `status.update.run` of the services
+// (src/model/services/update-schema.ts).
 //
 //   preparing ─▶ stopping ─▶ keeping ─▶ starting ─▶ updated
 //                                          │ it fails, and nothing was served
 //   an undo with data ─▶ stopping ◀────────┘
 //                           └─▶ restoring ─▶ starting ─▶ undone, or reverted
 //
-// U1. An app has one update at a time. All its services have the same `run`, so a new leader continues at the same step.
+// U1. An app has one update at a time. All its services have the same `run`, so a new leader continues at the
+//     same step.
 // U2. The app runs untouched until all nodes have the images, and the trial has passed.
-// U3. No new image starts before the data is kept, and the earlier images start on it only after it was restored. So the rollout of an
-//     update neither reverts nor falls back by itself.
-// U4. orion restores data only if nothing was served since it was kept. The entry that lets a replica serve also records that.
+// U3. No new image starts before the data is kept, and the earlier images start on it only after it was
+//     restored. So the rollout of an update neither reverts nor falls back by itself.
+// U4. orion restores data by itself only if no client can have been served since that data was kept. The log
+//     entry that lets a replica serve also sets `noReturn`.
 // U5. An update is a hold, so src/model/holds/admission.ts says what ends it, and what waits for it.
 
 import { z } from 'zod';
@@ -101,7 +107,7 @@ export interface Finding {
   readonly revision: number;
   readonly available?: Omit<NonNullable<UpdateStatus['available']>, 'since'> | undefined;
   readonly higher?: Omit<NonNullable<UpdateStatus['higher']>, 'since'> | undefined;
-  /** The last news stays. */
+  /** Why the check failed. The result of the last successful check then stays. */
   readonly problem?: string;
 }
 

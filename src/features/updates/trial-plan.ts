@@ -1,8 +1,5 @@
-// Decides which services the trial of an update starts, and on which nodes it may run. Pure.
-//
-// T1. It starts the containers of the app. Those that cannot work in isolation are left out (E4 of ../volume-backups/tested.ts).
-// T2. It cannot run if that leaves out a service with a new image.
-// T3. A node needs the data of each group. A holder comes first: it has the data without a copy, and does not run the live app.
+// Plans the trial of an update (agent/trials/trial.ts): which services it starts, which nodes can run it, and
+// what the agent is sent. Rehearsals use the same plan with the running images. Pure.
 
 import type { AppMembers } from '../../model/apps.ts';
 import { agentSupports } from '../../model/capabilities.ts';
@@ -19,29 +16,37 @@ import { pinFor } from '../../server/state/apply/image-pin.ts';
 import type { View } from '../../server/state/view.ts';
 import { backupLimits } from '../volume-backups/limits.ts';
 import {
-  type Agents,
+  type AgentRelease,
   inStartOrder,
   obstacleInTrust,
   needsDevice,
-  trialOf,
-  withoutOutsiders,
+  describeTrial,
+  isolatableServices,
 } from '../volume-backups/tested.ts';
 import { isCopied, isServed, type VolumeFacts } from '../volumes/control/copies.ts';
 import { currentHoldersOf } from '../volumes/control/keepers.ts';
 import { groupsOfApp } from './control/way-back.ts';
 import { pinOfUpdate } from './state/replicas.ts';
 
-/** One that sleeps counts. */
-const isOn = ({ spec }: Service): boolean =>
+/** Whether it should have replicas. A service that sleeps counts. */
+const isEnabled = ({ spec }: Service): boolean =>
   spec.stopped !== true && (spec.replicas > 0 || (spec.everyNode ?? spec.scale) !== undefined);
 
-/** The services that a trial starts, in the order of their dependencies (T1). */
-export function triedServices({ services }: AppMembers, agents: Agents = 'current'): readonly Service[] {
-  const members = services.filter((one) => one.spec.runtime === 'container' && isOn(one));
-  return inStartOrder(withoutOutsiders(members, { agents }));
+/**
+ * The services that a trial starts, in the order of their dependencies: the containers of the app, except
+ * those that cannot work in isolation (../volume-backups/tested.ts).
+ */
+export function triedServices(
+  { services }: AppMembers,
+  agents: AgentRelease = 'current',
+): readonly Service[] {
+  const members = services.filter((one) => one.spec.runtime === 'container' && isEnabled(one));
+  return inStartOrder(isolatableServices(members, { agents }));
 }
 
-/** T2. `targets`: the names of the services with a new image. */
+/**
+ * Why the trial cannot run, such as when it would leave out one of `targets`, the services with a new image.
+ */
 export function obstacleToTrial(app: AppMembers, targets: readonly string[]): string | undefined {
   const tried = triedServices(app).map(({ metadata }) => metadata.name);
   if (tried.length > backupLimits.testedServicesMax)
@@ -61,7 +66,10 @@ export function obstacleToAutomatic(app: AppMembers, targets: readonly string[])
   return obstacle && `no trial is possible, because ${obstacle}`;
 }
 
-/** The nodes that can run the trial, the best first (T3). */
+/**
+ * The nodes that have the data of each group, and so can run the trial, the best first. A holder is
+ * preferred: it needs no local copy, and does not run the live app.
+ */
 export function trialNodes(facts: VolumeFacts, app: AppMembers): readonly string[] {
   const { view, states } = facts;
   const [groups, services] = [groupsOfApp(view, app), triedServices(app)];
@@ -94,13 +102,16 @@ export const triedGroups = (view: View, app: AppMembers): VolumeId[][] =>
     .map((volumes) => volumes.map(({ metadata: { name, uid } }) => ({ name, uid })));
 
 /** Describes the services for `node`, with the images that they run, and without their secrets. */
-export const controlOn = (view: View, app: AppMembers, node: string): readonly TrialService[] =>
-  trialOf(view, triedServices(app), node).map((one) =>
-    Object.assign(one, { service: { ...runningImageOf(view, one.service, node), ...one.service } }),
+export const trialWithRunningImages = (view: View, app: AppMembers, node: string): readonly TrialService[] =>
+  describeTrial(view, triedServices(app), node).map((one) =>
+    Object.assign(one, { service: { ...runningImagePin(view, one.service, node), ...one.service } }),
   );
 
-/** Also of a service that pulls its tag at each start, since the tag may have a new image by now. */
-function runningImageOf(
+/**
+ * Pins the image that runs, also for a service that pulls its tag at each start, since the tag may have a new
+ * image by now.
+ */
+function runningImagePin(
   view: View,
   { service, workload }: Assigned,
   node: string,
@@ -112,9 +123,9 @@ function runningImageOf(
   return { pin, ...(isExact && { needsExactImage: true }) };
 }
 
-/** As {@link controlOn}, with the images of the update. */
-export const trialOn = (view: View, app: AppMembers, node: string): readonly TrialService[] =>
-  controlOn(view, app, node).map((one) => {
+/** As {@link trialWithRunningImages}, with the images of the update. */
+export const trialWithNewImages = (view: View, app: AppMembers, node: string): readonly TrialService[] =>
+  trialWithRunningImages(view, app, node).map((one) => {
     const { service: running } = one;
     const member = view.services.get(running.service);
     const exact = member && activeUpdate(member)?.image;

@@ -1,8 +1,11 @@
-// Runs the daily checks, and begins automatic updates.
+// The leader's loop that checks each app for newer images once a day, and begins the updates of services with
+// `update: auto`.
 //
-// W1. The services of an app are checked together, since images that share a version move together or not at all.
-// W2. `auto` never tries an image twice: neither one that has failed its trial, nor one that a kept revision has had. So an undo lasts.
-// W3. With a schedule, the check and the update follow its ticks.
+// W1. The services of an app are checked together, since images that share a version move together or not at
+//     all.
+// W2. `auto` never tries an image twice: neither one that has failed its trial, nor one that a stored
+//     revision has run. So an undo is not reversed by the next automatic update.
+// W3. If the policy has a schedule, the check and the update follow its ticks.
 
 import { groupBy } from '../../lib/group-by.ts';
 import { type AppMembers, appNameOf } from '../../model/apps.ts';
@@ -17,7 +20,7 @@ import { tickAfter } from '../volume-backups/schedules.ts';
 import type { CheckParts, RegistryChecks } from './checks.ts';
 import { updateLimits } from './limits.ts';
 import type { UpdateTarget } from './schema.ts';
-import { appIn, currentRowOf, modeOf, obstacleToUpdate, whyNotUpdatable } from './state/facts.ts';
+import { appIn, currentRevision, updateMode, obstacleToUpdate, whyNotUpdatable } from './state/facts.ts';
 import { replicasLeft } from './state/replicas.ts';
 import {
   followsTag,
@@ -43,9 +46,9 @@ interface WatchParts extends Pick<CheckParts, 'view' | 'propose' | 'clock'> {
  */
 export const isWatched = (rows: Rows, service: Service): boolean =>
   service.spec.image !== undefined &&
-  modeOf(rows, service) !== 'off' &&
+  updateMode(rows, service) !== 'off' &&
   whyNotUpdatable(rows, service) === undefined &&
-  currentRowOf(rows, service)?.image?.digests.some((one) => !one.startsWith('localhost/')) === true;
+  currentRevision(rows, service)?.image?.digests.some((one) => !one.startsWith('localhost/')) === true;
 
 export class UpdateWatch extends LeaderLoop {
   readonly #parts: WatchParts;
@@ -99,12 +102,12 @@ export class UpdateWatch extends LeaderLoop {
   /** Checks all services of the app together (W1), and plans their next check. */
   async #check(term: number, app: string, services: readonly Service[]): Promise<void> {
     const { checks, clock } = this.#parts;
-    const note = (afterMs: number): unknown =>
+    const planNext = (afterMs: number): unknown =>
       this.#checks.set(app, { dueMs: clock.monotonicMs() + afterMs, atMs: clock.wallMs() });
-    note(updateLimits.checkRetryMs);
+    planNext(updateLimits.checkRetryMs);
     this.#checking.add(app);
     const { findings } = await checks.check(term, services).finally(() => this.#checking.delete(app));
-    if (findings.every(({ problem }) => problem === undefined)) note(updateLimits.checkEveryMs);
+    if (findings.every(({ problem }) => problem === undefined)) planNext(updateLimits.checkEveryMs);
   }
 }
 
@@ -116,19 +119,24 @@ function mayApply(rows: Rows, app: AppMembers, service: Service, nowMs: number):
     return false;
   const { tag, digest } = partsOfImage(available.image);
   if (!followsTag(app.services, service, tag)) return false;
-  const had = rows
+  const ranDigest = rows
     .revisionsOf(metadata.name)
     .map(({ image }) => image?.digests.some((one) => one.endsWith(digest)) === true);
   // The image that runs may get the new tag of its group.
-  const isRetagged = had.at(-1) === true && tag !== tagOf(service);
-  const hasHad = had.includes(true) && !isRetagged;
-  const rests =
+  const isRetagged = ranDigest.at(-1) === true && tag !== tagOf(service);
+  const hasRunBefore = ranDigest.includes(true) && !isRetagged;
+  const isBackingOff =
     result?.outcome === 'unchanged' && Math.abs(nowMs - Date.parse(result.time)) < updateLimits.retryMs;
-  return !rests && !hasHad && rejected !== available.image; // W2
+  return !isBackingOff && !hasRunBefore && rejected !== available.image; // W2
 }
 
 /** The images of a group that are due now (W1). */
-function targetsIn(rows: Rows, app: AppMembers, group: VersionGroup, nowMs: number): readonly UpdateTarget[] {
+function dueTargets(
+  rows: Rows,
+  app: AppMembers,
+  group: VersionGroup,
+  nowMs: number,
+): readonly UpdateTarget[] {
   const minuteMs = nowMs - (nowMs % 60_000); // Ticks are remembered by their start.
   const isTime = ({ spec: { update } }: Service): boolean =>
     update?.schedule === undefined || tickAfter(update.schedule, minuteMs - updateLimits.windowMs) <= nowMs; // W3
@@ -153,7 +161,7 @@ function targetsIn(rows: Rows, app: AppMembers, group: VersionGroup, nowMs: numb
 
 /** The images that are due now. A running job postpones them. */
 function automaticTargets(rows: Rows, app: AppMembers, nowMs: number): readonly UpdateTarget[] {
-  const targets = versionGroups(app.services).flatMap((group) => targetsIn(rows, app, group, nowMs));
+  const targets = versionGroups(app.services).flatMap((group) => dueTargets(rows, app, group, nowMs));
   if (targets.length === 0 || replicasLeft(rows, app).some(isAttempt)) return [];
   if (blockingHold('automaticUpdate', scopeOfApp(app, rows.all('volume'))) !== undefined) return [];
   const names = targets.map(({ service }) => service);

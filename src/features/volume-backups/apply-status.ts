@@ -55,9 +55,9 @@ export function acceptTarget(
   if (target.spec.repository !== repository) return stale(['target-changed', name]);
   // The same repositories are still damaged.
   const checks = identity.id === target.status.identity?.id ? target.status.checks : undefined;
-  const status = { identity, ...(checks && { checks }), ...lastingStatus(target) };
+  const status = { identity, ...(checks && { checks }), ...locationIndependentStatus(target) };
   overlay.put('backupTarget', { ...target, status });
-  doubtBackupsAt(overlay, name);
+  markBackupsUnconfirmed(overlay, name);
   record(
     overlay,
     target,
@@ -89,14 +89,19 @@ export function setDefault(
   return { kind: 'done' };
 }
 
-/** What stays when the target becomes another place. */
-export const lastingStatus = ({ status: { isDefault, sheet } }: BackupTarget): BackupTarget['status'] => ({
+/** The part of the status that stays when the location or the identity of the target changes. */
+export const locationIndependentStatus = ({
+  status: { isDefault, sheet },
+}: BackupTarget): BackupTarget['status'] => ({
   ...(isDefault && { isDefault }),
   ...(sheet && { sheet }),
 });
 
-/** The target is another place now, so the repositories of its volumes may be created again. */
-export function doubtBackupsAt(overlay: Overlay, target: string): void {
+/**
+ * After the target was moved or replaced, the recorded backups may not be there. This allows their
+ * repositories to be created again.
+ */
+export function markBackupsUnconfirmed(overlay: Overlay, target: string): void {
   for (const volume of overlay.volumes()) {
     const { backup } = volume.status;
     if (backup === undefined || !hasBackupAt(volume, target)) continue;

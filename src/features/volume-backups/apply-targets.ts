@@ -10,7 +10,7 @@ import { type CommandOf, notFound, refused, unmetPrecondition } from '../../serv
 import type { SectionApplier } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { same } from '../../server/state/same.ts';
-import { doubtBackupsAt, lastingStatus } from './apply-status.ts';
+import { markBackupsUnconfirmed, locationIndependentStatus } from './apply-status.ts';
 import { backupLimits } from './limits.ts';
 
 /** Sections are applied in any order, so what the request lists counts as existing. */
@@ -45,9 +45,9 @@ export const applyTargets: SectionApplier = (overlay, { manifests }) => {
         kind: 'BackupTarget',
         metadata,
         spec,
-        status: isInPlace ? existing.status : { ...(existing && lastingStatus(existing)) },
+        status: isInPlace ? existing.status : { ...(existing && locationIndependentStatus(existing)) },
       });
-      if (!isInPlace && overlay.level >= targetLevel) doubtBackupsAt(overlay, name);
+      if (!isInPlace && overlay.level >= targetLevel) markBackupsUnconfirmed(overlay, name);
       const action = existing === undefined ? 'created' : isSame ? 'unchanged' : 'updated';
       if (!changes.has(name)) changes.set(name, { kind: 'BackupTarget', name, action });
     }

@@ -1,4 +1,5 @@
-// The commands of backups.
+// Registers the appliers of backups, and has those that place a backup on a node and record the schedules of
+// a volume.
 
 import type { ApplyResult } from '../../model/command.ts';
 import { overdueWarning, scheduledKinds } from '../../model/volumes/backups.ts';

@@ -1,8 +1,11 @@
-// Runs `restic check` on each repository of each target, one at a time, and records the results in the target's status.
+// The leader's loop that runs `restic check` on each repository of each target, one at a time, and records
+// the results in the target's status.
 //
-// K1. Each check reads the structure, and the next part of the data. A user's request reads all data.
-// K2. A failed check is repeated on the same data, so only a repair ends the failure.
-// K3. A check takes no lock, so backups go on. It begins only while none runs, and no backup is removed until it has ended.
+// K1. Each check reads the structure of the repository, and the next part of its data. A check that a user
+//     requests reads all data.
+// K2. A failed check is repeated on the same part, so only a repair ends the failure.
+// K3. A check takes no lock, so backups continue. It begins only while no backup runs, and no backup is
+//     removed until it has ended.
 
 import type { Clock } from '../../lib/clock.ts';
 import { messageOf } from '../../lib/errors.ts';
@@ -42,7 +45,7 @@ export class RepositoryChecks extends LeaderLoop {
       if (checkRequest === undefined && this.#retryMs.has(target.metadata.name)) continue;
       const names = this.#repositoriesOf(target);
       const due = names.filter((name) => this.#isDue(target, name));
-      const next = due.find((name) => !this.#isWritten(target, name));
+      const next = due.find((name) => !this.#isBeingWritten(target, name));
       if (next !== undefined) return () => this.#check(target, next);
       const current = checks.filter(({ repository }) => names.includes(repository));
       if (current.length < checks.length) return () => targets.report(target, { checks: current });
@@ -71,7 +74,7 @@ export class RepositoryChecks extends LeaderLoop {
   }
 
   /** Whether a backup to this repository is in progress, which a check must wait for (K3). */
-  #isWritten({ metadata, status }: BackupTarget, name: string): boolean {
+  #isBeingWritten({ metadata, status }: BackupTarget, name: string): boolean {
     const { view } = this.#options;
     if (name !== status.stateRepository)
       return (
@@ -125,7 +128,7 @@ export class RepositoryChecks extends LeaderLoop {
       name,
       targets.connected().filter((one) => verifiesTargets(view, one)),
     );
-    if (this.#isWritten(target, volume)) return 'busy';
+    if (this.#isBeingWritten(target, volume)) return 'busy';
     const repository = sealedRepository(this.#options, { node, target: name, volume });
     if (repository === undefined) return { error: `its secrets cannot be sent to ${node}` };
     const outcome = await targets.check(node, repository, subset);

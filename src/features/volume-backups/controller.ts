@@ -1,5 +1,6 @@
-// Starts scheduled backups and restore tests, chooses the node of each backup, records the results, and raises the alarms.
-// It keeps no state that a new leader would miss.
+// The leader's controller for backups and restore tests. It starts the scheduled ones, chooses the node of
+// each backup, records the results that agents report, and marks schedules as overdue. orders.ts turns the
+// resulting tasks into orders for the agents. It keeps no state that a new leader would miss.
 //
 // C1. A backup has the data of a moment after its request. So the owner first makes a copy, and a holder backs that up. Without a
 //     holder, or if the copy fails, the owner backs up a local generation.
@@ -30,8 +31,8 @@ import { hasCurrentCopy, isCopied, isDown, isServed } from '../volumes/control/c
 import { groupsIn } from '../volumes/control/groups.ts';
 import type { VolumeStates } from '../volumes/control/states.ts';
 import { backupLimits } from './limits.ts';
-import { type BackupFacts, backupOrderOf, collapseOf, testOrderOf } from './orders.ts';
-import { nodesToOpen } from './repositories.ts';
+import { type BackupFacts, buildBackupOrder, activeCollapse, buildTestOrder } from './orders.ts';
+import { nodesAllowedToOpen } from './repositories.ts';
 import { isDue, scheduleStateOf, sharesTick } from './schedules.ts';
 import { withTestIds } from './tested.ts';
 
@@ -48,7 +49,7 @@ type Step = () => Promise<unknown>;
 /** The candidate nodes and the targets of backups that are placed together. */
 type SearchScope = Readonly<Record<'nodes' | 'targets', readonly string[]>>;
 type Search = 'running' | { readonly node: string } | { readonly error: string };
-type Ending = { readonly error: string } | { readonly backup?: BackupOutcome | undefined };
+type TaskResult = { readonly error: string } | { readonly backup?: BackupOutcome | undefined };
 
 /** Whether the volume has a default backup that was tried, and has never succeeded (C6). */
 const hasOnlyFailed = ({ spec, status }: Volume): boolean =>
@@ -63,7 +64,7 @@ export class BackupController extends LeaderLoop {
   readonly #options: BackupControllerOptions;
   /** The searches for a node that sees the target, by the id of the waiting task (C4). */
   readonly #searches = new Map<string, { readonly scope: SearchScope; readonly search: Search }>();
-  #lookedMs = 0;
+  #schedulesCheckedMs = 0;
 
   constructor(options: BackupControllerOptions) {
     super(options.onError);
@@ -78,10 +79,10 @@ export class BackupController extends LeaderLoop {
   protected next(term: number): Step | undefined {
     const { view, wallMs } = this.#options;
     const nowMs = wallMs();
-    const isLooking = Math.abs(nowMs - this.#lookedMs) >= backupLimits.lookMs;
-    if (isLooking) this.#lookedMs = nowMs;
+    const checksSchedules = Math.abs(nowMs - this.#schedulesCheckedMs) >= backupLimits.lookMs;
+    if (checksSchedules) this.#schedulesCheckedMs = nowMs;
     const isConcerned = ({ spec, status }: Volume): boolean =>
-      status.tasks !== undefined || (isLooking && (spec.backup ?? status.schedules) !== undefined);
+      status.tasks !== undefined || (checksSchedules && (spec.backup ?? status.schedules) !== undefined);
     const volumes = [...view.table('volume').values()];
     for (const id of this.#searches.keys())
       if (
@@ -90,9 +91,9 @@ export class BackupController extends LeaderLoop {
         this.#searches.delete(id);
     if (!volumes.some(isConcerned)) return undefined;
     const steps = groupsIn(view).flatMap((group) => {
-      const endings = group.volumes.flatMap((volume) => this.#endings(term, volume));
-      if (endings.length > 0) return endings;
-      const scheduled = isLooking ? this.#scheduled(group, term) : [];
+      const resultSteps = group.volumes.flatMap((volume) => this.#resultSteps(term, volume));
+      if (resultSteps.length > 0) return resultSteps;
+      const scheduled = checksSchedules ? this.#scheduled(group, term) : [];
       const commands = scheduled.length > 0 ? scheduled : this.#placement(group, term);
       return commands.map((body) => () => this.#options.propose(term, body));
     });
@@ -191,10 +192,13 @@ export class BackupController extends LeaderLoop {
 
   #nodesFor(volume: Volume, nodes: readonly string[]): readonly string[] {
     const { backup } = volume.spec;
-    return backup === undefined ? nodes : nodesToOpen(this.#options.view, nodes, volume, backup.to);
+    return backup === undefined ? nodes : nodesAllowedToOpen(this.#options.view, nodes, volume, backup.to);
   }
 
-  /** C4. Starts the search if there is none for this scope. */
+  /**
+   * Returns the state of the search for a node that sees the target, and starts one if there is none for this
+   * scope (C4).
+   */
   #search({ id }: VolumeTask, volume: Volume, scope: SearchScope): Search {
     const { view } = this.#options;
     const { spec } = volume;
@@ -211,7 +215,7 @@ export class BackupController extends LeaderLoop {
     return entry.search;
   }
 
-  /** C4. The first node that sees all targets, or else the first that sees `own`. */
+  /** The first node that sees all targets, or else the first that sees `own` (C4). */
   async #reach(volume: Volume, own: string, scope: SearchScope): Promise<string> {
     const { targets } = this.#options;
     const { targets: names } = scope;
@@ -227,15 +231,15 @@ export class BackupController extends LeaderLoop {
     return targets.reach(own, nodes);
   }
 
-  #endings(term: number, volume: Volume): Step[] {
+  #resultSteps(term: number, volume: Volume): Step[] {
     return (volume.status.tasks ?? []).flatMap((task) => {
       const isOwn = task.kind !== 'copy' && task.kind !== 'verify';
-      const ending = isOwn ? this.#endingOf(volume, task) : undefined;
-      return ending === undefined ? [] : [() => this.#end(term, volume, task, ending)];
+      const taskOutcome = isOwn ? this.#taskResult(volume, task) : undefined;
+      return taskOutcome === undefined ? [] : [() => this.#end(term, volume, task, taskOutcome)];
     });
   }
 
-  #endingOf(volume: Volume, task: VolumeTask): Ending | undefined {
+  #taskResult(volume: Volume, task: VolumeTask): TaskResult | undefined {
     const result = this.#options.states.current.get(task.node)?.results.find(({ id }) => id === task.id);
     if (result !== undefined)
       return result.error === undefined
@@ -244,11 +248,11 @@ export class BackupController extends LeaderLoop {
     const { search } = this.#searches.get(task.id) ?? {};
     if (typeof search === 'object' && 'error' in search) return search;
     if (isDown(task.node, this.#options.view)) return { error: `the node ${task.node} is down` };
-    const order = (task.kind === 'test' ? testOrderOf : backupOrderOf)(this.#options, volume, task);
+    const order = (task.kind === 'test' ? buildTestOrder : buildBackupOrder)(this.#options, volume, task);
     return typeof order === 'string' ? { error: order } : undefined;
   }
 
-  async #end(term: number, volume: Volume, task: VolumeTask, ending: Ending): Promise<void> {
+  async #end(term: number, volume: Volume, task: VolumeTask, taskOutcome: TaskResult): Promise<void> {
     const { propose, onEvent } = this.#options;
     const { name, uid } = volume.metadata;
     const warn = (reason: string, message: string): void =>
@@ -260,15 +264,16 @@ export class BackupController extends LeaderLoop {
         source: 'agent',
       });
     const command = { kind: 'volume.endTask', fence: { term }, id: task.id } as const;
-    if ('error' in ending) {
-      await propose(term, { ...command, error: ending.error });
-      return warn(task.kind === 'test' ? 'RestoreTestFailed' : 'BackupFailed', ending.error);
+    if ('error' in taskOutcome) {
+      await propose(term, { ...command, error: taskOutcome.error });
+      return warn(task.kind === 'test' ? 'RestoreTestFailed' : 'BackupFailed', taskOutcome.error);
     }
-    const backup = ending.backup && recordOf(volume, task, ending.backup, this.#options.wallMs());
+    const backup =
+      taskOutcome.backup && backupRecord(volume, task, taskOutcome.backup, this.#options.wallMs());
     await propose(term, { ...command, ...(backup && { backup }) });
     if (backup === undefined) return;
     for (const { reason, message } of backupWarnings({ backup })) warn(reason, message);
-    if (ending.backup?.isNewRepository === true && hasBackupAt(volume, backup.target))
+    if (taskOutcome.backup?.isNewRepository === true && hasBackupAt(volume, backup.target))
       warn(
         'RepositoryRecreated',
         `its repository at "${backup.target}" was missing on ${task.node} and was created again, without the earlier backups`,
@@ -276,16 +281,16 @@ export class BackupController extends LeaderLoop {
   }
 }
 
-function recordOf(
+function backupRecord(
   volume: Volume,
   { since }: VolumeTask,
   outcome: BackupOutcome,
   nowMs: number,
 ): NonNullable<Volume['status']['backup']> {
   const { snapshot, sizeBytes, isSuccessor, retentionError } = outcome;
-  // C1. An agent of 0.3.0 reports the date of the owner.
+  // The data is from after the request (C1), but an agent of 0.3.0 reports the date of the owner's clock.
   const time = new Date(Math.min(Math.max(Date.parse(outcome.time), Date.parse(since)), nowMs)).toISOString();
-  const collapse = collapseOf(volume, since) ?? {
+  const collapse = activeCollapse(volume, since) ?? {
     fromBytes: volume.status.backup?.sizeBytes ?? 0,
     time: since,
   };

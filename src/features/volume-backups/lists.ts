@@ -10,7 +10,7 @@ import type { MemberSummary } from '../../model/volumes/version-schema.ts';
 import { listBackups, type Repository, slotWait, type Snapshot } from '../../protocol/agent/backup-orders.ts';
 import { noResponse } from '../../server/dispatcher/agent-calls.ts';
 import { sharedPart } from '../../server/feature.ts';
-import { identityOf, nodesToOpen, sealedRepository } from './repositories.ts';
+import { identityOf, nodesAllowedToOpen, sealedRepository } from './repositories.ts';
 import { BackupTargets, type BackupTargetsOptions } from './targets.ts';
 
 /** `reader`: the node that has listed it. */
@@ -85,7 +85,7 @@ export class BackupLists {
     const connected = this.targets.connected();
     const preferred = [status.node ?? [], status.holders ?? []].flat();
     const usable = [...new Set([...preferred, ...connected])].filter((node) => connected.includes(node));
-    const nodes = nodesToOpen(view, usable, volume, target);
+    const nodes = nodesAllowedToOpen(view, usable, volume, target);
     const row = view.table('backupTarget').get(target);
     if (nodes[0] === undefined) throw new Error('no node that may open it is connected');
     if (row === undefined || !isPath(row.spec.repository)) return this.#listOn(nodes[0], target, name);

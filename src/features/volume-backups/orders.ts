@@ -1,9 +1,11 @@
-// Derives each node's orders for restic from the tasks and operations of volumes.
+// Derives each node's backup orders from the tasks and operations of volumes. The orders include the secrets
+// of a target, so a node has those only while it has work there.
 //
-// O1. A node gets the secrets of a target only while it has work there.
-// O2. Restores, tests and checks take no lock on a repository. So no backup is removed while one of them reads it.
-// O3. An agent of 0.3.0 would remove young backups, so from level 4 it removes none.
-// O4. The backups before the losses of a group stay as a set. An agent that knows no losses removes no backup of that group.
+// An order omits `keep`, and so removes no backup, in three cases:
+// - A restore, a test or a check reads the repository. They take no lock.
+// - From level 4 on, the agent is of 0.3.0. It would remove young backups.
+// - The group has recorded losses, and the agent does not know about losses. The backups before them must
+//   stay as a set.
 
 import { agentSupports } from '../../model/capabilities.ts';
 import type { Volume } from '../../model/objects.ts';
@@ -22,11 +24,11 @@ import { backupLimits } from './limits.ts';
 import { sealedRepository, verifiesTargets } from './repositories.ts';
 import type { BackupTargets } from './targets.ts';
 import {
-  deadlineOn,
+  trialDeadline,
   obstacleInTrust,
   replicaOf,
   testedServices,
-  trialOf,
+  describeTrial,
   volumesOfServices,
 } from './tested.ts';
 
@@ -39,16 +41,16 @@ export interface BackupFacts {
 const defaultKeep = { daily: 7, weekly: 4, monthly: 6 };
 const sealedMax = 1_000;
 
-/** Undefined if the node has none. */
+/** The backups, tests and restores that `node` must run. Undefined if there are none. */
 export function backupOrdersFor(facts: BackupFacts, node: string): BackupOrders | undefined {
   const orders: BackupOrders = { backups: [], tests: [], repositories: {} };
   for (const volume of facts.view.table('volume').values()) {
     const { tasks = [], operation } = volume.status;
     for (const task of tasks) {
       if (task.node !== node) continue;
-      const backup = task.isPlaced === true ? backupOrderOf(facts, volume, task) : undefined;
+      const backup = task.isPlaced === true ? buildBackupOrder(facts, volume, task) : undefined;
       const isNewTest = task.kind === 'test' && orders.tests.every(({ id }) => id !== task.id);
-      const test = isNewTest ? testOrderOf(facts, volume, task) : undefined;
+      const test = isNewTest ? buildTestOrder(facts, volume, task) : undefined;
       if (typeof backup === 'object') orders.backups.push(backup);
       if (typeof test === 'object') orders.tests.push(test);
     }
@@ -59,8 +61,8 @@ export function backupOrdersFor(facts: BackupFacts, node: string): BackupOrders 
   return Object.values(orders).some((part) => Object.keys(part).length > 0) ? orders : undefined;
 }
 
-/** Or why there can be none. */
-export function backupOrderOf(
+/** The order for a backup task, or a string that says why it cannot run. */
+export function buildBackupOrder(
   facts: BackupFacts,
   volume: Volume,
   { id, node, since, isScheduled }: VolumeTask,
@@ -69,7 +71,7 @@ export function backupOrderOf(
   const { name, uid } = metadata;
   if (spec.backup === undefined) return 'its manifest has no `backup`';
   const repository = sealedRepository(facts, { node, target: spec.backup.to, volume: name });
-  if (repository === undefined) return unsealed(spec.backup.to, node);
+  if (repository === undefined) return secretsProblem(spec.backup.to, node);
   const { keep = defaultKeep } = spec.backup;
   const isCurrent = verifiesTargets(facts.view, node);
   const group = groupIn(facts.view, volume).volumes;
@@ -81,8 +83,8 @@ export function backupOrderOf(
   const mayRemove =
     (knowsLosses || losses.length === 0) &&
     (isCurrent || facts.view.level < targetLevel) &&
-    !isRead(facts.view, name) &&
-    !facts.targets.isChecked(repository.location); // O2 to O4
+    !isBeingRead(facts.view, name) &&
+    !facts.targets.isChecked(repository.location);
   const groupedWith = group
     .filter((one) => one.metadata.name !== name && one.spec.backup !== undefined)
     .map((one) => one.metadata.name);
@@ -98,13 +100,13 @@ export function backupOrderOf(
         keep: { daily: keep.daily ?? 0, weekly: keep.weekly ?? 0, monthly: keep.monthly ?? 0 },
       }),
     isOnOwner: node === status.node,
-    expectedBytes: collapseOf(volume, since)?.fromBytes ?? status.backup?.sizeBytes ?? 0,
+    expectedBytes: activeCollapse(volume, since)?.fromBytes ?? status.backup?.sizeBytes ?? 0,
     isYoung: !wasFilled(status) && Date.parse(since) - Date.parse(metadata.createdAt) < backupLimits.youngMs,
   };
 }
 
-/** The collapse of its size that still counts at `time`. */
-export function collapseOf(
+/** The sharp drop in the size of the volume's backups that still counts at `time`, if any. */
+export function activeCollapse(
   { status }: Volume,
   time: string,
 ): NonNullable<Volume['status']['backup']>['collapse'] {
@@ -114,8 +116,8 @@ export function collapseOf(
     : undefined;
 }
 
-/** Whether a restore or a test reads the repository, so that no backup may be removed (O2). */
-function isRead(view: View, name: string): boolean {
+/** Whether a restore or a test reads the repository, so that no backup may be removed. */
+function isBeingRead(view: View, name: string): boolean {
   return [...view.table('volume').values()].some((volume) => {
     const { operation, tasks = [] } = volume.status;
     if (operation?.source?.kind === 'backup' && operation.source.volume === name) return true;
@@ -127,8 +129,8 @@ function isRead(view: View, name: string): boolean {
   });
 }
 
-/** Or why there can be none. */
-export function testOrderOf(
+/** The order for a restore test, or a string that says why it cannot run. */
+export function buildTestOrder(
   facts: BackupFacts,
   volume: Volume,
   { id, node }: VolumeTask,
@@ -152,24 +154,27 @@ export function testOrderOf(
     const last = status.backup;
     if (last === undefined) continue;
     const repository = sealedRepository(facts, { node, target: last.target, volume: metadata.name });
-    if (repository === undefined) return unsealed(last.target, node);
+    if (repository === undefined) return secretsProblem(last.target, node);
     sources.push({ name: metadata.name, repository, snapshot: last.snapshot });
   }
   const withSecrets = (replica: Assigned): Assigned => secretDelivery(deliver)(node, replica);
   const order = { id, volume: { name, uid }, service: withSecrets(replicaOf(view, service, node)), sources };
   const command = backup.test?.command;
   if (!isApp)
-    return { ...order, ...deadlineOn(view, service, node), ...(command !== undefined && { command }) };
-  const app = trialOf(view, services, node).map((one) =>
+    return { ...order, ...trialDeadline(view, service, node), ...(command !== undefined && { command }) };
+  const app = describeTrial(view, services, node).map((one) =>
     Object.assign(one, { service: withSecrets(one.service) }),
   );
   return { ...order, app };
 }
 
-const unsealed = (target: string, node: string): string =>
+const secretsProblem = (target: string, node: string): string =>
   `the backup target "${target}" is missing, or its secrets cannot be sent to ${node}: apply it, or set them again`;
 
-/** Sealing gives another text each time, but orders are sent whenever their text changes. */
+/**
+ * Caches sealed secrets. Sealing gives another ciphertext each time, and orders are sent again whenever their
+ * text changes.
+ */
 export function stableDelivery(view: Pick<View, 'security'>, deliver: Deliver): Deliver {
   const sealed = new Map<string, DeliveredSecret>();
   return (node, use) => {

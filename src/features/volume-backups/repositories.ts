@@ -27,7 +27,7 @@ const namesTarget = ({ spec: { backup } }: Volume, target: string): boolean =>
   backup?.to === target && backup.isDefault !== true;
 
 /** Those of `nodes` that may get the secrets of the target for the volume, the preferred first (D3 of ../volumes/apply-default-target.ts). */
-export function nodesToOpen(
+export function nodesAllowedToOpen(
   view: View,
   nodes: readonly string[],
   volume: Volume,
@@ -39,11 +39,11 @@ export function nodesToOpen(
     .toSorted((a, b) => Number(mayEntrust(view, b)) - Number(mayEntrust(view, a)));
 }
 
-/** A restored cluster has none until it has adopted one. */
+/** The id of the target's identity. A restored cluster has none until it has confirmed one. */
 export const identityOf = ({ status: { identity } }: BackupTarget, view: View): string | undefined =>
   identity?.clusterId === view.clusterId ? identity.id : undefined;
 
-/** Undefined in an insecure cluster. */
+/** The name of the repository for backups of the cluster's state. Undefined in an insecure cluster. */
 export function stateRepositoryName(view: View): string | undefined {
   const key = view.security.cluster?.recoveryKey;
   return key === undefined ? undefined : stateRepository(key).name;

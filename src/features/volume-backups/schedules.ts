@@ -1,9 +1,10 @@
-// When backups and restore tests are due, and when they are overdue. Pure.
+// Computes when backups and restore tests are due, and when they are overdue, for controller.ts. Pure.
 //
-// S1. A run is due if the schedule has a tick since the last success. So any number of missed ticks is made up by one run.
-// S2. The alarm depends only on the time since the last success, whatever prevents one. Before the first success, that time counts
-//     from when the schedule was set.
-// S3. A time in the future, from a leader whose clock was ahead, suspends neither the runs nor the alarm.
+// A run is due if the schedule has a tick since the last success, so one run makes up for any number of
+// missed ticks. Whether it is overdue depends only on the time since the last success, whatever prevents one.
+// Before the first success, that time counts from when the schedule was set.
+//
+// A time in the future, from a leader whose clock was ahead, suspends neither the runs nor the alarm.
 
 import { plainExpression, zoneIn } from '../../model/jobs/cron-forms.ts';
 import { ticksBetween } from '../../model/jobs/schedule.ts';
@@ -24,26 +25,25 @@ export function scheduleStateOf(
   const schedule = kind === 'test' ? backup?.test?.schedule : backup && (backup.schedule ?? defaultSchedule);
   if (schedule === undefined || status.phase !== 'ready') return undefined;
   const stored = status.schedules?.[kind];
-  const isCurrent = stored?.schedule === schedule && Date.parse(stored.since) < nowMs + backupLimits.futureMs; // S3
+  const isCurrent = stored?.schedule === schedule && Date.parse(stored.since) < nowMs + backupLimits.futureMs;
   const since = isCurrent ? stored.since : new Date(nowMs).toISOString();
   const dueMs = tickAfter(schedule, Date.parse(since));
-  const graceMs = within(
-    tickAfter(schedule, dueMs) - dueMs,
-    backupLimits.graceMsMin,
-    backupLimits.graceMsMax,
-  );
+  const graceMs = clamp(tickAfter(schedule, dueMs) - dueMs, backupLimits.graceMsMin, backupLimits.graceMsMax);
   // Only a success ends the alarm, not a new schedule.
   return { schedule, since, isOverdue: stored?.isOverdue === true || nowMs > dueMs + graceMs };
 }
 
-/** S1. After a failure, the retry or the next tick starts a run, whichever is first. */
+/**
+ * Whether a run should start now. After a failure, that is at the retry or at the next tick, whichever is
+ * first.
+ */
 export function isDue({ status }: Volume, kind: ScheduledKind, nowMs: number): boolean {
   const state = status.schedules?.[kind];
   if (state === undefined) return false;
   const dueMs = tickAfter(state.schedule, Date.parse(state.since));
   const endedMs = Date.parse(status.results?.find((one) => one.kind === kind)?.time ?? state.since);
   if (endedMs < dueMs || endedMs > nowMs + backupLimits.futureMs) return nowMs >= dueMs;
-  const waitMs = within(endedMs - dueMs, backupLimits.retryMsMin, backupLimits.retryMsMax[kind]);
+  const waitMs = clamp(endedMs - dueMs, backupLimits.retryMsMin, backupLimits.retryMsMax[kind]);
   return nowMs >= Math.min(endedMs + waitMs, tickAfter(state.schedule, endedMs));
 }
 
@@ -55,9 +55,11 @@ export function sharesTick({ status }: Volume, other: Volume): boolean {
   return tickAfter(theirs.schedule, dueMs - 1_000) === dueMs;
 }
 
-const within = (value: number, min: number, max: number): number => Math.min(Math.max(value, min), max);
+const clamp = (value: number, min: number, max: number): number => Math.min(Math.max(value, min), max);
 
-/** Each look asks for the same ticks again, and croner takes a millisecond for one. */
+/**
+ * A cache: the controller asks for the same ticks again and again, and croner takes a millisecond for each.
+ */
 const knownTicks = new Map<string, number>();
 const knownTicksMax = 10_000;
 

@@ -8,7 +8,7 @@ import type { Sighting } from '../../protocol/agent/backup-orders.ts';
 import type { TargetTest } from './schema.ts';
 import { hasFailed } from './target-survey.ts';
 
-interface Tested {
+interface TestOptions {
   readonly target: BackupTarget;
   readonly nodes: readonly string[];
   /** It was just added, so its password has never been used. */
@@ -24,13 +24,13 @@ interface Tested {
   readonly open: (node: string, volume: string) => Promise<string | undefined>;
 }
 
-type Seen = Sighting & { readonly node: string };
+type NodeSighting = Sighting & { readonly node: string };
 
 const failed = (...problems: string[]): TargetTest => ({ nodes: [], problems });
 
-export async function testTarget(tested: Tested): Promise<TargetTest> {
+export async function testTarget(tested: TestOptions): Promise<TargetTest> {
   const { target, nodes, volumes, isNew, identify, sight, open } = tested;
-  const look = (): Promise<readonly Seen[]> =>
+  const look = (): Promise<readonly NodeSighting[]> =>
     Promise.all(nodes.map(async (node) => ({ node, ...(await sight(node)) })));
   if (nodes.length === 0)
     return failed(
@@ -62,15 +62,15 @@ export async function testTarget(tested: Tested): Promise<TargetTest> {
     if (error !== undefined) return { nodes: [], problems: [...problems, error] };
   }
   if (!isNew || reader === undefined) return { nodes: working, problems };
-  const { error, warnings } = await claim(tested, reader, isBlank);
+  const { error, warnings } = await claimPassword(tested, reader, isBlank);
   if (error !== undefined) return failed(...problems, error);
   const local = `${target.spec.repository} is on the system disk of ${reader}, so these backups are lost with it: is its disk or share mounted?`;
   return { nodes: working, problems, warnings: isLocal ? [...warnings, local] : warnings };
 }
 
 /** Keeps a location from getting backups with two passwords, also if this cluster has none of the volumes there. */
-async function claim(
-  { target, tryPassword }: Tested,
+async function claimPassword(
+  { target, tryPassword }: TestOptions,
   node: string,
   isUnused: boolean,
 ): Promise<{ readonly error?: string; readonly warnings: string[] }> {
@@ -84,15 +84,15 @@ async function claim(
 }
 
 /** Without a second node, only this shows that the disk of a new target is not mounted. */
-const isOnSystemDisk = ({ spec, status }: BackupTarget, seen: readonly Seen[]): boolean =>
+const isOnSystemDisk = ({ spec, status }: BackupTarget, seen: readonly NodeSighting[]): boolean =>
   isPath(spec.repository) && status.identity === undefined && seen.length === 1 && seen[0]?.mountDepth === 0;
 
 const remoteHint = 'check its address, and that its credentials may write there';
 
 /** Lists each cause once, with its nodes. */
-function problemsIn({ metadata, spec, status }: BackupTarget, failures: readonly Seen[]): string[] {
+function problemsIn({ metadata, spec, status }: BackupTarget, failures: readonly NodeSighting[]): string[] {
   const hint = isPath(spec.repository) ? 'check that it is mounted and writable' : remoteHint;
-  const causeOf = ({ error, mayBeMissing }: Seen): string => {
+  const causeOf = ({ error, mayBeMissing }: NodeSighting): string => {
     if (error === undefined) return `it has the identity of another target: ${replacedHint(metadata.name)}`;
     if (mayBeMissing === undefined) return error; // restic has not run, and the error has its own hint.
     const mayBeReplaced = mayBeMissing && status.identity !== undefined;

@@ -1,5 +1,6 @@
-// Finds a node that sees a backup target, and records in the target's status which nodes do not. Agents verify the identity again
-// at each use (agent/volume-backups/identity.ts).
+// The leader's access to backup targets. Before any work at a target, callers use `reach` to find a node that
+// sees it. That also gives a new target its identity (target-survey.ts), and records in its status which
+// nodes miss it. Agents verify the identity again at each use (agent/volume-backups/identity.ts).
 // Owns: the order of the surveys of each target, and which repositories are being checked.
 
 import { OrionError } from '../../lib/errors.ts';
@@ -35,7 +36,7 @@ import { same } from '../../server/state/same.ts';
 import { backupLimits } from './limits.ts';
 import {
   identityOf,
-  nodesToOpen,
+  nodesAllowedToOpen,
   type RepositoryFacts,
   sealedRepository,
   stateRepositoryName,
@@ -61,9 +62,9 @@ export class BackupTargets {
   readonly #options: BackupTargetsOptions;
   /** By target. Two surveys at once could create two identities. */
   readonly #surveys = new Map<string, Promise<unknown>>();
-  /** By node and version of the target. The backups that are due together share one look. */
-  readonly #looks = new Map<string, Promise<Sighting>>();
-  /** Locations. */
+  /** By node and version of the target. Backups that are due together share one probe. */
+  readonly #pendingProbes = new Map<string, Promise<Sighting>>();
+  /** The locations of the repositories that `restic check` is reading. */
   readonly #checked = new Set<string>();
 
   constructor(options: BackupTargetsOptions) {
@@ -96,7 +97,7 @@ export class BackupTargets {
         `only ${only} sees the backup target "${name}", and that node is not connected or lacks the data`,
       );
     const reasons = new Map<string, Miss | undefined>();
-    for (const node of only === undefined ? this.#toAsk(target, capable) : [only]) {
+    for (const node of only === undefined ? this.#nodesToAsk(target, capable) : [only]) {
       reasons.set(node, await this.#whyMissing(target, node));
       if (reasons.get(node) === undefined) break;
     }
@@ -109,7 +110,7 @@ export class BackupTargets {
     );
   }
 
-  /** Looks again at a target that has a problem. */
+  /** Probes a target that has a problem again, and updates its status. */
   async review(name: string): Promise<void> {
     const { view } = this.#options;
     const connected = this.connected().filter((node) => verifiesTargets(view, node));
@@ -130,7 +131,7 @@ export class BackupTargets {
     only: string | undefined,
   ): Promise<NonNullable<TargetReport['identity']>> {
     const { name } = target.metadata;
-    const usual = this.#surveyOf(target, only === undefined ? [] : [only]);
+    const usual = this.#surveyOptions(target, only === undefined ? [] : [only]);
     if (only !== undefined && !usual.nodes.includes(only))
       throw new OrionError(
         'CONFLICT',
@@ -138,7 +139,7 @@ export class BackupTargets {
       );
     const fresh = { ...usual, inherited: undefined, evidence: [] };
     const found = await this.#inTurn(name, () =>
-      survey(only === undefined ? fresh : { ...fresh, nodes: [only], witnesses: 1 }),
+      survey(only === undefined ? fresh : { ...fresh, nodes: [only], quorum: 1 }),
     );
     if (typeof found === 'string' || 'failure' in found) {
       const reason = typeof found === 'string' ? found : found.failure;
@@ -147,13 +148,13 @@ export class BackupTargets {
     return { ...this.#identityOf(found), ...(only !== undefined && { node: only }) };
   }
 
-  /** See target-test.ts. */
+  /** Tests whether nodes can use the target now (target-test.ts). */
   test(target: BackupTarget, { isNew = false, node: sole }: TestTargetBody = {}): Promise<TargetTest> {
     const { view, agents } = this.#options;
     const { name } = target.metadata;
     const { identity } = target.status;
     const only = identity === undefined ? sole : identity.node;
-    const nodes = this.#surveyOf(target, only === undefined ? [] : [only]).nodes.filter(
+    const nodes = this.#surveyOptions(target, only === undefined ? [] : [only]).nodes.filter(
       (one) => one === (only ?? one),
     );
     const isUser = ({ spec }: Volume): number => Number(spec.backup?.to === name);
@@ -175,7 +176,7 @@ export class BackupTargets {
         else await this.#inTurn(name, () => this.#identify(this.#target(name), nodes, true));
         return this.#target(name).status.identity?.id;
       },
-      sight: (node) => this.#sight(target, node, { ...this.#lookAt(target, node), isTest: true }),
+      sight: (node) => this.#sight(target, node, { ...this.#probeOptions(target, node), isTest: true }),
       open: async (node, volume) => {
         const repository = sealedRepository(this.#options, { node, target: name, volume });
         const listed = repository && (await agents.call(node, listBackups, { repository }, slotWait.query));
@@ -184,7 +185,7 @@ export class BackupTargets {
     });
   }
 
-  /** While this is true, no backup may be removed there. */
+  /** Whether `restic check` is reading the repository. No backup may be removed there meanwhile. */
   isChecked(location: string): boolean {
     return this.#checked.has(location);
   }
@@ -208,7 +209,7 @@ export class BackupTargets {
     }
   }
 
-  /** Writes nothing if the status has it already. */
+  /** Proposes a change of the target's status, unless the status already has it. */
   async report(target: BackupTarget, report: TargetReport): Promise<void> {
     const { name } = target.metadata;
     const { status } = this.#target(name);
@@ -223,7 +224,7 @@ export class BackupTargets {
 
   async #identify(target: BackupTarget, preferred: readonly string[], isTest = false): Promise<void> {
     if (identityOf(target, this.#options.view) !== undefined) return;
-    const found = await survey(this.#surveyOf(target, preferred, isTest));
+    const found = await survey(this.#surveyOptions(target, preferred, isTest));
     if (typeof found === 'string' || 'failure' in found) {
       const reason = typeof found === 'string' ? found : found.failure;
       const field = typeof found === 'string' || !this.#recordsFailures ? 'problem' : 'failure';
@@ -236,7 +237,7 @@ export class BackupTargets {
     const reason = `only ${found.seenBy.join(', ')} sees its backups`;
     await this.report(target, {
       identity: { ...this.#identityOf(found), ...(id === found.id && node !== undefined && { node }) },
-      missingOn: found.doubters.map((one) => ({ node: one, reason })),
+      missingOn: found.unconfirmedBy.map((one) => ({ node: one, reason })),
     });
   }
 
@@ -249,7 +250,7 @@ export class BackupTargets {
     return { id, seenBy: [...seenBy], clusterId: this.#options.view.clusterId };
   }
 
-  #surveyOf(target: BackupTarget, preferred: readonly string[], isTest = false): Survey {
+  #surveyOptions(target: BackupTarget, preferred: readonly string[], isTest = false): Survey {
     const { view } = this.#options;
     const connected = this.connected();
     const nodes = [...new Set([...preferred, ...connected])].filter(
@@ -258,30 +259,30 @@ export class BackupTargets {
     const capable = namesOfNodes(view).filter((node) => verifiesTargets(view, node));
     return {
       target: target.metadata.name,
-      nodes: this.#toAsk(target, nodes),
-      witnesses: isPath(target.spec.repository) && capable.length >= 2 ? 2 : 1,
+      nodes: this.#nodesToAsk(target, nodes),
+      quorum: isPath(target.spec.repository) && capable.length >= 2 ? 2 : 1,
       inherited: target.status.identity?.id,
-      evidence: this.#earlierBackups(target).map((one) => (node) => this.#finds(node, target, one)),
+      evidence: this.#earlierBackups(target).map((one) => (node) => this.#findsBackup(node, target, one)),
       sight: (node, create) => this.#sight(target, node, { create, isTest }),
     };
   }
 
   /** A look at a remote target needs its credentials, so beyond the first node, only trusted ones and those with its volumes get one. */
-  #toAsk({ metadata, spec }: BackupTarget, nodes: readonly string[]): readonly string[] {
+  #nodesToAsk({ metadata, spec }: BackupTarget, nodes: readonly string[]): readonly string[] {
     if (isPath(spec.repository)) return nodes.slice(0, nodesMax.path);
     const { view } = this.#options;
     const volumes = [...view.table('volume').values()].filter((one) => one.spec.backup?.to === metadata.name);
     const hasVolume = (node: string): boolean =>
       volumes.some((volume) => {
         const { node: owner = [], holders = [] } = volume.status;
-        return nodesToOpen(view, [owner, holders].flat(), volume, metadata.name).includes(node);
+        return nodesAllowedToOpen(view, [owner, holders].flat(), volume, metadata.name).includes(node);
       });
     return nodes
       .filter((node, at) => at === 0 || mayEntrust(view, node) || hasVolume(node))
       .slice(0, nodesMax.remote);
   }
 
-  /** By the names of their repositories. */
+  /** A few backups that are recorded at the target, with the names of their repositories. */
   #earlierBackups(
     target: BackupTarget,
   ): readonly { readonly volume: string; readonly snapshot?: string | undefined }[] {
@@ -296,7 +297,7 @@ export class BackupTargets {
     return [...ofVolumes.slice(0, evidenceMax), ...(hasState ? [{ volume: state }] : [])];
   }
 
-  async #finds(
+  async #findsBackup(
     node: string,
     target: BackupTarget,
     { volume, snapshot }: { readonly volume: string; readonly snapshot?: string | undefined },
@@ -327,7 +328,7 @@ export class BackupTargets {
     return response?.sighting ?? { error: noResponse, mountDepth: 0 };
   }
 
-  #lookAt({ status }: BackupTarget, node: string): SightManner {
+  #probeOptions({ status }: BackupTarget, node: string): SightManner {
     const isKnown =
       status.identity !== undefined && agentSupports(this.#options.view.nodes.get(node), 'level5');
     return { create: false, ...(isKnown && { isKnown }) };
@@ -336,9 +337,11 @@ export class BackupTargets {
   async #whyMissing(target: BackupTarget, node: string): Promise<Miss | undefined> {
     const key = `${node} ${target.metadata.name} ${target.metadata.resourceVersion}`;
     const look =
-      this.#looks.get(key) ??
-      this.#sight(target, node, this.#lookAt(target, node)).finally(() => this.#looks.delete(key));
-    this.#looks.set(key, look);
+      this.#pendingProbes.get(key) ??
+      this.#sight(target, node, this.#probeOptions(target, node)).finally(() =>
+        this.#pendingProbes.delete(key),
+      );
+    this.#pendingProbes.set(key, look);
     const sighting = await look;
     const { id, error = noResponse } = sighting;
     if (id === undefined) return { reason: error, ...(hasFailed(sighting) && { isFailure: true }) };
@@ -370,8 +373,8 @@ export class BackupTargets {
     const missingOn = [...staying, ...added];
     if (missingOn.length + before.length === 0) return;
     // The hint names a node of `seenBy`, so an earlier sighting must not outlast a search that has failed.
-    const seers = [...reasons].flatMap(([node, reason]) => (reason === undefined ? node : []));
-    const seenBy = isSearch && missingOn.length > 0 ? seers : identity.seenBy;
+    const finders = [...reasons].flatMap(([node, reason]) => (reason === undefined ? node : []));
+    const seenBy = isSearch && missingOn.length > 0 ? finders : identity.seenBy;
     await this.report(target, { missingOn, identity: { ...identity, seenBy } });
   }
 

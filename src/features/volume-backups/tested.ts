@@ -1,13 +1,5 @@
-// Decides which services a restore test starts, and describes them for the agent (agent/trials/).
-//
-// E1. The test of a volume starts its service. If that is a container, all containers of its app start with it: the members of an app
-//     with `together`, and otherwise those of its manifest that `dependsOn` or a volume connects with it.
-// E2. Services that a user has stopped or scaled to 0 are left out, unless the volume's own service is stopped, too.
-// E3. A node gets the secrets and the data of services that run elsewhere only if it is trusted.
-// E4. Other services that cannot work in isolation are left out, with those that depend on them: they have the engine's socket, or a
-//     required device other than /dev/net/tun. One with `skipTestLabel` is left out alone. A service that would lack a container whose namespace
-//     it joins gets one of its own.
-// E5. An agent of 0.4.0 provides neither /dev/net/tun nor that namespace. There, all three are left out with their dependents.
+// Decides which services a restore test starts, and describes them for the agent (agent/trials/). The trials
+// of updates and rehearsals use the same functions.
 
 import { appNameOf } from '../../model/apps.ts';
 import { agentSupports } from '../../model/capabilities.ts';
@@ -31,18 +23,23 @@ import { rowsOf } from '../../server/state/rows.ts';
 import type { View } from '../../server/state/view.ts';
 import { verifiesTargets } from './repositories.ts';
 
-/** E1. In start order, dependencies first. Empty if no service mounts the volume. */
+/**
+ * The services that the restore test of a volume starts, dependencies first. Empty if no service mounts the
+ * volume. If its service is a container, related containers start with it: the members of an app with
+ * `together`, and otherwise those of its manifest that `dependsOn` or a volume connects with it. Services
+ * that a user has stopped or scaled to 0 are left out, unless the volume's own service is stopped, too.
+ */
 export function testedServices(view: View, volume: Volume, node: string): readonly Service[] {
   const users = volume.status.usedBy.flatMap((name) => view.services.get(name) ?? []);
-  if (!verifiesTargets(view, node)) return [userOf(volume, users) ?? []].flat();
+  if (!verifiesTargets(view, node)) return [primaryUser(volume, users) ?? []].flat();
   const lasting = users.filter(({ spec }) => !isStep(spec));
-  const own = userOf(volume, lasting) ?? userOf(volume, users);
+  const own = primaryUser(volume, lasting) ?? primaryUser(volume, users);
   if (own?.spec.runtime !== 'container') return [own ?? []].flat();
   const members = [...view.services.values()]
     .filter((one) => one.spec.runtime === 'container' && appNameOf(one) === appNameOf(own))
-    .filter((one) => one === own || !isOff(one) || isOff(own)); // E2
+    .filter((one) => one === own || !isOff(one) || isOff(own));
   const agents = agentSupports(view.nodes.get(node), 'level5') ? 'current' : 'older';
-  const candidates = withoutOutsiders(members, { own, agents });
+  const candidates = isolatableServices(members, { own, agents });
   const isMissing = (name: string): boolean => candidates.every(({ metadata }) => metadata.name !== name);
   const lacksNamespace = dependenciesOf(own.spec).some(({ name, isJoined }) => isJoined && isMissing(name));
   if (lacksNamespace && agents === 'older') return [own];
@@ -51,24 +48,32 @@ export function testedServices(view: View, volume: Volume, node: string): readon
   return inStartOrder([...tested]);
 }
 
-/** The agents that a trial is planned for. `older`: those of 0.4.0, which cannot isolate tunnels (E5). */
-export type Agents = 'current' | 'older';
+/**
+ * `older` is an agent of 0.4.0. In isolation, it provides no /dev/net/tun, and no substitute for the
+ * namespace of an absent container.
+ */
+export type AgentRelease = 'current' | 'older';
 
-/** E4. `own` stays in any case. */
-export function withoutOutsiders(
+/**
+ * Leaves out the services that cannot work in isolation, and those that depend on them: they have the
+ * engine's socket, or a required device other than /dev/net/tun. One with `skipTestLabel` is left out alone,
+ * and a service that would join its namespace gets its own. For an `older` agent, any device or that label
+ * excludes the dependents, too. `own` always stays.
+ */
+export function isolatableServices(
   members: readonly Service[],
-  { own, agents }: { readonly own?: Service; readonly agents: Agents },
+  { own, agents }: { readonly own?: Service; readonly agents: AgentRelease },
 ): readonly Service[] {
   const others = members.filter((one) => one !== own);
-  const isOutsider = (one: Service): boolean =>
+  const cannotBeIsolated = (one: Service): boolean =>
     needsNode(one) || (agents === 'older' && (one.spec.devices !== undefined || isSkipped(one)));
-  const excluded = new Set(others.filter(isOutsider));
+  const excluded = new Set(others.filter(cannotBeIsolated));
   for (const one of excluded) for (const other of others) if (dependsOn(other, one)) excluded.add(other);
   return members.filter((one) => one === own || !(excluded.has(one) || isSkipped(one)));
 }
 
 /** The first by name that writes to the volume, else the first that reads it. */
-const userOf = ({ metadata: { name } }: Volume, services: readonly Service[]): Service | undefined =>
+const primaryUser = ({ metadata: { name } }: Volume, services: readonly Service[]): Service | undefined =>
   services.find(({ spec }) => writesVolume(spec, name)) ??
   services.find(({ spec }) => mountsVolume(spec, name));
 
@@ -129,7 +134,10 @@ const hasPrivateParts = ({ spec }: Service): boolean =>
   secretsOf(spec).size > 0 ||
   (spec.volumes ?? spec.source ?? spec.mountedFiles ?? spec.dockerfile) !== undefined;
 
-/** E3. Why `node` may not test these services, with a hint. */
+/**
+ * Why `node` may not test these services, with a hint. Only a trusted node gets the secrets and the data of
+ * services that run elsewhere.
+ */
 export function obstacleInTrust(view: View, services: readonly Service[], node: string): string | undefined {
   if (mayEntrust(view, node)) return undefined;
   const isHere = ({ metadata, status }: Service): boolean =>
@@ -144,7 +152,11 @@ export function obstacleInTrust(view: View, services: readonly Service[], node: 
 }
 
 /** Describes the services for the agent, without their secrets. Each `test.command` runs in a service that mounts its volume. */
-export function trialOf(view: View, services: readonly Service[], node: string): readonly TrialService[] {
+export function describeTrial(
+  view: View,
+  services: readonly Service[],
+  node: string,
+): readonly TrialService[] {
   const lasting = services.filter(({ spec }) => !isStep(spec));
   const volumes = volumesOfServices(view, services);
   return services.map((service) => {
@@ -154,12 +166,12 @@ export function trialOf(view: View, services: readonly Service[], node: string):
       protocol === 'udp' ? name : [],
     );
     return {
-      service: { ...replicaOf(view, service, node), urls: Object.fromEntries(after.flatMap(urlOf)) },
-      ...deadlineOn(view, service, node),
+      service: { ...replicaOf(view, service, node), urls: Object.fromEntries(after.flatMap(isolatedUrl)) },
+      ...trialDeadline(view, service, node),
       after: after.map(({ metadata }) => metadata.name),
       ...(isStep(spec) && { isStep: true }),
       commands: volumes
-        .filter((volume) => userOf(volume, lasting) === service)
+        .filter((volume) => primaryUser(volume, lasting) === service)
         .map((volume) => volume.spec.backup?.test?.command)
         .filter((command) => command !== undefined),
       ...(udpPorts.length > 0 && { udpPorts }),
@@ -167,7 +179,7 @@ export function trialOf(view: View, services: readonly Service[], node: string):
   });
 }
 
-export const deadlineOn = (
+export const trialDeadline = (
   view: View,
   { spec }: Service,
   node: string,
@@ -177,12 +189,15 @@ export const deadlineOn = (
     : {};
 
 /** The value of ORION_URL_<SERVICE> on the isolated network. */
-function urlOf({ metadata: { name }, spec }: Service): readonly (readonly [string, string])[] {
+function isolatedUrl({ metadata: { name }, spec }: Service): readonly (readonly [string, string])[] {
   const [first] = spec.ports;
   return first === undefined ? [] : [[name, `http://${name}:${trialPortOf(first, 0)}`]];
 }
 
-/** A replica that runs has the pinned image and the revision that wrote the data. */
+/**
+ * Describes the service as a replica. A running one is preferred, since it has the pinned image and the
+ * revision that wrote the data.
+ */
 export function replicaOf(view: View, service: Service, node: string): Assigned {
   const { metadata, spec, status } = service;
   const { name } = metadata;

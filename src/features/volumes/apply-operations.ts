@@ -5,7 +5,7 @@ import type { ApplyResult } from '../../model/command.ts';
 import { obstacleInHolds } from '../../model/holds/admission.ts';
 import { type Hold, holdsOn } from '../../model/holds/hold.ts';
 import { scopeOfVolumes } from '../../model/holds/scope.ts';
-import { attemptOf } from '../../model/holds/undo-restores.ts';
+import { restoreAttemptNumber } from '../../model/holds/undo-restores.ts';
 import type { Service, Volume } from '../../model/objects.ts';
 import { holdsSlot, isEnded, isHeld } from '../../model/services/replica.ts';
 import { obstacleToBegin } from '../../model/volumes/beginning.ts';
@@ -276,7 +276,7 @@ function finish(overlay: Overlay, running: Running): ApplyResult {
 /** The undo of an update that has begun the restore `id`. */
 const undoOf = (overlay: Overlay, volumes: readonly Volume[], id: string): Hold | undefined =>
   holdsOn(scopeOfVolumes(volumes, overlay)).find(
-    (hold) => hold.kind === 'undo' && attemptOf(hold.id, id) !== undefined,
+    (hold) => hold.kind === 'undo' && restoreAttemptNumber(hold.id, id) !== undefined,
   );
 
 function withLossesRestored(volume: Volume): Volume {

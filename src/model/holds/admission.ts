@@ -1,9 +1,13 @@
-// What may happen to an app while a procedure holds it (hold.ts). Apply, the controllers and the routes all ask this one table.
-// A new kind of hold or a new action does not compile without its cells. Loads without zod.
+// Admission control for holds (hold.ts): a table that says, for each kind of hold and each action on its app,
+// whether the action proceeds, waits, ends the hold, or is refused. Apply, the controllers and the routes
+// call `admit` or `blockingHold` before they act. A new kind of hold or a new action does not compile without
+// its cells. Loads without zod.
 //
+// The table follows three principles:
 // - Stop, delete and failovers are never delayed.
-// - What orion does by itself waits.
-// - A user's command takes effect, at once or after the hold. It is refused only if it could not be carried out, or would be overwritten.
+// - Automatic actions wait for the hold.
+// - A user's command takes effect, at once or after the hold. It is refused only if it could not be carried
+//   out, or would be overwritten.
 
 import { type Hold, type HoldScope, holdsOn, type Phase } from './hold.ts';
 
@@ -18,14 +22,15 @@ type Cell<Allowed extends Verdict = Verdict> =
   | Allowed
   | readonly [preparing: Allowed, stopping: Allowed, changing: Allowed, starting: Allowed];
 
-type Immediate = Cell<'go' | 'preempt'>;
-type Patient = Cell<'go' | 'wait'>;
+type NeverDelayed = Cell<'go' | 'preempt'>;
+type MayWait = Cell<'go' | 'wait'>;
 
+/** The verdicts under one kind of hold. The type of each cell limits the verdicts that its action may get. */
 interface Row {
-  readonly stop: Immediate;
-  /** Of the app, or of one of its services. */
-  readonly delete: Immediate;
-  readonly failover: Immediate;
+  readonly stop: NeverDelayed;
+  /** Deleting the app, or one of its services. */
+  readonly delete: NeverDelayed;
+  readonly failover: NeverDelayed;
   readonly start: Cell<'go' | 'wait' | 'preempt'>;
   readonly restart: Cell;
   /** A change of a service, or of a value that it uses, that keeps its image. */
@@ -35,36 +40,36 @@ interface Row {
   /** An update, or an undo with data, that a user requests. */
   readonly update: Cell<'refuse'>;
   readonly move: Cell<'go' | 'preempt' | 'refuse'>;
-  /** Also an import, and protecting an app. */
+  /** A restore, an import, or protecting an app. */
   readonly restore: Cell<'go' | 'preempt' | 'refuse'>;
   readonly restoreFile: Cell<'go' | 'refuse'>;
   /** A requested backup, copy or restore test. */
   readonly task: Cell<'go' | 'refuse'>;
-  readonly scheduledTask: Patient;
-  readonly automaticUpdate: Patient;
-  /** Also one that a user requests. One that has begun ends, and begins again after the hold. */
-  readonly rehearsal: Patient;
+  readonly scheduledTask: MayWait;
+  readonly automaticUpdate: MayWait;
+  /** A scheduled or requested one. One that has begun ends, and begins again after the hold. */
+  readonly rehearsal: MayWait;
   /** The start of an attempt of a job. */
-  readonly job: Patient;
+  readonly job: MayWait;
   /** A failed rollout returns to an earlier revision. */
-  readonly revert: Patient;
+  readonly revert: MayWait;
   /** A volume becomes synchronous, or stops being so. */
-  readonly switchMirror: Patient;
+  readonly switchMirror: MayWait;
   /** A drain, or a rebalance, moves the volumes. */
-  readonly drain: Patient;
+  readonly drain: MayWait;
   /** A drain stops the replicas at its deadline. */
   readonly evict: Cell<'go' | 'wait' | 'preempt'>;
-  /** Of a commit of a followed repository. */
-  readonly deployment: Patient;
+  /** The deployment of a commit from a followed git repository. */
+  readonly deployment: MayWait;
   /** A cluster upgrade restarts the next machine. */
-  readonly upgrade: Patient;
+  readonly upgrade: MayWait;
 }
 
 export type Action = keyof Row;
 
 /** Until its new images start, an update has changed nothing, and so can give way. */
 const update: Row = {
-  stop: ['preempt', 'go', 'go', 'go'], // Of a service with a new image, which could not be tried.
+  stop: ['preempt', 'go', 'go', 'go'], // A stopped service could not be tried with its new image.
   delete: ['preempt', 'preempt', 'preempt', 'go'],
   failover: ['preempt', 'preempt', 'preempt', 'go'],
   start: ['go', 'wait', 'wait', 'go'],
@@ -74,7 +79,7 @@ const update: Row = {
   update: 'refuse',
   move: ['preempt', 'preempt', 'preempt', 'go'],
   restore: 'preempt',
-  restoreFile: ['go', 'go', 'refuse', 'refuse'], // The way back would overwrite the file.
+  restoreFile: ['go', 'go', 'refuse', 'refuse'], // A rollback would overwrite the file.
   task: 'go',
   scheduledTask: ['go', 'wait', 'wait', 'wait'],
   automaticUpdate: 'wait',
@@ -88,7 +93,10 @@ const update: Row = {
   upgrade: 'wait',
 };
 
-/** The way back of a failed update begins with `stopping`. Once an undo restores data, it must go on until the images fit that data. */
+/**
+ * The rollback of a failed update begins with `stopping`. Once an undo restores data, it must continue until
+ * the images match that data.
+ */
 const undo: Row = {
   stop: 'go',
   delete: 'go',
@@ -161,7 +169,7 @@ const columns: Readonly<Record<Phase, 0 | 1 | 2 | 3>> = {
   starting: 3,
 };
 
-/** The cell of the table. */
+/** Looks up the verdict for `action` in the current phase of `hold`. */
 export function verdictUnder(hold: Pick<Hold, 'kind' | 'phase'> | undefined, action: Action): Verdict {
   if (hold === undefined) return 'go';
   const cell = table[hold.kind][action];
@@ -188,7 +196,7 @@ export function blockingHold(action: Action, scope: HoldScope, own?: string): Ho
   return admission.verdict === 'wait' || admission.verdict === 'refuse' ? admission.hold : undefined;
 }
 
-/** The same as a reason, with a hint. */
+/** Describes the result of `blockingHold` for a user, with a hint. */
 export function obstacleInHolds(action: Action, scope: HoldScope, own?: string): string | undefined {
   const hold = blockingHold(action, scope, own);
   return hold && `${hold.title} has not ended: wait for it`;

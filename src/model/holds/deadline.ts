@@ -1,4 +1,5 @@
-// The time limits of the steps of holds. The leader measures them, and ends a hold that exceeds one. Loads without zod.
+// The time limits of each step of a hold (hold.ts). The leader's controllers end a hold that exceeds one, and
+// clients show them. Loads without zod.
 
 import { unreachable } from '../../lib/assert.ts';
 import type { AppMembers } from '../apps.ts';
@@ -15,16 +16,16 @@ const hourMs = 60 * minuteMs;
 
 /** The limits of one step. */
 export interface Deadline {
-  /** From the beginning of the step. */
+  /** The longest time since the step began. */
   readonly totalMs?: number;
-  /** From the last progress. */
+  /** The longest time without progress. */
   readonly silenceMs?: number;
 }
 
 export const updateDeadlines = {
   /** For the pulls, the copies and the trial, each of which has a shorter limit of its own. */
   preparingMs: 12 * hourMs,
-  /** In addition, for the draft of each group of volumes. */
+  /** Added for each group of volumes, whose data is copied in advance while the app runs. */
   draftMs: 24 * hourMs,
   /** In addition to the grace periods of the services. */
   stoppingSlackMs: 2 * minuteMs,
@@ -35,11 +36,11 @@ export const updateDeadlines = {
 } as const;
 
 export const operationDeadlines = {
-  /** How long the data may be brought without progress, while the users run. */
+  /** How long the transfer of the data may stall, while the services still run. */
   preparingSilenceMs: 10 * minuteMs,
-  /** How long a user may take to end, beyond its grace period. */
+  /** How long a replica may take to stop, beyond its grace period. */
   stoppingSlackMs: 30_000,
-  /** Of the last copy of a move. */
+  /** The limits of the last copy of a move. */
   move: { silenceMs: minuteMs, totalMs: 5 * minuteMs },
   /** The same for a conversion. Its last copy scans the originals without a cache, and a retry would take as long. */
   conversion: { silenceMs: 10 * minuteMs, totalMs: hourMs },

@@ -1,5 +1,7 @@
-// A hold is a procedure that stops an app, changes its data or images, and starts it again. It is derived from the rows of the
-// services and volumes, and never stored. admission.ts says what may happen meanwhile. Loads without zod.
+// A hold is a procedure that stops an app, changes its data or images, and starts it again: an update, an
+// undo, or the move, restore or import of a volume. It acts as a lock on the app. It is never stored: callers
+// derive it from the rows of services and volumes with `holdsOn`, and admission.ts says what may happen
+// meanwhile. Loads without zod.
 
 import { type AppMembers, appNameOf, volumesOfApp } from '../apps.ts';
 import type { Service, Volume } from '../objects.ts';
@@ -10,22 +12,22 @@ import type { VolumeOperation } from '../volumes/status-schema.ts';
 /** The steps that all holds have in common. The app still runs in `preparing`, and is suspended in the next two. */
 export type Phase = 'preparing' | 'stopping' | 'changing' | 'starting';
 
-interface Common {
+interface HoldBase {
   readonly id: string;
   readonly phase: Phase;
   /** Such as `the move of the volume data`. */
   readonly title: string;
 }
 
-/** `undo`: a user's undo with data, or the way back of an update that has failed. */
-export interface UpdateHold extends Common {
+/** `undo` is a user's undo with data, or the rollback of a failed update. */
+export interface UpdateHold extends HoldBase {
   readonly kind: 'update' | 'undo';
   readonly step: UpdateRun['step'];
   readonly run: UpdateRun;
 }
 
-/** Protecting an app is an import. */
-export interface OperationHold extends Common {
+/** An operation on volumes. Protecting an app counts as an import. */
+export interface OperationHold extends HoldBase {
   readonly kind: VolumeOperation['kind'];
   readonly step: VolumeOperation['step'];
   readonly volume: Volume;
@@ -82,7 +84,10 @@ export function holdsOn({ services, volumes }: HoldScope): readonly Hold[] {
 /** The hold that users are shown. */
 export const activeHold = (scope: HoldScope): Hold | undefined => holdsOn(scope)[0];
 
-/** `volumes`: those of the cluster. The app's include those that it mounts only once it is protected. */
+/**
+ * The services and volumes of the app, including volumes that it will mount once it is protected. `volumes`:
+ * all those of the cluster.
+ */
 export function scopeOfApp(app: AppMembers, volumes: Iterable<Volume>): HoldScope {
   const mounted = new Set(volumesOfApp(app));
   return {

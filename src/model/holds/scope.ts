@@ -1,4 +1,5 @@
-// Finds the holds that concern an app by its name, a group of volumes, or the replicas of one service.
+// Collects the rows that may record a hold (hold.ts) on an app, a group of volumes or one service. Callers
+// pass the resulting scope to admission.ts.
 
 import { appNamed, appNameOf } from '../apps.ts';
 import type { Job, Service, Volume } from '../objects.ts';
@@ -12,13 +13,16 @@ interface AppRows {
   all(table: 'volume'): readonly Volume[];
 }
 
-/** It is empty if there is no such app. */
+/** The scope of the app `name`, which is empty if there is no such app. */
 export function scopeOfAppNamed(name: string, rows: AppRows): HoldScope {
   const app = appNamed(name, [...rows.all('service'), ...rows.all('job')]);
   return app === undefined ? { services: [], volumes: [] } : scopeOfApp(app, rows.all('volume'));
 }
 
-/** The scope in which an update that concerns `user` is recorded. A job has that of the services of its app. */
+/**
+ * The scope that records an update of `user`, a service or job that mounts a volume. A job has no such
+ * record, so it gets the services of its app.
+ */
 export const scopeOfUser = (user: Service, rows: Pick<OperationRows, 'all'>): HoldScope => ({
   services: isJobMember(user)
     ? rows.all('service').filter((one) => appNameOf(one) === user.metadata.owner)

@@ -1,4 +1,5 @@
-// Tells the rollouts that change an image from mere edits. The data from before the former stays for a week. Loads without zod.
+// Distinguishes rollouts that change an image from mere edits. A new image may migrate the data, so the data
+// and the revisions from before it are retained for a week. Loads without zod.
 
 import type { ServiceSpec } from '../objects.ts';
 import type { RevisionRow } from '../records.ts';

@@ -1,11 +1,16 @@
-// The image names that updates have replaced. A manifest that names one of them stands for the updated image. Loads without zod.
+// Remembers the image names that updates have replaced. After an update from app:1 to app:2, the manifest
+// still says app:1, and applying it must not downgrade the service. So each revision records the name in the
+// manifest (`updatedFrom`) and the names in between (`updatedVia`), and these stand for the updated image.
+// Loads without zod.
 
 import type { ManifestService } from '../command.ts';
 import type { RevisionRow } from '../records.ts';
 import { isGood, originOf } from './revert.ts';
 import { changesImage } from './same-image.ts';
 
-/** The length of `updatedVia`. The name in the manifest is remembered apart from it, however many updates follow. */
+/**
+ * Limits `updatedVia`. The name in the manifest is stored separately, and so survives any number of updates.
+ */
 export const updatedViaMax = 16;
 
 export interface ReplacedImages {

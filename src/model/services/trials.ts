@@ -1,6 +1,11 @@
-// Trials: held replicas that prepare the target of a planned move while the service still runs elsewhere. From level 4 on.
-// T1. A trial is never released. It holds no slot and reserves nothing, so rollouts, placement and data ignore it.
-// T2. It is deleted as soon as it is asked to stop or is lost. Its node keeps the image and the files for the replica that follows.
+// Trial replicas, from level 4 on. Before a planned move stops a service, a held replica on the target node
+// fetches its image and files, which shows that it could start there. They are unrelated to the trials of
+// updates (agent/trials/), which run services in isolation.
+//
+// T1. A trial is never released. It holds no slot and reserves nothing, so rollouts, placement and data
+//     ignore it.
+// T2. It is deleted as soon as it is asked to stop or is lost. Its node keeps the image and the files for the
+//     replica that follows.
 // T3. A trial that has failed stays, and its agent tries again. It is the record of why the move waits.
 
 import type { Assignment } from '../objects.ts';

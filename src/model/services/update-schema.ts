@@ -1,4 +1,5 @@
-// How a service follows new images, and the state of its updates (src/features/updates/schema.ts has the rules).
+// The schemas of `spec.update`, which says how a service follows new images, and of `status.update`, which
+// has the results of checks and the update in progress. src/features/updates/schema.ts describes the steps.
 
 import { z } from 'zod';
 import { scheduleProblem } from '../jobs/schedule.ts';

@@ -1,4 +1,4 @@
-// Facts about updates that apply, the controllers and the clients share. Loads without zod.
+// Reads `status.update` of services, for apply, the controllers and the clients. Loads without zod.
 
 import { appNameOf } from '../apps.ts';
 import type { Service } from '../objects.ts';
@@ -34,8 +34,9 @@ export const shortImage = (exact: string): string => exact.replace(/@sha\d+:(\w{
 export interface ListedUpdate {
   readonly service: string;
   readonly app: string;
-  /** As NAME:TAG@DIGEST, like the next. */
+  /** The image that runs, as NAME:TAG@DIGEST. */
   readonly current: string;
+  /** The newer image, in the same form. */
   readonly available: string;
   /** Why it is not applied automatically, or cannot be applied. */
   readonly note?: string | undefined;
@@ -59,6 +60,7 @@ const activities: Readonly<Record<UpdateRun['step'], string>> = {
   starting: 'starting the new images',
 };
 
+/** Describes the current step for a user. */
 export function updateActivity({ step, skipsTrial, isUndo }: UpdateRun): string {
   if (step === 'preparing' && isUndo === true) return 'fetching the earlier images';
   if (step === 'preparing' && skipsTrial === true) return 'fetching the new images';

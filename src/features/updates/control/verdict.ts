@@ -1,9 +1,10 @@
-// Decides whether an app works after an update has started it again. Pure, given the timers.
+// Decides whether an app works after an update has started it again. The controller calls `startupVerdict` on
+// each tick of the step `starting`. Pure, given the timers.
 //
 // V1. A rollout that has missed its deadline, and a program that will not run again, fail the update at once.
-// V2. A crash does so only if it lasts after the other services have started. The whole app starts at once, so a service may find its
-//     database not ready yet.
-// V3. A service with the same image has no rollout, so it gets the deadline of one here.
+// V2. A crash fails it only if it persists after the other services have started. The whole app starts at
+//     once, so a service may find its database not ready yet.
+// V3. A service whose image has not changed has no rollout, so it gets the same deadline here.
 
 import type { AppMembers } from '../../../model/apps.ts';
 import { updateDeadlines } from '../../../model/holds/deadline.ts';
@@ -19,41 +20,43 @@ import { currentOf, isSettled, isStuck, slotsOf } from '../../../server/control/
 import type { View } from '../../../server/state/view.ts';
 import { updateLimits } from '../limits.ts';
 
-/** Records that `condition` holds now, and returns for how long it has in each call. */
-export type LastedMs = (condition: string) => number;
+/**
+ * Records that `condition` is true now. Returns the milliseconds for which it has been true on every tick.
+ */
+export type ConditionTimer = (condition: string) => number;
 
-interface Member {
+interface ServiceProgress {
   readonly service: Service;
   readonly replicas: readonly Assignment[];
   readonly isRolledOut: boolean;
   readonly isUp: boolean;
 }
 
-export function verdictOn(
+export function startupVerdict(
   view: View,
   app: AppMembers,
-  lastedMs: LastedMs,
+  lastedMs: ConditionTimer,
 ): 'works' | 'starts' | { failure: string } {
   const pending = app.services
     .filter((one) => activeUpdate(one)?.resumes === true && one.spec.stopped !== true)
-    .map((one) => memberOf(view, one))
+    .map((one) => serviceProgress(view, one))
     .filter(({ isUp }) => !isUp);
   if (pending.length === 0) return 'works';
   const replicas = pending.flatMap((one) => one.replicas).filter((one) => !isSettled(one) || hasCrashed(one));
-  const mayHelp = replicas.some((one) => !hasCrashed(one) && !isStuck(one)); // V2
+  const areOthersStarting = replicas.some((one) => !hasCrashed(one) && !isStuck(one)); // V2
   const isCrashing =
-    replicas.some(hasCrashed) && !mayHelp && lastedMs('crashing') > updateLimits.crashGraceMs;
+    replicas.some(hasCrashed) && !areOthersStarting && lastedMs('crashing') > updateLimits.crashGraceMs;
   const failed = replicas.find((one) => hasFailed(one) && (isEnded(one) || isCrashing));
   const failure =
     failed === undefined
-      ? pending.map((one) => delayOf(view, one, lastedMs)).find((one) => one !== undefined)
+      ? pending.map((one) => startTimeout(view, one, lastedMs)).find((one) => one !== undefined)
       : `${failed.spec.service}: ${failureText(failed)}`;
   return failure === undefined ? 'starts' : { failure };
 }
 
 const hasCrashed = (one: Assignment): boolean => one.status.restarts > 0 || hasFailed(one);
 
-function memberOf(view: View, service: Service): Member {
+function serviceProgress(view: View, service: Service): ServiceProgress {
   const { name } = service.metadata;
   const slots = slotsOf(service, view.assignmentsOfService(name));
   const replicas = currentOf(slots);
@@ -62,10 +65,10 @@ function memberOf(view: View, service: Service): Member {
   return { service, replicas, isRolledOut, isUp };
 }
 
-function delayOf(
+function startTimeout(
   view: View,
-  { service, replicas, isRolledOut }: Member,
-  lastedMs: LastedMs,
+  { service, replicas, isRolledOut }: ServiceProgress,
+  lastedMs: ConditionTimer,
 ): string | undefined {
   const { name } = service.metadata;
   const progressing = conditionOf(service, progressingType);

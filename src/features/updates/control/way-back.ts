@@ -1,4 +1,6 @@
-// Finds the data that was kept before a change of an app, and plans its restore. Pure.
+// Plans the data half of a rollback: finds the node that has the data which was kept before a change of an
+// app, and builds the request that restores it. The controller carries out the plan, and the routes use it to
+// preview an undo. Pure.
 
 import type { AppMembers } from '../../../model/apps.ts';
 import type { Volume } from '../../../model/objects.ts';
@@ -15,8 +17,8 @@ import { isLost, restoreOf } from '../../volumes/control/failover-plan.ts';
 import { groupIn } from '../../volumes/control/groups.ts';
 import { restoreTargetsOf } from '../../volumes/control/keepers.ts';
 import { unreportedNodes } from '../../volumes/control/survivors.ts';
-import { isKept, volumesIn } from '../state/facts.ts';
-import { keptAtOf } from '../state/kept-at.ts';
+import { keepsBeforeRollout, readyVolumes } from '../state/facts.ts';
+import { keptDataTime } from '../state/kept-at.ts';
 
 export interface Restore {
   readonly request: Extract<OperationRequest, { sources: object }>;
@@ -25,10 +27,13 @@ export interface Restore {
 }
 
 export const groupsOfApp = (view: View, app: AppMembers): readonly VolumeGroup[] => [
-  ...new Set(volumesIn(rowsOf(view), app).map((volume) => groupIn(view, volume))),
+  ...new Set(readyVolumes(rowsOf(view), app).map((volume) => groupIn(view, volume))),
 ];
 
-/** The restore of one group, or why there is none. Undefined if the group had nothing that must be restored. */
+/**
+ * Plans the restore of one group to the data of `keptAt`. Returns a string with the reason if that is
+ * impossible, and undefined if the group has nothing to restore.
+ */
 export function planRestore(
   facts: VolumeFacts,
   group: VolumeGroup,
@@ -36,24 +41,24 @@ export function planRestore(
 ): Restore | string | undefined {
   const { node: owner, volumes } = group;
   const isNeeded = (one: Volume): boolean =>
-    isKept(one) &&
+    keepsBeforeRollout(one) &&
     one.metadata.createdAt < keptAt &&
     !isCache(one) &&
     !(isExpendable(one) && isLost(one, facts));
   const needed = volumes.filter(isNeeded);
   // The best node first. Data that shares files with the live volume may be incomplete, and a former holder may refuse the app.
-  const rankOf = ([node, { kept }]: [string, VolumeState]): number => {
+  const nodeRank = ([node, { kept }]: [string, VolumeState]): number => {
     if (kept.some(({ rollout, isShared }) => rollout === keptAt && isShared)) return 2;
     return node === owner ? 0 : restoreTargetsOf(group, facts.view).includes(node) ? 1 : 3;
   };
-  const reports = [...facts.states.current].sort((a, b) => rankOf(a) - rankOf(b));
+  const reports = [...facts.states.current].sort((a, b) => nodeRank(a) - nodeRank(b));
   for (const [to, { kept }] of reports) {
-    const entryOf = ({ metadata }: Volume): (typeof kept)[number] | undefined =>
+    const keptEntry = ({ metadata }: Volume): (typeof kept)[number] | undefined =>
       kept.find(({ uid, rollout }) => uid === metadata.uid && rollout === keptAt);
-    const entries = volumes.flatMap((one) => entryOf(one) ?? []);
+    const entries = volumes.flatMap((one) => keptEntry(one) ?? []);
     const [first] = entries;
-    if (first === undefined || !needed.every(entryOf) || (needed.length === 0 && to !== owner)) continue;
-    const lacking = volumes.filter((one) => entryOf(one) === undefined);
+    if (first === undefined || !needed.every(keptEntry) || (needed.length === 0 && to !== owner)) continue;
+    const lacking = volumes.filter((one) => keptEntry(one) === undefined);
     if (to !== owner && lacking.some((one) => isAnchored(one) && !isLost(one, facts))) continue;
     // Caches start empty on another node, as they would after a failover.
     const leavesCaches = to !== owner && lacking.length > 0 && lacking.every(isCache);
@@ -70,18 +75,19 @@ export function planRestore(
   if (needed.length === 0) return undefined;
   const anchored = volumes.filter((one) => isAnchored(one) && !isLost(one, facts));
   return anchored.length === 0
-    ? `no connected node has the data of ${namesOf(needed)} from before the change`
-    : `${owner} lacks the data of ${namesOf(needed)} from before the change, and no other node has ${namesOf(anchored)}`;
+    ? `no connected node has the data of ${volumeNames(needed)} from before the change`
+    : `${owner} lacks the data of ${volumeNames(needed)} from before the change, and no other node has ${volumeNames(anchored)}`;
 }
 
 /**
- * If the change at the log index `since` is an edit whose earlier data is gone: the revision of the app before its last change of
- * images, provided that the data from before that can be restored.
+ * A fallback for an undo of the edit at the log index `since`, if the data from before that edit is gone.
+ * Returns the revision of the app before its last change of images, provided that the data from then can be
+ * restored.
  */
 export function revisionWithData(facts: VolumeFacts, app: AppMembers, since: number): number | undefined {
   const { view } = facts;
   const canRestore = (index: number): boolean => {
-    const keptAt = keptAtOf(app, rowsOf(view), index) ?? '';
+    const keptAt = keptDataTime(app, rowsOf(view), index) ?? '';
     return groupsOfApp(view, app).every((group) => typeof planRestore(facts, group, keptAt) !== 'string');
   };
   if (view.level < 5 || unreportedNodes(facts).length > 0 || canRestore(since)) return undefined;
@@ -96,5 +102,5 @@ export function revisionWithData(facts: VolumeFacts, app: AppMembers, since: num
   return last < since && revision > 0 && canRestore(last) ? revision : undefined;
 }
 
-const namesOf = (volumes: readonly Volume[]): string =>
+const volumeNames = (volumes: readonly Volume[]): string =>
   volumes.map(({ metadata }) => metadata.name).join(', ');

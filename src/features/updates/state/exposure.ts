@@ -1,4 +1,6 @@
-// Decides when a client outside its app can have connected to a service. Until then, restoring its data loses nothing. Pure.
+// Decides when a client outside its app can have connected to a service. Until then, a rollback of its data
+// loses no writes, so apply uses this to decide whether a failed update may roll back (U4 of ../schema.ts).
+// Pure.
 
 import { appNameOf, type AppMember } from '../../../model/apps.ts';
 import { servicePorts } from '../../../model/network/published-ports.ts';
@@ -10,11 +12,11 @@ import { versionLevel } from '../../../model/services/same-image.ts';
 import type { Rows } from '../../../server/state/rows.ts';
 
 /** When a replica may have such a client: as soon as it is placed, once the proxies get it, or never. */
-export function exposureOf(service: Service, rows: Rows): 'placed' | 'ready' | undefined {
+export function whenExposed(service: Service, rows: Rows): 'placed' | 'ready' | undefined {
   const { spec } = service;
   if (spec.container?.network === 'host' || spec.ports.some(({ port }) => port !== undefined))
     return 'placed';
-  const isExposed = rows.level < versionLevel ? isExposedAtLevel4(service) : isReached(service, rows);
+  const isExposed = rows.level < versionLevel ? isExposedAtLevel4(service) : isReachable(service, rows);
   return isExposed ? 'ready' : undefined;
 }
 
@@ -22,7 +24,7 @@ const isExposedAtLevel4 = ({ spec }: Service): boolean =>
   spec.ports.length > 0 || (spec.model ?? spec.networks) !== undefined;
 
 /** A port that is only declared counts if a route or another app leads to it. */
-function isReached(service: Service, rows: Rows): boolean {
+function isReachable(service: Service, rows: Rows): boolean {
   const { metadata, spec } = service;
   if (spec.model !== undefined || joinsEngine(spec)) return true;
   if (servicePorts(spec).some(({ publish }) => publish !== undefined)) return true;

@@ -1,4 +1,5 @@
-// What apply and the controllers need to know about an app that is updated. Pure.
+// Queries about an app that apply and the controllers of updates share: its volumes, whether it may be
+// updated, and whether it could be rolled back. Pure.
 
 import { appNamed, appNameOf, type AppMembers, volumesOfApp } from '../../../model/apps.ts';
 import { obstacleInHolds } from '../../../model/holds/admission.ts';
@@ -18,27 +19,27 @@ import type { UpdateTarget } from '../schema.ts';
 export const appIn = (rows: Rows, name: string): AppMembers | undefined =>
   appNamed(name, [...rows.all('service'), ...rows.all('job')]);
 
-export const currentRowOf = (rows: Rows, { metadata }: Service): RevisionRow | undefined =>
+export const currentRevision = (rows: Rows, { metadata }: Service): RevisionRow | undefined =>
   rows.revisionsOf(metadata.name).at(-1);
 
-/** Those that have data. */
-export const volumesIn = (rows: Rows, app: AppMembers): readonly Volume[] =>
+/** The volumes of the app that have data. */
+export const readyVolumes = (rows: Rows, app: AppMembers): readonly Volume[] =>
   volumesOfApp(app)
     .flatMap((name) => rows.get('volume', name) ?? [])
     .filter(({ status }) => status.phase === 'ready');
 
-export const isKept = ({ spec }: Volume): boolean => policyOf(spec).keepBeforeRollout > 0;
+export const keepsBeforeRollout = ({ spec }: Volume): boolean => policyOf(spec).keepBeforeRollout > 0;
 
-/** A service from before level 4 is not checked until its next revision. */
-export function modeOf(rows: Rows, service: Service): UpdatePolicy['mode'] {
+/** The `update` mode of the service. One from before level 4 defaults to `off` until its next revision. */
+export function updateMode(rows: Rows, service: Service): UpdatePolicy['mode'] {
   if (isOfPreview(service)) return 'off';
-  return service.spec.update?.mode ?? ((currentRowOf(rows, service)?.level ?? 0) >= 4 ? 'notify' : 'off');
+  return service.spec.update?.mode ?? ((currentRevision(rows, service)?.level ?? 0) >= 4 ? 'notify' : 'off');
 }
 
-/** Why no registry has newer versions of its image. */
+/** Why the image of the service cannot be updated from a registry, as a phrase that follows its name. */
 export function whyNotUpdatable(rows: Rows, service: Service): string | undefined {
   const { image, container } = service.spec;
-  const row = currentRowOf(rows, service);
+  const row = currentRevision(rows, service);
   if (image === undefined) return 'has no image from a registry';
   if (image.includes('@')) return 'names its image by a digest: change that in its file';
   if (row?.pushed !== undefined || container?.pull === 'never' || row?.image?.digests.length === 0)
@@ -46,7 +47,7 @@ export function whyNotUpdatable(rows: Rows, service: Service): string | undefine
   return undefined;
 }
 
-/** The file of a followed repository decides the tag. */
+/** Why an update must not change the tag: a followed git repository decides it. */
 export function whyTagStays(rows: Rows, service: Service, tag: string): string | undefined {
   const app = appNameOf(service);
   const isFollowed = service.status.commit !== undefined && rows.get('repository', app) !== undefined;
@@ -75,7 +76,7 @@ export function obstacleToUpdate(
   }
   // An update may be the fix for a rollout that has failed.
   const unsettled = app.services.find((one) => {
-    const { result } = currentRowOf(rows, one) ?? {};
+    const { result } = currentRevision(rows, one) ?? {};
     const isFixed = result === 'failed' && targets.some(({ service }) => service === one.metadata.name);
     return one.spec.stopped !== true && result !== 'complete' && !isFixed;
   })?.metadata.name;
@@ -86,26 +87,29 @@ export function obstacleToUpdate(
 
 /** The operation on a volume of the app that keeps an update from stopping it. Below level 5, only volumes with data count. */
 export function obstacleInVolumes(rows: Rows, app: AppMembers): string | undefined {
-  const volumes = rows.level < 5 ? volumesIn(rows, app) : scopeOfApp(app, rows.all('volume')).volumes;
+  const volumes = rows.level < 5 ? readyVolumes(rows, app) : scopeOfApp(app, rows.all('volume')).volumes;
   return obstacleInHolds('update', { services: [], volumes });
 }
 
-/** U5. Whether the app has other services or revisions than its update expects. */
+/**
+ * Whether the app has other services or revisions than its update expects, which ends the update (U5 of
+ * ../schema.ts).
+ */
 export const wasChanged = ({ services }: AppMembers): boolean =>
   services.some(
     (one) =>
       activeUpdate(one)?.revision !== one.status.revision || activeUpdate(one)?.services !== services.length,
   );
 
-/** Why a restore would not bring back all the data of the app, or only its data. */
-export function gapsInWayBack(rows: Rows, app: AppMembers): readonly string[] {
-  const volumes = volumesIn(rows, app);
+/** The reasons why a rollback would miss some data of the app, or would also affect another app. */
+export function rollbackGaps(rows: Rows, app: AppMembers): readonly string[] {
+  const volumes = readyVolumes(rows, app);
   return [
     ...app.services
       .filter((one) => activeBindings(one).length > 0 || sharedMountsOf(one.spec).length > 0)
       .map(({ metadata }) => `${metadata.name} writes to data that is not in a volume`),
     ...volumes
-      .filter((one) => !isKept(one) && !isCache(one))
+      .filter((one) => !keepsBeforeRollout(one) && !isCache(one))
       .map(({ metadata }) => `the volume ${metadata.name} has keepBeforeRollout: 0`),
     ...usersOf(volumes, rows)
       .filter(({ metadata }) => metadata.owner !== app.name)

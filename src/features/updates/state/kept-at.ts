@@ -1,4 +1,5 @@
-// Names the data that was kept before a change of an app. Kept data records this time as its `rollout`.
+// Identifies the data that an undo restores. Data that is kept before a change of an app is labelled with a
+// timestamp (its `rollout`), and this finds that timestamp from the revisions.
 
 import type { AppMembers } from '../../../model/apps.ts';
 import type { RevisionRow } from '../../../model/records.ts';
@@ -6,7 +7,7 @@ import { versionLevel } from '../../../model/services/same-image.ts';
 import type { Rows } from '../../../server/state/rows.ts';
 
 /** `since`: the log index of the earliest change that is undone. Undefined if no revision is that recent. */
-export function keptAtOf({ services }: AppMembers, rows: Rows, since: number): string | undefined {
+export function keptDataTime({ services }: AppMembers, rows: Rows, since: number): string | undefined {
   const [first] = services
     .flatMap(({ metadata }) => firstToRun(rows, metadata.name, since) ?? [])
     .toSorted((a, b) => a.index - b.index);

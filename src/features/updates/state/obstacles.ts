@@ -1,4 +1,5 @@
-// Why an update must not stop its app, or must not go on. Pure.
+// Finds the reasons why an update must not stop its app, or must end early. Apply and the controller share
+// it. Pure.
 
 import { type AppMembers, appNameOf } from '../../../model/apps.ts';
 import type { Service } from '../../../model/objects.ts';
@@ -11,8 +12,11 @@ import { activeUpdate } from '../../../model/services/updates.ts';
 import type { Rows } from '../../../server/state/rows.ts';
 import { changedMessage, wasChanged } from './facts.ts';
 
-/** What has preempted the update of the app, if anything. Restored data needs its images, whatever has happened since. */
-export function interruptionOf(app: AppMembers): string | undefined {
+/**
+ * Why the update of the app has been preempted, if it has. The step `restoring` always continues, because
+ * restored data needs the earlier images.
+ */
+export function interruptionReason(app: AppMembers): string | undefined {
   const run = app.services.map(activeUpdate).find(Boolean);
   if (run === undefined || run.step === 'restoring') return undefined;
   return run.interruption ?? (wasChanged(app) ? changedMessage : undefined);
@@ -51,7 +55,10 @@ function missingDependency(rows: Rows, service: Service): string | undefined {
   return undefined;
 }
 
-/** A node that has lost contact may be back in time. Otherwise the step `stopping` fails. */
+/**
+ * Why the service no longer fits on the node. A node that has lost contact passes: it may be back in time,
+ * and otherwise the step `stopping` fails.
+ */
 function misfitOn(rows: Rows, service: Service, name: string): string | undefined {
   const found = rows.get('node', name);
   if (found?.status.state !== 'ready') return undefined;

@@ -1,13 +1,14 @@
-// The roles that updates need. The leader takes their later steps without a role, so all that those do is checked at the start.
+// The roles that a caller needs to begin an update or an undo. The leader takes the later steps without a
+// role, so everything that they do is authorized here.
 
 import { membersOf } from '../../../model/apps.ts';
 import { reasonForChange } from '../../../server/state/change-roles.ts';
 import type { Rule } from '../../../server/state/command-roles.ts';
 import { firstOf } from '../../../server/state/privileged.ts';
 import { planUndo } from '../../app-actions/state/undo-plan.ts';
-import { appIn, volumesIn } from './facts.ts';
+import { appIn, readyVolumes } from './facts.ts';
 
-/** Its jobs are stopped, and follow the images. */
+/** Covers jobs, too: an update stops them, and they get the new images. */
 const allMembers: Rule<{ readonly name: string }> = ({ name }, privileges) => {
   const app = appIn(privileges.rows, name);
   return app && firstOf(membersOf(app), (one) => privileges.protectionOf(one));
@@ -16,7 +17,7 @@ const allMembers: Rule<{ readonly name: string }> = ({ name }, privileges) => {
 const allVolumes: Rule<{ readonly name: string }> = ({ name }, privileges) => {
   const app = appIn(privileges.rows, name);
   return (
-    app && privileges.protectionOfVolumes(volumesIn(privileges.rows, app).map((one) => one.metadata.name))
+    app && privileges.protectionOfVolumes(readyVolumes(privileges.rows, app).map((one) => one.metadata.name))
   );
 };
 

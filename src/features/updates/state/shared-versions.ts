@@ -1,5 +1,6 @@
-// Finds the images of an app that share a version, and its databases. Both follow from names and tags, since a manifest does not say
-// which tags came from one variable. Pure.
+// Groups the services of an app whose images share a version, such as a server and its worker, so that
+// updates move them together. It also recognises databases, which stay within their major version. Both are
+// heuristics on names and tags, since a manifest does not say which tags came from one variable. Pure.
 
 import { groupBy } from '../../../lib/group-by.ts';
 import type { AppMembers } from '../../../model/apps.ts';
@@ -19,28 +20,28 @@ export const imageOf = ({ spec }: Member): string => fullImageName(spec.image ??
 
 export const repositoryOf = ({ spec }: Member): string => parseImageName(spec.image ?? '').name;
 
-/** Also of an image that is named by a tag and a digest. */
+/** The tag of its image, also if the image is named by a tag and a digest. */
 export const tagOf = ({ spec }: Member): string => parseImageName(spec.image?.split('@')[0] ?? '').version;
 
 export const hasSeveralImages = (group: VersionGroup): boolean => groupBy(group, imageOf).size > 1;
 
 /** A tag without a version has its first word instead, such as `release` in `release-cuda`. */
-function partsOf(tag: string): Readonly<Record<'prefix' | 'text' | 'suffix', string>> {
+function splitTag(tag: string): Readonly<Record<'prefix' | 'text' | 'suffix', string>> {
   const [text = ''] = tag.split('-');
   return parseTag(tag) ?? { prefix: '', text, suffix: tag.slice(text.length) };
 }
 
-export const versionIn = (tag: string): string => partsOf(tag).text;
+export const versionIn = (tag: string): string => splitTag(tag).text;
 
 /** The tag that `service` gets when its group moves to `to`. Where the tags of the group differ, each keeps its variant. */
 export function tagInGroup(group: VersionGroup, service: Service, to: string): string {
   if (groupBy(group, tagOf).size === 1) return to;
-  const [own, wanted] = [partsOf(tagOf(service)), partsOf(to)];
+  const [own, wanted] = [splitTag(tagOf(service)), splitTag(to)];
   const areNumbered = parseTag(tagOf(service)) !== undefined && parseTag(to) !== undefined;
   return `${(areNumbered ? own : wanted).prefix}${wanted.text}${own.suffix}`;
 }
 
-/** They package unrelated programs. The first two stand for Docker's official images. */
+/** Publishers that package unrelated programs. The first two stand for Docker's official images. */
 const catalogues = /^(library|docker\.io|linuxserver|hotio|bitnami(legacy)?|binhex|jlesage|home-operations)$/;
 
 /** The first directory of the repository, or else its registry. Undefined for a catalogue. */
@@ -72,7 +73,7 @@ function shareVersion(a: Member, b: Member): boolean {
   return haveOnePublisher(a, b) || (version.length >= 3 && version.slice(1).some((number) => number > 0));
 }
 
-/** Each service with an image is in one group. `services`: those of one app. */
+/** Partitions the services of one app that have an image into version groups. */
 export function versionGroups(services: readonly Service[]): readonly VersionGroup[] {
   const left = new Set(services.filter(({ spec }) => spec.image !== undefined));
   const groups: VersionGroup[] = [];
@@ -113,7 +114,7 @@ export const jobsLeftBehind = ({ services, jobs }: AppMembers, service: Service)
  * The range in which `service` follows releases. A database stays within its major version, since the next one may not read its files,
  * unless the range was written for it: no service with another version has that range, too, and it names this major version or a later one.
  */
-export function rangeOf(services: readonly Service[], service: Service): string | undefined {
+export function effectiveTagRange(services: readonly Service[], service: Service): string | undefined {
   const [range, version] = [service.spec.update?.tags, parseTag(tagOf(service))?.version];
   if (range === undefined || version === undefined) return range;
   const [major = 0] = version;
@@ -125,9 +126,9 @@ export function rangeOf(services: readonly Service[], service: Service): string 
   const storesForOthers = ({ metadata, spec }: Service): boolean =>
     (spec.volumes ?? spec.mounts) !== undefined &&
     others.some((one) => one.spec.dependsOn?.includes(metadata.name) === true);
-  const isLikely =
+  const isLikelyDatabase =
     !hasSeveralImages(group) && group.some((one) => isDatabase(one) || (isShared && storesForOthers(one)));
-  if (!hasDatabaseImage(service) && !isLikely) return range;
+  if (!hasDatabaseImage(service) && !isLikelyDatabase) return range;
   const majorNumbers = major === 0 || /mysql|mariadb|percona|mongo/.test(imageOf(service)) ? 2 : 1;
   return `${range} =${version.slice(0, majorNumbers).join('.')}`;
 }
@@ -135,6 +136,6 @@ export function rangeOf(services: readonly Service[], service: Service): string 
 /** Whether `tag` is its own, or a release in its range. The range may have changed since a check found the tag. */
 export function followsTag(services: readonly Service[], service: Service, tag: string): boolean {
   if (tag === tagOf(service)) return true;
-  const range = rangeOf(services, service);
+  const range = effectiveTagRange(services, service);
   return range !== undefined && higherTags(tagOf(service), [tag], range).length > 0;
 }

@@ -1,5 +1,7 @@
-// Lets the image of a service outlive it, as the data that it has migrated does (U4 of updated-image.ts). The record is stored with that data: on the
-// volumes of the app, and on the nodes that have its directories. It counts only while its service does not exist.
+// Remembers the images of deleted services, so that a service which is created again does not run an older
+// image on data that a newer one has migrated (U4 of updated-image.ts). The records are stored with that
+// data, in `status.leftUpdates` of the app's volumes and of the nodes that have its directories. A record
+// counts only while its service does not exist.
 
 import { appNamed, appNameOf, membersOf, serviceNameOfMember, volumesOfApp } from '../../../model/apps.ts';
 import type { Job, Node, Service, Volume } from '../../../model/objects.ts';

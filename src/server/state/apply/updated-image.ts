@@ -1,5 +1,7 @@
-// Keeps the image that an update has chosen. The nodes still have the earlier one under the tag, and the manifest may name an earlier
-// tag. Either would start on data that the later version has migrated.
+// Makes later applies keep the image that an update has chosen. The nodes still have the earlier image under
+// the tag, and the manifest may still name an earlier tag. Either would start an old version on data that the
+// new one has migrated.
+//
 // U1. A manifest that names an image which updates have replaced stands for the updated one, until it has named that one itself.
 //     At level 4, only its own name counts, and only until it names any other.
 // U2. A new revision with the same image name inherits the pin, or pulls the tag if another image has run well since (inherited-image.ts).
@@ -35,7 +37,7 @@ function updatedRowOf(overlay: Overlay, name: string): RevisionRow | undefined {
 const standsFor = (name: string, row: RevisionRow | undefined): boolean =>
   row !== undefined && (name === row.spec.image || hasReplaced(row, name));
 
-/** U1. `current`: the current revision. An edit changes what runs, and says nothing about the manifest. */
+/** Substitutes the updated image for a replaced name in `spec` (U1). An edit of the running service is taken as it is. */
 export function withUpdatedImage(
   overlay: Overlay,
   current: RevisionRow | undefined,
