@@ -1,4 +1,11 @@
 // The phases of the homelab benchmark, which docs/internals/benchmarks.md describes. homelab.ts starts this program.
+//
+//   rest   waits 70 s, and then measures both sides at once, for 120 s or `--seconds`
+//   boot   cuts the power of each side in turn, and waits until all containers have started and all apps respond
+//   plug   cuts the power of one machine, and waits until all apps respond through another
+//   slow   holds orion and Docker to a quarter of a core, and fails unless 25 containers start once when deployed, and once after a boot
+//
+// Without a phase, the first three run, in about ten minutes. They need root, and `.ci/install compose docker podman`.
 
 import assert from 'node:assert/strict';
 import { join } from 'node:path';

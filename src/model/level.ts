@@ -7,7 +7,7 @@
 //     must have equal state hashes. New commands, row fields and behaviour of apply belong to a new level.
 // L4. A state at a level above 1 is stored in a format that older builds refuse (`formatAt`).
 //
-// Level 1: the first release. docs/operations/upgrading.md lists what needs which level.
+// Level 1: the first release. CHANGELOG.md lists the features of each later level.
 
 /** The highest level that this build supports. */
 export const supportedLevel = 5;

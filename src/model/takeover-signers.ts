@@ -1,5 +1,8 @@
 // The peers whose takeover a side may follow: its members, and the peers that its own takeover has left behind. One of the latter ceases to
 // count when it gives way, rejoins or is removed (docs/internals/takeover.md).
+//
+// Agents keep the signers in `signers.json`. `orion cluster takeover` and `join` delete that file, because their user chooses a side.
+// A plain recovery keeps no former peers. An insecure cluster identifies signers by their disks alone.
 
 import type { CredentialRow } from './security/security.ts';
 import { awayPeersOf, type TakeoverRow } from './takeover.ts';

@@ -1,5 +1,7 @@
 // A takeover: one peer continues its cluster without the others, which may only be cut off. The cluster then has two sides, until one
 // gives way (docs/internals/takeover.md).
+//
+// Its id is random, because two rivals reach the same epoch. The leader also overrules a rival that has rejoined with `orion cluster join`.
 
 export interface Takeover {
   /** Random. It identifies the side that begins here, since rivals reach the same epoch. */

@@ -1,4 +1,5 @@
 // The committed record of each suite's last pass and last failed attempts, .ci/passed.tsv. No result of the checks depends on it.
+// If a suite's CPU seconds divided by its duration are far from its declared cores, correct the declaration.
 
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';

@@ -3,6 +3,7 @@
 // I1. Podman's id covers only the configuration, and older versions do not compare the layers with it. So a developer's registry can
 //     serve other layers under any id. An image that is found by its id counts only if it has, or once had, a name from the expected source.
 //     Podman refuses to pull the real image while a forged one has its id, so that one never gets such a name.
+//     The user must then remove the forged one with `podman rmi`.
 
 import { once } from 'node:events';
 import type { Readable } from 'node:stream';

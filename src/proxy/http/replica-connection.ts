@@ -3,6 +3,8 @@
 // C1. Unexpected bytes close the connection: they would be mistaken for the next response.
 // C2. A connection returns to its pool only when both request and response have ended.
 // C3. Each read gives the receiver at most one piece of the body, so it can recycle the memory of that read.
+//
+// Why not undici: it needs 70 % more CPU time for large responses (`npm run bench -- proxy`).
 
 import type { Duplex } from 'node:stream';
 import { deferWriteErrors } from '../early-response.ts';

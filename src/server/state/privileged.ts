@@ -10,6 +10,9 @@
 // P4. Reasons are stored in the audit, so the order of the checks at a released level never changes.
 // P5. Apply asks for every changed service, and a developer chooses their number. So answers share their indexes, and no walk repeats
 //     a part that an earlier one found harmless.
+//
+// The other members of an app could move a privileged one. So a developer cannot move or unbind that app, add or start members, move,
+// restore or fail over their volumes, or change their placement, resources, scaling, ports, mounts, runtime or architecture.
 
 import { appNameOf } from '../../model/apps.ts';
 import { jobNameOf, serviceNameOf } from '../../model/jobs/jobs.ts';

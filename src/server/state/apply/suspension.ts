@@ -1,5 +1,6 @@
 // The one way in which a hold (src/model/holds/) stops an app and starts it again.
 // The step of the hold keeps new replicas from starting. Only a user's stop sets `spec.stopped`, so it outlasts any hold.
+// At level 4, an update borrowed that flag; the entry that raises the level returns it.
 
 import { unreachable } from '../../../lib/assert.ts';
 import { type AppMembers, appNameOf } from '../../../model/apps.ts';
