@@ -209,12 +209,14 @@ class Capture {
     if (pausing === undefined) return (await this.#draftUntilQuiet(changed)) ?? failAsBusy();
     const keepsChanging = isPatient && (await this.#awaitLargeFiles(scanStart));
     const { method, isShort, hasSmallChanges = false } = await this.#chooseMethod(scanStart);
+    // A pause would have to walk many entries, or a destination lacks the last index.
     const isBehind =
       this.#visits > copierLimits.trackedEntriesMin || this.volumes.some(({ isSent }) => !isSent);
     if (isShort && !hasSmallChanges && !isBehind) return this.#pauseUntilConsistent(scanStart, pausing);
     const maxMs = keepsChanging && !isBehind && method === 'pause' ? pauseLengths.undrafted : undefined;
     delete pauseLengths.undrafted;
     if (maxMs !== undefined) {
+      // The last draft has gained nothing, so this tries a pause without one (G4).
       try {
         const moment = await this.#pauseUntilConsistent(scanStart, {
           ...pausing,
@@ -249,7 +251,7 @@ class Capture {
     return youngBytes > 2 * otherBytes;
   }
 
-  /** Leaves out the volumes that would take a long walk. */
+  /** Measures the changed files, and how long the large ones need to settle. Skips volumes that would take a long walk. */
   async #surveyLargeFiles(
     scanStart: ScanStart,
   ): Promise<Record<'waitMs' | 'youngBytes' | 'otherBytes', number>> {
@@ -271,7 +273,7 @@ class Capture {
     return found;
   }
 
-  /** For the volumes that are not idle. */
+  /** Chooses how a pause preserves the volumes that are not idle. */
   async #chooseMethod(scanStart: ScanStart): Promise<Choice> {
     if (this.#isCloneRefused) return { method: 'pause', isShort: false };
     const active = this.#active;
@@ -289,7 +291,7 @@ class Capture {
     return choice;
   }
 
-  /** It ends, since each repetition has one idle volume less (G3), or has given up clones. */
+  /** Repeats the pause until it covers all changes. Each repetition has one idle volume less (G3), or has given up clones. */
   async #pauseUntilConsistent(scanStart: ScanStart, pausing: Pausing): Promise<Moment> {
     for (;;) {
       const moment = await this.#pause(await this.#chooseMethod(scanStart), pausing).catch(
@@ -303,7 +305,7 @@ class Capture {
     }
   }
 
-  /** Undefined if the volumes keep changing, and a further draft would not shorten the pause. */
+  /** Runs drafts until a check finds no change. Undefined if the volumes keep changing, and a further draft would not shorten the pause. */
   async #draftUntilQuiet(first: readonly Volume[]): Promise<Moment | undefined> {
     let volumes = first;
     let [previousBytes, previousVisits] = [Infinity, Infinity];
@@ -373,6 +375,7 @@ class Capture {
     return true;
   }
 
+  /** Runs one pass while the services run. */
   async #draft(volume: Volume): Promise<void> {
     const { key, rot, pageSums } = volume;
     const scope = await this.#scanScope(volume, await this.#scanStart());

@@ -63,6 +63,7 @@ export interface CopyUpdate extends VolumeId {
   readonly exclude: readonly string[];
 }
 
+/** A generation that becomes kept data. `heirs`: the thin entries that will take their blocks from it (K4). */
 type PlannedEntry = {
   readonly peak: StoredPeak;
   readonly record: KeptRecord;
@@ -86,6 +87,7 @@ export class Keeper {
     this.#shelves = shelves;
   }
 
+  /** Drops the peaks that are too old to count for a collapse. */
   async expire(uid: string): Promise<void> {
     const peaks = this.#peaksOf(uid);
     if (!this.#refused.has(uid)) await peaks.retain(peaks.list().filter((peak) => !hasExpired(peak)));
@@ -159,7 +161,7 @@ export class Keeper {
     }
   }
 
-  /** Opens a peak for the current generation if it is kept, or may yet have to be. */
+  /** Decides which generations to keep. Opens a peak for the current generation if it is kept, or may yet have to be. */
   async #plan(
     step: CopyUpdate,
     heirs: readonly string[],
@@ -171,7 +173,7 @@ export class Keeper {
     const latest = step.deferredFrom && (await this.#measureCached(step.deferredFrom, step, work));
     const current = await this.#measureCached(step.current, step, work);
     const next = await this.#measureCached(step.next, step, work);
-    // Other data is no loss of this data.
+    // The data of a restore or of another history may be smaller, which is no collapse.
     const isOther = cause === 'superseded' || cause === 'replaced' || step.isOnlyBase === true;
     const verdict = detectCollapse(isOther ? [] : peaks.list(), { current, next: isOther ? current : next });
     const keepsCurrent = cause !== undefined || verdict.isSudden;
@@ -212,7 +214,7 @@ export class Keeper {
     return { keeps, staying: [...verdict.staying, ...(opened ? [opened] : [])], opened };
   }
 
-  /** Returns the first collapse that it has rebuilt, with the place that its index will have. */
+  /** Saves blocks, and builds the entries in the journal. Returns the first collapse, with the future path of its index. */
   async #build(
     step: CopyUpdate,
     { keeps, thin }: { readonly keeps: readonly PlannedEntry[]; readonly thin: readonly Salvaged[] },
@@ -274,7 +276,7 @@ export class Keeper {
     );
   }
 
-  /** Leaves out a collapse that has no file of its own. */
+  /** Leaves out a collapse whose files are all in another kept generation. */
   async #withoutRedundant(uid: string, keeps: readonly PlannedEntry[], work: Work): Promise<PlannedEntry[]> {
     const last = this.#lastKept.get(uid);
     const isRecent = last !== undefined && !hasExpired({ ageMs: performance.now() - last.atMs });

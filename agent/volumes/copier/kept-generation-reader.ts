@@ -1,7 +1,7 @@
 // Reads the blocks of an earlier generation that no longer exists as a whole directory: a peak (peaks.ts), or
 // thin kept data (../thin.ts). It looks for each block in what transfers have saved (salvage.ts) and in the
 // *bases*, the trees that still have the rest, and recognises it by its hash. `save` and `complete` copy such
-// blocks into the generation's own files:
+// blocks into the generation's own directory, which has two kinds of files:
 //
 //   saved/HASH.file      a hard link to a file that has left the copy, which takes no further space
 //   saved/HASH.blocks    overwritten blocks of a file at their offsets; a reflink of all of it, where that is possible

@@ -193,7 +193,7 @@ async function keepAsAsked(
   }
 }
 
-/** A damaged copy is marked, so that this transfer or a later one repairs it. */
+/** Reads a copy, and describes its damage. A damaged copy is marked, so that this transfer or a later one repairs it. */
 async function verify(uid: string, { store, work, onVerified }: ReceiveContext): Promise<string | undefined> {
   const { whole, isDamaged = false } = store.records.get(uid) ?? {};
   const { data, index } = copyPaths(store.directoryOf(uid), uid);
@@ -207,6 +207,7 @@ async function verify(uid: string, { store, work, onVerified }: ReceiveContext):
   return damage;
 }
 
+/** Finds or creates the copy that an offered volume goes to. Throws if that copy cannot take the transfer. */
 async function prepare(offer: Offer, context: ReceiveContext): Promise<Incoming> {
   const { store } = context;
   const { name, uid, epoch } = offer;
@@ -242,6 +243,7 @@ function refuseIfPinned(
     throw beingReadError(name);
 }
 
+/** Returns the place of the passes in the backlog, which it creates for a pinned copy. Undefined if they are applied now. */
 function addToBacklog(volume: Incoming, { store, access }: ReceiveContext): Commit[number]['deferral'] {
   const {
     offer: { uid },
@@ -274,6 +276,7 @@ async function commitDated(
   await commit(volumes, { ...message, volumes: dated }, context, now.uptimeMs - ageMs);
 }
 
+/** Commits and applies the journal. `uptimeMs`: the moment that the data shows, as an uptime of this node. */
 async function commit(
   volumes: readonly Incoming[],
   message: MessageOf<'commit'>,
@@ -293,6 +296,7 @@ async function commit(
       compareGenerations(whole.generation, next.generation) === 0
     );
   };
+  // Only the time is new, and need not be saved yet (R2).
   if (volumes.every(isSame) && uids.every((uid) => store.savedAgoMs(uid) < copierLimits.saveTimeMs)) {
     admit();
     for (const { record } of planned) store.records.set(record.uid, record);
@@ -392,6 +396,7 @@ async function keepWhatItReplaces(
   }
 }
 
+/** Throws unless the owner's commit matches what has arrived, and is no older than the copy (R1). */
 function journalEntryFor(
   volume: Incoming,
   next: MessageOf<'commit'>['volumes'][number] | undefined,

@@ -4,6 +4,7 @@ import { compareGenerations, descendsFrom, type Numbered } from '../../../src/mo
 import type { KeptCause, Origin } from '../../../src/model/volumes/status-schema.ts';
 import type { VolumeOrders } from '../../../src/protocol/agent/volume-orders.ts';
 
+/** The copy that a holder has. */
 export interface Predecessor {
   readonly epoch: number;
   /** Undefined if damage has made it unknown. */
@@ -17,6 +18,7 @@ export interface Doubt extends Numbered {
   readonly cause: 'damage' | 'spare';
 }
 
+/** The generation that is about to replace it. */
 export interface Successor {
   readonly epoch: number;
   readonly origin?: Origin | undefined;

@@ -189,6 +189,7 @@ export class Owning {
     });
   }
 
+  /** Copies all groups for a shutdown. Failures are only logged. */
   async copyLast(work: Work): Promise<void> {
     const copyGroup = async (group: Group, own: Work): Promise<void> => {
       for (const delayMs of [...lastRetriesMs, undefined]) {
@@ -378,7 +379,7 @@ export class Owning {
     signal.throwIfAborted();
   }
 
-  /** Records the outcome, unless it was aborted. */
+  /** Runs one push when its volumes are free (U1), and records the outcome unless it was aborted. */
   #push(group: Group, plan: Plan, work: Work, terms: PushOptions = {}): Promise<Pushed> {
     const areServicesWaiting = terms.isFinal === true || terms.keepOf !== undefined;
     return this.#turns.take(uidsOf(plan.volumes), async () => {

@@ -17,6 +17,7 @@ import { localCopyIn } from '../layout.ts';
 import { dataName } from '../paths.ts';
 import type { JobContext, RolloutData, RolloutRequest } from './jobs.ts';
 
+/** What owning.ts provides. A *keeper* is a holder that the leader has named to keep thin data. */
 interface KeepContext extends Pick<JobContext, 'signal' | 'copyLocally'> {
   readonly order: GroupOrder | undefined;
   readonly dataOf: (volume: VolumeId) => string;

@@ -21,7 +21,7 @@ export class Selection {
     this.known = known;
   }
 
-  /** If so, entries may be gone without any visited stamp showing it. */
+  /** Whether whole subtrees are selected. Entries may then be gone without any visited stamp showing it. */
   get hasTrees(): boolean {
     return this.#trees.size > 0;
   }
