@@ -1,4 +1,4 @@
-// Detects a *collapse*: a volume loses most of its data, as after an accidental `rm -rf`. Replication would
+// Detects a *collapse*: a volume loses most of its data, as after an accidental deletion. Replication would
 // spread that loss, so the holder keeps the data from before it. keeper.ts calls `detectCollapse` for each
 // transfer, with the sizes before and after it. Pure.
 //
