@@ -1,4 +1,6 @@
-// Off-site backups of volumes by restic. Agents run it (agent/volume-backups/).
+// Off-site backups of volumes with restic. The leader schedules backups and restore tests (controller.ts),
+// sends them to agents as orders (orders.ts), and watches the targets (targets.ts, checks.ts). Only agents
+// run restic (agent/volume-backups/).
 
 import { randomId } from '../../lib/hash.ts';
 import type { Feature } from '../../server/feature.ts';

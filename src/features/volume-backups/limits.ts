@@ -6,7 +6,7 @@ const dayMs = 24 * hourMs;
 
 export const backupLimits = {
   targetsMax: 100,
-  /** A password or the credentials of a target. Every order carries them. */
+  /** Limits the password and the credentials of a target, which every order carries. */
   secretBytesMax: 16_384,
   /** How often the leader looks at the schedules. */
   lookMs: 1_000,
@@ -16,7 +16,7 @@ export const backupLimits = {
   /** The alarm waits for one period of the schedule, within these bounds. */
   graceMsMin: 30_000,
   graceMsMax: 6 * hourMs,
-  /** For the copy that a backup starts from. Afterwards the owner makes the backup. */
+  /** How long a backup waits for a fresh copy on a holder. After that, the owner makes the backup. */
   copyMs: 10 * minuteMs,
   /** How long a collapse of the size suspends retention. */
   collapseMs: 7 * dayMs,
@@ -26,7 +26,7 @@ export const backupLimits = {
   futureMs: 10 * minuteMs,
   /** A missing target is looked at again after a tenth of the time for which it has been missing, within these bounds. */
   reviewMs: { min: 15_000, max: 10 * minuteMs },
-  /** The repositories on which such a test tries the password. */
+  /** The repositories on which the test of a target tries the password. */
   testedRepositoriesMax: 4,
   /** `restic check`. `postponeMs`: after one that could not run. Each reads one of the `parts` of the data. */
   check: { firstMs: 10 * minuteMs, everyMs: 7 * dayMs, retryMs: dayMs, postponeMs: 10 * minuteMs, parts: 12 },

@@ -1,5 +1,5 @@
-// Looks again at the targets that are missing, so that their alert ends when they are back. Other targets are left alone between
-// their uses, which lets disks sleep.
+// The leader's loop that probes missing targets again, so that their alert ends when they are back. Other
+// targets are left alone between their uses, which lets disks sleep.
 
 import type { Clock } from '../../lib/clock.ts';
 import { LeaderLoop } from '../../server/control/leader-loop.ts';

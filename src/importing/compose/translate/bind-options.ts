@@ -25,7 +25,9 @@ export function withBindOptions(bind: Bind, item: Field, app: App): Bind {
   return { ...bind, options };
 }
 
-/** S1 of storage.ts. */
+/**
+ * Whether the service already mounts `path` without these options, and so keeps that form (S1 of storage.ts).
+ */
 const runsWithout = ({ draft }: Member, path: string, { storage }: App): boolean => {
   const known = storage.serviceNamed(draft.name)?.mounts.filter(({ source }) => source === path) ?? [];
   return (
