@@ -1,6 +1,9 @@
 // Runs the health checks of all replicas on this node, even while no peer is reachable.
 //
 // C1. A process is checked from its start or adoption until it exits or is asked to stop.
+//
+// An image's HEALTHCHECK runs at least every 5 s during its start period, or the first 60 s. While the engine is down, its last result
+// holds.
 
 import type { Clock } from '../../src/lib/clock.ts';
 import type { ProcessIdentity } from '../../src/protocol/agent/agent-directory.ts';

@@ -1,5 +1,8 @@
 // The sources of a replica's mounts: created at its first start, required at every later one. A directory that has vanished, such as on a
 // disk that is not mounted, must not be replaced by an empty one.
+//
+// A root agent creates nothing behind a symbolic link, except one directly in `/`. An agent that is not root creates the directory for
+// its own user.
 
 import * as fs from 'node:fs';
 import { join, resolve } from 'node:path';

@@ -1,4 +1,8 @@
 // How long open requests may delay a replica's stop signal. The proxy counts them (K3 of src/proxy/loopback.ts).
+//
+// The signal comes after one second at the earliest, and a machine's shutdown waits 30 s at most. Requests that the predecessor of an
+// upgraded proxy still serves do not count. Requests do not delay the stop of a replica that fails a health check, nor with
+// `onIsolation: stop` during a shutdown or after the lease.
 
 import type { Replica } from '../../src/protocol/agent/agent-directory.ts';
 

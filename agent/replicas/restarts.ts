@@ -1,5 +1,8 @@
 // Follows the restarts of one replica. It marks each in the log, and remembers a repeated failure while the next process runs:
 // otherwise a program that crashes every 20 s would look healthy nearly all the time.
+//
+// A service is `crashing` from a replica's second restart on, if that replica failed within five minutes of its start. It recovers
+// once the replica has run for 10 s, and for twice as long as the failed process.
 
 import { restartNote } from '../../src/model/services/output.ts';
 import { lastLinesHeading, restartedPrefix } from '../../src/model/services/replica.ts';

@@ -5,6 +5,9 @@
 // O2. The wait is bounded: a dependent is killed after its grace period, and one that survives even that is given up.
 // O3. A replica does not wait if another node may start its successor meanwhile. At the end of a long lease, it waits for a part of
 //     the time that is left (lease-stages.ts).
+//
+// With `onIsolation: stop`, a replica waits only if it is in an app or has volumes. A deleted service loses its `ORION_URL_*` address
+// at once, but open connections and names within an app keep working.
 
 import { stopOrderLimits } from '../../src/model/services/stop-order.ts';
 import type { Replica } from '../../src/protocol/agent/agent-directory.ts';

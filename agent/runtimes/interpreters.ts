@@ -5,6 +5,8 @@
 //     later installations.
 // I3. A program is asked for its version only when its file is new. In a version manager's directory, the path gives the version.
 // I4. Shims of version managers pick a version by directory, so they serve only workloads that request none.
+//
+// The search is repeated every 30 s, and also follows variables such as NVM_DIR.
 
 import * as fs from 'node:fs';
 import { homedir } from 'node:os';

@@ -1,4 +1,7 @@
 // The disk space available for service files. A reserve stays free for other uses.
+//
+// 128 MiB of the disk stay free, or a tenth of a smaller disk. The agent removes unused versions to free space, and ends a build that
+// would use the reserve.
 
 import { OrionError } from '../../src/lib/errors.ts';
 import { mebibytes } from '../../src/model/quantity.ts';

@@ -2,6 +2,8 @@
 //
 // Root may use a path only if no other user can change any directory on it. So a tree is taken from the top down: once a directory belongs to
 // root, its entries cannot be swapped any more.
+//
+// An agent that takes over a data directory deletes the symbolic links that it did not make there.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';

@@ -1,6 +1,8 @@
 // The users that a root agent runs other programs as: `--run-as` for workloads, `--proxy-as` for the proxy, and one for git.
 //
 // Why setpriv(1) and not the `uid` option of `spawn`: that option clears the supplementary groups, and cannot grant a capability.
+//
+// Workloads get the user's HOME, USER and LOGNAME. If the user cannot write its home, HOME is `home/` in the data directory.
 
 import * as fs from 'node:fs';
 import { present } from '../../src/lib/assert.ts';

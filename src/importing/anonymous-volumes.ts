@@ -1,5 +1,7 @@
 // The anonymous volumes of a Compose project: those of its file, and the VOLUMEs of its images. Only their containers know which volume of
 // the engine has their data. Pure.
+//
+// The containers are those with the project's name, or else those of the only project that was started from the same file.
 
 import type { DataFacts } from '../model/data-facts.ts';
 import { imageVolumeNameOf } from '../model/services/image-volumes.ts';

@@ -1,4 +1,7 @@
 // Finds the apps and containers that would keep using the original of a conversion. Pure.
+//
+// A mount of `/` or of another system directory does not count, nor does a stopped container without a project that writes to the same
+// path. The plan names such a container.
 
 import type { DataFacts } from '../model/data-facts.ts';
 import { isWithin } from '../model/security/privileges.ts';

@@ -3,6 +3,8 @@
 // P1. Nothing that has data starts empty: it is copied, it stays, or the start is refused.
 // P2. A directory that another app uses stays, since that app would keep using the original (other-users.ts).
 // P3. So does one with hard links to another mounted path, since no link can leave a volume.
+//
+// The surveyed node is the app's if it has one, otherwise this machine, otherwise the only node that has the data.
 
 import { OrionError } from '../lib/errors.ts';
 import type { DataFacts } from '../model/data-facts.ts';

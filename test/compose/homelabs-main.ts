@@ -4,6 +4,10 @@
 //
 // It writes into each repository what git leaves out and the owner's machine has, so give it copies: variables, and the files that
 // containers read. It starts no container. Run it on a machine without a cluster or an engine. docs/reference/compose.md has the figures.
+//
+// The repositories, on GitHub: `alsd4git/homelab-compose-stacks`, `cbirkenbeul/docker-homelab`, `gregrob/docker-homelab`,
+// `grutamu/homelab-docker`, `jgwehr/homelab-docker`, `mattzuba/homelab-docker`, `Mcamin/homelab-compose-stack`,
+// `Panzer1119/homelab-docker`, `petevh/docker-homelab`, `snadboy/docker-homelab` and `tonyjr9/homelab-docker`.
 
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';

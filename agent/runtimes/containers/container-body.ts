@@ -4,6 +4,8 @@
 // B2. Its processes carry the replica's mark (process-table.ts), so the agent, guards and metrics find them without the engine.
 //     Setting the mark makes Podman drop its default ulimits, so the agent's own are passed, as for processes.
 // B3. The engine's copy of the output is bounded, even while no agent reads it.
+//
+// A CPU limit above the node's cores counts as all of them.
 
 import { existsSync } from 'node:fs';
 import { cpus } from 'node:os';

@@ -4,6 +4,8 @@
 //     records the engine before it creates a container. Released agents recorded nothing: their engine is the one with their containers.
 // G2. It gives that engine up if the environment names another one, or if it was uninstalled and holds no volume of a replica.
 // G3. Podman has no daemon, and distributions leave its socket unit disabled. A root agent starts it.
+//
+// Rootless Podman is unusable because its API ignores the resource limit by which the agent recognises a container.
 
 import * as fs from 'node:fs';
 import { basename, delimiter, dirname, join } from 'node:path';

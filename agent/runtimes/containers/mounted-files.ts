@@ -1,4 +1,8 @@
 // Unpacks the mounted files of a container (src/model/services/mounted-files.ts), again for each start.
+//
+// An entry of another user keeps its mode and numeric owner. A private one of the applying user goes to the container's user; if that
+// is root, it keeps its ids on Linux, which images with PUID expect. Entries of a commit belong to root, with the mode 644 or 755.
+// Setuid and setgid bits are removed, and an excluded path becomes an empty directory or file.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';

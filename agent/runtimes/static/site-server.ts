@@ -1,4 +1,6 @@
 // The HTTP server of one site. It listens on loopback, behind published ports and routes (docs/guides/network.md).
+//
+// Missing scripts, styles and pictures get 404 even with a `fallback`. A file's `.br` or `.gz` neighbour is used if it exists.
 
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';

@@ -1,4 +1,7 @@
 // Finds jobs that make no progress: a run hangs or cannot start, or the job has stayed stopped while its app runs.
+//
+// A job is stuck if a run outlasts three ticks or fits no node, three in a row were replaced, or it is still stopped while a part of
+// its app runs.
 
 import { blockagesOf } from '../../model/jobs/blocked.ts';
 import { asService, isActive, serviceNameOf } from '../../model/jobs/jobs.ts';

@@ -1,4 +1,7 @@
 // The HTTP request for each type of channel. Summaries can contain text of users, so markup and mentions are disabled.
+//
+// On ntfy, critical alerts have the priority `urgent` and warnings `high`, unless the URL sets `?priority=`. On Gotify, they have 8
+// and 5. Alertmanager gets the annotations `summary` and, with `explain`, `description`.
 
 import type { ChannelType } from '../../model/channels.ts';
 import { forDiscord, forSlack } from '../../platform/notify/markup.ts';

@@ -1,4 +1,8 @@
 // The names of a preview. All derive from its label: the branch as a DNS label.
+//
+// `db.orion` and the hosts of routes are rewritten in variables, commands and imported files, and the preview fails if one names a
+// service of another manifest. Dependencies, routes and mounts that name another manifest's service or job are left out. A queue is
+// renamed in variables with QUEUE in their name.
 
 import { fnv1a } from '../../lib/fnv.ts';
 

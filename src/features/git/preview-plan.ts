@@ -1,5 +1,8 @@
 // Turns the plan of a branch into that of its preview. Fields are allowed one by one (`AllFields`), and apply-preview.ts verifies
 // that the new names are free.
+//
+// Besides access to the node, a preview loses `extraHosts`, `dnsSearch` and `labels` of containers, absolute `files` of processes, HTTP
+// hooks, canaries, `metrics`, `everyNode`, spreading, and the external servers, `fallback` and `names` of models.
 
 import { OrionError } from '../../lib/errors.ts';
 import type { Manifest, ManifestJob, ManifestRoute } from '../../model/command.ts';

@@ -1,5 +1,7 @@
 // Sends the commit statuses of a repository to its forge, one at a time, so that `pending` never overtakes a result.
 // A status may be sent twice. It omits the reason of a failure, because the output of a replica may be private.
+//
+// A commit that is replaced during its rollout appears as failed, or on GitLab as cancelled.
 
 import { backoffMs } from '../../lib/backoff.ts';
 import { messageOf } from '../../lib/errors.ts';

@@ -4,6 +4,8 @@
 // Q2. A node is asked at once when its agent connects, and when a spec with such a path changes. One that lacks a path is also asked when
 //     a replica starts, gets ready or ends there, since that may have created it.
 // Q3. A poll leaves out the paths that were present, except every few minutes, and after a replica that needs one has started or ended.
+//
+// A new path counts within 30 s. One that vanishes is noticed within 7 minutes, and stops no replica.
 
 import type { Assignment, Node } from '../../model/objects.ts';
 import { pathLimits, type PathState, type RequiredPath } from '../../model/scheduling/path-schema.ts';

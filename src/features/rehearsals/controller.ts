@@ -1,5 +1,9 @@
 // Carries out the requested rehearsals, one at a time, and requests those that the schedule asks for.
 // Owns: the attempt in flight, and for how long each request has waited. A new leader begins both again.
+//
+// One rehearsal runs at a time. It gives way to updates, rollouts, moves, restores and backups, and is impossible after waiting for 5
+// minutes. It reads each copy for at most 5 minutes, and has a damaged one repaired. A mirror cannot be read while it is in use, so a
+// synchronous volume is rehearsed on the node with its copy.
 
 import type { Clock } from '../../lib/clock.ts';
 import { type AppMembers, appNameOf } from '../../model/apps.ts';

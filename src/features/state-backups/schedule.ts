@@ -1,4 +1,7 @@
 // Decides when the state needs a backup. The times are in the state, so restarts and elections do not shift them.
+//
+// The first daily backup waits until the leader has run for 15 minutes, and a failed copy is retried every 10 minutes. A backup
+// follows that of a volume if objects or images have changed, a volume has moved, or it is the first.
 
 import { hash128 } from '../../lib/hash.ts';
 import { type TableName, tableNames } from '../../model/kinds.ts';

@@ -1,4 +1,6 @@
 // Facts about the triggers of jobs that apply, the controllers and the API share.
+//
+// If the branches of a join begin with the same job, it combines only runs that descend from the same run, or that a user started.
 
 import type { Job } from '../objects.ts';
 import { jobDefaults, overlapOf } from './jobs.ts';

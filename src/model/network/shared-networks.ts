@@ -5,6 +5,8 @@
 // W2. Of equal names, an admin's wins over a developer's, and then the older one.
 // W3. A privileged app ignores the names that a developer has added: they could stand for any host that it trusts.
 // W4. A developer does not reach a privileged app by joining one of its private networks, which are those without `engine`.
+//
+// A service has at most 256 networks and aliases in all, and the shared names of a cluster take at most 2 MiB.
 
 import type { Service, ServiceSpec } from '../objects.ts';
 import type { NetworkName, SharedNetworks } from './shared-network-schema.ts';

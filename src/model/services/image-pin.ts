@@ -1,4 +1,12 @@
 // The image that a revision runs. Its first replica resolves the tag, and later ones run the same image wherever the tag points by then.
+//
+// A tag counts as moved only if a user moved it after the service came to the node, and after its last undo. With `pull: always`, a
+// restarting replica pulls at most once an hour. After a failed pull, the node's tag runs only if no registry serves it and its image
+// is newer than the last one.
+//
+// Hooks run the image of their replica. A job or a new member of an app runs the image of the service that names the same one. Any
+// other job in an app, or with mounts, keeps the image of its last run. Replicas that start at the same time each resolve the tag on
+// their own node. A pruned local build needs `orion restart --pull`.
 
 import { z } from 'zod';
 

@@ -3,6 +3,8 @@
 // The short lease of `onIsolation: stop` has ended by the time its node is down, so a lost replica may be replaced at once. One with
 // `leaseSeconds` may still run then. Its lease is therefore recorded in the row of its node, which outlives the replica, its service
 // and its volumes. No successor starts on another node until the leader has removed that record (src/server/control/lease-expiry.ts).
+//
+// If a user shortens the lease, the former length counts until the node has acknowledged the change.
 
 import type { Assignment, Node, Service, Volume } from '../objects.ts';
 import { isEnded, isHeld } from './replica.ts';

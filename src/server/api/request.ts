@@ -1,4 +1,6 @@
 // Parses the query, preconditions and body of a request. Unknown input is rejected, never ignored.
+//
+// Ambiguous requests are errors: a key that occurs twice in a JSON object, or a second Host or Content-Type header.
 
 import type { FastifyInstance, RawRequestDefaultExpression, FastifyRequest } from 'fastify';
 import { type Issue, OrionError } from '../../lib/errors.ts';

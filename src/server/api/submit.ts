@@ -4,6 +4,9 @@
 // O1. Without an `Idempotency-Key`, each request is a separate operation with a random id.
 // O2. With one, every peer derives the same id from actor, method, path and key. A digest of the rest of the request
 //     detects reuse of the key for a different request.
+//
+// Once a write has left the window of changes, a repeat with its Idempotency-Key returns the current object, or 404. A repeated
+// rejection has the same status and code, but may lack details.
 
 import type { FastifyRequest } from 'fastify';
 import { OrionError } from '../../lib/errors.ts';

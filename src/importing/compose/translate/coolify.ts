@@ -4,6 +4,10 @@
 // A random value is unknown until the manifest is applied, so it stays the text `${NAME}`. In `env`, that becomes a
 // reference to its secret. In a script, the shell replaces it, and in any other command the agent. The secrets in given
 // variables are unknown, too, and work only in `env` and in scripts.
+//
+// Templates differ from Compose in more ways. Volumes need no declaration. A default in `environment` applies to that variable in the
+// whole file. `exclude_from_hc` with `restart: "no"` is a one-shot step, and `# port:` is the port of the first address that names
+// none. `${NAME:?}`, a required password and the signed keys of Supabase get EDIT until the user sets them.
 
 import { type RandomRecipe, randomSecret } from '../../../lib/random-secret.ts';
 import type { Scope } from '../load/interpolation.ts';

@@ -1,4 +1,7 @@
 // Cluster status and health, served from local state; and membership changes, which any peer forwards to the leader.
+//
+// In the status, fields that only the leader knows are null on other peers. During a change of voters, `quorum` describes the set that
+// is closer to losing its majority.
 
 import { present } from '../../../lib/assert.ts';
 import { OrionError } from '../../../lib/errors.ts';

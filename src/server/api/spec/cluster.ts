@@ -1,4 +1,7 @@
 // The routes of the cluster itself: members, health, metrics, and the API reference.
+//
+// A peer does not respond until it has loaded its state. It is ready when it has heard from a leader within the last second, and has
+// applied what was committed at its first contact.
 
 import { jsonResponse, type Route, type Spec, textResponse, unavailable, writing } from './route.ts';
 

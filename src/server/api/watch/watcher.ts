@@ -5,6 +5,9 @@
 // N2. Its only queue is the connection's buffer: at most `watchQueueBytesMax` plus one turn. Unsent changes stay in the
 //     window. A watcher that falls out of it is closed with EXPIRED, or SLOW_WATCHER if it was not reading.
 // N3. The last message gives the reason for closing.
+//
+// A change above 2 MiB, an installed snapshot, a restore and a recovery can also expire a version. A watcher is slow if 1 MiB has
+// waited for it for 8 s, or any amount while 64 MiB wait for all watchers.
 
 import { OrionError } from '../../../lib/errors.ts';
 import type { Log } from '../../../lib/log.ts';

@@ -1,5 +1,8 @@
 // How full a node is, by the memory that its replicas declare, or else were measured to use. Pure.
 // A load only ranks nodes, and never decides whether a replica fits (src/model/scheduling/fit.ts).
+//
+// A new service counts with the average of the measured ones. Loads are compared in steps of 5 %, and `binpack` only avoids nodes
+// above 90 %. Only the leader has the measurements, so if its own machine is lost, the apps from there count as new.
 
 import type { Assignment, Node, Service } from '../../../model/objects.ts';
 import { isJobMember } from '../../../model/scheduling/app.ts';

@@ -8,6 +8,10 @@
 // F5. If a later revision has run on the data of a missing replica, that one waits for a user. Only a pause starts the new revision.
 // F6. With `recreate`, two revisions never run side by side, so there is no fallback while a new replica serves.
 // F7. Replicas of the last good version leave a drained node, one at a time. One that stops first waits for a trial (trials.ts).
+//
+// A change of `health`, `hooks`, `placement`, `dependsOn` or a dependency retries a failed rollout. There is no fallback with
+// `restart: never` after it has finished, nor to a revision that was applied with zero replicas and never had a ready one. After a new
+// image has failed on an app's data, an old replica that still runs is not restarted either.
 
 import type { Assignment, Service } from '../../../model/objects.ts';
 import { indexesOf } from '../../../model/scheduling/every-node.ts';

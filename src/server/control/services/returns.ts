@@ -2,6 +2,9 @@
 // N1. Nothing is decided before the returned replica has reported whether it serves.
 // N2. The first of the two that serves stays. A replacement that has crashed before counts only if the other does not serve.
 // N3. A replacement that fails or is overdue stops, unless the returned replica has to leave its node anyway.
+//
+// The returned replica always stops if its data has been taken over, if it has `onIsolation: stop`, or during a rollout or drain. A
+// stopping replica keeps its ports, GPUs and reservations until its agent confirms the stop or the node is down.
 
 import type { Assignment, Service } from '../../../model/objects.ts';
 import { isLive, isServing, isWorking } from '../../../model/services/replica.ts';
