@@ -9,7 +9,13 @@ import { decodeName, encodeName, namesInPath } from '../../src/model/volumes/fil
 import type { VolumeFiles } from '../../src/model/volumes/files-schema.ts';
 import { within } from '../deadline.ts';
 import { journals } from '../volumes/files/databases.ts';
-import { modifiedOf, noSuchPath, notDirectory, notFile, pageFilesMax } from '../volumes/files/listing.ts';
+import {
+  modifiedTimeText,
+  noSuchPath,
+  notDirectory,
+  notFile,
+  pageFilesMax,
+} from '../volumes/files/listing.ts';
 import { dataName } from '../volumes/paths.ts';
 import { type OpenRepository, stalledMs, unpackSnapshot } from './repository.ts';
 
@@ -67,7 +73,7 @@ export class BackupFiles {
         name: encodeName(bytes),
         type: types[type] ?? 'other',
         sizeBytes: size,
-        modified: modifiedOf(Date.parse(mtime)),
+        modified: modifiedTimeText(Date.parse(mtime)),
       });
     });
     if (own.type !== 'dir') throw notDirectory(path);

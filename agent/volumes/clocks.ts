@@ -1,6 +1,8 @@
-// The clocks by which a node dates its data. Its own date may be wrong by years, such as after a boot without a battery.
+// The clocks by which a node dates its data. Its own date may be wrong by years, such as after a boot without
+// a battery.
 //
-// K1. Durations are measured by the uptime, which all processes of a machine share, and which no change of the date affects.
+// K1. Durations are measured by the uptime, which all processes of a machine share, and which no change of
+//     the date affects.
 // K2. Times that others read, such as those of backups and kept data, are by the leader's clock.
 
 import { uptime } from 'node:os';
@@ -15,7 +17,10 @@ export const clockReading = (): NonNullable<VolumeState['clock']> => ({
   uptimeMs: uptimeMs(),
 });
 
-/** The uptime at `wallMs`, a moment since the reading `began`. If the date was set meanwhile, it is that of the reading. */
+/**
+ * The uptime at `wallMs`, a moment since the reading `began`. If the date was set meanwhile, it is that of
+ * the reading.
+ */
 export function uptimeWithin(began: ReturnType<typeof clockReading>, wallMs: number): number {
   const stepMs = Date.now() - began.wallMs - (uptimeMs() - began.uptimeMs);
   return began.uptimeMs + (Math.abs(stepMs) < 1_000 ? wallMs - began.wallMs : 0);

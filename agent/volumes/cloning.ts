@@ -1,7 +1,9 @@
-// Copies the files of an image into a directory that services may change meanwhile, with reflinks where there are any.
+// Copies the files of an image into a directory that services may change meanwhile, with reflinks where there
+// are any.
 //
-// Each entry is created in an open directory, and then changed only through its descriptor. So no link that a service puts there is followed.
-// Hard links become separate files. Extended attributes and FIFOs are left out.
+// Each entry is created in an open directory, and then changed only through its descriptor. So no link that a
+// service puts there is followed. Hard links become separate files. Extended attributes and FIFOs are left
+// out.
 
 import * as fs from 'node:fs';
 import { handlePath } from './copier/tree.ts';
@@ -11,7 +13,10 @@ const { COPYFILE_FICLONE, O_CREAT, O_DIRECTORY, O_EXCL, O_NOFOLLOW, O_WRONLY } =
 export const pathIn = (directory: string | Buffer, name: Buffer): Buffer =>
   Buffer.concat([Buffer.from(directory), Buffer.from('/'), name]);
 
-/** Only the agent can reach `from`, and no service can replace a parent in `to`. `use` gets a path of a directory once that is complete. */
+/**
+ * Only the agent can reach `from`, and no service can replace a parent in `to`. `use` gets a path of a
+ * directory once that is complete.
+ */
 export async function clone(
   from: string | Buffer,
   to: string | Buffer,

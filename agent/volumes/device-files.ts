@@ -1,4 +1,5 @@
-// Keeps device files out of data that another program has unpacked as root. They would give processes the disks of the node.
+// Keeps device files out of data that another program has unpacked as root. They would give processes the
+// disks of the node.
 
 import { bulkTool, run } from '../../src/platform/process/run.ts';
 

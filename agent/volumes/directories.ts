@@ -9,9 +9,11 @@
 //   .deleted.UID/      one that is being removed
 //
 // D1. A volume appears with one rename, complete and durable. It disappears with one, too.
-// D2. A directory is removed only if its marker has the uid of a deleted volume, or if it is empty and no program has started on it.
+// D2. A directory is removed only if its marker has the uid of a deleted volume, or if it is empty and no
+//     program has started on it.
 // D3. Directories are 0700, until a program that is not root needs the path.
-// D4. While the place is missing, it has no volumes, and nothing is created or removed there (places/place.ts).
+// D4. While the place is missing, it has no volumes, and nothing is created or removed there
+//     (places/place.ts).
 
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -98,7 +100,10 @@ export class VolumeDirectories {
     });
   }
 
-  /** D1. Turns `directory`, which has a durable `data`, into the volume, and removes its other files. The name must be free. */
+  /**
+   * Turns `directory`, which has a durable `data`, into the volume, and removes its other files (D1). The
+   * name must be free.
+   */
   install(name: string, directory: string, marker: VolumeMarker): void {
     this.#sites.ofName(name).use();
     const doubt = join(directory, doubtName);
@@ -112,7 +117,7 @@ export class VolumeDirectories {
         removeTreeSync(join(this.pathOf(name), entry));
   }
 
-  /** Creates, corrects or removes the link to a volume on a named disk (S4 of places/sites.ts). */
+  /** Creates, corrects or removes the link to a volume on a named disk (S2 of places/sites.ts). */
   link(name: string): void {
     const { own } = this.#sites;
     const site = this.#sites.ofName(name);

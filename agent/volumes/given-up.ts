@@ -1,5 +1,6 @@
-// Notes about the kept data that a node has given up for space. Each is a warning of its volume, also after a restart, and keeps other
-// nodes from sending that data again. They are empty files, which need no block: `.kept.given-up/UID ID`, next to the area `kept`.
+// Notes about the kept data that a node has given up for space. Each is a warning of its volume, also after a
+// restart, and keeps other nodes from sending that data again. They are empty files, which need no block:
+// `.kept.given-up/UID ID`, next to the area `kept`.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';

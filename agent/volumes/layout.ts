@@ -45,7 +45,10 @@ export const keptRecordSchema = z.object({
   ...keptSchema.pick({ reason: true, cause: true, time: true, only: true }).shape,
   /** With the reason `rollout`: when that began. */
   rollout: z.iso.datetime().optional(),
-  /** With the reason `rollout`: `keepBeforeRollout` does not count it, and it stays for a week (history/retention.ts). */
+  /**
+   * With the reason `rollout`: `keepBeforeRollout` does not count it, and it stays for a week
+   * (history/retention.ts).
+   */
   isExpiring: z.literal(true).optional(),
   /** With the reason `replaced`, of a volume's own directory: its epoch. */
   epoch: z.int().optional(),
@@ -64,7 +67,10 @@ export type KeptRecord = z.infer<typeof keptRecordSchema>;
 export type KeptEntry = Kept &
   KeptRecord & {
     readonly isThin: boolean;
-    /** It was the directory of the volume, and can become its copy (copier/reuse.ts). An entry of 0.3.0 has no seal, and stays whole. */
+    /**
+     * It was the directory of the volume, and can become its copy (copier/reuse.ts). An entry of 0.3.0 has no
+     * seal, and stays whole.
+     */
     readonly isReusable: boolean;
   };
 
@@ -195,7 +201,7 @@ export class VolumeLayout {
     return removeTree(this.pathOf('scratch', entry)).then(() => {});
   }
 
-  /** Y1. Turns `directory`, which has a durable `data`, into kept data. */
+  /** Turns `directory`, which has a durable `data`, into kept data (Y1). */
   keep(directory: string, record: KeptRecord): void {
     this.sites.around(directory).use();
     writeKeptRecord(directory, record);

@@ -31,7 +31,7 @@ export function realPathOf(path: string): string {
 
 export const overlaps = (a: string, b: string): boolean => isWithin(a, [b]) || isWithin(b, [a]);
 
-/** The target of `volumes/NAME`, if that is a link to a named disk (S4 of places/sites.ts). */
+/** The target of `volumes/NAME`, if that is a link to a named disk (S2 of places/sites.ts). */
 export function linkedDirectoryOf(volumes: string, name: string): string | undefined {
   try {
     const target = readlinkSync(join(volumes, name));
@@ -60,13 +60,19 @@ export const sealName = 'seal.json';
 /** The part of thin kept data that users see (thin.ts). */
 export const changedName = 'changed';
 
-/** Takes the place of `data` in kept data that has only some files, so that nothing can take them for a volume. */
+/**
+ * Takes the place of `data` in kept data that has only some files, so that nothing can take them for a
+ * volume.
+ */
 export const partName = 'part';
 
 const sourceOf = (agentDirectory: string, { volume, subPath = '' }: VolumeMount): string =>
   join(volumesDirectoryOf(agentDirectory), volume, dataName, subPath);
 
-/** The data of the volume that `source` is in. Follows only the links above the volume's own directory, and that to a named disk. */
+/**
+ * The data of the volume that `source` is in. Follows only the links above the volume's own directory, and
+ * that to a named disk.
+ */
 export function realDataOf(source: string, mount: VolumeMount): string {
   const within = join(mount.volume, dataName, mount.subPath ?? '');
   const volumes = source.slice(0, -within.length);

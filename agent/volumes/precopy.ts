@@ -5,8 +5,9 @@
 //   .kept/ID/claimed/    the same directory, once the entry relies on it
 //   .kept/ID/released/   the same directory, once it has been given up; it stays without its blocks, so that no other one is made
 //
-// Transfers go on saving what they destroy, so the entry is whole without its precopy, which can give way whenever space is short.
-// The copier claims it, and the agent may release it at the same time. Each is one rename, so only one of them succeeds.
+// Transfers go on saving what they destroy, so the entry is whole without its precopy, which can give way
+// whenever space is short. The copier claims it, and the agent may release it at the same time. Each is one
+// rename, so only one of them succeeds.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';

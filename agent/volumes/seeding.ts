@@ -1,13 +1,17 @@
 // Fills a new volume from the image of its container, as Docker does. volumes.ts calls `seed` when it creates
 // the directory, and `seedLate` before each start, in case the volume is still empty.
 //
-// S1. A container's volume starts with the files, modes and owner that its image has at the target. The engine copies them into a
-//     directory that no service can reach, so the agent never unpacks an image itself.
+// No call on the files of an existing volume blocks the agent, which may have to thaw its device (D1 of
+// devices/device.ts).
+//
+// S1. A container's volume starts with the files, modes and owner that its image has at the target. The
+//     engine copies them into a directory that no service can reach, so the agent never unpacks an image
+//     itself.
 // S2. Device files are dropped: they would give processes the disks of the node.
-// S3. Services that share a volume start in any order. So while it is empty, the image of each gets one chance to fill it, as with
-//     Docker. The copy is complete and durable before its first file moves in, and the next start finishes an interrupted move.
+// S3. Services that share a volume start in any order. So while it is empty, the image of each gets one
+//     chance to fill it, as with Docker. The copy is complete and durable before its first file moves in, and
+//     the next start finishes an interrupted move.
 // S4. No file can be renamed into a btrfs subvolume or onto a device, so these get clones.
-// S5. No call on the files of an existing volume blocks the agent, which may have to thaw its device (D1 of devices/device.ts).
 
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';

@@ -1,4 +1,5 @@
-// The capacity of this node for copies, by which the leader chooses holders, and how full the disks of its volumes are.
+// The capacity of this node for copies, by which the leader chooses holders, and how full the disks of its
+// volumes are.
 
 import { dirname } from 'node:path';
 import { type Disk, volumeDisksMax } from '../../src/protocol/agent/usage.ts';
@@ -6,7 +7,9 @@ import { spaceOf } from '../shares/shares.ts';
 import { copierLimits } from './copier/limits.ts';
 import type { Place } from './places/place.ts';
 
-/** The free bytes of the place's disk, less the reserve that the copier keeps. Negative: it refuses copies. */
+/**
+ * The free bytes of the place's disk, less the reserve that the copier keeps. Negative: it refuses copies.
+ */
 export async function spareBytesIn(place: Pick<Place, 'root' | 'problem'>): Promise<number> {
   if (process.platform !== 'linux' || place.problem !== undefined) return -1;
   return spareBytesOf(await spaceOf(place.root).catch(() => spaceOf(dirname(place.root))));

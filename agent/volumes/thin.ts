@@ -60,7 +60,7 @@ export const isShared = ({ isThin, path }: KeptEntry): boolean =>
 export const isUnsettled = (entry: KeptEntry): boolean =>
   isShared(entry) && fs.existsSync(unsettledFileOf(dirname(entry.path)));
 
-/** N1. Whether it needs this node's copy or volume. */
+/** Whether it needs this node's copy or volume (N1). */
 export const isDependent = ({ isThin, path }: KeptEntry): boolean =>
   isThin && !isDetached(dirname(path)) && inheritedBaseOf(dirname(path)) === undefined;
 
@@ -81,14 +81,14 @@ const basesIn = (entry: string): string[] =>
 export const heirsOf = (base: string): readonly string[] =>
   unlessUnreadable(() => readWhole(join(base, heirsName), z.array(z.string()))) ?? [];
 
-/** N2. The directory whose `data` a thin entry has inherited, if any. */
+/** The directory whose `data` a thin entry has inherited, if any (N2). */
 export const inheritedBaseOf = (entry: string): string | undefined =>
   entriesIn(dirname(entry))
     .map((id) => join(dirname(entry), id))
     .flatMap((other) => basesIn(other).concat(other))
     .find((base) => heirsOf(base).includes(basename(entry)) && fs.existsSync(join(base, dataName)));
 
-/** N1. The directories of the thin entries that need this node's copy or volume. `kept`: the area. */
+/** The directories of the thin entries that need this node's copy or volume (N1). `kept`: the area. */
 export const dependentsOf = (kept: string, uid: string): string[] =>
   keptIn(kept)
     .filter((entry) => entry.uid === uid && isDependent(entry))

@@ -5,15 +5,18 @@
 // V1. A directory is created only while the leader calls the volume new. The replica then waits until the
 //     leader has committed the creation, so that the cluster never mistakes a volume with data for a new one.
 // V2. Every start needs the marker with the volume's uid and epoch.
-// V3. Data is removed only when the leader sends its uid, and after the last replica with that uid has left. A directory that the
-//     cluster does not know, as after a restore, stays, and blocks a new volume of its name.
+// V3. Data is removed only when the leader sends its uid, and after the last replica with that uid has left.
+//     A directory that the cluster does not know, as after a restore, stays, and blocks a new volume of its
+//     name.
 // V4. The operations on one name run one at a time.
-// V5. The marker loses `isNew`, durably, before the first start. Until then another volume may replace the directory, but only
-//     while it is empty: an operator may have copied data into it.
+// V5. The marker loses `isNew`, durably, before the first start. Until then another volume may replace the
+//     directory, but only while it is empty: an operator may have copied data into it.
 // V6. A replica waits while the orders block its volume (orders/reconciler.ts). It is then *admitted*, and
 //     counts as a user of the volume until it has ended.
-// V7. A held replica is prepared even if its volumes are still on another node. They are verified after its release.
-// V8. A replica with `asksForVolumes` waits until the leader has given each new VOLUME of its image a mount, or has declined.
+// V7. A held replica is prepared even if its volumes are still on another node. They are verified after its
+//     release.
+// V8. A replica with `asksForVolumes` waits until the leader has given each new VOLUME of its image a mount,
+//     or has declined.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -362,7 +365,8 @@ export class Volumes implements Lifecycle {
         .assigned()
         .some(({ volumes }) => volumes?.some(({ uid }) => uid === volume.uid));
       const { reconciler } = this.#options;
-      const isWithheld = reconciler.namedDisks.withholds(volume.uid) || reconciler.isUndecided(volume.uid);
+      const isWithheld =
+        reconciler.namedDisks.hasUnreachableData(volume.uid) || reconciler.isUndecided(volume.uid);
       if (deletion.state !== 'waiting' || isUsed || isWithheld) continue;
       deletion.state = 'removing';
       void this.#remove(volume).then((isRemoved) => {

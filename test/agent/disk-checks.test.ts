@@ -4,18 +4,18 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { SystemUser } from '../../agent/users/users.ts';
-import { refusalOfRoot, refusalOfStrange } from '../../agent/volumes/places/disk-checks.ts';
+import { refusalOfRoot, refusalOfUnknownRoot } from '../../agent/volumes/places/disk-checks.ts';
 import { createIdentity } from '../../agent/volumes/places/identity.ts';
 import { temporaryDirectory } from './rig.ts';
 
 test('a root with files of unknown origin needs the consent of the machine', () => {
   const [root, consent] = [temporaryDirectory(), join(temporaryDirectory(), 'consent')];
   createIdentity(root);
-  expect(refusalOfStrange(root, consent)).toBeUndefined();
+  expect(refusalOfUnknownRoot(root, consent)).toBeUndefined();
   fs.symlinkSync(temporaryDirectory(), join(root, '.copies'));
-  expect(refusalOfStrange(root, consent)).toContain(`touch ${consent}`);
+  expect(refusalOfUnknownRoot(root, consent)).toContain(`touch ${consent}`);
   fs.writeFileSync(consent, '');
-  expect(refusalOfStrange(root, consent)).toBeUndefined();
+  expect(refusalOfUnknownRoot(root, consent)).toBeUndefined();
 });
 
 test('a root that services could replace is refused', () => {

@@ -16,7 +16,7 @@ import { VolumeDirectories } from '../../agent/volumes/directories.ts';
 import { createIdentity, findIdentity } from '../../agent/volumes/places/identity.ts';
 import { giveUpBranches, isInDoubt } from '../../agent/volumes/places/lost-branches.ts';
 import { Place } from '../../agent/volumes/places/place.ts';
-import { stampOf, survey } from '../../agent/volumes/places/sights.ts';
+import { stampOf, observeDirectories } from '../../agent/volumes/places/sights.ts';
 import { removeTreeSync } from '../../src/platform/fs/remove-tree.ts';
 import {
   canMount,
@@ -267,7 +267,7 @@ describe.skipIf(!canMount('mergerfs'))('a pool', () => {
     fs.symlinkSync(volume, join(root, 'db'));
     giveUpBranches(root, undefined);
     expect(fs.readdirSync(volume)).toEqual(['data', 'volume.json']);
-    expect(JSON.parse(stampOf(survey(volume, new Set()).sights))).toEqual([
+    expect(JSON.parse(stampOf(observeDirectories(volume, new Set()).sights))).toEqual([
       ['data', expect.any(String), false],
     ]);
   });

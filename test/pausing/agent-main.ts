@@ -17,8 +17,8 @@ const calls = {
   mapped: async () => [...(await writers.mappedInodes())].map(Number),
   pause: async (maxMs: number) => void (pause = await writers.pause(maxMs)),
   resume: async () => (await present(pause, 'there was a pause').resume()).isWhole,
-  hold: () => agent.pausing.hold('db'),
-  endHold: () => agent.pausing.endHold('db'),
+  hold: () => agent.pausing.beginDevicePause('db'),
+  endHold: () => agent.pausing.endDevicePause('db'),
   hook(assignmentId: string, command: string[]) {
     const actions = [{ command, timeoutSeconds: 600 }];
     const run = { id: 'run-1', hook: 'afterDeploy' as const, revision: 1, actions };

@@ -268,7 +268,7 @@ test.each([
   const host: Partial<DeviceHost> = {
     ...(await placeIn()),
     hangs: () => hangs,
-    isBarred: () => true,
+    isUnusable: () => true,
     isAbandoned: () => false,
     isCutOff: () => false,
     setPaused: () => {},

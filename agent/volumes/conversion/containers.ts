@@ -1,4 +1,5 @@
-// The containers of this node's engine that are not orion's: what they mount, and the volumes that Compose has given them.
+// The containers of this node's engine that are not orion's: what they mount, and the volumes that Compose
+// has given them.
 
 import { posix } from 'node:path';
 import { validName } from '../../../src/importing/compose/translate/names.ts';
@@ -12,7 +13,7 @@ import { EngineGone, ignoreMissing } from '../../../src/platform/engine/engine.t
 import { originalLimits, type RunningOriginal } from '../../../src/protocol/agent/originals.ts';
 import { labelNames } from '../../runtimes/containers/container-body.ts';
 import type { ImportEngine, ImportSource, ListedContainer } from '../history/import-source.ts';
-import { contains, type Spot, spotOf } from './sharing.ts';
+import { contains, type ResolvedPath, resolvePath } from './sharing.ts';
 
 interface ForeignContainer extends ListedContainer {
   readonly Id: string;
@@ -63,7 +64,7 @@ export interface LocatedMount {
   readonly container: ListedContainer;
   readonly mount: NonNullable<ListedContainer['Mounts']>[number];
   /** Undefined if its source is no path. */
-  readonly spot: Spot | undefined;
+  readonly location: ResolvedPath | undefined;
 }
 
 export const locateMounts = (containers: readonly ListedContainer[]): Promise<LocatedMount[]> =>
@@ -72,7 +73,7 @@ export const locateMounts = (containers: readonly ListedContainer[]): Promise<Lo
       (container.Mounts ?? []).map(async (mount) => ({
         container,
         mount,
-        spot: mount.Source?.startsWith('/') === true ? await spotOf(mount.Source) : undefined,
+        location: mount.Source?.startsWith('/') === true ? await resolvePath(mount.Source) : undefined,
       })),
     ),
   );
@@ -80,14 +81,14 @@ export const locateMounts = (containers: readonly ListedContainer[]): Promise<Lo
 export function foreignMountsOf(
   mounts: readonly LocatedMount[],
   source: ImportSource,
-  own: Spot,
+  own: ResolvedPath,
 ): NonNullable<Finding['foreignMounts']> {
   const all: NonNullable<Finding['foreignMounts']> = [];
-  for (const { container, mount, spot } of mounts) {
+  for (const { container, mount, location } of mounts) {
     const isWithinIt =
       (source.kind === 'docker' && [mount.Name, mount.Source].includes(source.volume)) ||
-      (spot !== undefined && contains(own, spot));
-    const isAbove = source.kind === 'path' && spot !== undefined && contains(spot, own);
+      (location !== undefined && contains(own, location));
+    const isAbove = source.kind === 'path' && location !== undefined && contains(location, own);
     if (!isWithinIt && !isAbove) continue;
     const [project, directory] = [labelOf(container, 'project'), labelOf(container, 'project.working_dir')];
     all.push({
@@ -104,7 +105,10 @@ export function foreignMountsOf(
     .slice(0, conversionLimits.foreignMountsMax);
 }
 
-/** Finds the containers by the name of their project, or else by its file, if only one project has that. Those of `docker compose run` do not count. */
+/**
+ * Finds the containers by the name of their project, or else by its file, if only one project has that. Those
+ * of `docker compose run` do not count.
+ */
 export async function leftoversOf(
   { name, directory, file, services }: ComposeProject,
   engine: ImportEngine,

@@ -1,5 +1,9 @@
-// Brings the data of a conversion into the area `staged` (src/model/volumes/conversion.ts). An unfinished copy stays in the area
-// `filling` until the volume has data or is deleted, so that the next attempt continues it.
+// Runs the steps of a conversion, which turns an *original* (a directory, a file or an engine's volume) into
+// a volume (src/model/volumes/conversion.ts). It copies the data while the app runs, copies the rest once the
+// app has stopped, and stages the result.
+//
+// An unfinished copy stays in the area `filling` until the volume has data or is deleted, so that the next
+// attempt continues it.
 
 import * as fs from 'node:fs';
 import { basename, join } from 'node:path';
@@ -38,7 +42,7 @@ export function conversions(options: Options): VolumeExtension {
         const filling = { ...conversion, id, volume: { name, uid } };
         const about = { id, volumes: [filling.volume] };
         if (step !== 'finishing')
-          return [{ ...about, step: 'preparing', run: (work) => draft(filling, work, options) }];
+          return [{ ...about, step: 'preparing', run: (work) => copyWhileRunning(filling, work, options) }];
         const finishing: Task['run'] = async (work) => {
           await finish(filling, work, options);
           const generation = { epoch: 1, number: 1, time: new Date().toISOString() };
@@ -65,13 +69,15 @@ export function conversions(options: Options): VolumeExtension {
   };
 }
 
-async function draft(filling: Filling, work: Work, options: Options): Promise<void> {
+async function copyWhileRunning(filling: Filling, work: Work, options: Options): Promise<void> {
   const { path } = await findChecked(filling, options);
-  if (filling.isFile !== true && !moves(filling, path, options))
-    await mirror(filling, { from: path, isFinal: false }, work, options.host);
+  if (filling.isFile !== true && !isMovedByRename(filling, path, options))
+    await copyOriginal(filling, { from: path, isFinal: false }, work, options.host);
 }
 
-/** The app has stopped. Does nothing if an earlier agent has completed it. */
+/**
+ * Completes and stages the data after the app has stopped. Does nothing if an earlier agent has done that.
+ */
 async function finish(filling: Filling, work: Work, options: Options): Promise<void> {
   const { host, engine } = options;
   const { layout } = host;
@@ -80,11 +86,12 @@ async function finish(filling: Filling, work: Work, options: Options): Promise<v
   const { path, source } = await findChecked(filling, options);
   await assertUnused(source, path, engine);
   await layout.withScratch(async (directory) => {
-    if (filling.isFile === true) await copyFile(path, join(directory, dataName, nameOf(filling)), work);
-    else if (moves(filling, path, options)) stageMove(directory, path);
+    if (filling.isFile === true)
+      await copyFile(path, join(directory, dataName, mountedNameOf(filling)), work);
+    else if (isMovedByRename(filling, path, options)) stageMove(directory, path);
     else {
       // It stays where it is until the commit, so that an attempt after a failure can continue it.
-      await mirror(filling, { from: path, isFinal: true }, work, host);
+      await copyOriginal(filling, { from: path, isFinal: true }, work, host);
       stageMove(directory, join(layout.pathOf('filling', filling.volume.uid), dataName));
     }
     await assertUnused(source, path, engine);
@@ -101,16 +108,16 @@ async function findChecked({ source, isFile }: Filling, options: Options): Retur
   throw new Error(`${found.path} is not a ${isFile === true ? 'file' : 'directory'}`);
 }
 
-const moves = ({ volume, source, isMove }: Filling, path: string, { host }: Options): boolean =>
+const isMovedByRename = ({ volume, source, isMove }: Filling, path: string, { host }: Options): boolean =>
   isMove === true &&
   source.kind === 'path' &&
   canMove(path, host.layout.prepare('staged', '', host.layout.sites.forNew(volume.uid)));
 
 /** The name under which the app mounts it, which may be that of a link. */
-const nameOf = ({ source }: Filling): string =>
+const mountedNameOf = ({ source }: Filling): string =>
   basename(source.kind === 'docker' ? source.volume : source.path);
 
-async function mirror(
+async function copyOriginal(
   { volume }: Filling,
   pass: { readonly from: string; readonly isFinal: boolean },
   work: Work,

@@ -1,4 +1,5 @@
-// Reads the marks of originals for the agent (recognition.ts), which a slow disk must not block. It reads and prints JSON.
+// Reads the marks of originals for the agent (recognition.ts), which a slow disk must not block. It reads and
+// prints JSON.
 
 import { json } from 'node:stream/consumers';
 import { marksOf, recognise } from './marks.ts';

@@ -1,7 +1,11 @@
-// The marks by which the original of a conversion is recognised under another path. These functions block, so only marks-main.ts calls them.
+// Computes and compares *marks*: fingerprints by which the original of a conversion is recognised after it
+// was renamed or copied. These functions block, so only the helper process marks-main.ts calls them.
 //
-// K1. Nothing is written to an original, so the marks come from what it has: its inode, and the names, sizes and times of its files.
-// K2. Everyone who can read the cluster sees them. So the content adds only 16 bits, and none for a single file, which may be a password.
+// Nothing is written to an original, so the marks come from what it has: its inode, and the names, sizes and
+// times of its files.
+//
+// K1. Everyone who can read the cluster sees the marks. So the content adds only 16 bits, and none for a
+//     single file, which may be a password.
 
 import * as fs from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
@@ -25,7 +29,7 @@ function attempt<T>(read: () => T): T | undefined {
 }
 
 /** The time of birth tells a reused inode apart, and the node a cloned disk. */
-function inodeOf(node: string, path: string): string | undefined {
+function inodeMarkOf(node: string, path: string): string | undefined {
   const { ino, birthtimeNs = 0n } = attempt(() => fs.statSync(path, { bigint: true })) ?? {};
   return birthtimeNs === 0n ? undefined : hash128(`${node} ${ino} ${birthtimeNs}`);
 }
@@ -40,7 +44,9 @@ function sampleOf(path: string): string {
   }
 }
 
-/** `root` is without links. Empty if it has no data. */
+/**
+ * Hashes the names, sizes and times of the files in `root`, a path without links. Empty if it has no data.
+ */
 function digestsOf(root: string): Pick<OriginalMarks, 'content' | 'times'> {
   const paths = [root];
   const files: { readonly path: string; readonly stats: fs.Stats }[] = [];
@@ -59,13 +65,13 @@ function digestsOf(root: string): Pick<OriginalMarks, 'content' | 'times'> {
     .slice(0, samplesMax)
     .map(({ path }) => attempt(() => sampleOf(path)));
   return {
-    content: hash128(JSON.stringify(sizes)) + hash128(samples.join()).slice(0, 4), // K2
+    content: hash128(JSON.stringify(sizes)) + hash128(samples.join()).slice(0, 4), // K1
     times: hash128(files.map(({ stats }) => Math.floor(stats.mtimeMs)).join()),
   };
 }
 
 export function marksOf(node: string, path: string): OriginalMarks {
-  const [inode, parent] = [inodeOf(node, path), inodeOf(node, dirname(path))];
+  const [inode, parent] = [inodeMarkOf(node, path), inodeMarkOf(node, dirname(path))];
   const real = attempt(() => fs.realpathSync(path));
   return { ...(inode && { inode }), ...(parent && { parent }), ...(real && digestsOf(real)) };
 }
@@ -83,25 +89,29 @@ export function recognise(node: string, paths: readonly string[], formers: reado
     const exists = isHere && fs.existsSync(former.path);
     // Release 0.4.0 recorded no marks.
     const marks = former.marks ?? (exists ? marksOf(node, former.path) : undefined);
-    const likenessAt = (place: string, isAsked: boolean): Recognised['likeness'] | undefined => {
-      const hasName = basename(place) === basename(former.path);
+    const likenessAt = (candidate: string, isAsked: boolean): Recognised['likeness'] | undefined => {
+      const hasName = basename(candidate) === basename(former.path);
       if (marks === undefined)
-        return hasName && isAsked && isHere && mayBeRenamed(place, former) ? 'similar' : undefined;
-      if (marks.inode !== undefined && marks.inode === inodeOf(node, place)) return 'same';
+        return hasName && isAsked && isHere && mayBeRenamed(candidate, former) ? 'similar' : undefined;
+      if (marks.inode !== undefined && marks.inode === inodeMarkOf(node, candidate)) return 'same';
       // This also finds the gap that `--move` has left.
-      if (hasName && marks.parent !== undefined && marks.parent === inodeOf(node, dirname(place)))
+      if (hasName && marks.parent !== undefined && marks.parent === inodeMarkOf(node, dirname(candidate)))
         return 'same';
-      if (marks.content === undefined || !(hasName || isAsked) || marks.content !== digestsAt(place).content)
+      if (
+        marks.content === undefined ||
+        !(hasName || isAsked) ||
+        marks.content !== digestsAt(candidate).content
+      )
         return undefined;
-      return marks.times === digestsAt(place).times ? 'same' : 'similar';
+      return marks.times === digestsAt(candidate).times ? 'same' : 'similar';
     };
     return paths.flatMap((path): Recognised | [] => {
       if (isHere && (isWithin(path, [former.path]) || isWithin(former.path, [path]))) return [];
       const real = attempt(() => fs.realpathSync(path)) ?? path;
-      for (const place of placesAround(real, former.path)) {
-        const likeness = likenessAt(place, place === real);
+      for (const candidate of candidatesAround(real, former.path)) {
+        const likeness = likenessAt(candidate, candidate === real);
         if (likeness === undefined) continue;
-        const ownPath = resolve(former.path, relative(place, real));
+        const ownPath = resolve(former.path, relative(candidate, real));
         return { path, volume: former.volume, likeness, ...(exists && { ownPath }) };
       }
       return [];
@@ -109,8 +119,8 @@ export function recognise(node: string, paths: readonly string[], formers: reado
   });
 }
 
-/** `path`, the directories above it, and the places below it at which the end of `original` would be. */
-function placesAround(path: string, original: string): readonly string[] {
+/** `path`, the directories above it, and the paths below it at which the end of `original` would be. */
+function candidatesAround(path: string, original: string): readonly string[] {
   const [own, other] = [path.split('/'), original.split('/')];
   return [
     ...own.slice(1).map((_, count) => own.slice(0, own.length - count).join('/')),

@@ -1,4 +1,5 @@
-// Work that outlasts the request of a survey. A later request gets its result.
+// Runs slow measurements, such as `du`, in the background of a survey. A request waits briefly for the
+// result. If that is not ready, the client repeats the request, and joins the same measurement.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 
@@ -21,7 +22,7 @@ export class Measurements<Result> {
     this.#isKept = isKept;
   }
 
-  /** Undefined while it is measured. */
+  /** Starts or joins the measurement `key`. Undefined if it is still running after `waitMs`. */
   async resultOf(
     key: string,
     measure: (signal: AbortSignal) => Promise<Result>,

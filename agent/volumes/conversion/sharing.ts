@@ -1,4 +1,5 @@
-// Finds the paths that show the files of an original, whatever their spelling: through symbolic links, bind mounts and hard links.
+// Finds the paths that show the files of an original, whatever their spelling: through symbolic links, bind
+// mounts and hard links.
 
 import { join, relative } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -10,7 +11,7 @@ import { locate } from '../../paths/locate.ts';
 import { waitMs } from './measurements.ts';
 
 /** Where a path leads. */
-export interface Spot {
+export interface ResolvedPath {
   readonly written: string;
   /** Without links, if it exists and responds. */
   readonly path: string;
@@ -20,21 +21,24 @@ export interface Spot {
   readonly onDevice: string;
 }
 
-export async function spotOf(written: string): Promise<Spot> {
+export async function resolvePath(written: string): Promise<ResolvedPath> {
   const location = await locate(written, { timeoutMs: waitMs });
   const path = location.kind === 'found' ? location.path : written;
   const { device = '', root = '/', point = '/' } = fileSystemOf(path, readMountTable()) ?? {};
   return { written, path, device, mountPoint: point, onDevice: join(root, relative(point, path)) };
 }
 
-export const contains = (outer: Spot, inner: Spot): boolean =>
+export const contains = (outer: ResolvedPath, inner: ResolvedPath): boolean =>
   isWithin(inner.path, [outer.path]) ||
   (inner.device === outer.device && isWithin(inner.onDevice, [outer.onDevice]));
 
-/** Those of `others` that have hard links to files of `own`. It walks them only if `own` has links to the outside. */
+/**
+ * Those of `others` that have hard links to files of `own`. It walks them only if `own` has links to the
+ * outside.
+ */
 export async function findHardLinked(
-  own: Spot,
-  others: readonly Spot[],
+  own: ResolvedPath,
+  others: readonly ResolvedPath[],
   signal: AbortSignal,
 ): Promise<string[]> {
   const candidates = others.filter((other) => other.device === own.device && !contains(own, other));

@@ -1,4 +1,5 @@
-// Describes directories, files and engine volumes of this node before a conversion. It only reads.
+// Serves the *survey* that precedes a conversion: it describes the directories, files and engine volumes that
+// would become volumes, with their sizes and their other users. It only reads.
 
 import * as fs from 'node:fs';
 import { dirname, join, relative } from 'node:path';
@@ -20,14 +21,14 @@ import { foreignMountsOf, leftoversOf, listForeign, type LocatedMount, locateMou
 import { Measurements, waitMs } from './measurements.ts';
 import { canMove, findOriginal, type Surroundings } from './originals.ts';
 import { findFormers } from './recognition.ts';
-import { contains, findHardLinked, type Spot, spotOf } from './sharing.ts';
+import { contains, findHardLinked, type ResolvedPath, resolvePath } from './sharing.ts';
 
-type Asked = SurveyBody['originals'][number];
+type RequestedOriginal = SurveyBody['originals'][number];
 
 /** What all findings of one survey need. */
 interface Others {
   readonly mounts: Promise<readonly LocatedMount[]>;
-  readonly neighbours: readonly Spot[];
+  readonly neighbours: readonly ResolvedPath[];
 }
 
 export class Surveyor {
@@ -51,7 +52,7 @@ export class Surveyor {
     const isForEdits = originals.every(({ editedSince }) => editedSince !== undefined);
     const mounts = isForEdits ? Promise.resolve([]) : listForeign(engine).then(locateMounts);
     mounts.catch(() => {}); // Each finding reports it.
-    const others = { mounts, neighbours: await Promise.all(neighbours.map(spotOf)) };
+    const others = { mounts, neighbours: await Promise.all(neighbours.map(resolvePath)) };
     const recognition = { paths, formers };
     const [unfinished, recognised, ...findings] = await Promise.all([
       measures && layout.entriesOf('filling').length > 0 ? this.#bytesOf(layout.pathOf('filling')) : 0,
@@ -75,41 +76,41 @@ export class Surveyor {
     };
   }
 
-  async #inspect(asked: Asked, { mounts, neighbours }: Others): Promise<Finding> {
-    const { source: original, inner = [], measures = false, editedSince } = asked;
+  async #inspect(requested: RequestedOriginal, { mounts, neighbours }: Others): Promise<Finding> {
+    const { source: original, inner = [], measures = false, editedSince } = requested;
     try {
       const unusual = original.kind === 'path' ? await unusualPath(original.path) : undefined;
       if (unusual !== undefined) return unusual;
       const { source, path } = await findOriginal(original, this.#surroundings);
       const stats = fs.statSync(path);
       const kind = stats.isFile() ? 'file' : 'directory';
-      if (editedSince !== undefined) return { kind, ...(await editIn(path, editedSince)) };
-      const spot = await spotOf(path);
+      if (editedSince !== undefined) return { kind, ...(await findEdit(path, editedSince)) };
+      const location = await resolvePath(path);
       const found: Finding = {
         kind,
         realPath: path,
         isEmpty: stats.isDirectory() && isEmpty(path),
-        foreignMounts: foreignMountsOf(await mounts, source, spot),
+        foreignMounts: foreignMountsOf(await mounts, source, location),
       };
       if (!measures) return found;
       if (original.kind === 'path') assertNoLinks(original.path, path, inner);
       const [bytes, hardLinked] = await Promise.all([
         stats.isFile() ? Math.min(stats.size, stats.blocks * 512) : this.#bytesOf(path),
-        original.kind === 'path' ? this.#hardLinkedWith(spot, neighbours) : [],
+        original.kind === 'path' ? this.#hardLinkedWith(location, neighbours) : [],
       ]);
-      const target = this.#volumes.layout.sites.named(asked.disk);
+      const target = this.#volumes.layout.sites.named(requested.disk);
       const { root } = target;
-      const isUsable = asked.disk === undefined || target.obstacle() === undefined;
+      const isUsable = requested.disk === undefined || target.obstacle() === undefined;
       const site = isUsable && fs.existsSync(root) ? root : this.#surroundings.agentDirectory;
       return {
         ...found,
         ...(bytes !== undefined && hardLinked !== undefined && { bytes, hardLinked }),
         canMove: original.kind === 'path' && stats.isDirectory() && isUsable && canMove(path, site),
-        within: neighbours.filter((one) => contains(spot, one)).map(({ written }) => written),
+        within: neighbours.filter((one) => contains(location, one)).map(({ written }) => written),
         above: neighbours
-          .filter((one) => contains(one, spot) && !contains(spot, one))
+          .filter((one) => contains(one, location) && !contains(location, one))
           .map(({ written }) => written),
-        fileSystem: { mountPoint: spot.mountPoint, places: await this.#placesOn(spot) },
+        fileSystem: { mountPoint: location.mountPoint, places: await this.#placesOn(location) },
       };
     } catch (error) {
       const isMissing = error instanceof MissingSource || (error instanceof EngineGone && !measures);
@@ -117,15 +118,15 @@ export class Surveyor {
     }
   }
 
-  /** The places for volumes that are on the file system of `spot`. */
-  async #placesOn({ device }: Spot): Promise<string[]> {
+  /** The places for volumes that are on the file system of `location`. */
+  async #placesOn({ device }: ResolvedPath): Promise<string[]> {
     const sites = this.#volumes.layout.sites.present();
-    const spots = await Promise.all(sites.map(({ root }) => spotOf(root)));
-    return sites.filter((_, at) => spots[at]?.device === device).map(({ disk = defaultPlace }) => disk);
+    const locations = await Promise.all(sites.map(({ root }) => resolvePath(root)));
+    return sites.filter((_, at) => locations[at]?.device === device).map(({ disk = defaultPlace }) => disk);
   }
 
   /** Undefined while it is measured. */
-  #hardLinkedWith(own: Spot, others: readonly Spot[]): Promise<string[] | undefined> {
+  #hardLinkedWith(own: ResolvedPath, others: readonly ResolvedPath[]): Promise<string[] | undefined> {
     return this.#hardLinks.resultOf(JSON.stringify([own, others]), (signal) =>
       findHardLinked(own, others, signal),
     );
@@ -141,7 +142,10 @@ export class Surveyor {
   }
 }
 
-/** Undefined for a file or directory on a local disk, and for a path that could be created there. Throws a message for the user. */
+/**
+ * Undefined for a file or directory on a local disk, and for a path that could be created there. Throws a
+ * message for the user.
+ */
 export async function unusualPath(path: string, locatePath = locate): Promise<Finding | undefined> {
   const isOnNetwork = async (one: string): Promise<boolean> => {
     const location = await locatePath(one, { timeoutMs: networkTimeoutMs });
@@ -171,7 +175,7 @@ function assertNoLinks(root: string, realRoot: string, inner: readonly string[])
 }
 
 /** The first file that has changed since `time`, or else the first directory. */
-async function editIn(path: string, time: string): Promise<Pick<Finding, 'edited' | 'isPartlySearched'>> {
+async function findEdit(path: string, time: string): Promise<Pick<Finding, 'edited' | 'isPartlySearched'>> {
   for (const type of ['f', 'd']) {
     const command = ['find', path, '-xdev', '-type', type, '-newerct', time, '-print0', '-quit'];
     const found = await run(command, { ...quickTool, timeoutMs: waitMs }).catch(() => undefined);

@@ -1,9 +1,11 @@
-// Moves the files of a volume into its image, and out of it.
+// Moves the files of a synchronous volume from its plain directory into its image, and back. device.ts
+// decides when.
 //
-// So all else knows only directories: a new, restored or promoted one is moved in before anything starts on it, and an outdated
-// image is moved out before it is set aside.
+// All other code can therefore work with directories only: a new, restored or promoted directory is moved in
+// before anything starts on it, and an outdated image is moved out before it is set aside.
 //
-// C1. `NAME/on-device` says which of the two has the files. It changes after the other one is complete and durable.
+// C1. The file `NAME/on-device` says that the image has the files. It changes only once the destination is
+//     complete and durable.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -28,17 +30,17 @@ const homeName = 'volume';
 /** An attempt to copy files out also fails when the copier restarts. */
 const attemptsMax = 5;
 
-export interface ContentsHost extends Pick<VolumeHost, 'layout' | 'run'> {
+export interface VolumeFilesHost extends Pick<VolumeHost, 'layout' | 'run'> {
   readonly directories: VolumeDirectories;
 }
 
-export class Contents {
+export class VolumeFiles {
   readonly #volume: VolumeId;
   readonly #image: Image;
-  readonly #host: ContentsHost;
+  readonly #host: VolumeFilesHost;
   #failures = 0;
 
-  constructor(volume: VolumeId, image: Image, host: ContentsHost) {
+  constructor(volume: VolumeId, image: Image, host: VolumeFilesHost) {
     this.#volume = volume;
     this.#image = image;
     this.#host = host;
@@ -48,7 +50,7 @@ export class Contents {
     return this.#host.directories.dataOf(this.#volume.name);
   }
 
-  get #flag(): string {
+  get #onDeviceFile(): string {
     return join(this.#host.directories.pathOf(this.#volume.name), onDeviceName);
   }
 
@@ -63,11 +65,11 @@ export class Contents {
 
   async mount(): Promise<void> {
     const root = await this.#image.mount();
-    await this.#clear();
+    await this.#clearMountPoint();
     await tool('mount', '--bind', join(root, homeName, dataName), this.#data);
   }
 
-  /** Until `isFinal`, the services may run. */
+  /** Copies the directory into the image. The services may run, unless `isFinal`. */
   async copyIn(isFinal: boolean, work: Work): Promise<void> {
     const [mount] = mountsWithin(this.#data);
     if (mount !== undefined) throw new Error(`${mount} is a mount point: unmount it, or remove \`sync\``);
@@ -79,9 +81,9 @@ export class Contents {
       });
   }
 
-  /** C1. */
+  /** Switches the volume to its image, which must be complete, and removes the plain files (C1). */
   async useImage(): Promise<void> {
-    writeDurably(this.#flag, '');
+    writeDurably(this.#onDeviceFile, '');
     const { layout } = this.#host;
     await layout.withScratch(async (directory) => {
       fs.renameSync(this.#data, join(directory, dataName));
@@ -98,7 +100,10 @@ export class Contents {
     await this.#host.run('mirrorTree', { from, directory: this.#image.pathOf('plain'), isFinal }, work);
   }
 
-  /** Like {@link copyOut}, for outdated data. If the files cannot be read or do not fit, the image itself takes their place. */
+  /**
+   * Like {@link copyOut}, for outdated data. If the files cannot be read or do not fit, the image itself
+   * takes their place.
+   */
   async salvage(work: Work): Promise<void> {
     const [file, plain] = [this.#image.pathOf('image'), this.#image.pathOf('plain')];
     await this.#image.close();
@@ -119,12 +124,12 @@ export class Contents {
     moveDurably(file, join(plain, dataName, `${this.#volume.name}.ext4`));
   }
 
-  /** C1. The image must be closed. */
+  /** Switches the volume back to the files that were copied out (C1). The image must be closed. */
   async useDirectory(): Promise<void> {
-    await this.#clear();
+    await this.#clearMountPoint();
     moveDurably(join(this.#image.pathOf('plain'), dataName), this.#data);
-    fs.rmSync(this.#flag);
-    fsyncDirectorySync(join(this.#flag, '..'));
+    fs.rmSync(this.#onDeviceFile);
+    fsyncDirectorySync(join(this.#onDeviceFile, '..'));
   }
 
   /** Turns the image of a mirror into kept data. */
@@ -140,13 +145,15 @@ export class Contents {
   /** Removes the directory of a former owner whose mirror has taken over. */
   async dropDirectory(): Promise<void> {
     const { layout, directories } = this.#host;
-    await this.#clear();
+    await this.#clearMountPoint();
     await layout.discard(directories.pathOf(this.#volume.name));
     directories.link(this.#volume.name);
   }
 
-  /** Leaves an empty mount point. Files there are from an interrupted switch, or from a user, and are kept. */
-  async #clear(): Promise<void> {
+  /**
+   * Leaves an empty mount point. Files there are from an interrupted switch, or from a user, and are kept.
+   */
+  async #clearMountPoint(): Promise<void> {
     const { layout } = this.#host;
     if (isDirectory(this.#data) && !isEmpty(this.#data)) {
       await layout.withScratch(async (directory) => {

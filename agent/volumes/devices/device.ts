@@ -1,14 +1,23 @@
-// Takes one synchronous volume on this node to the state of its orders, a step at a time. link.ts has the rules of the two roles.
+// The state machine of one synchronous volume on this node. Its files are in an ext4 *image*, which DRBD
+// replicates from the owner to a *mirror*. devices.ts passes it the orders with `onOrder`, and calls
+// `review`, which takes one step after another until the node matches them.
 //
-// D1. A frozen device blocks whatever reads its files, and only these steps thaw it. So no step, and nothing else on the agent's
-//     event loop, waits for the files of a bound device.
-// D2. An owner that is frozen and has lost the leader may have been replaced. It pauses its replicas, which ends their stale reads,
-//     until the device thaws. A shutdown cannot wait for that, and closes the device.
-// D3. Writes do not stall when only the mirror's disk has failed, so that owner freezes itself. Unless it drops flushes, it first asks
-//     to continue alone, and freezes only if the answer is late (K3 of drbd.ts).
-// D4. A mirror that has been cut off for long says so for a while. Its owner may have been cut off, too, and is then about to return.
-// D5. While its place hangs, a device stays as it is, and so does its answer. The pool may only be slow.
-// D6. An image of a side that has given way is set aside whatever the orders say. That side may have written to it under the same id.
+// This file has the steps that create, fill, grow and remove an image. link.ts has those that connect the
+// owner and its mirror.
+//
+// D1. A frozen device blocks whatever reads its files, and only these steps thaw it. So no step, and nothing
+//     else on the agent's event loop, waits for the files of a bound device.
+// D2. An owner that is frozen and has lost the leader may have been replaced. It pauses its replicas, which
+//     ends their stale reads, until the device thaws. A shutdown cannot wait for that, and closes the device.
+// D3. Writes do not stall when only the mirror's disk has failed, so the agent freezes that owner itself.
+//     Unless the owner drops flushes, it first asks the leader to let it continue alone, and freezes only if
+//     the response is late (K3 of drbd.ts).
+// D4. A mirror that was cut off from the leader for long reports that for a while afterwards. Its owner may
+//     have been cut off, too, and is then about to return.
+// D5. While its place hangs, a device stays as it is, and so does its reported phase. The pool may only be
+//     slow.
+// D6. An image from the losing side of a takeover is set aside whatever the orders say. That side may have
+//     written to it under the same id.
 
 import { messageOf } from '../../../src/lib/errors.ts';
 import type { Log } from '../../../src/lib/log.ts';
@@ -19,7 +28,7 @@ import { removeTree } from '../../../src/platform/fs/remove-tree.ts';
 import type { DeviceOrder, DeviceReport } from '../../../src/protocol/agent/device-orders.ts';
 import { unlessUnreadable } from '../directories.ts';
 import type { Work } from '../replication/jobs.ts';
-import { Contents, type ContentsHost } from './contents.ts';
+import { VolumeFiles, type VolumeFilesHost } from './contents.ts';
 import { goAlone } from './drbd.ts';
 import { Image, roundedSize } from './image.ts';
 import { isBound, isInLink, mirrorStep, ownerStep } from './link.ts';
@@ -29,29 +38,35 @@ import type { Passage } from './tunnel.ts';
 const retryMs = 2_000;
 /** For work that the services do not wait for. */
 const slowRetryMs = 60_000;
-/** D2 and D4. A new agent needs a moment to get its lease. */
+/**
+ * How long a device must be frozen (D2), or a node cut off (D4), before that counts. A new agent needs a
+ * moment to get its lease.
+ */
 const graceMs = 5_000;
-/** D4. Several attempts of an agent to connect. */
+/**
+ * How long a mirror reports that it was cut off (D4). An agent makes several attempts to connect in this
+ * time.
+ */
 const returnMs = 10_000;
-/** D3. */
+/** How long an owner waits for the leader's permission to continue alone, before it freezes (D3). */
 const releaseMs = 2_000;
 
-export interface DeviceHost extends ContentsHost {
+export interface DeviceHost extends VolumeFilesHost {
   readonly nodeId: string;
   readonly memory: string;
   readonly isUsed: (name: string) => boolean;
   /** Whether the volume is held back, or its disk does not work. */
-  readonly isBarred: (uid: string) => boolean;
-  /** D5. */
+  readonly isUnusable: (uid: string) => boolean;
+  /** Whether the volume's place does not respond (D5). */
   readonly hangs: (uid: string) => boolean;
   /** Whether its directory is about to get the epoch of the orders. */
   readonly isAccepted: (uid: string) => boolean;
-  /** D6. */
+  /** Whether the image is from the losing side of a takeover (D6). */
   readonly isAbandoned: (uid: string) => boolean;
   readonly isCutOff: () => boolean;
   /** Kills the replicas on a device, and returns whether any still runs or starts. */
   readonly evict: (name: string) => boolean;
-  /** D2. Can be repeated. */
+  /** Pauses or resumes the replicas of a volume (D2). Idempotent. */
   readonly setPaused: (name: string, isPaused: boolean) => void;
   readonly updateTunnel: () => Promise<void>;
   readonly onChange: () => void;
@@ -61,8 +76,11 @@ export interface DeviceHost extends ContentsHost {
 type Phase = DeviceReport['phase'];
 type Step = readonly [name: string, run: () => Promise<unknown> | void];
 
-/** Returns a function that is told whether something holds, and says whether it has held for more than `durationMs`. */
-function lasting(durationMs: number): (holds: boolean) => boolean {
+/**
+ * Returns a function that takes samples of a condition, and says whether it has been true for more than
+ * `durationMs`.
+ */
+function createDurationCheck(durationMs: number): (holds: boolean) => boolean {
   let sinceMs: number | undefined;
   return (holds) => {
     sinceMs = holds ? (sinceMs ?? performance.now()) : undefined;
@@ -73,26 +91,32 @@ function lasting(durationMs: number): (holds: boolean) => boolean {
 export class Device {
   readonly volume: VolumeId;
   readonly image: Image;
-  /** Of the last step, and of the last work in the background. */
+  /** The errors of the last step, and of the last work in the background. */
   readonly problems: { step?: string | undefined; background?: string | undefined } = {};
   progress: Omit<Progress, 'id'> | undefined;
-  /** The files are changing their place, so nothing may start on them. */
+  /** The files are moving into or out of the image, so nothing may start on them. */
   isSwitching = false;
   isShuttingDown = false;
   readonly #host: DeviceHost;
-  readonly #contents: Contents;
+  readonly #files: VolumeFiles;
   readonly #linker: Linker;
   #order: DeviceOrder | undefined;
-  #answer: Pick<DeviceReport, 'phase' | 'link'> = { phase: 'idle' };
+  #status: Pick<DeviceReport, 'phase' | 'link'> = { phase: 'idle' };
+  /** Where the files have been copied in advance, while the services ran. */
   #drafted: DeviceReport['drafted'];
-  #wish = new AbortController();
+  /** Aborts the copies in flight when the order gets another epoch or size. */
+  #orderChanged = new AbortController();
   #running: Promise<void> | undefined;
   #background: Promise<void> | undefined;
-  readonly #retryMs = { step: 0, background: 0 };
-  readonly #stays = { frozen: lasting(graceMs), cutOff: lasting(graceMs), unmirrored: lasting(releaseMs) };
-  /** D2. */
+  readonly #retryAtMs = { step: 0, background: 0 };
+  readonly #hasLasted = {
+    frozen: createDurationCheck(graceMs),
+    cutOff: createDurationCheck(graceMs),
+    unmirrored: createDurationCheck(releaseMs),
+  };
+  /** Whether the replicas are paused because the device is frozen (D2). */
   #isPaused = false;
-  /** D4. */
+  /** When this node was last cut off for longer than `graceMs` (D4). */
   #cutOffAtMs = -Infinity;
   #isEnded = false;
 
@@ -107,39 +131,39 @@ export class Device {
       evict: () => host.evict(name),
     });
     this.#linker = new Linker(this.image, { ...host, create: () => this.#create() });
-    this.#contents = new Contents(this.volume, this.image, host);
+    this.#files = new VolumeFiles(this.volume, this.image, host);
   }
 
   onOrder(order: DeviceOrder | undefined): void {
     const last = this.#order;
     this.#order = order;
-    if (order?.device?.link !== last?.device?.link) this.#retryMs.step = 0;
+    if (order?.device?.link !== last?.device?.link) this.#retryAtMs.step = 0;
     if (order?.epoch === last?.epoch && order?.sizeBytes === last?.sizeBytes) return;
-    this.#wish.abort();
-    this.#wish = new AbortController();
+    this.#orderChanged.abort();
+    this.#orderChanged = new AbortController();
     this.#drafted = this.problems.background = undefined;
-    Object.assign(this.#retryMs, { step: 0, background: 0 });
+    Object.assign(this.#retryAtMs, { step: 0, background: 0 });
   }
 
   review(): void {
     const { isFrozen } = this.image;
     const isCutOff = this.#host.isCutOff();
-    if (this.#stays.cutOff(isCutOff)) this.#cutOffAtMs = performance.now();
-    this.#isPaused = this.#stays.frozen(isFrozen) && (isCutOff || this.#isPaused);
+    if (this.#hasLasted.cutOff(isCutOff)) this.#cutOffAtMs = performance.now();
+    this.#isPaused = this.#hasLasted.frozen(isFrozen) && (isCutOff || this.#isPaused);
     this.#host.setPaused(this.volume.name, this.#isPaused);
-    if (performance.now() < this.#retryMs.step) return;
-    this.#running ??= this.#follow().finally(() => (this.#running = undefined));
+    if (performance.now() < this.#retryAtMs.step) return;
+    this.#running ??= this.#runSteps().finally(() => (this.#running = undefined));
   }
 
   /** Takes no further step. */
   async end(): Promise<void> {
     this.#isEnded = true;
-    this.#wish.abort();
+    this.#orderChanged.abort();
     await this.#running;
     this.#linker.reviewDoorbell(undefined);
   }
 
-  /** Whether this node has nothing of it, and needs nothing. */
+  /** Whether this node has neither a role for the volume nor an image of it. */
   get isGone(): boolean {
     const { owner, device, sizeBytes } = this.#order ?? {};
     const hasRole =
@@ -155,11 +179,11 @@ export class Device {
       record?.isWhole === true &&
       kernel?.disk === 'good' &&
       !kernel.isPrimary &&
-      !this.#host.isBarred(this.volume.uid);
-    const checked = record?.link === (this.#answer.link ?? record?.link) ? record : undefined;
+      !this.#host.isUnusable(this.volume.uid);
+    const checked = record?.link === (this.#status.link ?? record?.link) ? record : undefined;
     return {
       ...this.volume,
-      ...this.#answer,
+      ...this.#status,
       ...(checked?.isWriteThrough === true && { isWriteThrough: true }),
       ...(checked?.weakness !== undefined && { weakness: checked.weakness }),
       isSuspect: record?.isSuspect === true,
@@ -170,7 +194,7 @@ export class Device {
       ...(this.#drafted !== undefined && { drafted: this.#drafted }),
       capacityBytes: record?.sizeBytes ?? 0,
       ...(kernel?.isPrimary === true &&
-        this.#contents.isMounted && { usedPercent: usedPercentOf(this.image.pathOf('root')) }),
+        this.#files.isMounted && { usedPercent: usedPercentOf(this.image.pathOf('root')) }),
     };
   }
 
@@ -187,16 +211,16 @@ export class Device {
     await removal;
   }
 
-  async #follow(): Promise<void> {
+  async #runSteps(): Promise<void> {
     const { log, onChange } = this.#host;
     let link: number | undefined;
     try {
       while (!this.#isEnded) {
         link = this.#order?.device?.link;
         this.#linker.reviewDoorbell(this.#order);
-        const next = this.#next();
+        const next = this.#nextStep();
         if (next === undefined) return;
-        if (typeof next === 'string') return this.#rest({ phase: next, link }, undefined);
+        if (typeof next === 'string') return this.#settle({ phase: next, link }, undefined);
         log({ volume: this.volume.name, step: next[0], link }, 'synchronous volume');
         await next[1]();
         onChange();
@@ -205,23 +229,24 @@ export class Device {
       log({ volume: this.volume.name, error: messageOf(error) }, 'failed to update a synchronous volume');
       const isOptional =
         this.#order?.device === undefined && !this.#host.directories.isOnDevice(this.volume.name);
-      this.#retryMs.step = performance.now() + (isOptional ? slowRetryMs : retryMs);
-      this.#rest({ phase: 'failed', link }, messageOf(error));
+      this.#retryAtMs.step = performance.now() + (isOptional ? slowRetryMs : retryMs);
+      this.#settle({ phase: 'failed', link }, messageOf(error));
     }
   }
 
-  #rest(answer: Pick<DeviceReport, 'phase' | 'link'>, problem: string | undefined): void {
-    const isNews =
-      answer.phase !== this.#answer.phase ||
-      answer.link !== this.#answer.link ||
+  #settle(status: Pick<DeviceReport, 'phase' | 'link'>, problem: string | undefined): void {
+    const isChanged =
+      status.phase !== this.#status.phase ||
+      status.link !== this.#status.link ||
       problem !== this.problems.step;
-    [this.#answer, this.problems.step] = [answer, problem];
+    [this.#status, this.problems.step] = [status, problem];
     if (this.#background === undefined) this.progress = undefined;
-    if (isNews) this.#host.onChange();
+    if (isChanged) this.#host.onChange();
   }
 
-  #next(): Step | Phase | undefined {
-    const { nodeId, directories, isBarred } = this.#host;
+  /** Returns the next step, or else the phase to report. Undefined leaves all as it is. */
+  #nextStep(): Step | Phase | undefined {
+    const { nodeId, directories, isUnusable } = this.#host;
     const { name, uid } = this.volume;
     const [order, { kernel }] = [this.#order, this.image];
     const close: Step = ['close', () => this.image.close()];
@@ -230,7 +255,7 @@ export class Device {
     if (this.image.isHalfOpen) return close;
     const isAbandoned = this.#host.isAbandoned(uid);
     if (order === undefined && !isAbandoned) return 'idle';
-    if (isBarred(uid)) {
+    if (isUnusable(uid)) {
       if (kernel?.disk === 'failed' && this.image.record?.isWhole === true && this.image.record.isComplete)
         return ['spoil', this.#linker.actions.spoil];
       if (kernel !== undefined) return close;
@@ -253,14 +278,17 @@ export class Device {
     return epoch === order.epoch ? this.#stepIntoImage(order) : 'idle';
   }
 
-  /** D6. `hasFiles`: those of the volume's directory, which is set aside once they are back in it. */
+  /**
+   * Sets an abandoned image aside (D6). `hasFiles`: it has the files of the volume's directory, which is set
+   * aside once they are back in it.
+   */
   #stepOfAbandoned(hasFiles: boolean): Step | Phase {
     const { record, kernel } = this.image;
     if (kernel !== undefined) return ['close', () => this.image.close()];
     if (record === undefined) return hasFiles ? ['create', () => this.#create()] : 'idle';
-    if (!hasFiles) return ['remove', () => this.#giveUp(record.isWhole)];
+    if (!hasFiles) return ['remove', () => this.#removeOrKeep(record.isWhole)];
     if (this.#host.isUsed(this.volume.name)) return 'idle';
-    return ['set aside', () => this.#leaveImage((work) => this.#contents.salvage(work))];
+    return ['set aside', () => this.#leaveImage((work) => this.#files.salvage(work))];
   }
 
   #stepOfFormerOwner({ owner, device, promotes }: DeviceOrder): Step | Phase {
@@ -270,8 +298,8 @@ export class Device {
     if (isUsed(this.volume.name) || isAccepted(this.volume.uid)) return 'idle';
     if (record === undefined) return ['create', () => this.#create()];
     if (record.id !== undefined && record.id === (owner === nodeId ? promotes : device?.id))
-      return ['yield', () => this.#contents.dropDirectory()];
-    return ['set aside', () => this.#leaveImage((work) => this.#contents.salvage(work))];
+      return ['yield', () => this.#files.dropDirectory()];
+    return ['set aside', () => this.#leaveImage((work) => this.#files.salvage(work))];
   }
 
   #stepOutOfImage(): Step | Phase {
@@ -281,7 +309,7 @@ export class Device {
       return ['release', () => goAlone(this.image.minor)];
     if (record?.isWhole !== true) return 'failed';
     if (this.#host.isUsed(this.volume.name)) return 'idle';
-    return ['copy out', () => this.#leaveImage((work) => this.#contents.copyOut(true, work))];
+    return ['copy out', () => this.#leaveImage((work) => this.#files.copyOut(true, work))];
   }
 
   #stepIntoImage(order: DeviceOrder): Step | Phase {
@@ -295,12 +323,12 @@ export class Device {
     if (this.#drafted !== 'device') return ['draft', () => this.#draft(roundedSize(sizeBytes))];
     if (device === undefined || this.#host.isUsed(this.volume.name)) return 'idle';
     const enter = async (work: Work): Promise<void> => {
-      await this.#contents.copyIn(true, work);
+      await this.#files.copyIn(true, work);
       work.signal.throwIfAborted();
       this.image.update({ id: device.id, epoch: order.epoch, isWhole: true });
-      await this.#contents.useImage();
+      await this.#files.useImage();
     };
-    return ['copy in', () => this.#switch(enter)];
+    return ['copy in', () => this.#whileSwitching(enter)];
   }
 
   #stepOfOwner(order: DeviceOrder): Step | Phase {
@@ -310,25 +338,25 @@ export class Device {
     const { record, kernel } = image;
     const wouldFreeze = 'action' in step && step.action === 'freeze';
     const mayFreeze =
-      this.#stays.unmirrored(wouldFreeze) || this.#linker.dropsFlushes || this.#host.isCutOff();
+      this.#hasLasted.unmirrored(wouldFreeze) || this.#linker.dropsFlushes || this.#host.isCutOff();
     const hasGrown =
       record !== undefined && this.#background === undefined && image.reservedBytes > record.sizeBytes;
     if (kernel?.isPrimary === true && kernel.disk === 'good' && record?.isWhole === true) {
-      if (this.#contents.isReadOnly) return ['close', () => image.close()]; // The next mount repairs it.
+      if (this.#files.isReadOnly) return ['close', () => image.close()]; // The next mount repairs it.
       if (isInLink(facts) && !isBound(facts) && !kernel.isFrozen) {
-        if (!this.#contents.isMounted) return ['mount', () => this.#contents.mount()];
+        if (!this.#files.isMounted) return ['mount', () => this.#files.mount()];
         if (kernel.connection === 'none' && image.sampleRequests() !== 'fine') return 'idle'; // K3 of drbd.ts
         if (hasGrown) return ['grow', () => goAlone(this.image.minor).then(() => image.grow())];
       }
-      this.#prepareWish(order);
+      this.#prepareInBackground(order);
     }
     if ('phase' in step) {
-      // The mirror's word comes after the binding if an agent or the cluster was upgraded in this link.
+      // The mirror reports write-through only after the binding if an agent or the cluster was upgraded in this link.
       if (step.phase === 'complete')
         this.#linker
           .dropFlushes(order)
           .catch((error: unknown) => (this.problems.background = messageOf(error)));
-      const needsLink = hasGrown || !this.#contents.isMounted;
+      const needsLink = hasGrown || !this.#files.isMounted;
       return step.phase === 'complete' && needsLink ? 'broken' : step.phase;
     }
     if (wouldFreeze && !mayFreeze) {
@@ -371,7 +399,7 @@ export class Device {
       await this.#create();
       await this.image.reserve(sizeBytes);
       await this.image.format();
-      await this.#contents.copyIn(false, work);
+      await this.#files.copyIn(false, work);
       work.signal.throwIfAborted();
       this.#drafted = 'device';
     } catch (error) {
@@ -380,8 +408,11 @@ export class Device {
     }
   }
 
-  /** Reserves the space for a larger size, or copies the files out for the end of `sync`, while the steps go on (D1). */
-  #prepareWish({ sizeBytes }: DeviceOrder): void {
+  /**
+   * Reserves the space for a larger size, or copies the files out for the end of `sync`, while the steps go
+   * on (D1).
+   */
+  #prepareInBackground({ sizeBytes }: DeviceOrder): void {
     const isDue =
       sizeBytes === undefined
         ? this.#drafted !== 'directory'
@@ -389,22 +420,22 @@ export class Device {
     if (
       !isDue ||
       this.#background !== undefined ||
-      performance.now() < this.#retryMs.background ||
-      !this.#contents.isMounted
+      performance.now() < this.#retryAtMs.background ||
+      !this.#files.isMounted
     )
       return;
     const work = this.#work();
     const prepare = async (): Promise<void> => {
       try {
         await (sizeBytes === undefined
-          ? this.#contents.copyOut(false, work)
+          ? this.#files.copyOut(false, work)
           : this.image.reserve(roundedSize(sizeBytes)));
         if (sizeBytes === undefined && !work.signal.aborted) this.#drafted = 'directory';
         this.problems.background = undefined;
       } catch (error) {
         if (work.signal.aborted) return;
         this.problems.background = messageOf(error);
-        this.#retryMs.background = performance.now() + slowRetryMs;
+        this.#retryAtMs.background = performance.now() + slowRetryMs;
         await removeTree(this.image.pathOf('plain')).catch(() => {});
       }
     };
@@ -415,16 +446,16 @@ export class Device {
   }
 
   #leaveImage(copy: (work: Work) => Promise<void>): Promise<void> {
-    return this.#switch(async (work) => {
+    return this.#whileSwitching(async (work) => {
       await this.#background;
       await copy(work);
       await this.image.close();
-      await this.#contents.useDirectory();
+      await this.#files.useDirectory();
       await this.remove();
     });
   }
 
-  async #switch(run: (work: Work) => Promise<void>): Promise<void> {
+  async #whileSwitching(run: (work: Work) => Promise<void>): Promise<void> {
     this.isSwitching = true;
     try {
       await run(this.#work());
@@ -434,16 +465,19 @@ export class Device {
     }
   }
 
-  /** Removes an image that is not in use. One that may have the last writes before a restore or a failover becomes kept data. */
+  /**
+   * Removes an image that is not in use. One that may have the last writes before a restore or a failover
+   * becomes kept data.
+   */
   #retire({ device, epoch }: DeviceOrder): Promise<void> {
     const { record } = this.image;
-    return this.#giveUp(
+    return this.#removeOrKeep(
       record?.isWhole === true && record.id !== device?.id && record.epoch < (device?.keepsBefore ?? epoch),
     );
   }
 
-  async #giveUp(isKept: boolean): Promise<void> {
-    if (isKept) await this.#contents.setAside(this.#work());
+  async #removeOrKeep(isKept: boolean): Promise<void> {
+    if (isKept) await this.#files.setAside(this.#work());
     await this.remove();
   }
 
@@ -452,7 +486,7 @@ export class Device {
       this.progress = { ...progress, activity: 'converting' };
       this.#host.onChange();
     };
-    return { signal: this.#wish.signal, onProgress };
+    return { signal: this.#orderChanged.signal, onProgress };
   }
 }
 

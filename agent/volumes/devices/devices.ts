@@ -1,4 +1,6 @@
-// The synchronous volumes of this node. The reconciler loads this file once there is one.
+// Runs all synchronous volumes of this node: a `Device` for each, and the tunnel that they share. It polls
+// the kernel, which announces no changes. The reconciler loads this file once the node has such a volume
+// (../orders/synchronous.ts).
 
 import { dirname } from 'node:path';
 import { messageOf } from '../../../src/lib/errors.ts';
@@ -17,7 +19,7 @@ import { Tunnel, type TunnelConfig } from './tunnel.ts';
 
 /** Adds to the stall after the loss of a mirror. It reads one file in /proc for each volume. */
 const pollMs = 200;
-/** What needs no haste is looked at with every so many polls. */
+/** Without a change in the kernel, the devices are reviewed after this many polls. */
 const slowPolls = 10;
 const firewallPolls = 50;
 /** The journal and the tables of ext4 take about this share of an image. */
@@ -94,7 +96,7 @@ export class Devices {
     };
   }
 
-  /** Why the owner cannot serve the files in its image, if that is more than a matter of time. */
+  /** Returns why the owner cannot serve the files in its image, unless waiting would solve that. */
   failureOf(uid: string, isMounted: boolean): string | undefined {
     const device = this.#devices.get(uid);
     if (device === undefined || device.isSwitching) return undefined;
@@ -122,7 +124,7 @@ export class Devices {
     assertSpace(dirname(data), (sizeBytes * usedPercent) / 100);
   }
 
-  /** Of a deleted volume. */
+  /** Removes the device and the image of a deleted volume. */
   async remove(uid: string): Promise<void> {
     const device = this.#devices.get(uid);
     await device?.end();
@@ -130,12 +132,15 @@ export class Devices {
     this.#devices.delete(uid);
   }
 
-  /** Before the services are stopped, which a frozen device would prevent (D2 of device.ts). */
+  /** Call it before the services are stopped, which a frozen device would prevent (D2 of device.ts). */
   beginShutdown(): void {
     for (const device of this.#all) device.isShuttingDown = true;
   }
 
-  /** After the services have ended. The mirror gets their unsynced writes, too, unless D2 of device.ts closes the device first. */
+  /**
+   * After the services have ended. The mirror gets their unsynced writes, too, unless D2 of device.ts closes
+   * the device first.
+   */
   async shutDown(): Promise<void> {
     const onError = (error: unknown): void =>
       this.#host.log({ error: messageOf(error) }, 'failed to close a synchronous volume');
@@ -145,7 +150,7 @@ export class Devices {
     await this.#tunnel.update().catch(onError);
   }
 
-  /** The devices and the tunnel go on. */
+  /** Stops managing the devices. They and the tunnel keep running for the next agent. */
   close(): void {
     this.#isClosed = true;
     clearTimeout(this.#timer);

@@ -1,6 +1,8 @@
-// Takes the place of a mirror's DRBD until its owner calls. The tunnel passes on only the connections of the owner's node.
+// A placeholder that listens on the DRBD port of a mirror, and notes when the owner connects. The tunnel
+// passes on only the connections of the owner's node.
 //
-// A mirror gives up its image before its DRBD listens. So it first waits for this sign that the owner is alive, and reaches it.
+// A resync makes the mirror's image useless for a failover, so the mirror must mark it as not whole before
+// its DRBD listens. It first waits for this proof that the owner is alive and can reach it.
 
 import { once } from 'node:events';
 import { createServer } from 'node:net';

@@ -1,14 +1,19 @@
-// The kernel's DRBD 8.4. orion uses the minors from 9000, and no file in /etc.
+// Controls the kernel's DRBD 8.4 with `drbdsetup`, and reads its state from /proc/drbd. orion uses the minors
+// from 9000, and no file in /etc.
 //
-// K1. With the policy `resource-and-stonith`, a primary that loses its peer freezes, and calls a helper. orion's helper decides
-//     nothing: the agent thaws the device once the log allows it. So no result of an earlier call can thaw it.
-// K2. DRBD has no TLS, and talks only to the tunnel, on loopback addresses that the firewall closes to all users but root.
-// K3. DRBD completes a flush without waiting for the peer, and loses one that is on its way to the disk when the device freezes: a
-//     thaw completes only requests with data. The caller of that fsync then waits until the next boot, and so does whatever drains
-//     the device, such as a resync. So an owner drops all flushes if both images are write-through. Otherwise a device freezes only
-//     after its writes have stalled, wherever orion has a choice.
-// K4. A secondary makes each write wait for those that had completed before it began. It flushes between them unless its own image is
-//     write-through. So an owner that drops flushes by mistake can cost a mirror its last writes, but not its order.
+// K1. With the policy `resource-and-stonith`, a primary that loses its peer freezes, and calls a helper.
+//     orion's helper decides nothing: the agent thaws the device once the log allows it. So no result of an
+//     earlier call can thaw it.
+// K2. DRBD has no TLS, and talks only to the tunnel, on loopback addresses that the firewall closes to all
+//     users but root.
+// K3. DRBD completes a flush without waiting for the peer, and loses one that is on its way to the disk when
+//     the device freezes: a thaw completes only requests with data. The caller of that fsync then waits until
+//     the next boot, and so does whatever drains the device, such as a resync. So an owner drops all flushes
+//     if both images are write-through. Otherwise a device freezes only after its writes have stalled,
+//     wherever orion has a choice.
+// K4. A secondary makes each write wait for those that had completed before it began. It flushes between them
+//     unless its own image is write-through. So an owner that drops flushes by mistake can cost a mirror its
+//     last writes, but not its order.
 
 import * as fs from 'node:fs';
 import { quote } from '../../../src/lib/shell.ts';
@@ -82,7 +87,9 @@ export async function createMinor(): Promise<number> {
 /** The minors that are being created. */
 const claimed = new Set<number>();
 
-/** K1. The kernel has one helper, so this one passes on the calls for other resources. */
+/**
+ * Installs orion's helper (K1). The kernel has only one, so this one passes on the calls for other resources.
+ */
 function replaceHelper(): void {
   const present = readOr(helperParameter).trim();
   if (present === helperFile) return;
@@ -91,7 +98,10 @@ function replaceHelper(): void {
   fs.writeFileSync(helperParameter, helperFile);
 }
 
-/** Returns the loop devices, which go away when DRBD lets go of them. `isNew`: DRBD forgets what it knew of the image. */
+/**
+ * Returns the loop devices, which go away when DRBD lets go of them. `isNew`: DRBD forgets what it knew of
+ * the image.
+ */
 export async function attach(
   minor: number,
   files: Readonly<Record<'image' | 'meta', string>>,
@@ -110,7 +120,10 @@ export async function attach(
   return (await script(lines, minor, files.image, files.meta, isNew ? 'create-md' : 'apply-al')).split(' ');
 }
 
-/** K2. The kernel's own sockets have no user, and pass. */
+/**
+ * A script that closes DRBD's loopback addresses to all users but root (K2). The kernel's own sockets have no
+ * user, and pass.
+ */
 export const closeLoopback = `rule='OUTPUT -d ${network} -m owner --uid-owner 1-4294967294 -j REJECT'
   nft 'add table ip orion-drbd; flush table ip orion-drbd; table ip orion-drbd {
     chain output { type filter hook output priority 0; ip daddr ${network} meta skuid != 0 reject; }; }' 2> /dev/null ||
@@ -118,15 +131,18 @@ export const closeLoopback = `rule='OUTPUT -d ${network} -m owner --uid-owner 1-
 
 const cacheFileOf = (minor: number): string => `/sys/block/drbd${minor}/queue/write_cache`;
 
-/** K4. */
+/** Sets whether DRBD flushes the image to keep the order of writes (K4). */
 export const flushBetweenWrites = (minor: number, isNeeded: boolean): Promise<string> =>
   tool('drbdsetup', 'disk-options', minor, `--disk-flushes=${isNeeded ? 'yes' : 'no'}`);
 
-/** Not for a frozen device. */
+/** Makes the device pass flushes on to its image. Do not call it for a frozen device. */
 export const passFlushes = (minor: number): Promise<void> =>
   fs.promises.writeFile(cacheFileOf(minor), 'write back');
 
-/** K3. From Linux 6.11 on, this waits while the device is frozen. */
+/**
+ * Makes the kernel drop the flushes of the device (K3). From Linux 6.11 on, this waits while the device is
+ * frozen.
+ */
 export const dropFlushes = (minor: number): Promise<string> =>
   script(`echo 'write through' > ${cacheFileOf(minor)}`);
 
@@ -136,7 +152,10 @@ export const drain = (minor: number): Promise<string> => tool('drbdsetup', 'resu
 /** A resync starts at this rate at most, and speeds up while the disks and the network keep pace. */
 const firstKibPerSecond = 50_000;
 
-/** A silent peer is given up after 2 to 3 s. After a split, the side that is not primary takes the data of the other. */
+/**
+ * A silent peer is given up after 2 to 3 s. After a split, the side that is not primary takes the data of the
+ * other.
+ */
 export async function connectToTunnel(minor: number, megabytesPerSecond: number): Promise<void> {
   const kibPerSecond = Math.min(4_000_000, Math.max(1_000, Math.round(megabytesPerSecond * 976)));
   const lines = `${closeLoopback}
@@ -146,17 +165,22 @@ export async function connectToTunnel(minor: number, megabytesPerSecond: number)
   await script(lines, minor, kibPerSecond, resourceOf(minor), ...addressesOf(minor));
 }
 
-/** Without a handshake, in which a bound owner would mark its mirror as outdated, and continue alone. */
+/**
+ * Disconnects without a handshake, in which a bound owner would mark its mirror as outdated, and continue
+ * alone.
+ */
 export async function disconnect(minor: number): Promise<void> {
   if ((readKernel(minor)?.connection ?? 'none') !== 'none')
     await tool('drbdsetup', 'disconnect', ...addressesOf(minor), '--force');
 }
 
-/** K1. */
+/** Makes a primary freeze when it loses its peer (K1). */
 export const freezeOnLoss = (minor: number): Promise<string> =>
   tool('drbdsetup', 'disk-options', minor, '--fencing=resource-and-stonith');
 
-/** Disconnects, and thaws a primary. Writes that wait for the mirror succeed, if this node's disk has them. */
+/**
+ * Disconnects, and thaws a primary. Writes that wait for the mirror succeed, if this node's disk has them.
+ */
 export async function goAlone(minor: number): Promise<void> {
   const { isPrimary = false, disk } = readKernel(minor) ?? {};
   // K3: with the policy of K1, the disconnection would freeze it. `resume-io` drains a device that is not frozen.
@@ -165,7 +189,7 @@ export async function goAlone(minor: number): Promise<void> {
   if (readKernel(minor)?.isFrozen === true) await tool('drbdsetup', 'resume-io', minor);
 }
 
-/** False while something has it open. */
+/** Removes the device. Returns false while it is open. */
 export const removeMinor = (minor: number): Promise<boolean> =>
   tool('drbdsetup', 'down', resourceOf(minor)).then(
     () => true,

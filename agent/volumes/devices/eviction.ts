@@ -1,6 +1,8 @@
-// Kills the processes that use the files of a block device. It reads only /proc, since the device may be frozen.
+// Kills the processes that use the files of a block device. It reads only /proc, since the device may be
+// frozen.
 //
-// A process with a pending SIGKILL never returns from its system call. So it cannot acknowledge a write that succeeds afterwards.
+// A process with a pending SIGKILL never returns from its system call. So it cannot acknowledge a write that
+// succeeds afterwards.
 
 import { readFile, stat } from 'node:fs/promises';
 import { namesIn } from '../../../src/platform/fs/directories.ts';

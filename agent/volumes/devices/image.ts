@@ -1,8 +1,12 @@
-// One node's image of a synchronous volume: its files (record.ts), and the block device on them.
+// One node's image of a synchronous volume: its files (record.ts), and the DRBD device on them. The image is
+// *open* while that device exists. device.ts and linker.ts decide when to open, mount and close it.
 //
-// I1. A primary is closed only after all that use it have got SIGKILL, because thawing it lets their writes succeed.
-// I2. A device that cannot be removed, because another mount namespace still has it, loses its disk. The image gets a new one.
-// I3. It stays mounted until its replicas have ended. One that is just starting would write into the empty mount point.
+// I1. A primary is closed only after all processes that use it have got SIGKILL, because thawing it lets
+//     their writes succeed.
+// I2. A device that cannot be removed, because another mount namespace still has it, loses its disk. The
+//     image gets a new one.
+// I3. An image stays mounted until its replicas have ended. One that is just starting would write into the
+//     empty mount point.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -38,32 +42,41 @@ import { type ImageRecord, readImageRecord, recordFileIn } from './record.ts';
 import { script, tool } from './tools.ts';
 import { makeWriteThrough } from './write-through.ts';
 
-/** Lasts until the next boot. `loops` is absent while the image is being opened or closed. */
+/**
+ * The kernel devices of an open image, saved until the next boot. `loops` is absent while the image is being
+ * opened or closed.
+ */
 const slotSchema = z.object({ minor: z.int(), loops: z.array(z.string()).optional() });
 
-/** A bit for each 4 KiB, and a header. */
+/** The size of DRBD's metadata: a bit for each 4 KiB, and a header. */
 const metaBytesOf = (sizeBytes: number): number => (2 + Math.ceil(sizeBytes / 32_768 / MiB)) * MiB;
 
-/** With a multiple of 64 blocks, DRBD forgets at each attach whether the last 64 need a resync (`bm_count_bits`). */
+/**
+ * Avoids a multiple of 64 blocks, with which DRBD forgets at each attach whether the last 64 need a resync
+ * (`bm_count_bits`).
+ */
 export const roundedSize = (bytes: number): number => Math.ceil(bytes / MiB) * MiB + 4_096;
 
-/** Leaves the reserve that copies leave. */
+/** Throws unless the disk has `bytes` free in addition to the reserve that copies leave. */
 export function assertSpace(path: string, bytes: number): void {
   const { freeBytes, sizeBytes } = readDiskSpaceSync(path);
   const spareBytes = freeBytes - Math.min(copierLimits.reserveBytes, sizeBytes * copierLimits.reserveShare);
   if (bytes > spareBytes) throw new Error(`its disk lacks ${mebibytes(bytes - spareBytes)}: free some space`);
 }
 
-/** I2. */
-const abandoned = new Set<number>();
+/** The minors that could not be removed yet (I2). */
+const detachedMinors = new Set<number>();
 
-async function removeAbandoned(): Promise<void> {
-  const minors = [...abandoned];
-  abandoned.clear();
-  for (const minor of minors) if (!(await removeMinor(minor))) abandoned.add(minor);
+async function removeDetachedMinors(): Promise<void> {
+  const minors = [...detachedMinors];
+  detachedMinors.clear();
+  for (const minor of minors) if (!(await removeMinor(minor))) detachedMinors.add(minor);
 }
 
-/** Before a freeze (K3 of drbd.ts). It waits for two seconds at most, since the disk may be dead. */
+/**
+ * Lets the flushes in flight end before a freeze (K3 of drbd.ts). It waits for two seconds at most, since the
+ * disk may be dead.
+ */
 async function awaitFlushes(minor: number): Promise<void> {
   for (let polls = 0; polls < 20 && readRequests(minor).local > 0; polls++) await sleep(100);
 }
@@ -99,7 +112,7 @@ export class Image {
     return this.#slot?.loops && readKernel(this.#slot.minor);
   }
 
-  /** Also while it is being closed. */
+  /** Unlike `kernel`, this is also known while the image is being closed. */
   get isFrozen(): boolean {
     return this.#slot !== undefined && readKernel(this.#slot.minor)?.isFrozen === true;
   }
@@ -139,7 +152,7 @@ export class Image {
     writeWhole(recordFileIn(directory), { name, epoch: 0, link: 0, pair: 0, sizeBytes: 0, ...flags });
   }
 
-  /** After its directory was removed, or its disk has gone. */
+  /** Drops the cached record, after its directory was removed or its disk has gone. */
   forget(): void {
     this.#record = undefined;
   }
@@ -170,12 +183,12 @@ export class Image {
     );
   }
 
-  /** `isNew`: DRBD takes its blocks for unknown. */
+  /** Creates the DRBD device. `isNew`: with new metadata, so that DRBD assumes nothing about the blocks. */
   async open(isNew = false): Promise<void> {
     await this.close();
     const { isOpen, isSuspect } = present(this.record, 'the image exists');
     this.update({ isOpen: true, isSuspect: isSuspect || isOpen || isNew });
-    await removeAbandoned();
+    await removeDetachedMinors();
     const minor = await createMinor();
     this.#setSlot({ minor });
     this.#setSlot({
@@ -236,7 +249,10 @@ export class Image {
     return root;
   }
 
-  /** Records whether that has worked. An image that cannot be write-through is still used, with the weaker promise. */
+  /**
+   * Tries to make the image write-through, and records the result. If that fails, the image is still used,
+   * with a weaker promise.
+   */
   async writeThrough(): Promise<void> {
     const [loop = ''] = this.#slot?.loops ?? [];
     const weakness = await makeWriteThrough(this.pathOf('image'), loop).catch(messageOf);
@@ -279,7 +295,7 @@ export class Image {
     const hadDisk = (readKernel(minor)?.disk ?? 'failed') !== 'failed';
     const isRemoved = await removeMinor(minor);
     if (hadDisk && !isRemoved) await detach(); // I2
-    if (!isRemoved) abandoned.add(minor);
+    if (!isRemoved) detachedMinors.add(minor);
     this.#setSlot(undefined);
     if (!hadDisk || !isRemoved || this.record === undefined) return;
     await this.flush();

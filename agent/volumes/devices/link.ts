@@ -1,9 +1,13 @@
-// The next step of an owner and of a mirror in their link (M1 to M7 of src/model/volumes/mirrors.ts). Pure.
+// Decides the next step of an owner and of a mirror in their *link*, one attempt to make the mirror current.
+// An owner that has reported a link as complete is *bound* to it, and freezes when the connection ends (M1 to
+// M7 of src/model/volumes/mirrors.ts).
+//
+// The functions are pure, so the simulator runs them, too. linker.ts carries out the actions.
 
 import type { DeviceOrder, DeviceReport } from '../../../src/protocol/agent/device-orders.ts';
 import type { ImageRecord } from './record.ts';
 
-/** Of an open image. */
+/** DRBD's state of an open image. */
 export interface KernelState {
   readonly isPrimary: boolean;
   /** `equal`: connected, and both disks have all data. `syncing`: connected otherwise. */
@@ -37,7 +41,10 @@ export const isBound = (facts: LinkFacts): boolean =>
   (facts.record?.id === facts.device.id && facts.record.link > facts.device.link) ||
   (isInLink(facts) && facts.record?.isComplete === true);
 
-/** M7. Only a link that an agent of 0.4.0 has connected. Once the connection has ended, the image may have lost writes. */
+/**
+ * Whether write-through (M7) has yet to be checked in a link that an agent of 0.4.0 has connected. After the
+ * connection has ended, that is too late: the image may have lost writes.
+ */
 const isUnchecked = ({ record, kernel }: LinkFacts): boolean =>
   record?.isWriteThrough === undefined && kernel?.connection === 'equal';
 

@@ -49,7 +49,7 @@ export class Linker {
     promote: () => this.#image.promote(),
     connect: (order) => this.#connect(order),
     bind: (order) => this.#bind(order),
-    expect: (order) => this.#expect(order),
+    expect: (order) => this.#awaitOwner(order),
     listen: (order) => this.#listen(order),
     confirm: () => this.#confirm(),
   } satisfies Record<string, (order: DeviceOrder) => Promise<unknown> | void>;
@@ -70,17 +70,23 @@ export class Linker {
     };
   }
 
-  /** M2. The mirror may be unable to record its own error, and would look current after a power cut of both nodes. */
+  /**
+   * Records that the owner has acknowledged writes without its mirror (M2 of src/model/volumes/mirrors.ts).
+   * The mirror may be unable to record its own error, and would look current after a power cut of both nodes.
+   */
   recordAlone(): void {
     this.#image.update({ aloneIn: this.#image.record?.link });
   }
 
-  /** K3 of drbd.ts. */
+  /** Whether the device drops flushes in the present link (K3 of drbd.ts). */
   get dropsFlushes(): boolean {
     return this.#dropping?.isDone === true && this.#dropping.link === this.#image.record?.link;
   }
 
-  /** For a connected owner. It does nothing unless both images are write-through. A bound one must not wait for it (D1 of device.ts). */
+  /**
+   * For a connected owner. It does nothing unless both images are write-through. A bound one must not wait
+   * for it (D1 of device.ts).
+   */
   async dropFlushes({ peer }: DeviceOrder): Promise<void> {
     const { link, isWriteThrough } = this.#image.record ?? {};
     if (isWriteThrough !== true || peer?.isWriteThrough !== true) return;
@@ -99,7 +105,10 @@ export class Linker {
     this.#waiting = undefined;
   }
 
-  /** A complete link has none, so nothing connects it again. */
+  /**
+   * The connections that the tunnel must admit for this volume. A complete link has none, so that nothing
+   * connects it again.
+   */
   passageOf(order: DeviceOrder): Passage | undefined {
     const { uid, owner, device, peer } = order;
     if (device === undefined || peer === undefined || this.#isBinding) return undefined;
@@ -139,7 +148,10 @@ export class Linker {
     await connectToTunnel(image.minor, megabytesPerSecond);
   }
 
-  /** The connection that is there afterwards is the last one of this link, and its end freezes the device. */
+  /**
+   * Binds the owner to the link. The connection that exists afterwards is the last one of this link, and its
+   * end freezes the device.
+   */
   async #bind(order: DeviceOrder): Promise<void> {
     this.#isBinding = true;
     try {
@@ -154,8 +166,8 @@ export class Linker {
     }
   }
 
-  /** Returns the size of the owner's image. */
-  async #reserve(order: DeviceOrder): Promise<number> {
+  /** Makes the mirror's image as large as the owner's, and returns that size. */
+  async #reserveSpace(order: DeviceOrder): Promise<number> {
     const image = this.#image;
     const { sizeBytes } = present(order.peer, 'a mirror listens for its peer');
     if (sizeBytes > roundedSize(order.sizeBytes ?? Infinity))
@@ -165,9 +177,9 @@ export class Linker {
     return sizeBytes;
   }
 
-  async #expect(order: DeviceOrder): Promise<void> {
+  async #awaitOwner(order: DeviceOrder): Promise<void> {
     const image = this.#image;
-    await this.#reserve(order);
+    await this.#reserveSpace(order);
     // An image that cannot be opened is of no use to a failover, and the resync replaces its metadata.
     if (image.kernel === undefined) await image.open().catch(this.actions.spoil);
     if (image.kernel?.disk !== 'good') return;
@@ -181,7 +193,7 @@ export class Linker {
     const image = this.#image;
     const facts = this.factsOf(order);
     this.reviewDoorbell(undefined);
-    const sizeBytes = await this.#reserve(order);
+    const sizeBytes = await this.#reserveSpace(order);
     await image.close();
     const { id, pair, isSuspect, isOpen } = present(image.record, 'it was created');
     // A second attempt in one link may follow a handshake in which DRBD has found the images unrelated.

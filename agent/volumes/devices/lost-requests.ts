@@ -1,7 +1,7 @@
 // Tells from DRBD's counters whether it has lost a request (K3 of drbd.ts). Pure.
 //
-// A lost request waits for neither the disk nor the peer. Every request looks so for a moment, and others can hide a lost one for a
-// moment. So the only sample that decides alone is one without requests.
+// A lost request waits for neither the disk nor the peer. Every request looks so for a moment, and others can
+// hide a lost one for a moment. So the only sample that decides alone is one without requests.
 
 import type { Requests } from './drbd.ts';
 

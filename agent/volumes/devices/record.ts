@@ -30,9 +30,15 @@ const recordSchema = z.object({
   isWhole: z.boolean(),
   /** DRBD uses it, or did when the machine went down. */
   isOpen: z.boolean(),
-  /** It has not always been closed. So any block may differ from what DRBD assumes, and the next resync compares them all. */
+  /**
+   * It has not always been closed. So any block may differ from what DRBD assumes, and the next resync
+   * compares them all.
+   */
   isSuspect: z.boolean(),
-  /** In `link`, it has cached no write (write-through.ts). Absent: not checked yet. An agent of 0.4.0 drops both fields. */
+  /**
+   * In `link`, it has cached no write (write-through.ts). Absent: not checked yet. An agent of 0.4.0 drops
+   * both fields.
+   */
   isWriteThrough: z.boolean().optional(),
   /** Why not. */
   weakness: z.string().optional(),

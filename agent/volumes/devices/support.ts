@@ -1,4 +1,5 @@
-// Whether this machine can have synchronous volumes, and keep their whole promise. It loads no kernel module.
+// Checks whether this machine supports synchronous volumes, and whether a disk can keep every synced write
+// through a power cut. It loads no kernel module.
 
 import * as fs from 'node:fs';
 import { release } from 'node:os';
@@ -15,10 +16,12 @@ export const systemPath = (): string => `${process.env['PATH'] ?? '/usr/bin:/bin
 
 const has = (program: string): boolean => findExecutable(program, systemPath()) !== undefined;
 
-/** By the time of the modules' index, since the agent asks every few seconds. */
+/** A cache, valid while the index of modules is unchanged, since the agent asks every few seconds. */
 let installed: { readonly indexMs: number; readonly version: string | undefined } | undefined;
 
-/** Of the module that `modprobe` would load. One from another package takes the place of the kernel's own. */
+/**
+ * The version of the module that `modprobe` would load. One from another package replaces the kernel's own.
+ */
 async function installedVersion(): Promise<string | undefined> {
   const indexMs = fs.statSync(`/lib/modules/${release()}/modules.dep`, { throwIfNoEntry: false })?.mtimeMs;
   if (indexMs === undefined) return undefined;
@@ -30,7 +33,7 @@ async function installedVersion(): Promise<string | undefined> {
   return version;
 }
 
-/** What it lacks, with a hint. */
+/** Returns what this machine lacks for synchronous volumes, with a hint. */
 export async function findSyncProblem(isRoot = process.getuid?.() === 0): Promise<string | undefined> {
   if (process.platform !== 'linux') return 'they need Linux';
   if (!isRoot) return 'its agent is not root';

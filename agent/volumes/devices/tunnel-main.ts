@@ -1,7 +1,8 @@
-// The tunnel: carries the connections of DRBD between an owner and its mirror, with the mutual TLS of their agents (K2 of drbd.ts).
-// Argument: the socket on which an agent configures it (tunnel.ts).
+// The tunnel: carries the connections of DRBD between an owner and its mirror, with the mutual TLS of their
+// agents (K2 of drbd.ts). Argument: the socket on which an agent configures it (tunnel.ts).
 //
-// Each write of a synchronous volume waits for it. So it outlasts its agent, and uses no disk. It exits once it has nothing to do.
+// Each write of a synchronous volume waits for it. So it outlasts its agent, and uses no disk. It exits once
+// it has nothing to do.
 
 import { once } from 'node:events';
 import { rmSync } from 'node:fs';
@@ -44,7 +45,10 @@ const idle = setTimeout(() => {
   if (connections.size === 0 && config?.listens !== true && entrances.size === 0) process.exit(0);
 }, idleMs);
 
-/** To a bound owner, a mirror that hangs up falls silent. Its writes then stall, and its flushes end, before it freezes (K3 of drbd.ts). */
+/**
+ * To a bound owner, a mirror that hangs up falls silent. Its writes then stall, and its flushes end, before
+ * it freezes (K3 of drbd.ts).
+ */
 function join(local: Socket, remote: Socket, isBound: () => boolean = () => false): void {
   connections.add(remote);
   remote.once('close', () => {

@@ -1,4 +1,5 @@
-// The agent's side of the tunnel (tunnel-main.ts). It starts that process when a link needs it, and says which connections it admits.
+// The agent's side of the tunnel (tunnel-main.ts). It starts that process when a link needs it, and says
+// which connections it admits.
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -12,9 +13,9 @@ import type { Credentials } from '../../../src/platform/pki/credentials.ts';
 import type { Members } from '../../../src/platform/pki/members.ts';
 import { Turns } from '../../turns.ts';
 
-/** New connections of one link. Those that exist outlast it. */
+/** Permits new connections for one link. Established connections survive its removal. */
 export interface Passage {
-  /** Both sides have the same. */
+  /** Identifies the link. Both nodes derive the same key. */
   readonly key: string;
   /** The loopback address of the device. */
   readonly host: string;

@@ -1,7 +1,9 @@
-// Makes an image *write-through*: each write to it is on the disk before it completes (M7 of src/model/volumes/mirrors.ts).
+// Makes an image *write-through*: each write to it is on the disk before it completes (M7 of
+// src/model/volumes/mirrors.ts).
 //
-// The file gets the attribute `S`, so the kernel syncs each write of its loop device. Why not `barrier=0` for the ext4 in the image:
-// the owner drops flushes at its DRBD device instead (K3 of drbd.ts), so no other mount of an image depends on the attribute.
+// The file gets the attribute `S`, so the kernel syncs each write of its loop device. Why not `barrier=0` for
+// the ext4 in the image: the owner drops flushes at its DRBD device instead (K3 of drbd.ts), so no other
+// mount of an image depends on the attribute.
 
 import { basename } from 'node:path';
 import { readOr } from '../../../src/platform/process/proc-files.ts';

@@ -1,4 +1,5 @@
-// Recognises the files of common databases. Even while its program is stopped, an old one next to newer ones corrupts the database.
+// Recognises the files of common databases. Even while its program is stopped, an old one next to newer ones
+// corrupts the database.
 
 import { OrionError } from '../../../src/lib/errors.ts';
 import { nameBytesMax } from '../../../src/model/volumes/file-names.ts';

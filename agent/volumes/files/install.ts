@@ -1,7 +1,9 @@
 // Puts one file, link or directory into a volume whose services run.
 //
-// I1. It appears with one rename, complete and with its owner. A crash can leave the temporary name, which the next restore reuses.
-// I2. A service can swap any name at any moment. So owners, modes and attributes are set through handles, and no link is followed.
+// - It appears with one rename, complete and with its owner. A crash can leave the temporary name, which the
+//   next restore reuses.
+// - A service can swap any name at any moment. So owners, modes and attributes are set through handles, and
+//   no link is followed.
 
 import * as fs from 'node:fs';
 import { isErrno } from '../../../src/lib/errors.ts';
@@ -29,7 +31,7 @@ export interface Step {
 /** Throws CONFLICT if the volume no longer has `former`, since only that was kept. */
 export async function install(tree: Tree, { entry, former, content }: Step, work: Work): Promise<void> {
   const temporary = parentOf(entry.path) + separator + temporaryName;
-  remove(tree.at(temporary));
+  removeTemporary(tree.at(temporary));
   const handle = create(tree, temporary, entry);
   try {
     if (entry.kind === 'file') await fill(handle, content, entry, work);
@@ -40,7 +42,7 @@ export async function install(tree: Tree, { entry, former, content }: Step, work
     fs.renameSync(tree.at(temporary), tree.at(entry.path));
   } finally {
     fs.closeSync(handle);
-    remove(tree.at(temporary));
+    removeTemporary(tree.at(temporary));
   }
 }
 
@@ -91,7 +93,7 @@ async function setMetadata(handle: number, entry: Entry, work: Work): Promise<vo
   await syncFile(own);
 }
 
-function remove(name: Buffer): void {
+function removeTemporary(name: Buffer): void {
   try {
     fs.unlinkSync(name);
   } catch (error) {

@@ -1,4 +1,5 @@
-// The work of the helper process (main.ts). src/protocol/agent/volume-files.ts describes the output of each action.
+// The work of the helper process (main.ts). src/protocol/agent/volume-files.ts describes the output of each
+// action.
 
 import { join } from 'node:path';
 import { OrionError } from '../../../src/lib/errors.ts';
@@ -12,7 +13,7 @@ import { Tree } from '../copier/tree.ts';
 import { Work } from '../copier/work.ts';
 import { dataName } from '../paths.ts';
 import { assertNoJournal } from './databases.ts';
-import { modifiedOf, noSuchPath, notDirectory, notFile, pageFilesMax } from './listing.ts';
+import { modifiedTimeText, noSuchPath, notDirectory, notFile, pageFilesMax } from './listing.ts';
 import { packParcel, unpackParcel } from './parcel.ts';
 import { type Destination, PathRestore } from './restore.ts';
 import { IndexSource, type Source, TreeSource } from './sources.ts';
@@ -98,7 +99,7 @@ async function list(source: Source, directory: string, { path, after = '' }: Rea
       name: encodeName(entry.path.slice(directory.length + 1)),
       type: types[entry.kind],
       sizeBytes: entry.size,
-      modified: modifiedOf(entry.mtimeUs / 1_000),
+      modified: modifiedTimeText(entry.mtimeUs / 1_000),
     });
   }
   return { path, files };

@@ -7,7 +7,7 @@ export const pageFilesMax = 500;
 const lastMs = Date.parse('9999-12-31T00:00:00Z');
 
 /** A file may have any time, also one that RFC 3339 cannot express. */
-export const modifiedOf = (ms: number): string =>
+export const modifiedTimeText = (ms: number): string =>
   new Date(Math.min(Math.max(ms || 0, 0), lastMs)).toISOString();
 
 export const noSuchPath = (path: string): OrionError =>

@@ -1,4 +1,5 @@
-// Runs one job on the files of a volume, so that a slow disk or reader blocks neither the agent nor its copier. helper.ts starts it.
+// Runs one job on the files of a volume, so that a slow disk or reader blocks neither the agent nor its
+// copier. helper.ts starts it.
 
 import { isOrionError, messageOf } from '../../../src/lib/errors.ts';
 import type { Failure } from './helper.ts';

@@ -1,4 +1,5 @@
-// Finds the files that a process of this machine can still write to. It would not notice that one was replaced, and lose those writes.
+// Finds the files that a process of this machine can still write to. It would not notice that one was
+// replaced, and lose those writes.
 
 import * as fs from 'node:fs';
 import { OrionError } from '../../../src/lib/errors.ts';

@@ -1,5 +1,5 @@
-// A *parcel* carries a file or directory from one node to another: the changes that would create it in an empty volume
-// (copier/changes.ts), as frames. It counts only if an empty frame ends it.
+// A *parcel* carries a file or directory from one node to another: the changes that would create it in an
+// empty volume (copier/changes.ts), as frames. It counts only if an empty frame ends it.
 
 import { zeroBlock } from '../copier/blocks.ts';
 import { type Change, decodeChange, encodeChange } from '../copier/changes.ts';
@@ -28,7 +28,7 @@ export async function* changesOf(source: Source, entries: AsyncIterable<Entry>):
 /** All but {@link parcelEnd}. Each part is valid until the next. */
 export async function* packParcel(source: Source, path: string): AsyncGenerator<Buffer> {
   const frames = new FrameBuffer();
-  for await (const change of changesOf(source, source.branchOf(path))) {
+  for await (const change of changesOf(source, source.subtreeWithParents(path))) {
     frames.add(...encodeChange(change));
     if (frames.isFull) yield frames.take();
   }

@@ -1,7 +1,8 @@
-// Serves the leader's requests for single files: finds the data, and keeps it valid while a helper process works on it.
+// Serves the leader's requests for single files: finds the data, and keeps it valid while a helper process
+// works on it.
 //
-// Q1. Work on live data ends with the first orders that begin to move or replace it. A restore would miss the last copy, and an open
-//     file would keep a device mounted.
+// Q1. Work on live data ends with the first orders that begin to move or replace it. A restore would miss the
+//     last copy, and an open file would keep a device mounted.
 // Q2. The restores of one volume take turns.
 
 import { existsSync } from 'node:fs';
@@ -27,7 +28,7 @@ import { runJob, type Transfer } from './helper.ts';
 import type { ReadJob } from './jobs.ts';
 import { parcelEnd } from './parcel.ts';
 
-/** Each has a process. */
+/** Each request has a helper process. */
 const requestsMax = 8;
 const slotKinds = { list: 'query', download: 'download', send: 'restore' } as const;
 
@@ -48,7 +49,7 @@ export class FileRequests implements VolumeExtension {
     this.#node = node;
   }
 
-  /** Q1. */
+  /** Aborts the work on live data that the orders begin to move or replace (Q1). */
   onOrders(): void {
     for (const [{ action, volume, data }, controller] of this.#running) {
       if (data.kind !== 'live') continue;
@@ -101,7 +102,7 @@ export class FileRequests implements VolumeExtension {
     return runJob({ ...reading, from: { data: this.#liveOf(rest.volume).data } }, transfer);
   }
 
-  /** Q2. */
+  /** Runs the restores of one volume one after the other (Q2). */
   #inTurn({ uid }: VolumeId, restore: () => Promise<void>): Promise<void> {
     const own = this.#restores.get(uid)?.then(restore, restore) ?? restore();
     this.#restores.set(uid, own);

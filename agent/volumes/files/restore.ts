@@ -1,8 +1,12 @@
-// Restores a parcel into a volume whose services run.
+// Restores a file or directory, which arrives as a parcel (parcel.ts), into a volume whose services run. It
+// stages the parcel, saves the files that it will replace as kept data, and then installs each entry
+// (install.ts).
 //
-// P1. The volume changes only after the whole parcel has arrived, and all that it replaces is durable kept data.
-// P2. Nothing is deleted, and no directory is replaced: it may have newer files, or be mounted in a container.
-// P3. A file that is already the same takes no space and is not touched. So a restore that was interrupted can be repeated.
+// - The volume changes only after the whole parcel has arrived, and all that it replaces is durable kept
+//   data.
+// - Nothing is deleted, and no directory is replaced: it may have newer files, or be mounted in a container.
+// - A file that is already the same takes no space and is not touched. So a restore that was interrupted can
+//   be repeated.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -22,7 +26,7 @@ import { assertNoDatabase } from './databases.ts';
 import { install, type Step, temporaryName } from './install.ts';
 import { assertClosed } from './open-files.ts';
 import { changesOf } from './parcel.ts';
-import { isOnBranch, readBlocks, TreeSource } from './sources.ts';
+import { isInSubtreeOrParent, readBlocks, TreeSource } from './sources.ts';
 
 /** Each takes about 1 KiB of memory. */
 const stepsMax = 200_000;
@@ -90,7 +94,7 @@ export class PathRestore {
       this.#work.claim(diskBytesFor(change));
       if (change.kind === 'block' && last !== undefined) {
         writeAll(last.file, change.data, change.block * copierLimits.blockBytes);
-      } else if (change.kind === 'put' && isOnBranch(change.entry.path, path)) {
+      } else if (change.kind === 'put' && isInSubtreeOrParent(change.entry.path, path)) {
         await finish();
         const content = join(this.#to.scratch, String(this.#steps.length)); // It overwrites one that needed no step.
         last = { entry: change.entry, content, file: fs.openSync(content, 'w+', 0o600) };

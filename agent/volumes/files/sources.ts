@@ -1,5 +1,5 @@
-// Reads single entries and files, from a directory that may change or from a generation with checksums.
-// The process ends after one request (main.ts), which closes what a source has opened.
+// Reads single entries and files, from a directory that may change or from a generation with checksums. The
+// process ends after one request (main.ts), which closes what a source has opened.
 
 import * as fs from 'node:fs';
 import { present } from '../../../src/lib/assert.ts';
@@ -22,12 +22,15 @@ export interface Source {
   /** The entries in `directory` whose paths come after `after`. */
   childrenOf(directory: string, after: string): Iterable<Entry> | AsyncIterable<Entry>;
   /** The directories above `path`, and all at and below it, in order and with their attributes. */
-  branchOf(path: string): AsyncIterable<Entry>;
-  /** Each block is valid until the next. Throws, at the latest after the last one, if they are not the content of `file`. */
+  subtreeWithParents(path: string): AsyncIterable<Entry>;
+  /**
+   * Each block is valid until the next. Throws, at the latest after the last one, if they are not the content
+   * of `file`.
+   */
   blocksOf(file: Entry): Iterable<Buffer> | AsyncIterable<Buffer>;
 }
 
-export const isOnBranch = (one: string, path: string): boolean =>
+export const isInSubtreeOrParent = (one: string, path: string): boolean =>
   one === path || isBelow(one, path) || isBelow(path, one);
 
 export const changedMeanwhile = (path: string): OrionError =>
@@ -57,11 +60,11 @@ export class TreeSource implements Source {
     }
   }
 
-  branchOf(path: string): AsyncIterable<Entry> {
+  subtreeWithParents(path: string): AsyncIterable<Entry> {
     return this.withAttributes(this.walk(path));
   }
 
-  /** Like {@link branchOf}, without attributes. */
+  /** Like {@link subtreeWithParents}, without attributes. */
   *walk(path: string): Generator<Entry> {
     const namesIn = (directory: string): string[] | undefined =>
       isBelow(path, directory) ? path.slice(directory.length + 1).split(separator, 1) : undefined;
@@ -128,8 +131,8 @@ export class IndexSource implements Source {
     return this.#select(directory, (one) => one > after && parentOf(one) === directory);
   }
 
-  branchOf(path: string): AsyncIterable<Entry> {
-    return this.#select(path, (one) => isOnBranch(one, path));
+  subtreeWithParents(path: string): AsyncIterable<Entry> {
+    return this.#select(path, (one) => isInSubtreeOrParent(one, path));
   }
 
   async *blocksOf(entry: Entry): AsyncGenerator<Buffer> {
@@ -151,7 +154,9 @@ export class IndexSource implements Source {
     }
   }
 
-  /** Reads the index up to the end of `last`. A further name of a file keeps the first one as its `target`. */
+  /**
+   * Reads the index up to the end of `last`. A further name of a file keeps the first one as its `target`.
+   */
   async *#select(last: string, isWanted: (path: string) => boolean): AsyncGenerator<Entry, void> {
     const { generation, work } = this.#options;
     for (const body of readFrames(generation.file)) {

@@ -1,6 +1,8 @@
-// Stores the drafts of large local copies (../copier/local-copy.ts) between the stages of a rollout, in `.scratch/draft-UID`.
+// Stores the drafts of large local copies (../copier/local-copy.ts) between the stages of a rollout, in
+// `.scratch/draft-UID`.
 //
-// A draft is not kept data: it may mix several moments. It only saves the next copy of its volume the work on unchanged files.
+// A draft is not kept data: it may mix several moments. It only saves the next copy of its volume the work on
+// unchanged files.
 
 import * as fs from 'node:fs';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';

@@ -1,6 +1,7 @@
 // Sends a volume as a tar file. GNU tar packs a holder's pinned copy, or on the owner a local generation.
 //
-// The owner packs the volume itself if nothing runs on it, or if a generation does not fit. The export then fails unless it has stayed the same.
+// The owner packs the volume itself if nothing runs on it, or if a generation does not fit. The export then
+// fails unless it has stayed the same.
 
 import { normalize } from 'node:path';
 import { Writable } from 'node:stream';

@@ -128,7 +128,9 @@ export function resolved(path: string): string | undefined {
   }
 }
 
-/** I1. The data directory of a peer or of another agent that `path` is in, or that it has within two levels. */
+/**
+ * The data directory of a peer or of another agent that `path` is in, or that it has within two levels (I1).
+ */
 function daemonAround(path: string): string | undefined {
   const children = fs.statSync(path).isDirectory() ? subdirectoriesOf(path) : [];
   return daemonAbove(path) ?? [...children, ...children.flatMap(subdirectoriesOf)].find(isOfDaemon);

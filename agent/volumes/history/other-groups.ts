@@ -6,7 +6,10 @@ import type { KeepProgress, KeepRequest } from '../../../src/protocol/agent/keep
 import type { Launch } from '../../replicas/step.ts';
 
 const repeatMs = 1_000;
-/** An urgent start goes on after so many requests in a row without a leader, or with an unavailable volume. That outlasts a failover. */
+/**
+ * An urgent start goes on after so many requests in a row without a leader, or with an unavailable volume.
+ * That outlasts a failover.
+ */
 const stalledMax = 90;
 /** It does so after this many in any case, since the disk of another node may hang. */
 const requestsMax = 3_600;

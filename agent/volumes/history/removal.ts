@@ -1,7 +1,8 @@
 // Removes kept data: on request, when it has expired, and when its disk is nearly full (retention.ts).
 //
-// The age of an entry is counted in its `age.json`, once an hour while the agent runs. So no clock can make it expire early.
-// The ages of entries on named disks are in `.ages.json` of the default place instead, so that these disks can sleep.
+// The age of an entry is counted in its `age.json`, once an hour while the agent runs. So no clock can make
+// it expire early. The ages of entries on named disks are in `.ages.json` of the default place instead, so
+// that these disks can sleep.
 
 import { dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';

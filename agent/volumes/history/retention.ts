@@ -1,7 +1,8 @@
-// Decides which kept data a node removes on its own. Data that was set aside after a failover, was superseded, or was kept because
-// of damage may exist nowhere else, so only a user removes it.
+// Decides which kept data a node removes on its own. Data that was set aside after a failover, was
+// superseded, or was kept because of damage may exist nowhere else, so only a user removes it.
 //
-// The data from before a change of images stays for a week after `keepBeforeRollout` has given it up. It is then *expiring*.
+// The data from before a change of images stays for a week after `keepBeforeRollout` has given it up. It is
+// then *expiring*.
 //
 // No decision compares the times of entries, which a jump of the clock would change.
 
@@ -14,11 +15,17 @@ type Entry = Pick<Kept, 'reason' | 'cause' | 'only'> & {
   readonly isExpiring?: true | undefined;
 };
 
-/** `hours`: the full hours of an agent's monotonic clock that have ended since it was kept. The first may have just begun. */
+/**
+ * `hours`: the full hours of an agent's monotonic clock that have ended since it was kept. The first may have
+ * just begun.
+ */
 type Aged = Entry & { readonly hours: number };
 
 const replacedMin = 3;
-/** A user may need many restores to find the right entry, and the data that the first one replaced must outlast them. */
+/**
+ * A user may need many restores to find the right entry, and the data that the first one replaced must
+ * outlast them.
+ */
 const keptHours = 7 * 24;
 
 const canExpire = ({ reason, cause, isExpiring }: Entry): boolean =>
@@ -49,7 +56,10 @@ export function surplusOfRollouts<One extends Entry>(
   return { removed: surplus.filter(isEdit), expiring: surplus.filter((one) => !isEdit(one)) };
 }
 
-/** `kept`: newest first, which orders those of the same age. `endangered`: the uids of volumes that are unavailable or damaged. */
+/**
+ * `kept`: newest first, which orders those of the same age. `endangered`: the uids of volumes that are
+ * unavailable or damaged.
+ */
 export function expiredEntries<One extends Aged>(
   kept: readonly One[],
   endangered: readonly string[] = [],

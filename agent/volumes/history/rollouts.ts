@@ -6,7 +6,8 @@
 // R1. No replica or hook of the rollout starts while the generation is being made. If that fails, the volumes
 //     get a warning. The start fails only if a manifest requires the generation: by default, a large or
 //     unreadable volume blocks no rollout.
-// R2. Once a replica may have started, the generation is final. Its record names the rollout, so that holds for later agents too.
+// R2. Once a replica may have started, the generation is final. Its record names the rollout, so that holds
+//     for later agents too.
 // R3. The early step makes the generation while the old replica still runs, so neither a failure nor a long
 //     copy causes downtime. If that was quick, or is long ago, the final step makes it again, and it then has
 //     the last write. A copy that takes minutes is only drafted at first (drafts.ts), and always completed in

@@ -1,7 +1,7 @@
 // Stages the data of imports, and of restores from this node's kept data and copies. A source is only read.
 //
-// Kept data and copies are verified. Damaged data replaces no volume. It may be all that is left, so it can fill a new one, which then
-// has a warning and an event.
+// Kept data and copies are verified. Damaged data replaces no volume. It may be all that is left, so it can
+// fill a new one, which then has a warning and an event.
 
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';

@@ -22,7 +22,10 @@ export interface Contents extends Pick<VolumeState, 'directories' | 'missing' | 
     Readonly<Record<'isShared' | 'lacksPrecopy', boolean>>)[];
   /** A path on each disk with volumes or copies. */
   readonly diskPaths: readonly string[];
-  /** The names of the volumes for which no work waits. A start, a stop or a regular copy of these needs no review. */
+  /**
+   * The names of the volumes for which no work waits. A start, a stop or a regular copy of these needs no
+   * review.
+   */
   readonly steady: ReadonlySet<string>;
 }
 
@@ -30,14 +33,14 @@ export function readContents(parts: VolumeParts, nodeId: string): Contents {
   const { place, disks, layout, orders, ownership } = parts;
   const { missing, warnings } = ownership.state();
   const hung = ownership.owned.flatMap((group) => {
-    const hang = parts.faults.hangOf(group);
+    const hang = parts.faults.hungShareMessageOf(group);
     const message = `on ${nodeId}, ${hang}, so the volume is not copied`;
     return hang === undefined ? [] : group.volumes.map(({ uid }) => ({ uid, message }));
   });
   const directories = readDirectories(parts);
   const kept = readKept(parts);
   const steady = orders.current.groups.filter((group) =>
-    group.owner === nodeId ? isHealthyDirectory(parts, group) : hasNoDirectoryHere(group, directories),
+    group.owner === nodeId ? isServedFromDirectories(parts, group) : hasNoDirectoryHere(group, directories),
   );
   return {
     places: [place, ...disks.places].map((one) => one.report()),
@@ -74,7 +77,7 @@ export function refreshLineages({ faults }: VolumeParts, contents: Contents, nam
       directory.lineage = faults.inspector.lineageOf(directory);
 }
 
-const isHealthyDirectory = ({ faults, directories }: VolumeParts, group: GroupOrder): boolean =>
+const isServedFromDirectories = ({ faults, directories }: VolumeParts, group: GroupOrder): boolean =>
   faults.faultOf(group) === undefined &&
   faults.stampsOf(group) !== undefined &&
   !group.volumes.some(({ name }) => directories.isOnDevice(name));

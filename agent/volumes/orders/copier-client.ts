@@ -20,7 +20,10 @@ import type { HeldGeneration, LoanTerms } from './extension.ts';
 interface CopierClientOptions extends Omit<CopierProcessOptions, 'handlers' | 'onExit'> {
   readonly pausing: Pick<Pausing, 'writersOf' | 'resumeAll'>;
   readonly onChange: () => void;
-  /** Takes the place of `onChange` after a report of regular copies. `names`: the volumes that have a new generation. */
+  /**
+   * Takes the place of `onChange` after a report of regular copies. `names`: the volumes that have a new
+   * generation.
+   */
   readonly onCopied: (names: readonly string[]) => void;
 }
 

@@ -2,9 +2,11 @@
 // Callers use `configure` to say what it should do, and `call` for single requests; both start it if needed.
 //
 // P1. It runs while it is wanted or a call is in flight, and for `idleMs` after that.
-// P2. At most one copier works in a directory. It exits with its agent, and the next agent kills one that has not.
+// P2. At most one copier works in a directory. It exits with its agent, and the next agent kills one that has
+//     not.
 // P3. One that dies or cannot start is replaced, with back-off. Its calls reject.
-// P4. A killed copier that has a file on a share that hangs cannot exit. It runs no code any more, so the next one does not wait for it.
+// P4. A killed copier that has a file on a share that hangs cannot exit. It runs no code any more, so the
+//     next one does not wait for it.
 
 import { type ChildProcess, fork } from 'node:child_process';
 import { join } from 'node:path';

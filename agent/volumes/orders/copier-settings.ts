@@ -1,4 +1,5 @@
-// Derives from the orders and the disk which volumes the copier sends and holds, and which others need to be measured.
+// Derives from the orders and the disk which volumes the copier sends and holds, and which others need to be
+// measured.
 
 import type { VolumeEpoch } from '../../../src/model/services/volume-schema.ts';
 import type { Members } from '../../../src/platform/pki/members.ts';

@@ -56,7 +56,10 @@ export interface LoanTerms {
 export interface Staging extends Work {
   readonly volume: VolumeEpoch;
   readonly source: DataSource;
-  /** Does not exist yet. The extension creates it with the volume's files; the caller syncs it, and reports the step. */
+  /**
+   * Does not exist yet. The extension creates it with the volume's files; the caller syncs it, and reports
+   * the step.
+   */
   readonly data: string;
 }
 

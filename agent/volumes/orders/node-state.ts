@@ -16,7 +16,9 @@ import type { Contents } from './contents.ts';
 import type { ExtensionState } from './extension.ts';
 import type { VolumeParts } from './parts.ts';
 
-/** Whether the peer of the last session records places. Faults, notices and causes came with the same release. */
+/**
+ * Whether the peer of the last session records places. Faults, notices and causes came with the same release.
+ */
 export const recordsPlaces = ({ session }: ModuleHost): boolean => session.capabilities.has('level4');
 
 /** `work` has the states of the tasks and of the extensions. */

@@ -13,7 +13,10 @@ import type { Ownership } from './ownership.ts';
 import { stage } from './staging.ts';
 import type { Task } from './tasks.ts';
 
-/** Waits before a requested copy is tried again, as after the restart of a copier. Short, because services may be stopped. */
+/**
+ * Waits before a requested copy is tried again, as after the restart of a copier. Short, because services may
+ * be stopped.
+ */
 const retryDelaysMs = [500, 2_000];
 
 export interface TaskContext {

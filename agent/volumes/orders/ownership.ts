@@ -13,8 +13,8 @@
 //     served it. The exception is a directory with exactly the data that a move has committed: a holder turns
 //     it into its copy, or keeps it until it has a copy, and other nodes remove it. A directory that contains
 //     a mount is always kept, because the new owner may use the same share, which a removal would empty.
-// W4. A directory whose final data has left for a move is marked durably. Nothing starts on it until a leader says that the move has
-//     ended without a commit.
+// W4. A directory whose final data has left for a move is marked durably. Nothing starts on it until a leader
+//     says that the move has ended without a commit.
 // W5. A directory whose files are in the image of a synchronous volume stays in place, until they have been
 //     copied back or the image has become a mirror (devices/contents.ts).
 
@@ -108,7 +108,10 @@ export class Ownership {
     return copied.every((one) => this.#hasOrigin(one)); // W2
   }
 
-  /** Whether its former directory is about to be adopted or set aside. A first copy would duplicate those files. */
+  /**
+   * Whether its former directory is about to be adopted or set aside. A first copy would duplicate those
+   * files.
+   */
   mayBecomeCopy({ name, uid, epoch }: VolumeEpoch): boolean {
     const marker = this.#markerOf(name);
     if (marker?.uid !== uid || marker.epoch >= epoch) return false;

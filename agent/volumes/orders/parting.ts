@@ -9,7 +9,7 @@
 import type { Takeover } from '../../../src/model/takeover.ts';
 import type { VolumeOrders } from '../../../src/protocol/agent/volume-orders.ts';
 
-interface Ownership {
+interface OwnerAndEpoch {
   readonly epoch: number;
   /** Undefined for a copy that is being given up. */
   readonly owner: string | undefined;
@@ -29,21 +29,21 @@ export function abandonedVolumes({ nodeId, before, after, takeover }: Parting): 
   const followedOtherTakeover =
     before.side !== undefined && takeover.follows.every(({ id }) => id !== before.side);
   const hasStayed = (node = ''): boolean => !followedOtherTakeover && takeover.staying.includes(node);
-  const isContinued = (old: Ownership, next: Ownership | undefined): boolean => {
+  const isContinued = (old: OwnerAndEpoch, next: OwnerAndEpoch | undefined): boolean => {
     if ((next?.epoch ?? Infinity) < old.epoch) return false;
     if (old.owner === nodeId) return next?.owner === nodeId;
     return (
       hasStayed(nodeId) || hasStayed(old.owner) || (next?.owner === old.owner && next?.epoch === old.epoch)
     );
   };
-  const continued = ownershipsIn(after);
-  return [...ownershipsIn(before.orders)].flatMap(([uid, old]) =>
+  const continued = ownersIn(after);
+  return [...ownersIn(before.orders)].flatMap(([uid, old]) =>
     isContinued(old, continued.get(uid)) ? [] : uid,
   );
 }
 
-const ownershipsIn = ({ groups, discard }: VolumeOrders): ReadonlyMap<string, Ownership> =>
-  new Map<string, Ownership>([
+const ownersIn = ({ groups, discard }: VolumeOrders): ReadonlyMap<string, OwnerAndEpoch> =>
+  new Map<string, OwnerAndEpoch>([
     ...discard.map(({ uid, epoch }) => [uid, { epoch, owner: undefined }] as const),
     ...groups.flatMap(({ owner, volumes }) =>
       volumes.map(({ uid, epoch }) => [uid, { epoch, owner }] as const),

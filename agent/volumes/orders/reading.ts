@@ -1,4 +1,5 @@
-// Gives backups, exports and copies access to the data of volumes, unless the disk or the files have a fault (C6 of reconciler.ts).
+// Gives backups, exports and copies access to the data of volumes, unless the disk or the files have a fault
+// (C6 of reconciler.ts).
 
 import { join } from 'node:path';
 import { OrionError } from '../../../src/lib/errors.ts';
@@ -21,7 +22,7 @@ export function assertReadable(
   place.use();
   faults.review();
   for (const group of volumes.flatMap(({ uid }) => ownership.groupOf(uid) ?? [])) {
-    const hang = faults.hangOf(group);
+    const hang = faults.hungShareMessageOf(group);
     if (hang !== undefined) throw new OrionError('CONFLICT', `${hang}: retry when it is back`);
     const fault = faults.faultOf(group);
     if (fault !== undefined && (mustWrite || faults.stampsOf(group) === undefined))

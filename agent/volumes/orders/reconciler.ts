@@ -5,14 +5,16 @@
 // Replicas ask `startBlocker` and `startError` before they start (../volumes.ts). Other features plug in with
 // `extend` (extension.ts).
 //
-// C1. Each change of the orders or the disks (watch.ts) causes a review, which derives all work again. Starts,
-//     stops and regular copies are frequent, so they only renew the report while their volumes are steady
-//     (contents.ts).
+// C1. Each change of the orders or the disks (watch.ts) causes a review, which derives all work again.
+//     Starts, stops and regular copies are frequent, so they only renew the report while their volumes are
+//     steady (contents.ts).
 // C2. Copies and promotions continue from saved orders. Tasks wait for orders from a leader, since their
 //     operations may have ended.
-// C3. Nothing starts on a volume that the orders call outdated, or whose workloads a move, restore or import has stopped.
-// C4. With automatic failover, a start needs the orders of the current session: the volume may have failed over since the last one.
-//     But a replica that was running on a long lease when the session ended may restart, since any successor waits for that lease.
+// C3. Nothing starts on a volume that the orders call outdated, or whose workloads a move, restore or import
+//     has stopped.
+// C4. With automatic failover, a start needs the orders of the current session: the volume may have failed
+//     over since the last one. But a replica that was running on a long lease when the session ended may
+//     restart, since any successor waits for that lease.
 // C5. The first report waits for the copier. Otherwise the leader would conclude that this holder has no
 //     copies.
 // C6. The files take precedence over the orders: a volume with a fault neither runs nor is copied
@@ -419,7 +421,10 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
     });
   }
 
-  /** Returns what the creation of a volume must wait for, if anything. Its claim may arrive before the orders that name the disk. */
+  /**
+   * Returns what the creation of a volume must wait for, if anything. Its claim may arrive before the orders
+   * that name the disk.
+   */
   creationBlocker({ name, disk }: VolumeClaim): string | undefined {
     if (!this.namedDisks.isFaulty({ disk })) return undefined;
     return `the disk of its volume ${name}: ${this.layout.sites.named(disk).obstacle() ?? `the disk ${disk} is failing`}`;
@@ -456,7 +461,9 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
     return isOutdated ? `the volume ${name} has newer data than this replica was assigned` : undefined;
   }
 
-  /** Makes a last copy at a shutdown, after the services have ended. It needs no leader, and never rejects. */
+  /**
+   * Makes a last copy at a shutdown, after the services have ended. It needs no leader, and never rejects.
+   */
   async copyLast(signal: AbortSignal): Promise<void> {
     if (this.#ownership.owned.every(({ holders }) => holders.length === 0)) return;
     const copied = this.#copier.process.call('copyLast', null, { signal, onProgress: () => {} });
@@ -479,7 +486,8 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
     if (layout.entriesOf('copies').includes(volume.uid)) await this.#copier.process.call('remove', volume);
     await layout.discard(layout.pathOf('filling', volume.uid));
     for (const { uid, path } of layout.kept()) if (uid === volume.uid) await layout.discard(dirname(path));
-    if (this.namedDisks.withholds(volume.uid)) throw new Error('a disk with its data is missing or failing');
+    if (this.namedDisks.hasUnreachableData(volume.uid))
+      throw new Error('a disk with its data is missing or failing');
     this.onChange();
   }
 

@@ -3,7 +3,8 @@
 //
 // S1. Orders are accepted only if their version is not below the highest accepted from that cluster.
 // S2. Orders apply even if they cannot be saved, because they may free the disk. Only a change is written.
-// S3. The first orders after a takeover need no later version, and decide which data is abandoned (parting.ts).
+// S3. The first orders after a takeover need no later version, and decide which data is abandoned
+//     (parting.ts).
 
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';

@@ -1,4 +1,5 @@
-// Brings the data of a restore or an import to this node. It becomes the volume when the leader commits the next epoch.
+// Brings the data of a restore or an import to this node. It becomes the volume when the leader commits the
+// next epoch.
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';

@@ -86,7 +86,10 @@ export class Synchronous implements VolumeExtension {
     this.devices?.close();
   }
 
-  /** An image on a disk that hangs is not found. It is then on the disk of its volume, or on that of its order. */
+  /**
+   * An image on a disk that hangs is not found. It is then on the disk of its volume, or on that of its
+   * order.
+   */
   #hangs(uid: string): boolean {
     const { place, layout } = this.#parts;
     const { sites } = layout;
@@ -111,14 +114,14 @@ export class Synchronous implements VolumeExtension {
         ownership.groupOf(uid) !== undefined && ownership.ordered(uid)?.origin?.kind === 'directory',
       isAbandoned: (uid) => orders.abandoned.includes(uid),
       hangs: (uid) => this.#hangs(uid),
-      isBarred: (uid) =>
+      isUnusable: (uid) =>
         place.problem !== undefined ||
         disks.isFaulty(layout.sites.around(layout.pathOf('devices', uid))) ||
         faults.isHeldBack(uid),
       setPaused: (name, isPaused) => {
-        if (!isPaused) return pausing.endHold(name);
+        if (!isPaused) return pausing.endDevicePause(name);
         pausing
-          .hold(name)
+          .beginDevicePause(name)
           .catch((error: unknown) =>
             log({ volume: name, error: messageOf(error) }, 'failed to pause replicas'),
           );

@@ -56,7 +56,7 @@ export class Watch {
     const { place, disks, directories, ownership, faults } = this.#parts;
     const all = [place, ...disks.places];
     const names = ownership.owned
-      .filter((group) => faults.hangOf(group) === undefined)
+      .filter((group) => faults.hungShareMessageOf(group) === undefined)
       .flatMap(({ volumes }) => volumes.map(({ name }) => name));
     this.#places = all.filter((one) => !isOnShare(one.root) || (one.problem !== undefined && !one.hangs()));
     this.#roots = all.map(({ root }) => reach(root));

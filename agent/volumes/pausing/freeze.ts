@@ -1,10 +1,12 @@
-// One pause: freezes the processes that a search finds, and thaws them.
+// One pause. `begin` freezes the processes that a search finds, and `resume` or `interrupt` thaws them.
+// pausing.ts creates one for each pause.
 //
-// F1. A process outside the cgroup of a replica or container gets SIGSTOP. Parents stop before their children and continue after
-//     them, so a shell never sees its job stop.
+// F1. A process outside the cgroup of a replica or container gets SIGSTOP. Parents stop before their children
+//     and continue after them, so a shell never sees its job stop.
 // F2. The search is repeated until it finds nothing new, since a process may fork before it stops.
 // F3. A target that was frozen before, as by `docker pause`, stays frozen.
-// F4. A pause is whole if it ends before its deadline, with every target still frozen.
+// F4. A pause is *whole*, and so usable for a copy, if it ends before its deadline with every target still
+//     frozen.
 
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import type { Cgroups } from '../../runtimes/process/cgroups.ts';
@@ -21,7 +23,10 @@ export interface FreezeOptions {
   /** For the guard's record. */
   readonly directory: string;
   readonly maxMs: number;
-  /** Does not wait until they stand still. A process that waits for a frozen device stops only once that thaws. */
+  /**
+   * Do not wait until the processes have stopped. One that waits for a frozen device stops only once that
+   * thaws.
+   */
   readonly mayBeBlocked?: boolean;
   /** Called once, after the thaw. */
   readonly onEnd: (outcome: Outcome) => void;
@@ -50,12 +55,12 @@ export class Freeze {
     return this.#frozenAtMs === undefined ? 0 : performance.now() - this.#frozenAtMs;
   }
 
-  /** Undefined until all stand still. */
+  /** The frozen processes. Undefined until all have stopped. */
   get pids(): readonly number[] | undefined {
     return this.#isComplete ? [...this.#targets.values()].flatMap((target) => target.pids()) : undefined;
   }
 
-  /** Resolves once all stand still. If it rejects, nothing is frozen. */
+  /** Resolves once all processes have stopped. If it rejects, nothing is frozen. */
   async begin(): Promise<void> {
     const { search, directory, maxMs } = this.#options;
     try {
@@ -83,12 +88,12 @@ export class Freeze {
     return this.#end(isFrozen && performance.now() < this.#endsAtMs);
   }
 
-  /** Ends and spoils it, unless it has ended. */
+  /** Ends the pause as not whole, unless it has ended. */
   interrupt(): void {
     if (this.#outcome === undefined) this.#end(false);
   }
 
-  /** F1: single processes by their depth, then the cgroups. */
+  /** Orders the targets for freezing: single processes by their depth, then the cgroups (F1). */
   #roundsOf(found: readonly WriterProcess[]): readonly (readonly Target[])[] {
     const singles: Target[][] = [];
     const groups = new Map<string, Target>();

@@ -1,9 +1,11 @@
-// The guard of a pause: a small shell that thaws if the agent does not.
+// The watchdog of a pause: a small shell that thaws the frozen processes if the agent dies or hangs. It reads
+// them from a file, the *record* of the pause.
+//
+// It thaws as soon as the agent dies, which closes its input. For an agent that hangs, it thaws at the
+// deadline, and again each second: that agent may still freeze something.
 //
 // G1. A target is in the pause's record before it is frozen. Each pause has its own record.
-// G2. The guard thaws as soon as the agent dies, which closes its input.
-// G3. For an agent that hangs, it thaws at the deadline, and again each second: that agent may still freeze something.
-// G4. If both were killed, the next agent thaws.
+// G2. If the agent and the guard were both killed, the next agent thaws.
 
 import { type ChildProcessByStdio, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -58,7 +60,9 @@ export class Guard {
     await Promise.race([once(this.#shell.stdout, 'data'), this.ended]);
   }
 
-  /** G1. `targets` are in the order in which they must be thawed. */
+  /**
+   * Writes the record; call it before freezing (G1). `targets` are in the order in which they must be thawed.
+   */
   protect(targets: readonly Target[]): void {
     replaceFile(this.#record, targets.map(({ record }) => `${record}\n`).join(''));
   }
@@ -74,7 +78,7 @@ export class Guard {
   }
 }
 
-/** Thaws the processes that a killed agent and its killed guard left frozen (G4). */
+/** Thaws the processes that a killed agent and its killed guard left frozen (G2). */
 export function thawLeftovers(directory: string, cgroups: Cgroups): void {
   for (const name of namesIn(directory)) {
     const record = join(directory, name);

@@ -1,10 +1,15 @@
-// Pauses the programs that can write to volumes, so that a copy shows one moment. It runs in the agent; the copier calls it.
+// Pauses the programs that can write to volumes, so that a copy shows one moment. It runs in the agent, and
+// the copier calls it through `writersOf`. Code that starts such a program goes through `step` or `admit`.
+//
+// A pause ends at its deadline, whatever happens to the copier or the agent (guard.ts).
 //
 // P1. A node has one pause at a time, which keeps each one short.
-// P2. Nothing starts during a pause of its volumes, and no pause begins while something starts: a search could miss it.
-// P3. A signal to a replica ends its pause, since a frozen process handles none. With cgroup v1 it even outlives SIGKILL.
-// P4. A pause ends at its deadline, whatever happens to the copier or the agent (guard.ts).
-// P5. A *hold* pauses the readers of a volume, too, for as long as its device is frozen. No signal ends it, and no pause overlaps it.
+// P2. Nothing starts during a pause of its volumes, and no pause begins while something starts: a search
+//     could miss it.
+// P3. A signal to a replica ends its pause, since a frozen process handles none. With cgroup v1 it even
+//     outlives SIGKILL.
+// P4. A *device pause* stops the readers of a synchronous volume, too, for as long as its device is frozen.
+//     No signal ends it, and no other pause overlaps it.
 
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -24,8 +29,8 @@ import { mappedInodesOf, openInodesOf, ProcessSearch } from './processes.ts';
 /** How long a pause waits for programs that are starting (P2). */
 const startWaitMs = 30_000;
 const pollMs = 10;
-/** A hold that is still wanted then begins again. */
-const holdMsMax = 7 * 86_400_000;
+/** A device pause that is still wanted after this long begins again. */
+const devicePauseMsMax = 7 * 86_400_000;
 
 export interface PausingOptions extends Pick<SharedParts, 'directory' | 'agentId' | 'cgroups'> {
   /** All replicas on this node, running or not. */
@@ -41,7 +46,7 @@ interface Activity {
   mark?: number | undefined;
 }
 
-interface Current {
+interface CurrentPause {
   readonly volumes: readonly string[];
   readonly assignmentIds: readonly string[];
   readonly freeze: Freeze;
@@ -56,9 +61,9 @@ export class Pausing implements Lifecycle {
   readonly #activities = new Map<string | symbol, Activity>();
   /** By assignment: the sum of its past pauses. */
   readonly #pausedMs = new Map<string, number>();
-  #current: Current | undefined;
-  /** P5, by volume. */
-  readonly #holds = new Map<string, Pick<Current, 'assignmentIds' | 'freeze'>>();
+  #current: CurrentPause | undefined;
+  /** By the name of the volume (P4). */
+  readonly #devicePauses = new Map<string, Pick<CurrentPause, 'assignmentIds' | 'freeze'>>();
   #isClosed = false;
 
   /** Keeps a start and a pause of its volumes from overlapping (P2). */
@@ -92,8 +97,8 @@ export class Pausing implements Lifecycle {
   }
 
   /**
-   * P2, for other work that may write to a replica's volumes. No pause begins until `work` has settled, or has called `onStarted`
-   * because a search now finds its processes.
+   * Runs other work that may write to a replica's volumes (P2). No pause begins until `work` has settled, or
+   * has called `onStarted` because a search now finds its processes.
    */
   async admit<Result>(
     assigned: Assigned,
@@ -118,37 +123,39 @@ export class Pausing implements Lifecycle {
   }
 
   pausedTimeOf(assignmentId: string): PausedTime {
-    const hold = [...this.#holds.values()].find(({ assignmentIds }) => assignmentIds.includes(assignmentId));
-    const freeze = hold?.freeze ?? this.#freezeOf(assignmentId);
+    const devicePause = [...this.#devicePauses.values()].find(({ assignmentIds }) =>
+      assignmentIds.includes(assignmentId),
+    );
+    const freeze = devicePause?.freeze ?? this.#freezeOf(assignmentId);
     const totalMs = (this.#pausedMs.get(assignmentId) ?? 0) + (freeze?.milliseconds ?? 0);
     return { isPaused: freeze !== undefined, totalMs };
   }
 
-  /** P5. Does nothing if the volume has one. */
-  async hold(volume: string): Promise<void> {
-    if (this.#isClosed || this.#holds.has(volume)) return;
+  /** Stops all users of a volume whose device is frozen (P4). Does nothing if they are stopped already. */
+  async beginDevicePause(volume: string): Promise<void> {
+    if (this.#isClosed || this.#devicePauses.has(volume)) return;
     this.resumeAll();
     const assignmentIds = this.#usersOf([volume], mounts).map(({ assignmentId }) => assignmentId);
     const freeze = new Freeze({
       search: this.#searchFor([volume], mounts),
       cgroups: this.#options.cgroups,
       directory: this.#records,
-      maxMs: holdMsMax,
+      maxMs: devicePauseMsMax,
       mayBeBlocked: true,
       onEnd: ({ milliseconds }) => {
-        this.#holds.delete(volume);
-        this.#count(assignmentIds, milliseconds);
+        this.#devicePauses.delete(volume);
+        this.#addPausedTime(assignmentIds, milliseconds);
       },
     });
-    this.#holds.set(volume, { assignmentIds, freeze });
+    this.#devicePauses.set(volume, { assignmentIds, freeze });
     await freeze.begin();
   }
 
-  endHold(volume: string): void {
-    this.#holds.get(volume)?.freeze.interrupt();
+  endDevicePause(volume: string): void {
+    this.#devicePauses.get(volume)?.freeze.interrupt();
   }
 
-  /** Ends and spoils the current pause. */
+  /** Interrupts the current pause, which then is not whole. */
   resumeAll(): void {
     this.#current?.freeze.interrupt();
   }
@@ -156,7 +163,7 @@ export class Pausing implements Lifecycle {
   close(): void {
     this.#isClosed = true;
     this.resumeAll();
-    for (const volume of this.#holds.keys()) this.endHold(volume);
+    for (const volume of this.#devicePauses.keys()) this.endDevicePause(volume);
   }
 
   async #enter(key: string | symbol, activity: Activity): Promise<void> {
@@ -176,7 +183,7 @@ export class Pausing implements Lifecycle {
   async #pause(volumes: readonly string[], maxMs: number): Promise<Pause> {
     for (let waitedMs = 0; ; await sleep(pollMs)) {
       if (this.#isClosed) throw new Error('the agent is stopping');
-      if (volumes.some((one) => this.#holds.has(one))) throw new Error('its device is frozen'); // P5
+      if (volumes.some((one) => this.#devicePauses.has(one))) throw new Error('its device is frozen'); // P4
       if (this.#current !== undefined) continue; // P1
       const starting = this.#activitiesOn(volumes).find(({ isStarting }) => isStarting);
       if (starting === undefined) break;
@@ -187,7 +194,7 @@ export class Pausing implements Lifecycle {
         );
     }
     const assignmentIds = [...new Set(this.#usersOf(volumes).map(({ assignmentId }) => assignmentId))];
-    const waiters: Current['waiters'] = [];
+    const waiters: CurrentPause['waiters'] = [];
     const freeze = new Freeze({
       search: this.#searchFor(volumes),
       cgroups: this.#options.cgroups,
@@ -195,7 +202,7 @@ export class Pausing implements Lifecycle {
       maxMs,
       onEnd: ({ milliseconds }) => {
         this.#current = undefined;
-        this.#count(assignmentIds, milliseconds);
+        this.#addPausedTime(assignmentIds, milliseconds);
         for (const waiter of waiters) waiter();
       },
     });
@@ -204,7 +211,7 @@ export class Pausing implements Lifecycle {
     return { resume: async () => freeze.resume() };
   }
 
-  #count(assignmentIds: readonly string[], milliseconds: number): void {
+  #addPausedTime(assignmentIds: readonly string[], milliseconds: number): void {
     for (const { assignmentId: id } of this.#options.assigned())
       if (assignmentIds.includes(id)) this.#pausedMs.set(id, (this.#pausedMs.get(id) ?? 0) + milliseconds);
   }

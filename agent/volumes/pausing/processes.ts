@@ -1,5 +1,5 @@
-// Finds the processes that can write to a group of volumes: those of its replicas (process-table.ts), with their checks and
-// `orion exec` programs, those of their hooks, and all descendants.
+// Finds the processes that can write to a group of volumes: those of its replicas (process-table.ts), with
+// their checks and `orion exec` programs, those of their hooks, and all descendants.
 
 import * as fs from 'node:fs';
 import { isErrno } from '../../../src/lib/errors.ts';
@@ -15,7 +15,7 @@ import {
 import { entriesIn, unlessUnreadable } from '../directories.ts';
 
 /** The ways in which a process can belong to a replica. */
-export interface Traits {
+export interface SearchCriteria {
   readonly agentId: string;
   readonly assignmentIds: readonly string[];
   /** For hooks, which name no assignment. */
@@ -31,48 +31,57 @@ export interface WriterProcess {
   readonly startTime: string;
 }
 
-/** What a process shows of the replica to which it belongs. */
-interface Signs {
+/** The mark and the environment variables that show to which replica a process belongs. */
+interface ProcessTags {
   readonly mark: number;
   readonly variables: readonly string[];
 }
 
-const signNames = [agentVariable, assignmentVariable, hookVariable, 'ORION_SERVICE_NAME'];
+const tagVariables = [agentVariable, assignmentVariable, hookVariable, 'ORION_SERVICE_NAME'];
 
-/** A process gets its signs while it starts. After this long, it can only lose them. */
+/** A process gets its tags while it starts. After this long, it can only lose them. */
 const startMs = 30_000;
 
-/** By pid. Each copy searches all processes of the machine, and reading their signs is most of that work. A pause reads them again. */
-const known = new Map<number, { readonly startTime: string; readonly seenMs: number; signs?: Signs }>();
+/**
+ * By pid. Each copy searches all processes of the machine, and reading their tags is most of that work. A
+ * pause reads them again.
+ */
+const tagCache = new Map<
+  number,
+  { readonly startTime: string; readonly seenMs: number; tags?: ProcessTags }
+>();
 
-function signsOf({ pid, startTime }: WriterProcess, mayRemember: boolean): Signs {
-  const last = known.get(pid);
+function tagsOf({ pid, startTime }: WriterProcess, mayRemember: boolean): ProcessTags {
+  const last = tagCache.get(pid);
   const entry = last?.startTime === startTime ? last : { startTime, seenMs: performance.now() };
-  if (mayRemember && entry.signs !== undefined) return entry.signs;
-  const signs = readSigns(pid);
-  known.set(pid, entry);
+  if (mayRemember && entry.tags !== undefined) return entry.tags;
+  const tags = readTags(pid);
+  tagCache.set(pid, entry);
   // A clone does not keep the whole environment in memory, as parts of its text would.
-  if (performance.now() - entry.seenMs > startMs) entry.signs = structuredClone(signs);
-  return signs;
+  if (performance.now() - entry.seenMs > startMs) entry.tags = structuredClone(tags);
+  return tags;
 }
 
-const readSigns = (pid: number): Signs => ({
+const readTags = (pid: number): ProcessTags => ({
   mark: Number(readMark(pid)),
-  variables: environmentOf(pid).filter((variable) => signNames.some((name) => variable.startsWith(name))),
+  variables: environmentOf(pid).filter((variable) => tagVariables.some((name) => variable.startsWith(name))),
 });
 
 export class ProcessSearch {
-  readonly #traits: Traits;
+  readonly #criteria: SearchCriteria;
   readonly #seen = new Set([process.pid]);
   readonly #found = new Set<number>();
 
-  constructor(traits: Traits) {
-    this.#traits = traits;
+  constructor(criteria: SearchCriteria) {
+    this.#criteria = criteria;
   }
 
-  /** The writers among the processes that no earlier call has seen, parents first. Only the first call is expensive. */
+  /**
+   * The writers among the processes that no earlier call has seen, parents first. Only the first call is
+   * expensive.
+   */
   next({ mayRemember = false } = {}): readonly WriterProcess[] {
-    if (this.#traits.assignmentIds.length === 0) return [];
+    if (this.#criteria.assignmentIds.length === 0) return [];
     if (!hasProc) throw new Error('this node has no /proc, so it cannot find the programs that use a volume');
     const fresh: WriterProcess[] = [];
     for (const pid of fs.readdirSync('/proc').map(Number)) {
@@ -81,7 +90,7 @@ export class ProcessSearch {
       const stat = readStat(pid);
       if (stat !== undefined) fresh.push({ pid, parent: stat.parent, startTime: stat.startTime });
     }
-    for (const pid of known.keys()) if (!this.#seen.has(pid)) known.delete(pid);
+    for (const pid of tagCache.keys()) if (!this.#seen.has(pid)) tagCache.delete(pid);
     return fresh
       .toSorted((a, b) => Number(a.startTime) - Number(b.startTime) || a.pid - b.pid)
       .filter((one) => {
@@ -92,9 +101,9 @@ export class ProcessSearch {
   }
 
   #matches(one: WriterProcess, mayRemember: boolean): boolean {
-    const { agentId, assignmentIds, services, marks, pids } = this.#traits;
+    const { agentId, assignmentIds, services, marks, pids } = this.#criteria;
     if (pids.includes(one.pid)) return true;
-    const { mark, variables } = signsOf(one, mayRemember);
+    const { mark, variables } = tagsOf(one, mayRemember);
     if (marks.includes(mark)) return true;
     if (!variables.includes(`${agentVariable}=${agentId}`)) return false;
     return variables.some((variable) => variable.startsWith(`${hookVariable}=`))
@@ -120,7 +129,10 @@ export function mappedInodesOf(pids: Iterable<number>, mapping = sharedMapping):
   return inodes;
 }
 
-/** The shared, writable mappings, each with two links to its file: only root may follow the first, and the second needs its name. */
+/**
+ * The shared, writable mappings, each with two links to its file: only root may follow the first, and the
+ * second needs its name.
+ */
 export function* mappedFilesOf(pids: readonly number[]): Generator<{ inode: bigint; link: string }> {
   for (const pid of pids) {
     for (const [line, inode = '0', path] of (unlessUnreadable(() => readMaps(pid)) ?? '').matchAll(

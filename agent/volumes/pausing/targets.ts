@@ -1,7 +1,8 @@
 // The two things that a pause can freeze: a cgroup, and a single process.
 //
-// A cgroup is preferred, because its processes freeze together and cannot notice it. Why not the engine's `pause` for a container:
-// it writes to the same file, but takes a tenth of a second or more each way, and a guard could not undo it without the engine.
+// A cgroup is preferred, because its processes freeze together and cannot notice it. Why not the engine's
+// `pause` for a container: it writes to the same file, but takes a tenth of a second or more each way, and a
+// guard could not undo it without the engine.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';

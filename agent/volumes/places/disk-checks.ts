@@ -1,4 +1,6 @@
-// Decides whether a directory may be the root of a named disk. Developers may have written there before it became one.
+// Checks whether a directory may be the root of a named disk. The agent works there as root, and developers
+// may have written there before it became a disk. Each function returns the reason for a refusal, or
+// undefined; named-disks.ts calls them.
 
 import * as fs from 'node:fs';
 import { basename, dirname, join } from 'node:path';
@@ -25,7 +27,7 @@ const systemDirectories = [
   '/usr',
 ];
 
-/** Before each use. */
+/** Checked before each use: no link and no other user may be able to redirect the root. */
 export function refusalOfRoot(root: string, user?: SystemUser): string | undefined {
   if (realPathOf(dirname(root)) !== dirname(root))
     return `${dirname(root)} now leads through a symbolic link`;
@@ -45,8 +47,11 @@ function writableFrom(path: string, user: SystemUser): string | undefined {
   return path === '/' ? undefined : writableFrom(dirname(path), user);
 }
 
-/** For a root that neither this agent nor its cluster has used. Planted links or journals there would act as root. */
-export function refusalOfStrange(root: string, consent: string): string | undefined {
+/**
+ * For a root that neither this agent nor its cluster has used. Planted links or journals there would act as
+ * root.
+ */
+export function refusalOfUnknownRoot(root: string, consent: string): string | undefined {
   const isIdentity = (name: string): boolean =>
     name.includes(basename(identityFileOf(root))) &&
     unlessUnreadable(() => fs.lstatSync(join(root, name)).isFile()) === true;
@@ -59,8 +64,8 @@ export function refusalOfStrange(root: string, consent: string): string | undefi
   return `${root} has files that this node has not written: move them away, or run \`touch ${consent}\` if only orion has written them`;
 }
 
-/** Before the first use. `others`: the roots of the other disks. */
-export function refusalOfNew(
+/** Checked before the first use. `others`: the roots of the other disks. */
+export function refusalOfNewRoot(
   root: string,
   agentDirectory: string,
   others: readonly string[],

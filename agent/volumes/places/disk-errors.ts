@@ -1,11 +1,15 @@
-// Finds out whether a disk fails.
+// Detects disks that have I/O errors or have turned read-only: from the error of a call, by asking the
+// kernel, or with a test write.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { isErrno, isInconclusive, messageOf } from '../../../src/lib/errors.ts';
 import { writeWhole } from '../../files.ts';
 
-/** File systems report damage with codes that Node has no name for, so this lists the errors that have other causes. */
+/**
+ * File systems report damage with codes that Node has no name for, so this lists the errors that have other
+ * causes.
+ */
 export const isDiskError = (error: unknown): boolean =>
   error instanceof Error &&
   'syscall' in error &&
@@ -56,10 +60,13 @@ export async function testWrite(directory: string): Promise<DiskFailure | undefi
   }
 }
 
-/** Disks write this much as a whole. */
+/** A disk writes this much atomically. */
 export const sectorBytes = 512;
 
-/** Like `writeWhole`. On a full disk, it overwrites a small file in place, so that a volume can still leave that disk. */
+/**
+ * Like `writeWhole`. On a full disk, it overwrites a small file in place, so that a volume can still leave
+ * that disk.
+ */
 export function writeEvenIfFull(path: string, value: unknown): void {
   try {
     writeWhole(path, value);

@@ -1,13 +1,18 @@
-// Inspects the place and the volumes of this node, and says which groups must not run, and which must not be copied.
+// Tracks the faults of the volumes that this node owns, such as a missing disk or files that were rolled
+// back. The reconciler calls `review`, which inspects the places and each volume (inspector.ts). The other
+// methods answer from those findings which groups must not run, and which must not be copied.
 //
 // F1. The fault of one volume stops its whole group, which fails over as one.
-// F2. A disk that has only turned read-only is still copied, once more after the replicas have ended. So a failover loses nothing.
-// F3. After the agent's start, or the return of the place, nothing starts until the copier has asked the holders what they have.
-//     That needs no leader. The wait is bounded, since a holder may be down.
-// F4. The leader may be failing a fenced group over just as its disk returns. So the group waits for longer than the short lease: by then
-//     the leader has the new report, or the node counts as cut off.
-// F5. A share that hangs is no fault: its replicas run on, and wait for it. Their group neither starts nor is copied, and the copier
-//     is replaced, since it may be waiting, too. While the share may only be busy, the review is postponed instead.
+// F2. A disk that has only turned read-only is still copied, once more after the replicas have ended. So a
+//     failover loses nothing.
+// F3. After the agent's start, or the return of a place, nothing starts until the copier has asked the
+//     holders which generations they have, since the disk may have been rolled back. That needs no leader.
+//     The wait is bounded, since a holder may be down.
+// F4. The leader may be failing a fenced group over just as its disk returns. So the group waits for longer
+//     than the short lease: by then the leader has the new report, or the node counts as cut off.
+// F5. A share that hangs is no fault: its replicas keep running, and wait for it. Their group neither starts
+//     nor is copied, and the copier is replaced, since it may be blocked, too. While the share may only be
+//     busy, the review is postponed instead.
 
 import { isDeepStrictEqual } from 'node:util';
 import { limits } from '../../../src/lib/limits.ts';
@@ -30,13 +35,14 @@ export interface FaultsOptions extends InspectorOptions {
   readonly owned: () => readonly GroupOrder[];
   /** Whether a promotion will bring the volume's directory. */
   readonly awaitsPromotion: (volume: GroupOrder['volumes'][number]) => boolean;
+  /** The copies on other nodes that may be ahead of this node's volumes. */
   readonly witnesses: () => readonly Witness[];
-  /** F3. Whether the copier has asked the holders about this volume. */
+  /** Whether the copier has asked the holders about this volume (F3). */
   readonly isCompared: (uid: string) => boolean;
   readonly isUsed: (name: string) => boolean;
   /** Copies a group from a read-only disk, so that a failover loses nothing (F2). */
   readonly copy: (group: GroupOrder, signal: AbortSignal) => Promise<unknown>;
-  /** The place has gone, has returned, or is another directory. Called before anything else sees that. */
+  /** Called when a place has gone, has returned, or is another directory, before any other code sees that. */
   readonly onPlaceChange: () => void;
   readonly onChange: () => void;
 }
@@ -48,7 +54,7 @@ export class Faults {
   #inspections = new Map<string, Inspection & { readonly volume: VolumeEpoch }>();
   /** The last copies of read-only disks, by the uid of a group's first volume (F2). */
   readonly #lastCopies = new Map<string, 'running' | 'ended'>();
-  /** F4, by uid: when its group last had a fault of its disk. */
+  /** By uid: when its group last had a fault of its disk (F4). */
   readonly #failedMs = new Map<string, number>();
   #place: { readonly stamp: string | undefined; readonly sinceMs: number } | undefined;
   #disksStamp: string | undefined;
@@ -66,7 +72,7 @@ export class Faults {
     return this.#summary;
   }
 
-  /** F5. */
+  /** Whether the last review was skipped because a share is slow to respond (F5). */
   get isPostponed(): boolean {
     return this.#isPostponed;
   }
@@ -78,9 +84,9 @@ export class Faults {
     if (this.#isPostponed) return;
     const volumes = owned().flatMap((group) => group.volumes);
     const mountPoints = volumes.length === 0 ? new Set<string>() : ownMountPoints();
-    const heard = witnesses();
+    const witnessed = witnesses();
     const report = place.report();
-    this.#noteFailures(); // They have lasted until now.
+    this.#recordFailureTimes(); // They have lasted until now.
     this.#inspections = new Map(
       volumes
         .filter(
@@ -91,7 +97,7 @@ export class Faults {
         )
         .map(({ name, uid, epoch }) => {
           const volume = { name, uid, epoch };
-          return [uid, { volume, ...this.inspector.inspect(volume, mountPoints, heard) }];
+          return [uid, { volume, ...this.inspector.inspect(volume, mountPoints, witnessed) }];
         }),
     );
     this.inspector.save(isConfirmed ? volumes.map(({ uid }) => uid) : undefined);
@@ -109,7 +115,10 @@ export class Faults {
     this.#summary = summary;
   }
 
-  /** Inspects only the owned volumes with these names. False if a finding differs from that of the last {@link review}. */
+  /**
+   * Inspects only the owned volumes with these names. False if a finding differs from that of the last
+   * {@link review}.
+   */
   confirms(names: readonly string[]): boolean {
     const { place, disks, layout, witnesses } = this.#options;
     const known = [...this.#inspections.values()].filter(({ volume }) => names.includes(volume.name));
@@ -125,7 +134,9 @@ export class Faults {
     return isSame;
   }
 
-  /** The first step of {@link review}. */
+  /**
+   * The first step of {@link review}: notices changes of the shares, the named disks and the default place.
+   */
   followPlace(): void {
     this.#followShares();
     if (this.#isPostponed) return;
@@ -146,8 +157,8 @@ export class Faults {
     return this.#faultsOf(volumes)[0];
   }
 
-  /** F5. Names the share for which a group waits, if any. */
-  hangOf({ volumes }: GroupOrder): string | undefined {
+  /** Says which share a group waits for, if any (F5). */
+  hungShareMessageOf({ volumes }: GroupOrder): string | undefined {
     const [share] = volumes.flatMap(({ uid }) => this.#inspections.get(uid)?.hungShare ?? []);
     return share && silenceOf(share);
   }
@@ -156,7 +167,10 @@ export class Faults {
     return this.#inspections.get(uid)?.fault?.kind === 'heldBack';
   }
 
-  /** F2. By uid, the stamps of the directories that the copier may read. Undefined if it must leave the group alone. */
+  /**
+   * Returns, by uid, a *stamp* that identifies the directories which the copier may read (F2). Undefined if
+   * it must not read the group.
+   */
   stampsOf({ volumes }: GroupOrder): Record<string, string> | undefined {
     const stamps = volumes.flatMap(({ uid }) => {
       const stamp = this.#inspections.get(uid)?.stamp;
@@ -168,7 +182,7 @@ export class Faults {
   /** Returns what the replicas of a group must wait for, if anything (F1, F3, F4). */
   startBlocker(group: GroupOrder, { name, uid }: VolumeEpoch): string | undefined {
     if (this.#isPostponed) return `the inspection of its volume ${name}`;
-    const hang = this.hangOf(group);
+    const hang = this.hungShareMessageOf(group);
     if (hang !== undefined) return `its volume ${name}: ${hang}`;
     const fault = this.faultOf(group);
     if (fault?.kind === 'heldBack') return `the volume ${fault.name}, which is held back: ${fault.message}`;
@@ -184,7 +198,10 @@ export class Faults {
       : undefined;
   }
 
-  /** F2. Call it after the copier has its configuration. */
+  /**
+   * Returns the faults for the report, and starts the last copies that are due (F2). Call it after the copier
+   * has its configuration.
+   */
   state(): VolumeFault[] {
     const { owned, isUsed } = this.#options;
     const stopped = owned().filter(
@@ -193,12 +210,16 @@ export class Faults {
     for (const uid of this.#lastCopies.keys())
       if (!stopped.some(({ volumes }) => volumes[0]?.uid === uid)) this.#lastCopies.delete(uid);
     return owned().flatMap((group) => {
-      const settled = stopped.includes(group) && this.#hasSentAll(group) && ({ isSettled: true } as const);
+      const settled =
+        stopped.includes(group) && this.#hasMadeLastCopy(group) && ({ isSettled: true } as const);
       return this.#faultsOf(group.volumes).map((fault) => Object.assign(fault, settled));
     });
   }
 
-  /** F5. */
+  /**
+   * Postpones the review while a share may be busy, and calls `onPlaceChange` when other shares hang than
+   * before (F5).
+   */
   #followShares(): void {
     const { place, disks, onPlaceChange, onChange } = this.#options;
     const hung = hungAmong(
@@ -231,8 +252,11 @@ export class Faults {
     });
   }
 
-  /** F2. A copy that fails does not hold the failover up: the leader knows how old the last one is. */
-  #hasSentAll(group: GroupOrder): boolean {
+  /**
+   * Starts the last copy of a group, and returns whether it has ended (F2). A failed copy does not delay the
+   * failover: the leader knows the age of the last good one.
+   */
+  #hasMadeLastCopy(group: GroupOrder): boolean {
     const { copy, onChange } = this.#options;
     const key = group.volumes[0]?.uid ?? '';
     if (this.stampsOf(group) === undefined || !isCopiedRegularly(group)) return true;
@@ -246,8 +270,8 @@ export class Faults {
     return false;
   }
 
-  /** F4. */
-  #noteFailures(): void {
+  /** Records that the groups with a disk fault have had it until now (F4). */
+  #recordFailureTimes(): void {
     for (const group of this.#options.owned()) {
       if ((this.faultOf(group)?.kind ?? 'heldBack') === 'heldBack') continue;
       for (const { uid } of group.volumes) this.#failedMs.set(uid, performance.now());

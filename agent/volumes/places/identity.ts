@@ -1,4 +1,6 @@
-// The identity of a place: the file `.place.json` in its directory. Moving the directory with all its files keeps it.
+// Reads and creates the identity of a place: a random id in the file `.place.json` of its directory. It
+// distinguishes the right disk from an empty mount point or another disk, and survives a move of the
+// directory with all its files.
 
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -22,10 +24,12 @@ type Identity =
   | { readonly kind: 'anonymous' }
   | { readonly kind: 'unreadable'; readonly failure: DiskFailure };
 
-/** `gap`: why its pool does not show exactly its files. */
+/** `gap`: why its pool does not show exactly the files of the place, such as a missing branch. */
 export type Found = Identity & { readonly gap?: string };
 
-/** On a pool, it also marks new branches, and finishes interrupted renames. Throws only an inconclusive error. */
+/**
+ * On a pool, it also marks new branches, and finishes interrupted renames. Throws only an inconclusive error.
+ */
 export function findIdentity(root: string): Found {
   const found = readIdentity(root);
   const id = found.kind === 'identified' ? found.id : undefined;

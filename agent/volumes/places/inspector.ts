@@ -1,9 +1,13 @@
-// Finds out why this node cannot use a volume that it owns, from the files and from the copies that it has heard of.
+// Inspects one volume that this node owns, and returns its fault, if any. It compares the directories with
+// those that it last saw, and the volume's generations with those of the copies on other nodes. A volume that
+// fails either comparison is *held back*: its files may be outdated, so nothing starts on them. Two files
+// record the evidence:
 //
 //   .sights.json         in the place: what was last seen of each volume (sights.ts). Not in its directory, which may be the mount
 //   NAME/witness.json    the copy that is ahead of the volume, so that it stays held back while that holder is down
 //
-// I1. Both count for one epoch. So a failover, a restore and `volume accept` release the volume, and so does the return of its files.
+// I1. Both files count for only one epoch. So a failover, a restore and `volume accept` release the volume,
+//     and so does the return of its files.
 
 import { join, relative } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
@@ -30,8 +34,8 @@ import {
   type Sight,
   sightSchema,
   stampOf,
-  type Survey,
-  survey,
+  type Observation,
+  observeDirectories,
 } from './sights.ts';
 
 /** By uid. */
@@ -46,9 +50,11 @@ type Fault = Pick<VolumeFault, 'kind' | 'message'>;
 
 export interface Inspection {
   readonly fault?: Fault | undefined;
-  /** Of its directories, if they are the right ones and can be read. */
+  /** Identifies its directories. Present only if they are the right ones and can be read. */
   readonly stamp?: string;
-  /** The mount point of a share with its files that does not respond. Only a fault of its place is known then. */
+  /**
+   * The mount point of a share with its files that does not respond. Only a fault of its place is known then.
+   */
   readonly hungShare?: string;
 }
 
@@ -66,7 +72,9 @@ export class Inspector {
   readonly #options: InspectorOptions;
   #sights: Sights = {};
   #savedSights: Sights = {};
-  /** By uid: the stamp of directories that lacked files. Copying some files there must not release the volume. */
+  /**
+   * By uid: the stamp of directories that lacked files. Copying some files there must not release the volume.
+   */
   readonly #rejected = new Map<string, { readonly stamp: string; readonly sight: Sight }>();
   /** By uid, in case the disk takes no file. */
   readonly #witnesses = new Map<string, Witness>();
@@ -75,13 +83,16 @@ export class Inspector {
     this.#options = options;
   }
 
-  /** The place is another directory than before. */
+  /** Reads the saved sights again, because the place is another directory than before. */
   reload(): void {
     this.#sights = this.#savedSights = unlessUnreadable(() => readWhole(this.#file, sightsSchema)) ?? {};
     this.#rejected.clear();
   }
 
-  /** Writes only a change. The next call tries again after a failure. `uids`: the volumes to remember; default: all. */
+  /**
+   * Writes only a change. The next call tries again after a failure. `uids`: the volumes to remember;
+   * default: all.
+   */
   save(uids?: readonly string[]): void {
     const { place } = this.#options;
     if ((uids === undefined && this.#sights === this.#savedSights) || place.obstacle() !== undefined) return;
@@ -96,10 +107,10 @@ export class Inspector {
     });
   }
 
-  /** Their writable mount points. */
+  /** The writable mount points in these volumes. */
   mountsOf(volumes: readonly VolumeEpoch[]): string[] {
     return volumes.flatMap((volume) =>
-      (this.#known(volume) ?? [])
+      (this.#knownSights(volume) ?? [])
         .filter(({ isMount, isWritable }) => isMount && isWritable)
         .map(({ path }) => join(this.#options.directories.pathOf(volume.name), path)),
     );
@@ -115,12 +126,15 @@ export class Inspector {
     return new LineageFile(volume, paths).read();
   }
 
-  /** `volume` must not be waiting for its promotion. One without a directory has no fault, unless its disk is the cause. */
+  /**
+   * `volume` must not be waiting for its promotion. One without a directory has no fault, unless its disk is
+   * the cause.
+   */
   inspect(volume: VolumeEpoch, mountPoints: ReadonlySet<string>, witnesses: readonly Witness[]): Inspection {
     const { place, directories } = this.#options;
     const hungShare = [...sharesAround(place.root), ...directories.sharesOf(volume.name)].find(hangsAt);
-    if (hungShare !== undefined) return { hungShare, fault: this.#faultBesideHang(volume) };
-    const state = this.#stateOf(volume);
+    if (hungShare !== undefined) return { hungShare, fault: this.#faultOfOtherPlaces(volume) };
+    const state = this.#worstPlaceStateOf(volume);
     if (state.kind !== 'present') return { fault: state };
     if (state.failure?.isReadable === false) return { fault: failing(state.failure) };
     const { name, uid, epoch } = volume;
@@ -128,8 +142,8 @@ export class Inspector {
     const isOnDevice = directories.isOnDevice(name);
     if (isOnDevice && uid in this.#sights)
       this.#sights = Object.fromEntries(Object.entries(this.#sights).filter(([key]) => key !== uid));
-    const known = this.#known(volume);
-    const found = survey(directory, mountPoints);
+    const known = this.#knownSights(volume);
+    const found = observeDirectories(directory, mountPoints);
     const failure = failureIn(known ?? [], found) ?? state.failure;
     if (failure?.isReadable === false) return { fault: failing(failure) };
     const marker = unlessUnreadable(() =>
@@ -161,24 +175,33 @@ export class Inspector {
     return { fault: failure && failing(failure), stamp: stampOf(found.sights) };
   }
 
-  /** orion mounts it, so it needs no sights. The empty mount point gets no stamp, and so is never copied. */
-  #inspectDevice(uid: string, { sights, failures }: Survey, failure = failures.get(dataName)): Inspection {
+  /**
+   * Inspects a synchronous volume. orion mounts it, so it needs no sights. The empty mount point gets no
+   * stamp, and so is never copied.
+   */
+  #inspectDevice(
+    uid: string,
+    { sights, failures }: Observation,
+    failure = failures.get(dataName),
+  ): Inspection {
     const isMounted = sights.some(({ path, isMount }) => path === dataName && isMount);
     const message = this.#options.deviceFailureOf?.(uid, isMounted) ?? failure?.message;
     if (message !== undefined) return { fault: { kind: 'failing', message } };
     return isMounted ? { stamp: stampOf(sights) } : {};
   }
 
-  /** The fault of a place of the volume that does not hang itself. */
-  #faultBesideHang(volume: VolumeEpoch): Fault | undefined {
+  /** For a volume with a share that hangs: the fault of those of its places that do respond. */
+  #faultOfOtherPlaces(volume: VolumeEpoch): Fault | undefined {
     const { place, layout } = this.#options;
     if (place.hangs()) return undefined;
-    const state = hangs(layout.sites.ofVolume(volume.uid).root) ? place.state() : this.#stateOf(volume);
+    const state = hangs(layout.sites.ofVolume(volume.uid).root)
+      ? place.state()
+      : this.#worstPlaceStateOf(volume);
     return state.kind === 'present' ? state.failure && failing(state.failure) : state;
   }
 
-  /** Of the default place, or of its named disk if that is worse. */
-  #stateOf({ uid }: VolumeEpoch): PlaceState {
+  /** The state of the default place, or of the volume's named disk if that is worse. */
+  #worstPlaceStateOf({ uid }: VolumeEpoch): PlaceState {
     const { place, disks, layout } = this.#options;
     const state = place.state();
     if (state.kind !== 'present' || state.failure?.isReadable === false) return state;
@@ -191,7 +214,7 @@ export class Inspector {
   }
 
   /** Earlier sights count only in the same epoch (I1). */
-  #known({ uid, epoch }: VolumeEpoch): readonly Sight[] | undefined {
+  #knownSights({ uid, epoch }: VolumeEpoch): readonly Sight[] | undefined {
     const known = this.#sights[uid];
     return known?.epoch === epoch ? known.sights : undefined;
   }

@@ -1,4 +1,5 @@
-// The named disks as the copier sees them: as they were at its start (N2 of named-disks.ts).
+// The copier's view of the named disks. The agent *lends* them by passing their state as an argument when it
+// starts the copier, and replaces the copier when that state changes (N2 of named-disks.ts).
 
 import { join } from 'node:path';
 import type { Shelf, Shelves } from '../copier/shelves.ts';

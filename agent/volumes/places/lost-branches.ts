@@ -1,10 +1,13 @@
-// Lets a place go on without a branch of its pool, once a user has accepted that. Any of its data may then lack files.
+// Lets a place on a mergerfs pool continue without a lost branch, once a user has accepted that. Any data in
+// the place may then lack files, so `giveUpBranches` marks all of it as *doubted*.
 //
-// L1. Each volume is held back in its present epoch. A comparison with its last copy could not show the loss of newer files.
-// L2. Each copy is compared with its index before it counts again (copier/doubted.ts), and a conversion starts over.
-//     Kept data counts as damaged, unless its checksums show that it is whole (copier/seals.ts).
+// The marks are durable before the branch is given up.
+//
+// L1. Each volume is held back in its present epoch. A comparison with its last copy could not show the loss
+//     of newer files.
+// L2. Each copy is compared with its index before it counts again (copier/doubted.ts), and a conversion
+//     starts over. Kept data counts as damaged, unless its checksums show that it is whole (copier/seals.ts).
 //     Data that is staged, or about to be, is held back in the epoch that it begins (../directories.ts).
-// L3. That is durable before the branch is given up.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -43,7 +46,9 @@ export function giveUpBranches(root: string, place: string | undefined): void {
   closeGaps(root, place);
 }
 
-/** L1. `directory` is the volume's own. */
+/**
+ * Whether a volume is held back in this epoch because of a lost branch (L1). `directory` is the volume's own.
+ */
 export const isInDoubt = (directory: string, epoch: number): boolean =>
   fs.existsSync(join(directory, doubtName)) &&
   (unlessUnreadable(() => Number(fs.readFileSync(join(directory, doubtName), 'utf8'))) ?? epoch) === epoch;

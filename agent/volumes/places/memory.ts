@@ -1,4 +1,5 @@
-// A directory in memory, for what an owner must record while its disks take nothing. The agent and its copier share it until a reboot.
+// A directory in memory, for what an owner must record while its disks take nothing. The agent and its copier
+// share it until a reboot.
 
 import { hash128 } from '../../../src/lib/hash.ts';
 

@@ -1,8 +1,11 @@
-// The named disks of this node: a place for each, what was last seen there, and their space.
+// Manages the *named disks* of this node, the further directories for volumes that a user has added. Each has
+// a `Place`. `review` follows the disks in the orders, and records which data is on each, so that the agent
+// still knows that while a disk is absent.
 //
-// N1. A disk that leaves the orders, as after a restore of the cluster, stays while it has data. An absent one stays only for a
-//     volume that this node owns, so that a user can remove a dead disk.
-// N2. A copier knows the disks as they were at its start. It is replaced when `stamp` changes.
+// N1. A disk that leaves the orders, as after a restore of the cluster, stays while it has data. An absent
+//     one stays only for a volume that this node owns, so that a user can remove a dead disk.
+// N2. A copier knows the disks as they were at its start (lent-disks.ts). It is replaced when `stamp`
+//     changes.
 
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -18,7 +21,7 @@ import { ensureMode, entriesIn, unlessUnreadable } from '../directories.ts';
 import { keptIn } from '../layout.ts';
 import { markerName, realPathOf } from '../paths.ts';
 import { spareBytesOf } from '../space.ts';
-import { refusalOfNew, refusalOfRoot, refusalOfStrange } from './disk-checks.ts';
+import { refusalOfNewRoot, refusalOfRoot, refusalOfUnknownRoot } from './disk-checks.ts';
 import { type DiskRecord, readDiskRecords, writeDiskRecords } from './disk-records.ts';
 import { findIdentity } from './identity.ts';
 import type { LentDisk } from './lent-disks.ts';
@@ -68,7 +71,7 @@ export class NamedDisks implements Disks {
     return [...this.#disks.values()].map(({ place }) => place);
   }
 
-  /** N2. */
+  /** A text that changes whenever the copier must be replaced (N2). */
   get stamp(): string {
     return this.#reviewed.map(({ disk, stamp, isFailing }) => `${disk} ${stamp} ${isFailing}`).join();
   }
@@ -107,13 +110,14 @@ export class NamedDisks implements Disks {
   }
 
   /** Whether a disk that is missing or failing has any data of the volume. */
-  withholds(uid: string): boolean {
+  hasUnreachableData(uid: string): boolean {
     return [...this.#disks.values()].some(
       ({ record, place }) =>
         [...record.uids, ...record.otherUids].includes(uid) && place.problem !== undefined,
     );
   }
 
+  /** The present state of the disks, for a copier that is about to start. */
   lend(): LentDisk[] {
     return [...this.#disks.values()].map(({ record: { name, root, uids }, place }) => {
       const state = place.state();
@@ -130,8 +134,13 @@ export class NamedDisks implements Disks {
     const report = this.#reviewed.flatMap((one) => {
       const space = one.stamp === undefined ? undefined : unlessUnreadable(() => spaceOfSync(one.root));
       if (space === undefined) return [];
-      const spareBytes = one.isFailing ? -1 : rounded(spareBytesOf(space));
-      return { disk: one.disk, totalBytes: space.sizeBytes, freeBytes: rounded(space.freeBytes), spareBytes };
+      const spareBytes = one.isFailing ? -1 : wholeMebibytes(spareBytesOf(space));
+      return {
+        disk: one.disk,
+        totalBytes: space.sizeBytes,
+        freeBytes: wholeMebibytes(space.freeBytes),
+        spareBytes,
+      };
     });
     this.#space = { stamp, atMs: performance.now(), report };
     return report;
@@ -146,9 +155,9 @@ export class NamedDisks implements Disks {
   review(): void {
     const { directory, orders } = this.#options;
     const { disks: ordered = [] } = orders();
-    for (const disk of ordered) this.#follow(disk);
+    for (const disk of ordered) this.#followOrderedDisk(disk);
     for (const [name, disk] of this.#disks) {
-      this.#look(disk);
+      this.#refreshRecord(disk);
       const isRenamed = ordered.some(({ path }) => path === disk.record.path);
       if (ordered.some((one) => one.name === name) || (!isRenamed && this.#isNeeded(disk))) continue;
       disk.place.forget();
@@ -163,7 +172,7 @@ export class NamedDisks implements Disks {
     });
   }
 
-  #follow({ name, path }: NamedDisk): void {
+  #followOrderedDisk({ name, path }: NamedDisk): void {
     const { record, place } = this.#disks.get(name) ?? {};
     const isGivenUp = this.#identities?.some((one) => one.name === name && one.isGivenUp) === true;
     if (record?.path === path && record.isUsed && !isGivenUp) return;
@@ -193,22 +202,22 @@ export class NamedDisks implements Disks {
       awaitsOrders: () => this.#identities === undefined,
       refusal: (isNew) =>
         refusalOfRoot(root, this.#options.user) ??
-        (isNew || !record.isUsed ? refusalOfNew(root, agentDirectory, others()) : undefined) ??
+        (isNew || !record.isUsed ? refusalOfNewRoot(root, agentDirectory, others()) : undefined) ??
         (record.isUsed || this.#identities?.some((one) => one.name === name && !one.isGivenUp) === true
           ? undefined
-          : refusalOfStrange(root, join(agentDirectory, `adopt-disk-${name}`))),
+          : refusalOfUnknownRoot(root, join(agentDirectory, `adopt-disk-${name}`))),
     });
     place.onOrders(this.#identities);
     this.#disks.set(name, { record, place });
   }
 
-  #look(disk: Disk): void {
+  #refreshRecord(disk: Disk): void {
     const { record, place } = disk;
     const state = place.state();
     if (state.kind !== 'present') disk.prepared = undefined;
     if (state.kind !== 'present' || state.failure?.isReadable === false) return;
     if (sharesWithin(record.root).some((point) => dirname(point) === record.root && hangsAt(point))) return;
-    const content = contentOf(record.root);
+    const content = uidsOn(record.root);
     // It may have been unmounted meanwhile.
     const { kind, gap } = findIdentity(record.root);
     if (kind === 'identified' && gap === undefined) Object.assign(record, content, { isUsed: true });
@@ -222,7 +231,7 @@ export class NamedDisks implements Disks {
     });
   }
 
-  /** N1. */
+  /** Whether a disk that has left the orders must stay (N1). */
   #isNeeded({ record: { uids, otherUids }, place }: Disk): boolean {
     const { orders, nodeId } = this.#options;
     if (place.problem === undefined) return uids.length + otherUids.length > 0;
@@ -232,9 +241,9 @@ export class NamedDisks implements Disks {
   }
 }
 
-const rounded = (bytes: number): number => Math.floor(bytes / MiB) * MiB;
+const wholeMebibytes = (bytes: number): number => Math.floor(bytes / MiB) * MiB;
 
-function contentOf(root: string): Pick<DiskRecord, 'uids' | 'otherUids'> {
+function uidsOn(root: string): Pick<DiskRecord, 'uids' | 'otherUids'> {
   const namesIn = (area: string): string[] =>
     entriesIn(join(root, area)).filter((name) => !name.startsWith('.'));
   const live = namesIn('').flatMap(

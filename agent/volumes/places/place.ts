@@ -1,11 +1,16 @@
-// One place of this node (src/model/volumes/place-schema.ts): whether its directory is the right one, and whether its disk works.
+// A *place* is a directory in which this node stores volumes and copies: the default one, or a named disk
+// (src/model/volumes/place-schema.ts). This class checks by its identity (identity.ts) that the directory is
+// the right one, and that its disk works. Callers use `obstacle` before a read, and `use` before a write.
 //
-// P1. It gets an identity before its first file. One that an earlier release has used gets it at once, and so does a named disk.
-// P2. The identity is remembered in the agent's directory and by the cluster, whose record wins. An agent that remembers none
-//     creates none before it has the orders of its leader: its whole directory may be an empty mount point.
+// P1. A place gets its identity before its first file. One that an earlier release has used gets it at once,
+//     and so does a named disk.
+// P2. The identity is remembered in the agent's directory and by the cluster, whose record wins. An agent
+//     that remembers none creates none before it has the orders of its leader: its whole directory may be an
+//     empty mount point.
 // P3. Each use reads the identity again. A result lasts only until the next `await`.
-// P4. An idle node is not written to. A test write follows only a sign of trouble.
-// P5. A place on a pool is missing while a branch with some of its files is. Its data would look as if a service had deleted those.
+// P4. An idle disk is not written to. A test write follows only a sign of trouble.
+// P5. A place on a pool counts as missing while a branch with some of its files is missing. Otherwise, it
+//     would look as if a service had deleted those files.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -24,7 +29,7 @@ import type { PlaceGuard } from './guard.ts';
 import { createIdentity, findIdentity, type Found, identityFileOf } from './identity.ts';
 import { giveUpBranches } from './lost-branches.ts';
 
-/** P4. The least time between two test writes. */
+/** The least time between two test writes (P4). */
 const probeMs = 5_000;
 
 /** `places.json` in the agent's directory: the identity of each place, by its name. */
@@ -34,7 +39,7 @@ export interface PlaceOptions {
   readonly name: string;
   readonly root: string;
   readonly agentDirectory: string;
-  /** P2. A leader that records places has yet to send its first orders. */
+  /** A leader that records places has yet to send its first orders (P2). */
   readonly awaitsOrders: () => boolean;
   /** Of a named disk: why its directory must not be used. `isNew`: it would be taken as it is. */
   readonly refusal?: (isNew: boolean) => string | undefined;
@@ -57,7 +62,7 @@ export class Place implements PlaceGuard {
   #savedId: string | undefined;
   /** A user has accepted the loss of `#id`. */
   #isGivenUp = false;
-  /** The result of the last look at the identity lasts only until the next `await` (P3). */
+  /** The cached state, which lasts only until the next `await` (P3). */
   #state: PlaceState | undefined;
   #probe: { isDue: boolean; atMs: number; failure?: DiskFailure | undefined } = {
     isDue: false,
@@ -84,7 +89,7 @@ export class Place implements PlaceGuard {
     this.#state = undefined;
   }
 
-  /** It is no longer a place of this node. */
+  /** Removes the remembered identity, because this is no longer a place of this node. */
   forget(): void {
     this.#id = undefined;
     this.#save();
@@ -92,7 +97,7 @@ export class Place implements PlaceGuard {
 
   state(): PlaceState {
     if (this.#state === undefined) queueMicrotask(() => (this.#state = undefined)); // P3
-    return (this.#state ??= this.#look());
+    return (this.#state ??= this.#readState());
   }
 
   hangs(): boolean {
@@ -132,7 +137,7 @@ export class Place implements PlaceGuard {
     // With data but no identity, the disk is full or read-only. It must still be possible to free it, or to leave it.
     if (this.#id !== undefined || hasData(this.root)) return;
     createIdentity(this.root);
-    this.#state = this.#look();
+    this.#state = this.#readState();
   }
 
   /** Like {@link use}, for a copier. Returns the stamp that it must find. */
@@ -142,12 +147,12 @@ export class Place implements PlaceGuard {
     return state.kind === 'present' ? state.stamp : undefined;
   }
 
-  /** P4. A replica has ended, or a copy has failed. */
+  /** Schedules a test write, because a replica or a copy has failed (P4). */
   suspect(): void {
     this.#probe.isDue = true;
   }
 
-  /** P4. Makes the test write, if one is due. After a failure, each is, until one succeeds. */
+  /** Makes a test write if one is due (P4). After a failure, it repeats them until one succeeds. */
   async maybeProbe(): Promise<void> {
     const { isDue, atMs, failure } = this.#probe;
     if ((!isDue && failure === undefined) || performance.now() - atMs < probeMs) return;
@@ -156,7 +161,7 @@ export class Place implements PlaceGuard {
     probe.failure = await callApart([this.root], 'testWrite', testWrite, this.root);
   }
 
-  #look(): PlaceState {
+  #readState(): PlaceState {
     const { root } = this;
     if (this.hangs()) return { kind: 'failing', message: silenceOf(root) };
     const refusal = this.#options.refusal?.(this.#id === undefined || this.#isGivenUp);
@@ -169,11 +174,11 @@ export class Place implements PlaceGuard {
     const stamp = found.kind === 'identified' && found.id === this.#id ? found.stamp : undefined;
     if (stamp === undefined && (this.#id !== undefined || isDiskMissing(root))) {
       delete this.#probe.failure;
-      return { kind: 'missing', message: absenceOf(root, found) };
+      return { kind: 'missing', message: missingReasonOf(root, found) };
     }
     if (stamp === undefined && this.#options.refusal !== undefined)
       return this.#options.awaitsOrders()
-        ? { kind: 'missing', message: absenceOf(root, found) }
+        ? { kind: 'missing', message: missingReasonOf(root, found) }
         : { kind: 'failing', message: `the agent cannot write to ${root}` };
     // A disk that the kernel calls read-only needs no test write.
     if (this.#probe.failure?.isReadable === true) delete this.#probe.failure;
@@ -184,12 +189,12 @@ export class Place implements PlaceGuard {
     };
   }
 
-  /** P1. Takes the directory as it is, if the place has no identity to insist on. */
+  /** Accepts the directory as it is, unless the place must have a certain identity (P1). */
   #adopt(found: Found): Found {
     if (this.#id !== undefined && !this.#isGivenUp) return found;
     let adopted = found;
     if (found.gap !== undefined && this.#isGivenUp) {
-      // The next look tries again.
+      // The next read of the state tries again.
       unlessUnreadable(() => giveUpBranches(this.root, found.kind === 'identified' ? found.id : undefined));
       adopted = findIdentity(this.root);
       if (adopted.gap !== undefined) return adopted;
@@ -200,14 +205,14 @@ export class Place implements PlaceGuard {
       adopted.gap === undefined &&
       (isDue || this.#isGivenUp || hasData(this.root))
     ) {
-      unlessUnreadable(() => createIdentity(this.root)); // The next look tries again.
+      unlessUnreadable(() => createIdentity(this.root)); // The next read of the state tries again.
       adopted = findIdentity(this.root);
     }
     if (adopted.kind === 'identified') [this.#id, this.#isGivenUp] = [adopted.id, false];
     return adopted;
   }
 
-  /** The next look tries again after a failure. */
+  /** The next read of the state tries again after a failure. */
   #save(): void {
     if (this.#id === this.#savedId) return;
     unlessUnreadable(() => {
@@ -228,7 +233,10 @@ const findFailureInParts = (root: string): DiskFailure | undefined =>
     .map((one) => findFailure(one, identityFileOf(one)))
     .find((failure) => failure !== undefined);
 
-/** A volume, a copy or kept data. Other files do not count, since a new disk may have some. */
+/**
+ * Whether the directory has a volume, a copy or kept data. Other files do not count, since a new disk may
+ * have some.
+ */
 const hasData = (root: string): boolean =>
   entriesIn(root).some((name) =>
     ['.copies', '.kept'].includes(name)
@@ -236,7 +244,7 @@ const hasData = (root: string): boolean =>
       : fs.existsSync(join(root, name, 'volume.json')),
   );
 
-function absenceOf(root: string, found: Found): string {
+function missingReasonOf(root: string, found: Found): string {
   if (isDiskMissing(root)) return `the target of the link ${root} is missing`;
   return `${root} ${found.kind === 'identified' ? 'has the identity of another disk' : 'lacks its identity'}`;
 }

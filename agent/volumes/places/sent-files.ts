@@ -1,4 +1,6 @@
-// Compares a directory with the index of the last copy, by names and times. A file that has changed since counts as present.
+// Checks whether a directory still has the files of the volume's last copy, by their names and times in the
+// index. A file that has changed since counts as present. inspector.ts uses it to decide whether a replaced
+// directory may be accepted.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';

@@ -1,8 +1,13 @@
-// What orion has seen of the directories of a volume: `data`, and each mount point at or below the volume's own directory.
+// Detects that a directory of a volume was replaced or unmounted. A *sight* describes one directory as the
+// agent saw it: `data`, or a mount point at or below the volume's own directory. inspector.ts saves the
+// sights from `observeDirectories`, and the `find` functions compare them with later ones.
 //
-// S1. Nothing is written into a user's directory, so its time of creation identifies it. Device numbers change at a boot.
-// S2. A mount point that is gone always holds the volume back. So does a lost branch of a pool that is mounted there.
-// S3. Another directory, or a new mount, is taken over only if it has the files that were there. So a user can move data to a disk.
+// S1. A directory is identified by its birth time, because orion writes nothing into a user's directory, and
+//     device numbers change at a boot.
+// S2. A mount point that is gone always holds the volume back. So does a lost branch of a pool that is
+//     mounted there.
+// S3. Another directory, or a new mount, is accepted only if it has the files that were there. So a user can
+//     move data to another disk.
 
 import * as fs from 'node:fs';
 import { join, relative } from 'node:path';
@@ -16,13 +21,16 @@ import { unlessUnreadable } from '../directories.ts';
 import { dataName, onDeviceName } from '../paths.ts';
 import { type DiskFailure, failureOf, findFailure, isDiskError, readOnly } from './disk-errors.ts';
 
-/** Of one volume. */
+/** The mount points that are observed in one volume. */
 const mountsMax = 256;
 
 export const sightSchema = z.object({
   /** From the volume's own directory, which is the empty path. */
   path: z.string(),
-  /** S1. `0` on a file system that does not record it, and on a pool, where it is that of any branch. */
+  /**
+   * The birth time (S1). `0` on a file system that does not record it, and on a pool, where it is that of any
+   * branch.
+   */
   birth: z.string(),
   isMount: z.boolean(),
   isFilled: z.boolean(),
@@ -33,14 +41,14 @@ export const sightSchema = z.object({
 
 export type Sight = z.infer<typeof sightSchema>;
 
-export interface Survey {
+export interface Observation {
   readonly sights: readonly Sight[];
   /** By path. */
   readonly failures: ReadonlyMap<string, DiskFailure>;
 }
 
 /** `directory` is the volume's own, without links. */
-export function survey(directory: string, mountPoints: ReadonlySet<string>): Survey {
+export function observeDirectories(directory: string, mountPoints: ReadonlySet<string>): Observation {
   const data = join(directory, dataName);
   const mounts = [...mountPoints].filter(
     (point) => point === directory || `${point}/`.startsWith(`${data}/`),
@@ -78,7 +86,10 @@ export function survey(directory: string, mountPoints: ReadonlySet<string>): Sur
   return { sights, failures };
 }
 
-/** Equal for the same directories. An agent of 0.4.0 may start a newer copier, which compares its own stamp with the agent's. */
+/**
+ * Equal for the same directories. An agent of 0.4.0 may start a newer copier, which compares its own stamp
+ * with the agent's.
+ */
 export const stampOf = (sights: readonly Sight[]): string =>
   JSON.stringify(
     sights.map(({ path, birth, isMount, branches }) => [
@@ -89,8 +100,8 @@ export const stampOf = (sights: readonly Sight[]): string =>
     ]),
   );
 
-/** A mount that was read-only from the start is meant to be. */
-export const failureIn = (known: readonly Sight[], { failures }: Survey): DiskFailure | undefined =>
+/** Returns the first failure. A mount that was read-only from the start is meant to be, and is none. */
+export const failureIn = (known: readonly Sight[], { failures }: Observation): DiskFailure | undefined =>
   [...failures].find(
     ([path, { isReadable }]) => !isReadable || known.some((one) => one.path === path && one.isWritable),
   )?.[1];
@@ -99,7 +110,7 @@ export const failureIn = (known: readonly Sight[], { failures }: Survey): DiskFa
 export const findUnmounted = (known: readonly Sight[], found: readonly Sight[]): Sight | undefined =>
   known.find(({ path, isMount }) => isMount && !found.some((one) => one.path === path && one.isMount));
 
-/** S2. */
+/** Finds a branch that a mounted pool has lost, which always holds the volume back (S2). */
 export const findLostBranch = (
   known: readonly Sight[],
   found: readonly Sight[],
@@ -121,7 +132,10 @@ function directoryIdsOf(directory: string, branches: readonly string[]): Record<
   );
 }
 
-/** S3. `hasFiles`: whether a path has the files of the last copy; undefined if that had none there. */
+/**
+ * Finds a directory that was replaced by one without its files (S3). `hasFiles`: whether a path has the files
+ * of the last copy; undefined if that had none there.
+ */
 export function findReplaced(
   known: readonly Sight[],
   found: readonly Sight[],
@@ -138,7 +152,9 @@ export function findReplaced(
   });
 }
 
-/** A new ext4 has `lost+found`. A mounted file, and a directory that the agent may not read, count as filled. */
+/**
+ * A new ext4 has `lost+found`. A mounted file, and a directory that the agent may not read, count as filled.
+ */
 const isFilled = (path: string): boolean =>
   unlessUnreadable(() => {
     const directory = fs.opendirSync(path, { bufferSize: 2 });
@@ -152,6 +168,9 @@ const isFilled = (path: string): boolean =>
 
 let canTellBirth: boolean | undefined;
 
-/** Without statx, Node returns the time of the last change instead. That shows in /proc, which records no time of creation. */
+/**
+ * Without statx, Node returns the time of the last change instead. That shows in /proc, which records no time
+ * of creation.
+ */
 const hasBirthTimes = (): boolean =>
   (canTellBirth ??= fs.statSync('/proc/self/', { throwIfNoEntry: false })?.birthtimeMs === 0);

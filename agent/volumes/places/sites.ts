@@ -1,9 +1,14 @@
-// Finds the place that has some data of a volume, or gets it. The agent and its copier resolve all paths through it.
+// Resolves on which disk the data of a volume is, or would be created. A *site* is the root of a place
+// together with its guard. The agent and its copier build all paths from the result.
 //
-// S1. Existing data is used where it is. The `disk` of the orders decides only if there is none.
-// S2. Data that was last seen on a disk that is absent still resolves to that disk. So nothing takes its place elsewhere.
-// S3. The ledger of a volume is on the disk of its files, and kept data stays on the disk on which it was made, with its base.
-// S4. A volume on a named disk has the link `volumes/NAME`. So the paths of a replica are known before its data is there.
+// - Existing data is used where it is. The `disk` of the orders decides only if there is none.
+// - The ledger of a volume is on the disk of its files, and kept data stays on the disk on which it was made,
+//   with its base.
+//
+// S1. Data that was last seen on a disk that is absent still resolves to that disk. So nothing takes its
+//     place elsewhere.
+// S2. A volume on a named disk has the link `volumes/NAME`. So the paths of a replica are known before its
+//     data is there.
 
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -21,7 +26,7 @@ export interface Site extends PlaceGuard {
   readonly disk: string | undefined;
   /** Without links. */
   readonly root: string;
-  /** S2. The volumes and copies that were last seen there. */
+  /** The volumes and copies that were last seen there (S1). */
   readonly uids?: readonly string[];
 }
 
@@ -48,6 +53,7 @@ export const refusing = (obstacle: string): PlaceGuard => ({
 const isPresent = (site: Site): boolean => site.obstacle() === undefined;
 
 export class Sites {
+  /** The default place. */
   readonly own: Site;
   readonly #disks: Disks | undefined;
 
@@ -72,29 +78,33 @@ export class Sites {
     return this.#disks?.list() ?? [];
   }
 
-  /** None without the default place, which has the links and the commits. */
+  /** The sites that can be used. None can without the default place, which has the links and the commits. */
   present(): Site[] {
     return isPresent(this.own) ? [this.own, ...this.disks.filter(isPresent)] : [];
   }
 
-  /** An unknown disk refuses each use. */
+  /** The site with this name. That of an unknown disk refuses each use. */
   named(disk: string | undefined): Site {
     if (disk === undefined) return this.own;
     const known = this.disks.find((one) => one.disk === disk);
     return known ?? { disk, root: join(this.own.root, '.unknown'), ...refusing(unknownDiskText(disk)) };
   }
 
+  /** The site that contains an absolute path. */
   around(path: string): Site {
     return this.disks.find(({ root }) => isWithin(path, [root])) ?? this.own;
   }
 
-  /** `path`: from the root. What the default place has is found without a look at the named disks. */
+  /**
+   * The first site on which the relative `path` exists. If the default place has it, no named disk is
+   * accessed.
+   */
   having(path: string): Site | undefined {
     if (!isPresent(this.own)) return undefined;
     return [this.own, ...this.disks].find((site) => isPresent(site) && fs.existsSync(join(site.root, path)));
   }
 
-  /** Of the directory with this name. The default place if there is none. */
+  /** The site of the volume directory with this name, or the default place if there is none. */
   ofName(name: string): Site {
     if (this.disks.length === 0 || hangsAt(join(this.own.root, name))) return this.own;
     const target = linkedDirectoryOf(this.own.root, name);
@@ -107,15 +117,15 @@ export class Sites {
     return this.having(name) ?? this.own;
   }
 
-  /** Of its directory, or else of the copy that may become that. */
+  /** The site of a volume's directory, or else of the copy that may be promoted to it. */
   ofVolume(uid: string): Site {
-    if (this.#isPlain(uid)) return this.own;
+    if (this.#hasOnlyDefaultPlace(uid)) return this.own;
     return this.#ofDirectory(uid) ?? this.ofCopy(uid);
   }
 
-  /** Of its copy, or else of the directory that may become that. */
+  /** The site of a volume's copy, or else of the directory that may become the copy. */
   ofCopy(uid: string): Site {
-    if (this.#isPlain(uid)) return this.own;
+    if (this.#hasOnlyDefaultPlace(uid)) return this.own;
     return (
       this.having(join('.copies', uid)) ??
       this.disks.find((site) => site.uids?.includes(uid) === true && !isPresent(site)) ??
@@ -124,13 +134,13 @@ export class Sites {
     );
   }
 
-  /** A conversion ends on the disk on which it has begun. */
+  /** The site for new data of a volume. A conversion stays on the disk on which it has begun. */
   forNew(uid: string): Site {
-    if (this.#isPlain(uid)) return this.own;
+    if (this.#hasOnlyDefaultPlace(uid)) return this.own;
     return this.having(join('.filling', uid)) ?? this.named(this.#disks?.ordered(uid)?.disk);
   }
 
-  #isPlain(uid: string): boolean {
+  #hasOnlyDefaultPlace(uid: string): boolean {
     return this.disks.length === 0 && this.#disks?.ordered(uid)?.disk === undefined;
   }
 

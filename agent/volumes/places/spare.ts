@@ -1,4 +1,6 @@
-// Where an owner keeps the files of a copy in progress while its own disk is full or read-only, so that its data can still leave.
+// Chooses where the copier keeps the index and spool of an outgoing copy. That is normally next to the
+// volume. While that disk is full or read-only, it is a *spare* directory elsewhere, so that the data can
+// still leave the node.
 
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -28,7 +30,7 @@ export class Senders {
     this.#spares = [agentDirectory, memoryDirectoryOf(agentDirectory)].map((one) => join(one, 'spare'));
   }
 
-  /** For the next push of a group. */
+  /** Returns the sender for the next push of a group. */
   async choose(uids: readonly string[]): Promise<Sender> {
     const roots = new Set(uids.map((uid) => this.#layout.sites.ofVolume(uid).root));
     const isOwnUsable = [...roots].every((root) => isUsable(root, identityFileOf(root)));
@@ -68,7 +70,7 @@ export class Senders {
     );
   }
 
-  /** Also that of an earlier copier. */
+  /** Removes the spare files of a volume, including those of an earlier copier. */
   async #dropSpare(uid: string): Promise<void> {
     this.#displaced.delete(uid);
     for (const spare of this.#spares.filter((one) => isOwnDirectory(dirname(one))))
@@ -76,7 +78,10 @@ export class Senders {
   }
 }
 
-/** With more than the reserve of an owner, so that a copy does not begin where it cannot end. */
+/**
+ * Whether the disk is writable, and has more space than an owner's reserve, so that a copy that begins there
+ * can end.
+ */
 function isUsable(directory: string, file?: string): boolean {
   const { ownerReserveBytes, reserveShare } = copierLimits;
   const { freeBytes, sizeBytes, inodes, freeInodes } = readDiskSpaceSync(directory);
@@ -86,7 +91,7 @@ function isUsable(directory: string, file?: string): boolean {
   return hasSpace && hasInodes && findFailure(directory, file) === undefined;
 }
 
-/** With it, only the changed files are read. */
+/** Gives a spare directory the last index, so that only the changed files are read. */
 function copyLedger(from: string, to: string): void {
   const index = readSent(from)?.index;
   if (index === undefined) return;

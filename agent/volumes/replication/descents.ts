@@ -9,7 +9,7 @@ import { ownMountPoints } from '../../mounts/mount-points.ts';
 import { LineageCheck, LineageFile } from '../copier/lineage.ts';
 import type { VolumeDirectories } from '../directories.ts';
 import type { VolumeLayout } from '../layout.ts';
-import { stampOf, survey } from '../places/sights.ts';
+import { stampOf, observeDirectories } from '../places/sights.ts';
 import type { CopierConfig, CopierState } from './calls.ts';
 
 interface LineageChecksOptions {
@@ -70,6 +70,9 @@ export class LineageChecks {
 
   #stampOf(name: string): string {
     const { directories } = this.#options;
-    return directories.obstacle(name) ?? stampOf(survey(directories.pathOf(name), ownMountPoints()).sights);
+    return (
+      directories.obstacle(name) ??
+      stampOf(observeDirectories(directories.pathOf(name), ownMountPoints()).sights)
+    );
   }
 }

@@ -1,4 +1,5 @@
-// Finds the images that have run on the data which this node keeps. That data can outlast its revision, which is all that the leader knows.
+// Finds the images that have run on the data which this node keeps. That data can outlast its revision, which
+// is all that the leader knows.
 
 import type { ImageId } from '../../../src/model/services/image-pin.ts';
 import { parseRecord } from '../../../src/model/volumes/versions.ts';

@@ -1,9 +1,11 @@
-// Records which version runs on each volume of this node, from the leader's descriptions (src/protocol/agent/versions.ts).
+// Records which version runs on each volume of this node, from the leader's descriptions
+// (src/protocol/agent/versions.ts).
 //
-// A replica is recorded before it can write, and after the data from before its rollout was kept. So no generation with its writes
-// has an earlier version, also without a leader. Members that the leader reports as started are recorded, too: that adds the
-// digest of an image, members on other nodes, and replicas that have run since before an upgrade.
-// After a restore of the cluster, no replica starts until the leader has read the record (src/features/volumes/versions/survivors.ts).
+// A replica is recorded before it can write, and after the data from before its rollout was kept. So no
+// generation with its writes has an earlier version, also without a leader. Members that the leader reports
+// as started are recorded, too: that adds the digest of an image, members on other nodes, and replicas that
+// have run since before an upgrade. After a restore of the cluster, no replica starts until the leader has
+// read the record (src/features/volumes/versions/survivors.ts).
 
 import { EventEmitter, once } from 'node:events';
 import { dirname } from 'node:path';
@@ -34,7 +36,7 @@ type Members = GroupVersion['members'];
 export class VersionRecorder implements VolumeExtension {
   readonly #options: Options;
   /** By uid: the last description of each volume's group. */
-  readonly #described = new Map<string, { readonly volume: VolumeEpoch; readonly members: Members }>();
+  readonly #descriptions = new Map<string, { readonly volume: VolumeEpoch; readonly members: Members }>();
   #prunedMs = -Infinity;
   /** The members that await the check, from the start of a session until its first orders. */
   #awaited: readonly string[] | undefined;
@@ -58,8 +60,8 @@ export class VersionRecorder implements VolumeExtension {
 
   onDescription({ volumes, members }: GroupVersion): void {
     for (const volume of volumes) {
-      this.#described.set(volume.uid, { volume, members });
-      if (members.length === 0) this.#forget(volume);
+      this.#descriptions.set(volume.uid, { volume, members });
+      if (members.length === 0) this.#removeLabel(volume);
       else this.#record(volume, members);
     }
   }
@@ -87,7 +89,7 @@ export class VersionRecorder implements VolumeExtension {
     }
   }
 
-  /** A record has the variables of an app, so it goes with the app's last data. */
+  /** Removes an app's records with its last data, since they contain its variables. */
   onRemoval(): () => void {
     const { sites, versions } = this.#options.host.layout;
     const before = this.#usedIds();
@@ -111,12 +113,12 @@ export class VersionRecorder implements VolumeExtension {
 
   #onStart(replica: Assigned): void {
     for (const claim of replica.volumes ?? [])
-      if (this.#described.get(claim.uid)?.volume.epoch !== claim.epoch) this.#forget(claim);
-    for (const { volume, members } of this.#described.values()) {
+      if (this.#descriptions.get(claim.uid)?.volume.epoch !== claim.epoch) this.#removeLabel(claim);
+    for (const { volume, members } of this.#descriptions.values()) {
       const own = members.find(({ member }) => member.name === replica.service);
       if (own === undefined) continue;
       const { revision = replica.revision } = own;
-      if (revision < replica.revision) this.#forget(volume);
+      if (revision < replica.revision) this.#removeLabel(volume);
       // A replica of an earlier revision runs what is recorded already.
       else if (revision === replica.revision)
         this.#record(volume, members.with(members.indexOf(own), { ...own, hasStarted: true }));
@@ -132,8 +134,11 @@ export class VersionRecorder implements VolumeExtension {
     });
   }
 
-  /** A version runs that the leader has not described. Its next description records it. */
-  #forget(volume: VolumeEpoch): void {
+  /**
+   * Called when a version runs that the leader has not described. Its next description labels the volume
+   * again.
+   */
+  #removeLabel(volume: VolumeEpoch): void {
     this.#label(volume, () => undefined);
   }
 
@@ -142,7 +147,7 @@ export class VersionRecorder implements VolumeExtension {
     if (directory !== undefined) labelVersion(directory, next(versionLabelIn(directory)));
   }
 
-  /** Undefined unless this node has it, in that epoch. */
+  /** The volume's directory. Undefined unless this node has it in that epoch. */
   #directoryOf({ name, uid, epoch }: VolumeEpoch): string | undefined {
     const { directories } = this.#options.host;
     const marker = unlessUnreadable(() => directories.markerOf(name));

@@ -1,10 +1,13 @@
-// The records of versions on this node (src/model/volumes/version-schema.ts), and the labels by which data names them.
+// Stores which version of an app has run on which data. A *record* describes a version
+// (src/model/volumes/version-schema.ts), and is stored once under its hash. A *label* next to the data has
+// that hash.
 //
 //   .versions/ID     a record; only in the default place
 //   */version        next to `data` of a volume, of staged data or of a local copy: the id of its record
 //
-// A copy has the id in its own record (../copier/records.ts), and so has kept data (../layout.ts). The agent and the copier share these
-// files. A version is never worth a failed start, copy or backup, so what cannot be read or written is unknown.
+// A copy has the id in its own record (../copier/records.ts), and so has kept data (../layout.ts). The agent
+// and the copier share these files. A version is never worth a failed start, copy or backup, so what cannot
+// be read or written is unknown.
 
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -15,7 +18,7 @@ import { entriesIn, unlessUnreadable } from '../directories.ts';
 import { versionLabelName } from '../paths.ts';
 import type { Site } from '../places/sites.ts';
 
-/** So many of the newest records stay although no listed data names them: work in progress, or a missing disk, may. */
+/** The newest unused records that stay, since work in progress or data on a missing disk may name them. */
 const sparedMax = 256;
 
 export class VersionStore {
@@ -61,7 +64,10 @@ export class VersionStore {
     for (const { path } of unused.slice(sparedMax)) fs.rmSync(path, { force: true });
   }
 
-  /** Removes the records of the services and jobs that `releasedIds` name, unless one of `usedIds` names them, too. */
+  /**
+   * Removes the records of the services and jobs that `releasedIds` name, unless one of `usedIds` names them,
+   * too.
+   */
   removeReleased(
     releasedIds: readonly (string | undefined)[],
     usedIds: readonly (string | undefined)[],
@@ -76,7 +82,10 @@ export class VersionStore {
     }
   }
 
-  /** Throws if the place is missing. Reading gives it no identity, so that a disk can still be mounted on an unused node. */
+  /**
+   * Throws if the place is missing. Reading gives it no identity, so that a disk can still be mounted on an
+   * unused node.
+   */
   get #directory(): string {
     const obstacle = this.#site.obstacle();
     if (obstacle !== undefined) throw new Error(obstacle);
