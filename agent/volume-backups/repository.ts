@@ -20,7 +20,7 @@ import { z } from 'zod';
 import { parseJson } from '../../src/lib/json.ts';
 import { mebibytes } from '../../src/model/quantity.ts';
 import { type BackupReason, inOrderOfCreation } from '../../src/model/volumes/retention.ts';
-import { clusterTag, isOfOtherSide, ofOtherClusters, sideTag } from '../../src/model/volumes/sides.ts';
+import { clusterTag, isOfOtherSide, backupsOfOtherClusters, sideTag } from '../../src/model/volumes/sides.ts';
 import { replacedHint } from '../../src/model/volumes/targets.ts';
 import { removeTree } from '../../src/platform/fs/remove-tree.ts';
 import type {
@@ -132,7 +132,7 @@ export async function listSnapshots(
 ): Promise<readonly ListedSnapshot[] | undefined> {
   try {
     const snapshots = inOrderOfCreation(await readSnapshots(restic, signal), clock.nowMs());
-    const foreign = ofOtherClusters(snapshots, spec.clusterId);
+    const foreign = backupsOfOtherClusters(snapshots, spec.clusterId);
     return snapshots.map((one) =>
       foreign.has(one) || isOfOtherSide(one, spec.lineage ?? [])
         ? Object.assign(one, { isOfOtherSide: true } as const)

@@ -3,7 +3,7 @@
 import * as fs from 'node:fs/promises';
 import { join } from 'node:path';
 import { messageOf } from '../../src/lib/errors.ts';
-import { protectedOf } from '../../src/model/volumes/retention.ts';
+import { protectedBackups } from '../../src/model/volumes/retention.ts';
 import { afterTag } from '../../src/model/volumes/sides.ts';
 import { isPath } from '../../src/model/volumes/targets.ts';
 import { sealedBackupFile } from '../../src/platform/pki/sealed-backup.ts';
@@ -97,7 +97,7 @@ export class StateUpload {
     if (isPath(spec.location)) await repository.verify(signal);
     await markTakeover(this.#directory, repository, signal);
     const surplus = (own: readonly ListedSnapshot[]): readonly ListedSnapshot[] => {
-      const young = protectedOf(own, Date.parse(time));
+      const young = protectedBackups(own, Date.parse(time));
       return own
         .filter(({ tags }) => tags.includes(reason))
         .slice(keep)

@@ -13,7 +13,7 @@ import {
   versionIdSchema,
   versionLimits,
 } from '../../src/model/volumes/version-schema.ts';
-import { parseRecord, summaryOf, versionIdOf } from '../../src/model/volumes/versions.ts';
+import { parseRecord, summarizeMember, versionIdOf } from '../../src/model/volumes/versions.ts';
 import { unlessUnreadable } from '../volumes/directories.ts';
 import type { Restic } from './restic.ts';
 
@@ -29,7 +29,7 @@ export function prepareVersion(directory: string, text: string | undefined): rea
   if (text === undefined || record === undefined) return [];
   const tags = unlessUnreadable(() => {
     fs.writeFileSync(join(directory, versionFileName), text, { mode: 0o600 });
-    return [`${idTag}${versionIdOf(text)}`, ...record.members.map(summaryOf).map(tagOf)];
+    return [`${idTag}${versionIdOf(text)}`, ...record.members.map(summarizeMember).map(tagOf)];
   });
   return tags ?? [];
 }

@@ -1,7 +1,7 @@
 // What peers, the CLI and the UIs derive from the backups of the cluster's state (src/features/state-backups/).
 
 import type { Backup } from './objects.ts';
-import { protectedOf } from './volumes/retention.ts';
+import { protectedBackups } from './volumes/retention.ts';
 
 export type BackupCopy = Backup['status']['copies'][number];
 
@@ -20,7 +20,7 @@ export function youngBackups(backups: Iterable<Backup>, level: number): Readonly
     mayBeYoung: spec.reason !== 'volumes',
   }));
   if (level < 4 || dated[0] === undefined) return new Set();
-  const young = [...protectedOf(dated, Date.parse(dated[0].time))];
+  const young = [...protectedBackups(dated, Date.parse(dated[0].time))];
   return new Set(young.filter(({ mayBeYoung }) => mayBeYoung).map(({ name }) => name));
 }
 

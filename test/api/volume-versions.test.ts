@@ -8,7 +8,7 @@ import { SurvivingVersions } from '../../src/features/volumes/versions/survivors
 import { present } from '../../src/lib/assert.ts';
 import type { Volume } from '../../src/model/objects.ts';
 import type { AppHistory } from '../../src/model/volumes/history-schema.ts';
-import { parseRecord, recordTextOf, summaryOf, versionIdOf } from '../../src/model/volumes/versions.ts';
+import { parseRecord, recordTextOf, summarizeMember, versionIdOf } from '../../src/model/volumes/versions.ts';
 import type { Repository } from '../../src/protocol/agent/backup-orders.ts';
 import type { Agents } from '../../src/server/dispatcher/agents.ts';
 import { rowsOf } from '../../src/server/state/rows.ts';
@@ -45,7 +45,7 @@ async function updated(services: Members) {
   const text = recordOf(world);
   world.applyApp({ services: inVersion(services, 2) });
   await world.pass(5);
-  const known = { version: versionIdOf(text), summary: parseRecord(text)?.members.map(summaryOf) };
+  const known = { version: versionIdOf(text), summary: parseRecord(text)?.members.map(summarizeMember) };
   const list = async ({ metadata: { uid } }: Volume) => {
     const common = { uid, target: 'nas', reader: 'n1', isSuccessor: false };
     return [

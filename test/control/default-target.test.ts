@@ -6,7 +6,7 @@ import { listBackups } from '../../src/features/volumes/history.ts';
 import type { CommandBody, CommandResult } from '../../src/model/command.ts';
 import type { Volume } from '../../src/model/objects.ts';
 import { previewAnnotation } from '../../src/model/preview-mark.ts';
-import { targetsOf } from '../../src/model/volumes/backups.ts';
+import { backupTargetsOf } from '../../src/model/volumes/backups.ts';
 import { chooseEntry } from '../../src/model/volumes/history.ts';
 import { chooseMoments, momentsOf } from '../../src/model/volumes/moments.ts';
 import { isExpendable, settingsOf } from '../../src/model/volumes/policy.ts';
@@ -164,7 +164,7 @@ const backupOf = (target: string, day: number, changes: Partial<Backup> = {}): B
 const historyOf = (volume: Volume, at: Readonly<Record<string, Backup[]>>): ReturnType<typeof listBackups> =>
   listBackups(
     {
-      existingTargets: targetsOf,
+      existingTargets: backupTargetsOf,
       list: async (_volume, target) => at[target] ?? Promise.reject(new Error('down')),
     },
     volume,

@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { VolumeStates } from '../../src/features/volumes/control/states.ts';
-import { presentMs } from '../../src/model/volumes/ages.ts';
+import { nowForAgesMs } from '../../src/model/volumes/ages.ts';
 import type { VolumeState } from '../../src/protocol/agent/volume-orders.ts';
 import { CopyWorld } from './copy-world.ts';
 
@@ -126,7 +126,7 @@ test("a reader with another clock counts the ages from the leader's time", async
   world.lab.raiseLevel(4);
   const { asOf } = world.status();
   const nowMs = world.lab.time;
-  expect([yearMs, 5_000].map((off) => presentMs(asOf, nowMs + off) - nowMs)).toEqual([0, 5_000]);
+  expect([yearMs, 5_000].map((off) => nowForAgesMs(asOf, nowMs + off) - nowMs)).toEqual([0, 5_000]);
 });
 
 const automatic = { volumes: [{ name: 'data', failover: { afterSeconds: 10, maxAgeSeconds: 100 } }] };

@@ -11,7 +11,12 @@ import { present } from '../../src/lib/assert.ts';
 import type { CommandBody } from '../../src/model/command.ts';
 import type { VolumeGroup } from '../../src/model/volumes/groups.ts';
 import type { RecordedMember, VersionRecord } from '../../src/model/volumes/version-schema.ts';
-import { membersAfterStart, parseRecord, recordTextOf, summaryOf } from '../../src/model/volumes/versions.ts';
+import {
+  membersAfterStart,
+  parseRecord,
+  recordTextOf,
+  summarizeMember,
+} from '../../src/model/volumes/versions.ts';
 import { redact } from '../../src/server/api/resources/visible.ts';
 import { rowsOf } from '../../src/server/state/rows.ts';
 import { diagnose } from '../../src/views/explain/diagnosis.ts';
@@ -99,7 +104,7 @@ test('data and version change together, also on a cordoned node, and neither ver
     versionComparer(
       groupOf(world),
       rowsOf(world.lab.state),
-    )(record.members.map(summaryOf)).differences.map(({ message }) => message);
+    )(record.members.map(summarizeMember)).differences.map(({ message }) => message);
   expect(differences()).toEqual([
     'db ran db:1 with other values on this data, and now has db:2',
     'web ran web:1 on this data, and now has web:2',

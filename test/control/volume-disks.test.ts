@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest';
 import { rankedTargets } from '../../src/features/volumes/control/evacuation.ts';
 import { groupIn } from '../../src/features/volumes/control/groups.ts';
-import { HolderPass } from '../../src/features/volumes/control/holders.ts';
+import { HolderPlanner } from '../../src/features/volumes/control/holders.ts';
 import { ordersByNode } from '../../src/features/volumes/control/orders.ts';
 import { holderForExport } from '../../src/features/volumes/export-source.ts';
 import { present } from '../../src/lib/assert.ts';
@@ -40,7 +40,7 @@ const move = (world: CopyWorld, name: string, to: string): string =>
   JSON.stringify(world.run({ kind: 'volume.begin', id: name, operation: 'move', name, to }));
 
 const holdersIn = (world: CopyWorld, spareBytes: number): readonly string[] =>
-  new HolderPass([], world.facts, () => spareBytes).eventualHolders(groupIn(world.lab.state, world.row()));
+  new HolderPlanner([], world.facts, () => spareBytes).eventualHolders(groupIn(world.lab.state, world.row()));
 
 test('a group and its copies wait for nodes that have its disk', async () => {
   const world = await withDisks();

@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from 'vitest';
 import { ownerStep } from '../../agent/volumes/devices/link.ts';
-import { stepOfOperation } from '../../src/features/volumes/control/operation-steps.ts';
+import { nextOperationStep } from '../../src/features/volumes/control/operation-steps.ts';
 import { ordersByNode } from '../../src/features/volumes/control/orders.ts';
 import { obstacleToOperation } from '../../src/model/volumes/operations.ts';
 import type { DeviceOrder, DeviceReport } from '../../src/protocol/agent/device-orders.ts';
@@ -397,7 +397,7 @@ test.each(['crash', 'disk error'])('a move to the mirror fails after its %s', as
   world.run({ kind: 'volume.begin', id: 'm', operation: 'move', name: 'data', to: 'n3' });
   const volume = world.row();
   const step = (): unknown =>
-    stepOfOperation(
+    nextOperationStep(
       { ...volume.status.operation!, volumes: [volume] },
       { rows: rowsOf(world.lab.state), stateOf: (node) => world.states.current.get(node) },
       { inStepMs: 0, sinceProgressMs: 0, images: 'fetched' },

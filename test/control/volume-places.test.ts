@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest';
 import { planAcceptance } from '../../src/features/places/routes.ts';
 import { volumeEpoch } from '../../src/features/volumes/control/copies.ts';
-import { checksFor } from '../../src/features/volumes/control/faults.ts';
+import { ordersToCheckFiles } from '../../src/features/volumes/control/faults.ts';
 import { ordersByNode } from '../../src/features/volumes/control/orders.ts';
 import { present } from '../../src/lib/assert.ts';
 import type { Place } from '../../src/model/volumes/place-schema.ts';
@@ -61,7 +61,7 @@ test('the cluster keeps the identity of a place until a user gives it up', async
   record(world, 'n2', { id: 'old', problem: missing });
   accept();
   expect(record(world, 'n2', { id: 'old', problem: missing })).toMatchObject({ isGivenUp: true });
-  expect(checksFor('n2', { groups: [] }, world.facts).places).toEqual([
+  expect(ordersToCheckFiles('n2', { groups: [] }, world.facts).places).toEqual([
     { name: 'default', id: 'old', isGivenUp: true },
   ]);
   expect(record(world, 'n2', { id: 'new' })).toEqual({
@@ -75,7 +75,7 @@ test('a restored cluster adopts the places that its nodes have', async () => {
   const world = await atLevel4();
   record(world, 'n2', { id: 'old' });
   world.backUp()();
-  expect(checksFor('n2', { groups: [] }, world.facts).places).toBeUndefined();
+  expect(ordersToCheckFiles('n2', { groups: [] }, world.facts).places).toBeUndefined();
   expect(record(world, 'n2', { id: 'new' })).toMatchObject({ id: 'new' });
 });
 
@@ -128,7 +128,7 @@ test('a former holder keeps a copy that was never offered to it, and the owner h
     const lineage = { offered: { n2: 99, n3: 99, [former]: offered }, inherited: 0 };
     report(world, 'n1', { directories: [{ ...volume, lineage }] });
     const orders = ordersByNode(world.facts);
-    const { witnesses = [] } = checksFor(
+    const { witnesses = [] } = ordersToCheckFiles(
       'n1',
       present(orders.get('n1'), 'the owner has orders'),
       world.facts,

@@ -1,7 +1,7 @@
 // The names and URLs of the moments in a timeline: `?at=KEY&volume=NAME&path=DIRECTORY`.
 
 import type { Moment } from '../../src/model/volumes/history-schema.ts';
-import { leadOf } from '../../src/model/volumes/moments.ts';
+import { firstEntryOf } from '../../src/model/volumes/moments.ts';
 import { keyOf } from '../../src/views/apps/restore.ts';
 import { whatOf } from '../../src/views/explain/history-text.ts';
 import { capitalized } from '../ui/text.tsx';
@@ -10,7 +10,7 @@ import { capitalized } from '../ui/text.tsx';
 export const live = 'live';
 
 export const titleOf = (moment: Moment | undefined): string =>
-  moment === undefined ? 'Live data' : capitalized(whatOf(leadOf(moment)));
+  moment === undefined ? 'Live data' : capitalized(whatOf(firstEntryOf(moment)));
 
 /** Without `moment`, of the live data. */
 export function filesPath(moment: Moment | undefined, place: Readonly<Record<string, string>> = {}): string {

@@ -2,7 +2,7 @@
 
 import type { VNode } from 'preact';
 import type { Moment } from '../../src/model/volumes/history-schema.ts';
-import { leadOf } from '../../src/model/volumes/moments.ts';
+import { firstEntryOf } from '../../src/model/volumes/moments.ts';
 import { keyOf, type Restorable, restoresOf } from '../../src/views/apps/restore.ts';
 import { asEntry, namesIn, versionText, whereOf } from '../../src/views/explain/history-text.ts';
 import { printable } from '../../src/views/text.ts';
@@ -42,7 +42,7 @@ export function Timeline({
           )}
         </li>
         {rows.map((moment) => {
-          const lead = leadOf(moment);
+          const lead = firstEntryOf(moment);
           return (
             <li key={keyOf(moment)}>
               <Icon name={icons[lead.kind]} tone={lead.kind === 'backup' ? 'accent' : 'dim'} />

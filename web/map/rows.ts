@@ -4,7 +4,7 @@ import { groupBy } from '../../src/lib/group-by.ts';
 import type { OrionObject, Route, Service, Volume } from '../../src/model/objects.ts';
 import { dependenciesOf } from '../../src/model/services/dependencies.ts';
 import { volumeNamesOf } from '../../src/model/services/volumes.ts';
-import { presentMs } from '../../src/model/volumes/ages.ts';
+import { nowForAgesMs } from '../../src/model/volumes/ages.ts';
 import { routeProblem, targetOfRoute } from '../../src/views/explain/route-state.ts';
 import { kindView } from '../../src/views/kinds/list.ts';
 import { type Span, span } from '../../src/views/model/cells.ts';
@@ -87,7 +87,7 @@ function volumeRow(volume: Volume, world: World, nowMs: number): MapRow {
     if (time === undefined) return { ...copy, text: 'copy', state: stateSpan('pending') };
     const isUp = world.nodes.get(node)?.status.state === 'ready';
     const state = isUp ? stateSpan('ready') : span('unavailable', 'warn');
-    return { ...copy, text: `copy, ${ageOf(time, presentMs(volume.status.asOf, nowMs))} old`, state };
+    return { ...copy, text: `copy, ${ageOf(time, nowForAgesMs(volume.status.asOf, nowMs))} old`, state };
   };
   const mirrorOn = (node: string): Placed => {
     const state = mirror?.state === 'current' ? stateSpan('ready') : span(mirror?.state ?? '', 'warn');

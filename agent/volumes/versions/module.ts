@@ -1,7 +1,7 @@
 // Records the versions that run on the volumes of this node, and serves the leader's calls about them.
 
 import type { MemberSummary } from '../../../src/model/volumes/version-schema.ts';
-import { boundedSummaries, parseRecord, summaryOf } from '../../../src/model/volumes/versions.ts';
+import { boundedSummaries, parseRecord, summarizeMember } from '../../../src/model/volumes/versions.ts';
 import { readVersion, summarizeVersions } from '../../../src/protocol/agent/versions.ts';
 import type { AgentModule } from '../../module.ts';
 import type { VolumeReconciler } from '../orders/reconciler.ts';
@@ -20,7 +20,7 @@ export const versionModule: AgentModule<Needs, VersionRecorder> = (host, { recon
   on('versions.awaited', ({ members }) => recorder.onAwaited(members));
   const summaryOfId = (id: string): (readonly [string, MemberSummary[]])[] => {
     const record = parseRecord(versions.read(id) ?? '');
-    return record === undefined ? [] : [[id, record.members.map(summaryOf)]];
+    return record === undefined ? [] : [[id, record.members.map(summarizeMember)]];
   };
   serve(summarizeVersions, async ({ ids }) => ({ versions: boundedSummaries(ids.flatMap(summaryOfId)) }));
   serve(readVersion, async ({ id, volume }) => ({

@@ -4,7 +4,7 @@ import { createInterface } from 'node:readline/promises';
 import { Writable } from 'node:stream';
 import { credentialNames, parseCredentials } from '../../../agent/volume-backups/credentials.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
-import { isLoginOptional, loginOf } from '../../model/volumes/target-logins.ts';
+import { isLoginOptional, loginFieldsOf } from '../../model/volumes/target-logins.ts';
 import { textOfFile } from '../../project/input-text.ts';
 import type { Context } from '../context.ts';
 import { isTerminal } from '../is-terminal.ts';
@@ -15,7 +15,7 @@ export async function readCredentials(
   repository: string,
   file: string | undefined,
 ): Promise<string | undefined> {
-  const login = loginOf(repository);
+  const login = loginFieldsOf(repository);
   const values = file === undefined ? inEnvironment(context, login) : inFile(file);
   // Azure also takes a signature in place of the key.
   const missing = 'AZURE_ACCOUNT_SAS' in values ? [] : login.filter(([name]) => !(name in values));
@@ -39,7 +39,7 @@ export async function readCredentials(
 }
 
 /** Only the variables of this kind of repository, which share their first word. */
-function inEnvironment({ env }: Context, login: ReturnType<typeof loginOf>): Record<string, string> {
+function inEnvironment({ env }: Context, login: ReturnType<typeof loginFieldsOf>): Record<string, string> {
   const prefix = login[0]?.[0].split('_')[0];
   const names = credentialNames.filter((name) => name.split('_')[0] === prefix);
   return Object.fromEntries(names.flatMap((name) => (env[name] ? [[name, env[name].trim()]] : [])));

@@ -1,6 +1,6 @@
 // Finds backup targets that are missing or unusable, and repositories whose check has failed.
 
-import { absenceOf, failedChecks, failureOf } from '../../model/volumes/targets.ts';
+import { missingTargetProblem, failedChecks, unreachableTargetProblem } from '../../model/volumes/targets.ts';
 import type { Facts, Finding } from './finding.ts';
 import { builtInDelayMs } from './limits.ts';
 
@@ -9,8 +9,8 @@ export function* findTargets({ view }: Pick<Facts, 'view'>): Generator<Finding> 
     const subject = target.metadata.name;
     const about = { kind: 'problem', subject, forMs: builtInDelayMs.brief } as const;
     const problems = {
-      'backup-target-missing': absenceOf(target),
-      'backup-target-unusable': failureOf(target),
+      'backup-target-missing': missingTargetProblem(target),
+      'backup-target-unusable': unreachableTargetProblem(target),
     };
     for (const [alert, problem] of Object.entries(problems))
       if (problem !== undefined)

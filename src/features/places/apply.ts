@@ -3,7 +3,7 @@
 import type { ApplyResult } from '../../model/command.ts';
 import type { Event, Node, Volume } from '../../model/objects.ts';
 import type { Reason } from '../../model/refusals/reason.ts';
-import { defaultPlace, placeOf, placeText, recordsAfter } from '../../model/volumes/places.ts';
+import { defaultPlace, placeOf, placeText, placesAfterReport } from '../../model/volumes/places.ts';
 import { isCache } from '../../model/volumes/policy.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
 import { type CommandOf, notFound, refused, stale } from '../../server/state/apply/validate.ts';
@@ -27,7 +27,7 @@ export const placeState = {
 function recordPlaces(overlay: Overlay, command: CommandOf<'node.places'>): ApplyResult {
   const node = overlay.get('node', command.node);
   if (node === undefined) return stale(`node "${command.node}" is gone`);
-  const places = recordsAfter(node, command.places, overlay.clusterId);
+  const places = placesAfterReport(node, command.places, overlay.clusterId);
   overlay.put('node', { ...node, status: withField(node.status, 'places', places) });
   for (const { name, problem } of places) {
     if (problem?.kind === placeOf(node, name)?.problem?.kind) continue;

@@ -1,6 +1,6 @@
 // Records the places that agents report. Only a change enters the log, and a node without a report keeps its record.
 
-import { recordsAfter } from '../../model/volumes/places.ts';
+import { placesAfterReport } from '../../model/volumes/places.ts';
 import { LeaderLoop } from '../../server/control/leader-loop.ts';
 import { same } from '../../server/state/same.ts';
 import type { VolumeFacts } from '../volumes/control/copies.ts';
@@ -25,7 +25,7 @@ export class PlaceController extends LeaderLoop {
     for (const [name, { places }] of states.current) {
       const node = view.nodes.get(name);
       if (node === undefined || places === undefined) continue;
-      if (!same(recordsAfter(node, places, view.clusterId), node.status.places ?? []))
+      if (!same(placesAfterReport(node, places, view.clusterId), node.status.places ?? []))
         return () => propose(term, { kind: 'node.places', fence: { term }, node: name, places });
     }
     return undefined;

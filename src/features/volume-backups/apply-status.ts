@@ -3,7 +3,7 @@
 import type { ApplyResult } from '../../model/command.ts';
 import type { BackupTarget } from '../../model/objects.ts';
 import {
-  absenceOf,
+  missingTargetProblem,
   checkProblem,
   failedChecks,
   hasBackupAt,
@@ -36,7 +36,7 @@ export function reportTarget(
       overlay,
       after,
       'Warning',
-      absenceOf(after) === undefined ? 'BackupTargetUnusable' : 'BackupTargetMissing',
+      missingTargetProblem(after) === undefined ? 'BackupTargetUnusable' : 'BackupTargetMissing',
       problem,
     );
   for (const check of failedChecks(after)) {

@@ -18,7 +18,12 @@ import { blockingHold } from '../../model/holds/admission.ts';
 import { scopeOfData } from '../../model/holds/scope.ts';
 import type { Event, Volume } from '../../model/objects.ts';
 import { trustHint } from '../../model/security/node-trust.ts';
-import { backupWarnings, copyIdOf, type ScheduledKind, scheduledKinds } from '../../model/volumes/backups.ts';
+import {
+  backupWarnings,
+  copyTaskIdOf,
+  type ScheduledKind,
+  scheduledKinds,
+} from '../../model/volumes/backups.ts';
 import { holdersOf, type VolumeGroup } from '../../model/volumes/groups.ts';
 import { hasCollapsed } from '../../model/volumes/losses.ts';
 import type { VolumeTask } from '../../model/volumes/status-schema.ts';
@@ -160,7 +165,7 @@ export class BackupController extends LeaderLoop {
     const results = states.current.get(group.node)?.results;
     if (waiting.length === 0 || results === undefined) return [];
     const holders = holdersOf(group).filter((node) => hasCurrentCopy(group, node, states));
-    const copies = waiting.map(({ task }) => results.find(({ id }) => id === copyIdOf(task)));
+    const copies = waiting.map(({ task }) => results.find(({ id }) => id === copyTaskIdOf(task)));
     const hasFailed =
       copies.some((copy) => copy?.error !== undefined) ||
       waiting.some(

@@ -4,7 +4,7 @@
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import type { Volume } from '../../model/objects.ts';
 import { mayEntrust } from '../../model/security/node-trust.ts';
-import { targetsOf } from '../../model/volumes/backups.ts';
+import { backupTargetsOf } from '../../model/volumes/backups.ts';
 import { isPath } from '../../model/volumes/targets.ts';
 import type { MemberSummary } from '../../model/volumes/version-schema.ts';
 import { listBackups, type Repository, slotWait, type Snapshot } from '../../protocol/agent/backup-orders.ts';
@@ -48,7 +48,7 @@ export class BackupLists {
 
   /** Where it may have backups. A former target may have been deleted. */
   existingTargets(volume: Volume): readonly string[] {
-    return targetsOf(volume).filter(
+    return backupTargetsOf(volume).filter(
       (name) => this.#options.view.table('backupTarget').get(name) !== undefined,
     );
   }

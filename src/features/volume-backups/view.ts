@@ -1,7 +1,12 @@
 // The view of backup targets.
 
 import type { BackupTarget } from '../../model/objects.ts';
-import { absenceOf, checkProblem, failedChecks, targetProblem } from '../../model/volumes/targets.ts';
+import {
+  missingTargetProblem,
+  checkProblem,
+  failedChecks,
+  targetProblem,
+} from '../../model/volumes/targets.ts';
 import { ageColumn, nameColumn } from '../../views/kinds/columns.ts';
 import type { KindView } from '../../views/kinds/kind-view.ts';
 import { span } from '../../views/model/cells.ts';
@@ -18,7 +23,8 @@ const tones = {
 
 function stateOf(target: BackupTarget): keyof typeof tones {
   if (failedChecks(target).length > 0) return 'damaged';
-  if (targetProblem(target) !== undefined) return absenceOf(target) === undefined ? 'unusable' : 'missing';
+  if (targetProblem(target) !== undefined)
+    return missingTargetProblem(target) === undefined ? 'unusable' : 'missing';
   return target.status.identity === undefined ? 'unknown' : 'ready';
 }
 

@@ -1,4 +1,5 @@
-// Guards the data of a volume like the files of its services.
+// The role checks of the routes that read or restore a volume's data. That data needs the same role as the
+// services that write it, so a developer cannot read what a privileged service has stored.
 
 import type { FastifyRequest } from 'fastify';
 import { OrionError } from '../../lib/errors.ts';
@@ -35,7 +36,7 @@ export function assertOwnEntry(
 }
 
 /** The part of a restore that keeps the data of an earlier volume from developers (K1 of apply-protection.ts). */
-export const originOfEntries = (
+export const earlierVolumeField = (
   { level }: View,
   restored: readonly { readonly volume: Volume; readonly entry: { readonly uid: string } }[],
 ): { readonly isOfEarlier?: true } =>

@@ -5,18 +5,18 @@ import { OrionError } from '../../lib/errors.ts';
 import type { Volume } from '../../model/objects.ts';
 import { volumeGroupsOfApp } from '../../model/volumes/app-volumes.ts';
 import type { AppHistory, AppRestoreBody, AppWork, Moment } from '../../model/volumes/history-schema.ts';
-import { inHistoryOrder, lastMsOf, newestFirst } from '../../model/volumes/history.ts';
-import { chooseMoments, hasReachableCopy, leadOf, momentsOf } from '../../model/volumes/moments.ts';
+import { inHistoryOrder, latestIncludedMs, newestFirst } from '../../model/volumes/history.ts';
+import { chooseMoments, hasReachableCopy, firstEntryOf, momentsOf } from '../../model/volumes/moments.ts';
 import { isCache, isExpendable } from '../../model/volumes/policy.ts';
 import { sendJson } from '../../server/api/context.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
 import { originOf } from '../../server/api/submit.ts';
 import type { View } from '../../server/state/view.ts';
 import { withTestIds } from '../volume-backups/tested.ts';
-import { assertOwnEntry, assertUnprotected, originOfEntries, visibleEntries } from './access.ts';
+import { assertOwnEntry, assertUnprotected, earlierVolumeField, visibleEntries } from './access.ts';
 import { appVolumeSpec } from './app-spec.ts';
 import type { VolumeFacts } from './control/copies.ts';
-import { isLost, restoreOf } from './control/failover-plan.ts';
+import { isLost, restoreIntentFor } from './control/failover-plan.ts';
 import type { HistoryParts } from './history-routes.ts';
 import {
   type Backups,
@@ -27,7 +27,7 @@ import {
   withoutSource,
 } from './history.ts';
 import { beginOperation } from './operation-routes.ts';
-import { versionLeftOut, versionToRestore, withVersions } from './versions/entries.ts';
+import { otherVersionField, versionField, withVersions } from './versions/entries.ts';
 
 type Groups = readonly (readonly Volume[])[];
 
@@ -105,14 +105,14 @@ export const appVolumeRoutes = (parts: HistoryParts): readonly Handler[] => [
     });
     for (const { volume, entry } of restored) assertOwnEntry(request.raw, volume, entry);
     const version =
-      body.withVersion === true && (await versionToRestore(parts, call, { restored, isOfGroup: true }));
+      body.withVersion === true && (await versionField(parts, call, { restored, isOfGroup: true }));
     const volumes = restored.map(({ volume }) => volume);
     const first = present(
       volumes.find(({ status }) => status.phase === 'ready') ?? volumes[0],
       'a moment has a volume',
     );
-    const site = restoreOf(first, { view, states: parts.states });
-    const lead = leadOf(moment);
+    const site = restoreIntentFor(first, { view, states: parts.states });
+    const lead = firstEntryOf(moment);
     const to = lead.kind === 'backup' ? site?.to : lead.node;
     if (to === undefined)
       throw new OrionError('CONFLICT', 'No node can take a volume now: see `orion get nodes`.');
@@ -128,8 +128,8 @@ export const appVolumeRoutes = (parts: HistoryParts): readonly Handler[] => [
       sources: Object.fromEntries(restored.map(({ volume, entry }) => [volume.metadata.name, entry.source])),
       ...((site?.isOwnerOutdated === true || leavesCaches) && { isOwnerOutdated: true }),
       ...(emptied.length > 0 && { emptied }),
-      ...originOfEntries(view, restored),
-      ...(version || versionLeftOut(view, lead)),
+      ...earlierVolumeField(view, restored),
+      ...(version || otherVersionField(view, lead)),
     });
     const work = namesOf(volumes).map((volume) => ({ volume, id }));
     return sendJson(reply, 202, { work, skipped: moment.lacks, moment });
@@ -176,7 +176,7 @@ const volumesWithoutSource = (lacking: readonly ListedHistory[], to: string, fac
     )
     .map(({ volume }) => volume);
 
-const isId = (at: string | undefined): boolean => at !== undefined && lastMsOf(at) === undefined;
+const isId = (at: string | undefined): boolean => at !== undefined && latestIncludedMs(at) === undefined;
 
 function listAll(
   parts: HistoryParts,

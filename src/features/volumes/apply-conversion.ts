@@ -1,4 +1,6 @@
-// Points an app at the volumes of a conversion, and keeps it there (N2 and N4 of src/model/volumes/conversion.ts).
+// Changes the mounts of an app from its originals to the new volumes, in the commit of a conversion. It also
+// refuses later manifests that would mount an original again. See N2 and N4 of
+// src/model/volumes/conversion.ts.
 
 import { present } from '../../lib/assert.ts';
 import { join, relative } from '../../lib/posix-path.ts';
@@ -20,7 +22,7 @@ import { withField } from '../../server/state/with-field.ts';
 type Storage = Pick<ServiceSpec, 'mounts' | 'volumes' | 'image' | 'dockerfile' | 'container'>;
 
 /** The volumes that replace the originals of one member of the app. */
-interface Change {
+interface MountChange {
   readonly paths: readonly Replacement[];
   /** For the volumes of its image. */
   readonly images: readonly VolumeMount[];
@@ -31,8 +33,11 @@ const replacementsOf = ({ metadata, status: { original } }: Volume): readonly Re
     ? [{ volume: metadata.name, path: original.source.path, isFile: original.isFile }]
     : [];
 
-/** N2. `originals`: by the name of a volume that has just got its data. */
-export function switchToVolumes(
+/**
+ * Makes all members of `app` mount the volumes (N2). `originals`: by the name of a volume that has just got
+ * its data.
+ */
+export function mountConvertedVolumes(
   overlay: Overlay,
   app: string,
   originals: ReadonlyMap<string, Original>,
@@ -50,7 +55,7 @@ export function switchToVolumes(
   }
   const members = [...overlay.services(), ...overlay.jobs()]
     .filter(({ spec }) => spec.app === app)
-    .map((member) => switchMember(overlay, member, changeFor(member, volumes)));
+    .map((member) => convertMember(overlay, member, changeFor(member, volumes)));
   for (const volume of volumes) {
     // Replicas that shared the original must be allowed to share the volume.
     const isShared = members.some(
@@ -60,7 +65,7 @@ export function switchToVolumes(
   }
 }
 
-const changeFor = ({ kind, metadata }: Service | Job, volumes: readonly Volume[]): Change => ({
+const changeFor = ({ kind, metadata }: Service | Job, volumes: readonly Volume[]): MountChange => ({
   paths: volumes.flatMap(replacementsOf),
   images: volumes.flatMap(({ metadata: { name }, status: { original } }) => {
     const source = original?.source;
@@ -71,12 +76,12 @@ const changeFor = ({ kind, metadata }: Service | Job, volumes: readonly Volume[]
 });
 
 /** No replica runs, so it needs no new revision. */
-function switchMember(overlay: Overlay, member: Service | Job, change: Change): Service | Job {
+function convertMember(overlay: Overlay, member: Service | Job, change: MountChange): Service | Job {
   const bindings = member.status.bindings?.flatMap((binding) => withoutOriginals(binding, change));
   if (member.kind === 'Job') {
     const job = {
       ...member,
-      spec: switched(member.spec, change),
+      spec: withVolumeMounts(member.spec, change),
       status: withField(member.status, 'bindings', bindings),
     };
     overlay.put('job', job);
@@ -84,16 +89,16 @@ function switchMember(overlay: Overlay, member: Service | Job, change: Change): 
   }
   const service = {
     ...member,
-    spec: switched(member.spec, change),
+    spec: withVolumeMounts(member.spec, change),
     status: withField(member.status, 'bindings', bindings),
   };
   overlay.put('service', service);
   for (const row of overlay.revisionsOf(member.metadata.name))
-    overlay.putRevision({ ...row, spec: switched(row.spec, change) });
+    overlay.putRevision({ ...row, spec: withVolumeMounts(row.spec, change) });
   return service;
 }
 
-function switched<Spec extends Storage>(spec: Spec, { paths, images }: Change): Spec {
+function withVolumeMounts<Spec extends Storage>(spec: Spec, { paths, images }: MountChange): Spec {
   const { mounts = [], volumes = [] } = spec;
   const partOf = (source: string): ReturnType<typeof replacedBy> =>
     paths.map((one) => replacedBy(one, source)).find((part) => part !== undefined);
@@ -142,7 +147,7 @@ function innerMountsOf(
   return added;
 }
 
-function withoutOriginals(binding: Binding, { paths, images }: Change): readonly Binding[] {
+function withoutOriginals(binding: Binding, { paths, images }: MountChange): readonly Binding[] {
   const mounts = binding.mounts.filter((path) => paths.every((one) => replacedBy(one, path) === undefined));
   const imageVolumes = binding.imageVolumes.filter((path) =>
     images.every(({ target }) => normalPath(target) !== normalPath(path)),
@@ -150,7 +155,7 @@ function withoutOriginals(binding: Binding, { paths, images }: Change): readonly
   return mounts.length + imageVolumes.length === 0 ? [] : [{ ...binding, mounts, imageVolumes }];
 }
 
-/** N4. Refuses a manifest that mounts an original again. */
+/** Refuses a manifest that mounts an original again (N4). */
 export function refusedOriginals(overlay: Overlay, manifests: readonly Manifest[]): Refusal | undefined {
   for (const volume of overlay.volumes()) {
     const [replacement] = replacementsOf(volume);

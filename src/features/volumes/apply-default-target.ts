@@ -1,8 +1,11 @@
-// Writes the default backup target into the spec of each volume that follows it, so all readers see the backups that it has.
+// Writes the default backup target into the spec of each volume that follows it, so that no reader of a spec
+// needs to know of the default. It runs after each command.
 //
 // D1. Such a backup changes nothing else about a volume: it stays expendable (src/model/volumes/policy.ts).
-// D2. A volume remembers each default that it has left, so the backups there stay in its history. Retention leaves them alone.
-// D3. The secrets of a target open all its backups. So trusted nodes go first, and one that an admin distrusts makes no such backup.
+// D2. A volume remembers each default that it has left, so the backups there stay in its history. Retention
+//     leaves them alone.
+// D3. The secrets of a target open all its backups. So trusted nodes go first, and one that an admin
+//     distrusts makes no such backup.
 
 import type { Volume } from '../../model/objects.ts';
 import { hasOwnBackup } from '../../model/volumes/policy.ts';
@@ -21,6 +24,7 @@ export function followDefaultTarget(overlay: Overlay): void {
   if (!isChanged) return;
   const to = defaultTargetOf(overlay.backupTargets())?.metadata.name;
   for (const volume of overlay.volumes()) {
+    // `isDefault` tells it from a backup that a user has asked for (D1).
     const byDefault =
       to !== undefined && followsDefault(volume) ? ({ to, isDefault: true } as const) : undefined;
     const spec = hasOwnBackup(volume) ? volume.spec : withField(volume.spec, 'backup', byDefault);
@@ -29,7 +33,10 @@ export function followDefaultTarget(overlay: Overlay): void {
   }
 }
 
-/** D2. A restored cluster does not know of all backups, so `status.backup` does not decide. */
+/**
+ * Remembers the default target that the volume has just left (D2). A restored cluster does not know of all
+ * backups, so `status.backup` does not decide.
+ */
 function withFormerTarget(volume: Volume, before: Volume | undefined): Volume {
   const { spec, status } = volume;
   const left = before?.spec.backup;

@@ -1,10 +1,15 @@
 // Starts a volume without copies again, empty, when the others of its group leave its node (V8 of schema.ts).
 
 import type { Volume } from '../../model/objects.ts';
-import { targetsOf } from '../../model/volumes/backups.ts';
+import { backupTargetsOf } from '../../model/volumes/backups.ts';
 import { isUnconfirmed } from '../../model/volumes/inheritance.ts';
 import { afterEmptying, type Loss, recordsLosses } from '../../model/volumes/losses.ts';
-import { type Intent, isAlive, isStranded, volumesLeftBehind } from '../../model/volumes/operations.ts';
+import {
+  type OperationIntent,
+  isAlive,
+  isStranded,
+  volumesLeftBehind,
+} from '../../model/volumes/operations.ts';
 import { hasFailedPlace } from '../../model/volumes/places.ts';
 import { isCache, isExpendable } from '../../model/volumes/policy.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
@@ -48,7 +53,7 @@ export function startEmpty(overlay: Overlay, volume: Volume, cause: string): voi
 function lossesOf({ level, clusterId, time }: Overlay, volume: Volume): Loss[] {
   const { losses = [], backup } = volume.status;
   if (!recordsLosses(volume, level)) return losses;
-  if (isUnconfirmed(volume, clusterId) && targetsOf(volume).length > 0)
+  if (isUnconfirmed(volume, clusterId) && backupTargetsOf(volume).length > 0)
     return afterEmptying(losses, { sizeBytes: backup?.sizeBytes ?? 0 }, time);
   return backup === undefined ? losses : afterEmptying(losses, backup, time);
 }
@@ -57,7 +62,7 @@ function lossesOf({ level, clusterId, time }: Overlay, volume: Volume): Loss[] {
  * The stranded volumes that start empty after a restore or an import: those that the request gave up, and caches and lost
  * expendable ones unless another volume would keep the app from starting anyway.
  */
-export function volumesToEmpty(overlay: Overlay, intent: Intent): readonly Volume[] {
+export function volumesToEmpty(overlay: Overlay, intent: OperationIntent): readonly Volume[] {
   if (overlay.level < 4 || intent.kind === 'move') return [];
   const left = volumesLeftBehind(intent, overlay);
   const stranded = left.filter((one) => isStranded(one, intent, overlay));
@@ -69,7 +74,7 @@ export function volumesToEmpty(overlay: Overlay, intent: Intent): readonly Volum
     hasFailedPlace(overlay.get('node', one.status.node ?? ''), [one]);
   // After a restore of the cluster, its backup is restored next.
   const awaitsBackup = (one: Volume): boolean =>
-    targetsOf(one).length > 0 && isUnconfirmed(one, overlay.clusterId);
+    backupTargetsOf(one).length > 0 && isUnconfirmed(one, overlay.clusterId);
   const expendable = stranded.filter(
     (one) => isCache(one) || (isExpendable(one) && isLost(one) && !awaitsBackup(one)) || isGivenUp(one),
   );

@@ -1,4 +1,6 @@
-// Commits a new epoch: the one step by which a ready volume gets another node or other data (V3 of schema.ts).
+// Commits a new *epoch*, the only step by which a ready volume gets another node or other data (V3 of
+// schema.ts). Moves, restores, imports and failovers all end in `commitEpoch`. The epoch works as a fencing
+// token: replicas start only on a directory of the current one, and holders accept data only in it.
 
 import { present } from '../../lib/assert.ts';
 import type { Volume } from '../../model/objects.ts';

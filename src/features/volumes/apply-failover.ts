@@ -1,4 +1,6 @@
-// Holders, failovers, and the recovery of volumes after a restore of the cluster (V3, V6 and V7 of schema.ts).
+// Applies the controller's commands about holders, failovers, and the recovery after a restore of the cluster
+// (V3, V6 and V7 of schema.ts). The leader has planned each on an earlier state, so it is refused if a volume
+// has got another epoch since.
 
 import { present } from '../../lib/assert.ts';
 import type { ApplyResult } from '../../model/command.ts';
@@ -41,15 +43,15 @@ export const failoverAppliers = {
   'volume.confirm': confirm,
 };
 
-/** Undefined if it has got another epoch since. */
-export function planned(overlay: Overlay, { name, uid, epoch }: VolumeEpoch): Volume | undefined {
+/** The volume, unless it was replaced or has got another epoch since the command was planned. */
+export function volumeAtEpoch(overlay: Overlay, { name, uid, epoch }: VolumeEpoch): Volume | undefined {
   const volume = overlay.get('volume', name);
   return volume?.metadata.uid === uid && volume.status.epoch === epoch ? volume : undefined;
 }
 
 function setHolders(overlay: Overlay, { volumes, holders }: CommandOf<'volume.holders'>): ApplyResult {
   for (const one of volumes) {
-    const volume = planned(overlay, one);
+    const volume = volumeAtEpoch(overlay, one);
     if (volume === undefined) return stale(`volume "${one.name}" has changed`);
     const status = withField(volume.status, 'leavingHolder', undefined);
     overlay.put('volume', { ...volume, status: withField(status, 'holders', [...holders]) });
@@ -60,7 +62,7 @@ function setHolders(overlay: Overlay, { volumes, holders }: CommandOf<'volume.ho
 function setLag(overlay: Overlay, { volumes, seconds }: CommandOf<'volume.lag'>): ApplyResult {
   const lag = Object.keys(seconds).length === 0 ? undefined : { ...seconds };
   for (const one of volumes) {
-    const volume = planned(overlay, one);
+    const volume = volumeAtEpoch(overlay, one);
     if (volume?.status.fence?.acknowledged !== true) return stale(`volume "${one.name}" has changed`);
     overlay.put('volume', { ...volume, status: withField(volume.status, 'lagSeconds', lag) });
   }
@@ -72,7 +74,7 @@ function suspendFailover(
   { volumes, isSuspended }: CommandOf<'volume.suspendFailover'>,
 ): ApplyResult {
   for (const one of volumes) {
-    const volume = planned(overlay, one);
+    const volume = volumeAtEpoch(overlay, one);
     if (volume === undefined) return stale(`volume "${one.name}" has changed`);
     const status = withField(volume.status, 'failoverSuspended', isSuspended || undefined);
     overlay.put('volume', { ...volume, status });
@@ -85,15 +87,20 @@ function failOverManually(overlay: Overlay, command: CommandOf<'volume.failover'
   return obstacle === undefined ? { kind: 'done' } : refused('CONFLICT', ['failover-blocked', obstacle]);
 }
 
-/** The storage itself then keeps the former owner from acknowledging writes. */
+/**
+ * Whether all volumes continue from current mirrors. The storage itself then keeps the former owner from
+ * acknowledging writes.
+ */
 const isLossless = ({ volumes }: Failover): boolean =>
   volumes.length > 0 && volumes.every(({ mirror }) => mirror?.isCurrent === true);
 
 /** Fails over only if the owner has acknowledged the fence, or is bound to its mirror (V6 of schema.ts). */
 function failOverAutomatically(overlay: Overlay, command: CommandOf<'volume.autoFailover'>): ApplyResult {
-  const isFenced = command.volumes.every((one) => planned(overlay, one)?.status.fence?.acknowledged === true);
+  const isFenced = command.volumes.every(
+    (one) => volumeAtEpoch(overlay, one)?.status.fence?.acknowledged === true,
+  );
   const givesUpSynced = command.volumes.some(
-    (one) => planned(overlay, one)?.status.device !== undefined && one.mirror?.isCurrent !== true,
+    (one) => volumeAtEpoch(overlay, one)?.status.device !== undefined && one.mirror?.isCurrent !== true,
   );
   if (givesUpSynced) return stale('only a user gives up synced writes'); // M3 of mirrors.ts
   if (!(isFenced || isLossless(command)) || (command.isOwnerOutdated && overlay.level < 4))
@@ -129,7 +136,7 @@ function failOver(
   const obstacle = obstacleToFailover(overlay, failover);
   if (obstacle !== undefined) return obstacle;
   const { to, newerOn } = failover;
-  const emptied = (failover.emptied ?? []).flatMap((one) => planned(overlay, one) ?? []);
+  const emptied = (failover.emptied ?? []).flatMap((one) => volumeAtEpoch(overlay, one) ?? []);
   const names = emptied.map(({ metadata }) => metadata.name).join(', ');
   const notes = [
     ...(overlay.level >= 4 && newerOn !== undefined ? [`; the newer copy on ${newerOn} was not used`] : []),
@@ -169,7 +176,7 @@ function failOver(
         ? promise
         : `the ${mirror === undefined ? 'copy' : 'mirror'} is ${age} old, and writes after ${time} are lost${extent}`;
     const message = `it failed over${from} to ${to} ${cause}: ${loss}${notes}`;
-    report(overlay, volume, { type: 'Warning', reason, message });
+    recordVolumeEvent(overlay, volume, { type: 'Warning', reason, message });
     resumeApp(overlay, { kind: 'volumes', volumes: [volume], node: to });
   }
   return undefined;
@@ -178,7 +185,7 @@ function failOver(
 function obstacleToFailover(overlay: Overlay, failover: Failover): Reason | undefined {
   const { to, volumes: copied, emptied = [], isOwnerOutdated, isForced } = failover;
   const volumes = [...copied, ...emptied];
-  const rows = volumes.flatMap((one) => planned(overlay, one) ?? []);
+  const rows = volumes.flatMap((one) => volumeAtEpoch(overlay, one) ?? []);
   const [first] = rows;
   if (first === undefined || rows.length < volumes.length) return ['epoch-changed'];
   if (!copied.every((one) => hasMirrorAsPlanned(overlay, one, to))) return ['epoch-changed'];
@@ -210,7 +217,10 @@ function hasMirrorAsPlanned(
   return volume?.status.device?.link === mirror.link && (!mirror.isCurrent || currentMirrorOf(volume) === to);
 }
 
-/** Their successors need not wait until the former owner is down: it can write nothing. */
+/**
+ * Marks the replicas on the former owner as lost. It can write nothing, so their successors need not wait
+ * until it is down.
+ */
 function abandonUsers(overlay: Overlay, volume: Volume): void {
   const users = new Set(usersOf([volume], overlay).map(({ metadata }) => metadata.name));
   for (const replica of overlay.assignmentsOfNode(volume.status.node ?? '')) {
@@ -219,12 +229,15 @@ function abandonUsers(overlay: Overlay, volume: Volume): void {
   }
 }
 
-/** V7. The epoch of the marker is kept if possible, so that a later directory that turns up can still win. */
+/**
+ * Continues from a directory that has survived a restore of the cluster (V7). The epoch of its marker is kept
+ * if possible, so that a later directory that turns up can still win.
+ */
 function adopt(
   overlay: Overlay,
   { volume: expected, node, directory }: CommandOf<'volume.adopt'>,
 ): ApplyResult {
-  const volume = planned(overlay, expected);
+  const volume = volumeAtEpoch(overlay, expected);
   if (volume === undefined) return stale(`volume "${expected.name}" has changed`);
   const { uid, epoch } = directory;
   const error = 'the cluster was restored';
@@ -256,18 +269,21 @@ function adopt(
   }
   leaveFormerData(overlay, volume);
   const message = `it continues from its directory on ${node}, which has survived a restore of the cluster`;
-  report(overlay, volume, { type: 'Normal', reason: 'VolumeRecovered', message });
+  recordVolumeEvent(overlay, volume, { type: 'Normal', reason: 'VolumeRecovered', message });
   return { kind: 'done' };
 }
 
-/** V7. The acknowledgement of its fence was given to the former cluster. */
+/**
+ * Records that the restored row matches the disks (V7). It drops the fence, whose acknowledgement was given
+ * to the former cluster.
+ */
 function confirm(overlay: Overlay, { volume: expected }: CommandOf<'volume.confirm'>): ApplyResult {
-  const volume = planned(overlay, expected);
+  const volume = volumeAtEpoch(overlay, expected);
   if (volume === undefined) return stale(`volume "${expected.name}" has changed`);
   const { fence: _fence, ...status } = withNewDevice(overlay, volume, true);
   overlay.put('volume', { ...volume, status: { ...status, confirmedIn: overlay.clusterId } });
-  const isConverted = (status.device === undefined) !== (volume.status.device === undefined);
-  if (isConverted) leaveFormerData(overlay, volume);
+  const isSwitched = (status.device === undefined) !== (volume.status.device === undefined);
+  if (isSwitched) leaveFormerData(overlay, volume);
   return { kind: 'done' };
 }
 
@@ -278,7 +294,7 @@ function leaveFormerData(overlay: Overlay, volume: Volume): void {
   suspendApp(overlay, { kind: 'replacement', volume });
 }
 
-export function report(
+export function recordVolumeEvent(
   overlay: Overlay,
   { metadata: { name } }: Volume,
   event: Pick<Event['spec'], 'type' | 'reason' | 'message'>,

@@ -1,12 +1,23 @@
-// Derives the fence of each group with automatic failover, after each command that concerns one (V6 of schema.ts).
+// A *fence* is the promise of an owner to stop the users of a group when it is cut off from the leader. It
+// lets the leader fail the group over without running the app twice (V6 of schema.ts).
 //
-// F1. Every replica of a user of such a group has `onIsolation: stop`, and so has every other replica that mounts one of its volumes.
-// F2. A replica that had it from its creation never ran without it. If an existing one gets it, the owner must acknowledge a new fence.
-// F3. So a new owner, which gets only new replicas, inherits the acknowledgement: it may fail before it has said anything.
-// F4. A group with current mirrors has no fence, so it needs no quorum. Without them it has one, since a user may fail it over.
-// F5. These replicas have the group's long lease, unless their own service or job says `onIsolation: stop`. The owner may not hear that a
-//     lease was shortened, so the former length counts until it has acknowledged a new id of the fence. The fence holds meanwhile.
-// F6. A group whose failover is suspended has no fence, and so cannot fail over by itself. It gets a new one afterwards (F2).
+// `fenceGroups` runs after each command. It gives the replicas of each group with automatic failover
+// `onIsolation: stop` and a lease, and the volumes a `status.fence`. The owner reports the id of that fence
+// once it has those replicas, and `acknowledgeFence` records it.
+//
+// F1. Every replica of a user of such a group has `onIsolation: stop`, and so has every other replica that
+//     mounts one of its volumes.
+// F2. A replica that had it from its creation never ran without it. If an existing one gets it, the owner
+//     must acknowledge a new fence.
+// F3. So a new owner, which gets only new replicas, inherits the acknowledgement: it may fail before it has
+//     said anything.
+// F4. A group with current mirrors has no fence, so it needs no quorum. Without them it has one, since a user
+//     may fail it over.
+// F5. These replicas have the group's long lease, unless their own service or job says `onIsolation: stop`.
+//     The owner may not hear that a lease was shortened, so the former length counts until it has
+//     acknowledged a new id of the fence. The fence holds meanwhile.
+// F6. A group whose failover is suspended has no fence, and so cannot fail over by itself. It gets a new one
+//     afterwards (F2).
 
 import type { ApplyResult } from '../../model/command.ts';
 import { jobNameOf } from '../../model/jobs/jobs.ts';
@@ -39,9 +50,9 @@ export function fenceGroups(overlay: Overlay): void {
       !isMirrored &&
       !isFailoverSuspended(group.volumes); // F6
     // Not even the attempt of a job may make a failover to the mirror wait.
-    for (const replica of isMirrored ? replicasOf(overlay, group) : [])
+    for (const replica of isMirrored ? replicasToFence(overlay, group) : [])
       setIsolation(overlay, replica, { onIsolation: replica.spec.onIsolation });
-    const replicas = isAutomatic ? replicasOf(overlay, group) : [];
+    const replicas = isAutomatic ? replicasToFence(overlay, group) : [];
     for (const { metadata } of replicas) fenced.add(metadata.name);
     const fence = isAutomatic ? fenceReplicas(overlay, group, replicas) : undefined;
     for (const volume of group.volumes) {
@@ -53,16 +64,22 @@ export function fenceGroups(overlay: Overlay): void {
     }
   }
   // Attempts of jobs and replicas of earlier revisions keep it until they end.
-  for (const { metadata, spec, status } of overlay.services().filter((one) => tiesOf(one) !== undefined)) {
+  for (const { metadata, spec, status } of overlay
+    .services()
+    .filter((one) => fenceInputsOf(one) !== undefined)) {
     for (const replica of overlay.assignmentsOfService(metadata.name)) {
       const isCurrent = replica.spec.serviceUid === metadata.uid && replica.spec.revision === status.revision;
       if (isCurrent && !fenced.has(replica.metadata.name))
-        setIsolation(overlay, replica, spec.onIsolation === 'stop' ? leased(replica, undefined) : {});
+        setIsolation(
+          overlay,
+          replica,
+          spec.onIsolation === 'stop' ? isolationWithLease(replica, undefined) : {},
+        );
     }
   }
 }
 
-const tiesOf = ({ spec }: Service | Job): unknown =>
+const fenceInputsOf = ({ spec }: Service | Job): unknown =>
   (spec.volumes ?? spec.app) && [spec.volumes, spec.app, spec.onIsolation];
 
 function concernsFences(overlay: Overlay): boolean {
@@ -81,8 +98,8 @@ function concernsFences(overlay: Overlay): boolean {
       status.failoverSuspended,
     ]) ||
     (overlay.sizeBefore('volume') > 0 &&
-      (overlay.changes('service', tiesOf) ||
-        overlay.changes('job', tiesOf) ||
+      (overlay.changes('service', fenceInputsOf) ||
+        overlay.changes('job', fenceInputsOf) ||
         overlay.changes('assignment', ({ spec }) => [spec.onIsolation])));
   return (
     isChanged &&
@@ -91,7 +108,7 @@ function concernsFences(overlay: Overlay): boolean {
 }
 
 /** Lists the replicas that must have `onIsolation: stop` (F1). */
-function replicasOf(overlay: Overlay, { node, volumes, users }: VolumeGroup): readonly Assignment[] {
+function replicasToFence(overlay: Overlay, { node, volumes, users }: VolumeGroup): readonly Assignment[] {
   const mounting = overlay
     .assignmentsOfNode(node)
     .filter(({ spec }) => volumes.some(({ metadata }) => mountsVolume(spec.workload, metadata.name)));
@@ -107,7 +124,7 @@ function fenceReplicas(overlay: Overlay, group: VolumeGroup, replicas: readonly 
   };
   const isLong = group.users.some(({ metadata }) => secondsOf(metadata.name) !== undefined);
   const newId = `${overlay.clusterId.slice(0, 16)}-${overlay.index.toString(36)}`;
-  const held = heldFence(overlay, group, replicas) ?? { id: newId, acknowledged: false };
+  const held = unbrokenFence(overlay, group, replicas) ?? { id: newId, acknowledged: false };
   const shortened = replicas.flatMap(({ spec: { service, leaseSeconds = 0 } }) =>
     leaseSeconds > (secondsOf(service) ?? 0) ? leaseSeconds : [],
   );
@@ -120,14 +137,14 @@ function fenceReplicas(overlay: Overlay, group: VolumeGroup, replicas: readonly 
   };
   for (const replica of replicas) {
     const isAgreed = !awaitsAcknowledgement(fence) && replica.spec.node === group.node;
-    const isolation = leased(replica, secondsOf(replica.spec.service));
+    const isolation = isolationWithLease(replica, secondsOf(replica.spec.service));
     setIsolation(overlay, replica, isAgreed ? { ...isolation, formerLeaseSeconds: undefined } : isolation);
   }
   return fence;
 }
 
-/** The present fence of a group, unless a replica has run without it (F2). */
-function heldFence(
+/** The present fence of a group, unless a replica has run without it (F2). A new owner keeps it (F3). */
+function unbrokenFence(
   overlay: Overlay,
   { volumes }: VolumeGroup,
   replicas: readonly Assignment[],
@@ -142,7 +159,7 @@ function heldFence(
 }
 
 /** Remembers a longer lease that the replica has had (F5). */
-function leased({ spec }: Assignment, leaseSeconds: number | undefined): Isolation {
+function isolationWithLease({ spec }: Assignment, leaseSeconds: number | undefined): Isolation {
   const longest = Math.max(spec.leaseSeconds ?? 0, spec.formerLeaseSeconds ?? 0);
   return {
     onIsolation: 'stop',

@@ -1,10 +1,15 @@
-// Gives a service volumes for the VOLUMEs that an agent has found in its image (src/model/services/image-volumes.ts).
+// Gives a service volumes for the VOLUMEs of its image (src/model/services/image-volumes.ts). Only an agent
+// can inspect the image. So a new replica waits while its agent reports the paths, and `provideVolumes`
+// creates the volumes and adds their mounts.
 //
-// M1. The mounts join the current revision and the waiting replica in place: nothing has run without them.
-// M2. Every request is answered. If a path cannot get a volume, the replica stops asking, and gets a volume of the engine.
+// M1. The mounts are added to the current revision and the waiting replica in place, since nothing has run
+//     without them.
+// M2. Every request is answered. If a path cannot get a volume, the replica stops asking, and gets a volume
+//     of the engine.
 // M3. A path whose data is in a volume of the engine keeps that.
 // M4. A volume of that name is used only if the manifest of the service could have mounted it.
-// M5. A volume records its service and path, whichever command added the mount. So it is found again without the image.
+// M5. A volume records its service and path, whichever command added the mount. So it is found again without
+//     the image.
 
 import type { ApplyResult } from '../../model/command.ts';
 import { isMountTarget, volumeMountsMax } from '../../model/manifest/mounts.ts';
@@ -29,7 +34,7 @@ import type { Overlay } from '../../server/state/overlay.ts';
 import { Privileges } from '../../server/state/privileged.ts';
 import { same } from '../../server/state/same.ts';
 import { withField } from '../../server/state/with-field.ts';
-import { specOf } from './apply-manifest.ts';
+import { specFromSettings } from './apply-manifest.ts';
 import { volumeLimits } from './limits.ts';
 
 export function provideVolumes(
@@ -87,7 +92,10 @@ function mountFor(overlay: Overlay, { spec: replica }: Assignment, path: string)
   return mount;
 }
 
-/** M1. Earlier revisions with the same workload get it too, so that they still count as the same. */
+/**
+ * Adds the mount without a new revision (M1). Earlier revisions with the same workload get it too, so that
+ * they still count as the same.
+ */
 function addMount(overlay: Overlay, service: Service, mount: VolumeMount): void {
   const volumes = [...(service.spec.volumes ?? []), mount];
   const { metadata, spec, status } = service;
@@ -130,7 +138,10 @@ function claimVolume(overlay: Overlay, service: Service, path: string): string |
   return name;
 }
 
-/** M4. An import or a restore creates a volume without an owner, which no commit may claim. */
+/**
+ * Whether the service may take the existing volume for `path` (M4). An import or a restore creates a volume
+ * without an owner, which a service from a git commit may not claim.
+ */
 function mayUse(overlay: Overlay, service: Service, { metadata, status }: Volume, path: string): boolean {
   const origin = { service: service.metadata.name, path };
   const isOwn =
@@ -160,7 +171,10 @@ function watchedMountsOf({ spec }: Service): unknown {
   return mounts.length === 0 ? undefined : mounts;
 }
 
-/** M5. A volume without settings of its own also gets those of `imageVolumes`. */
+/**
+ * Records in each volume the VOLUME for which it was made (M5). One without settings of its own also gets
+ * those of `imageVolumes`.
+ */
 export function recordImageOrigins(overlay: Overlay): void {
   if (overlay.level < 4 || !overlay.changes('service', watchedMountsOf)) return;
   for (const { metadata, spec } of overlay.services()) {
@@ -170,7 +184,7 @@ export function recordImageOrigins(overlay: Overlay): void {
       overlay.put('volume', {
         ...volume,
         spec: same(settingsOf(volume.spec), {})
-          ? specOf(spec.imageVolumes ?? {}, volume, overlay.level)
+          ? specFromSettings(spec.imageVolumes ?? {}, volume, overlay.level)
           : volume.spec,
         status: { ...volume.status, fromImage: { service: metadata.name, path } },
       });

@@ -123,14 +123,17 @@ function settingsIn(
 function lacksOnlyOff(overlay: Overlay, name: string, settings: VolumeSettings): boolean {
   const volume = overlay.get('volume', name);
   if (volume === undefined || settings.backup !== 'off' || overlay.level < defaultTargetLevel) return false;
-  return same({ ...settingsOf(volume.spec), noBackup: true }, specOf(settings, volume, overlay.level));
+  return same(
+    { ...settingsOf(volume.spec), noBackup: true },
+    specFromSettings(settings, volume, overlay.level),
+  );
 }
 
 /** Returns the names of the volumes that it has changed. */
 function updateSpecs(overlay: Overlay, specs: ReadonlyMap<string, VolumeSettings>): readonly string[] {
   return [...specs].flatMap(([name, listed]) => {
     const volume = overlay.get('volume', name);
-    const spec = specOf(listed, volume, overlay.level);
+    const spec = specFromSettings(listed, volume, overlay.level);
     if (volume === undefined || same(volume.spec, spec)) return [];
     overlay.put('volume', { ...volume, spec });
     // To record a `backup: off` of an earlier level is no change.
@@ -139,7 +142,11 @@ function updateSpecs(overlay: Overlay, specs: ReadonlyMap<string, VolumeSettings
 }
 
 /** Only `off` ends backups: the file does not know of those that were turned on in the dashboard. */
-export function specOf(settings: VolumeSettings, volume: Volume | undefined, level: number): VolumeSpec {
+export function specFromSettings(
+  settings: VolumeSettings,
+  volume: Volume | undefined,
+  level: number,
+): VolumeSpec {
   const { backup = volume?.spec.backup, ...written } = settings;
   const rest = written.cache === true ? { ...written, copies: 0 } : written;
   if (backup === 'off' && level >= defaultTargetLevel) return { ...rest, noBackup: true };

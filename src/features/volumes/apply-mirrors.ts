@@ -6,7 +6,7 @@ import { scopeOfData } from '../../model/holds/scope.ts';
 import { resumeApp, suspendApp } from '../../server/state/apply/suspension.ts';
 import { type CommandOf, stale } from '../../server/state/apply/validate.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
-import { planned, report } from './apply-failover.ts';
+import { volumeAtEpoch, recordVolumeEvent } from './apply-failover.ts';
 import { withNewDevice, withNewLink, withoutDevice } from './state/devices.ts';
 
 export const mirrorAppliers = { 'volume.switch': switchVolume, 'volume.mirror': changeMirror };
@@ -16,7 +16,7 @@ function switchVolume(
   overlay: Overlay,
   { volume: expected, isSync }: CommandOf<'volume.switch'>,
 ): ApplyResult {
-  const volume = planned(overlay, expected);
+  const volume = volumeAtEpoch(overlay, expected);
   if (volume === undefined || blockingHold('switchMirror', scopeOfData([volume], overlay)) !== undefined)
     return stale(`volume "${expected.name}" has changed`);
   const status = isSync ? withNewDevice(overlay, volume) : withoutDevice(volume.status);
@@ -29,7 +29,7 @@ function switchVolume(
   suspendApp(overlay, { kind: 'replacement', volume });
   resumeApp(overlay, { kind: 'volumes', volumes: [volume], node: status.node ?? '' });
   const message = `its services restart, with its files ${isSync ? 'on a mirrored device' : 'in a plain directory'}`;
-  report(overlay, volume, { type: 'Normal', reason: 'VolumeConverted', message });
+  recordVolumeEvent(overlay, volume, { type: 'Normal', reason: 'VolumeConverted', message });
   return { kind: 'done' };
 }
 
@@ -37,7 +37,7 @@ function changeMirror(
   overlay: Overlay,
   { volume: expected, link, change }: CommandOf<'volume.mirror'>,
 ): ApplyResult {
-  const volume = planned(overlay, expected);
+  const volume = volumeAtEpoch(overlay, expected);
   const { device, mirror } = volume?.status ?? {};
   if (volume === undefined || mirror === undefined || device?.link !== link)
     return stale(`volume "${expected.name}" has another link`); // M4
@@ -58,14 +58,14 @@ function changeMirror(
     const missing = { node, state: 'missing', since: overlay.time } as const;
     overlay.put('volume', { ...volume, status: { ...status, device: keeping, mirror: missing } });
     const message = `it continues on ${status.node} after a crash; its mirror on ${node} may differ in the last writes, and keeps its data`;
-    report(overlay, volume, { type: 'Warning', reason: 'MirrorLost', message });
+    recordVolumeEvent(overlay, volume, { type: 'Warning', reason: 'MirrorLost', message });
     return { kind: 'done' };
   }
   if (change.kind !== 'state') {
     overlay.put('volume', { ...volume, status: { ...status, ...withNewLink(overlay, volume, node) } });
     const message = `it continues without its mirror on ${mirror.node}, so its writes are only on ${status.node}`;
     if (mirror.state === 'current')
-      report(overlay, volume, { type: 'Warning', reason: 'MirrorLost', message });
+      recordVolumeEvent(overlay, volume, { type: 'Warning', reason: 'MirrorLost', message });
     return { kind: 'done' };
   }
   if (mirror.state === 'current') return stale('only a new link ends that'); // M2
@@ -80,6 +80,7 @@ function changeMirror(
     },
   });
   const message = `each synced write is on ${status.node} and ${node}`;
-  if (state === 'current') report(overlay, volume, { type: 'Normal', reason: 'MirrorCurrent', message });
+  if (state === 'current')
+    recordVolumeEvent(overlay, volume, { type: 'Normal', reason: 'MirrorCurrent', message });
   return { kind: 'done' };
 }

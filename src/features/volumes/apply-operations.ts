@@ -1,4 +1,7 @@
-// The commands of moves, restores and imports (X1 to X6 of src/model/volumes/operations.ts).
+// Applies the commands that begin, advance, commit and abort a move, a restore or an import. A route or a
+// drain begins one, and control/operation-controller.ts proposes the other steps. Each step checks its
+// conditions again, since the state may have changed after the proposal. See X1 to X6 of
+// src/model/volumes/operations.ts.
 
 import { agentSupports } from '../../model/capabilities.ts';
 import type { ApplyResult } from '../../model/command.ts';
@@ -15,7 +18,7 @@ import { currentMirrorOf } from '../../model/volumes/mirrors.ts';
 import type { OperationStep } from '../../model/volumes/operation-commands.ts';
 import {
   convertedAppOf,
-  type Intent,
+  type OperationIntent,
   obstacleToOperation,
   preparesTarget,
   replicasToEnd,
@@ -39,11 +42,11 @@ import { type CommandOf, notFound, refused, stale } from '../../server/state/app
 import type { Overlay } from '../../server/state/overlay.ts';
 import { trialFor, versionToStart } from '../../server/state/trials.ts';
 import { withField } from '../../server/state/with-field.ts';
-import { switchToVolumes } from './apply-conversion.ts';
+import { mountConvertedVolumes } from './apply-conversion.ts';
 import { startEmpty, volumesToEmpty } from './apply-emptying.ts';
 import { commitEpoch, mirrorOriginOf } from './apply-epoch.ts';
 import { planOtherVersion, withOtherVersion } from './apply-other-version.ts';
-import { withRoleOf } from './apply-protection.ts';
+import { withRoleOfSource } from './apply-protection.ts';
 import { withResult } from './apply-tasks.ts';
 import {
   changeVersion,
@@ -54,7 +57,7 @@ import {
 import { volumeLimits } from './limits.ts';
 
 /** An operation in the state, with all its volumes. */
-type Running = Intent & VolumeOperation;
+type ActiveOperation = OperationIntent & VolumeOperation;
 
 export const operationAppliers = {
   'volume.begin': beginOperation,
@@ -85,10 +88,10 @@ function beginOperation(overlay: Overlay, command: CommandOf<'volume.begin'>): A
     putResult(overlay, volume, { id, kind });
     return { kind: 'done' };
   }
-  const outage = overlay.level >= 4 ? outageOf(command) : {};
+  const outage = overlay.level >= 4 ? outageFields(command) : {};
   const intent = { kind, to, volumes: kind === 'move' ? movedWith(volume, overlay) : filled, ...outage };
   const scope = scopeOfVolumes(intent.volumes, overlay);
-  const undo = undoOf(overlay, intent.volumes, id);
+  const undo = undoBehind(overlay, intent.volumes, id);
   const changes = (command.operation === 'move' || overlay.level < 5 ? undefined : command.version) ?? [];
   const obstacle = obstacleToBegin(intent, overlay, undo?.id) ?? obstacleToVersion(overlay, changes);
   if (obstacle !== undefined)
@@ -106,7 +109,9 @@ function beginOperation(overlay: Overlay, command: CommandOf<'volume.begin'>): A
   return result;
 }
 
-function outageOf(command: CommandOf<'volume.begin'>): Pick<VolumeOperation, 'isOwnerOutdated' | 'emptied'> {
+function outageFields(
+  command: CommandOf<'volume.begin'>,
+): Pick<VolumeOperation, 'isOwnerOutdated' | 'emptied'> {
   if (command.operation === 'move') return {};
   const { isOwnerOutdated, emptied } = command;
   return { ...(isOwnerOutdated && { isOwnerOutdated }), ...(emptied && { emptied }) };
@@ -120,7 +125,7 @@ function beginConversion(
     refused('CONFLICT', ['conversion-blocked', app, ['detail', obstacle]]);
   const filled: Volume[] = [];
   for (const { volume: name, disk, ...original } of volumes) {
-    const volume = onDisk(overlay, overlay.get('volume', name) ?? create(overlay, name), disk);
+    const volume = onDisk(overlay, overlay.get('volume', name) ?? createVolume(overlay, name), disk);
     const { phase, operation: other } = volume.status;
     if (other !== undefined)
       return blocked(`the ${other.kind} of the volume ${name} has not ended: wait for it`);
@@ -144,7 +149,7 @@ function beginConversion(
 const movedWith = (volume: Volume, overlay: Overlay): readonly Volume[] =>
   groupOf(groupsOf(overlay), volume.metadata.name)?.volumes ?? [volume];
 
-function create(overlay: Overlay, name: string): Volume {
+function createVolume(overlay: Overlay, name: string): Volume {
   const metadata = overlay.metadata({ name, labels: {} });
   const volume: Volume = {
     kind: 'Volume',
@@ -160,10 +165,14 @@ function create(overlay: Overlay, name: string): Volume {
 function volumeToFill(overlay: Overlay, name: string, source: DataSource, isOfEarlier: boolean): Volume {
   const from = source.kind === 'path' || source.kind === 'docker' ? undefined : source.volume;
   const disk = overlay.get('volume', from ?? '')?.spec.disk;
-  return withRoleOf(overlay, overlay.get('volume', name) ?? onDisk(overlay, create(overlay, name), disk), {
-    from,
-    isOfEarlier,
-  });
+  return withRoleOfSource(
+    overlay,
+    overlay.get('volume', name) ?? onDisk(overlay, createVolume(overlay, name), disk),
+    {
+      from,
+      isOfEarlier,
+    },
+  );
 }
 
 function onDisk(overlay: Overlay, volume: Volume, disk: string | undefined): Volume {
@@ -178,7 +187,7 @@ function evacuate(overlay: Overlay, { name, to }: CommandOf<'volume.evacuate'>):
   const isForDrain = overlay.get('node', volume?.status.node ?? '')?.spec.drain !== undefined;
   if (volume === undefined || !(isForDrain || volume.status.displacedFrom === to))
     return stale(`volume "${name}" is not on a draining node`);
-  const intent: Intent = { kind: 'move', to, volumes: movedWith(volume, overlay) };
+  const intent: OperationIntent = { kind: 'move', to, volumes: movedWith(volume, overlay) };
   const obstacle =
     obstacleInHolds('drain', scopeOfVolumes(intent.volumes, overlay)) ?? obstacleToBegin(intent, overlay);
   if (obstacle !== undefined) return stale(obstacle);
@@ -192,7 +201,7 @@ function evacuate(overlay: Overlay, { name, to }: CommandOf<'volume.evacuate'>):
 
 function begin(
   overlay: Overlay,
-  { kind, to, volumes }: Intent,
+  { kind, to, volumes }: OperationIntent,
   identity: Pick<VolumeOperation, 'id' | 'isForDrain' | 'isOwnerOutdated' | 'emptied'>,
   sources: Readonly<Record<string, DataSource>> = {},
 ): ApplyResult {
@@ -210,7 +219,10 @@ function begin(
   return { kind: 'done' };
 }
 
-/** X4. One replica of each service is enough to fetch its image and run its build. A trial stands in for an earlier revision. */
+/**
+ * Places held replicas on the target of a move (X4). One of each service is enough to fetch its image and run
+ * its build. A trial takes the place of an earlier revision.
+ */
 function prepareTarget(overlay: Overlay, users: readonly Service[], node: string): void {
   // The name of an assignment has the start of its service's name, and must be unique in this entry.
   const distinct = new Map(users.map((user) => [user.metadata.name.slice(0, 40), user]));
@@ -239,7 +251,7 @@ function putResult(overlay: Overlay, volume: Volume, result: Omit<VolumeResult, 
 /** An apply function that runs only while the operation of its command is in one of `steps`. */
 function inStep<Command extends OperationStep>(
   steps: readonly VolumeOperation['step'][],
-  apply: (overlay: Overlay, running: Running, command: Command) => ApplyResult,
+  apply: (overlay: Overlay, running: ActiveOperation, command: Command) => ApplyResult,
 ): (overlay: Overlay, command: Command) => ApplyResult {
   return (overlay, command) => {
     const operation = overlay.get('volume', command.name)?.status.operation;
@@ -250,7 +262,11 @@ function inStep<Command extends OperationStep>(
   };
 }
 
-function enter(overlay: Overlay, { volumes }: Running, step: VolumeOperation['step']): ApplyResult {
+function enterStep(
+  overlay: Overlay,
+  { volumes }: ActiveOperation,
+  step: VolumeOperation['step'],
+): ApplyResult {
   for (const volume of volumes) {
     const { operation } = volume.status;
     if (operation !== undefined) putOperation(overlay, volume, { ...operation, step, since: overlay.time });
@@ -259,22 +275,22 @@ function enter(overlay: Overlay, { volumes }: Running, step: VolumeOperation['st
 }
 
 /** Asks all replicas that use the volumes to stop (X3 of src/model/volumes/operations.ts). */
-function stopUsers(overlay: Overlay, running: Running): ApplyResult {
+function stopUsers(overlay: Overlay, running: ActiveOperation): ApplyResult {
   const obstacle =
     obstacleToOperation(running, overlay) ?? obstacleToPlannedVersion(overlay, running.volumes); // X5
   if (obstacle !== undefined) return abort(overlay, running, obstacle);
   suspendApp(overlay, { kind: 'operation', intent: running });
-  return enter(overlay, running, 'stopping');
+  return enterStep(overlay, running, 'stopping');
 }
 
-function finish(overlay: Overlay, running: Running): ApplyResult {
+function finish(overlay: Overlay, running: ActiveOperation): ApplyResult {
   const [replica] = replicasToEnd(running, overlay);
   if (replica !== undefined) return stale(`"${replica.metadata.name}" has to end first`); // X3
-  return enter(overlay, running, 'finishing');
+  return enterStep(overlay, running, 'finishing');
 }
 
 /** The undo of an update that has begun the restore `id`. */
-const undoOf = (overlay: Overlay, volumes: readonly Volume[], id: string): Hold | undefined =>
+const undoBehind = (overlay: Overlay, volumes: readonly Volume[], id: string): Hold | undefined =>
   holdsOn(scopeOfVolumes(volumes, overlay)).find(
     (hold) => hold.kind === 'undo' && restoreAttemptNumber(hold.id, id) !== undefined,
   );
@@ -286,7 +302,11 @@ function withLossesRestored(volume: Volume): Volume {
 }
 
 /** Ends the operation in one entry that raises the epoch (X1 of src/model/volumes/operations.ts). */
-function commit(overlay: Overlay, running: Running, command: CommandOf<'volume.commit'>): ApplyResult {
+function commit(
+  overlay: Overlay,
+  running: ActiveOperation,
+  command: CommandOf<'volume.commit'>,
+): ApplyResult {
   const { generations } = command;
   const { id, kind, to, step, volumes } = running;
   const [replica] = replicasToEnd(running, overlay);
@@ -296,7 +316,7 @@ function commit(overlay: Overlay, running: Running, command: CommandOf<'volume.c
   const app = convertedAppOf(volumes);
   if (app !== undefined && step !== 'finishing') return stale('the conversion has no final copy');
   // An undo may run without a user.
-  const isUsersChoice = kind !== 'move' && undoOf(overlay, volumes, id) === undefined;
+  const isUsersChoice = kind !== 'move' && undoBehind(overlay, volumes, id) === undefined;
   for (const left of volumesToEmpty(overlay, running)) startEmpty(overlay, left, `a ${kind} on ${to}`);
   for (const volume of volumes) {
     const { name } = volume.metadata;
@@ -316,13 +336,13 @@ function commit(overlay: Overlay, running: Running, command: CommandOf<'volume.c
       origin,
     });
     const where = kind === 'move' ? `from ${volume.status.node} to ${to}` : `on ${to}`;
-    report(overlay, volume, {
+    recordVolumeEvent(overlay, volume, {
       type: 'Normal',
       reason: reasons[kind].done,
       message: `it was ${participles[kind]} ${where}`,
     });
   }
-  if (app !== undefined) switchToVolumes(overlay, app, originalsOf(overlay, running, command));
+  if (app !== undefined) mountConvertedVolumes(overlay, app, originalsOf(overlay, running, command));
   changeVersion(overlay, versionChangesOf(volumes), to);
   resumeApp(overlay, { kind: 'volumes', volumes, node: to });
   return { kind: 'done' };
@@ -330,7 +350,7 @@ function commit(overlay: Overlay, running: Running, command: CommandOf<'volume.c
 
 const originalsOf = (
   { time }: Overlay,
-  { to, volumes }: Running,
+  { to, volumes }: ActiveOperation,
   { readAt = {}, marks = {} }: CommandOf<'volume.commit'>,
 ): ReadonlyMap<string, Original> =>
   new Map(
@@ -351,8 +371,14 @@ const originalsOf = (
     ),
   );
 
-/** X1. The controllers then start the users where they were. */
-function abort(overlay: Overlay, { id, kind, to, step, volumes }: Running, reason: string): ApplyResult {
+/**
+ * Ends the operation without a change of the data (X1). The controllers then start the users where they were.
+ */
+function abort(
+  overlay: Overlay,
+  { id, kind, to, step, volumes }: ActiveOperation,
+  reason: string,
+): ApplyResult {
   const error = reason.slice(0, volumeLimits.errorCharsMax);
   const { replicas } = usersAsApp(volumes, overlay);
   if (kind === 'move') {
@@ -362,7 +388,7 @@ function abort(overlay: Overlay, { id, kind, to, step, volumes }: Running, reaso
   for (const volume of volumes) {
     putResult(overlay, volume, { id, kind, error });
     const message = `the ${kind} ${kind === 'move' ? 'to' : 'on'} ${to} failed, and changed nothing: ${error}`;
-    report(overlay, volume, { type: 'Warning', reason: reasons[kind].failed, message });
+    recordVolumeEvent(overlay, volume, { type: 'Warning', reason: reasons[kind].failed, message });
     const node = convertedAppOf(volumes) === undefined ? (volume.status.node ?? '') : to;
     if (step !== 'preparing') resumeApp(overlay, { kind: 'volumes', volumes, node });
   }
@@ -375,7 +401,7 @@ const reasons = {
   import: { done: 'VolumeImported', failed: 'VolumeImportFailed' },
 } as const;
 
-function report(
+function recordVolumeEvent(
   overlay: Overlay,
   { metadata: { name, uid } }: Volume,
   event: { readonly type: 'Normal' | 'Warning'; readonly reason: string; readonly message: string },

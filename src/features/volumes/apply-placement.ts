@@ -1,9 +1,13 @@
-// Derives where volumes are, after each command that concerns one (V1 to V4 of schema.ts).
+// Derives the node of each volume that has no data yet, and copies the nodes and epochs of volumes into the
+// rows of their services, jobs and replicas, where the scheduler and the agents read them. `placeVolumes`
+// runs after each command. See V1 to V4 of schema.ts.
 //
-// P1. Volumes that are mounted together, or by members of one app, get the same node: that of a `ready` one, else that to which a
-//     user or a member of its app is bound, else that of a user's replica. Without any of these, a volume is `pending`.
-// P2. Each service and job lists the nodes of its volumes, so that `boundNode` needs no other row. A volume that has its node
-//     only from replicas which cannot start there is left out, so that they may try another.
+// P1. Volumes that are mounted together, or by members of one app, get the same node: that of a `ready` one,
+//     else that to which a user or a member of its app is bound, else that of a user's replica. Without any
+//     of these, a volume is `pending`.
+// P2. Each service and job lists the nodes of its volumes, so that `boundNode` needs no other row. A volume
+//     that has its node only from replicas which cannot start there is left out, so that they may try
+//     another.
 // P3. Each replica lists the uid and epoch of those of its volumes that are on its node.
 // P4. A second run changes nothing, so none is needed until one of its inputs changes.
 
@@ -20,14 +24,14 @@ import { withField } from '../../server/state/with-field.ts';
 /** By the name of a volume: the services and jobs that mount it. */
 type Users = ReadonlyMap<string, readonly Service[]>;
 
-/** P1: volumes that need the same node, and the services and jobs that tie them together. */
-interface Group {
+/** Volumes that need the same node, and the services and jobs that tie them together (P1). */
+interface TiedVolumes {
   readonly names: readonly string[];
   readonly services: readonly Service[];
 }
 
 /** Where volumes that are not ready belong. */
-interface Site {
+interface Placement {
   readonly node: string | undefined;
   /** The node comes only from replicas that cannot start there, so they may try another (P2). */
   readonly isFaulty?: boolean;
@@ -45,32 +49,32 @@ export function placeVolumes(overlay: Overlay): void {
     overlay.level >= 4 &&
     kind === 'Service' &&
     overlay.assignmentsOfService(metadata.name).some(({ spec }) => spec.workload.volumes !== undefined);
-  const owners = [...overlay.services(), ...overlay.jobs()].filter(
+  const members = [...overlay.services(), ...overlay.jobs()].filter(
     (one) => hasVolumes(one) || hasMounts(one),
   );
   const users = new Map<string, Service[]>();
-  for (const service of owners.map(serviceOf)) {
+  for (const service of members.map(serviceOf)) {
     for (const name of volumeNamesOf(service.spec)) users.set(name, [...(users.get(name) ?? []), service]);
   }
-  const sites = new Map<string, Site>();
+  const placements = new Map<string, Placement>();
   for (const volume of overlay.volumes()) {
     const { metadata, status } = volume;
-    if (status.phase !== 'ready' && !sites.has(metadata.name)) {
-      const group = groupOf(overlay, metadata.name, users);
-      const site = siteOf(overlay, group);
-      for (const name of group.names) sites.set(name, site);
+    if (status.phase !== 'ready' && !placements.has(metadata.name)) {
+      const group = volumesTiedTo(overlay, metadata.name, users);
+      const placement = placementOf(overlay, group);
+      for (const name of group.names) placements.set(name, placement);
     }
     const usedBy = (users.get(metadata.name) ?? []).map((one) => one.metadata.name);
     const next = {
-      ...(status.phase === 'ready' ? status : moved(status, sites.get(metadata.name)?.node)),
+      ...(status.phase === 'ready' ? status : withNode(status, placements.get(metadata.name)?.node)),
       usedBy,
       ...(hasLostHolders(overlay, volume) && { hadHolder: true as const }),
     };
     if (!same(status, next)) overlay.put('volume', { ...volume, status: next });
   }
-  for (const owner of owners) {
-    updateOwner(overlay, owner, sites);
-    for (const replica of overlay.assignmentsOfService(serviceOf(owner).metadata.name))
+  for (const member of members) {
+    updateMember(overlay, member, placements);
+    for (const replica of overlay.assignmentsOfService(serviceOf(member).metadata.name))
       updateReplica(overlay, replica);
   }
 }
@@ -80,31 +84,31 @@ const hasLostHolders = (overlay: Overlay, { metadata, status }: Volume): boolean
   status.holders === undefined &&
   overlay.before('volume', metadata.name)?.status.holders !== undefined;
 
-/** P4. Most reports of a replica change none of the inputs. */
+/** Whether the command has changed an input of the placement (P4). Most reports of a replica change none. */
 function concernsVolumes(overlay: Overlay): boolean {
   if (overlay.changes('volume', (volume) => volume)) return true;
   if (overlay.sizeBefore('volume') === 0) return false;
   return (
-    overlay.changes('service', inputsOfOwner) ||
-    overlay.changes('job', inputsOfOwner) ||
+    overlay.changes('service', inputsOfMember) ||
+    overlay.changes('job', inputsOfMember) ||
     overlay.changes('assignment', inputsOfReplica)
   );
 }
 
-/** P4: all that this file reads of a service or job. */
-function inputsOfOwner(owner: Service | Job): unknown {
-  const { spec, status } = owner;
-  return hasVolumes(owner) || spec.app !== undefined
+/** All that this file reads of a service or job (P4). */
+function inputsOfMember(member: Service | Job): unknown {
+  const { spec, status } = member;
+  return hasVolumes(member) || spec.app !== undefined
     ? [spec, status.bindings, status.volumes, status.disks, status.needsSync]
     : undefined;
 }
 
-/** P4: all that this file reads of a replica. */
+/** All that this file reads of a replica (P4). */
 const inputsOfReplica = (replica: Assignment): unknown =>
   replica.spec.workload.volumes && [replica.spec, isLive(replica), isFaultOfNode(replica)];
 
-/** P1. `first` and the volumes that are tied to it, directly or through others that are not ready. */
-function groupOf(overlay: Overlay, first: string, users: Users): Group {
+/** `first` and the volumes that are tied to it, directly or through others that are not ready (P1). */
+function volumesTiedTo(overlay: Overlay, first: string, users: Users): TiedVolumes {
   const names = new Set([first]);
   const services = new Map<string, Service>();
   for (const name of names) {
@@ -121,7 +125,7 @@ function groupOf(overlay: Overlay, first: string, users: Users): Group {
 }
 
 /** Chooses the node of a group: that of a ready volume, else of a binding, else of a replica (P1). */
-function siteOf(overlay: Overlay, { names, services }: Group): Site {
+function placementOf(overlay: Overlay, { names, services }: TiedVolumes): Placement {
   const volumes = names.flatMap((name) => overlay.get('volume', name) ?? []);
   const ready = volumes.find(({ status }) => status.phase === 'ready');
   if (ready !== undefined) return { node: ready.status.node };
@@ -143,7 +147,7 @@ function siteOf(overlay: Overlay, { names, services }: Group): Site {
 }
 
 /** Sets the node of a volume that is not ready. A new node raises the epoch (V4 of schema.ts). */
-function moved(status: Volume['status'], node: string | undefined): Omit<Volume['status'], 'usedBy'> {
+function withNode(status: Volume['status'], node: string | undefined): Omit<Volume['status'], 'usedBy'> {
   if (node === status.node) return status;
   const { node: _former, ...rest } = status;
   return node === undefined
@@ -152,17 +156,21 @@ function moved(status: Volume['status'], node: string | undefined): Omit<Volume[
 }
 
 /** Lists the nodes and disks of its volumes in the status of a service or job (P2). */
-function updateOwner(overlay: Overlay, owner: Service | Job, sites: ReadonlyMap<string, Site>): void {
-  const volumes = volumeNamesOf(owner.spec).flatMap((name) => {
+function updateMember(
+  overlay: Overlay,
+  member: Service | Job,
+  placements: ReadonlyMap<string, Placement>,
+): void {
+  const volumes = volumeNamesOf(member.spec).flatMap((name) => {
     const node = overlay.get('volume', name)?.status.node;
-    return node === undefined || sites.get(name)?.isFaulty === true ? [] : [{ name, node }];
+    return node === undefined || placements.get(name)?.isFaulty === true ? [] : [{ name, node }];
   });
-  const disks = volumeNamesOf(owner.spec).flatMap((name) => {
+  const disks = volumeNamesOf(member.spec).flatMap((name) => {
     const { spec, status } = overlay.get('volume', name) ?? {};
     if (spec?.disk === undefined) return [];
     return status?.phase === 'ready' ? { name: spec.disk, exceptOn: status.node } : { name: spec.disk };
   });
-  const needsSync = volumeNamesOf(owner.spec).some((name) => {
+  const needsSync = volumeNamesOf(member.spec).some((name) => {
     const volume = overlay.get('volume', name);
     return volume?.spec.sync === true && volume.status.phase !== 'ready';
   });
@@ -174,9 +182,9 @@ function updateOwner(overlay: Overlay, owner: Service | Job, sites: ReadonlyMap<
       'needsSync',
       needsSync || undefined,
     );
-  if (same(owner.status, updated(owner.status))) return;
-  if (owner.kind === 'Job') overlay.put('job', { ...owner, status: updated(owner.status) });
-  else overlay.put('service', { ...owner, status: updated(owner.status) });
+  if (same(member.status, updated(member.status))) return;
+  if (member.kind === 'Job') overlay.put('job', { ...member, status: updated(member.status) });
+  else overlay.put('service', { ...member, status: updated(member.status) });
 }
 
 /** Lists the uid and epoch of the volumes on its node in a replica (P3). */

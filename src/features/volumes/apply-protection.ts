@@ -1,9 +1,11 @@
-// Lets data keep its role after the privileged service or job that wrote it (src/server/state/privileged.ts). From level 5 on.
+// Keeps the data of a privileged service or job (src/server/state/privileged.ts) from developers after that
+// service is gone, by marking its volume with `needsAdmin`. From level 5 on.
 //
-// K1. A volume gets `needsAdmin` when its last privileged user leaves it, and so does a volume that is restored from a protected one,
-//     or from an earlier one, whose users are unknown. This also happens in an insecure cluster, which may be secured later.
-// K2. Whatever mounts such a volume is privileged, so only an admin can add a mount. That ends the mark, and the users decide again.
-//     The revert of a failed rollout adds no mount.
+// K1. A volume gets `needsAdmin` when its last privileged user leaves it, and so does a volume that is
+//     restored from a protected one, or from an earlier one, whose users are unknown. This also happens in an
+//     insecure cluster, which may be secured later.
+// K2. Whatever mounts such a volume is privileged, so only an admin can add a mount. That ends the mark, and
+//     the users decide again. The revert of a failed rollout adds no mount.
 
 import type { Volume } from '../../model/objects.ts';
 import { isGood } from '../../model/services/revert.ts';
@@ -39,8 +41,11 @@ export function protectLeftVolumes(overlay: Overlay, before: View): void {
     mark(overlay, volume, true); // K1
 }
 
-/** K1. `from`: the volume whose history fills it. Returns `volume` as it is stored. */
-export function withRoleOf(
+/**
+ * Marks a volume that is restored from protected data (K1), and returns it as it is stored. `from`: the
+ * volume whose history fills it.
+ */
+export function withRoleOfSource(
   overlay: Overlay,
   volume: Volume,
   { from, isOfEarlier }: { readonly from: string | undefined; readonly isOfEarlier: boolean },

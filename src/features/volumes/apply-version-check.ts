@@ -10,7 +10,7 @@ import { stopJobs } from '../../server/state/apply/job-stop.ts';
 import { stopService } from '../../server/state/apply/stopping.ts';
 import { type CommandOf, stale } from '../../server/state/apply/validate.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
-import { report } from './apply-failover.ts';
+import { recordVolumeEvent } from './apply-failover.ts';
 import { changeVersion, isOutdated, problemWithVersion } from './apply-version.ts';
 import { volumeLimits } from './limits.ts';
 
@@ -45,13 +45,13 @@ export function checkVersion(overlay: Overlay, command: CommandOf<'volume.checkV
       0,
       volumeLimits.errorCharsMax,
     );
-    report(overlay, first, { type: 'Warning', reason: 'VersionNotRestored', message });
+    recordVolumeEvent(overlay, first, { type: 'Warning', reason: 'VersionNotRestored', message });
   } else if (changes.length > 0) {
     const names = changes.map(({ name }) => name);
     stopReplicas(overlay, names);
     changeVersion(overlay, changes, first.status.node ?? '');
     const message = `${names.join(', ')} got the version that ran on its data before the restore of the cluster`;
-    report(overlay, first, { type: 'Normal', reason: 'VersionRestored', message });
+    recordVolumeEvent(overlay, first, { type: 'Normal', reason: 'VersionRestored', message });
   }
   return { kind: 'done' };
 }

@@ -167,7 +167,7 @@ const isVersionOf = (row: RevisionRow, { program, image, kept }: VersionChange, 
 function obstacleToRun(overlay: Overlay, member: Owner, change: VersionChange): string | undefined {
   if (member.kind === 'Job')
     return useIssues(overlay)(serviceSpecOf(withProgram(member.spec, change.program)))[0]?.message;
-  const spec = specOf(overlay, member, change);
+  const spec = specAfterChange(overlay, member, change);
   if ('kind' in spec) return messageOf(spec);
   const [issue] = settingIssues(spec, (name) => {
     const data = keptSetting(change.kept, name) ?? overlay.get('setting', name)?.spec.data;
@@ -184,7 +184,7 @@ const messageOf = (result: ApplyResult): string =>
   (result.kind === 'refused' ? result.issues[0]?.message : undefined) ?? 'it does not fit its volumes';
 
 /** Like an undo, it keeps the networks and the published ports that the service has now. */
-function specOf(
+function specAfterChange(
   overlay: Overlay,
   service: Service,
   { program }: VersionChange,
@@ -210,7 +210,7 @@ function changeJob(overlay: Overlay, job: Job, { program, commit }: VersionChang
 }
 
 function changeService(overlay: Overlay, service: Service, change: VersionChange, node: string): void {
-  const spec = specOf(overlay, service, change);
+  const spec = specAfterChange(overlay, service, change);
   if ('kind' in spec) return;
   const { image, pushed, kept, commit } = change;
   const earlier = overlay.revisionsOf(service.metadata.name);

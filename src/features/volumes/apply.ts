@@ -1,4 +1,5 @@
-// The commands of volumes (V1 to V7 of schema.ts).
+// Lists how the commands of volumes change the state, and what is derived again after each command. The rules
+// V1 to V8 are in schema.ts.
 
 import type { ApplyResult } from '../../model/command.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';

@@ -13,7 +13,7 @@ import type { VolumeFacts } from './control/copies.ts';
 import { chooseManually } from './control/failover.ts';
 import { groupIn } from './control/groups.ts';
 import type { VolumeStates } from './control/states.ts';
-import { laterData } from './control/survivors.ts';
+import { unknownLaterData } from './control/survivors.ts';
 import { operationBegun } from './operation-routes.ts';
 
 export const failoverSpec = {
@@ -64,7 +64,7 @@ export const failoverRoutes = (states: VolumeStates): readonly Handler[] => [
 /** Throws CONFLICT, or BUSY while a holder has yet to report. */
 function plan(volume: Volume, body: FailoverBody, facts: VolumeFacts): Failover {
   const { name } = volume.metadata;
-  if (volume.status.phase !== 'ready' && laterData(volume, facts) === undefined)
+  if (volume.status.phase !== 'ready' && unknownLaterData(volume, facts) === undefined)
     throw new OrionError('CONFLICT', `The volume "${name}" has no data yet.`);
   const choice = chooseManually(groupIn(facts.view, volume), { ...body, name }, facts);
   if (choice.kind === 'chosen') return choice.failover;

@@ -1,4 +1,8 @@
-// Volumes: directories that orion owns. feed.ts talks to their agents (agent/volumes/), and control/ decides.
+// Wires up volumes, the directories that orion owns, copies and fails over. docs/internals/volumes.md has the
+// design and the terms.
+//
+// feed.ts takes the agents' reports and sends them their orders. control/ decides from the state and those
+// reports, and proposes commands. The apply-*.ts files apply them.
 
 import { prefetchImage } from '../../protocol/agent/images.ts';
 import { secretDelivery } from '../../server/dispatcher/secrets.ts';

@@ -1,8 +1,11 @@
-// Takes the agents' reports about volumes, and sends each agent its orders whenever they change.
-// Owns: the reports (control/states.ts), and the orders that each session was sent last.
+// The leader's connection to the volumes of each agent. It stores the agents' reports in `states`, and sends
+// each agent its complete orders (control/orders.ts) whenever they change. Other features add their fields
+// with `addOrders`.
+// Owns: the reports, and the orders that each session was sent last.
+//
 // F1. Orders follow the assignments of the same change, so they wait while those are held back.
-// F2. Deletions precede the assignments, which may have a new volume of the same name. A committed deletion is final, so it is
-//     sent whatever the term.
+// F2. Deletions precede the assignments, which may have a new volume of the same name. A committed deletion
+//     is final, so it is sent whatever the term.
 
 import { limits } from '../../lib/limits.ts';
 import type { Node } from '../../model/objects.ts';
@@ -11,7 +14,7 @@ import type { AgentSession } from '../../server/dispatcher/agents.ts';
 import { type FeatureHost, sharedPart } from '../../server/feature.ts';
 import type { ControlPlane } from '../../server/peer/control-plane.ts';
 import type { RowChange } from '../../server/state/view.ts';
-import { checksFor } from './control/faults.ts';
+import { ordersToCheckFiles } from './control/faults.ts';
 import { type CopyOrders, ordersByNode } from './control/orders.ts';
 import { VolumeStates } from './control/states.ts';
 import { VolumeReports } from './reports.ts';
@@ -138,7 +141,7 @@ export class VolumeFeed {
     const byNode = ordersByNode(facts);
     for (const [node, link] of this.#sessions) {
       const own = byNode.get(node) ?? noOrders;
-      const orders: VolumeOrders = { ...own, ...checksFor(node, own, facts) };
+      const orders: VolumeOrders = { ...own, ...ordersToCheckFiles(node, own, facts) };
       for (const source of this.#sources) Object.assign(orders, source(node));
       const text = JSON.stringify(orders);
       if (text === link.sent) continue;

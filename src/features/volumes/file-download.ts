@@ -1,12 +1,13 @@
 // Sends a file from a node as an HTTP response.
 //
-// D1. The last bytes wait until the node has reported success, so a response with its whole Content-Length is the whole file.
-// D2. A browser only saves it. The file is a user's, and must not run as a page of the dashboard.
+// - The last bytes wait until the node has reported success, so a response with its whole Content-Length is
+//   the whole file.
+// - A browser only saves it. The file is a user's, and must not run as a page of the dashboard.
 
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import type { ReplyStream } from '../../server/api/reply-stream.ts';
 
-/** D2. The name is encoded as RFC 8187 asks. */
+/** The headers that make a browser save the file. The name is encoded as RFC 8187 asks. */
 export function downloadHeaders(path: string): Record<string, string> {
   const name = path.slice(path.lastIndexOf('/') + 1);
   const encoded = encodeURIComponent(name).replaceAll(
@@ -42,7 +43,7 @@ export async function sendDownload(
   }
 }
 
-/** D1. */
+/** The chunks of the file. It holds the last one back until `output` has ended without an error. */
 async function* partsOf(output: AsyncIterable<Buffer>): AsyncGenerator<{ sizeBytes: number; data: Buffer }> {
   let sizeBytes: number | undefined;
   let receivedBytes = 0;

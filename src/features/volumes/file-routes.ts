@@ -17,7 +17,13 @@ import { rowsOf } from '../../server/state/rows.ts';
 import { assertOwnEntry, assertUnprotected } from './access.ts';
 import { downloadHeaders, sendDownload } from './file-download.ts';
 import { fileSpec } from './file-spec.ts';
-import { type FileParts, FileStreams, outputOf, resultOf, type Site } from './file-streams.ts';
+import {
+  type FileParts,
+  FileStreams,
+  streamOutput,
+  streamResult,
+  type DataLocation,
+} from './file-streams.ts';
 import { withoutSource } from './history.ts';
 import { PathRestores } from './path-restores.ts';
 
@@ -39,7 +45,7 @@ const readRoutes = (streams: FileStreams, onEvent: FeatureHost['onEvent']): read
       { action: 'list', path, after },
       signal,
     );
-    return sendJson(call.reply, 200, await resultOf(stream, volumeFilesSchema));
+    return sendJson(call.reply, 200, await streamResult(stream, volumeFilesSchema));
   }),
 
   handle(fileSpec.file, async (call) => {
@@ -62,7 +68,7 @@ const readRoutes = (streams: FileStreams, onEvent: FeatureHost['onEvent']): read
     await sendDownload(
       response,
       path,
-      outputOf(await streams.open(site, { action: 'download', path }, signal)),
+      streamOutput(await streams.open(site, { action: 'download', path }, signal)),
     );
     return reply;
   }),
@@ -122,7 +128,7 @@ async function volumeOf({ context, request, params, view }: VolumeCall): Promise
   return volume;
 }
 
-async function siteAt(call: VolumeCall, streams: FileStreams, at: string | undefined): Promise<Site> {
+async function siteAt(call: VolumeCall, streams: FileStreams, at: string | undefined): Promise<DataLocation> {
   const volume = await volumeOf(call);
   if (at === undefined) return streams.liveSite(volume, call.view);
   const entry = await streams.entryAt(volume, at);

@@ -20,7 +20,7 @@ export interface FileParts extends HistoryParts {
   readonly tunnels: Pick<Tunnels, 'assertReachable' | 'openStream'>;
 }
 
-export type Site = Pick<FilesRequest, 'volume' | 'data'> & { readonly node: string };
+export type DataLocation = Pick<FilesRequest, 'volume' | 'data'> & { readonly node: string };
 
 export class FileStreams {
   readonly #parts: FileParts;
@@ -44,7 +44,7 @@ export class FileStreams {
   }
 
   /** Throws CONFLICT unless its node serves the volume. */
-  liveSite(volume: Volume, view: View): Site {
+  liveSite(volume: Volume, view: View): DataLocation {
     const { name } = volume.metadata;
     const { phase, node = '', epoch } = volume.status;
     if (phase !== 'ready') throw new OrionError('CONFLICT', `The volume "${name}" has no data yet.`);
@@ -56,7 +56,7 @@ export class FileStreams {
     return this.#site(volume, node, { kind: 'live', epoch });
   }
 
-  siteOf(volume: Volume, entry: Restorable): Site {
+  siteOf(volume: Volume, entry: Restorable): DataLocation {
     const { source } = entry;
     const node = entry.kind === 'backup' ? present(entry.reader, 'a node has listed it') : entry.node;
     if (source.kind === 'kept') return this.#site(volume, node, { kind: 'kept', id: source.id });
@@ -68,17 +68,17 @@ export class FileStreams {
   }
 
   async open(
-    { node, ...site }: Site,
-    rest: Omit<FilesRequest, keyof Site>,
+    { node, ...site }: DataLocation,
+    rest: Omit<FilesRequest, keyof DataLocation>,
     signal: AbortSignal,
   ): Promise<Duplex> {
     const request = { ...site, ...rest };
     return this.#parts.tunnels
       .openStream(node, (id) => ({ type: 'volumes.files', id, request }), signal)
-      .catch((error: unknown) => Promise.reject(failureOf(error)));
+      .catch((error: unknown) => Promise.reject(nodeError(error)));
   }
 
-  #site({ metadata: { name, uid } }: Volume, node: string, data: Site['data']): Site {
+  #site({ metadata: { name, uid } }: Volume, node: string, data: DataLocation['data']): DataLocation {
     if (!this.#parts.states.current.has(node))
       throw new OrionError(
         'CONFLICT',
@@ -90,17 +90,17 @@ export class FileStreams {
 }
 
 /** Throws the error of the node, unless all has arrived. */
-export async function* outputOf(stream: Duplex): AsyncGenerator<Buffer> {
+export async function* streamOutput(stream: Duplex): AsyncGenerator<Buffer> {
   try {
     yield* stream;
   } catch (error) {
-    throw failureOf(error);
+    throw nodeError(error);
   }
 }
 
-export async function resultOf<Result>(stream: Duplex, schema: z.ZodType<Result>): Promise<Result> {
+export async function streamResult<Result>(stream: Duplex, schema: z.ZodType<Result>): Promise<Result> {
   let json = Buffer.alloc(0);
-  for await (const chunk of outputOf(stream)) {
+  for await (const chunk of streamOutput(stream)) {
     json = Buffer.concat([json, chunk]);
     if (json.length > volumeLimits.filePageBytesMax)
       throw new OrionError('CONFLICT', 'The response of the node is too long.');
@@ -108,7 +108,7 @@ export async function resultOf<Result>(stream: Duplex, schema: z.ZodType<Result>
   return schema.parse(JSON.parse(json.toString()));
 }
 
-function failureOf(error: unknown): OrionError {
+function nodeError(error: unknown): OrionError {
   const [, named, message = ''] = /^(?:([A-Z_]+): )?(.*)/s.exec(messageOf(error)) ?? [];
   const code = (['NOT_FOUND', 'INVALID', 'BUSY'] as const).find((one) => one === named) ?? 'CONFLICT';
   return new OrionError(code, message.slice(0, volumeLimits.errorCharsMax));

@@ -18,9 +18,9 @@ import { originOf } from '../../server/api/submit.ts';
 import type { Agents } from '../../server/dispatcher/agents.ts';
 import type { View } from '../../server/state/view.ts';
 import type { BackupLists } from '../volume-backups/lists.ts';
-import { assertOwnEntry, assertUnprotected, originOfEntries, visibleEntries } from './access.ts';
+import { assertOwnEntry, assertUnprotected, earlierVolumeField, visibleEntries } from './access.ts';
 import { isServed, type VolumeFacts } from './control/copies.ts';
-import { restoreOf } from './control/failover-plan.ts';
+import { restoreIntentFor } from './control/failover-plan.ts';
 import { groupIn } from './control/groups.ts';
 import type { VolumeStates } from './control/states.ts';
 import { historySpec } from './history-spec.ts';
@@ -33,7 +33,7 @@ import {
 } from './history.ts';
 import { volumeLimits } from './limits.ts';
 import { beginOperation } from './operation-routes.ts';
-import { versionLeftOut, versionToRestore, withVersions } from './versions/entries.ts';
+import { otherVersionField, versionField, withVersions } from './versions/entries.ts';
 
 export interface HistoryParts {
   readonly states: VolumeStates;
@@ -117,9 +117,8 @@ export const historyRoutes = (parts: HistoryParts): readonly Handler[] => [
     const name = as ?? volume.metadata.name;
     const [shown = entry] = await withVersions(parts, view, volume, [entry]);
     const version =
-      withVersion &&
-      (await versionToRestore(parts, call, { restored: [{ volume, entry }], isOfGroup: false }));
-    const site = restoreOf(volume, { view, states: parts.states });
+      withVersion && (await versionField(parts, call, { restored: [{ volume, entry }], isOfGroup: false }));
+    const site = restoreIntentFor(volume, { view, states: parts.states });
     const to = entry.kind === 'backup' ? site?.to : entry.node;
     if (to === undefined)
       throw new OrionError('CONFLICT', 'No node can take a volume now: see `orion get nodes`.');
@@ -129,8 +128,8 @@ export const historyRoutes = (parts: HistoryParts): readonly Handler[] => [
       to,
       sources: { [name]: entry.source },
       ...(site?.isOwnerOutdated && { isOwnerOutdated: true }),
-      ...originOfEntries(view, [{ volume, entry }]),
-      ...(version || (as === undefined && versionLeftOut(view, shown))),
+      ...earlierVolumeField(view, [{ volume, entry }]),
+      ...(version || (as === undefined && otherVersionField(view, shown))),
     });
     return sendJson(reply, 202, { id, volume: name, entry: withoutSource(shown) });
   }),

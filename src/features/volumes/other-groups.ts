@@ -1,5 +1,7 @@
-// Has the owners keep the data of an app for a replica that is about to run another image, and may change that data over the network.
-// Its own agent keeps its own group. Owns: the calls in flight. A new leader learns of them because the agents repeat their requests.
+// Keeps the data of all other groups of an app before one of its replicas runs another image, since that
+// replica may change their data over the network. The replica's agent keeps its own group, and sends a
+// `keep.request`. The leader then calls the owners of the other groups, and responds when they are done.
+// Owns: the calls in flight. A new leader learns of them because the agents repeat their requests.
 
 import { appNamed, appNameOf, volumesOfApp } from '../../model/apps.ts';
 import { agentSupports } from '../../model/capabilities.ts';

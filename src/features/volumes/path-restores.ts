@@ -5,12 +5,12 @@ import { messageOf, OrionError } from '../../lib/errors.ts';
 import { type PathRestore, pathRestoredSchema } from '../../model/volumes/files-schema.ts';
 import { writeTo } from '../../platform/tunnels/frame-socket.ts';
 import type { FeatureHost } from '../../server/feature.ts';
-import { type FileStreams, outputOf, resultOf, type Site } from './file-streams.ts';
+import { type FileStreams, streamOutput, streamResult, type DataLocation } from './file-streams.ts';
 import { volumeLimits } from './limits.ts';
 
 interface Order extends Pick<PathRestore, 'id' | 'path' | 'entry'> {
-  readonly from: Site;
-  readonly to: Site;
+  readonly from: DataLocation;
+  readonly to: DataLocation;
   readonly caller: string;
 }
 
@@ -56,14 +56,14 @@ export class PathRestores {
     try {
       const owner = await this.#streams.open(to, { action: 'restore', path }, ended.signal);
       const pass = async (): Promise<void> => {
-        for await (const chunk of outputOf(
+        for await (const chunk of streamOutput(
           await this.#streams.open(from, { action: 'send', path }, ended.signal),
         )) {
           restore.doneBytes += chunk.length;
           await writeTo(owner, chunk);
         }
       };
-      const [result] = await Promise.all([resultOf(owner, pathRestoredSchema), pass()]);
+      const [result] = await Promise.all([streamResult(owner, pathRestoredSchema), pass()]);
       restore.result = result;
       const kept = result.kept === undefined ? '' : `; those that they replaced are kept as ${result.kept}`;
       record('Normal', 'PathRestored', `files were restored from ${entry.id}${kept}`);

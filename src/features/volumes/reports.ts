@@ -1,7 +1,9 @@
-// Records the directories that one agent has created and removed, and the volumes that its images need.
-// V1. Each report is complete, so only the newest one waits. At most one command is in flight.
-// V2. A report that the state already has is not written again.
-// V3. A new directory is not recorded, so nothing starts on it, while the volume's data may be on another node.
+// Writes one agent's `volumes` reports to the log: the directories that it has created and removed, and the
+// volumes that its images need. feed.ts makes a `VolumeReports` for each session.
+//
+// - Each report is complete, so only the newest one waits. At most one command is in flight.
+// - A report that the state already has is not written again.
+// - A new directory is not recorded, so nothing starts on it, while the volume's data may be on another node.
 
 import { messageOf } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
@@ -26,7 +28,7 @@ interface Options {
 export class VolumeReports {
   readonly #options: Options;
   #waiting: Report | undefined;
-  /** The agent does not repeat a report that had to wait (V3), so it is tried again with each heartbeat. */
+  /** The agent does not repeat a report that had to wait, so it is tried again with each heartbeat. */
   #deferred: Report | undefined;
   #isInFlight = false;
 
@@ -68,7 +70,7 @@ export class VolumeReports {
     for (const { assignmentId, paths } of wanted) {
       const replica = peer.view.assignments.get(assignmentId);
       if (replica?.spec.node !== node || replica.spec.asksForVolumes !== true || !isLive(replica)) continue;
-      if (uncoveredPaths(replica.spec.workload, paths).length === 0) continue; // V2
+      if (uncoveredPaths(replica.spec.workload, paths).length === 0) continue;
       await peer.proposeAsLeader(term, {
         kind: 'volume.provide',
         fence: { term },
@@ -83,7 +85,7 @@ export class VolumeReports {
     const { node, session, peer, states } = this.#options;
     const { view } = peer;
     const { term } = session;
-    // V2. Filtering the rows, not the report, also bounds the command.
+    // Filtering the rows, not the report, also bounds the command.
     const created = [...view.table('volume').values()].flatMap((volume) => {
       const {
         metadata: { name, uid },
@@ -94,7 +96,7 @@ export class VolumeReports {
         (one) => one.name === name && one.uid === uid && one.epoch === status.epoch,
       );
       if (made === undefined || mayBeCreated(volume, { view, states })) return made ?? [];
-      this.#deferred = report; // V3
+      this.#deferred = report;
       return [];
     });
     const removed = (view.nodes.get(node)?.status.deletedVolumes ?? []).filter(({ uid }) =>

@@ -10,10 +10,10 @@ import { ask, deleteAction, line, send, write } from '../../views/model/question
 import type { World } from '../../views/model/world.ts';
 import { volumeNamesIn } from '../../views/volumes/volume-names.ts';
 
-const isStranded = ({ status }: Volume): boolean => status.outage !== undefined;
+const hasOutage = ({ status }: Volume): boolean => status.outage !== undefined;
 
 const isUp = (volume: Volume, world: World): boolean =>
-  !isStranded(volume) && world.nodes.get(volume.status.node ?? '')?.status.state === 'ready';
+  !hasOutage(volume) && world.nodes.get(volume.status.node ?? '')?.status.state === 'ready';
 
 /** Such as `volume photos ./library`. */
 const labelOf = (name: string, world: World): string => volumeNamesIn(world).inText(`volume/${name}`);
@@ -62,8 +62,8 @@ export const volumeActions: readonly KindAction<Volume>[] = [
     hint: 'failover',
     description: 'continue from its mirror or copy when its node or disk is lost',
     role: 'developer',
-    label: (one) => (isStranded(one) ? 'Fail over' : undefined),
-    urgentHint: (one) => (isStranded(one) ? 'failover' : undefined),
+    label: (one) => (hasOutage(one) ? 'Fail over' : undefined),
+    urgentHint: (one) => (hasOutage(one) ? 'failover' : undefined),
     run: onOne(failover),
   },
   deleteAction('Volume', () => 'its data and its copies are lost permanently'),

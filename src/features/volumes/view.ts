@@ -2,7 +2,7 @@
 
 import type { Volume } from '../../model/objects.ts';
 import { mountsVolume } from '../../model/services/volumes.ts';
-import { presentMs } from '../../model/volumes/ages.ts';
+import { nowForAgesMs } from '../../model/volumes/ages.ts';
 import { diskDirectory } from '../../model/volumes/places.ts';
 import { followsGroup, isCache, policyOf } from '../../model/volumes/policy.ts';
 import type { CopyMethod } from '../../model/volumes/status-schema.ts';
@@ -55,7 +55,7 @@ const successColumn = (title: string, field: 'backup' | 'test', from: number): K
   title,
   cell({ spec, status }, { nowMs }) {
     const time = status[field]?.time;
-    if (time !== undefined) return ageOf(time, presentMs(status.asOf, nowMs));
+    if (time !== undefined) return ageOf(time, nowForAgesMs(status.asOf, nowMs));
     return spec.backup === undefined ? '' : 'never';
   },
   leaves: field === 'test' ? 7 : 3,
@@ -219,7 +219,7 @@ export const volumeView: KindView<Volume> = {
     },
     {
       title: 'COPIES',
-      cell: (one, { nowMs }) => copiesOf(one, presentMs(one.status.asOf, nowMs)),
+      cell: (one, { nowMs }) => copiesOf(one, nowForAgesMs(one.status.asOf, nowMs)),
       tone: (one) => risk(one)?.tone,
       leaves: 2,
       ui: { rigid: true },
@@ -254,7 +254,7 @@ export const volumeView: KindView<Volume> = {
   ],
   alias: aliasOf,
   state: (one) => span(stateOf(one), toneOf(one)),
-  facts: (one, { nowMs, volumeNames }) => facts(one, presentMs(one.status.asOf, nowMs), volumeNames),
+  facts: (one, { nowMs, volumeNames }) => facts(one, nowForAgesMs(one.status.asOf, nowMs), volumeNames),
   actions: volumeActions,
   problem: (one, world) => unavailability(one, world) ?? risk(one),
 };

@@ -1,4 +1,5 @@
-// The ages of copies. Loads without zod.
+// Computes and formats the ages of copies and backups, for the leader, the CLI and both UIs. Loads without
+// zod.
 
 /** Both times must be by the leader's clock. Never negative, since an earlier leader may have written `time`. */
 export const secondsSince = (time: string, wallMs: number): number =>
@@ -10,11 +11,14 @@ export function secondsText(seconds: number): string {
   return seconds < 7_200 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3_600)} h`;
 }
 
-/** A reader whose clock differs more from the leader's is wrong, or the leader is. */
+/** If the reader's clock and the leader's differ by more than this, one of them is wrong. */
 const readerSkewMs = 60_000;
 
-/** The present for the ages in a response that the leader gave at `asOf`. `ownMs`: the reader's clock, which goes on ticking. */
-export function presentMs(asOf: string | undefined, ownMs: number): number {
+/**
+ * The time from which to count the ages in a response that the leader gave at `asOf`. It prefers the reader's
+ * clock `ownMs`, which goes on ticking, unless that is far off.
+ */
+export function nowForAgesMs(asOf: string | undefined, ownMs: number): number {
   const leaderMs = asOf === undefined ? ownMs : Date.parse(asOf);
   return Math.abs(leaderMs - ownMs) > readerSkewMs ? leaderMs : ownMs;
 }

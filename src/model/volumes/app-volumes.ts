@@ -1,4 +1,5 @@
-// The volumes of an app, and how they are tied together. Loads without zod.
+// Finds the volumes of an app, and the groups that they form, for commands that take `app/NAME`. Loads
+// without zod.
 
 import { type AppMember, appNamed, appNameOf, membersOf, volumesOfApp } from '../apps.ts';
 import type { Volume } from '../objects.ts';
@@ -60,10 +61,10 @@ const isUncopied = ({ spec }: Volume): number => Number(spec.copies === 0);
  * One volume for each group, since a command acts on the whole group of the volume that it names. Volumes with copies are preferred.
  * Volumes without data are left out, unless the app has no others.
  */
-export function leadsOf({ volumes }: { readonly volumes: readonly Volume[] }): readonly Volume[] {
+export function oneVolumePerGroup({ volumes }: { readonly volumes: readonly Volume[] }): readonly Volume[] {
   const ready = volumes.filter(({ status }) => status.phase === 'ready' || status.outage !== undefined);
-  const leads: Volume[] = [];
+  const chosen: Volume[] = [];
   for (const volume of ready.toSorted((a, b) => isUncopied(a) - isUncopied(b)))
-    if (!leads.some(({ status }) => status.groupedWith?.includes(volume.metadata.name))) leads.push(volume);
-  return leads.length > 0 ? leads : volumes.slice(0, 1);
+    if (!chosen.some(({ status }) => status.groupedWith?.includes(volume.metadata.name))) chosen.push(volume);
+  return chosen.length > 0 ? chosen : volumes.slice(0, 1);
 }

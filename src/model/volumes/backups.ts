@@ -1,4 +1,5 @@
-// Facts about backups and their targets. Loads without zod.
+// Where the backups of a volume are, and the warnings about them. The leader, the CLI and the agent share
+// these functions. Loads without zod.
 
 import type { BackupTarget, Volume } from '../objects.ts';
 import type { VolumeTask } from './status-schema.ts';
@@ -13,7 +14,7 @@ export const repositoryOf = (
 ): string => (/[/:]$/.test(repository) ? `${repository}${volume}` : `${repository}/${volume}`);
 
 /** The targets that may have backups of the volume, the current one first. Former ones may have been deleted. */
-export const targetsOf = ({ spec, status }: Volume): readonly string[] => [
+export const backupTargetsOf = ({ spec, status }: Volume): readonly string[] => [
   ...new Set([spec.backup?.to ?? [], status.formerTargets ?? []].flat()),
 ];
 
@@ -28,7 +29,7 @@ export function doubtAboutNewest(
 }
 
 /** The id of the copy that precedes a backup. */
-export const copyIdOf = ({ id }: VolumeTask): string => `${id}.copy`;
+export const copyTaskIdOf = ({ id }: VolumeTask): string => `${id}.copy`;
 
 type Status = Pick<Volume['status'], 'backup' | 'losses' | 'test' | 'schedules' | 'results'>;
 
@@ -36,7 +37,7 @@ type Status = Pick<Volume['status'], 'backup' | 'losses' | 'test' | 'schedules' 
 export const wasFilled = ({ results = [] }: Status): boolean =>
   results.some(({ kind, error }) => (kind === 'restore' || kind === 'import') && error === undefined);
 
-/** `reason` is that of its event. */
+/** A problem with the backups of a volume. `reason` is that of the event that reports it. */
 export interface BackupWarning {
   readonly reason: string;
   readonly message: string;

@@ -1,9 +1,10 @@
-// Whether a move, a restore or an import (operations.ts) can begin.
+// Checks whether a move, a restore or an import (operations.ts) can begin. Apply refuses an operation with
+// this result, and the planners ask first, so that they suggest only what would be accepted.
 
 import { obstacleInHolds } from '../holds/admission.ts';
 import { scopeOfVolumes } from '../holds/scope.ts';
 import {
-  type Intent,
+  type OperationIntent,
   obstacleAtSource,
   obstacleOnNode,
   obstacleToOperation,
@@ -11,7 +12,11 @@ import {
 } from './operations.ts';
 
 /** Why the operation cannot begin. `own`: its id if its volumes have it already, or that of the undo for which it restores. */
-export function obstacleToBegin(intent: Intent, rows: OperationRows, own?: string): string | undefined {
+export function obstacleToBegin(
+  intent: OperationIntent,
+  rows: OperationRows,
+  own?: string,
+): string | undefined {
   const isMove = intent.kind === 'move';
   return (
     obstacleInHolds(isMove ? 'move' : 'restore', scopeOfVolumes(intent.volumes, rows), own) ??

@@ -1,12 +1,15 @@
-// A conversion is an import (operations.ts) after which an app mounts new volumes in place of their *originals*: directories and files
-// of a node, and volumes of its engine. Apply and the Compose importer share these functions. Loads without zod.
+// A *conversion* turns the existing data of an app into volumes, for `orion start --protect`. That data, the
+// *originals*, are directories and files of a node, and volumes of its container engine. A conversion is an
+// import (operations.ts) whose commit also changes the app's mounts. Apply and the Compose importer share the
+// functions here. Loads without zod.
 //
 // N1. The data is copied while the app runs. The app then stops, and the rest is copied, so no write is lost.
-// N2. One entry gives the volumes their data, and changes the mounts of the app in all its revisions. Before that entry, only the app
-//     changes an original. After it, no undo or revert returns to one.
+// N2. One log entry gives the volumes their data, and changes the mounts of the app in all its revisions.
+//     Before that entry, only the app changes an original. After it, no undo or revert returns to one.
 // N3. Only a volume without data is filled.
 // N4. A manifest of the app cannot return to an original by accident, as an old file or an older CLI would.
-// N5. An original is also recognised under another path, by marks that the entry of N2 records (agent/volumes/conversion/marks.ts).
+// N5. An original is also recognised under another path, by marks that the entry of N2 records
+//     (agent/volumes/conversion/marks.ts).
 
 import { fnv1a } from '../../lib/fnv.ts';
 import { basename, relative } from '../../lib/posix-path.ts';
@@ -28,7 +31,7 @@ export const adoptedLabel = 'orion/adopted-on';
 export const mayComeFrom = (node: string, labels: Readonly<Record<string, string>>): boolean =>
   (labels[adoptedLabel] ?? node) === node;
 
-/** N4. On a service that may mount an original again. */
+/** On a service that may mount an original again, as an exception to N4. */
 export const usesOriginalLabel = 'orion/uses-original';
 
 /** On a service that mounts a path which `x-orion.local` keeps on its node. A path is not a valid label, so it has a digest. */

@@ -1,4 +1,7 @@
-// The commands of tasks, holders, failovers and recovery. The leader decides from the agents' reports; apply checks what the log knows.
+// The commands for tasks, holders, mirrors, failovers, and the recovery after a restore of the cluster.
+//
+// The leader decides on them from the agents' reports, which are not in the log. So each command has the
+// whole decision and the epochs that it was based on, and apply checks only what the log knows.
 
 import { z } from 'zod';
 import { nameSchema } from '../name-schema.ts';
@@ -37,12 +40,13 @@ export const failoverBodySchema = z.strictObject({
 
 export type FailoverBody = z.infer<typeof failoverBodySchema>;
 
+/** The decision to continue a group on the node `to`. */
 export interface Failover {
   readonly to: string;
   /** A whole group as it was planned on, each with its copy on `to`. After a restore of the cluster, that may have another uid. */
   readonly volumes: readonly (VolumeEpoch & {
     readonly copy: Generation & { readonly uid: string };
-    /** It continues from its mirror, for which `copy` stands. */
+    /** Present if it continues from its mirror. `copy` then describes that mirror. */
     readonly mirror?: {
       readonly link: number;
       readonly isCurrent: boolean;
@@ -62,11 +66,11 @@ export interface Failover {
 
 export type MirrorChange =
   | { readonly kind: 'state'; readonly state: Mirror['state'] }
-  /** M6 of mirrors.ts. */
+  /** The owner's disk has failed, so only the mirror has all writes (M6 of mirrors.ts). */
   | { readonly kind: 'spoil' }
-  /** M7, from level 5 on: a new device, so that the mirror sets its image aside. */
+  /** From level 5 on: a new device, so that the mirror sets its image aside (M7 of mirrors.ts). */
   | { readonly kind: 'renew' }
-  /** These two begin a link. */
+  /** Both begin a new link: the owner continues without its mirror, or gets another one. */
   | { readonly kind: 'release' }
   | { readonly kind: 'pair'; readonly node: string };
 
@@ -142,7 +146,7 @@ export type CopyCommand =
   | ({ readonly kind: 'volume.failover' } & Failover)
   /** `lostSeconds`: for how long the owner can have written since the copy. */
   | (Fenced & { readonly kind: 'volume.autoFailover'; readonly lostSeconds: number } & Failover)
-  /** The others follow a restore of the cluster. This one continues from a copy, because no directory has survived. */
+  /** After a restore of the cluster, like all below: continues from a copy, since no directory is left. */
   | (Fenced & { readonly kind: 'volume.recover' } & Failover)
   /** Continues from the directory that `node` has. */
   | (Fenced & {

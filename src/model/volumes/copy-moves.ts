@@ -1,7 +1,7 @@
 // When the copy of a group may move from one holder to another node. Apply and the plan of a rebalance share this rule.
 
 import type { VolumeGroup } from './groups.ts';
-import { cordonOf, obstacleOnNode, type OperationRows } from './operations.ts';
+import { obstacleInCordon, obstacleOnNode, type OperationRows } from './operations.ts';
 import { disksOf, obstacleInDisks } from './places.ts';
 
 interface CopyMove {
@@ -23,6 +23,8 @@ export function obstacleToCopyMove(
   if (volumes.some(({ spec }) => spec.sync === true))
     return 'the copies of a synchronous volume follow its mirror';
   return (
-    obstacleOnNode(to, rows) ?? cordonOf(to, rows) ?? obstacleInDisks(rows.get('node', to), disksOf(volumes))
+    obstacleOnNode(to, rows) ??
+    obstacleInCordon(to, rows) ??
+    obstacleInDisks(rows.get('node', to), disksOf(volumes))
   );
 }

@@ -1,4 +1,5 @@
-// The order of a volume's generations. Loads without zod.
+// Compares generations. A *generation* is the data of a volume at one moment, identified by the volume's
+// epoch and a number that rises within that epoch. Loads without zod.
 
 import type { Generation, Origin } from './status-schema.ts';
 

@@ -1,6 +1,9 @@
-// Groups: the ready volumes of one node that a service, a job or an app ties together. Loads without zod.
+// A *group* is the ready volumes of one node that a service, a job or an app ties together. They are copied
+// at one moment, have the same holders, and move and fail over as one. `groupsOf` derives all groups from the
+// rows. Loads without zod.
 //
-// A group is not stored. It merges and splits with the mounts of its users, so each volume has its own epoch and status.
+// A group is not stored. It merges and splits with the mounts of its users, so each volume has its own epoch
+// and status.
 
 import { asService } from '../jobs/jobs.ts';
 import type { Job, Service, Volume } from '../objects.ts';
@@ -15,7 +18,10 @@ export interface VolumeGroup {
   readonly users: readonly Service[];
 }
 
-/** An overlay is one. For a view, use `groupsIn` of src/features/volumes/control/groups.ts. */
+/**
+ * The rows from which groups are derived, such as an overlay. For a view, `groupsIn` of
+ * src/features/volumes/control/groups.ts caches the result.
+ */
 export interface GroupSource {
   volumes(): Iterable<Volume>;
   services(): Iterable<Service>;
@@ -54,7 +60,10 @@ export function groupsOf(source: GroupSource): readonly VolumeGroup[] {
 export const groupOf = (groups: readonly VolumeGroup[], name: string): VolumeGroup | undefined =>
   groups.find(({ volumes }) => volumes.some(({ metadata }) => metadata.name === name));
 
-/** The volumes of groups that have just merged may still have different ones. */
+/**
+ * The holders of any volume of the group. Just after two groups have merged, their volumes may still have
+ * different ones.
+ */
 export const holdersOf = ({ volumes }: Pick<VolumeGroup, 'volumes'>): readonly string[] => [
   ...new Set(volumes.flatMap(({ status }) => status.holders ?? [])),
 ];

@@ -1,4 +1,5 @@
-// Chooses an entry of a volume's history. Loads without zod.
+// The *history* of a volume lists all that it can be restored from: copies, backups and kept data. These
+// functions order its entries, and choose the one that `--at` means. Loads without zod.
 
 import { OrionError } from '../../lib/errors.ts';
 import type { HistoryEntry } from './history-schema.ts';
@@ -18,15 +19,19 @@ export function inHistoryOrder<Entry extends Pick<HistoryEntry, 'kind' | 'time'>
     .map((entry) => (entry.kind === 'backup' ? (backups.shift() ?? entry) : entry));
 }
 
-/** False for the files that the restore of a path has replaced. */
+/**
+ * Whether the entry has the whole volume, and not only the files that the restore of one path has replaced.
+ */
 export const isWhole = (entry: { readonly id: string; readonly only?: string | undefined }): boolean =>
   entry.only === undefined;
 
 /** False for a backup by another side, which only its id selects (T2 and T5 of sides.ts). */
-export const isOwn = (entry: { readonly id: string; readonly isOfOtherSide?: true | undefined }): boolean =>
-  entry.isOfOtherSide !== true;
+export const isOfThisSide = (entry: {
+  readonly id: string;
+  readonly isOfOtherSide?: true | undefined;
+}): boolean => entry.isOfOtherSide !== true;
 
-/** Throws CONFLICT. */
+/** Throws CONFLICT if the entry has only a part of the volume. */
 export function assertWhole(name: string, entry: Parameters<typeof isWhole>[0]): void {
   if (!isWhole(entry))
     throw new OrionError(
@@ -51,23 +56,23 @@ export function chooseEntry<Entry extends Pick<HistoryEntry, 'kind' | 'id' | 'ti
   };
   if (at === undefined)
     return found(
-      entries.find((entry) => entry.kind === 'backup' && isOwn(entry)),
+      entries.find((entry) => entry.kind === 'backup' && isOfThisSide(entry)),
       'no backup',
     );
-  const lastMs = lastMsOf(at);
+  const lastMs = latestIncludedMs(at);
   if (lastMs === undefined)
     return found(
       entries.find(({ id }) => id === at),
       `no entry with the id "${at}"`,
     );
   return found(
-    entries.find((entry) => isWhole(entry) && isOwn(entry) && Date.parse(entry.time) <= lastMs),
+    entries.find((entry) => isWhole(entry) && isOfThisSide(entry) && Date.parse(entry.time) <= lastMs),
     `no data from ${at} or earlier`,
   );
 }
 
 /** The last millisecond that the time `at` includes. Undefined if `at` is an id. */
-export function lastMsOf(at: string): number | undefined {
+export function latestIncludedMs(at: string): number | undefined {
   const atMs = timePattern.test(at) ? Date.parse(at) : Number.NaN;
   if (Number.isNaN(atMs)) return undefined;
   // A time without a fraction, as people read and type it, includes its whole second.

@@ -1,8 +1,13 @@
-// A restored cluster has a new id, and inherits rows that may be older than the disks of its nodes. Loads without zod.
+// Recognises the volumes that a restored cluster has *inherited* from a backup of the state. Such rows may be
+// older than the disks of the nodes, so the leader compares the two before it trusts them
+// (src/features/volumes/control/recovery.ts). Loads without zod.
 
 import type { Volume } from '../objects.ts';
 
-/** A uid begins with the id of the cluster that made it. */
+/**
+ * Whether another cluster has made the object. A uid begins with the id of its cluster, and a restored
+ * cluster has a new id.
+ */
 export const isInherited = (uid: string, clusterId: string): boolean =>
   !uid.startsWith(clusterId.slice(0, 16));
 

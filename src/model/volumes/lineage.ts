@@ -1,8 +1,10 @@
-// Decides whether the data of an owner descends from a copy. Loads without zod.
+// Detects an owner whose disk was rolled back, such as to the snapshot of a virtual machine, before it
+// overwrites a copy with later data. Loads without zod.
 //
-// Generation numbers cannot show that: an owner that was rolled back reaches the same numbers again, with other data. So the owner
-// records with its data the highest number that it has offered to each holder, before that holder may commit it. A rollback takes
-// this record back, too. The holder then has a number that it was never offered, and keeps it, because it refuses all pushes.
+// Generation numbers alone cannot show that, because such an owner reaches the same numbers again with other
+// data. So the owner records a *lineage* next to its data: the highest number that it has offered to each
+// holder, written before that holder may commit it. A rollback takes this record back, too. The holder then
+// has a number that it was never offered (`isAhead`), and keeps that copy by refusing all transfers.
 
 import type { Generation } from './status-schema.ts';
 

@@ -1,12 +1,21 @@
-// The losses of a volume: orion has started it empty, or its backup has shrunk to less than half. Pure, and loads without zod.
+// Protects the last good backup of a volume that may have lost its data. A *loss* is recorded in
+// `status.losses` when orion starts the volume empty, or when its backup shrinks to less than half.
 //
-// G1. The last backup before a loss stays, whatever its age. Only a user ends that, with `orion volume accept` or a restore.
-// G2. A restore counts once a backup shows that the data is back. It may have brought the wrong data, or the app may lose it again.
-//     That of a later backup never counts, whatever its size: an empty database is nearly as large as a small one.
+// Apply updates that list with `afterEmptying`, `afterBackup` and `afterRestore`. Retention keeps the backups
+// that `backupsBefore` returns, and a restore asks `doubtAfterLoss` before it takes the newest one. Pure, and
+// loads without zod.
+//
+// G1. The last backup before a loss stays, whatever its age. Only a user ends that, with
+//     `orion volume accept` or a restore.
+// G2. A restore ends a loss only once a backup shows that the data is back, since it may have brought the
+//     wrong data, or the app may lose it again. Restoring a backup from after the loss never ends it,
+//     whatever its size: an empty database is nearly as large as a small one.
 // G3. A volume remembers `lossesMax` losses: the first, the last, and the gravest of the others.
-// G4. While the data seems to be missing, the volume has a warning, and no restore takes a later backup unasked. Those backups have
-//     the time of the loss as a tag, for a cluster that is restored from an earlier state.
-// G5. Downloads, logs and databases shrink as a matter of course, so after a shrink G4 lasts only as long as `backup.collapse`.
+// G4. While the data seems to be missing, the volume has a warning, and a restore takes a later backup only
+//     if the user names it. Those backups are tagged with the time of the loss, so that a cluster that is
+//     restored from an earlier state knows of it, too.
+// G5. Downloads, logs and databases shrink in normal use, so after a shrink G4 applies only as long as
+//     `backup.collapse` is set.
 // G6. A cache has no losses.
 
 import type { Volume } from '../objects.ts';
@@ -18,14 +27,14 @@ export type Loss = NonNullable<Status['losses']>[number];
 
 const lossesMax = 4;
 
-/** G6. */
+/** Whether losses of this volume are recorded (G6). */
 export const recordsLosses = (volume: Volume, level: number): boolean => level >= 5 && !isCache(volume);
 
 /** Whether a backup is so much smaller than an earlier one that data may have been lost. Small volumes vary widely. */
 export const hasCollapsed = (beforeBytes: number, afterBytes: number): boolean =>
   afterBytes * 2 < beforeBytes && (beforeBytes >= 65_536 || afterBytes === 0);
 
-/** G4, G5: the loss whose data seems to be missing. The first emptying goes before the current shrink. */
+/** The loss whose data seems to be missing (G4, G5): the first emptying, or else the current shrink. */
 export function openLossOf({ losses = [], backup }: Status): Loss | undefined {
   const open = losses.filter(({ isRestored }) => isRestored !== true);
   return (
@@ -41,7 +50,10 @@ export function afterEmptying(losses: readonly Loss[], last: Partial<LastBackup>
   return withLoss(losses.map(reopened), loss);
 }
 
-/** G2. `restored`: the snapshot, if the data is that of a backup. Its own loss and the later ones count as restored. */
+/**
+ * The losses after a restore (G2). `restored` is the snapshot, if the data came from a backup. The loss that
+ * this backup precedes, and all later ones, then count as restored.
+ */
 export function afterRestore(losses: readonly Loss[], restored: string | undefined): Loss[] {
   const first =
     restored === undefined ? 0 : losses.findIndex(({ snapshot = restored }) => snapshot === restored);
@@ -60,7 +72,7 @@ export function afterBackup({ losses = [], backup: last }: Status, next: LastBac
 
 const reopened = ({ isRestored: _isRestored, ...loss }: Loss): Loss => loss;
 
-/** G3. */
+/** Adds `loss` unless it is known, and drops the least grave ones beyond the limit (G3). */
 function withLoss(losses: Loss[], loss: Loss): Loss[] {
   if (loss.snapshot !== undefined && losses.some(({ snapshot }) => snapshot === loss.snapshot)) return losses;
   const isEmptied = ({ cause }: Loss): number => Number(cause === 'emptied');
@@ -68,22 +80,30 @@ function withLoss(losses: Loss[], loss: Loss): Loss[] {
   return [...losses.filter((one) => ranked.indexOf(one) < lossesMax - 2), loss];
 }
 
-interface Moment {
+interface BackupRef {
   readonly time: string;
   readonly snapshot?: string | undefined;
 }
 
-/** G1. The state may not know of the last backup, and a wrong clock may have dated it, so both readings count. `backups`: newest first. */
-export function backupsBefore<Backup extends Moment>(loss: Moment, backups: readonly Backup[]): Backup[] {
+/**
+ * The backups that must stay for `loss` (G1): the one that it names, and the last one by date. The state may
+ * not know of the last backup, and a wrong clock may have dated it, so both count. `backups`: newest first.
+ */
+export function backupsBefore<Backup extends BackupRef>(
+  loss: BackupRef,
+  backups: readonly Backup[],
+): Backup[] {
   const named = backups.find(({ snapshot }) => snapshot === loss.snapshot);
   const dated = backups.find(({ time }) => Date.parse(time) <= Date.parse(loss.time));
   return [named, dated].filter((one) => one !== undefined);
 }
 
-/** G4. Why a restore must not take the newest of `backups` unasked, with a hint. `backups`: newest first. */
+/**
+ * Why a restore must not take the newest of `backups` by default, with a hint (G4). `backups`: newest first.
+ */
 export function doubtAfterLoss(
   { metadata: { name }, status }: Volume,
-  backups: readonly (Moment & { readonly lossTime?: string | undefined })[],
+  backups: readonly (BackupRef & { readonly lossTime?: string | undefined })[],
 ): string | undefined {
   const [newest] = backups;
   // The tag is from before its backup. A state that knows that backup also knows whether the loss has ended since.
@@ -96,7 +116,7 @@ export function doubtAfterLoss(
   return `The newest backup of "${name}" is from after it was emptied or shrank. Choose one: \`${restoreHint(name, good)}\` for the last one before, of ${good.time}, or \`${restoreHint(name, newest)}\` for the newest.`;
 }
 
-/** G4. */
+/** The warning of a volume whose data seems to be missing (G4). */
 export function lossWarning({ metadata: { name }, status }: Volume): string | undefined {
   const loss = openLossOf(status);
   if (loss === undefined) return undefined;
@@ -107,5 +127,5 @@ export function lossWarning({ metadata: { name }, status }: Volume): string | un
   return `${what}, so the last backup before that stays: \`${restoreHint(name, loss)}\` brings it back, and \`orion volume accept ${name}\` gives it up`;
 }
 
-export const restoreHint = (name: string, { snapshot, time }: Moment): string =>
+export const restoreHint = (name: string, { snapshot, time }: BackupRef): string =>
   `orion volume restore ${name} --at ${snapshot ?? time}`;

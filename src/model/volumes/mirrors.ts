@@ -1,24 +1,32 @@
-// Synchronous volumes: the owner's kernel writes each block to a *mirror* on another node, too. The log is the arbiter. Loads without zod.
+// The rules of synchronous volumes. With DRBD, the owner's kernel also writes each block to a *mirror* on
+// another node. The Raft log is the arbiter between the two: it records whether the mirror is *current*,
+// which means that it has every synced write. The leader applies these rules in
+// src/features/volumes/control/mirrors.ts, and the agents in agent/volumes/devices/. Loads without zod.
 //
-// A *link* is one attempt to make the mirror current. An owner that has reported a link as complete is *bound* to it: when that
-// connection ends, its kernel holds all writes, and nothing connects it again.
+// A *link* is one attempt to make the mirror current. An owner that has reported a link as complete is
+// *bound* to it: when that connection ends, its kernel holds all writes, and nothing connects it again.
 //
-// M1. A mirror becomes current only in a link to which the owner is bound, and only once it has flushed what the resync wrote.
-// M2. A bound owner acknowledges a write that the mirror lacks only in a later link. The entry that begins it ends `current`.
-//     After an I/O error of the mirror, it goes on until its agent has frozen it. That mirror no longer offers its image,
-//     and the owner records it, too.
-// M3. A mirror is promoted without a user only while it is current. That entry begins a link, too, with the roles swapped.
-// M4. Each of these entries names the link that it was decided on, so of M2 and M3 only one succeeds.
-// M5. An owner without an acknowledged fence may write without a quorum. While it is down, older data takes its place only if a user
-//     says that it is off: by `force`, or by removing the node.
-// M6. An owner whose disk fails goes on writing to its current mirror, and may be unable to record that. So the log does, and then
-//     only a new epoch ends that link.
-// M7. DRBD does not wait until the mirror has flushed, so only a *write-through* image has every synced write after a power cut. Any
-//     other mirror counts as stale once its machine has restarted. If the owner then continues, the mirror's image is set aside,
-//     after a fresh copy. Until then, a user can fail over to it.
-// M8. A crash can wipe out both records of M2, and nothing then shows that the mirror lacks writes. So one that has crashed is promoted
-//     with a new device, which makes the former owner set its image aside. Likewise, a crash can hide the error of M6, so a current
-//     mirror sets its image aside if an owner that has crashed continues.
+// M1. A mirror becomes current only in a link to which the owner is bound, and only once it has flushed what
+//     the resync wrote.
+// M2. A bound owner acknowledges a write that the mirror lacks only in a later link, and the log entry that
+//     begins that link ends `current`. The exception is an I/O error of the mirror, after which the owner
+//     writes on until its agent has frozen it. That mirror no longer offers its image, and the owner records
+//     the error, too.
+// M3. A mirror is promoted without a user only while it is current. The log entry that promotes it begins a
+//     link, too, with the roles swapped.
+// M4. Each of these log entries names the link that it was decided on. So if the owner asks to continue (M2)
+//     while the mirror is promoted (M3), only one of the two succeeds.
+// M5. An owner without an acknowledged fence may write without a quorum. While it is down, older data takes
+//     its place only if a user says that it is off: by `force`, or by removing the node.
+// M6. An owner whose disk fails goes on writing to its current mirror, and may be unable to record that. So
+//     the log does, and then only a new epoch ends that link.
+// M7. DRBD does not wait until the mirror has flushed, so only a *write-through* image has every synced write
+//     after a power cut. Any other mirror counts as stale once its machine has restarted. If the owner then
+//     continues, the mirror's image is set aside, after a fresh copy. Until then, a user can fail over to it.
+// M8. A crash can wipe out both records of M2, and nothing then shows that the mirror lacks writes. So one
+//     that has crashed is promoted with a new device, which makes the former owner set its image aside.
+//     Likewise, a crash can hide the error of M6, so a current mirror sets its image aside if an owner that
+//     has crashed continues.
 
 import { agentSupports } from '../capabilities.ts';
 import type { Node, Volume } from '../objects.ts';
@@ -38,7 +46,7 @@ export const mirrorLimits = {
 
 export const weaknessCharsMax = 1_024;
 
-/** M8. Follows the name of a mirror. */
+/** Follows the name of a mirror in messages (M8). */
 export const crashedMirrorText =
   'which has crashed, and lacks the last writes if its disk failed just before';
 
@@ -52,11 +60,14 @@ export function losslessTargetOf(volumes: readonly Volume[]): string | undefined
   return others.every((node) => node === first) ? first : undefined;
 }
 
-/** M5. */
+/** Whether the owner of a synchronous volume may go on writing while it is cut off (M5). */
 export const mayWriteUnseen = ({ status: { device, fence } }: Volume): boolean =>
   device !== undefined && fence?.acknowledged !== true;
 
-/** M7, for the agent's directory. Nodes have no `weakness` below level 5. */
+/**
+ * Whether an image in the agent's directory would be write-through (M7). Nodes have no `weakness` below level
+ * 5.
+ */
 export const canWriteThrough = (node: Node, level: number): boolean =>
   level >= 5 &&
   agentSupports(node, 'level5') &&

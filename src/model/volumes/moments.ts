@@ -1,19 +1,23 @@
-// The moments of an app: the entries in the histories of its volumes that show the same point in time. Loads without zod.
+// A *moment* of an app is a set of entries, one from the history of each volume of a group, that show the
+// same point in time. `orion volume restore app/NAME` restores one. Moments are not stored: `momentsOf` finds
+// them by the rules below, and `chooseMoments` picks the one that `--at` means. Loads without zod.
 //
-// M1. Backups of one generation have the same time, to the millisecond. So does data that was kept before a rollout or replaced.
-//     Sets can therefore be recognised from the repositories alone, also those of earlier releases.
+// M1. Backups of one generation have the same time, to the millisecond. So does data that was kept before a
+//     rollout or replaced. Moments can therefore be recognised from the repositories alone, also those of
+//     earlier releases.
 // M2. The copies of a group on one node change together.
-// M3. A node that returns after a failover sets each directory aside once its programs have stopped, so these times differ a little.
+// M3. A node that returns after a failover sets each directory aside once its programs have stopped, so these
+//     times differ a little.
 
 import { present } from '../../lib/assert.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { fnv1a } from '../../lib/fnv.ts';
 import type { Node, Volume } from '../objects.ts';
 import type { AppHistory, HistoryEntry, Moment } from './history-schema.ts';
-import { assertWhole, isOwn, isWhole, lastMsOf, newestFirst } from './history.ts';
+import { assertWhole, isOfThisSide, isWhole, latestIncludedMs, newestFirst } from './history.ts';
 import { isAnchored, isCache, isExpendable } from './policy.ts';
 
-/** M3. Longer than the usual grace periods of a stop. */
+/** How far the times of one moment may differ (M3). Longer than the usual grace periods of a stop. */
 const setAsideMs = 120_000;
 
 export interface VolumeEntries {
@@ -23,12 +27,12 @@ export interface VolumeEntries {
 }
 
 /** The first entry of a moment. The others are of the same kind. */
-export const leadOf = ({ entries }: Pick<Moment, 'entries'>): HistoryEntry =>
+export const firstEntryOf = ({ entries }: Pick<Moment, 'entries'>): HistoryEntry =>
   present(Object.values(entries)[0], 'a moment has an entry');
 
 /** Entries of one moment have the same key. */
-function keyOf({ status }: Volume, entry: HistoryEntry): string {
-  if (entry.kind === 'backup') return `backup ${entry.time} ${isOwn(entry)}`; // M1
+function momentKeyOf({ status }: Volume, entry: HistoryEntry): string {
+  if (entry.kind === 'backup') return `backup ${entry.time} ${isOfThisSide(entry)}`; // M1
   if (entry.kind === 'copy') return `copy ${entry.node} ${status.node}`; // M2
   if (!isWhole(entry)) return entry.id;
   const why = entry.cause ?? entry.reason;
@@ -42,7 +46,7 @@ function entriesByMoment(group: readonly VolumeEntries[]): readonly Moment['entr
   for (const { volume, entries } of group) {
     const { name } = volume.metadata;
     for (const entry of entries) {
-      const key = keyOf(volume, entry);
+      const key = momentKeyOf(volume, entry);
       const candidates = byKey.get(key) ?? [];
       const isNear = ({ time }: HistoryEntry): boolean =>
         entry.kind === 'copy' || Math.abs(Date.parse(time) - Date.parse(entry.time)) <= setAsideMs;
@@ -69,19 +73,19 @@ export function momentsOf(
     const lacking = used
       .map(({ volume }) => volume)
       .filter(({ metadata }) => !Object.hasOwn(entries, metadata.name));
-    const lead = leadOf({ entries });
-    const isBackup = lead.kind === 'backup';
+    const first = firstEntryOf({ entries });
+    const isBackup = first.kind === 'backup';
     // A restore on the node of a volume leaves it as it is.
     const mayLack = (one: Volume): boolean =>
       isCache(one) ||
-      (isAnchored(one) && !isBackup && lead.node === one.status.node) ||
+      (isAnchored(one) && !isBackup && first.node === one.status.node) ||
       (isExpendable(one) && (isBackup || isLost(one)));
     // Such as one that was added later. Any other has an earlier backup, which may be in a complete set.
     const hadNoBackup = (one: Volume): boolean =>
-      (firstBackupMs.get(one) ?? Infinity) > Date.parse(lead.time);
-    const isComplete = lacking.every(mayLack) && isWhole(lead);
+      (firstBackupMs.get(one) ?? Infinity) > Date.parse(first.time);
+    const isComplete = lacking.every(mayLack) && isWhole(first);
     return {
-      id: idOf(entries),
+      id: momentIdOf(entries),
       time:
         Object.values(entries)
           .map(({ time }) => time)
@@ -97,7 +101,9 @@ export function momentsOf(
 
 const firstBackupMsOf = (entries: readonly HistoryEntry[]): number =>
   Math.min(
-    ...entries.filter((one) => one.kind === 'backup' && isOwn(one)).map(({ time }) => Date.parse(time)),
+    ...entries
+      .filter((one) => one.kind === 'backup' && isOfThisSide(one))
+      .map(({ time }) => Date.parse(time)),
   );
 
 const isRestorable = ({ isComplete, isPartial }: Moment): boolean => isComplete || isPartial;
@@ -111,19 +117,19 @@ export const hasReachableCopy = (entries: readonly HistoryEntry[], nodes: readon
 
 /** Newest first. Restorable backups keep their order of creation, since a wrong clock may have dated some. */
 function inOrder(moments: readonly Moment[], group: readonly VolumeEntries[]): Moment[] {
-  const sets = moments.filter((one) => isRestorable(one) && leadOf(one).kind === 'backup');
+  const sets = moments.filter((one) => isRestorable(one) && firstEntryOf(one).kind === 'backup');
   const isSet = new Set(sets);
   const order = group.flatMap(({ entries }) => entries);
-  sets.sort((a, b) => order.indexOf(leadOf(a)) - order.indexOf(leadOf(b)));
+  sets.sort((a, b) => order.indexOf(firstEntryOf(a)) - order.indexOf(firstEntryOf(b)));
   return moments.toSorted(newestFirst).map((one) => (isSet.has(one) ? (sets.shift() ?? one) : one));
 }
 
 /** The id of the first entry. For copies, a hash that changes with each generation. */
-function idOf(entries: Moment['entries']): string {
-  const lead = leadOf({ entries });
-  if (lead.kind !== 'copy') return lead.id;
+function momentIdOf(entries: Moment['entries']): string {
+  const first = firstEntryOf({ entries });
+  if (first.kind !== 'copy') return first.id;
   const ids = Object.entries(entries).map(([name, { id }]) => [name, id]);
-  return `copy-${lead.node}-${fnv1a(JSON.stringify(ids)).toString(16).padStart(8, '0')}`;
+  return `copy-${first.node}-${fnv1a(JSON.stringify(ids)).toString(16).padStart(8, '0')}`;
 }
 
 /**
@@ -137,7 +143,7 @@ export function chooseMoments(
   at: string | undefined,
 ): readonly Moment[] {
   const listed = `\`orion volume history app/${app}\` lists what --at can restore`;
-  const lastMs = at === undefined ? undefined : lastMsOf(at);
+  const lastMs = at === undefined ? undefined : latestIncludedMs(at);
   const ofGroup = (names: readonly string[]): readonly Moment[] =>
     moments.filter(({ entries }) => names.some((name) => Object.hasOwn(entries, name)));
   const firstRestorable = (candidates: readonly Moment[], missing: string): Moment => {
@@ -147,7 +153,7 @@ export function chooseMoments(
     const found = candidates.find(isRestorable);
     if (found !== undefined) return found;
     for (const [name, entry] of Object.entries(newest.entries)) assertWhole(name, entry);
-    throw incomplete(app, newest, ofGroup([...Object.keys(newest.entries), ...newest.lacks]));
+    throw incompleteMomentError(app, newest, ofGroup([...Object.keys(newest.entries), ...newest.lacks]));
   };
   if (at !== undefined && lastMs === undefined) {
     const named = moments.filter(
@@ -157,8 +163,8 @@ export function chooseMoments(
     return [firstRestorable(named, `no moment with the id "${at}"`)];
   }
   const isWanted = (one: Moment): boolean =>
-    isOwn(leadOf(one)) &&
-    (lastMs === undefined ? leadOf(one).kind === 'backup' : Date.parse(one.time) <= lastMs);
+    isOfThisSide(firstEntryOf(one)) &&
+    (lastMs === undefined ? firstEntryOf(one).kind === 'backup' : Date.parse(one.time) <= lastMs);
   return groups.map((names) => {
     const subject = groups.length === 1 ? '' : ` of ${names.join(', ')}`;
     const missing = at === undefined ? `no backup${subject}` : `no data${subject} from ${at} or earlier`;
@@ -166,20 +172,20 @@ export function chooseMoments(
   });
 }
 
-function incomplete(app: string, moment: Moment, ofGroup: readonly Moment[]): OrionError {
+function incompleteMomentError(app: string, moment: Moment, ofGroup: readonly Moment[]): OrionError {
   const [name] = Object.keys(moment.entries);
-  const lead = leadOf(moment);
+  const first = firstEntryOf(moment);
   const earlier = ofGroup.filter(({ time }) => time <= moment.time);
   const other = [...earlier, ...ofGroup].find(
-    (one) => isRestorable(one) && leadOf(one).kind !== 'copy' && isOwn(leadOf(one)),
+    (one) => isRestorable(one) && firstEntryOf(one).kind !== 'copy' && isOfThisSide(firstEntryOf(one)),
   );
   const hints = [
     other && `\`orion volume restore app/${app} --at ${other.id}\` restores the app as of ${other.time}.`,
     // The data from before a rollout may be on a holder, for which one volume cannot leave its group.
-    lead.kind === 'kept' && lead.reason === 'rollout'
-      ? `\`orion volume restore ${name} --at ${lead.id} --as NEW\` puts its data of ${name} into a new volume.`
-      : `\`orion volume restore ${name} --at ${lead.id}\` restores only ${name}, which may then not match the others.`,
-    lead.kind !== 'backup' && 'If what it lacks can be rebuilt, set `cache: true` there.',
+    first.kind === 'kept' && first.reason === 'rollout'
+      ? `\`orion volume restore ${name} --at ${first.id} --as NEW\` puts its data of ${name} into a new volume.`
+      : `\`orion volume restore ${name} --at ${first.id}\` restores only ${name}, which may then not match the others.`,
+    first.kind !== 'backup' && 'If what it lacks can be rebuilt, set `cache: true` there.',
   ];
   return new OrionError(
     'CONFLICT',

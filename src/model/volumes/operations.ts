@@ -1,13 +1,23 @@
-// Operations: a move, a restore or an import gives volumes another node or other data. Apply and the controllers share these functions.
+// An *operation* is a move, a restore or an import: it gives volumes another node or other data. It is stored
+// in `status.operation` of each volume, and has up to three steps. In `preparing`, the data is brought to the
+// target while the app runs. In `stopping`, the app stops. In `finishing`, the rest is copied.
 //
-// X1. An operation ends with one entry that raises the epoch, or changes nothing.
-// X2. Its *users* are the services and jobs that mount one of its volumes, and the members of their apps. Those of a conversion
-//     (conversion.ts) include its app.
-// X3. From the step `stopping` on, no user gets a replica. The final copy and the commit wait until all replicas have ended.
-//     The same holds for the other services and jobs whose version a restore changes (version-changes.ts).
-// X4. Held replicas prepare the target. Only the end of the operation releases or stops them.
+// This file finds the services that an operation affects, and the obstacles to it. An `obstacle…` function
+// returns a message for the user, or undefined if there is none. Apply
+// (src/features/volumes/apply-operations.ts) and the controllers share them, so that a controller proposes
+// only what apply accepts.
+//
+// X1. An operation ends with one log entry that raises the epoch, or changes nothing.
+// X2. Its *users* are the services and jobs that mount one of its volumes, and the members of their apps.
+//     Those of a conversion (conversion.ts) include its app.
+// X3. From the step `stopping` on, no user gets a replica. The final copy and the commit wait until all
+//     replicas have ended. The same holds for the other services and jobs whose version a restore changes
+//     (version-changes.ts).
+// X4. A move prepares its target with *held* replicas, which fetch the image and build, but do not start.
+//     Only the end of the operation releases or stops them.
 // X5. The target must fit all users. That is checked at the beginning, before they stop, and at the commit.
-// X6. A volume that is not ready gets no replica during an operation, because that replica would create it empty.
+// X6. A volume that is not ready gets no replica during an operation, because that replica would create it
+//     empty.
 
 import { agentSupports } from '../capabilities.ts';
 import { asService, isAttempt, jobNameOf } from '../jobs/jobs.ts';
@@ -50,7 +60,10 @@ export interface OperationRows extends AppRows {
 }
 
 /** What an operation does, whether or not it has begun. */
-export interface Intent extends Pick<VolumeOperation, 'kind' | 'to' | 'isOwnerOutdated' | 'emptied'> {
+export interface OperationIntent extends Pick<
+  VolumeOperation,
+  'kind' | 'to' | 'isOwnerOutdated' | 'emptied'
+> {
   readonly volumes: readonly Volume[];
 }
 
@@ -71,7 +84,7 @@ export const convertedAppOf = (volumes: readonly Volume[]): string | undefined =
   volumes[0]?.status.operation?.conversion?.app;
 
 /** The volumes that a conversion of `app` fills now. */
-const conversionOf = (app: string, rows: OperationRows): readonly Volume[] =>
+const volumesInConversion = (app: string, rows: OperationRows): readonly Volume[] =>
   rows.all('volume').filter(({ status }) => status.operation?.conversion?.app === app);
 
 /** Lists the services and jobs that mount one of the volumes, and the others of their apps (X2). */
@@ -86,7 +99,7 @@ export function usersOf(volumes: readonly Volume[], rows: OperationRows): readon
 }
 
 /** The users, and the other members of their apps whose version the operation changes. */
-export function stoppedFor(volumes: readonly Volume[], rows: OperationRows): readonly Service[] {
+export function membersStoppedFor(volumes: readonly Volume[], rows: OperationRows): readonly Service[] {
   const users = usersOf(volumes, rows);
   const others = versionChangesOf(volumes).filter(({ name }) =>
     users.every((one) => one.metadata.name !== name),
@@ -95,22 +108,26 @@ export function stoppedFor(volumes: readonly Volume[], rows: OperationRows): rea
 }
 
 /** The volume whose restore has stopped `member` to change its version. */
-const restoreChanging = ({ metadata }: Service, rows: OperationRows): Volume | undefined =>
+const volumeRestoringVersion = ({ metadata }: Service, rows: OperationRows): Volume | undefined =>
   (rows.level < 5 ? [] : rows.all('volume')).find(
     ({ status: { operation } }) =>
       operation?.step === 'stopping' && operation.version?.changes.some(({ name }) => name === metadata.name),
   );
 
 /** The users of the volumes of `user`, which must all run on one node. */
-export const sharersOf = (user: Service, rows: OperationRows): App => usersAsApp(volumesOf(user, rows), rows);
+export const usersSharingVolumes = (user: Service, rows: OperationRows): App =>
+  usersAsApp(volumesOf(user, rows), rows);
 
 /** Whether this is a held replica on the target, which only the end of the operation releases (X4). */
 export const preparesTarget = (replica: Assignment, to: string): boolean =>
   isHeld(replica) && replica.spec.node === to;
 
-/** X3: the replicas that must end before the data is final. Those of earlier revisions and of deleted services count. */
-export function replicasToEnd({ volumes, to }: Intent, rows: OperationRows): readonly Assignment[] {
-  const ofUsers = stoppedFor(volumes, rows).flatMap(({ metadata }) =>
+/**
+ * The replicas that must end before the data is final (X3). Those of earlier revisions and of deleted
+ * services count.
+ */
+export function replicasToEnd({ volumes, to }: OperationIntent, rows: OperationRows): readonly Assignment[] {
+  const ofUsers = membersStoppedFor(volumes, rows).flatMap(({ metadata }) =>
     rows.assignmentsOfService(metadata.name),
   );
   const mounting = volumes.flatMap(({ metadata, status }) =>
@@ -124,11 +141,11 @@ export function replicasToEnd({ volumes, to }: Intent, rows: OperationRows): rea
   );
 }
 
-/** X3, X4, X6: the volume whose operation keeps the controllers from changing the replicas of `user`. */
+/** The volume whose operation keeps the controllers from changing the replicas of `user` (X3, X4, X6). */
 export function suspendingVolume(user: Service, rows: OperationRows): Volume | undefined {
-  if ((user.spec.volumes ?? user.spec.app) === undefined) return restoreChanging(user, rows);
+  if ((user.spec.volumes ?? user.spec.app) === undefined) return volumeRestoringVersion(user, rows);
   const { app } = user.spec;
-  const [converted] = app === undefined || rows.level < 4 ? [] : conversionOf(app, rows);
+  const [converted] = app === undefined || rows.level < 4 ? [] : volumesInConversion(app, rows);
   if (converted !== undefined && converted.status.operation?.step !== 'preparing') return converted;
   const members = withApp(user, rows);
   const isPreparing = (to: string): boolean =>
@@ -166,17 +183,19 @@ export function usersAsApp(volumes: readonly Volume[], rows: OperationRows): App
   return { name: '', members, replicas };
 }
 
-/** X5: why the operation cannot go on, with a hint. */
-export function obstacleToOperation(intent: Intent, rows: OperationRows): string | undefined {
+/** Why the operation cannot go on, with a hint (X5). */
+export function obstacleToOperation(intent: OperationIntent, rows: OperationRows): string | undefined {
   const app = usersAsApp(intent.volumes, rows);
   const isInPlace = intent.volumes.every(({ status }) => status.node === intent.to);
   const obstacle =
     obstacleInUsers(intent, app) ?? obstacleInDisks(rows.get('node', intent.to), disksOf(intent.volumes));
   if (obstacle !== undefined || isInPlace) return obstacle;
-  const unmirrored = intent.kind === 'move' ? obstacleInMirrors(intent, rows) : unseenWriter(intent, rows);
+  const unmirrored =
+    intent.kind === 'move' ? obstacleInMirrors(intent, rows) : obstacleInLostOwner(intent, rows);
   if (unmirrored !== undefined) return unmirrored;
   if (convertedAppOf(intent.volumes) !== undefined) return obstacleToConversion(intent, app, rows);
-  if (rows.level < 4) return obstacleInTies(intent, app, rows) ?? misfitOfTarget(intent.to, app, rows);
+  if (rows.level < 4)
+    return obstacleInTies(intent, app, rows) ?? obstacleAtLevel3Target(intent.to, app, rows);
   // A user should not follow a hint only to learn that the target is too small.
   // An undo has stopped the app already, and needs the node with the kept data even if that is cordoned.
   const ignoresCordon =
@@ -187,7 +206,7 @@ export function obstacleToOperation(intent: Intent, rows: OperationRows): string
 }
 
 /** A failover or a restore may end on a node without synchronous volumes, but a move does not give them up. */
-function obstacleInMirrors({ to, volumes }: Intent, rows: OperationRows): string | undefined {
+function obstacleInMirrors({ to, volumes }: OperationIntent, rows: OperationRows): string | undefined {
   const behind = volumes.find((one) => one.status.mirror?.node === to && currentMirrorOf(one) !== to);
   if (behind !== undefined)
     return `the mirror of ${behind.metadata.name} on ${to} is not current: wait for it`;
@@ -198,7 +217,7 @@ function obstacleInMirrors({ to, volumes }: Intent, rows: OperationRows): string
 }
 
 /** Why a lost owner may still write to one of the volumes, with a hint (M5 of mirrors.ts). */
-function unseenWriter({ volumes }: Intent, rows: OperationRows): string | undefined {
+function obstacleInLostOwner({ volumes }: OperationIntent, rows: OperationRows): string | undefined {
   const volume = volumes.find(
     (one) => mayWriteUnseen(one) && rows.get('node', one.status.node ?? '')?.status.state === 'down',
   );
@@ -215,12 +234,12 @@ export const obstacleAtTarget = (
   { ignoresCordon = false } = {},
 ): string | undefined =>
   misfitOfUsers(app, to, rows) ??
-  (ignoresCordon ? undefined : cordonOf(to, rows)) ??
+  (ignoresCordon ? undefined : obstacleInCordon(to, rows)) ??
   obstacleOnNode(to, rows) ??
   directoryLeftBehind(app, to);
 
 /** The app stays where it is, so its data must be there, too. */
-function obstacleToConversion(intent: Intent, app: App, rows: OperationRows): string | undefined {
+function obstacleToConversion(intent: OperationIntent, app: App, rows: OperationRows): string | undefined {
   const elsewhere = app.replicas.find(
     (one) => isReserving(one) && one.spec.node !== intent.to && dataMountsOf(one.spec.workload).length > 0,
   );
@@ -229,32 +248,32 @@ function obstacleToConversion(intent: Intent, app: App, rows: OperationRows): st
 }
 
 /** An attempt of a job may be stopped, and is retried by the rules of its job. Nothing would start a one-shot service again. */
-function obstacleInUsers({ kind, to }: Intent, app: App): string | undefined {
+function obstacleInUsers({ kind, to }: OperationIntent, app: App): string | undefined {
   const replicas = app.replicas.filter((one) => !isAttempt(one));
   if (kind === 'move') return obstacleToMove({ ...app, replicas }, to);
   const once = replicas.find(runsOnce)?.spec.service;
   return once && `${once} runs only once, and has not ended: wait for it, or run \`orion stop ${once}\``;
 }
 
-export function cordonOf(name: string, rows: OperationRows): string | undefined {
+export function obstacleInCordon(name: string, rows: OperationRows): string | undefined {
   const node = rows.get('node', name);
   return node?.spec.schedulable === false
     ? `${name} is ${shownNodeState(node)}: \`orion node uncordon ${name}\` lets it take replicas`
     : undefined;
 }
 
-/** Why the members of `app` could not run on the node `name`, even if it were not cordoned. `rivals` compete for its capacity. */
+/** Why the members of `app` could not run on the node `name`, even if it were not cordoned. `competing` replicas contend for its capacity. */
 export function misfitOfUsers(
   app: App,
   name: string,
   rows: OperationRows,
-  rivals = competingReplicas(app, rows.assignmentsOfNode(name)),
+  competing = competingReplicas(app, rows.assignmentsOfNode(name)),
 ): string | undefined {
   const found = rows.get('node', name);
   if (found === undefined) return `there is no node "${name}"`;
   if (found.status.leaving === true) return `${name} shuts down`;
   const node = { ...found, spec: { ...found.spec, schedulable: true } };
-  const free = freeCapacityOf(node, rivals);
+  const free = freeCapacityOf(node, competing);
   const misfit = misfitOfApp(app, needsOf(app, true), node, free);
   if (misfit === undefined) return undefined;
   const { filter, asking, member = app.members.map(({ metadata }) => metadata.name).join(', ') } = misfit;
@@ -273,7 +292,7 @@ export function directoryLeftBehind({ members }: App, to: string): string | unde
 }
 
 /** The volumes of the users that are neither part of the operation nor on its target. From level 4 on, one without data follows them. */
-export function volumesLeftBehind({ to, volumes }: Intent, rows: OperationRows): readonly Volume[] {
+export function volumesLeftBehind({ to, volumes }: OperationIntent, rows: OperationRows): readonly Volume[] {
   const names = new Set(volumes.map(({ metadata }) => metadata.name));
   return [...new Set(usersOf(volumes, rows).flatMap((member) => volumesOf(member, rows)))]
     .filter(({ metadata, status }) => !names.has(metadata.name) && status.node !== to)
@@ -283,13 +302,13 @@ export function volumesLeftBehind({ to, volumes }: Intent, rows: OperationRows):
 /** Whether the node of `other` cannot hand it over to the target of a restore or an import. */
 export const isStranded = (
   { status }: Volume,
-  { volumes, isOwnerOutdated }: Intent,
+  { volumes, isOwnerOutdated }: OperationIntent,
   rows: OperationRows,
 ): boolean =>
   !isAlive(status.node, rows) || (isOwnerOutdated === true && status.node === volumes[0]?.status.node);
 
-/** Data that the users would leave behind. */
-function obstacleInTies(intent: Intent, { members }: App, rows: OperationRows): string | undefined {
+/** Why the users cannot leave: they have other data that would stay behind. */
+function obstacleInTies(intent: OperationIntent, { members }: App, rows: OperationRows): string | undefined {
   const { kind, to, volumes } = intent;
   for (const member of members) {
     const { name } = member.metadata;
@@ -306,7 +325,8 @@ function obstacleInTies(intent: Intent, { members }: App, rows: OperationRows): 
   return `its users also mount the volume ${left.metadata.name} on ${left.status.node}: ${hint}`;
 }
 
-function misfitOfTarget(to: string, app: App, rows: OperationRows): string | undefined {
+/** The check of the target up to level 3, which {@link obstacleAtTarget} has replaced. */
+function obstacleAtLevel3Target(to: string, app: App, rows: OperationRows): string | undefined {
   const node = rows.get('node', to);
   if (node === undefined) return `there is no node "${to}"`;
   const state = shownNodeState(node);
@@ -318,7 +338,7 @@ export function volumesTiedTo(volumes: readonly Volume[], rows: OperationRows): 
   const users = usersOf(volumes, rows);
   const mounted = users.flatMap((user) => volumesOf(user, rows));
   const apps = new Set([convertedAppOf(volumes), ...users.map(({ spec }) => spec.app)]);
-  const converted = [...apps].flatMap((app) => (app === undefined ? [] : conversionOf(app, rows)));
+  const converted = [...apps].flatMap((app) => (app === undefined ? [] : volumesInConversion(app, rows)));
   return [...volumes, ...mounted, ...converted];
 }
 
@@ -337,12 +357,15 @@ export function obstacleAtSource(volumes: readonly Volume[], rows: OperationRows
     : `its node ${node} is down: bring it back, or see \`orion describe volume ${name}\` for a failover or restore`;
 }
 
-/** X5 for a failover, which needs neither the former node nor an end of its replicas. */
+/**
+ * Why the members of `app` could not run on `to` after a failover. Unlike X5, that needs neither the former
+ * node nor an end of its replicas.
+ */
 export const misfitAfterFailover = (app: App, to: string, rows: OperationRows): string | undefined =>
-  misfitOfUsers(app, to, rows, rivalsAfterFailover(app, to, rows));
+  misfitOfUsers(app, to, rows, competingAfterFailover(app, to, rows));
 
 /** The replicas on `to` that the members of `app` cannot preempt. */
-export function rivalsAfterFailover(app: App, to: string, rows: OperationRows): readonly Assignment[] {
+export function competingAfterFailover(app: App, to: string, rows: OperationRows): readonly Assignment[] {
   const priority = Math.min(...app.members.map((one) => effectivePriority(one, rows)));
   return competingReplicas(app, rows.assignmentsOfNode(to)).filter(
     (one) => isAttempt(one) || effectivePriority(rows.get('service', one.spec.service), rows) >= priority,
@@ -358,5 +381,5 @@ export function stepBeforeFailover(
 ): string | undefined {
   const isClosed =
     app.members.length > 0 && Date.parse(rows.get('node', to)?.spec.drain?.deadline ?? '') <= nowMs;
-  return (isClosed ? cordonOf(to, rows) : undefined) ?? directoryLeftBehind(app, to);
+  return (isClosed ? obstacleInCordon(to, rows) : undefined) ?? directoryLeftBehind(app, to);
 }

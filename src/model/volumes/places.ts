@@ -1,8 +1,13 @@
-// What the cluster records about the places of a node (place-schema.ts), and how that follows the node's reports. Loads without zod.
+// A *place* is a directory in which a node stores volumes and copies: that of the agent, or a named disk. It
+// gets a random identity when it is first used, and the node's row records that. So an unmounted or replaced
+// disk is noticed, and not mistaken for an empty one. This file reads those records, and updates them from
+// the node's reports. Loads without zod.
 //
-// P1. A recorded identity changes only after a user has given it up, or has reinstalled its machine. So a node whose whole directory is missing cannot forget it.
+// P1. A recorded identity changes only after a user has given it up, or has reinstalled its machine. So a
+//     node whose whole directory is missing cannot forget it.
 // P2. A restored cluster may have outdated identities, and adopts those that the nodes report.
-// P3. A problem of the default place concerns all volumes, and one of a named disk only the groups that use it.
+// P3. A problem of the default place concerns all volumes, and one of a named disk only the groups that use
+//     it.
 
 import { agentSupports } from '../capabilities.ts';
 import type { Node, Volume } from '../objects.ts';
@@ -39,7 +44,7 @@ export const disksOf = (volumes: readonly Volume[]): readonly string[] => [
   ...new Set(volumes.flatMap(({ spec }) => spec.disk ?? [])),
 ];
 
-/** P3. Whether a place that `volumes` need is missing or failing. */
+/** Whether a place that `volumes` need is missing or failing (P3). */
 export const hasFailedPlace = (node: Node | undefined, volumes: readonly Volume[]): boolean =>
   [defaultPlace, ...disksOf(volumes)].some((name) => placeProblem(node, name) !== undefined);
 
@@ -87,16 +92,16 @@ export function asReinstalled(node: Node): Node {
   return places === undefined ? node : { ...node, status: { ...node.status, places } };
 }
 
-/** P1. The records of a node after its report. */
-export const recordsAfter = (node: Node, places: readonly Place[], clusterId: string): RecordedPlace[] =>
+/** The records of a node's places after its report (P1). */
+export const placesAfterReport = (node: Node, places: readonly Place[], clusterId: string): RecordedPlace[] =>
   placeNamesOf(node).flatMap((name) => {
     const record = placeOf(node, name);
     const report = places.find((place) => place.name === name);
-    return (report === undefined ? record : recordAfter(record, report, clusterId)) ?? [];
+    return (report === undefined ? record : placeAfterReport(record, report, clusterId)) ?? [];
   });
 
-/** Undefined: none is needed. */
-function recordAfter(
+/** The record of one place after the node has reported it. Undefined if none is needed. */
+function placeAfterReport(
   record: RecordedPlace | undefined,
   report: Place,
   clusterId: string,

@@ -1,4 +1,5 @@
-// The defaults of a volume's spec. Loads without zod.
+// Interprets the spec of a volume: its defaults (`policyOf`), whether its data may be given up, and the
+// failover settings and lease of its group. Loads without zod.
 
 import { limits } from '../../lib/limits.ts';
 import type { VolumeSettings, VolumeSpec } from './spec-schema.ts';
@@ -32,7 +33,10 @@ export const failsOverByItself = (spec: Omit<VolumeSpec, 'backup'>): boolean =>
 export const lacksFailoverSetting = (spec: Omit<VolumeSpec, 'backup'>): boolean =>
   spec.failover === undefined && policyOf(spec).copies > 0 && spec.sync !== true;
 
-/** Its data can be rebuilt. Only such a volume may be left behind, or be empty in a trial, while its node has the data. */
+/**
+ * Whether its data can be rebuilt. Only a cache may be left behind, or be empty in a trial, while its node
+ * has the data.
+ */
 export const isCache = ({ spec }: { readonly spec: VolumeSpec }): boolean => spec.cache === true;
 
 /** What a manifest says for this spec. */
@@ -45,11 +49,17 @@ export function settingsOf({ backup, noBackup, ...others }: VolumeSpec): VolumeS
 export const hasOwnBackup = ({ spec }: { readonly spec: VolumeSpec }): boolean =>
   spec.backup !== undefined && spec.backup.isDefault !== true;
 
-/** It starts empty without a question once its node or disk is lost, since no user has asked to keep its data elsewhere. */
+/**
+ * Whether it starts empty without a question once its node or disk is lost, since no user has asked to keep
+ * its data elsewhere.
+ */
 export const isExpendable = ({ spec }: { readonly spec: VolumeSpec }): boolean =>
   spec.cache ?? (spec.copies === 0 && !hasOwnBackup({ spec }));
 
-/** Only its node has its data, and a restore or a trial needs it. */
+/**
+ * Whether it ties its group to its node: it has no copies, but is no cache, so a restore or a trial needs its
+ * data.
+ */
 export const isAnchored = (volume: { readonly spec: VolumeSpec }): boolean =>
   volume.spec.copies === 0 && !isCache(volume);
 

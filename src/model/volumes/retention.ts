@@ -1,11 +1,17 @@
-// Decides which backups may be removed, of volumes and of the state. Pure, and loads without zod.
+// Decides which backups may be removed, of volumes and of the state. Callers sort the backups with
+// `inOrderOfCreation`, and remove those that `surplusOfBackups` or `surplusOfSets` returns. A *set* is the
+// backups of one group from the same moment. Pure, and loads without zod.
 //
-// N1. A backup stays for 48 hours, and a manual one for 7 days. Manual backups never take the place of scheduled ones.
+// It follows restic's daily, weekly and monthly rules, but a wrong clock must never remove a backup:
+//
+// N1. A backup stays for 48 hours, and a manual one for 7 days. Manual backups never take the place of
+//     scheduled ones.
 // N2. Backups are ordered by their numbers, not by their dates, which a wrong clock may have written.
-// N3. An age is the sum of the plausible intervals between the later backups. So a jump of the clock makes nothing old.
+// N3. An age is the sum of the plausible intervals between the later backups. So a jump of the clock makes
+//     nothing old.
 // N4. A backup with a date in the future stays. One with a doubtful date takes the place of no other.
-// N5. The rules are applied again to complete sets only. So volumes with the same `keep` keep the same sets, whatever other backups
-//     they have.
+// N5. The rules are applied again to complete sets only. So volumes with the same `keep` keep the same sets,
+//     whatever other backups they have.
 
 const dayMs = 86_400_000;
 
@@ -35,7 +41,10 @@ interface Aged<Backup> {
   readonly isBeforeJump: boolean;
 }
 
-/** N2. Newest first. Backups of 0.3.0 have no number, and are sorted in by their dates. */
+/**
+ * Sorts backups by their numbers, newest first (N2). Those of 0.3.0 have none, and are sorted in by their
+ * dates.
+ */
 export function inOrderOfCreation<
   Backup extends { readonly time: string; readonly number?: number | undefined },
 >(backups: readonly Backup[], nowMs: number): Backup[] {
@@ -74,8 +83,8 @@ function withAges<Backup extends Dated>(backups: readonly Backup[], nowMs: numbe
   });
 }
 
-/** N1, N4: those that no rule may remove. `backups`: newest first. */
-export const protectedOf = <Backup extends Dated>(
+/** The backups that are too young to be removed, or dated in the future (N1, N4). `backups`: newest first. */
+export const protectedBackups = <Backup extends Dated>(
   backups: readonly Backup[],
   nowMs: number,
 ): ReadonlySet<Backup> =>
@@ -141,7 +150,10 @@ interface SetRules {
   readonly timesOf: SetTimes;
 }
 
-/** N5. Like {@link surplusOfBackups}. `others`: the volumes that were backed up with it. */
+/**
+ * Like {@link surplusOfBackups}, but also keeps the complete sets that the rules select (N5). `others` of a
+ * backup are the volumes that were backed up with it.
+ */
 export function surplusOfSets<Backup extends Dated & { readonly others: readonly string[] }>(
   backups: readonly Backup[],
   { keep, nowMs, groupedWith, timesOf }: SetRules,

@@ -1,25 +1,29 @@
-// Tells the backups of two sides apart: those of a takeover, or a cluster and one that was restored from it. Both may write to the same
-// repositories. Pure, and loads without zod.
+// Keeps two clusters that write to the same repositories from removing or restoring each other's backups. The
+// two *sides* are those of a takeover, or a cluster and one that was restored from it. Each backup is tagged
+// with its side, and retention and the history use these functions to read the tags. Pure, and loads without
+// zod.
 //
 // T1. A backup has the id of its side's latest takeover, or none before any.
-// T2. The backups from before a takeover belong to both sides. A side neither removes the other's later ones, nor restores them unasked.
-// T3. A side that takes over leaves a mark at each target. The other side may never hear of it otherwise, and then removes nothing
-//     from before that mark.
+// T2. The backups from before a takeover belong to both sides. A side neither removes the other's later ones,
+//     nor restores them unasked.
+// T3. A side that takes over leaves a mark at each target. The other side may never hear of it otherwise, and
+//     then removes nothing from before that mark.
 // T4. The side that has taken over keeps the last backup from before, for the other one.
-// T5. A restored cluster has the uids of the original, which may live on, as in a rehearsal. So a backup also has the id of its cluster.
-//     Once a cluster has backed a volume up, later backups of that volume by other clusters are of another side.
+// T5. A restored cluster has the uids of the original, which may live on, as in a rehearsal. So a backup also
+//     has the id of its cluster. Once a cluster has backed a volume up, later backups of that volume by other
+//     clusters are of another side.
 
 import type { Lineage } from '../takeover.ts';
 
 interface Sided {
   readonly time: string;
-  /** T1. */
+  /** The id of the latest takeover of the side that made it (T1). */
   readonly side?: string | undefined;
 }
 
 interface Authored {
   readonly uid: string;
-  /** T5. Absent before 0.5.0. */
+  /** The cluster that has made it (T5). Absent before 0.5.0. */
   readonly clusterId?: string | undefined;
 }
 
@@ -31,7 +35,7 @@ export const afterTag = 'after:';
 const isBefore = (backup: Sided, takeover: Sided): boolean =>
   Date.parse(backup.time) <= Date.parse(takeover.time);
 
-/** T2. */
+/** Whether another side has made the backup after a takeover (T2). `lineage` lists this side's takeovers. */
 export function isOfOtherSide(backup: Sided, lineage: Lineage): boolean {
   const at = lineage.findIndex(({ id }) => id === backup.side);
   if (backup.side !== undefined && at === -1) return true;
@@ -39,8 +43,11 @@ export function isOfOtherSide(backup: Sided, lineage: Lineage): boolean {
   return next !== undefined && !isBefore(backup, next);
 }
 
-/** T5. `backups`: in the order of their creation, newest first. */
-export function ofOtherClusters<Backup extends Authored>(
+/**
+ * The backups that another cluster has made of a volume since the cluster `own` first backed it up (T5).
+ * `backups`: in the order of their creation, newest first.
+ */
+export function backupsOfOtherClusters<Backup extends Authored>(
   backups: readonly Backup[],
   own: string | undefined,
 ): ReadonlySet<Backup> {
@@ -54,7 +61,10 @@ export function ofOtherClusters<Backup extends Authored>(
   return foreign;
 }
 
-/** T3, T4: those that another side may need. `backups`: of one volume or cluster on this side, newest first. */
+/**
+ * The backups that another side may need (T3, T4). `backups`: of one volume or cluster on this side, newest
+ * first.
+ */
 export function neededByOtherSides<Backup extends Sided>(
   backups: readonly Backup[],
   lineage: Lineage,

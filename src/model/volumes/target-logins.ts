@@ -17,7 +17,7 @@ const logins = new Map<string | undefined, Readonly<Record<string, string>>>([
   ],
 ]);
 
-export const loginOf = (repository: string): readonly (readonly [variable: string, label: string])[] =>
+export const loginFieldsOf = (repository: string): readonly (readonly [variable: string, label: string])[] =>
   Object.entries(logins.get(repository.split(':')[0]) ?? {});
 
 /** A REST server may be open to all. */

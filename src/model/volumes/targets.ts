@@ -1,4 +1,5 @@
-// Facts about the identity and the checks of backup targets. Loads without zod.
+// Reads the status of backup targets, and words their problems. A target has an *identity*, so that an
+// unmounted or replaced one is not mistaken for an empty one. Loads without zod.
 
 import type { BackupTarget, Volume } from '../objects.ts';
 import { isOfPreview } from '../preview-mark.ts';
@@ -23,7 +24,7 @@ export const defaultTargetOf = (targets: Iterable<BackupTarget>): BackupTarget |
 export const followsDefault = (volume: Volume): boolean =>
   !hasOwnBackup(volume) && volume.spec.noBackup !== true && !isCache(volume) && !isOfPreview(volume);
 
-/** Of that repository, which has no data. */
+/** The password of `identityRepository`, which has no data. */
 export const identityPassword = 'orion';
 
 export const isPath = (location: string): boolean => location.startsWith('/');
@@ -37,10 +38,10 @@ export const replacedHint = (target: string): string =>
 
 /** Why nodes cannot use the target, with a hint. */
 export const targetProblem = (target: BackupTarget): string | undefined =>
-  absenceOf(target) ?? failureOf(target);
+  missingTargetProblem(target) ?? unreachableTargetProblem(target);
 
 /** Why nodes could not look at the target, which may well be there. */
-export function failureOf({ metadata: { name }, status }: BackupTarget): string | undefined {
+export function unreachableTargetProblem({ metadata: { name }, status }: BackupTarget): string | undefined {
   const failures = status.missingOn?.filter(({ isFailure }) => isFailure) ?? [];
   const [first] = failures;
   if (first === undefined)
@@ -49,20 +50,20 @@ export function failureOf({ metadata: { name }, status }: BackupTarget): string 
   return `the backup target "${name}" cannot be used on ${nodes.join(', ')}: ${first.reason.replaceAll(';', ',')}`;
 }
 
-/** What nodes have found in place of the target, with a hint. */
-export function absenceOf({ metadata: { name }, spec, status }: BackupTarget): string | undefined {
+/** Why the target is not where nodes expect it, with a hint. */
+export function missingTargetProblem({ metadata: { name }, spec, status }: BackupTarget): string | undefined {
   const { problem, identity } = status;
   const missingOn = status.missingOn?.filter(({ isFailure }) => isFailure !== true) ?? [];
   const [first] = missingOn;
   if (problem !== undefined) return `the backup target "${name}" cannot be used: ${problem}`;
   if (first === undefined) return undefined;
   const nodes = missingOn.map(({ node }) => node);
-  const seer = identity?.seenBy.find((node) => !nodes.includes(node));
+  const seenOn = identity?.seenBy.find((node) => !nodes.includes(node));
   const hint = !isPath(spec.repository)
     ? replacedHint(name)
-    : seer === undefined
+    : seenOn === undefined
       ? `mount it, or ${replacedHint(name)}`
-      : `mount it there, or if only ${seer} can have it, run \`orion target accept ${name} --node ${seer}\``;
+      : `mount it there, or if only ${seenOn} can have it, run \`orion target accept ${name} --node ${seenOn}\``;
   return `the backup target "${name}" is missing on ${nodes.join(', ')} (${first.reason.replaceAll(';', ',')}): ${hint}`;
 }
 

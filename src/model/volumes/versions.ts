@@ -1,4 +1,6 @@
-// Builds, reads and compares the records of versions (version-schema.ts). Pure.
+// Builds, parses and compares version records (version-schema.ts), which say what has run on a volume's data.
+// The *program* of a service or job is the part of its spec that such a record has, and that `--with-version`
+// restores. Pure.
 
 import { hash128 } from '../../lib/hash.ts';
 import { parseJson } from '../../lib/json.ts';
@@ -77,7 +79,13 @@ export const parseRecord = (text: string): VersionRecord | undefined =>
 
 export const versionIdOf = (text: string): string => hash128(text);
 
-export function summaryOf({ name, program, image, pushed, settings = {} }: RecordedMember): MemberSummary {
+export function summarizeMember({
+  name,
+  program,
+  image,
+  pushed,
+  settings = {},
+}: RecordedMember): MemberSummary {
   const { files } = program;
   const inFiles = Array.isArray(files) ? files.map((file) => String(Object(file).setting)) : [];
   const inValues = Object.keys(settings).filter((one) => !inFiles.includes(one));

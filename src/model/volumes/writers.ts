@@ -30,7 +30,7 @@ export interface Writers {
   readonly field: 'replicas' | 'scale.max' | 'everyNode' | 'parallel' | 'overlap';
 }
 
-/** Runs of a job without `overlap` count as one writer, because they take turns (`rivalAttempt`). */
+/** Runs of a job without `overlap` count as one writer, because they take turns (`conflictingAttempt`). */
 export function writersOf({ kind, spec }: Service | Job): Writers {
   if (kind === 'Job') {
     const { parallel: asked = 1, overlap } = spec;
@@ -50,7 +50,7 @@ export const autoscalingLimitOf = ({ spec }: Service, level: number, volumeOf: V
     : Infinity;
 
 /** An attempt that must end before `job` gets another one. A job that an earlier release has applied keeps its overlapping runs. */
-export function rivalAttempt(
+export function conflictingAttempt(
   job: Job,
   attempts: readonly Assignment[],
   volumeOf: VolumeOf,
@@ -69,9 +69,9 @@ export function writersWarningsOf(
 ): readonly string[] {
   if (spec.manyWriters === true || rows.level < writersLevel) return [];
   return status.usedBy.flatMap((user) => {
-    const owner = rows.get('job', jobNameOf(user) ?? '') ?? rows.get('service', user);
-    if (owner === undefined || !writesVolume(owner.spec, name)) return [];
-    const { limit, field } = writersOf(owner);
+    const member = rows.get('job', jobNameOf(user) ?? '') ?? rows.get('service', user);
+    if (member === undefined || !writesVolume(member.spec, name)) return [];
+    const { limit, field } = writersOf(member);
     const capped = field === 'scale.max' ? ', so autoscaling adds none' : '';
     return limit > 1
       ? `\`${field}\` of ${user} allows several writers on the volume ${name}, which corrupts the data of most programs${capped}: allow only one; ${manyWritersHint(name)}`

@@ -28,7 +28,7 @@ import type { Node } from '../../model/objects.ts';
 import { leadOf } from '../../model/scheduling/app.ts';
 import { isWitness } from '../../model/scheduling/witness.ts';
 import { isReserving, priorityOf } from '../../model/services/replica.ts';
-import { sharersOf, stoppedFor } from '../../model/volumes/operations.ts';
+import { usersSharingVolumes, membersStoppedFor } from '../../model/volumes/operations.ts';
 import { Privileges } from '../state/privileged.ts';
 import { rowsOf } from '../state/rows.ts';
 import { same } from '../state/same.ts';
@@ -223,7 +223,7 @@ export class Control {
       if (before?.kind === 'Service' || before?.kind === 'Job') this.#onMemberChange(run, before.spec.app);
       if (row?.kind === 'Job') this.#enqueue(run, [serviceNameOf(row.metadata.name)]);
       if (before?.kind === 'Volume' && before.status.operation !== undefined) {
-        const users = stoppedFor([before], rowsOf(this.#options.view)); // K12
+        const users = membersStoppedFor([before], rowsOf(this.#options.view)); // K12
         this.#enqueue(
           run,
           users.map(({ metadata }) => metadata.name),
@@ -421,7 +421,7 @@ export class Control {
       standings: run.standings,
       scores: this.#options.scores,
       memory: this.#options.memory?.(),
-      sharersOf: (service) => sharersOf(service, rowsOf(this.#options.view)),
+      usersSharingVolumes: (service) => usersSharingVolumes(service, rowsOf(this.#options.view)),
       mayPreempt: Privileges.in(this.#options.view).mayPreempt,
     });
   }

@@ -10,7 +10,7 @@ import { pastedFormName } from '../../model/pasted-form.ts';
 import { workersOf } from '../../model/scheduling/witness.ts';
 import type { Role } from '../../model/security/roles.ts';
 import { activeUpdate } from '../../model/services/updates.ts';
-import { leadsOf } from '../../model/volumes/app-volumes.ts';
+import { oneVolumePerGroup } from '../../model/volumes/app-volumes.ts';
 import { currentMirrorOf } from '../../model/volumes/mirrors.ts';
 import { lacksFailoverSetting } from '../../model/volumes/policy.ts';
 import { namesText } from '../explain/loss.ts';
@@ -75,7 +75,7 @@ export const appActions: readonly AppAction[] = [
     description: 'continue from its copy when its machine is lost',
     obstacle: ({ volumes }) => unless(volumes.some(isStranded), 'none of its volumes is unavailable'),
     run({ volumes, world }) {
-      const [lead] = leadsOf({ volumes: volumes.filter(isStranded) });
+      const [lead] = oneVolumePerGroup({ volumes: volumes.filter(isStranded) });
       return lead === undefined ? say('none of its volumes is unavailable') : failover(lead, world);
     },
   },
@@ -260,7 +260,8 @@ function move(subject: AppSubject): Outcome {
     const from = namesText(moved.flatMap(({ status }) => status.node ?? []));
     const users = moved.flatMap(({ status }) => status.usedBy);
     const request = async (client: OrionClient): Promise<void> => {
-      for (const { metadata } of leadsOf({ volumes: moved })) await client.volume(metadata.name).move(to);
+      for (const { metadata } of oneVolumePerGroup({ volumes: moved }))
+        await client.volume(metadata.name).move(to);
     };
     const lines = [
       line(`This moves ${name} with its data from ${from} to ${to}. No write is lost.`),

@@ -3,7 +3,7 @@
 import type { OrionClient } from '../../client/client.ts';
 import type { Volume } from '../../model/objects.ts';
 import type { Moment } from '../../model/volumes/history-schema.ts';
-import { hasReachableCopy, leadOf, momentsOf } from '../../model/volumes/moments.ts';
+import { hasReachableCopy, firstEntryOf, momentsOf } from '../../model/volumes/moments.ts';
 import { isExpendable } from '../../model/volumes/policy.ts';
 import {
   asEntry,
@@ -45,7 +45,7 @@ export const dataOfVolume = (name: string, volumes: readonly Volume[]): Restorab
     return { moments: momentsOf(volumes.map((volume) => ({ volume, entries }))), warnings };
   },
   restore: (client, moment, withVersion) =>
-    client.volume(name).restore({ at: leadOf(moment).id, withVersion }),
+    client.volume(name).restore({ at: firstEntryOf(moment).id, withVersion }),
 });
 
 /** Listing backups costs requests to their target, so a timeline is read again only when this changes. */
@@ -60,7 +60,7 @@ export const timelineVersionOf = ({ volumes }: Restorable): string =>
 
 /** The id of a copy changes with each generation, and its URL and selection must outlast that. */
 export function keyOf(moment: Moment): string {
-  const lead = leadOf(moment);
+  const lead = firstEntryOf(moment);
   return `${Object.keys(moment.entries)[0]}.${lead.kind === 'copy' ? `copy-${lead.node}` : moment.id}`;
 }
 

@@ -3,7 +3,7 @@
 import { unreachable } from '../../lib/assert.ts';
 import type { Volume } from '../../model/objects.ts';
 import type { HistoryEntry, Moment } from '../../model/volumes/history-schema.ts';
-import { leadOf } from '../../model/volumes/moments.ts';
+import { firstEntryOf } from '../../model/volumes/moments.ts';
 import { isCache, isExpendable } from '../../model/volumes/policy.ts';
 import type { Kept, KeptCause } from '../../model/volumes/status-schema.ts';
 import { ageOf } from '../text.ts';
@@ -37,7 +37,7 @@ export const whereOf = (entry: HistoryEntry): string => (entry.kind === 'backup'
 
 /** A moment is shown as its first entry, with its own id and time. */
 export const asEntry = (moment: Moment): HistoryEntry => ({
-  ...leadOf(moment),
+  ...firstEntryOf(moment),
   version: Object.values(moment.entries).find(({ version }) => version !== undefined)?.version,
   id: moment.id,
   time: moment.time,

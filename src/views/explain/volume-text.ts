@@ -1,7 +1,7 @@
 // Describes the work on a volume and the effect of a failover, for the CLI and both UIs.
 
 import type { Node, Volume } from '../../model/objects.ts';
-import { presentMs, secondsSince, secondsText } from '../../model/volumes/ages.ts';
+import { nowForAgesMs, secondsSince, secondsText } from '../../model/volumes/ages.ts';
 import type { FailoverBody } from '../../model/volumes/copy-commands.ts';
 import { chooseTarget } from '../../model/volumes/failover-choice.ts';
 import { crashedMirrorText } from '../../model/volumes/mirrors.ts';
@@ -105,7 +105,7 @@ export function failoverWarning(
       `volume/${first} continues on ${to}, from its mirror, ${mirror === 'crashed' ? crashedMirrorText : 'and loses nothing'}.`,
     !isCurrent &&
       copy &&
-      `volume/${first} continues on ${to}, from a ${source} that is ${secondsText(secondsSince(copy.time, presentMs(asOf, nowMs)))} old.`,
+      `volume/${first} continues on ${to}, from a ${source} that is ${secondsText(secondsSince(copy.time, nowForAgesMs(asOf, nowMs)))} old.`,
     !isCurrent && copy && `Writes after ${timeText(copy.time)} are lost.`,
     newerOn &&
       `The copy on ${newerOn} is newer, and is given up. To use it instead, pass --to ${newerOn}, and --force if its services cannot run there.`,

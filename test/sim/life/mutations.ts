@@ -84,7 +84,7 @@ export const lifeMutations: readonly Mutation[] = [
       {
         find: 'if (obstacle !== undefined || isInPlace) return obstacle;',
         replace: `const isReverting = app.members.some((one) => activeUpdate(one)?.failure !== undefined);
-          if (isReverting && rows.get('node', intent.to)?.spec.drain !== undefined) return cordonOf(intent.to, rows);
+          if (isReverting && rows.get('node', intent.to)?.spec.drain !== undefined) return obstacleInCordon(intent.to, rows);
           if (obstacle !== undefined || isInPlace) return obstacle;`,
       },
     ],

@@ -7,7 +7,7 @@ import {
   membersAfterStart,
   parseRecord,
   recordTextOf,
-  summaryOf,
+  summarizeMember,
   versionIdOf,
 } from '../../../src/model/volumes/versions.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
@@ -23,7 +23,7 @@ export const summariesOf = (all: readonly Contents[]): VersionSummaries =>
     all.flatMap(({ record }) =>
       record === undefined
         ? []
-        : [[versionIdOf(record), parseRecord(record)?.members.map(summaryOf) ?? []] as const],
+        : [[versionIdOf(record), parseRecord(record)?.members.map(summarizeMember) ?? []] as const],
     ),
   );
 

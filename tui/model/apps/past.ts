@@ -1,7 +1,7 @@
 // The past of one app: the table of its changes, and the timeline of its data. Each is read when it opens, and again when it has changed.
 
 import type { Moment } from '../../../src/model/volumes/history-schema.ts';
-import { leadOf } from '../../../src/model/volumes/moments.ts';
+import { firstEntryOf } from '../../../src/model/volumes/moments.ts';
 import { changesText, historyVersionOf } from '../../../src/views/apps/history.ts';
 import { dataOfApp, keyOf, timelineVersionOf } from '../../../src/views/apps/restore.ts';
 import type { AppSubject } from '../../../src/views/apps/subject.ts';
@@ -57,8 +57,8 @@ export const dataView: View = {
         sort: ({ time }) => ageSeconds(time, now.wallMs),
         align: 'right',
       },
-      { title: 'WHAT', cell: (one) => whatOf(leadOf(one)) },
-      { title: 'WHERE', cell: (one) => whereOf(leadOf(one)), max: 20 },
+      { title: 'WHAT', cell: (one) => whatOf(firstEntryOf(one)) },
+      { title: 'WHERE', cell: (one) => whereOf(firstEntryOf(one)), max: 20 },
       { title: 'VERSION', cell: (one) => versionText(asEntry(one)) },
       {
         title: 'MESSAGE',

@@ -3,7 +3,7 @@
 import type { VNode } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import { randomSecret } from '../../../src/lib/random-secret.ts';
-import { isLoginOptional, loginOf } from '../../../src/model/volumes/target-logins.ts';
+import { isLoginOptional, loginFieldsOf } from '../../../src/model/volumes/target-logins.ts';
 import { defaultTargetOf } from '../../../src/model/volumes/targets.ts';
 import { store } from '../../live/store.ts';
 import { client } from '../../session/session.ts';
@@ -20,7 +20,7 @@ export function TargetForm(): VNode {
   const [isSaved, setSaved] = useState(false);
   const [isTesting, setTesting] = useState(false);
   const status = useRef<HTMLParagraphElement>(null);
-  const login = loginOf(repository);
+  const login = loginFieldsOf(repository);
   const submit = async (field: Field): Promise<void> => {
     const name = field('name').trim();
     const lines = login.flatMap(([variable]) =>

@@ -4,7 +4,7 @@ import { Option } from 'clipanion';
 import { present } from '../../../lib/assert.ts';
 import { OrionError } from '../../../lib/errors.ts';
 import type { Node, Volume } from '../../../model/objects.ts';
-import { leadsOf } from '../../../model/volumes/app-volumes.ts';
+import { oneVolumePerGroup } from '../../../model/volumes/app-volumes.ts';
 import type { FailoverTarget } from '../../../model/volumes/status-schema.ts';
 import {
   confirmedFailover,
@@ -56,7 +56,7 @@ export class VolumeFailoverCommand extends VolumeOrAppCommand {
 
   /** Groups on a healthy node stay there. */
   protected override async runOnApp(app: AppVolumes): Promise<void> {
-    const all = leadsOf(app);
+    const all = oneVolumePerGroup(app);
     const lost = all.filter(({ status }) => status.outage !== undefined);
     const leads = lost.length > 0 ? lost : all;
     const moved = await this.#failOver(leads, `the app ${app.name}`, `app/${app.name}`);

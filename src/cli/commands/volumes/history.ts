@@ -1,7 +1,7 @@
 // `orion volume history|forget`: lists and deletes the earlier data of a volume or an app.
 
 import { Option } from 'clipanion';
-import { presentMs } from '../../../model/volumes/ages.ts';
+import { nowForAgesMs } from '../../../model/volumes/ages.ts';
 import type { HistoryEntry, Moment } from '../../../model/volumes/history-schema.ts';
 import { asEntry, versionText, whatOf, whereOf } from '../../../views/explain/history-text.ts';
 import { ageOf } from '../../../views/text.ts';
@@ -67,7 +67,11 @@ export class VolumeHistoryCommand extends VolumeOrAppCommand {
     const history = await this.client().appVolumes(name).history();
     await this.show(history, {
       table: ({ groups, moments, asOf }, style) =>
-        renderTable(momentColumnsFor(style, presentMs(asOf, Date.now()), groups.length > 1), moments, style),
+        renderTable(
+          momentColumnsFor(style, nowForAgesMs(asOf, Date.now()), groups.length > 1),
+          moments,
+          style,
+        ),
       names: ({ moments }) => moments.map(({ id }) => id),
     });
     for (const warning of history.warnings) this.say(`warning: ${warning}`);
@@ -77,7 +81,7 @@ export class VolumeHistoryCommand extends VolumeOrAppCommand {
     const history = await this.client().volume(this.name).history();
     await this.show(history, {
       table: ({ entries, asOf }, style) =>
-        renderTable(entryColumnsFor(style, presentMs(asOf, Date.now())), entries, style),
+        renderTable(entryColumnsFor(style, nowForAgesMs(asOf, Date.now())), entries, style),
       names: ({ entries }) => entries.map(({ id }) => id),
     });
     for (const warning of history.warnings) this.say(`warning: ${warning}`);

@@ -4,9 +4,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { OrionClient } from '../../../client/index.ts';
 import { messageOf, OrionError } from '../../../lib/errors.ts';
 import type { Volume } from '../../../model/objects.ts';
-import { targetsOf } from '../../../model/volumes/backups.ts';
+import { backupTargetsOf } from '../../../model/volumes/backups.ts';
 import type { HistoryEntry } from '../../../model/volumes/history-schema.ts';
-import { isOwn } from '../../../model/volumes/history.ts';
+import { isOfThisSide } from '../../../model/volumes/history.ts';
 import { isUnconfirmed } from '../../../model/volumes/inheritance.ts';
 import { hasOwnBackup, isExpendable } from '../../../model/volumes/policy.ts';
 import { versionChanges, versionWarnings } from '../../../views/explain/history-text.ts';
@@ -80,10 +80,10 @@ async function newestFirst(client: OrionClient, volumes: readonly Volume[]): Pro
   const lost: Lost[] = [];
   for (const volume of volumes) {
     const { metadata, status } = volume;
-    const isRestorable = status.lost === true && targetsOf(volume).length > 0;
+    const isRestorable = status.lost === true && backupTargetsOf(volume).length > 0;
     const history = isRestorable ? await client.volume(metadata.name).history() : undefined;
     const backups = history?.entries.filter(({ kind }) => kind === 'backup') ?? [];
-    const backup = backups.find(isOwn);
+    const backup = backups.find(isOfThisSide);
     lost.push({ volume, backup, passedOver: backups[0] === backup ? undefined : backups[0] });
   }
   // Of a set, expendable volumes come first: the restore of another one would start them empty.
@@ -101,7 +101,7 @@ async function restore(
   const { status } = volume;
   if (status.lost !== true)
     throw new OrionError('CONFLICT', status.warnings?.[0] ?? 'not all nodes have reported; try again');
-  if (targetsOf(volume).length === 0) throw new OrionError('NOT_FOUND', 'it has no backup target');
+  if (backupTargetsOf(volume).length === 0) throw new OrionError('NOT_FOUND', 'it has no backup target');
   const onStart = (entry: HistoryEntry): void => {
     const unknown = entry.version === undefined ? ', version unknown' : '';
     say(`restoring ${name} from its backup of ${timeText(entry.time)}${unknown}`);

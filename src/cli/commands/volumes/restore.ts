@@ -6,8 +6,8 @@ import { OrionError } from '../../../lib/errors.ts';
 import type { Volume } from '../../../model/objects.ts';
 import type { PathRestore } from '../../../model/volumes/files-schema.ts';
 import type { AppRestoreBody, HistoryEntry, Moment } from '../../../model/volumes/history-schema.ts';
-import { assertWhole, chooseEntry, lastMsOf } from '../../../model/volumes/history.ts';
-import { chooseMoments, hasReachableCopy, leadOf } from '../../../model/volumes/moments.ts';
+import { assertWhole, chooseEntry, latestIncludedMs } from '../../../model/volumes/history.ts';
+import { chooseMoments, hasReachableCopy, firstEntryOf } from '../../../model/volumes/moments.ts';
 import { hasOwnBackup, isExpendable } from '../../../model/volumes/policy.ts';
 import {
   asEntry,
@@ -177,7 +177,7 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
     const kept = history.groups.filter((group) => group.some((one) => !caches.has(one)));
     const backedUp = new Set(
       history.moments
-        .filter((one) => leadOf(one).kind === 'backup')
+        .filter((one) => firstEntryOf(one).kind === 'backup')
         .flatMap(({ entries }) => Object.keys(entries))
         .concat(volumes.flatMap((one) => (hasOwnBackup(one) ? one.metadata.name : []))),
     );
@@ -188,7 +188,7 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
       { ...history, groups: needed.length > 0 ? needed : history.groups },
       at,
     );
-    if (this.yes && (at === undefined || lastMsOf(at) !== undefined))
+    if (this.yes && (at === undefined || latestIncludedMs(at) !== undefined))
       for (const moment of moments) assertNoneLeftOut(name, moment, backedUp);
     if (needed.length > 1)
       this.say(

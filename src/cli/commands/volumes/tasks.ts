@@ -4,7 +4,7 @@ import { Option } from 'clipanion';
 import type { VolumeClient, WaitOptions } from '../../../client/volume.ts';
 import { isOrionError, OrionError } from '../../../lib/errors.ts';
 import type { Volume } from '../../../model/objects.ts';
-import { leadsOf } from '../../../model/volumes/app-volumes.ts';
+import { oneVolumePerGroup } from '../../../model/volumes/app-volumes.ts';
 import type { AppWork } from '../../../model/volumes/history-schema.ts';
 import { formatBytes, printable } from '../../../views/text.ts';
 import { timeText } from '../../../views/time.ts';
@@ -18,8 +18,8 @@ abstract class GroupCommand extends VolumeOrAppCommand {
   protected abstract perform(volume: VolumeClient, options: WaitOptions): Promise<Volume>;
   protected abstract outcomeOf(volume: Volume): string;
 
-  protected leadsOf(app: AppVolumes): readonly Volume[] {
-    return leadsOf(app);
+  protected oneVolumePerGroup(app: AppVolumes): readonly Volume[] {
+    return oneVolumePerGroup(app);
   }
 
   protected override async runOnVolume(): Promise<void> {
@@ -30,7 +30,7 @@ abstract class GroupCommand extends VolumeOrAppCommand {
   }
 
   protected override async runOnApp(app: AppVolumes): Promise<void> {
-    const leads = this.leadsOf(app);
+    const leads = this.oneVolumePerGroup(app);
     const work = async (options: WaitOptions): Promise<readonly Volume[]> => {
       for (const { metadata } of leads) await this.perform(this.client().volume(metadata.name), options);
       return this.readGroups(app, leads);
@@ -52,8 +52,8 @@ export class VolumeCopyCommand extends GroupCommand {
     ] as [string, string][],
   };
 
-  protected override leadsOf(app: AppVolumes): readonly Volume[] {
-    const leads = leadsOf(app);
+  protected override oneVolumePerGroup(app: AppVolumes): readonly Volume[] {
+    const leads = oneVolumePerGroup(app);
     const copied = leads.filter(({ spec }) => spec.copies !== 0);
     return copied.length > 0 ? copied : leads;
   }

@@ -3,7 +3,7 @@
 import type { OrionClient } from '../../../client/index.ts';
 import { type AppMembers, appNamed, appNamesOf, membersOf, volumesOfApp } from '../../../model/apps.ts';
 import type { Volume } from '../../../model/objects.ts';
-import { targetsOf } from '../../../model/volumes/backups.ts';
+import { backupTargetsOf } from '../../../model/volumes/backups.ts';
 import { isCache } from '../../../model/volumes/policy.ts';
 import { errorMeanings } from '../../../protocol/api/error-meanings.ts';
 import type { JobObjects } from '../../../views/explain/why-job.ts';
@@ -90,7 +90,7 @@ function volumeRow(volume: Volume, outcome: VolumeOutcome | undefined): Row {
   const what = `volume/${name}`;
   if (status.outage !== undefined) {
     const note =
-      targetsOf(volume).length === 0
+      backupTargetsOf(volume).length === 0
         ? `it has no backup: \`orion volume import ${name} --from NODE:/PATH\` fills it from a directory, which may be empty`
         : withNextStep(outcome?.error ?? 'it is unavailable');
     return { what, state: 'not back', note };

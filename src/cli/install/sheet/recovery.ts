@@ -8,7 +8,7 @@ import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isOrionError, messageOf, OrionError } from '../../../lib/errors.ts';
 import type { Volume } from '../../../model/objects.ts';
-import { isOwn } from '../../../model/volumes/history.ts';
+import { isOfThisSide } from '../../../model/volumes/history.ts';
 import { isUnconfirmed } from '../../../model/volumes/inheritance.ts';
 import { isCache } from '../../../model/volumes/policy.ts';
 import { readOr } from '../../../platform/process/proc-files.ts';
@@ -102,7 +102,7 @@ async function earlierOutcome(
   );
   if (result === undefined) return { name };
   const { entries } = await client.volume(name).history();
-  const backup = entries.find((one) => one.kind === 'backup' && isOwn(one) && one.time < result.time);
+  const backup = entries.find((one) => one.kind === 'backup' && isOfThisSide(one) && one.time < result.time);
   return { name, time: backup?.time };
 }
 

@@ -4,7 +4,7 @@
 import type { OrionClient } from '../../../client/client.ts';
 import type { Node, Volume } from '../../../model/objects.ts';
 import { isTakenOver } from '../../../model/taken-over.ts';
-import { leadsOf } from '../../../model/volumes/app-volumes.ts';
+import { oneVolumePerGroup } from '../../../model/volumes/app-volumes.ts';
 import { awaitedReportText, chooseTarget } from '../../../model/volumes/failover-choice.ts';
 import type { FailoverTarget } from '../../../model/volumes/status-schema.ts';
 import { confirmedFailover } from '../../../views/explain/volume-text.ts';
@@ -43,7 +43,10 @@ export async function readRemainder(client: OrionClient, self: string): Promise<
   const stranded = volumes.filter(
     ({ status }) => status.phase === 'ready' && lost.some(({ metadata }) => metadata.name === status.node),
   );
-  const choices = leadsOf({ volumes: stranded }).map((volume) => ({ volume, choice: choiceOf(volume) }));
+  const choices = oneVolumePerGroup({ volumes: stranded }).map((volume) => ({
+    volume,
+    choice: choiceOf(volume),
+  }));
   return {
     lost,
     volumes,

@@ -23,9 +23,14 @@ import { protectHint } from '../../../views/apps/survival.ts';
 import { namesText } from '../../../views/explain/loss.ts';
 import { isCopied, isDown } from '../../volumes/control/copies.ts';
 import { planFailover } from '../../volumes/control/failover-plan.ts';
-import { chooseAutomatically, chooseCopy, lastWriteOf, unreported } from '../../volumes/control/failover.ts';
+import {
+  chooseAutomatically,
+  chooseCopy,
+  failureTimeMs,
+  awaitedHolder,
+} from '../../volumes/control/failover.ts';
 import { groupIn } from '../../volumes/control/groups.ts';
-import type { HolderPass } from '../../volumes/control/holders.ts';
+import type { HolderPlanner } from '../../volumes/control/holders.ts';
 import { mirrorGapOf } from '../../volumes/control/mirror-status.ts';
 import { lacksVoters } from '../../volumes/control/suspension.ts';
 import type { SurvivalFacts } from './facts.ts';
@@ -54,7 +59,7 @@ const volumesHave = (volumes: readonly Volume[]): string =>
 export function forecastFailover(
   unit: Unit,
   node: string,
-  holders: HolderPass,
+  holders: HolderPlanner,
   facts: SurvivalFacts,
 ): Forecast | undefined {
   const own = unit.volumes.filter(({ status }) => (status.node ?? node) === node);
@@ -100,9 +105,9 @@ const mirrorObstacles = ({ volumes }: VolumeGroup, facts: SurvivalFacts): readon
 
 /** `to` is undefined if no failover would be accepted now. */
 function forecastNow(group: VolumeGroup, facts: SurvivalFacts): Forecast {
-  const waiting = unreported(group, facts);
+  const waiting = awaitedHolder(group, facts);
   if (waiting !== undefined) return { to: undefined, obstacles: [pending(waiting.reason)] };
-  const lastWriteMs = lastWriteOf(group, facts);
+  const lastWriteMs = failureTimeMs(group, facts);
   const choice = chooseAutomatically(group, lastWriteMs, facts);
   if (choice.kind === 'chosen') return { to: choice.candidate.to, obstacles: [] };
   const target = chooseTarget(planFailover(group, nameOf(group), facts, true));
@@ -173,7 +178,12 @@ function settingObstacles(
 }
 
 /** For a group that cannot fail over now: the reasons, and whether future copies will remove them. */
-function forecastLater(unit: Unit, group: VolumeGroup, holders: HolderPass, facts: SurvivalFacts): Forecast {
+function forecastLater(
+  unit: Unit,
+  group: VolumeGroup,
+  holders: HolderPlanner,
+  facts: SurvivalFacts,
+): Forecast {
   const { node, volumes } = group;
   const isUsable = (name: string): boolean =>
     name !== node && obstacleOnNode(name, rowsOf(facts.view)) === undefined;

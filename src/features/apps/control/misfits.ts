@@ -16,7 +16,7 @@ import { normalPath } from '../../../model/services/binding.ts';
 import {
   misfitAfterFailover,
   misfitOfUsers,
-  rivalsAfterFailover,
+  competingAfterFailover,
 } from '../../../model/volumes/operations.ts';
 import type { Obstacle } from '../../../protocol/api/apps.ts';
 import { rowsOf } from '../../../server/state/rows.ts';
@@ -110,7 +110,7 @@ function obstaclesOn(unit: Unit, node: Node, facts: SurvivalFacts): readonly Obs
   const images = members.flatMap((member) => imageObstacle(member, name, facts) ?? []);
   const misfit = misfitAfterFailover(unit, name, rows);
   if (misfit === undefined) return images;
-  const rivals = rivalsAfterFailover(unit, name, rows);
+  const rivals = competingAfterFailover(unit, name, rows);
   const staying = rivals.filter((one) => !isDeparting(one, facts));
   const departure = awaitedDeparture(name, facts);
   if (departure !== undefined && misfitOfUsers(unit, name, rows, staying) === undefined)

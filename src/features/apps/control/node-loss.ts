@@ -11,7 +11,7 @@ import type { Obstacle } from '../../../protocol/api/apps.ts';
 import type { PlannedReplica } from '../../../protocol/api/dry-run.ts';
 import { outlookOf, survivalWith } from '../../../views/apps/survival.ts';
 import { isDown } from '../../volumes/control/copies.ts';
-import type { HolderPass } from '../../volumes/control/holders.ts';
+import type { HolderPlanner } from '../../volumes/control/holders.ts';
 import { afterPlacement } from '../../volumes/control/loads.ts';
 import { unreportedNodes } from '../../volumes/control/survivors.ts';
 import { directoryObstacles } from './directories.ts';
@@ -32,7 +32,7 @@ export interface Outcome {
 export function* planNodeLoss(
   node: string,
   { units, all }: { readonly units: readonly Unit[]; readonly all: ReadonlyMap<string, Unit> },
-  holders: HolderPass,
+  holders: HolderPlanner,
   facts: SurvivalFacts,
 ): Generator<void, ReadonlyMap<Unit, Outcome>> {
   const earlier = yield* facts.planLoss(node, new Map());
@@ -71,7 +71,7 @@ const failoversOf = (forecasts: readonly (readonly [Unit, Forecast])[]): Readonl
     forecasts.flatMap(([{ members }, { to = '' }]) => members.map(({ metadata }) => [metadata.name, to])),
   );
 
-function forecastAlone(unit: Unit, node: string, holders: HolderPass, facts: SurvivalFacts): Forecast {
+function forecastAlone(unit: Unit, node: string, holders: HolderPlanner, facts: SurvivalFacts): Forecast {
   const forecast: Forecast = forecastFailover(unit, node, holders, facts) ?? {
     to: undefined,
     obstacles: misfitsOf(unit, node, facts),

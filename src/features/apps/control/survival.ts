@@ -16,7 +16,7 @@ import { SchedulingPass } from '../../../server/control/scheduler/scheduler.ts';
 import { outlookOf, survivalWith } from '../../../views/apps/survival.ts';
 import { causeOf, failedRehearsalOf, lastRehearsalOf } from '../../rehearsals/state/records.ts';
 import { groupIn, groupsIn } from '../../volumes/control/groups.ts';
-import { HolderPass } from '../../volumes/control/holders.ts';
+import { HolderPlanner } from '../../volumes/control/holders.ts';
 import { losesNothing } from '../../volumes/control/mirror-status.ts';
 import { willBind } from './directories.ts';
 import type { SurvivalFacts } from './facts.ts';
@@ -54,7 +54,7 @@ interface Survey {
   readonly homes: ReadonlyMap<Unit, readonly string[]>;
   /** Why a unit fits no node even now. */
   readonly unplaced: ReadonlyMap<Unit, readonly Obstacle[]>;
-  readonly holders: HolderPass;
+  readonly holders: HolderPlanner;
 }
 
 /** All apps, or the one that is named `only`. */
@@ -187,7 +187,7 @@ function* surveyOf(facts: SurvivalFacts): Generator<void, Survey> {
     units,
     homes,
     unplaced,
-    holders: new HolderPass(groupsIn(view), facts, spareBytesOf),
+    holders: new HolderPlanner(groupsIn(view), facts, spareBytesOf),
   };
 }
 

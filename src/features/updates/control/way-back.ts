@@ -13,7 +13,7 @@ import { rowsOf } from '../../../server/state/rows.ts';
 import type { View } from '../../../server/state/view.ts';
 import { appRevisionBefore } from '../../app-actions/state/undo-plan.ts';
 import type { VolumeFacts } from '../../volumes/control/copies.ts';
-import { isLost, restoreOf } from '../../volumes/control/failover-plan.ts';
+import { isLost, restoreIntentFor } from '../../volumes/control/failover-plan.ts';
 import { groupIn } from '../../volumes/control/groups.ts';
 import { restoreTargetsOf } from '../../volumes/control/keepers.ts';
 import { unreportedNodes } from '../../volumes/control/survivors.ts';
@@ -62,7 +62,8 @@ export function planRestore(
     if (to !== owner && lacking.some((one) => isAnchored(one) && !isLost(one, facts))) continue;
     // Caches start empty on another node, as they would after a failover.
     const leavesCaches = to !== owner && lacking.length > 0 && lacking.every(isCache);
-    const isOwnerOutdated = leavesCaches || volumes.some((one) => restoreOf(one, facts)?.isOwnerOutdated);
+    const isOwnerOutdated =
+      leavesCaches || volumes.some((one) => restoreIntentFor(one, facts)?.isOwnerOutdated);
     const sources = entries.map(({ name, id }) => [name, { kind: 'kept', volume: name, id }] as const);
     const request = {
       operation: 'restore',

@@ -1,4 +1,6 @@
-// The nodes that have a whole copy of a group, and whether its owner has the latest data (A1 and A4 of failover.ts).
+// Lists the *candidates* of a failover: the nodes that are up and have a copy or a mirror of each volume of a
+// group. failover-plan.ts ranks them by whether the users can run there, and recovery.ts takes the newest.
+// See A1 and A4 of failover.ts.
 
 import type { Volume } from '../../../model/objects.ts';
 import type { Failover } from '../../../model/volumes/copy-commands.ts';
@@ -8,9 +10,9 @@ import type { FailoverTarget } from '../../../model/volumes/status-schema.ts';
 import { plus, stepOf } from '../../../server/control/scheduler/load.ts';
 import { canRun, volumeEpoch, isMissing, type VolumeFacts } from './copies.ts';
 import { loadOfGroup, loadOfNode } from './loads.ts';
-import { mirrorAsCopy } from './mirror-facts.ts';
+import { mirrorAsSource } from './mirror-facts.ts';
 import { copyIn } from './states.ts';
-import { laterData, survivorsOf } from './survivors.ts';
+import { unknownLaterData, survivorsOf } from './survivors.ts';
 
 /** A node with a copy of the whole group. */
 export interface Candidate extends Pick<Failover, 'to' | 'volumes'> {
@@ -18,13 +20,16 @@ export interface Candidate extends Pick<Failover, 'to' | 'volumes'> {
   readonly time: string;
 }
 
-/** A1. The newest first; among equals, those that can run the users, then those that are not cordoned, then the emptiest. */
-export function candidatesOf(group: VolumeGroup, facts: VolumeFacts): readonly Candidate[] {
+/**
+ * The candidates with the newest data first. Among equals come those that can run the users, then those that
+ * are not cordoned, then the emptiest.
+ */
+export function failoverCandidates(group: VolumeGroup, facts: VolumeFacts): readonly Candidate[] {
   const { view, states } = facts;
   const uids = group.volumes.map((volume) => survivorsOf(volume, facts)[0]?.uid ?? volume.metadata.uid);
   const candidates = [...states.current].flatMap(([to, state]): Candidate[] => {
     const volumes = group.volumes.flatMap((volume, at): Candidate['volumes'] => {
-      const mirrored = mirrorAsCopy(volume, to, facts);
+      const mirrored = mirrorAsSource(volume, to, facts);
       if (mirrored !== undefined) return [mirrored];
       const uid = uids[at] ?? '';
       const generation = copyIn(state, { uid });
@@ -50,17 +55,17 @@ export function candidatesOf(group: VolumeGroup, facts: VolumeFacts): readonly C
   );
 }
 
-const mirroredIn = ({ volumes }: Candidate): number =>
+const countCurrentMirrors = ({ volumes }: Candidate): number =>
   volumes.filter(({ mirror }) => mirror?.isCurrent === true).length;
 
 export const newerFirst = (a: Candidate, b: Candidate): number =>
-  mirroredIn(b) - mirroredIn(a) ||
+  countCurrentMirrors(b) - countCurrentMirrors(a) ||
   a.volumes.reduce(
     (sum, { copy }, at) => sum + Math.sign(compareGenerations(b.volumes[at]?.copy ?? copy, copy)),
     0,
   );
 
-/** What it continues from, if that is mirrors only. */
+/** The state of the candidate's mirrors. Undefined if any volume would continue from a copy. */
 export function mirrorStateOf({ volumes }: Candidate): FailoverTarget['mirror'] {
   if (volumes.some(({ mirror }) => mirror === undefined)) return undefined;
   if (volumes.some(({ mirror }) => mirror?.isCurrent !== true)) return 'stale';
@@ -87,4 +92,4 @@ function oldestEpochOf(volume: Volume | undefined): number {
 
 /** Whether the owner, although it may be up, does not have the latest data. */
 export const isOwnerOutdated = ({ volumes }: VolumeGroup, facts: VolumeFacts): boolean =>
-  volumes.some((volume) => isMissing(volume, facts.states) || laterData(volume, facts) !== undefined);
+  volumes.some((volume) => isMissing(volume, facts.states) || unknownLaterData(volume, facts) !== undefined);

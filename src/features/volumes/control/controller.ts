@@ -1,5 +1,9 @@
-// The leader's controller for copied volumes: recovery, automatic failover, fences, holders, and the end of requested copies.
-// It does no I/O, and proposes nothing while nothing has to change.
+// The leader's main loop for volumes. Each second, and after each change of a volume, a node or a report, it
+// passes over all groups, asks the other files of this directory for their next commands, and proposes those.
+// A recovery or a failover of a group goes before all routine work on it: fences, tasks, holders and mirrors.
+//
+// It does no I/O, and proposes nothing while nothing has to change. Moves, restores and imports have their
+// own controller (operation-controller.ts).
 
 import { OrionError } from '../../../lib/errors.ts';
 import { awaitsAcknowledgement } from '../../../model/services/leases.ts';
@@ -9,9 +13,9 @@ import { LeaderLoop, type Propose } from '../../../server/control/leader-loop.ts
 import type { RowChange } from '../../../server/state/view.ts';
 import { copyLimits } from '../limits.ts';
 import { isDown, type VolumeFacts, type VolumeStep } from './copies.ts';
-import { chooseAutomatically, isFailoverDue, lastWriteOf } from './failover.ts';
+import { chooseAutomatically, isFailoverDue, failureTimeMs } from './failover.ts';
 import { groupsIn, unreadyIn } from './groups.ts';
-import { type SpareBytesOf, HolderPass } from './holders.ts';
+import { type SpareBytesOf, HolderPlanner } from './holders.ts';
 import { LagBounds } from './lag.ts';
 import { mirrorSteps } from './mirrors.ts';
 import { noticeSteps } from './notices.ts';
@@ -73,7 +77,7 @@ function planVolumes(
   spareBytesOf: SpareBytesOf,
 ): readonly VolumeStep[] {
   const groups = groupsIn(facts.view);
-  const holders = new HolderPass(groups, facts, spareBytesOf);
+  const holders = new HolderPlanner(groups, facts, spareBytesOf);
   const steps = unreadyIn(facts.view).flatMap((single) => recoverySteps(single, facts));
   for (const group of groups) {
     const urgent = [...recoverySteps(group, facts), ...failoverSteps(group, facts)];
@@ -98,7 +102,7 @@ function failoverSteps(group: VolumeGroup, facts: VolumeFacts): readonly VolumeS
     ({ status }) => status.operation !== undefined && status.operation.isSwap !== true,
   );
   if (isReplaced || !isFailoverDue(group, facts)) return [];
-  const choice = chooseAutomatically(group, lastWriteOf(group, facts), facts);
+  const choice = chooseAutomatically(group, failureTimeMs(group, facts), facts);
   if (choice.kind !== 'chosen') return [];
   return [{ kind: 'volume.autoFailover', ...choice.failover, lostSeconds: choice.lostSeconds }];
 }

@@ -1,4 +1,5 @@
-// Facts about groups and their copies that several decisions share.
+// Defines `VolumeFacts`, the input of all decisions in this directory, and the small questions about groups
+// and their copies that several of those decisions ask.
 
 import { agentSupports } from '../../../model/capabilities.ts';
 import type { Assignment, Node, Volume } from '../../../model/objects.ts';
@@ -16,7 +17,7 @@ import { Privileges } from '../../../server/state/privileged.ts';
 import type { View } from '../../../server/state/view.ts';
 import { copyIn, directoryIn, type VolumeStates } from './states.ts';
 
-/** All that decisions about volumes depend on. */
+/** The replicated state, and the agents' reports. */
 export interface VolumeFacts {
   readonly view: View;
   readonly states: VolumeStates;
@@ -28,7 +29,7 @@ export interface VolumeFacts {
 
 type Unfenced<Command> = Command extends Fenced ? Omit<Command, 'fence'> : never;
 
-/** A command of the controller. */
+/** A command that the controller proposes, once it has added its term. */
 export type VolumeStep = Unfenced<CopyCommand> | Extract<CopyCommand, { kind: 'volume.startTask' }>;
 
 export const volumeEpoch = ({ metadata: { name, uid }, status: { epoch } }: Volume): VolumeEpoch => ({
@@ -99,5 +100,5 @@ export const isDiscarding = (group: VolumeGroup, node: string, states: VolumeSta
   group.volumes.some(isCopied) && !holdersOf(group).includes(node) && hasCurrentCopy(group, node, states);
 
 /** Ranks a node by its advantages, of which each outweighs all later ones. */
-export const meritOf = (advantages: readonly boolean[]): number =>
+export const scoreByPriority = (advantages: readonly boolean[]): number =>
   advantages.reduce((sum, one) => sum * 2 + Number(one), 0);

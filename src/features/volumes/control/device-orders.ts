@@ -1,11 +1,16 @@
-// Derives the orders about synchronous volumes (src/protocol/agent/device-orders.ts). Pure.
+// Derives what the owner and the mirror of each synchronous volume must do with its DRBD device
+// (src/protocol/agent/device-orders.ts). orders.ts adds the result to each node's orders. A node connects
+// only when its order has a `peer`, so the leader delays a resync by leaving that out. Pure.
 //
-// O1. A resync ruins the mirror's image until it ends. So a mirror learns of its peer only while that serves the volume. The last
-//     report of a dead owner lasts until its session times out, so a resync begins only while its node is `ready`, too. From 0.5.0
-//     on, the mirror also waits for the owner's connection, and the owner for a fresh copy (refresh.ts).
-// O2. After a restore of the cluster, nodes get no orders, and change nothing, until the disks have decided about the owner.
-// O3. DRBD counts the blocks that it only compares against the rate of a resync. So a mirror that has had the data gets no limit: it
-//     receives only what the services have written since, which no limit would have slowed either.
+// O1. A resync ruins the mirror's image until it ends. So a mirror learns of its peer only while that serves
+//     the volume. The last report of a dead owner lasts until its session times out, so a resync begins only
+//     while its node is `ready`, too. From 0.5.0 on, the mirror also waits for the owner's connection, and
+//     the owner for a fresh copy (refresh.ts).
+// O2. After a restore of the cluster, nodes get no orders, and change nothing, until the disks have decided
+//     about the owner.
+// O3. DRBD counts the blocks that it only compares against the rate of a resync. So a mirror that has had the
+//     data gets no limit: it receives only what the services have written since, which no limit would have
+//     slowed either.
 
 import type { Volume } from '../../../model/objects.ts';
 import type { VolumeGroup } from '../../../model/volumes/groups.ts';
@@ -14,37 +19,39 @@ import { currentMirrorOf, obstacleToSync } from '../../../model/volumes/mirrors.
 import { policyOf } from '../../../model/volumes/policy.ts';
 import type { DeviceOrder } from '../../../protocol/agent/device-orders.ts';
 import { isServed, volumeEpoch, type VolumeFacts } from './copies.ts';
-import { deviceOn, mayHaveFormerImage, phaseOn } from './mirror-facts.ts';
+import { deviceReportOn, mayHaveFormerImage, linkPhaseOn } from './mirror-facts.ts';
 import { awaitsFreshCopy } from './refresh.ts';
 
-/** O3. The most that DRBD takes. */
+/** The highest rate that DRBD accepts (O3). */
 const unlimitedMegabytesPerSecond = 4_000;
 
-/** With the node that gets each. */
+/** The orders for the devices of a group, each with the node that gets it. */
 export const deviceOrdersOf = (
   group: VolumeGroup,
   facts: VolumeFacts,
 ): readonly (readonly [string, DeviceOrder])[] =>
   group.volumes.flatMap((volume) =>
-    nodesOf(volume, facts).map((node) => [node, orderOf(volume, node, group, facts)] as const),
+    nodesToOrder(volume, facts).map((node) => [node, deviceOrderFor(volume, node, group, facts)] as const),
   );
 
-function nodesOf(volume: Volume, facts: VolumeFacts): readonly string[] {
+function nodesToOrder(volume: Volume, facts: VolumeFacts): readonly string[] {
   const { view } = facts;
   const { phase, node: owner, device, mirror, origin } = volume.status;
   if (phase !== 'ready' || isUnconfirmed(volume, view.clusterId)) return []; // O2
   const row = view.nodes.get(owner ?? '');
-  const converts = volume.spec.sync === true && row !== undefined && obstacleToSync(row) === undefined;
-  const isDue = converts || device !== undefined || origin?.kind === 'mirror';
+  const wantsDevice = volume.spec.sync === true && row !== undefined && obstacleToSync(row) === undefined;
+  const isDue = wantsDevice || device !== undefined || origin?.kind === 'mirror';
   return [...view.nodes.values()]
     .map(({ metadata }) => metadata.name)
     .filter(
       (node) =>
-        (node === owner && isDue) || node === mirror?.node || deviceOn(node, volume, facts) !== undefined,
+        (node === owner && isDue) ||
+        node === mirror?.node ||
+        deviceReportOn(node, volume, facts) !== undefined,
     );
 }
 
-function orderOf(volume: Volume, node: string, group: VolumeGroup, facts: VolumeFacts): DeviceOrder {
+function deviceOrderFor(volume: Volume, node: string, group: VolumeGroup, facts: VolumeFacts): DeviceOrder {
   const {
     spec,
     status: { device, mirror, origin },
@@ -54,10 +61,12 @@ function orderOf(volume: Volume, node: string, group: VolumeGroup, facts: Volume
   const hasRole = node === owner || node === mirror?.node;
   const isHeldUp =
     (node === owner || mayHaveFormerImage(volume, facts)) && awaitsFreshCopy(volume, group, facts); // O1
-  const peer = hasRole && !isHeldUp ? peerOf(volume, node, facts) : undefined;
+  const peer = hasRole && !isHeldUp ? peerFor(volume, node, facts) : undefined;
   const hasHadData = mirror?.node !== undefined && device?.stale?.node === mirror.node;
   const isPlain =
-    device === undefined && isServed(group, facts.states) && deviceOn(owner, volume, facts) === undefined;
+    device === undefined &&
+    isServed(group, facts.states) &&
+    deviceReportOn(owner, volume, facts) === undefined;
   return {
     ...volumeEpoch(volume),
     owner,
@@ -81,17 +90,17 @@ function orderOf(volume: Volume, node: string, group: VolumeGroup, facts: Volume
   };
 }
 
-function peerOf(volume: Volume, node: string, facts: VolumeFacts): DeviceOrder['peer'] {
+function peerFor(volume: Volume, node: string, facts: VolumeFacts): DeviceOrder['peer'] {
   const { node: owner = '', mirror } = volume.status;
-  const mirrorSide = sideOn(volume, mirror?.node, facts);
+  const mirrorSide = endpointOn(volume, mirror?.node, facts);
   if (node === owner) return mirrorSide;
   const isSilent = facts.view.nodes.get(owner)?.status.state !== 'ready';
-  return isSilent && mirrorSide === undefined ? undefined : sideOn(volume, owner, facts); // O1
+  return isSilent && mirrorSide === undefined ? undefined : endpointOn(volume, owner, facts); // O1
 }
 
-/** Undefined until the node is ready for the present link. */
-function sideOn(volume: Volume, node: string | undefined, facts: VolumeFacts): DeviceOrder['peer'] {
-  const [phase, report] = [phaseOn(node, volume, facts), deviceOn(node, volume, facts)];
+/** How its peer reaches `node`. Undefined until the node is ready for the present link. */
+function endpointOn(volume: Volume, node: string | undefined, facts: VolumeFacts): DeviceOrder['peer'] {
+  const [phase, report] = [linkPhaseOn(node, volume, facts), deviceReportOn(node, volume, facts)];
   const address = facts.view.nodes.get(node ?? '')?.status.address;
   const isReady = phase === 'ready' || phase === 'syncing' || phase === 'complete'; // O1
   if (!isReady || report === undefined || address === undefined) return undefined;

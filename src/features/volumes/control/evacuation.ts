@@ -1,11 +1,13 @@
-// Where the volumes of a draining node can go, or why they stay. Pure.
+// Decides where the groups of a draining node can move, or why they stay. operation-controller.ts begins
+// those moves, and the status of the drain shows the obstacles. Pure.
 //
-// E1. The mirror comes first, unless it lacks memory. Nodes that lack space come last, and before them those of another architecture
-//     without a copy. Of the rest, the emptiest come first, so that the apps spread. Among those, a holder wins, because it needs only the
-//     latest changes, and then a node with files to reuse.
+// E1. Targets are ranked as follows. The mirror comes first, unless it lacks memory. Nodes that lack disk
+//     space come last, and before them those of another architecture without a copy. Of the rest, the
+//     emptiest come first, so that the apps spread. Among equally empty ones, a holder wins, because it needs
+//     only the latest changes, and then a node with files to reuse.
 // E2. Like the drain itself, a move waits for attempts of jobs to end.
-// E3. Only a move of running users checks that the target can run them. After that check has failed, the volumes do not leave
-//     without it, such as when the deadline has stopped the users.
+// E3. Only a move of running users checks that the target can run them. Once that check has failed, the drain
+//     does not move the volumes unchecked, such as after its deadline has stopped the users.
 
 import { blockingHold } from '../../../model/holds/admission.ts';
 import { scopeOfVolumes } from '../../../model/holds/scope.ts';
@@ -22,13 +24,13 @@ import type { Moving } from '../../../server/control/drains.ts';
 import { isCrowded, isWorthMoving, plus, pressureOf } from '../../../server/control/scheduler/load.ts';
 import { rowsOf } from '../../../server/state/rows.ts';
 import type { View } from '../../../server/state/view.ts';
-import { canCopy, copiesWanted, meritOf } from './copies.ts';
+import { canCopy, copiesWanted, scoreByPriority } from './copies.ts';
 import { groupIn, groupsIn } from './groups.ts';
 import { loadOfGroup, loadOfNode } from './loads.ts';
 import { notPrepared } from './operation-steps.ts';
 import { lacksSpace, reusesFiles, type SpaceFacts } from './space.ts';
 
-type Outlook =
+type EvacuationPlan =
   | { readonly kind: 'movable'; readonly targets: readonly string[] }
   | { readonly kind: 'blocked'; readonly obstacle: string };
 
@@ -56,7 +58,8 @@ export function copiesToHandOver({ metadata }: Node, view: View): readonly strin
     .flatMap(({ volumes }) => volumes.map((volume) => volume.metadata.name));
 }
 
-export function outlookOf(volumes: Moving, source: Node, view: View): Outlook {
+/** The nodes to which the volumes can move from `source` now, or why there are none. */
+export function planEvacuation(volumes: Moving, source: Node, view: View): EvacuationPlan {
   const rows = rowsOf(view);
   const { replicas } = usersAsApp(volumes, rows);
   const once = replicas.find(runsOnce); // E2
@@ -104,7 +107,7 @@ export function rankedTargets(
       const after = plus(load, moved);
       const isHolder = holdersOf(group).includes(name);
       const isMirror = volumes.some(({ status }) => status.mirror?.node === name);
-      const merit = meritOf([
+      const merit = scoreByPriority([
         isMirror && !isCrowded(node, after),
         isMirror || !lacksSpace(volumes, name, facts),
         isHolder || node.status.arch === view.nodes.get(group.node)?.status.arch,
@@ -115,7 +118,7 @@ export function rankedTargets(
   const convenienceOf = ({ name, node, after, isHolder, merit }: (typeof targets)[number]): number => {
     const emptiest = targets.find((one) => one.merit === merit);
     if (emptiest !== undefined && isWorthMoving(moved, { node, load: after }, emptiest)) return -1;
-    return meritOf([isHolder, reusesFiles(volumes, name, facts)]);
+    return scoreByPriority([isHolder, reusesFiles(volumes, name, facts)]);
   };
   return targets
     .toSorted((a, b) => b.merit - a.merit || convenienceOf(b) - convenienceOf(a))
@@ -131,7 +134,7 @@ export const failedMoveOf = ([{ status }]: Moving, { spec }: Node): VolumeResult
 /** What keeps the volumes on a draining node; undefined while they move, or wait for their turn. */
 export function obstacleToEvacuation(volumes: Moving, source: Node, view: View): string | undefined {
   if (volumes.some(({ status }) => status.operation !== undefined)) return undefined;
-  const outlook = outlookOf(volumes, source, view);
+  const outlook = planEvacuation(volumes, source, view);
   if (outlook.kind === 'blocked') return outlook.obstacle;
   const failed = failedMoveOf(volumes, source);
   return failed && `its move failed, and is tried again: ${failed.error?.split('\n')[0]}`;

@@ -1,5 +1,7 @@
-// What a failover of a group would do: its targets, the volumes that start empty, or why there is none (A1 and A5 of failover.ts).
-// The route, the automatic failover, the status and all hints use this one plan. Pure.
+// Computes what a failover of a group would do: its possible targets in order, the volumes that would start
+// empty, or why it is impossible. The route, the automatic failover, the status and all hints call
+// `planFailover`, so they never disagree. `failoverCommand` turns a target of the plan into the command. See
+// A1 and A5 of failover.ts. Pure.
 
 import type { Volume } from '../../../model/objects.ts';
 import { countForgone } from '../../../model/scheduling/devices.ts';
@@ -9,30 +11,36 @@ import { groupNameOf } from '../../../model/volumes/app-volumes.ts';
 import type { Failover } from '../../../model/volumes/copy-commands.ts';
 import type { VolumeGroup } from '../../../model/volumes/groups.ts';
 import { mayWriteUnseen } from '../../../model/volumes/mirrors.ts';
-import { cordonOf, type Intent } from '../../../model/volumes/operations.ts';
+import { obstacleInCordon, type OperationIntent } from '../../../model/volumes/operations.ts';
 import { hasFailedPlace, placeProblem } from '../../../model/volumes/places.ts';
 import { isCache, isExpendable } from '../../../model/volumes/policy.ts';
 import type { FailoverPlan, FailoverTarget } from '../../../model/volumes/status-schema.ts';
 import { rowsOf } from '../../../server/state/rows.ts';
-import { type Candidate, candidatesOf, isOwnerOutdated, mirrorStateOf, newerFirst } from './candidates.ts';
+import {
+  type Candidate,
+  failoverCandidates,
+  isOwnerOutdated,
+  mirrorStateOf,
+  newerFirst,
+} from './candidates.ts';
 import { volumeEpoch, isCopied, isDown, type VolumeFacts } from './copies.ts';
 import { hasUndoneWrites } from './faults.ts';
 import { groupIn } from './groups.ts';
 import { copyIn } from './states.ts';
-import { laterData } from './survivors.ts';
+import { unknownLaterData } from './survivors.ts';
 import {
   byFitness,
   type Fitness,
-  fitnessOf,
+  fitnessOfNode,
   type HintContext,
   restoreHint,
-  type RestoreSite,
-  restoreSiteOf,
+  type RestoreTarget,
+  chooseRestoreTarget,
   usableNodes,
 } from './ways-out.ts';
 
 /** What a failover does to the volumes of a group. Those in neither list stay on the owner. */
-interface Scope {
+interface FailoverScope {
   readonly copied: readonly Volume[];
   readonly emptied: readonly Volume[];
   /** Those that the owner cannot serve. */
@@ -45,7 +53,7 @@ const hasDisk = ({ node }: VolumeGroup, { view }: VolumeFacts): boolean =>
   placeProblem(view.nodes.get(node)) === undefined;
 
 /** The volumes that an owner which is up cannot serve. */
-const brokenOf = (group: VolumeGroup, facts: VolumeFacts): readonly Volume[] =>
+const unservedVolumes = (group: VolumeGroup, facts: VolumeFacts): readonly Volume[] =>
   group.volumes.filter(
     (one) => !hasDisk(group, facts) || isOwnerOutdated({ ...group, volumes: [one] }, facts),
   );
@@ -53,17 +61,20 @@ const brokenOf = (group: VolumeGroup, facts: VolumeFacts): readonly Volume[] =>
 /** Whether the node of `volume` is down, or cannot serve it. */
 export const isLost = (volume: Volume, facts: VolumeFacts): boolean =>
   isDown(volume.status.node ?? '', facts.view) ||
-  brokenOf(groupIn(facts.view, volume), facts).includes(volume);
+  unservedVolumes(groupIn(facts.view, volume), facts).includes(volume);
 
-/** A1. `isOwnerGone`: also if that is only assumed. */
-function scopeOf(group: VolumeGroup, isOwnerGone: boolean, facts: VolumeFacts): Scope {
+/**
+ * Sorts the volumes of a group by what a failover does to them (A1). `isOwnerGone` is also true if a forecast
+ * only assumes that.
+ */
+function failoverScope(group: VolumeGroup, isOwnerGone: boolean, facts: VolumeFacts): FailoverScope {
   const { volumes } = group;
   const isUncopied = (one: Volume): boolean =>
     facts.view.level >= 4 &&
     one.status.phase === 'ready' &&
     !isCopied(one) &&
-    laterData(one, facts) === undefined;
-  const broken = isOwnerGone ? volumes : brokenOf(group, facts);
+    unknownLaterData(one, facts) === undefined;
+  const broken = isOwnerGone ? volumes : unservedVolumes(group, facts);
   const hasDisks = !hasFailedPlace(facts.view.nodes.get(group.node), broken);
   if (hasDisks && broken.length > 0 && broken.length < volumes.length && broken.every(isUncopied))
     return { copied: [], emptied: broken, broken, isInPlace: true };
@@ -75,29 +86,29 @@ function scopeOf(group: VolumeGroup, isOwnerGone: boolean, facts: VolumeFacts): 
   };
 }
 
-/** A candidate, or without copied volumes any node. */
-interface Option extends Fitness {
+/** A possible target: a candidate, or any node if no volume of the group has copies. */
+interface TargetOption extends Fitness {
   readonly to: string;
   readonly candidate?: Candidate;
   readonly newerOn?: string;
 }
 
-/** A5. The best first. */
-function optionsOf(
+/** The possible targets, the best first (A5). */
+function rankedOptions(
   group: VolumeGroup,
-  { copied, isInPlace }: Scope,
+  { copied, isInPlace }: FailoverScope,
   context: HintContext,
   facts: VolumeFacts,
-): readonly Option[] {
+): readonly TargetOption[] {
   if (isInPlace) return [{ to: group.node, rank: 0, isHome: true }];
-  const forgone = ({ to }: Option): number => countForgone(group.users, facts.view.nodes.get(to));
-  const optionOn = (to: string): Option => ({ to, ...fitnessOf(group, to, context, facts) });
-  const images = ({ to }: Option): number => countPrefetched(group.users, to);
+  const forgone = ({ to }: TargetOption): number => countForgone(group.users, facts.view.nodes.get(to));
+  const optionOn = (to: string): TargetOption => ({ to, ...fitnessOfNode(group, to, context, facts) });
+  const images = ({ to }: TargetOption): number => countPrefetched(group.users, to);
   if (copied.length === 0) {
-    const isOwner = ({ to }: Option): number => Number(to === group.node);
+    const isOwner = ({ to }: TargetOption): number => Number(to === group.node);
     // No data takes the services to the target, so the scheduler must be free to choose it.
-    const unlessCordoned = (option: Option): Option => {
-      const obstacle = option.rank === 0 ? cordonOf(option.to, rowsOf(facts.view)) : undefined;
+    const unlessCordoned = (option: TargetOption): TargetOption => {
+      const obstacle = option.rank === 0 ? obstacleInCordon(option.to, rowsOf(facts.view)) : undefined;
       return obstacle === undefined ? option : { ...option, rank: 1, obstacle };
     };
     return usableNodes(facts)
@@ -108,16 +119,16 @@ function optionsOf(
       );
   }
   const usable = usableNodes(facts);
-  const candidates = candidatesOf({ ...group, volumes: copied }, facts).filter(({ to }) =>
+  const candidates = failoverCandidates({ ...group, volumes: copied }, facts).filter(({ to }) =>
     usable.includes(to),
   );
   const [newest] = candidates;
-  const optionWith = (candidate: Candidate): Option & { readonly candidate: Candidate } => ({
+  const optionWith = (candidate: Candidate): TargetOption & { readonly candidate: Candidate } => ({
     ...optionOn(candidate.to),
     candidate,
     ...(newest !== undefined && newerFirst(newest, candidate) < 0 && { newerOn: newest.to }),
   });
-  const isAhead = ({ to }: Option): number => Number(hasUndoneWrites(group, to, facts));
+  const isAhead = ({ to }: TargetOption): number => Number(hasUndoneWrites(group, to, facts));
   return candidates
     .map(optionWith)
     .sort(
@@ -131,11 +142,12 @@ function optionsOf(
     );
 }
 
-export interface Plan extends FailoverPlan {
+/** The plan that users see, with what the leader needs to carry it out. */
+export interface DetailedPlan extends FailoverPlan {
   /** The argument of `orion volume failover` in hints: a volume, or `app/NAME`. */
   readonly subject: string;
-  readonly scope: Scope;
-  readonly options: readonly Option[];
+  readonly scope: FailoverScope;
+  readonly options: readonly TargetOption[];
 }
 
 /** What `orion volume failover NAME` would do. `isOwnerGone`: by default, whether it is down. */
@@ -144,13 +156,13 @@ export function planFailover(
   name: string,
   facts: VolumeFacts,
   isOwnerGone = isDown(group.node, facts.view),
-): Plan {
-  const scope = scopeOf(group, isOwnerGone, facts);
+): DetailedPlan {
+  const scope = failoverScope(group, isOwnerGone, facts);
   const subject = facts.view.level >= 4 ? groupNameOf(group, name) : name;
   const command = `orion volume failover ${subject}`;
   const valuable = scope.emptied.find((one) => !isExpendable(one));
   const context = { command: valuable === undefined ? command : `${command} --empty`, isOwnerGone };
-  const options = optionsOf(group, scope, context, facts).filter(
+  const options = rankedOptions(group, scope, context, facts).filter(
     ({ to }) => !isOwnerGone || to !== group.node,
   );
   const targets = options.map(({ to: node, candidate, newerOn, obstacle }): FailoverTarget => {
@@ -168,7 +180,7 @@ export function planFailover(
     };
   });
   const hintFor = (volume: Volume): string =>
-    restoreHint(volume, siteOf(volume, group, { options, isOwnerGone }, facts), facts);
+    restoreHint(volume, restoreTargetFor(volume, group, { options, isOwnerGone }, facts), facts);
   const plan = {
     subject,
     scope,
@@ -183,7 +195,10 @@ export function planFailover(
   return { ...plan, refusal };
 }
 
-/** M5 of mirrors.ts. The promotion of a current mirror is itself a fence. */
+/**
+ * Why the failover needs `--force`: the owner of a synchronous volume may still write (M5 of mirrors.ts). The
+ * promotion of a current mirror is itself a fence.
+ */
 function unfencedText(
   { node, volumes }: VolumeGroup,
   candidate: Candidate,
@@ -200,7 +215,7 @@ function unfencedText(
 }
 
 function whyNoTarget(
-  { copied, emptied, broken }: Scope,
+  { copied, emptied, broken }: FailoverScope,
   hintFor: (volume: Volume) => string,
   facts: VolumeFacts,
 ): string {
@@ -216,14 +231,14 @@ function whyNoTarget(
   return `no node has copies of all of ${names}; \`orion volume history ${(needed[0] ?? copied[0])?.metadata.name}\` lists what can be restored`;
 }
 
-function siteOf(
+function restoreTargetFor(
   volume: Volume,
   group: VolumeGroup,
-  { options, isOwnerGone }: { readonly options: readonly Option[]; readonly isOwnerGone: boolean },
+  { options, isOwnerGone }: { readonly options: readonly TargetOption[]; readonly isOwnerGone: boolean },
   facts: VolumeFacts,
-): RestoreSite | undefined {
+): RestoreTarget | undefined {
   const isUp = !isOwnerGone && facts.view.nodes.get(group.node)?.status.state === 'ready';
-  return restoreSiteOf(
+  return chooseRestoreTarget(
     volume,
     {
       group,
@@ -237,15 +252,16 @@ function siteOf(
 }
 
 /** The restore of a backup of `volume`, on a node that its group can follow to. Undefined if no node is up. */
-export function restoreOf(volume: Volume, facts: VolumeFacts): Intent | undefined {
+export function restoreIntentFor(volume: Volume, facts: VolumeFacts): OperationIntent | undefined {
   const group = groupIn(facts.view, volume);
   const { options } = planFailover(group, volume.metadata.name, facts);
-  return siteOf(volume, group, { options, isOwnerGone: isDown(group.node, facts.view) }, facts)?.intent;
+  return restoreTargetFor(volume, group, { options, isOwnerGone: isDown(group.node, facts.view) }, facts)
+    ?.intent;
 }
 
-export function commandOf(
-  { scope }: Plan,
-  { to, candidate, newerOn }: Option,
+export function failoverCommand(
+  { scope }: DetailedPlan,
+  { to, candidate, newerOn }: TargetOption,
   isOwnerOutdated: boolean,
 ): Failover {
   return {

@@ -1,12 +1,24 @@
-// Decides whether, and to which copy, a group fails over.
-// A1. The target has a whole copy of every volume of the group that is copied. The others start empty, from level 4 on; one
-//     that is not expendable only if a user says so. One that is no cache stays on an owner that still has it.
-// A2. No choice is made while a holder that is not down has yet to report, or has lost contact: it may have the newest copy.
-// A3. An automatic failover needs the acknowledged fence, and a silence that this leader has measured itself and that outlasts the
-//     owner's lease (agent/replicas/lease.ts). An owner whose disk has failed reports instead that it has stopped the users. Current mirrors need neither.
-// A4. Without a user's consent, the copy must show one moment for all volumes, and must not be from before a restore or an import.
-// A5. No write is given up for a node on which the users cannot run, unless a user forces it. An older copy on a node that can run
-//     them comes first. A cordon or a drain is no obstacle: the users start there all the same, and the drain then moves them.
+// Decides whether a group fails over, and to which copy. A *failover* continues a group on another node
+// without its owner, and so loses the writes since that copy.
+//
+// The route calls `chooseManually` with the user's options. The controller calls `chooseAutomatically` once
+// `isFailoverDue`, and so do the warnings and forecasts, at any time. Both take their targets from
+// failover-plan.ts.
+//
+// A1. The target has a whole copy of each volume of the group that has copies. From level 4 on, the others
+//     start empty, which needs the user's consent unless they are expendable. If the owner is up and still
+//     has such a volume, it stays there, unless it is a cache.
+// A2. No choice is made while a holder that is not down has yet to report, or has lost contact: it may have
+//     the newest copy.
+// A3. An automatic failover needs the acknowledged fence (../apply-fence.ts), and a silence of the owner that
+//     this leader has measured itself and that outlasts the owner's lease (agent/replicas/lease.ts). An owner
+//     whose disk has failed reports instead that it has stopped the users. A group with current mirrors needs
+//     neither.
+// A4. Without a user's consent, the copy must show one moment for all volumes, and must not be from before a
+//     restore or an import.
+// A5. No write is given up for a node on which the users cannot run, unless a user forces it. An older copy
+//     on a node that can run them comes first. A cordon or a drain is no obstacle: the users start there all
+//     the same, and the drain then moves them.
 
 import { present } from '../../../lib/assert.ts';
 import { limits } from '../../../lib/limits.ts';
@@ -30,7 +42,7 @@ import {
 } from '../../../model/volumes/policy.ts';
 import { type Candidate, isOwnerOutdated, needsConsent, newerFirst } from './candidates.ts';
 import { isCopied, isDown, type VolumeFacts } from './copies.ts';
-import { commandOf, isLost, planFailover } from './failover-plan.ts';
+import { failoverCommand, isLost, planFailover } from './failover-plan.ts';
 import { diskFailedMs } from './faults.ts';
 import { lagSecondsOf } from './lag.ts';
 import { isPromotionDue, mayLackWrites } from './mirror-facts.ts';
@@ -44,7 +56,7 @@ export type Choice<Chosen> =
 const refusal = (reason: string): Choice<never> & { kind: 'refused' } => ({ kind: 'refused', reason });
 
 /** Waits while a holder has not reported: it may have the newest copy (A2). */
-export function unreported(
+export function awaitedHolder(
   group: VolumeGroup,
   facts: VolumeFacts,
 ): (Choice<never> & { kind: 'unreported' }) | undefined {
@@ -61,7 +73,7 @@ export function unreported(
     : { kind: 'unreported', reason: `${node} has not reported its copy yet` };
 }
 
-/** `name`: the volume that `generation` is of. */
+/** The failover that a user has asked for. `name` is the volume that `generation` refers to. */
 export function chooseManually(
   group: VolumeGroup,
   { name, generation, ...wishes }: FailoverBody & { readonly name: string },
@@ -73,7 +85,7 @@ export function chooseManually(
     return refusal(`its node ${group.node} is not down yet; retry in a few seconds`);
   if (!isOutdated && state === 'ready')
     return refusal(`its node ${group.node} is up; \`orion volume move ${name} NODE\` loses nothing`);
-  const waiting = unreported(group, facts);
+  const waiting = awaitedHolder(group, facts);
   if (waiting !== undefined) return waiting;
   const plan = planFailover(group, name, facts);
   const target = chooseTarget(plan, wishes);
@@ -92,7 +104,7 @@ export function chooseManually(
   const isForced = wishes.force === true || plan.scope.isInPlace;
   return {
     kind: 'chosen',
-    failover: { ...commandOf(plan, option, isOutdated), ...(isForced && { isForced }) },
+    failover: { ...failoverCommand(plan, option, isOutdated), ...(isForced && { isForced }) },
   };
 }
 
@@ -118,7 +130,7 @@ export const wouldFailOverIfFenced = (group: VolumeGroup, facts: VolumeFacts): b
 
 /** The part of {@link chooseAutomatically} that depends on the copies. */
 export function chooseCopy(group: VolumeGroup, lastSignMs: number, facts: VolumeFacts): AutomaticChoice {
-  const waiting = unreported(group, facts);
+  const waiting = awaitedHolder(group, facts);
   if (waiting !== undefined) return waiting;
   const plan = planFailover(group, group.volumes[0]?.metadata.name ?? '', facts, true);
   const [best] = plan.options;
@@ -143,7 +155,7 @@ export function chooseCopy(group: VolumeGroup, lastSignMs: number, facts: Volume
     return {
       kind: 'chosen',
       candidate,
-      failover: commandOf(plan, best, !isDown(group.node, facts.view)),
+      failover: failoverCommand(plan, best, !isDown(group.node, facts.view)),
       lostSeconds,
     };
   return refusal(
@@ -177,6 +189,7 @@ function lostSecondsOf(
 const keepsSuperseded = (node: string, { view }: VolumeFacts): boolean =>
   view.level >= 4 && agentSupports(view.nodes.get(node), 'level4');
 
+/** Why the settings or the state of the group rule out an automatic failover, whatever its copies are. */
 function obstacleToAutomatic(group: VolumeGroup, facts: VolumeFacts): string | undefined {
   const { node, volumes, users } = group;
   const { view } = facts;
@@ -207,7 +220,7 @@ function obstacleToAutomatic(group: VolumeGroup, facts: VolumeFacts): string | u
   return unconverted && `${unconverted.metadata.name} has no mirror yet`;
 }
 
-/** A3 */
+/** Why it is not certain that the owner stops the users when it is cut off (A3). */
 function obstacleInFence({ node, volumes }: VolumeGroup): string | undefined {
   if (losslessTargetOf(volumes) !== undefined) return undefined;
   if (isFailoverSuspended(volumes)) return 'it needs three voters, and another node that can take it';
@@ -216,15 +229,15 @@ function obstacleInFence({ node, volumes }: VolumeGroup): string | undefined {
 }
 
 /** The latest time at which the node can have sent a message. */
-function lastSignOf(node: string, { view, states }: VolumeFacts): number {
+function lastContactMs(node: string, { view, states }: VolumeFacts): number {
   const downMs = !states.hadContact(node) && isDown(node, view) ? states.downMs(node) : 0;
   return states.wallMs() - Math.max(states.silentMs(node), downMs);
 }
 
 /** When the disk of `group` failed, or its node was last heard. The users may have written for their lease after that. */
-export function lastWriteOf(group: VolumeGroup, facts: VolumeFacts): number {
+export function failureTimeMs(group: VolumeGroup, facts: VolumeFacts): number {
   const failedMs = diskFailedMs(group, facts);
-  return failedMs === undefined ? lastSignOf(group.node, facts) : facts.states.wallMs() - failedMs;
+  return failedMs === undefined ? lastContactMs(group.node, facts) : facts.states.wallMs() - failedMs;
 }
 
 /** Whether the owner has certainly stopped the users, so that the group may fail over by itself (A3). */
@@ -242,5 +255,5 @@ export function isFailoverDue(group: VolumeGroup, facts: VolumeFacts): boolean {
   const leases = view.nodes.get(node)?.status.leases ?? [];
   if (leases.some((lease) => volumes.some(({ metadata }) => lease.volumes.includes(metadata.name))))
     return false;
-  return states.wallMs() - lastSignOf(node, facts) >= policy.afterSeconds * 1_000;
+  return states.wallMs() - lastContactMs(node, facts) >= policy.afterSeconds * 1_000;
 }

@@ -1,8 +1,11 @@
-// Volumes that an owner has but cannot use, although it is up: its disk is missing or fails, or it holds them back. Pure.
+// Interprets the *faults* that an owner reports about a volume that it cannot use, although it is up: the
+// disk is missing or failing, or the owner *holds the volume back* because a copy has later data
+// (src/model/volumes/lineage.ts). The status, the failover and the orders use these functions. Pure.
 //
-// F1. The owner decides, from its files. It stops the replicas, and lists the volume as `missing`, too. So a failover is allowed.
-// F2. The leader passes each copy that may be ahead of the owner on to it, and has no such copy discarded. The reports of a holder
-//     and an owner arrive in any order, so the leader cannot decide that itself.
+// - The owner decides on a fault, from its files. It stops the replicas, and also lists the volume as
+//   `missing`, which allows a failover.
+// - The leader only tells the owner of each copy that may be ahead of it, and has no such copy discarded. It
+//   cannot decide that itself, because the reports of a holder and an owner arrive in any order.
 
 import type { Volume } from '../../../model/objects.ts';
 import type { VolumeGroup } from '../../../model/volumes/groups.ts';
@@ -29,7 +32,7 @@ export function faultText(volume: Volume, group: VolumeGroup, facts: VolumeFacts
   return `${subject} is held back on ${group.node} (${fault.message})`;
 }
 
-/** The way out that keeps the group on its node, if it has a fault. */
+/** The hint that keeps the group on its node, if it has a fault. */
 export function faultHint(group: VolumeGroup, facts: VolumeFacts): string | undefined {
   const faults = group.volumes.flatMap((volume) => faultOf(volume, facts) ?? []);
   const heldBack = faults.find(({ kind }) => kind === 'heldBack');
@@ -49,7 +52,7 @@ export function diskFailedMs(group: VolumeGroup, facts: VolumeFacts): number | u
   return Math.max(...faults.map(({ uid }) => facts.states.faultyMs(group.node, uid)));
 }
 
-/** F2. Whether `node` has a copy that the owner is not known to descend from. */
+/** Whether `node` has a copy that the owner is not known to descend from. */
 export function mayBeAhead({ metadata, status }: Volume, node: string, { states }: VolumeFacts): boolean {
   const { node: owner = '', epoch } = status;
   const report = states.current.get(owner);
@@ -64,7 +67,7 @@ export const hasUndoneWrites = ({ volumes }: VolumeGroup, node: string, facts: V
   volumes.some((volume) => isHeldBack(volume, facts) && mayBeAhead(volume, node, facts));
 
 /** The part of the orders of `node` that lets it check its files. */
-export function checksFor(
+export function ordersToCheckFiles(
   node: string,
   { groups }: Pick<VolumeOrders, 'groups'>,
   facts: VolumeFacts,

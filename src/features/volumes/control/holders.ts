@@ -1,12 +1,16 @@
-// Chooses the nodes that keep the copies of each group.
-// H1. A holder stays while it is fit: a better node is no reason to copy everything again.
-// H2. One that is drained, long down or full, or cannot run the users although another node can, stays until each of its successors
-//     has a current copy.
+// Chooses the *holders* of each group: the other nodes that keep its copies. The controller makes a
+// `HolderPlanner` for each pass, and asks it for the commands of each group. Forecasts use `eventualHolders`.
+//
+// H1. A holder stays while it is suitable: a better node is no reason to copy everything again.
+// H2. A holder is replaced if it is drained, long down or full, or cannot run the users although another node
+//     can. It stays until each of its successors has a current copy.
 // H3. Nothing changes while the owner is not up, because no new copy can be made then.
-// H4. A node that has orders to discard its copy becomes a holder only afterwards. That copy would otherwise count for H2.
-// H5. A new holder is the node that would be the least full after the loss of the owner. Measurements replace a holder only if the group
-//     alone has outgrown its memory, and only by a larger node, so copies never move back and forth.
-// H6. A holder whose copy a user moves leaves as in H2. It stays if its successor turns out to be unfit.
+// H4. A node that has orders to discard its copy becomes a holder only afterwards. That copy would otherwise
+//     count for H2.
+// H5. A new holder is the node that would be the least full after the loss of the owner. Measurements replace
+//     a holder only if the group alone has outgrown its memory, and only by a larger node, so copies never
+//     move back and forth.
+// H6. A holder whose copy a user moves leaves as in H2. It stays if its successor turns out to be unsuitable.
 
 import type { Node } from '../../../model/objects.ts';
 import { countForgone } from '../../../model/scheduling/devices.ts';
@@ -33,7 +37,7 @@ import {
   isDown,
   isServed,
   isTrustedWith,
-  meritOf,
+  scoreByPriority,
   type VolumeFacts,
   type VolumeStep,
 } from './copies.ts';
@@ -47,8 +51,8 @@ export type SpareBytesOf = (node: string) => number | undefined;
 /** While a holder is being replaced, a larger node wins over one of whose memory the group needs more than this share (H5). */
 const ampleShare = 0.5;
 
-/** One pass over all groups. It counts its own choices, so that they spread. */
-export class HolderPass {
+/** Lasts for one pass over all groups. It counts its own choices, so that they spread over the nodes. */
+export class HolderPlanner {
   readonly #facts: VolumeFacts;
   readonly #spareBytesOf: SpareBytesOf;
   /** By node: the groups that it holds, and by place the size of those whose copy has yet to arrive. */
@@ -212,7 +216,7 @@ export class HolderPass {
           reusesFiles(group.volumes, name, this.#facts),
           isTrustedWith(group, name, view),
         ];
-        return { name, groups: groups.length, step: stepOf(node, load), merit: meritOf(merits) };
+        return { name, groups: groups.length, step: stepOf(node, load), merit: scoreByPriority(merits) };
       })
       .sort((a, b) => b.merit - a.merit || a.step - b.step || a.groups - b.groups)
       .map(({ name }) => name);

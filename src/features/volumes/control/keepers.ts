@@ -1,4 +1,5 @@
-// The holders whose copy can replace a local one of the owner: before a rollout, and for an export.
+// Finds the holders that can do work in place of an owner, which would need space for a local copy: serving
+// an export, and keeping the data from before a rollout. The orders list the latter as `keepers`.
 
 import { agentSupports } from '../../../model/capabilities.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
@@ -8,7 +9,7 @@ import { rowsOf } from '../../../server/state/rows.ts';
 import type { View } from '../../../server/state/view.ts';
 import { hasCurrentCopy, type VolumeFacts } from './copies.ts';
 
-/** Those that are connected, support level 4, and have a whole copy in the current epoch. */
+/** The holders that are connected, support level 4, and have a whole copy in the current epoch. */
 export const currentHoldersOf = (group: VolumeGroup, { view, states }: VolumeFacts): readonly string[] =>
   holdersOf(group).filter(
     (node) =>

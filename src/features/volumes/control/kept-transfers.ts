@@ -1,9 +1,14 @@
-// Orders the transfers that keep the data from before a recent change of images restorable after the loss of any one machine. Pure.
+// Spreads the data that was kept before a recent change of images to further nodes, so that the update can
+// still be undone after the loss of any one machine. orders.ts sends each transfer to both of its nodes.
+// Pure.
 //
-// That data belongs on the holders and on the owner. The owner needs a full copy of it, so it gets none if two holders can take a restore.
-// A single holder needs a full copy, too, since the app would overwrite the files that the data shares with its copy after a failover.
-// A holder that is down counts for neither.
-// The orders follow from the reports alone: they end when the receiver reports the entry, and begin again for a new holder or owner.
+// - That data belongs on the holders and on the owner. The owner would need a full copy of it, so it gets
+//   none if two holders can take a restore.
+// - A single holder needs a full copy, too, the *precopy*. After a failover, the app would overwrite the
+//   files that the kept data shares with the holder's copy.
+// - A holder that is down counts for neither rule.
+// - The orders follow from the reports alone. They end when the receiver reports the entry, and begin again
+//   for a new holder or owner.
 
 import { appNameOf } from '../../../model/apps.ts';
 import { agentSupports } from '../../../model/capabilities.ts';
@@ -18,7 +23,7 @@ import { hasCurrentCopy, isCopied, isDown, isServed, type VolumeFacts } from './
 import { groupsIn } from './groups.ts';
 import { restoreTargetsOf } from './keepers.ts';
 
-interface Located {
+interface EntryOnNode {
   readonly node: string;
   readonly entry: VolumeState['kept'][number];
 }
@@ -37,16 +42,16 @@ export function keptTransfersOf(facts: VolumeFacts): readonly KeptTransfer[] {
       const rollouts = new Set(located.map(({ entry }) => entry.rollout));
       return [...rollouts].flatMap((rollout) => {
         const same = located.filter(({ entry }) => entry.rollout === rollout);
-        return transfersOf(same, volume, group, facts);
+        return transfersOfRollout(same, volume, group, facts);
       });
     });
   });
 }
 
 /** By uid: the entries from before the rollouts of the last week. */
-function recentEntriesOf({ states }: VolumeFacts): ReadonlyMap<string, readonly Located[]> {
+function recentEntriesOf({ states }: VolumeFacts): ReadonlyMap<string, readonly EntryOnNode[]> {
   const since = new Date(states.wallMs() - wayBackMs).toISOString();
-  const recent = new Map<string, Located[]>();
+  const recent = new Map<string, EntryOnNode[]>();
   for (const [node, { kept }] of states.current)
     for (const entry of kept.filter(({ rollout = '' }) => rollout > since))
       recent.set(entry.uid, [...(recent.get(entry.uid) ?? []), { node, entry }]);
@@ -54,8 +59,8 @@ function recentEntriesOf({ states }: VolumeFacts): ReadonlyMap<string, readonly 
 }
 
 /** `same`: the entries of one rollout. */
-function transfersOf(
-  same: readonly Located[],
+function transfersOfRollout(
+  same: readonly EntryOnNode[],
   volume: Volume,
   group: VolumeGroup,
   facts: VolumeFacts,
@@ -64,7 +69,7 @@ function transfersOf(
   const canTransfer = (node: string): boolean =>
     states.current.has(node) && agentSupports(view.nodes.get(node), 'level5');
   const complete = same.filter(({ entry }) => entry.isShared !== true);
-  const lacking = (isServed(group, states) ? placesOf(volume, group, facts) : []).filter(
+  const lacking = (isServed(group, states) ? nodesThatShouldKeep(volume, group, facts) : []).filter(
     (to) => canTransfer(to) && complete.every(({ node }) => node !== to),
   );
   const [source] = complete
@@ -94,7 +99,11 @@ function transfersOf(
 }
 
 /** The nodes that should have the entries of `volume`, and can take them now. A volume without copies ties a restore to the owner. */
-function placesOf(volume: Volume, group: VolumeGroup, { view, states }: VolumeFacts): readonly string[] {
+function nodesThatShouldKeep(
+  volume: Volume,
+  group: VolumeGroup,
+  { view, states }: VolumeFacts,
+): readonly string[] {
   const holders = isCopied(volume)
     ? holdersOf(group).filter((node) => hasCurrentCopy(group, node, states))
     : [];
@@ -104,7 +113,7 @@ function placesOf(volume: Volume, group: VolumeGroup, { view, states }: VolumeFa
 }
 
 /** False until the rollout has begun to start a replica, since its agent may still replace the entry with a later one. */
-function isBeforeNewImages(same: readonly Located[], { users }: VolumeGroup, view: View): boolean {
+function isBeforeNewImages(same: readonly EntryOnNode[], { users }: VolumeGroup, view: View): boolean {
   if (same.some(({ entry }) => entry.isExpiring === true)) return true;
   const rollout = same[0]?.entry.rollout;
   const replicas = users

@@ -17,13 +17,16 @@ import { copyIn } from './states.ts';
 const stepsMax = 4;
 const stepSecondsMin = 30;
 
-interface Scale {
+interface LagScale {
   readonly stepSeconds: number;
   readonly secondsMax: number;
   readonly leaseSeconds: number;
 }
 
-/** Infinite if the log has no bound for one of the volumes. */
+/**
+ * For how many seconds of writes the copy on `holder` can be behind. Infinite if the log has no bound for one
+ * of the volumes.
+ */
 export const lagSecondsOf = (volumes: readonly Volume[], holder: string): number =>
   Math.max(
     ...volumes.map(
@@ -31,6 +34,7 @@ export const lagSecondsOf = (volumes: readonly Volume[], holder: string): number
     ),
   );
 
+/** The controller asks it in each pass for the `volume.lag` commands of each group. */
 export class LagBounds {
   readonly #facts: VolumeFacts;
   readonly #nowMs: () => number;
@@ -49,7 +53,7 @@ export class LagBounds {
     if (view.level < 5 || !isRenewing || volumes[0]?.status.fence?.acknowledged !== true) return [];
     for (const [key, { untilMs }] of this.#grants)
       if (untilMs + limits.nodeUnknownMs <= this.#nowMs()) this.#grants.delete(key);
-    const scale = scaleOf(group, view.level);
+    const scale = lagScaleOf(group, view.level);
     const bounds = holdersOf(group)
       .map((holder) => [holder, this.#boundOf(volumes, holder, scale)] as const)
       .filter(([, seconds]) => seconds <= scale.secondsMax);
@@ -60,7 +64,7 @@ export class LagBounds {
     return [{ kind: 'volume.lag', volumes: volumes.map(volumeEpoch), seconds: Object.fromEntries(bounds) }];
   }
 
-  #boundOf(volumes: readonly Volume[], holder: string, { stepSeconds, leaseSeconds }: Scale): number {
+  #boundOf(volumes: readonly Volume[], holder: string, { stepSeconds, leaseSeconds }: LagScale): number {
     const { view, states } = this.#facts;
     const recorded = lagSecondsOf(volumes, holder);
     const isAboutToReport =
@@ -82,7 +86,7 @@ export class LagBounds {
 }
 
 /** A step is longer than the interval between copies, even if it then exceeds the maximum. */
-function scaleOf({ volumes }: VolumeGroup, level: number): Scale {
+function lagScaleOf({ volumes }: VolumeGroup, level: number): LagScale {
   const { maxAgeSeconds = 0 } = automaticFailoverOf(volumes, level) ?? {};
   const { leaseSeconds = 0 } = volumes[0]?.status.fence ?? {};
   const secondsMax = maxAgeSeconds - leaseSeconds;

@@ -1,4 +1,6 @@
-// The part of a volume's status that only the leader's memory has, and the warnings that follow from it.
+// Adds to a volume what only the leader's memory has, from the agents' reports: its copies, size, progress,
+// outage and warnings. The API calls `withLiveStatus` for each volume that it returns. None of this is
+// stored.
 
 import type { Volume } from '../../../model/objects.ts';
 import { secondsSince, secondsText } from '../../../model/volumes/ages.ts';
@@ -26,14 +28,14 @@ import { rowsOf } from '../../../server/state/rows.ts';
 import { copyLimits } from '../limits.ts';
 import { type Candidate, isOwnerOutdated, mirrorStateOf } from './candidates.ts';
 import { canCopy, expectsHolder, isCopied, isDown, isServed, type VolumeFacts } from './copies.ts';
-import { type Plan, planFailover } from './failover-plan.ts';
-import { chooseAutomatically, lastWriteOf } from './failover.ts';
+import { type DetailedPlan, planFailover } from './failover-plan.ts';
+import { chooseAutomatically, failureTimeMs } from './failover.ts';
 import { diskFailedMs, faultHint, faultText, isHeldBack } from './faults.ts';
 import { groupIn } from './groups.ts';
-import { mirrorAsCopy } from './mirror-facts.ts';
+import { mirrorAsSource } from './mirror-facts.ts';
 import { losesNothing, mirrorGapOf, mirrorWarnings, usedPercentOf } from './mirror-status.ts';
 import { copyIn, directoryIn } from './states.ts';
-import { awaitedNode, laterData, survivorsOf, unreportedNodes } from './survivors.ts';
+import { awaitedNode, unknownLaterData, survivorsOf, unreportedNodes } from './survivors.ts';
 
 type Copies = NonNullable<Volume['status']['copies']>;
 
@@ -83,7 +85,7 @@ export function withLiveStatus(volume: Volume, facts: VolumeFacts): Volume {
       ...(groupedWith.length > 0 && { groupedWith }),
       ...(outage !== undefined && { outage, failover: shownPlan(volume, group, facts) }),
       ...(isHeldBack(volume, facts) && { heldBack: true }),
-      ...(outage !== undefined && isLost(volume, facts) && { lost: true }),
+      ...(outage !== undefined && hasNoDataLeft(volume, facts) && { lost: true }),
       ...(warnings.length > 0 && { warnings }),
     },
   };
@@ -110,7 +112,7 @@ function warningsOf(volume: Volume, copies: Copies, facts: VolumeFacts): readonl
   const outage = outageOf(volume, group, facts);
   if (outage !== undefined)
     return [
-      `${outage}: ${[wayOut(volume, group, facts), faultHint(group, facts)].filter(Boolean).join('; ')}`,
+      `${outage}: ${[outageHint(volume, group, facts), faultHint(group, facts)].filter(Boolean).join('; ')}`,
     ];
   const awaited = volume.status.phase === 'creating' ? awaitedNode(volume, facts) : undefined;
   if (awaited !== undefined)
@@ -154,7 +156,7 @@ function diskWarnings({ metadata, spec, status }: Volume, { states }: VolumeFact
 }
 
 function outageOf(volume: Volume, group: VolumeGroup, facts: VolumeFacts): string | undefined {
-  const later = laterData(volume, facts);
+  const later = unknownLaterData(volume, facts);
   if (later !== undefined) return `${later.node} has later data than the restored state of the cluster knows`;
   if (volume.status.phase !== 'ready') return undefined;
   if (isDown(group.node, facts.view)) return `its node ${group.node} is down`;
@@ -162,21 +164,21 @@ function outageOf(volume: Volume, group: VolumeGroup, facts: VolumeFacts): strin
   return faultText(volume, group, facts) ?? `its data is missing on ${group.node}`;
 }
 
-const isLost = (volume: Volume, facts: VolumeFacts): boolean =>
+const hasNoDataLeft = (volume: Volume, facts: VolumeFacts): boolean =>
   unreportedNodes(facts).length === 0 &&
   survivorsOf(volume, facts).length === 0 &&
-  [...facts.states.current.keys()].every((node) => mirrorAsCopy(volume, node, facts) === undefined);
+  [...facts.states.current.keys()].every((node) => mirrorAsSource(volume, node, facts) === undefined);
 
 /** How the users of an unavailable volume can run again. */
-function wayOut(volume: Volume, group: VolumeGroup, facts: VolumeFacts): string {
+function outageHint(volume: Volume, group: VolumeGroup, facts: VolumeFacts): string {
   const { name } = volume.metadata;
   const waiting = unreportedNodes(facts)[0];
   if (waiting !== undefined) return `${awaitedReportText} ${waiting}`;
-  if (laterData(volume, facts)?.kind === 'directory') return 'it continues from that directory';
-  const manual = manualWay(planFailover(group, name, facts), facts);
+  if (unknownLaterData(volume, facts)?.kind === 'directory') return 'it continues from that directory';
+  const manual = manualFailoverHint(planFailover(group, name, facts), facts);
   const isFailed = isDown(group.node, facts.view) || diskFailedMs(group, facts) !== undefined;
   if (!isAutomatic(group) || !isFailed) return manual;
-  const choice = chooseAutomatically(group, lastWriteOf(group, facts), facts);
+  const choice = chooseAutomatically(group, failureTimeMs(group, facts), facts);
   return choice.kind === 'chosen'
     ? `${automaticFailoverText} ${candidateText(choice.candidate, facts)}${emptiedText(choice.failover.emptied?.map((one) => one.name))}`
     : `it does not fail over by itself, because ${choice.reason}; ${manual}`;
@@ -191,7 +193,7 @@ function shownPlan({ metadata }: Volume, group: VolumeGroup, facts: VolumeFacts)
 }
 
 /** The next command that a user must run, with what it gives up. */
-export function manualWay(plan: Plan, facts: VolumeFacts): string {
+export function manualFailoverHint(plan: DetailedPlan, facts: VolumeFacts): string {
   const target = chooseTarget(plan);
   if (typeof target === 'string') return target;
   const { node, copy, mirror, newerOn } = target;

@@ -1,4 +1,6 @@
-// The loads of groups, and of the nodes that may get them (src/server/control/scheduler/load.ts). Pure.
+// Estimates the memory and replicas that a group needs, and that a node has to carry
+// (src/server/control/scheduler/load.ts). The choices of holders and of targets use this to spread apps over
+// the nodes. Pure.
 
 import type { Assignment } from '../../../model/objects.ts';
 import { isJobMember, needsOf } from '../../../model/scheduling/app.ts';

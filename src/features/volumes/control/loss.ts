@@ -9,9 +9,9 @@ import type { PlannedVolume } from '../../../protocol/api/dry-run.ts';
 import { type Candidate, isOwnerOutdated } from './candidates.ts';
 import { isCopied, isDown, type VolumeFacts } from './copies.ts';
 import { planFailover } from './failover-plan.ts';
-import { chooseAutomatically, lastWriteOf } from './failover.ts';
+import { chooseAutomatically, failureTimeMs } from './failover.ts';
 import { groupsIn } from './groups.ts';
-import { candidateText, copiesOf, manualWay } from './live-status.ts';
+import { candidateText, copiesOf, manualFailoverHint } from './live-status.ts';
 import { losesNothing } from './mirror-status.ts';
 
 interface VolumeLoss {
@@ -31,9 +31,9 @@ export function planVolumeLoss(node: string, facts: VolumeFacts): VolumeLoss {
       if (loss !== undefined) volumes.push(loss);
     }
     if (group.node !== node) continue;
-    const choice = chooseAutomatically(group, lastWriteOf(group, facts), facts);
+    const choice = chooseAutomatically(group, failureTimeMs(group, facts), facts);
     if (choice.kind !== 'chosen') {
-      volumes.push(...group.volumes.map((one) => stranded(one, group, choice.reason, facts)));
+      volumes.push(...group.volumes.map((one) => withoutFailover(one, group, choice.reason, facts)));
       continue;
     }
     const isLossless = losesNothing(group, facts);
@@ -59,7 +59,7 @@ function failoverText(volume: Volume, candidate: Candidate, isLossless: boolean,
     : `fails over to the mirror on ${candidate.to}, but other volumes of its group continue from older copies`;
 }
 
-function stranded(
+function withoutFailover(
   { metadata: { name }, spec, status }: Volume,
   group: VolumeGroup,
   reason: string,
@@ -68,7 +68,7 @@ function stranded(
   const users = group.users.map(({ metadata }) => metadata.name).join(', ');
   const waiting = users === '' ? '' : `; ${users} would wait`;
   const plan = planFailover(group, name, facts, true);
-  const way = `${manualWay(plan, facts)}${waiting}`;
+  const way = `${manualFailoverHint(plan, facts)}${waiting}`;
   const [best] = plan.targets;
   const isEmptied = plan.emptied.includes(name);
   if (best === undefined && status.backup === undefined)

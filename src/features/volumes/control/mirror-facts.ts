@@ -1,4 +1,5 @@
-// What the reports say about the two sides of a synchronous volume (src/model/volumes/mirrors.ts). Pure.
+// Reads what the owner and the mirror of a synchronous volume report about its device, and whether that
+// mirror can take over. The rules M1 to M8 are in src/model/volumes/mirrors.ts. Pure.
 
 import type { Volume } from '../../../model/objects.ts';
 import type { Failover } from '../../../model/volumes/copy-commands.ts';
@@ -10,40 +11,46 @@ import type { DeviceReport } from '../../../protocol/agent/device-orders.ts';
 import { isDown, volumeEpoch, type VolumeFacts } from './copies.ts';
 import { copyIn } from './states.ts';
 
-export const deviceOn = (
+export const deviceReportOn = (
   node: string | undefined,
   { metadata }: Volume,
   { states }: VolumeFacts,
 ): DeviceReport | undefined =>
   states.current.get(node ?? '')?.devices?.find(({ uid }) => uid === metadata.uid);
 
-/** Undefined unless the node has answered the orders of the present link (M1). */
-export function phaseOn(
+/**
+ * How far `node` has come in the present link. Undefined until it has responded to the orders of that link
+ * (M1).
+ */
+export function linkPhaseOn(
   node: string | undefined,
   volume: Volume,
   facts: VolumeFacts,
 ): DeviceReport['phase'] | undefined {
-  const report = deviceOn(node, volume, facts);
+  const report = deviceReportOn(node, volume, facts);
   return report?.link !== undefined && report.link === volume.status.device?.link ? report.phase : undefined;
 }
 
 /** The log calls the mirror current, but its disk has failed (M2), or may have lost the last writes in a restart (M7). */
 export function mayLackWrites(volume: Volume, facts: VolumeFacts): boolean {
   const node = currentMirrorOf(volume);
-  const report = deviceOn(node, volume, facts);
+  const report = deviceReportOn(node, volume, facts);
   if (node === undefined) return false;
-  const { aloneIn } = deviceOn(volume.status.node, volume, facts) ?? {};
+  const { aloneIn } = deviceReportOn(volume.status.node, volume, facts) ?? {};
   if (aloneIn !== undefined && aloneIn === volume.status.device?.link) return true;
   if (report === undefined || report.isWriteThrough === true) return false;
   const currentMs = Math.abs(facts.states.wallMs() - Date.parse(volume.status.mirror?.since ?? ''));
   return report.isSuspect ?? (facts.states.times.uptimeMs(node) ?? Infinity) < currentMs;
 }
 
-/** M7. Whether the mirror may still have the image of the former device. It sets that aside as soon as it learns of its peer. */
+/**
+ * Whether the mirror may still have the image of the former device (M7). It sets that aside as soon as it
+ * learns of its peer.
+ */
 export function mayHaveFormerImage(volume: Volume, facts: VolumeFacts): boolean {
   const { device, mirror } = volume.status;
   if (device?.former === undefined || device.former.node !== mirror?.node) return false;
-  return (phaseOn(mirror.node, volume, facts) ?? 'idle') === 'idle';
+  return (linkPhaseOn(mirror.node, volume, facts) ?? 'idle') === 'idle';
 }
 
 /** Whether a group has synchronous volumes, and others that only their copies protect. */
@@ -52,7 +59,7 @@ export const isMixed = ({ volumes }: VolumeGroup): boolean =>
   volumes.some((one) => one.spec.sync !== true && !isExpendable(one));
 
 /** The image on `node` as the source of a failover. A stale one counts only if it is newer than every copy. */
-export function mirrorAsCopy(
+export function mirrorAsSource(
   volume: Volume,
   node: string,
   facts: VolumeFacts,
@@ -62,7 +69,7 @@ export function mirrorAsCopy(
     metadata,
     status: { device, mirror, epoch },
   } = volume;
-  const report = deviceOn(node, volume, facts);
+  const report = deviceReportOn(node, volume, facts);
   const former = device?.former?.node === node ? device.former : undefined; // M7
   if (device === undefined || report?.whole !== (former ?? device).id) return undefined;
   const wasCurrent = currentMirrorOf(volume) === node;
@@ -94,9 +101,9 @@ export function mirrorAsCopy(
  */
 export function isPromotionDue({ node, volumes }: VolumeGroup, to: string, facts: VolumeFacts): boolean {
   const has = (side: string, ...phases: readonly DeviceReport['phase'][]): boolean =>
-    volumes.some((volume) => phases.some((phase) => phase === phaseOn(side, volume, facts)));
+    volumes.some((volume) => phases.some((phase) => phase === linkPhaseOn(side, volume, facts)));
   if (has(node, 'closed', 'failed')) return true;
-  if (volumes.some((volume) => deviceOn(to, volume, facts)?.wasCutOff === true)) return false;
+  if (volumes.some((volume) => deviceReportOn(to, volume, facts)?.wasCutOff === true)) return false;
   if (isDown(node, facts.view)) return true;
   return has(to, 'broken') && facts.states.silentMs(node) >= mirrorLimits.silenceMs;
 }

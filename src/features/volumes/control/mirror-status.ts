@@ -17,7 +17,7 @@ import { disksOf, obstacleInDisks } from '../../../model/volumes/places.ts';
 import type { VolumeFacts } from './copies.ts';
 import { planFailover } from './failover-plan.ts';
 import { groupIn } from './groups.ts';
-import { deviceOn, phaseOn } from './mirror-facts.ts';
+import { deviceReportOn, linkPhaseOn } from './mirror-facts.ts';
 
 /** A hint names the obstacles of at most this many nodes. */
 const namedNodesMax = 3;
@@ -87,7 +87,7 @@ function obstaclesOfOthers(volume: Volume, { view }: VolumeFacts): readonly (str
 function nodeHint(volume: Volume, facts: VolumeFacts): string | undefined {
   const obstacles = obstaclesOfOthers(volume, facts);
   if (obstacles.every(Boolean)) return obstacles.slice(0, namedNodesMax).join('; ') || 'add a node';
-  if (phaseOn(volume.status.node, volume, facts) !== 'ready') return undefined;
+  if (linkPhaseOn(volume.status.node, volume, facts) !== 'ready') return undefined;
   return `another node needs ${exactSize(volume.spec.size ?? 0)} of free space on a working disk`;
 }
 
@@ -95,16 +95,19 @@ export const gapText = ({ text, hint }: MirrorGap): string =>
   hint === undefined ? text : `${text}: ${hint}`;
 
 export const usedPercentOf = (volume: Volume, facts: VolumeFacts): number | undefined =>
-  volume.status.device && deviceOn(volume.status.node, volume, facts)?.usedPercent;
+  volume.status.device && deviceReportOn(volume.status.node, volume, facts)?.usedPercent;
 
 export const fullText = (percent: number): string =>
   `is ${percent} % full: raise its \`size\`, or delete files`;
 
-/** M7. Why a volume with a current mirror has only the weaker promise. The roles can swap, so both nodes count. */
+/**
+ * Why a current mirror may lack synced writes after a power cut (M7 of src/model/volumes/mirrors.ts). The
+ * roles can swap, so both nodes count.
+ */
 function weaknessesOf(volume: Volume, facts: VolumeFacts): readonly string[] {
   const mirror = currentMirrorOf(volume);
   return (mirror === undefined ? [] : [volume.status.node ?? '', mirror]).flatMap((node) => {
-    const report = deviceOn(node, volume, facts);
+    const report = deviceReportOn(node, volume, facts);
     if (report?.weakness !== undefined) return `on ${node}, ${report.weakness}`;
     const isOld = !agentSupports(facts.view.nodes.get(node), 'level5');
     return isOld ? `the agent of ${node} is too old; upgrade it` : [];
@@ -119,7 +122,7 @@ export function mirrorWarnings(volume: Volume, facts: VolumeFacts): readonly str
   if (sync !== true) return [];
   const gap = mirrorGapOf(volume, facts);
   const percent = usedPercentOf(volume, facts) ?? 0;
-  const { capacityBytes = 0 } = deviceOn(volume.status.node, volume, facts) ?? {};
+  const { capacityBytes = 0 } = deviceReportOn(volume.status.node, volume, facts) ?? {};
   const isLarger = volume.status.device !== undefined && capacityBytes >= size + 2 * MiB; // An image is rounded up.
   return [
     ...(gap === undefined ? [] : [`it ${gapText(gap)}`]),

@@ -1,8 +1,10 @@
-// Converts synchronous volumes, chooses their mirrors, and follows their links (src/model/volumes/mirrors.ts). Pure.
+// Plans the commands of synchronous volumes, for the controller. It *switches* a volume between a plain
+// directory and a device when `sync` changes, chooses its mirror, and records the progress of each link. The
+// rules M1 to M8 are in src/model/volumes/mirrors.ts. Pure.
 //
 // S1. Only a report of a working owner ends `current`. Otherwise the mirror may be all that is left.
-// S2. The volumes of a group have one mirror. It is a holder if a failover needs copies, too. Otherwise it is none if possible, so
-//     that the data is on three nodes.
+// S2. The volumes of a group have one mirror. If a failover also needs copies of other volumes, the mirror is
+//     on a holder. Otherwise it is on another node if possible, so that the data is on three nodes.
 
 import { blockingHold } from '../../../model/holds/admission.ts';
 import { scopeOfData } from '../../../model/holds/scope.ts';
@@ -19,9 +21,17 @@ import {
 } from '../../../model/volumes/mirrors.ts';
 import { disksOf, obstacleInDisks, placeProblem } from '../../../model/volumes/places.ts';
 import { rowsOf } from '../../../server/state/rows.ts';
-import { canRun, isDown, isTrustedWith, volumeEpoch, type VolumeFacts, type VolumeStep } from './copies.ts';
+import {
+  canRun,
+  isDown,
+  isTrustedWith,
+  volumeEpoch,
+  type VolumeFacts,
+  type VolumeStep,
+  scoreByPriority,
+} from './copies.ts';
 import type { SpareBytesOf } from './holders.ts';
-import { deviceOn, isMixed, mayLackWrites, phaseOn } from './mirror-facts.ts';
+import { deviceReportOn, isMixed, mayLackWrites, linkPhaseOn } from './mirror-facts.ts';
 import { spareBytesOn } from './space.ts';
 
 export function mirrorSteps(
@@ -39,27 +49,27 @@ export function mirrorSteps(
   return volumes.flatMap((one): VolumeStep[] => {
     const [volume, { device }] = [volumeEpoch(one), one.status];
     const isSync = one.spec.sync === true;
-    const isDrafted = deviceOn(group.node, one, facts)?.drafted === (isSync ? 'device' : 'directory');
+    const isDrafted = deviceReportOn(group.node, one, facts)?.drafted === (isSync ? 'device' : 'directory');
     const isDue = isSync !== (device !== undefined) && isDrafted;
     if (isDue && blockingHold('switchMirror', scopeOfData(group.volumes, rowsOf(view))) === undefined)
       return [{ kind: 'volume.switch', volume, isSync }];
-    const change = changeOf(one, { group, chosen }, facts);
+    const change = nextMirrorChange(one, { group, chosen }, facts);
     return device === undefined || change === undefined
       ? []
       : [{ kind: 'volume.mirror', volume, link: device.link, change }];
   });
 }
 
-function changeOf(
+function nextMirrorChange(
   volume: Volume,
   { group, chosen }: { readonly group: VolumeGroup; readonly chosen: string | undefined },
   facts: VolumeFacts,
 ): MirrorChange | undefined {
   const { device, mirror } = volume.status;
   if (device?.isSpoiled === true) return undefined; // M6
-  if (mirror?.state === 'current' && deviceOn(group.node, volume, facts)?.spoiledIn === device?.link)
+  if (mirror?.state === 'current' && deviceReportOn(group.node, volume, facts)?.spoiledIn === device?.link)
     return { kind: 'spoil' };
-  const [owner, other] = [phaseOn(group.node, volume, facts), phaseOn(mirror?.node, volume, facts)];
+  const [owner, other] = [linkPhaseOn(group.node, volume, facts), linkPhaseOn(mirror?.node, volume, facts)];
   if (mirror === undefined || owner === undefined || owner === 'failed' || owner === 'idle') return undefined; // S1
   if (owner === 'closed') {
     // The controller asks only if the mirror was not promoted. It still may be, once it has reported.
@@ -74,7 +84,7 @@ function changeOf(
       isSilent || other === 'failed'
         ? row !== undefined && (volume.spec.disk !== undefined || !canWriteThrough(row, view.level))
         : mayLackWrites(volume, facts);
-    const hasCrashed = row !== undefined && deviceOn(group.node, volume, facts)?.isSuspect === true;
+    const hasCrashed = row !== undefined && deviceReportOn(group.node, volume, facts)?.isSuspect === true;
     return { kind: view.level >= 5 && (isUnsure || hasCrashed) ? 'renew' : 'release' }; // M7, M8
   }
   if (owner === 'broken') return { kind: 'release' };
@@ -85,7 +95,10 @@ function changeOf(
   return state === mirror.state ? undefined : { kind: 'state', state };
 }
 
-/** S2. The present one stays unless another is better in something that matters. */
+/**
+ * The node that should be the mirror of the group (S2). The present one stays unless another is better in
+ * something that matters.
+ */
 function chooseMirror(
   group: VolumeGroup,
   facts: VolumeFacts,
@@ -97,7 +110,7 @@ function chooseMirror(
     volumes.map(currentMirrorOf).find(Boolean) ??
     volumes.map(({ status }) => status.mirror?.node).find(Boolean);
   // One that has just returned gets the time to connect.
-  const isBack = volumes.every((one) => (phaseOn(present, one, facts) ?? 'failed') !== 'failed');
+  const isBack = volumes.every((one) => (linkPhaseOn(present, one, facts) ?? 'failed') !== 'failed');
   const patienceMs = mirrorLimits.replaceMs * (isBack ? 2 : 1);
   const stateMsOf = ({ status }: Volume): number =>
     Math.abs(states.wallMs() - Date.parse(status.mirror?.since ?? ''));
@@ -108,7 +121,7 @@ function chooseMirror(
       stateMsOf(one) > patienceMs,
   );
   const capacityOn = (node: string, volume: Volume): number =>
-    deviceOn(node, volume, facts)?.capacityBytes ?? 0;
+    deviceReportOn(node, volume, facts)?.capacityBytes ?? 0;
   // After a boot, its container engine may start later than its agent.
   const isSettling = volumes.some(
     (one) => currentMirrorOf(one) === undefined || stateMsOf(one) < mirrorLimits.replaceMs,
@@ -138,14 +151,14 @@ function chooseMirror(
       name !== group.node && isUp && spec.drain === undefined && obstacle === undefined && hasSpace(name)
     );
   };
-  const meritOf = (node: Node): number => {
+  const scoreOf = (node: Node): number => {
     const {
       metadata: { name },
       spec,
       status,
     } = node;
     const isHolder = holdersOf(group).includes(name);
-    return [
+    return scoreByPriority([
       name !== present || (!isOverdue && spec.drain === undefined),
       canRun(group, name, view) || (name === present && isSettling),
       isHolder || !isMixed(group),
@@ -154,9 +167,9 @@ function chooseMirror(
       status.arch === view.nodes.get(group.node)?.status.arch,
       !isHolder,
       isTrustedWith(group, name, view),
-    ].reduce((sum, one) => sum * 2 + Number(one), 0);
+    ]);
   };
   return [...view.nodes.values()]
     .filter((node) => node.metadata.name === present || isEligible(node))
-    .sort((a, b) => meritOf(b) - meritOf(a))[0]?.metadata.name;
+    .sort((a, b) => scoreOf(b) - scoreOf(a))[0]?.metadata.name;
 }

@@ -1,12 +1,14 @@
-// Takes moves, restores and imports through their steps (operation-steps.ts), and begins the moves of drains (evacuation.ts)
-// and of returns (returns.ts).
+// Drives moves, restores and imports on the leader. It asks operation-steps.ts for the next command of each
+// operation, and proposes it. It also begins the moves of drains (evacuation.ts) and of returns (returns.ts).
 // Owns: the time of each step, the fetches of images, and the backoff of drains, within one term.
 //
-// C1. Each applied change and each report of an agent is evaluated at once, so the downtime has no polling delay in it.
-// C2. A new leader continues an operation whose users still run. It ends any other, because it cannot know for how long they
-//     have been stopped.
+// C1. Each applied change and each report of an agent is evaluated at once, so the downtime has no polling
+//     delay in it.
+// C2. A new leader continues an operation whose users still run. It ends any other, because it cannot know
+//     for how long they have been stopped.
 // C3. A move ends if one of its users changes.
-// C4. A draining node moves one group at a time. After a failure that group waits with backoff, and then tries the next target.
+// C4. A draining node moves one group at a time. After a failure that group waits with backoff, and then
+//     tries the next target.
 
 import { backoffMs } from '../../../lib/backoff.ts';
 import { isOrionError, OrionError, passingCodes } from '../../../lib/errors.ts';
@@ -20,9 +22,14 @@ import type { Controller, Propose } from '../../../server/control/leader-loop.ts
 import { rowsOf } from '../../../server/state/rows.ts';
 import type { RowChange, View } from '../../../server/state/view.ts';
 import { operationLimits } from '../limits.ts';
-import { failedMoveOf, groupsOn, outlookOf, rankedTargets } from './evacuation.ts';
-import { type Observed, progressOf, type Running, stepOfOperation } from './operation-steps.ts';
-import { Returns } from './returns.ts';
+import { failedMoveOf, groupsOn, planEvacuation, rankedTargets } from './evacuation.ts';
+import {
+  type OperationFacts,
+  progressFingerprint,
+  type ActiveOperation,
+  nextOperationStep,
+} from './operation-steps.ts';
+import { ReturnPlanner } from './returns.ts';
 import type { SpaceFacts } from './space.ts';
 import { type FetchImage, VersionImages } from './version-images.ts';
 
@@ -39,7 +46,7 @@ interface Watch {
   /** The move ends if this changes (C3). */
   readonly users: string;
   readonly images: VersionImages;
-  step: Running['step'];
+  step: ActiveOperation['step'];
   stepSinceMs: number;
   progress: string;
   progressMs: number;
@@ -60,7 +67,7 @@ interface Run {
   readonly watches: Map<string, Watch>;
   /** By draining node, then by the uid of a group's first volume. */
   readonly backoffs: Map<string, Map<string, Backoff>>;
-  readonly returns: Returns;
+  readonly returns: ReturnPlanner;
   /** Ids of operations, names of draining nodes, and returning volumes, with a command in flight. */
   readonly inFlight: Set<string>;
   isScheduled: boolean;
@@ -68,7 +75,7 @@ interface Run {
 
 export class OperationController implements Controller {
   readonly #options: OperationControllerOptions;
-  readonly #observed: Observed;
+  readonly #observed: OperationFacts;
   #run: Run | undefined;
 
   constructor(options: OperationControllerOptions) {
@@ -85,7 +92,7 @@ export class OperationController implements Controller {
       inherited: new Set(stopped.map(({ id }) => id)),
       watches: new Map(),
       backoffs: new Map(),
-      returns: new Returns(),
+      returns: new ReturnPlanner(),
       inFlight: new Set(),
       isScheduled: false,
     };
@@ -136,18 +143,18 @@ export class OperationController implements Controller {
       run.watches.delete(id);
     }
     for (const running of operations) {
-      const step = run.inFlight.has(running.id) ? undefined : this.#stepOf(run, running);
+      const step = run.inFlight.has(running.id) ? undefined : this.#nextStep(run, running);
       if (step !== undefined) void this.#propose(run, running.id, step);
     }
   }
 
-  #stepOf(run: Run, running: Running): OperationStep | undefined {
+  #nextStep(run: Run, running: ActiveOperation): OperationStep | undefined {
     const { id, step, volumes } = running;
     const abort = { kind: 'volume.abort', name: volumes[0].metadata.name, id } as const;
     if (run.inherited.has(id)) return { ...abort, error: 'the leader changed' }; // C2
     const nowMs = this.#options.nowMs();
-    const users = JSON.stringify(usersOf(volumes, this.#observed.rows).map(versionOf));
-    const progress = progressOf(running, this.#observed);
+    const users = JSON.stringify(usersOf(volumes, this.#observed.rows).map(userFingerprint));
+    const progress = progressFingerprint(running, this.#observed);
     const watch = run.watches.get(id) ?? {
       users,
       images: new VersionImages(running, this.#options, () => this.#wake()),
@@ -165,7 +172,7 @@ export class OperationController implements Controller {
     if (step !== watch.step || progress !== watch.progress || images === 'fetching') watch.progressMs = nowMs;
     Object.assign(watch, { step, progress });
     const elapsed = { inStepMs: nowMs - watch.stepSinceMs, sinceProgressMs: nowMs - watch.progressMs };
-    return stepOfOperation(running, this.#observed, { ...elapsed, images });
+    return nextOperationStep(running, this.#observed, { ...elapsed, images });
   }
 
   /** Begins the next move of a draining node, unless one is running (C4). */
@@ -177,7 +184,7 @@ export class OperationController implements Controller {
     if (groups.flat().some(({ status }) => status.operation?.isForDrain === true)) return;
     for (const volumes of groups) {
       const { failures = 0, untilMs = -Infinity } = this.#backoffOf(run, volumes, node) ?? {};
-      const outlook = untilMs > nowMs() ? undefined : outlookOf(volumes, node, view);
+      const outlook = untilMs > nowMs() ? undefined : planEvacuation(volumes, node, view);
       if (outlook?.kind !== 'movable') continue;
       const to = rankedTargets(outlook.targets, volumes, this.#options)[failures % outlook.targets.length];
       if (to === undefined) continue;
@@ -215,8 +222,8 @@ export class OperationController implements Controller {
   }
 }
 
-function operationsIn(view: View): readonly Running[] {
-  const operations = new Map<string, Running>();
+function operationsIn(view: View): readonly ActiveOperation[] {
+  const operations = new Map<string, ActiveOperation>();
   for (const volume of view.table('volume').values()) {
     const { operation } = volume.status;
     if (operation === undefined) continue;
@@ -229,8 +236,8 @@ function operationsIn(view: View): readonly Running[] {
   return [...operations.values()];
 }
 
-/** C3. Autoscaling does not count as a change. */
-const versionOf = ({ metadata, spec, status }: Service): readonly unknown[] => [
+/** Differs from an earlier value if the service was changed since (C3). Autoscaling does not count. */
+const userFingerprint = ({ metadata, spec, status }: Service): readonly unknown[] => [
   metadata.uid,
   status.revision,
   spec.scale === undefined ? metadata.generation : spec.stopped,

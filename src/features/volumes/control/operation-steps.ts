@@ -1,9 +1,14 @@
-// The next step of a move, a restore or an import (src/model/volumes/operations.ts), from the state and the agents' reports. Pure.
+// Decides the next command of a move, a restore or an import (src/model/volumes/operations.ts), from the
+// state and the agents' reports. operation-controller.ts calls `nextOperationStep` after each change, which
+// returns undefined while the operation has to wait. Pure.
 //
-// S1. Users stop only after the data is on the target, the held replicas are prepared, and the images of a restored version are fetched.
-// S2. A move is committed only after the owner has reported the final generation, and the target has reported that it has it.
+// S1. Users stop only after the data is on the target, the held replicas are prepared, and the images of a
+//     restored version are fetched.
+// S2. A move is committed only after the owner has reported the final generation, and the target has reported
+//     that it has it.
 // S3. While users run, a node may lose contact for a while. Once they are stopped, that ends the operation.
-// S4. Each step has a time limit, so users are never stopped for longer than their grace periods and the limits of the last two steps.
+// S4. Each step has a time limit, so users are never stopped for longer than their grace periods and the
+//     limits of the last two steps.
 
 import { unreachable } from '../../../lib/assert.ts';
 import { deadlineOfLastCopy, operationDeadlines, stopLimitMs } from '../../../model/holds/deadline.ts';
@@ -25,12 +30,12 @@ import type { Generation, VolumeOperation } from '../../../model/volumes/status-
 import type { VolumeState } from '../../../protocol/agent/volume-orders.ts';
 import { copyIn } from './states.ts';
 
-/** An operation in the state. */
-export interface Running extends VolumeOperation {
+/** An operation that has begun, with all its volumes. */
+export interface ActiveOperation extends VolumeOperation {
   readonly volumes: readonly [Volume, ...Volume[]];
 }
 
-export interface Observed {
+export interface OperationFacts {
   readonly rows: OperationRows;
   /** The last report of a connected agent. */
   readonly stateOf: (node: string) => VolumeState | undefined;
@@ -51,17 +56,17 @@ export const notPrepared = 'could not be prepared';
 
 type Result = VolumeState['results'][number];
 
-export function stepOfOperation(
-  running: Running,
-  observed: Observed,
+export function nextOperationStep(
+  running: ActiveOperation,
+  observed: OperationFacts,
   progress: Progress,
 ): OperationStep | undefined {
   const about = { name: running.volumes[0].metadata.name, id: running.id };
   const { images } = progress;
-  const delay = delayOf(running, observed, progress);
+  const delay = timeoutError(running, observed, progress);
   // Apply may refuse a commit again and again, so the limit of the last step comes before it.
   const failure =
-    failureOf(running, observed) ??
+    operationError(running, observed) ??
     (typeof images === 'object' ? images.error : undefined) ??
     (running.step === 'finishing' ? delay : undefined);
   if (failure !== undefined) return { kind: 'volume.abort', ...about, error: failure };
@@ -82,12 +87,14 @@ export function stepOfOperation(
 }
 
 /** The node that reports the results of the steps. */
-const workerOf = ({ kind, to, volumes }: Running): string =>
+const reportingNodeOf = ({ kind, to, volumes }: ActiveOperation): string =>
   kind === 'move' ? (volumes[0].status.node ?? '') : to;
 
-const nodesOf = (running: Running): readonly string[] => [...new Set([workerOf(running), running.to])];
+const nodesOf = (running: ActiveOperation): readonly string[] => [
+  ...new Set([reportingNodeOf(running), running.to]),
+];
 
-function heldReplicas({ kind, to, volumes }: Running, rows: OperationRows): readonly Assignment[] {
+function heldReplicas({ kind, to, volumes }: ActiveOperation, rows: OperationRows): readonly Assignment[] {
   if (kind !== 'move') return [];
   return usersAsApp(volumes, rows).replicas.filter(
     (one) => preparesTarget(one, to) && (isLive(one) || isTrial(one)),
@@ -95,14 +102,14 @@ function heldReplicas({ kind, to, volumes }: Running, rows: OperationRows): read
 }
 
 /** Differs from an earlier value if the operation has advanced since. */
-export function progressOf(running: Running, { rows, stateOf }: Observed): string {
+export function progressFingerprint(running: ActiveOperation, { rows, stateOf }: OperationFacts): string {
   const reported = nodesOf(running).map((node) =>
     stateOf(node)?.progress.filter(({ id }) => id === running.id),
   );
   return JSON.stringify([reported, heldReplicas(running, rows).map(({ status }) => status.progressAt)]);
 }
 
-function failureOf(running: Running, { rows, stateOf }: Observed): string | undefined {
+function operationError(running: ActiveOperation, { rows, stateOf }: OperationFacts): string | undefined {
   const { id, step, to } = running;
   for (const name of nodesOf(running)) {
     const { state = 'gone', leaving } = rows.get('node', name)?.status ?? {};
@@ -115,14 +122,14 @@ function failureOf(running: Running, { rows, stateOf }: Observed): string | unde
   const unsure = running.volumes.find((one) => isSwapUnsafe(one, stateOf));
   if (unsure !== undefined)
     return `the mirror of ${unsure.metadata.name} on ${to} has had a crash or a disk error`;
-  if (running.isForDrain === true && rows.get('node', workerOf(running))?.spec.drain === undefined)
+  if (running.isForDrain === true && rows.get('node', reportingNodeOf(running))?.spec.drain === undefined)
     return 'the drain was cancelled';
   const failed = heldReplicas(running, rows).find(({ status }) => status.state === 'failed');
   return failed && `${failed.spec.service} ${notPrepared} on ${to}: ${messageOfReplica(failed)}`;
 }
 
 /** The log may still call such a mirror current (M2, M7 and M8 of src/model/volumes/mirrors.ts). */
-function isSwapUnsafe({ metadata, status }: Volume, stateOf: Observed['stateOf']): boolean {
+function isSwapUnsafe({ metadata, status }: Volume, stateOf: OperationFacts['stateOf']): boolean {
   const { node = '', operation, device } = status;
   if (operation?.isSwap !== true || device === undefined) return false;
   const [owner, mirror] = [node, operation.to].map((one) =>
@@ -131,15 +138,19 @@ function isSwapUnsafe({ metadata, status }: Volume, stateOf: Observed['stateOf']
   return mirror?.isSuspect === true || owner?.aloneIn === device.link;
 }
 
-function resultOf({ metadata }: Volume, running: Running, { stateOf }: Observed): Result | undefined {
-  const results = stateOf(workerOf(running))?.results ?? [];
+function resultOf(
+  { metadata }: Volume,
+  running: ActiveOperation,
+  { stateOf }: OperationFacts,
+): Result | undefined {
+  const results = stateOf(reportingNodeOf(running))?.results ?? [];
   return results.find(
     ({ uid, id, step }) => uid === metadata.uid && id === running.id && step === running.step,
   );
 }
 
 /** Whether the users may be stopped (S1). */
-const isPrepared = (running: Running, observed: Observed): boolean =>
+const isPrepared = (running: ActiveOperation, observed: OperationFacts): boolean =>
   nodesOf(running).every(
     (node) =>
       observed.rows.get('node', node)?.status.state === 'ready' && observed.stateOf(node) !== undefined,
@@ -149,8 +160,8 @@ const isPrepared = (running: Running, observed: Observed): boolean =>
 
 /** Returns undefined until the owner has reported the final generations, and the target has them (S2). */
 function finalGenerations(
-  running: Running,
-  observed: Observed,
+  running: ActiveOperation,
+  observed: OperationFacts,
 ): Record<string, Omit<Generation, 'time'>> | undefined {
   const generations: Record<string, Omit<Generation, 'time'>> = {};
   for (const volume of running.volumes) {
@@ -166,8 +177,8 @@ function finalGenerations(
 
 /** Returns undefined until the node has staged the final data of each original. */
 function finalReads(
-  running: Running,
-  observed: Observed,
+  running: ActiveOperation,
+  observed: OperationFacts,
 ): Pick<Extract<OperationStep, { kind: 'volume.commit' }>, 'readAt' | 'marks'> | undefined {
   const readAt: Record<string, string> = {};
   const marks: Record<string, NonNullable<Result['marks']>> = {};
@@ -180,7 +191,7 @@ function finalReads(
   return { readAt, ...(observed.rows.level >= recognitionLevel && { marks }) };
 }
 
-function stopLimitOf({ spec }: Assignment, { volumes }: Running, rows: OperationRows): number {
+function stopLimitOf({ spec }: Assignment, { volumes }: ActiveOperation, rows: OperationRows): number {
   const serviceOf = (name: string): Service | undefined => rows.get('service', name);
   const dependents = dependentsOf(spec.service, usersOf(volumes, rows), serviceOf);
   const ownMs = stopMsOf({ ...spec.workload, rollout: serviceOf(spec.service)?.spec.rollout });
@@ -188,9 +199,9 @@ function stopLimitOf({ spec }: Assignment, { volumes }: Running, rows: Operation
 }
 
 /** Explains that the step has exceeded its time limit, if it has (S4). */
-function delayOf(
-  running: Running,
-  { rows }: Observed,
+function timeoutError(
+  running: ActiveOperation,
+  { rows }: OperationFacts,
   { inStepMs, sinceProgressMs }: Progress,
 ): string | undefined {
   const { preparingSilenceMs } = operationDeadlines;

@@ -1,14 +1,23 @@
-// Derives each node's orders from the state and the reports (src/protocol/agent/volume-orders.ts).
-// D1. A node gives up a copy only while the owner serves the volume and each holder has a current copy. So does the owner,
-//     which has one if it was a holder until a restore or an import.
-// D2. A former owner gives up its directory only while the new owner serves the volume. Until then, it has no claim to start on.
-// D3. A copy that is given up is removed at once only if nothing suggests that it is the last intact one of its generation.
-// D4. The directory of a volume that starts empty is set aside at once, or its node might take it for the new one.
-// D5. So is that of a former owner while the new one misses the volume. It may be the last version, and a restore needs it in the history.
+// Derives the *orders* of each node from the state and the reports: the groups that it owns or holds, and the
+// data that it may discard (src/protocol/agent/volume-orders.ts). Orders are a complete desired state, and
+// ../feed.ts sends them whenever they change.
+//
+// Discarding is the step that could destroy data, so it has these rules:
+//
+// D1. A node discards a copy only while the owner serves the volume and each holder has a current copy. That
+//     includes the owner, which has a copy if it was a holder until a restore or an import.
+// D2. A former owner discards its directory only while the new owner serves the volume. Until then, no
+//     replica can start on that directory, because none is assigned its epoch.
+// D3. A discarded copy is removed at once only if nothing suggests that it is the last intact one of its
+//     generation.
+// D4. The directory of a volume that starts empty is set aside at once, or its node might take it for the new
+//     one.
+// D5. The directory of a former owner is also set aside while the new owner lacks the volume. It may be the
+//     last data, and a restore needs it in the history.
 
 import { agentSupports } from '../../../model/capabilities.ts';
 import type { Volume } from '../../../model/objects.ts';
-import { copyIdOf } from '../../../model/volumes/backups.ts';
+import { copyTaskIdOf } from '../../../model/volumes/backups.ts';
 import { compareGenerations } from '../../../model/volumes/generations.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
 import { isUnconfirmed } from '../../../model/volumes/inheritance.ts';
@@ -50,8 +59,8 @@ export function ordersByNode(facts: VolumeFacts): ReadonlyMap<string, CopyOrders
     facts.view.level >= 4 && agentSupports(facts.view.nodes.get(node), 'level4');
   for (const { metadata, spec } of facts.view.nodes.values())
     if (spec.disks !== undefined && hasLevel4(metadata.name)) of(metadata.name).disks = [...spec.disks];
-  for (const group of [...groupsIn(facts.view), ...beingFilled(facts)]) {
-    const order = orderOf(group, facts);
+  for (const group of [...groupsIn(facts.view), ...groupsBeingFilled(facts)]) {
+    const order = groupOrderOf(group, facts);
     const targets = group.volumes.flatMap(({ status }) => status.operation?.to ?? []);
     const concerned = new Set([group.node, ...holdersOf(group), ...targets]);
     for (const node of concerned)
@@ -65,13 +74,13 @@ export function ordersByNode(facts: VolumeFacts): ReadonlyMap<string, CopyOrders
       if (targets.includes(node)) continue;
       const unneeded = group.volumes.filter((volume) => isUnneeded(volume, node, group, facts));
       for (const volume of unneeded) {
-        const fate = fateOf(volume, node, group, facts);
-        const discard = { ...discardOf(volume), ...(fate !== undefined && { fate }) };
+        const fate = fateOfDiscardedCopy(volume, node, group, facts);
+        const discard = { ...discardOrderOf(volume), ...(fate !== undefined && { fate }) };
         of(node).discard.push(hasLevel4(node) ? discard : withoutMirror(discard));
       }
       // Without an origin, the node keeps even a directory that has left for a move.
       for (const volume of group.volumes.filter(
-        (one) => !concerned.has(node) && isStranded(one, node, facts),
+        (one) => !concerned.has(node) && mayHaveLastDirectory(one, node, facts),
       ))
         of(node).discard.push(volumeEpoch(volume));
     }
@@ -79,7 +88,7 @@ export function ordersByNode(facts: VolumeFacts): ReadonlyMap<string, CopyOrders
   for (const volume of facts.view.table('volume').values()) {
     const { phase, abandonedEpoch } = volume.status;
     if (phase === 'ready' || abandonedEpoch === undefined) continue;
-    const order = { ...discardOf(volume), epoch: abandonedEpoch + 1 };
+    const order = { ...discardOrderOf(volume), epoch: abandonedEpoch + 1 };
     for (const { node, kind, uid, epoch } of facts.states.named(order.name))
       if (kind === 'directory' && uid === order.uid && epoch <= abandonedEpoch) of(node).discard.push(order); // D4
   }
@@ -108,7 +117,7 @@ function isEndangered(name: string, { view, states }: VolumeFacts): boolean {
 }
 
 /** Volumes that get their first data from a restore or an import. */
-const beingFilled = ({ view }: VolumeFacts): readonly VolumeGroup[] =>
+const groupsBeingFilled = ({ view }: VolumeFacts): readonly VolumeGroup[] =>
   [...view.table('volume').values()].flatMap((volume) => {
     const { phase, operation } = volume.status;
     return phase === 'ready' || operation === undefined
@@ -116,7 +125,7 @@ const beingFilled = ({ view }: VolumeFacts): readonly VolumeGroup[] =>
       : [{ node: operation.to, volumes: [volume], users: [] }];
   });
 
-function orderOf(group: VolumeGroup, { view, states }: VolumeFacts): GroupOrder {
+function groupOrderOf(group: VolumeGroup, { view, states }: VolumeFacts): GroupOrder {
   const { node: owner, volumes } = group;
   const copied = volumes.filter(isCopied);
   const policies = (copied.length > 0 ? copied : volumes).map(({ spec }) => policyOf(spec));
@@ -130,7 +139,7 @@ function orderOf(group: VolumeGroup, { view, states }: VolumeFacts): GroupOrder 
     .flatMap((task) => {
       if (task.kind === 'copy') return task.id;
       const startsFromCopy = task.kind === 'backup' && task.isPlaced !== true && holdersOf(group).length > 0;
-      return startsFromCopy ? copyIdOf(task) : [];
+      return startsFromCopy ? copyTaskIdOf(task) : [];
     });
   const verifyTasks = volumes.flatMap(
     ({ status }) => status.tasks?.find(({ kind }) => kind === 'verify')?.id ?? [],
@@ -171,7 +180,7 @@ function volumeOrderOf(volume: Volume): GroupOrder['volumes'][number] {
   const { exclude, keepBeforeRollout } = policyOf(volume.spec);
   const { operation } = volume.status;
   return {
-    ...discardOf(volume),
+    ...discardOrderOf(volume),
     isCopied: isCopied(volume),
     exclude,
     keepBeforeRollout,
@@ -181,7 +190,7 @@ function volumeOrderOf(volume: Volume): GroupOrder['volumes'][number] {
   };
 }
 
-const discardOf = ({
+const discardOrderOf = ({
   metadata: { name, uid },
   status: { epoch, origin },
 }: Volume): CopyOrders['discard'][number] => ({
@@ -191,8 +200,11 @@ const discardOf = ({
   ...(origin !== undefined && { origin }),
 });
 
-/** D3. A copy that is behind may be from before a collapse that no other holder has seen. */
-function fateOf(
+/**
+ * Whether `node` must keep its copy or may remove it at once (D3). Neither applies to a copy that is behind:
+ * it may be from before a collapse that no other holder has seen.
+ */
+function fateOfDiscardedCopy(
   volume: Volume,
   node: string,
   group: VolumeGroup,
@@ -209,13 +221,14 @@ function fateOf(
 }
 
 /** Whether a former owner has a directory that may be the last version of the volume (D5). */
-function isStranded(volume: Volume, node: string, { view, states }: VolumeFacts): boolean {
+function mayHaveLastDirectory(volume: Volume, node: string, { view, states }: VolumeFacts): boolean {
   const state = states.current.get(node);
   const isOutdated = (directoryIn(state, volume.metadata)?.epoch ?? Infinity) < volume.status.epoch;
   const hasCopy = copyIn(state, volume.metadata) !== undefined;
   return isOutdated && !hasCopy && isMissing(volume, states) && !isUnconfirmed(volume, view.clusterId);
 }
 
+/** Whether `node` may discard its copy or its former directory of the volume (D1, D2). */
 function isUnneeded(
   volume: Volume,
   node: string,

@@ -1,4 +1,5 @@
-// What the controllers of services and drains ask about volumes.
+// Implements `VolumePlanner`, the port through which the core's controllers of services and drains ask about
+// volumes.
 
 import { operationSuspending } from '../../../model/holds/scope.ts';
 import { appOfKey } from '../../../server/control/app-reconciler.ts';

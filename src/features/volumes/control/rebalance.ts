@@ -1,9 +1,14 @@
-// Plans the moves of `orion rebalance --with-data`, without making them. Each is planned on the result of the previous ones.
-// R1. A group moves at most once, from the fullest node first, and only while its services are ready and its copies are whole.
+// Plans the moves of `orion rebalance --with-data`, without making them. It first moves groups from full
+// nodes to emptier ones, and then their copies. Each move is planned on a model of the cluster that has the
+// result of the previous ones.
+//
+// R1. A group moves at most once, from the fullest node first, and only while its services are ready and its
+//     copies are whole.
 // R2. A synchronous volume moves only to its mirror. Any other move would leave it without one for a while.
-// R3. Copies move afterwards, so that the apps of each node would spread over the others if it were lost. Those of privileged data
-//     move only to trusted nodes.
-// R4. Nothing moves to another architecture, where its data may be unreadable, unless a holder is there already.
+// R3. Copies move afterwards, so that the apps of each node would spread over the others if it were lost.
+//     Those of privileged data move only to trusted nodes.
+// R4. Nothing moves to another architecture, where its data may be unreadable, unless a holder is there
+//     already.
 
 import { present } from '../../../lib/assert.ts';
 import { obstacleInHolds } from '../../../model/holds/admission.ts';
@@ -39,7 +44,7 @@ import { loadOfGroup, loadOfNode } from './loads.ts';
 import { bytesToSend, lacksSpace, type SpaceFacts } from './space.ts';
 
 /** A node after the moves that are planned so far. */
-interface Site {
+interface PlannedNode {
   readonly name: string;
   readonly node: Node;
   load: Load;
@@ -49,11 +54,11 @@ interface Site {
 }
 
 /** A group after the moves that are planned so far. */
-interface Tenant {
+interface PlannedGroup {
   readonly group: VolumeGroup;
   readonly app: App;
   readonly load: Load;
-  owner: Site;
+  owner: PlannedNode;
   holders: readonly string[];
 }
 
@@ -64,52 +69,52 @@ export function* planDataMoves(
 ): Generator<void, DataPlan> {
   const { view } = facts;
   if (groupsIn(view).length === 0) return {};
-  const sites = sitesAfter(earlier, facts);
-  const open = [...sites.values()].filter(
+  const nodes = nodesAfter(earlier, facts);
+  const open = [...nodes.values()].filter(
     ({ name, node }) => isOpenNode(node) && facts.states.current.has(name),
   );
-  const tenants = groupsIn(view).flatMap((group): Tenant[] => {
-    const owner = sites.get(group.node);
+  const groups = groupsIn(view).flatMap((group): PlannedGroup[] => {
+    const owner = nodes.get(group.node);
     if (owner?.node.status.state !== 'ready' || owner.node.spec.drain !== undefined) return [];
     const app = usersAsApp(group.volumes, rowsOf(view));
     return [{ group, app, load: loadOfGroup(group, facts), owner, holders: holdersOf(group) }];
   });
   const dataMoves: DataMove[] = [];
-  const unmoved = new Set(tenants);
+  const unmoved = new Set(groups);
   while (dataMoves.length < copyLimits.plannedMovesMax) {
     const next = yield* bestMove(unmoved, open, facts);
     if (next === undefined) break;
-    const { tenant, to } = next;
-    const from = tenant.owner;
-    dataMoves.push(plan('volume', tenant, { from, to }, facts));
-    transfer(tenant.app.replicas, tenant.load, from, to);
-    tenant.holders = tenant.holders.map((one) => (one === to.name ? from.name : one));
-    tenant.owner = to;
-    unmoved.delete(tenant); // R1
+    const { planned, to } = next;
+    const from = planned.owner;
+    dataMoves.push(recordMove('volume', planned, { from, to }, facts));
+    transfer(planned.app.replicas, planned.load, from, to);
+    planned.holders = planned.holders.map((one) => (one === to.name ? from.name : one));
+    planned.owner = to;
+    unmoved.delete(planned); // R1
   }
   const staying: { volume: string; reason: string }[] = [];
-  for (const tenant of tenants) {
+  for (const planned of groups) {
     yield;
-    const [to] = unmoved.has(tenant) ? emptierSites(tenant, open) : [];
-    const reason = to && obstacleToMove(tenant, to, facts);
-    if (reason !== undefined) staying.push({ volume: leadOf(tenant), reason });
+    const [to] = unmoved.has(planned) ? emptierNodes(planned, open) : [];
+    const reason = to && obstacleToMove(planned, to, facts);
+    if (reason !== undefined) staying.push({ volume: representativeVolume(planned), reason });
     const copy =
       dataMoves.length < copyLimits.plannedMovesMax
-        ? copyMoveOf(tenant, { tenants, sites, open }, facts)
+        ? bestCopyMove(planned, { groups, nodes, open }, facts)
         : undefined;
     if (copy === undefined) continue;
-    dataMoves.push(plan('copy', tenant, copy, facts));
-    tenant.holders = tenant.holders.map((one) => (one === copy.from.name ? copy.to.name : one));
+    dataMoves.push(recordMove('copy', planned, copy, facts));
+    planned.holders = planned.holders.map((one) => (one === copy.from.name ? copy.to.name : one));
   }
   return { ...(dataMoves.length > 0 && { dataMoves }), ...(staying.length > 0 && { staying }) };
 }
 
-function sitesAfter(moves: readonly PlannedMove[], facts: SpaceFacts): ReadonlyMap<string, Site> {
+function nodesAfter(moves: readonly PlannedMove[], facts: SpaceFacts): ReadonlyMap<string, PlannedNode> {
   const { view, memory } = facts;
-  const sites = new Map<string, Site>();
+  const nodes = new Map<string, PlannedNode>();
   for (const node of view.nodes.values()) {
     const { name } = node.metadata;
-    sites.set(name, {
+    nodes.set(name, {
       name,
       node,
       load: loadOfNode(name, facts),
@@ -118,7 +123,7 @@ function sitesAfter(moves: readonly PlannedMove[], facts: SpaceFacts): ReadonlyM
     });
   }
   for (const move of moves) {
-    const [from, to] = [sites.get(move.from), sites.get(move.to)];
+    const [from, to] = [nodes.get(move.from), nodes.get(move.to)];
     const replicas =
       move.app === undefined
         ? [view.assignments.get(move.assignment) ?? []].flat()
@@ -126,10 +131,10 @@ function sitesAfter(moves: readonly PlannedMove[], facts: SpaceFacts): ReadonlyM
     if (from !== undefined && to !== undefined)
       transfer(replicas, loadOf(replicas.filter(isActiveReplica), memory), from, to);
   }
-  return sites;
+  return nodes;
 }
 
-function transfer(replicas: readonly Assignment[], load: Load, from: Site, to: Site): void {
+function transfer(replicas: readonly Assignment[], load: Load, from: PlannedNode, to: PlannedNode): void {
   from.load = minus(from.load, load);
   from.replicas = from.replicas.filter((one) => !replicas.includes(one));
   to.load = plus(to.load, load);
@@ -137,49 +142,54 @@ function transfer(replicas: readonly Assignment[], load: Load, from: Site, to: S
 }
 
 interface Route {
-  readonly from: Site;
-  readonly to: Site;
+  readonly from: PlannedNode;
+  readonly to: PlannedNode;
 }
 
 /** Describes a move, and counts the space that it takes. */
-function plan(kind: DataMove['kind'], tenant: Tenant, { from, to }: Route, facts: SpaceFacts): DataMove {
-  const volumes = tenant.group.volumes.filter((one) => kind === 'volume' || isCopied(one));
+function recordMove(
+  kind: DataMove['kind'],
+  planned: PlannedGroup,
+  { from, to }: Route,
+  facts: SpaceFacts,
+): DataMove {
+  const volumes = planned.group.volumes.filter((one) => kind === 'volume' || isCopied(one));
   to.incoming.push(...volumes);
-  const services = [...new Set(tenant.app.replicas.filter(isReady).map(({ spec }) => spec.service))];
+  const services = [...new Set(planned.app.replicas.filter(isReady).map(({ spec }) => spec.service))];
   const sendBytes = bytesToSend(
     volumes.filter((one) => currentMirrorOf(one) !== to.name),
     to.name,
     facts,
   );
-  return { kind, volume: leadOf(tenant), services, from: from.name, to: to.name, sendBytes };
+  return { kind, volume: representativeVolume(planned), services, from: from.name, to: to.name, sendBytes };
 }
 
 /** A copy can be requested only through a volume that has copies. */
-const leadOf = ({ group: { volumes } }: Tenant): string =>
+const representativeVolume = ({ group: { volumes } }: PlannedGroup): string =>
   present(volumes.find(isCopied) ?? volumes[0], 'a group has a volume').metadata.name;
 
 const pressureWith = ({ node, load }: LoadedNode, more: Load): number => pressureOf(node, plus(load, more));
 
 /** The nodes to which a move is worthwhile, the emptiest first. */
-const emptierSites = ({ load, owner }: Tenant, open: readonly Site[]): readonly Site[] =>
+const emptierNodes = ({ load, owner }: PlannedGroup, open: readonly PlannedNode[]): readonly PlannedNode[] =>
   open
     .filter((to) => isWorthMoving(load, owner, to))
     .sort((a, b) => pressureWith(a, load) - pressureWith(b, load));
 
 /** Of the moves from the fullest node, the one that evens out the most memory, and then the one that sends the least. */
 function* bestMove(
-  tenants: Iterable<Tenant>,
-  open: readonly Site[],
+  groups: Iterable<PlannedGroup>,
+  open: readonly PlannedNode[],
   facts: SpaceFacts,
-): Generator<void, { readonly tenant: Tenant; readonly to: Site } | undefined> {
+): Generator<void, { readonly planned: PlannedGroup; readonly to: PlannedNode } | undefined> {
   const options = [];
-  for (const tenant of tenants) {
+  for (const planned of groups) {
     yield;
-    const { owner, load, group } = tenant;
-    const to = emptierSites(tenant, open).find((site) => obstacleToMove(tenant, site, facts) === undefined);
+    const { owner, load, group } = planned;
+    const to = emptierNodes(planned, open).find((site) => obstacleToMove(planned, site, facts) === undefined);
     if (to === undefined) continue;
     options.push({
-      tenant,
+      planned,
       to,
       pressure: pressureOf(owner.node, owner.load),
       peak: Math.max(stepOf(owner.node, minus(owner.load, load)), stepOf(to.node, plus(to.load, load))),
@@ -189,11 +199,11 @@ function* bestMove(
   return options.sort((a, b) => b.pressure - a.pressure || a.peak - b.peak || a.bytes - b.bytes)[0];
 }
 
-function obstacleToMove(tenant: Tenant, to: Site, facts: SpaceFacts): string | undefined {
+function obstacleToMove(planned: PlannedGroup, to: PlannedNode, facts: SpaceFacts): string | undefined {
   const {
     group: { volumes },
     app,
-  } = tenant;
+  } = planned;
   const rows = rowsOf(facts.view);
   const obstacle =
     obstacleInHolds('drain', scopeOfVolumes(volumes, rows)) ??
@@ -203,15 +213,19 @@ function obstacleToMove(tenant: Tenant, to: Site, facts: SpaceFacts): string | u
   if (busy !== undefined) return `${busy.spec.service} ${runsOnce(busy) ? 'has not ended' : 'is not ready'}`; // R1
   const fixed = app.members.find((one) => !isMovable(one) || one.spec.placement.plugin !== undefined);
   if (fixed !== undefined) return `the rollout or the placement of ${fixed.metadata.name} permits no move`;
-  if (proxyNodesOf(app.members, facts.view).includes(tenant.owner.name))
-    return `its own proxy is on ${tenant.owner.name}`;
+  if (proxyNodesOf(app.members, facts.view).includes(planned.owner.name))
+    return `its own proxy is on ${planned.owner.name}`;
   if (volumes.some((one) => one.spec.sync === true && currentMirrorOf(one) !== to.name))
     return `it is synchronous, and ${to.name} has no current mirror of it`; // R2
-  return obstacleToSend(tenant, to, facts);
+  return obstacleToSend(planned, to, facts);
 }
 
 /** What keeps both the group and its copy from going to a node. */
-function obstacleToSend({ group, app, owner }: Tenant, to: Site, facts: SpaceFacts): string | undefined {
+function obstacleToSend(
+  { group, app, owner }: PlannedGroup,
+  to: PlannedNode,
+  facts: SpaceFacts,
+): string | undefined {
   const { view, states } = facts;
   const holders = holdersOf(group);
   const isCopiedWhole = holders.length > 0 && holders.every((one) => hasCurrentCopy(group, one, states));
@@ -226,39 +240,47 @@ function obstacleToSend({ group, app, owner }: Tenant, to: Site, facts: SpaceFac
 }
 
 interface Cluster {
-  readonly tenants: readonly Tenant[];
-  readonly sites: ReadonlyMap<string, Site>;
-  /** The sites that take new data. */
-  readonly open: readonly Site[];
+  readonly groups: readonly PlannedGroup[];
+  readonly nodes: ReadonlyMap<string, PlannedNode>;
+  /** The nodes that take new data. */
+  readonly open: readonly PlannedNode[];
 }
 
-/** R3. Between nearly empty nodes, only the numbers of copies count. */
-function copyMoveOf(tenant: Tenant, { tenants, sites, open }: Cluster, facts: SpaceFacts): Route | undefined {
-  const { group, owner, holders } = tenant;
-  if (facts.view.level < copyCommandLevels['volume.moveCopy'] || tenant.load.replicas === 0) return undefined;
+/**
+ * The move of a copy of the group that best spreads the load after the loss of its owner (R3). Between nearly
+ * empty nodes, only the numbers of copies count.
+ */
+function bestCopyMove(
+  planned: PlannedGroup,
+  { groups, nodes, open }: Cluster,
+  facts: SpaceFacts,
+): Route | undefined {
+  const { group, owner, holders } = planned;
+  if (facts.view.level < copyCommandLevels['volume.moveCopy'] || planned.load.replicas === 0)
+    return undefined;
   if (
     holders.length > copiesWanted(group) ||
     group.volumes.some(({ status }) => status.operation !== undefined)
   )
     return undefined;
-  const neighbours = tenants.filter((one) => one.owner === owner && one.load.replicas > 0);
-  const afterLoss = (site: Site): LoadedNode & { readonly site: Site } => {
+  const neighbours = groups.filter((one) => one.owner === owner && one.load.replicas > 0);
+  const afterLoss = (site: PlannedNode): LoadedNode & { readonly site: PlannedNode } => {
     const held = neighbours.filter((one) => one.holders.includes(site.name));
     const bytes = held.reduce((sum, { load }) => sum + load.bytes, site.load.bytes);
     return { site, node: site.node, load: { bytes, replicas: held.length } };
   };
-  const copy = { bytes: tenant.load.bytes, replicas: 1 };
+  const copy = { bytes: planned.load.bytes, replicas: 1 };
   const [from] = holders
-    .flatMap((name) => sites.get(name) ?? [])
+    .flatMap((name) => nodes.get(name) ?? [])
     .map(afterLoss)
     .sort((a, b) => pressureOf(b.node, b.load) - pressureOf(a.node, a.load));
   if (from === undefined) return undefined;
-  const obstacleOn = (site: Site): string | undefined =>
+  const obstacleOn = (site: PlannedNode): string | undefined =>
     obstacleToCopyMove(
       { ...group, node: owner.name },
       { holders, from: from.site.name, to: site.name },
       rowsOf(facts.view),
-    ) ?? obstacleToSend(tenant, site, facts);
+    ) ?? obstacleToSend(planned, site, facts);
   const to = open
     .map(afterLoss)
     .filter((one) => isWorthMoving(copy, from, one) && isTrustedWith(group, one.site.name, facts.view))

@@ -1,10 +1,12 @@
-// Copies a group before a resync that compares or sends all blocks. Its mirror is unusable for that long, so only copies protect it. Pure.
+// Requests a fresh copy of a group before a resync that compares or sends all blocks. The mirror is unusable
+// for that long, so only copies protect the data. device-orders.ts delays the resync while `awaitsFreshCopy`.
+// Pure.
 
 import type { Volume } from '../../../model/objects.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
 import { mirrorLimits } from '../../../model/volumes/mirrors.ts';
 import { isCopied, isDown, type VolumeFacts, type VolumeStep } from './copies.ts';
-import { deviceOn, mayHaveFormerImage, phaseOn } from './mirror-facts.ts';
+import { deviceReportOn, mayHaveFormerImage, linkPhaseOn } from './mirror-facts.ts';
 
 /** One copy serves the links of all its volumes. */
 const taskIdOf = ({ volumes }: VolumeGroup): string =>
@@ -14,9 +16,9 @@ export function awaitsFreshCopy(volume: Volume, group: VolumeGroup, facts: Volum
   const { mirror, tasks, results, operation } = volume.status;
   const sides = [group.node, mirror?.node];
   const isImminent = mayHaveFormerImage(volume, facts)
-    ? phaseOn(group.node, volume, facts) === 'ready'
-    : sides.every((node) => phaseOn(node, volume, facts) === 'ready') &&
-      sides.some((node) => deviceOn(node, volume, facts)?.isSuspect === true);
+    ? linkPhaseOn(group.node, volume, facts) === 'ready'
+    : sides.every((node) => linkPhaseOn(node, volume, facts) === 'ready') &&
+      sides.some((node) => deviceReportOn(node, volume, facts)?.isSuspect === true);
   if (!isImminent || !isCopied(volume) || operation !== undefined) return false;
   if (!holdersOf(group).some((node) => facts.states.current.has(node)) || isDown(group.node, facts.view))
     return false;

@@ -1,14 +1,19 @@
-// Translates the times in the reports of agents into the leader's clock, so that no decision subtracts the clocks of two machines.
-// Owns: how far each node's clock is off, and the moment of each copy on the leader's monotonic clock.
+// Translates the times in the reports of agents into the leader's clock, so that no decision subtracts the
+// clocks of two machines. states.ts passes each report to `onReport`, and stores what `translated` returns.
+// Owns: how far each node's clock is off, and the time of each copy on the leader's monotonic clock.
 //
-// T1. A holder measures the age of its copy by its uptime, which no change of a date affects. Any leader can use that, also after
-//     the owner has died.
-// T2. A holder that has restarted has lost its measurement. What this leader knows of the same generation still holds.
-// T3. A copy that an agent of 0.3.0 has just sent or received has only the date of its owner, whose clock this leader measures.
-// T4. Otherwise only the recorded date is left, and the copy counts as old as the most pessimistic clock says. If that is still in
-//     the future, its age is unknown.
-// T5. Agents date kept data by the leader's clock, but a former copy keeps its date. That is moved if a clock is off by days.
-// T6. A measurement is late by the delays of its messages, and would claim writes that the copy lacks. So a date just before it is kept.
+// T1. A holder measures the age of its copy by its uptime, which no change of a date affects. Any leader can
+//     use that, also after the owner has died.
+// T2. A holder that has restarted has lost its measurement. What this leader knows of the same generation
+//     still holds.
+// T3. A copy that an agent of 0.3.0 has just sent or received has only the date of its owner, whose clock
+//     this leader measures.
+// T4. Otherwise only the recorded date is left, and the copy counts as old as the most pessimistic clock
+//     says. If that is still in the future, its age is unknown.
+// T5. Agents date kept data by the leader's clock, but a former copy keeps its date. That is moved if a clock
+//     is off by days.
+// T6. A measurement is late by the delays of its messages, and would claim writes that the copy lacks. So a
+//     date just before it is kept.
 
 import type { Clock } from '../../../lib/clock.ts';
 import { compareGenerations } from '../../../model/volumes/generations.ts';
@@ -23,7 +28,7 @@ const dayMs = 86_400_000;
 
 type Copy = VolumeState['copies'][number];
 
-interface Moment {
+interface CopyTime {
   /** As reported. */
   readonly generation: Generation;
   /** On the leader's monotonic clock. */
@@ -35,8 +40,8 @@ export class ReportTimes {
   readonly #clock: Pick<Clock, 'monotonicMs' | 'wallMs'>;
   /** By node: its wall clock minus the leader's monotonic one. */
   readonly #bases = new Map<string, number>();
-  /** By node: its last report, and by uid the moments of its copies. */
-  readonly #reports = new Map<string, { state: VolumeState; moments: Map<string, Moment> }>();
+  /** By node: its last report, and by uid the times of its copies. */
+  readonly #reports = new Map<string, { state: VolumeState; copyTimes: Map<string, CopyTime> }>();
   /** The leader's wall clock minus its monotonic one. */
   #baseMs: number;
 
@@ -58,7 +63,7 @@ export class ReportTimes {
 
   /** Whether the recorded date of the copy is in the future by every clock (T4). */
   isAgeUnknown(node: string, uid: string): boolean {
-    return this.#reports.get(node)?.moments.get(uid)?.basis === 'unknown';
+    return this.#reports.get(node)?.copyTimes.get(uid)?.basis === 'unknown';
   }
 
   onNodeTime(node: string, wallMs: number): void {
@@ -70,8 +75,8 @@ export class ReportTimes {
     const baseMs = this.#clock.wallMs() - this.#clock.monotonicMs();
     if (Math.abs(baseMs - this.#baseMs) < stepMs) return false;
     this.#baseMs = baseMs;
-    for (const { moments } of this.#reports.values())
-      for (const [uid, { basis }] of moments) if (basis !== 'measured') moments.delete(uid);
+    for (const { copyTimes } of this.#reports.values())
+      for (const [uid, { basis }] of copyTimes) if (basis !== 'measured') copyTimes.delete(uid);
     return true;
   }
 
@@ -79,9 +84,9 @@ export class ReportTimes {
   onReport(node: string, state: VolumeState, isFirst: boolean): void {
     if (state.clock !== undefined) this.onNodeTime(node, state.clock.wallMs);
     const nowMs = this.#clock.monotonicMs();
-    const earlier = this.#reports.get(node)?.moments;
-    const moments = new Map<string, Moment>();
-    const measured = ({ uid, generation, uptimeMs }: Copy): Moment | undefined => {
+    const earlier = this.#reports.get(node)?.copyTimes;
+    const copyTimes = new Map<string, CopyTime>();
+    const measured = ({ uid, generation, uptimeMs }: Copy): CopyTime | undefined => {
       if (uptimeMs !== undefined && state.clock !== undefined)
         return { generation, atMs: nowMs - (state.clock.uptimeMs - uptimeMs), basis: 'measured' }; // T1
       const known = earlier?.get(uid);
@@ -96,10 +101,10 @@ export class ReportTimes {
         : { generation, atMs: Math.min(atMs, nowMs), basis: 'measured' }; // T3
     };
     for (const copy of state.copies) {
-      const moment = measured(copy);
-      if (moment !== undefined) moments.set(copy.uid, moment);
+      const copyTime = measured(copy);
+      if (copyTime !== undefined) copyTimes.set(copy.uid, copyTime);
     }
-    this.#reports.set(node, { state, moments });
+    this.#reports.set(node, { state, copyTimes });
   }
 
   /** The last report of `node`, in the leader's clock. */
@@ -108,9 +113,9 @@ export class ReportTimes {
     if (report === undefined) return undefined;
     const { clock: _clock, ...state } = report.state;
     const copies = state.copies.map(({ uptimeMs: _uptimeMs, ...copy }) => {
-      const moment = report.moments.get(copy.uid) ?? this.#recorded(node, copy);
-      report.moments.set(copy.uid, moment);
-      return { ...copy, generation: { ...copy.generation, time: this.#timeOfCopy(copy, moment) } };
+      const copyTime = report.copyTimes.get(copy.uid) ?? this.#recorded(node, copy);
+      report.copyTimes.set(copy.uid, copyTime);
+      return { ...copy, generation: { ...copy.generation, time: this.#timeOfCopy(copy, copyTime) } };
     });
     const aheadMs = this.#clearlyAheadMs(node) ?? 0;
     const directories = state.directories.map((one) =>
@@ -133,13 +138,13 @@ export class ReportTimes {
   }
 
   /** Keeps the copy's own date if that is just before the measured time (T6). */
-  #timeOfCopy({ generation: { time } }: Copy, moment: Moment): string {
-    const lateMs = moment.atMs + this.#baseMs - Date.parse(time);
-    return lateMs >= 0 && lateMs < noiseMs ? time : timeOf(moment.atMs + this.#baseMs);
+  #timeOfCopy({ generation: { time } }: Copy, copyTime: CopyTime): string {
+    const lateMs = copyTime.atMs + this.#baseMs - Date.parse(time);
+    return lateMs >= 0 && lateMs < noiseMs ? time : timeOf(copyTime.atMs + this.#baseMs);
   }
 
   /** Dates a copy that nothing has measured by the most pessimistic clock (T4). */
-  #recorded(holder: string, { uid, generation }: Copy): Moment {
+  #recorded(holder: string, { uid, generation }: Copy): CopyTime {
     const nowMs = this.#clock.monotonicMs();
     const aheadMs = Math.max(0, this.#clearlyAheadMs(holder) ?? 0, this.#ownerAheadMs(uid, generation) ?? 0);
     const atMs = Date.parse(generation.time) - aheadMs - this.#baseMs;

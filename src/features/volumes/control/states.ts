@@ -1,4 +1,7 @@
-// What the agents report about volumes, in the leader's memory. None of it is in the log.
+// The leader's memory of what the agents report about volumes: their directories, copies and kept data. None
+// of it is in the log. ../feed.ts passes reports and contacts in, and the decisions of this directory read
+// them through `VolumeFacts`.
+//
 // R1. A report is current while the session that sent it lasts. Decisions use only current reports.
 // R2. The last report of a node that is gone is kept for display, until the term ends or the node is deleted.
 // R3. A new leader knows nothing. It counts the silence of each node from the start of its term.
@@ -44,17 +47,17 @@ export class VolumeStates {
     this.#sinceMs = clock.monotonicMs();
   }
 
-  /** R1, by node. */
+  /** The reports of connected nodes, by node (R1). */
   get current(): ReadonlyMap<string, VolumeState> {
     return this.#current;
   }
 
-  /** R2, by node. */
+  /** The last report of each node, even if it has disconnected (R2). */
   get last(): ReadonlyMap<string, VolumeState> {
     return this.#last;
   }
 
-  /** R1: the data of volumes with this name, whatever their uid. */
+  /** The directories and copies of all volumes with this name on connected nodes, whatever their uid. */
   named(name: string): readonly Survivor[] {
     this.#named ??= survivorsByName(this.#current);
     return this.#named.get(name) ?? [];
@@ -74,12 +77,12 @@ export class VolumeStates {
     return this.#clock.monotonicMs() - this.#sinceMs;
   }
 
-  /** R3. The node has been silent for at least this long. */
+  /** The node has been silent for at least this long (R3). */
   silentMs(node: string): number {
     return this.#clock.monotonicMs() - (this.#contactMs.get(node) ?? this.#sinceMs);
   }
 
-  /** R3. The volume has had a fault on `node` for at least this long. */
+  /** The volume has had a fault on `node` for at least this long (R3). */
   faultyMs(node: string, uid: string): number {
     const nowMs = this.#clock.monotonicMs();
     return nowMs - (this.#faultsMs.get(node)?.get(uid) ?? nowMs);
@@ -157,7 +160,7 @@ export class VolumeStates {
     this.#sinceMs = this.#clock.monotonicMs();
   }
 
-  /** R4, after the leader's own clock was set. */
+  /** Translates all reports again if the leader's own clock was set (R4). */
   #followStep(): void {
     if (!this.times.takeStep()) return;
     for (const [node, state] of this.#last) {

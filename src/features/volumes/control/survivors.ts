@@ -1,7 +1,12 @@
-// The data of a volume's name on all connected nodes. After a restore of the cluster, it may be later than the state knows.
-// S1. Data with another uid counts only if the former cluster made it, the state has no confirmed data, and no node has the volume's uid.
+// Finds the *survivors* of a volume: the directories and copies with its name on all connected nodes. After a
+// restore of the cluster, they may be later than the state knows. The recovery, the failover and the creation
+// of a volume ask here, so that none of them passes over later data.
+//
+// S1. Data with another uid counts only if the former cluster made it, the state has no confirmed data, and
+//     no node has the volume's uid.
 // S2. A directory on which no program has started is not data, unless the volume is ready.
-// S3. Nor is one that a failover has given up, and no node is awaited for it.
+// S3. A directory that a failover has given up is not data either, and the leader waits for no node that may
+//     have one.
 
 import { agentSupports } from '../../../model/capabilities.ts';
 import type { Node, Volume } from '../../../model/objects.ts';
@@ -9,7 +14,10 @@ import { isInherited, isUnconfirmed } from '../../../model/volumes/inheritance.t
 import type { VolumeFacts } from './copies.ts';
 import type { Survivor } from './states.ts';
 
-/** All of one uid; the latest epoch first, and in it directories before copies, and the owner before others. */
+/**
+ * The survivors, which all have one uid. The latest epoch comes first, and within it directories before
+ * copies, and the owner before other nodes.
+ */
 export function survivorsOf(volume: Volume, { view, states }: VolumeFacts): readonly Survivor[] {
   const { metadata, status } = volume;
   const isReady = status.phase === 'ready';
@@ -30,7 +38,7 @@ export function survivorsOf(volume: Volume, { view, states }: VolumeFacts): read
 }
 
 /** The best survivor, if the state does not know of it. */
-export function laterData(volume: Volume, facts: VolumeFacts): Survivor | undefined {
+export function unknownLaterData(volume: Volume, facts: VolumeFacts): Survivor | undefined {
   const { metadata, status } = volume;
   const [best, second] = survivorsOf(volume, facts);
   if (best === undefined || best.uid !== metadata.uid || best.epoch > status.epoch) return best;
@@ -63,4 +71,4 @@ export function awaitedNode(volume: Volume, facts: VolumeFacts): string | undefi
 
 /** Whether an empty directory may become `volume`. */
 export const mayBeCreated = (volume: Volume, facts: VolumeFacts): boolean =>
-  laterData(volume, facts) === undefined && awaitedNode(volume, facts) === undefined;
+  unknownLaterData(volume, facts) === undefined && awaitedNode(volume, facts) === undefined;

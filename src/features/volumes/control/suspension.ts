@@ -1,10 +1,15 @@
-// Suspends automatic failover while the cluster is too small for it, because the fence would then stop apps for nothing. Pure.
+// Suspends the automatic failover of a group while the cluster is too small for it, because its fence would
+// then stop the app for nothing. The controller proposes the result of `suspensionSteps`, and
+// ../apply-fence.ts then removes or restores the fence. Pure.
 //
-// S1. With fewer than three voters, a failover that protection has implied is suspended on a voter's machine, whose loss ends the
-//     quorum, and on every machine of a small cluster, where the loss of a voter would stop the app. One that a user wrote is suspended
-//     only on one of two voters: the only voter cannot be cut off from itself, and its fence still serves a failover from a failed disk.
-// S2. A suspension ends only once a failover would succeed. The wish was stored without knowledge of the later machines.
-// S3. Nothing changes while the owner is away. It cannot hear of it, so the leases in the log must stay those that it has.
+// - A suspension needs fewer than three voters. A failover that `--protect` has implied is then suspended on
+//   a voter's machine, whose loss ends the quorum, and on every machine of a small cluster, where the loss of
+//   a voter would stop the app. A failover that a user has written is suspended only on one of two voters:
+//   the only voter cannot be cut off from itself, and its fence still serves a failover from a failed disk.
+// - A suspension ends only once a failover would succeed, because the setting was made without knowledge of
+//   the later machines.
+// - Nothing changes while the owner is away. It cannot hear of it, so the leases in the log must stay those
+//   that it has.
 
 import { isSmallCluster, tolerantVoters } from '../../../model/small-cluster.ts';
 import { impliedFailoverLabel } from '../../../model/volumes/conversion.ts';
@@ -21,16 +26,16 @@ type Peers = ClusterView['peers'];
 export function suspensionSteps(group: VolumeGroup, peers: Peers, facts: VolumeFacts): readonly VolumeStep[] {
   const { view, states } = facts;
   const { node, volumes } = group;
-  if (!states.current.has(node)) return []; // S3
+  if (!states.current.has(node)) return [];
   const isSuspended =
     automaticFailoverOf(volumes, view.level) !== undefined &&
     (lacksVoters(group, peers, view) ||
-      (isFailoverSuspended(volumes) && !wouldFailOverIfFenced(group, facts))); // S2
+      (isFailoverSuspended(volumes) && !wouldFailOverIfFenced(group, facts)));
   if (volumes.every(({ status }) => (status.failoverSuspended === true) === isSuspended)) return [];
   return [{ kind: 'volume.suspendFailover', volumes: volumes.map(volumeEpoch), isSuspended }];
 }
 
-/** S1 */
+/** Whether the cluster has too few voters for an automatic failover of this group. */
 export function lacksVoters({ node, users }: VolumeGroup, peers: Peers, { level, nodes }: View): boolean {
   const voters = peers.filter(({ voter }) => voter);
   const owner = nodes.get(node);

@@ -1,4 +1,6 @@
-// Brings the images of the version that a restore gives its app to their nodes, while the app still runs.
+// Fetches the images that a restore with `--with-version` needs, while the app still runs, so that it is not
+// stopped for a pull. operation-controller.ts keeps a `VersionImages` for each operation, and calls `advance`
+// until all are fetched.
 
 import { jobNameOf, serviceSpecOf } from '../../../model/jobs/jobs.ts';
 import { isLive } from '../../../model/services/replica.ts';
@@ -11,7 +13,7 @@ import type { View } from '../../../server/state/view.ts';
 import { imageNeededOn } from '../../prefetch/control/needed-image.ts';
 import type { VolumeFacts } from './copies.ts';
 import { isLost } from './failover-plan.ts';
-import type { ImageProgress, Running } from './operation-steps.ts';
+import type { ImageProgress, ActiveOperation } from './operation-steps.ts';
 
 /** Resolves with undefined if the agent does not respond, or once `signal` has aborted. */
 export type FetchImage = (
@@ -43,7 +45,7 @@ export class VersionImages {
   #isFetching = false;
   #error: string | undefined;
 
-  constructor(running: Running, options: Options, onChange: () => void) {
+  constructor(running: ActiveOperation, options: Options, onChange: () => void) {
     this.#options = options;
     this.#onChange = onChange;
     this.#left = neededImages(running, options);
@@ -82,7 +84,7 @@ export class VersionImages {
 const isJob = ({ name }: VersionChange): boolean => jobNameOf(name) !== undefined;
 
 /** None if the volumes are lost: no app runs on them, and the registry may be waiting for its own restore. */
-function neededImages({ step, volumes, to }: Running, facts: VolumeFacts): NeededImage[] {
+function neededImages({ step, volumes, to }: ActiveOperation, facts: VolumeFacts): NeededImage[] {
   const { view } = facts;
   const changes = step === 'preparing' ? versionChangesOf(volumes) : [];
   if (changes.length === 0 || volumes.every((one) => one.status.phase !== 'ready' || isLost(one, facts)))

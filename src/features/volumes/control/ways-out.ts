@@ -1,14 +1,15 @@
-// Where the volumes of an unavailable group can continue, and the hints that lead there. Each hint names one command that is
-// accepted now. Pure.
+// Rates the nodes on which an unavailable group could continue, by a failover or a restore, and words the
+// hints that lead there. failover-plan.ts uses both. Each hint names one command that would be accepted now.
+// Pure.
 
 import type { Volume } from '../../../model/objects.ts';
 import type { App } from '../../../model/scheduling/app.ts';
-import { targetsOf } from '../../../model/volumes/backups.ts';
+import { backupTargetsOf } from '../../../model/volumes/backups.ts';
 import { obstacleToBegin } from '../../../model/volumes/beginning.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
 import { isUnconfirmed } from '../../../model/volumes/inheritance.ts';
 import {
-  type Intent,
+  type OperationIntent,
   misfitAfterFailover,
   misfitOfUsers,
   obstacleOnNode,
@@ -49,7 +50,12 @@ export interface HintContext {
   readonly isOwnerGone: boolean;
 }
 
-export function fitnessOf(group: VolumeGroup, to: string, context: HintContext, facts: VolumeFacts): Fitness {
+export function fitnessOfNode(
+  group: VolumeGroup,
+  to: string,
+  context: HintContext,
+  facts: VolumeFacts,
+): Fitness {
   const rows = rowsOf(facts.view);
   const app = usersAsApp(group.volumes, rows);
   const isHome = app.members.some(({ status }) => status.volumes?.some(({ node }) => node === to));
@@ -77,8 +83,8 @@ function misfitHint(
     : `\`${command} --force\` fails over without its services, and it can then move to ${other}`;
 }
 
-export interface RestoreSite {
-  readonly intent: Intent;
+export interface RestoreTarget {
+  readonly intent: OperationIntent;
   readonly obstacle: string | undefined;
 }
 
@@ -86,7 +92,7 @@ export interface RestoreSite {
  * Where a backup of `volume` is restored. `preferred`: the nodes to which the rest of its group can fail over. `isOwnerUsable`: its
  * node can store data, although it may have lost this volume. Undefined if no node is up.
  */
-export function restoreSiteOf(
+export function chooseRestoreTarget(
   volume: Volume,
   {
     group,
@@ -100,15 +106,15 @@ export function restoreSiteOf(
     readonly isOwnerOutdated: boolean;
   },
   facts: VolumeFacts,
-): RestoreSite | undefined {
+): RestoreTarget | undefined {
   const rows = rowsOf(facts.view);
-  const intentOn = (to: string): Intent => ({
+  const intentOn = (to: string): OperationIntent => ({
     kind: 'restore',
     to,
     volumes: [volume],
     ...(isOwnerOutdated && { isOwnerOutdated }),
   });
-  const siteOn = (to: string): RestoreSite => ({
+  const siteOn = (to: string): RestoreTarget => ({
     intent: intentOn(to),
     obstacle: obstacleToBegin(intentOn(to), rows),
   });
@@ -128,7 +134,7 @@ export function restoreSiteOf(
 }
 
 /** For a volume that has no copy: the next step towards its backup or its kept data, or what is lost. */
-export function restoreHint(volume: Volume, site: RestoreSite | undefined, facts: VolumeFacts): string {
+export function restoreHint(volume: Volume, site: RestoreTarget | undefined, facts: VolumeFacts): string {
   const { view, states } = facts;
   const { status } = volume;
   const { name, uid } = volume.metadata;
@@ -137,7 +143,7 @@ export function restoreHint(volume: Volume, site: RestoreSite | undefined, facts
   );
   if (keeper !== undefined && status.backup === undefined)
     return `${keeper} has kept earlier data of ${name}: \`orion volume history ${name}\` lists what can be restored`;
-  if (targetsOf(volume).length === 0)
+  if (backupTargetsOf(volume).length === 0)
     return `${name} has no backup either, so its data is lost unless ${status.node} or a copy returns`;
   // A restored cluster does not know the backups that were made after its own.
   if (status.backup === undefined && !isUnconfirmed(volume, view.clusterId))

@@ -1,4 +1,5 @@
-// The device and the mirror in the status of a synchronous volume (src/model/volumes/mirrors.ts).
+// Updates `device` and `mirror` in the status of a synchronous volume, for the commands that give it other
+// data or another mirror. The rules are in src/model/volumes/mirrors.ts.
 
 import type { Volume } from '../../../model/objects.ts';
 import { currentMirrorOf, obstacleToSync } from '../../../model/volumes/mirrors.ts';
@@ -9,7 +10,10 @@ type Status = Volume['status'];
 
 export const withoutDevice = ({ device: _device, mirror: _mirror, ...status }: Status): Status => status;
 
-/** For data that no mirror has. `keepsEarlier`: the former owner may not have kept the data that this replaces. */
+/**
+ * The status with a new device and no mirror yet, for data that no mirror has. `keepsEarlier`: the former
+ * owner may not have kept the data that this replaces.
+ */
 export function withNewDevice(overlay: Overlay, { spec, status }: Volume, keepsEarlier = false): Status {
   const node = overlay.get('node', status.node ?? '');
   if (spec.sync !== true || node === undefined || obstacleToSync(node) !== undefined)

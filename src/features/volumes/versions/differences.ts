@@ -4,7 +4,7 @@ import { serviceNameOfMember } from '../../../model/apps.ts';
 import type { VolumeGroup } from '../../../model/volumes/groups.ts';
 import type { EntryVersion } from '../../../model/volumes/history-schema.ts';
 import type { MemberSummary } from '../../../model/volumes/version-schema.ts';
-import { summaryOf } from '../../../model/volumes/versions.ts';
+import { summarizeMember } from '../../../model/volumes/versions.ts';
 import type { Rows } from '../../../server/state/rows.ts';
 import { membersOfVersion } from '../control/version-members.ts';
 import { describeMember, isIdle } from './describe.ts';
@@ -37,7 +37,7 @@ export function versionComparer(
   rows: Rows,
 ): (recorded: readonly MemberSummary[]) => EntryVersion {
   const members = membersOfVersion(group, rows);
-  const current = members.map((one) => summaryOf(describeMember(one, rows)));
+  const current = members.map((one) => summarizeMember(describeMember(one, rows)));
   const active = members.filter((one) => one.kind === 'Service' && !isIdle(one)).map(serviceNameOfMember);
   return (recorded) => ({
     members: recorded.map(({ name, image, digest }) => ({ name, image, digest })),

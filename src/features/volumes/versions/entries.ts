@@ -74,7 +74,7 @@ export async function withVersions(
 }
 
 /** The field of a restore that leaves the version as it is, if that of `entry` differs. `entry` is from {@link withVersions}. */
-export function versionLeftOut(
+export function otherVersionField(
   { level }: View,
   { id, kind, version }: Pick<Restorable, 'id' | 'kind' | 'version'>,
 ): { readonly otherVersion?: OtherVersionRequest } {
@@ -94,7 +94,7 @@ interface Restored {
  * The field of a restore that also restores the version of its entries. `isOfGroup`: the user has asked for a whole moment, and so has
  * accepted the volumes that it lacks. Throws CONFLICT.
  */
-export async function versionToRestore(
+export async function versionField(
   parts: VersionParts,
   { context }: Pick<Call, 'context'>,
   { restored, isOfGroup }: { readonly restored: readonly Restored[]; readonly isOfGroup: boolean },
@@ -102,7 +102,7 @@ export async function versionToRestore(
   const { entry } =
     restored.find((one) => one.entry.versionId !== undefined) ??
     present(restored[0], 'a restore has an entry');
-  const record = await recordOf(parts, entry);
+  const record = await readRecord(parts, entry);
   const view = context.unredactedView;
   const rows = rowsOf(view);
   const volumes = restored.map(({ volume }) => volume);
@@ -126,9 +126,9 @@ export async function versionToRestore(
     !isExpendable(other) &&
     !isLost(other, { view, states: parts.states });
   if (version.length === 0) return {};
-  if (!isOfGroup) assertAlone(view, volumes, keepsData);
+  if (!isOfGroup) assertNoOtherVolumes(view, volumes, keepsData);
   for (const member of members.filter((one) => version.some(({ name }) => name === serviceNameOfMember(one))))
-    assertApart(view, volumes, member, keepsData);
+    assertNoOtherGroups(view, volumes, member, keepsData);
   return { version };
 }
 
@@ -147,7 +147,7 @@ export async function ensureFiles(
   }
 }
 
-async function recordOf({ agents, backups }: VersionParts, entry: Restorable): Promise<VersionRecord> {
+async function readRecord({ agents, backups }: VersionParts, entry: Restorable): Promise<VersionRecord> {
   const { source, versionId: id } = entry;
   const unknown = new OrionError(
     'CONFLICT',
@@ -173,7 +173,11 @@ async function recordOf({ agents, backups }: VersionParts, entry: Restorable): P
 }
 
 /** The version would start on the present data of the other volumes of the group. */
-function assertAlone(view: View, volumes: readonly Volume[], keepsData: (other: Volume) => boolean): void {
+function assertNoOtherVolumes(
+  view: View,
+  volumes: readonly Volume[],
+  keepsData: (other: Volume) => boolean,
+): void {
   const rows = rowsOf(view);
   const other = volumesTiedTo(volumes, rows).find(keepsData)?.metadata.name;
   if (other === undefined) return;
@@ -185,7 +189,7 @@ function assertAlone(view: View, volumes: readonly Volume[], keepsData: (other: 
 }
 
 /** A service that mounts nothing may use each group of its app, and those are restored one after the other. */
-function assertApart(
+function assertNoOtherGroups(
   view: View,
   volumes: readonly Volume[],
   member: AppMember,

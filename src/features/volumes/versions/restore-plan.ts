@@ -18,7 +18,7 @@ import type { ImageVariant } from '../../../model/services/stored-image.ts';
 import { volumeNamesOf } from '../../../model/services/volumes.ts';
 import { cannotRun, type VersionChange } from '../../../model/volumes/version-changes.ts';
 import type { RecordedMember, VersionRecord } from '../../../model/volumes/version-schema.ts';
-import { programOf, summaryOf, withProgram } from '../../../model/volumes/versions.ts';
+import { programOf, summarizeMember, withProgram } from '../../../model/volumes/versions.ts';
 import type { Rows } from '../../../server/state/rows.ts';
 import { withField } from '../../../server/state/with-field.ts';
 import { describeMember } from './describe.ts';
@@ -46,15 +46,16 @@ export function planVersion(
   };
   return members.flatMap((member) => {
     const recorded = recordOf(member) ?? withSharedImage(member);
-    const differs = recorded && differenceOf(summaryOf(recorded), summaryOf(describeMember(member, rows)));
-    return recorded === undefined || differs === undefined ? [] : changeOf(member, recorded, rows);
+    const differs =
+      recorded && differenceOf(summarizeMember(recorded), summarizeMember(describeMember(member, rows)));
+    return recorded === undefined || differs === undefined ? [] : versionChangeFor(member, recorded, rows);
   });
 }
 
 const unusableVersion = (member: AppMember, cause: string): OrionError =>
   new OrionError('CONFLICT', cannotRun(serviceNameOfMember(member), cause));
 
-function changeOf(member: AppMember, recorded: RecordedMember, rows: Rows): VersionChange {
+function versionChangeFor(member: AppMember, recorded: RecordedMember, rows: Rows): VersionChange {
   const { name, image, commit, wasPrivileged } = recorded;
   const spec = validSpecOf(member, recorded);
   const common = {

@@ -7,7 +7,7 @@ import type { CommandBody } from '../../../model/command.ts';
 import type { VolumeGroup } from '../../../model/volumes/groups.ts';
 import { awaitsVersionCheck } from '../../../model/volumes/inheritance.ts';
 import type { VersionRecord } from '../../../model/volumes/version-schema.ts';
-import { parseRecord, summaryOf } from '../../../model/volumes/versions.ts';
+import { parseRecord, summarizeMember } from '../../../model/volumes/versions.ts';
 import { readVersion } from '../../../protocol/agent/versions.ts';
 import type { Archives } from '../../../protocol/api/archives.ts';
 import { LeaderLoop, type Propose } from '../../../server/control/leader-loop.ts';
@@ -82,7 +82,10 @@ export class SurvivingVersions extends LeaderLoop {
     const waiting = members
       .filter((member) => {
         const recorded = record.members.find(({ name }) => name === serviceNameOfMember(member));
-        return recorded && hasOtherProgram(summaryOf(recorded), summaryOf(describeMember(member, rows)));
+        return (
+          recorded &&
+          hasOtherProgram(summarizeMember(recorded), summarizeMember(describeMember(member, rows)))
+        );
       })
       .map(serviceNameOfMember);
     try {

@@ -27,7 +27,7 @@ import type { Assignment, Job, Run, Service } from '../../../model/objects.ts';
 import { nodesUsable } from '../../../model/scheduling/avoidance.ts';
 import { bindingOf } from '../../../model/services/binding.ts';
 import { isReasonOfNode } from '../../../model/services/replica.ts';
-import { rivalAttempt } from '../../../model/volumes/writers.ts';
+import { conflictingAttempt } from '../../../model/volumes/writers.ts';
 import { rowsOf } from '../../state/rows.ts';
 import type { View } from '../../state/view.ts';
 import type { ControlCommand } from '../plan.ts';
@@ -96,7 +96,9 @@ export class JobReconciler {
         if (message !== undefined) commands.push(...waiting(run, 'OVERLAP', blockage ?? message));
         continue;
       }
-      if (rivalAttempt(job, attempts, (volume) => this.#view.table('volume').get(volume)) !== undefined) {
+      if (
+        conflictingAttempt(job, attempts, (volume) => this.#view.table('volume').get(volume)) !== undefined
+      ) {
         commands.push(...waiting(run, 'OVERLAP', 'it waits for the end of a run that writes to its volume'));
         continue;
       }

@@ -144,7 +144,7 @@ export interface SchedulingOptions {
   /** D14. Default: reservations decide alone. */
   readonly memory?: MeasuredMemory | undefined;
   /** D15. Default: each service is placed alone. */
-  readonly sharersOf?: (service: Service) => App;
+  readonly usersSharingVolumes?: (service: Service) => App;
   /** P6 of preemption.ts. Default: priorities decide alone. */
   readonly mayPreempt?: (preemptor: Service, victim: Service | undefined) => boolean;
 }
@@ -428,11 +428,11 @@ export class SchedulingPass {
 
   /** D15. Empty if the rule does not apply, or no node fits them all. Preemption counts only if no node fits without it. */
   #nodesForSharers(service: Service, index: number): ReadonlySet<string> {
-    const { view, sharersOf } = this.#options;
+    const { view, usersSharingVolumes } = this.#options;
     const isNew =
       service.spec.volumes !== undefined &&
       (service.status.volumes ?? bindingOf(service, index)) === undefined;
-    const sharers = isNew ? sharersOf?.(service) : undefined;
+    const sharers = isNew ? usersSharingVolumes?.(service) : undefined;
     if (sharers === undefined || sharers.members.length < 2) return new Set();
     const needs = needsOf(sharers, true);
     const yields = ({ spec }: Assignment): boolean => {

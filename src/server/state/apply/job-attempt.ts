@@ -37,7 +37,7 @@ import { misfit, freeCapacityOf } from '../../../model/scheduling/fit.ts';
 import { assignGpus } from '../../../model/scheduling/gpus.ts';
 import { isBoundElsewhere } from '../../../model/services/binding.ts';
 import { lastLinesHeading } from '../../../model/services/replica.ts';
-import { rivalAttempt } from '../../../model/volumes/writers.ts';
+import { conflictingAttempt } from '../../../model/volumes/writers.ts';
 import type { Overlay } from '../overlay.ts';
 import { Privileges } from '../privileged.ts';
 import { withRunStatus } from '../run-status.ts';
@@ -84,7 +84,7 @@ export function placeAttempt(overlay: Overlay, command: CommandOf<'run.place'>):
   if (blockingRun(job, run.spec.number, others) !== undefined) return stale('another run has to end first');
   if (blockingAttempt(job, { run, task: index }, others.attempts) !== undefined)
     return stale('an earlier attempt has to end first');
-  if (rivalAttempt(job, others.attempts, (name) => overlay.get('volume', name)) !== undefined)
+  if (conflictingAttempt(job, others.attempts, (name) => overlay.get('volume', name)) !== undefined)
     return stale('another run writes to its volume');
   const free = freeCapacityOf(node, overlay.assignmentsOfNode(command.node));
   const owner = asService(job);

@@ -11,7 +11,12 @@ import { conditionOf, progressingType } from '../../../model/services/progress.t
 import { isFaultOfNode, isReserving, isTrial } from '../../../model/services/replica.ts';
 import { activeUpdate, awaitsUpdate } from '../../../model/services/updates.ts';
 import { mountsVolume } from '../../../model/services/volumes.ts';
-import { type Intent, replicasToEnd, stoppedFor, usersOf } from '../../../model/volumes/operations.ts';
+import {
+  type OperationIntent,
+  replicasToEnd,
+  membersStoppedFor,
+  usersOf,
+} from '../../../model/volumes/operations.ts';
 import type { Overlay } from '../overlay.ts';
 import { withField } from '../with-field.ts';
 import { askToStop } from './assignment-stop.ts';
@@ -28,7 +33,7 @@ interface OfUpdate {
 type Suspension =
   | OfUpdate
   /** A move, a restore or an import stops all users of its volumes. */
-  | { readonly kind: 'operation'; readonly intent: Intent }
+  | { readonly kind: 'operation'; readonly intent: OperationIntent }
   /** A failover or the switch of a mirror replaces the data in this entry. `volume` is the row from before. */
   | { readonly kind: 'replacement'; readonly volume: Volume };
 
@@ -65,7 +70,7 @@ export function resumeApp(overlay: Overlay, resumption: Resumption): void {
 
 /** The services that a restore stops only for their version. No volume ties them to its node. */
 const untiedServices = (overlay: Overlay, volumes: readonly Volume[]): readonly Service[] =>
-  stoppedFor(volumes, overlay)
+  membersStoppedFor(volumes, overlay)
     .slice(usersOf(volumes, overlay).length)
     .flatMap(({ metadata }) => overlay.get('service', metadata.name) ?? []);
 

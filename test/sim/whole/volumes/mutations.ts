@@ -58,7 +58,7 @@ export const volumeMutations: readonly Mutation[] = [
     name: 'the age of a copy is computed from the date of its owner',
     source: 'T1 of src/features/volumes/control/report-times.ts',
     file: 'src/features/volumes/control/report-times.ts',
-    edits: [{ find: 'timeOf(moment.atMs + this.#baseMs)', replace: 'time' }],
+    edits: [{ find: 'timeOf(copyTime.atMs + this.#baseMs)', replace: 'time' }],
   },
 ];
 

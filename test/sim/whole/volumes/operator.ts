@@ -3,7 +3,7 @@
 
 import { planAcceptance } from '../../../../src/features/places/routes.ts';
 import { isMissing, type VolumeFacts } from '../../../../src/features/volumes/control/copies.ts';
-import { restoreOf } from '../../../../src/features/volumes/control/failover-plan.ts';
+import { restoreIntentFor } from '../../../../src/features/volumes/control/failover-plan.ts';
 import { chooseManually } from '../../../../src/features/volumes/control/failover.ts';
 import { isHeldBack } from '../../../../src/features/volumes/control/faults.ts';
 import { groupIn } from '../../../../src/features/volumes/control/groups.ts';
@@ -120,7 +120,7 @@ export class Operator {
       name,
       to: entry.node,
       sources: { [name]: entry.source },
-      ...(restoreOf(volume, facts)?.isOwnerOutdated && { isOwnerOutdated: true }),
+      ...(restoreIntentFor(volume, facts)?.isOwnerOutdated && { isOwnerOutdated: true }),
     });
   }
 
