@@ -4,9 +4,8 @@
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { wayBackMs } from '../../src/model/services/image-changes.ts';
 import { syncDirectory } from '../file-systems/operations.ts';
-import { entriesIn, unlessUnreadable } from './directories.ts';
+import { entriesIn } from './directories.ts';
 import type { KeptEntry } from './layout.ts';
 
 type Named = Pick<KeptEntry, 'uid' | 'id'>;
@@ -33,8 +32,6 @@ export const givenUpWarnings = (kept: string): { uid: string; message: string }[
     };
   });
 
-/** Removes the notes of data that would have expired by now. */
-export function pruneGivenUp(kept: string): void {
-  for (const file of entriesIn(directoryOf(kept)).map((name) => join(directoryOf(kept), name)))
-    unlessUnreadable(() => Date.now() - fs.statSync(file).mtimeMs > wayBackMs && fs.rmSync(file));
-}
+/** The paths of the notes. */
+export const givenUpNotes = (kept: string): string[] =>
+  entriesIn(directoryOf(kept)).map((name) => join(directoryOf(kept), name));

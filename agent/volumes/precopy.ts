@@ -26,11 +26,7 @@ export const hasCompletePrecopy = (entry: string): boolean =>
 
 export const wasReleased = (entry: string): boolean => fs.existsSync(releasedPrecopyOf(entry));
 
-/** Undefined without a precopy. */
-export function precopyAgeMs(entry: string): number | undefined {
-  const stats = fs.statSync(precopyOf(entry), { throwIfNoEntry: false });
-  return stats && Date.now() - stats.mtimeMs;
-}
+export const hasUnclaimedPrecopy = (entry: string): boolean => fs.existsSync(precopyOf(entry));
 
 /** Makes the precopy, if there is one, a lasting part of the entry. */
 export const claimPrecopy = (entry: string): void => renamePrecopy(entry, claimedPrecopyOf(entry));

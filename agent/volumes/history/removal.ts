@@ -2,30 +2,30 @@
 //
 // The age of an entry is counted in its `age.json`, once an hour while the agent runs. So no clock can make
 // it expire early. The ages of entries on named disks are in `.ages.json` of the default place instead, so
-// that these disks can sleep.
+// that these disks can sleep. Precopies and the notes of given-up data age in the same way, in `.terms.json`.
 
+import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import { messageOf } from '../../../src/lib/errors.ts';
 import type { Log } from '../../../src/lib/log.ts';
-import { wayBackMs } from '../../../src/model/services/image-changes.ts';
 import { readWhole, writeWhole } from '../../files.ts';
 import { mountsWithin } from '../../mounts/mount-points.ts';
 import { entriesIn, unlessUnreadable } from '../directories.ts';
-import { givenUpWarnings, noteGivenUp, pruneGivenUp } from '../given-up.ts';
+import { givenUpNotes, noteGivenUp } from '../given-up.ts';
 import type { KeptEntry, VolumeLayout } from '../layout.ts';
 import type { VolumeExtension, VolumeHost } from '../orders/extension.ts';
 import { pendingRevertId } from '../orders/moved-original.ts';
-import { precopyAgeMs, releasePrecopy, wasReleased } from '../precopy.ts';
+import { hasUnclaimedPrecopy, releasePrecopy, wasReleased } from '../precopy.ts';
 import { isDependent, passOn } from '../thin.ts';
 import { isGettingFull, isNearlyFull } from './fullness.ts';
-import { expiredEntries, firstToGiveUp, isAging } from './retention.ts';
+import { expiredEntries, firstToGiveUp, isAging, keptHours } from './retention.ts';
 
 const hourMs = 3_600_000;
 
 const ageSchema = z.object({ hours: z.int() });
-/** Hours, by the id of the entry. */
+/** Hours, by the id of an entry or by a path. */
 const agesSchema = z.record(z.string(), z.int());
 
 const ageFileOf = ({ path }: KeptEntry): string => join(dirname(path), 'age.json');
@@ -51,6 +51,17 @@ function addHourToAges(
   }
   if (!isDeepStrictEqual(ages, saved)) unlessUnreadable(() => writeWhole(file, ages));
   return aged;
+}
+
+/** Counts an hour for each of the paths, and returns those that are over a week old. */
+function addHourToTerms(paths: readonly string[], { sites }: VolumeLayout): string[] {
+  const file = join(sites.own.root, '.terms.json');
+  const saved = unlessUnreadable(() => readWhole(file, agesSchema)) ?? {};
+  const isComplete = sites.present().length > sites.disks.length;
+  const ages = isComplete ? {} : { ...saved };
+  for (const path of paths) ages[path] = (saved[path] ?? 0) + 1;
+  if (!isDeepStrictEqual(ages, saved)) unlessUnreadable(() => writeWhole(file, ages));
+  return paths.filter((path) => (ages[path] ?? 0) > keptHours);
 }
 
 /** Whether `one` is from before a later change of images of the same volume. */
@@ -110,14 +121,26 @@ export class KeptRemoval implements VolumeExtension {
   }
 
   async #onHour(): Promise<void> {
-    const areas = unlessUnreadable(() => this.#host.layout.areasOf('kept')) ?? [];
-    const warnings = (): number => unlessUnreadable(() => areas.flatMap(givenUpWarnings).length) ?? 0;
-    if (warnings() > 0) {
-      areas.forEach(pruneGivenUp);
-      this.#host.onChange();
-    }
+    this.#endTerms();
     await this.remove((kept) => this.#expired(kept));
     await this.makeSpace();
+  }
+
+  /** Removes the notes of given-up data after a week, and releases precopies. `makeSpace` frees their blocks. */
+  #endTerms(): void {
+    const { layout } = this.#host;
+    const notes = unlessUnreadable(() => layout.areasOf('kept').flatMap(givenUpNotes)) ?? [];
+    const precopied = unlessUnreadable(() => this.#thinEntries().filter(hasUnclaimedPrecopy)) ?? [];
+    for (const path of addHourToTerms([...notes, ...precopied], layout)) {
+      unlessUnreadable(() => (notes.includes(path) ? fs.rmSync(path) : releasePrecopy(path)));
+      this.#host.onChange();
+    }
+  }
+
+  /** Their directories, oldest first. */
+  #thinEntries(): string[] {
+    const thin = this.#host.layout.kept().filter(({ isThin }) => isThin);
+    return thin.map(({ path }) => dirname(path)).toReversed();
   }
 
   /** Gives up precopies, and then expiring entries, while their disk lacks space. Never rejects. */
@@ -130,22 +153,13 @@ export class KeptRemoval implements VolumeExtension {
     }
   }
 
-  /**
-   * Removes the precopies that are a week old or on a disk that is getting full, and finishes interrupted
-   * removals.
-   */
+  /** Removes the precopies on a disk that is getting full, and the blocks of those that were released. */
   async #releasePrecopies(): Promise<void> {
     const { layout } = this.#host;
-    for (const { path } of layout
-      .kept()
-      .filter(({ isThin }) => isThin)
-      .toReversed()) {
-      const entry = dirname(path);
-      const ageMs = precopyAgeMs(entry);
-      const isDue =
-        ageMs === undefined
-          ? wasReleased(entry)
-          : ageMs > wayBackMs || isGettingFull(layout.sites.around(path).root);
+    for (const entry of this.#thinEntries()) {
+      const isDue = hasUnclaimedPrecopy(entry)
+        ? isGettingFull(layout.sites.around(entry).root)
+        : wasReleased(entry);
       const blocks = isDue ? releasePrecopy(entry) : undefined;
       if (blocks === undefined) continue;
       await layout.discard(blocks);

@@ -26,7 +26,7 @@ const replacedMin = 3;
  * A user may need many restores to find the right entry, and the data that the first one replaced must
  * outlast them.
  */
-const keptHours = 7 * 24;
+export const keptHours = 7 * 24;
 
 const canExpire = ({ reason, cause, isExpiring }: Entry): boolean =>
   isExpiring === true || reason === 'replaced' || cause === 'collapse' || cause === 'spare';

@@ -4,7 +4,7 @@ import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { copierLimits } from '../../../agent/volumes/copier/limits.ts';
-import { givenUpWarnings } from '../../../agent/volumes/given-up.ts';
+import { givenUpWarnings, noteGivenUp } from '../../../agent/volumes/given-up.ts';
 import { KeptRemoval } from '../../../agent/volumes/history/removal.ts';
 import { expiredEntries, surplusOfRollouts } from '../../../agent/volumes/history/retention.ts';
 import { keptRecordOf, VolumeLayout } from '../../../agent/volumes/layout.ts';
@@ -143,7 +143,7 @@ test.each([undefined, 'hdd'])(
   },
 );
 
-test('a precopy goes after a week, or when its disk is getting full, and its entry stays', async () => {
+test('a precopy goes when its disk is getting full, and its entry stays', async () => {
   const layout = new VolumeLayout(temporaryDirectory());
   for (const rollout of ['2026-01-01T00:00:00.000Z', '2026-01-02T00:00:00.000Z']) {
     const directory = layout.prepare('scratch', 'entry');
@@ -165,9 +165,37 @@ test('a precopy goes after a week, or when its disk is getting full, and its ent
     return precopies.map((one) => fs.existsSync(one));
   };
   expect(await leftWith(0)).toEqual([true, true]);
-  const eightDaysAgo = new Date(Date.now() - 8 * 86_400_000);
-  fs.utimesSync(precopies[1]!, eightDaysAgo, eightDaysAgo);
-  expect(await leftWith(0)).toEqual([true, false]);
   expect(await leftWith(Infinity)).toEqual([false, false]);
   expect([layout.kept().length, layout.entriesOf('scratch')]).toEqual([2, []]);
+});
+
+test('a precopy and a note of given-up data stay for a week, across restarts and jumps of the clock', async () => {
+  const layout = new VolumeLayout(temporaryDirectory());
+  const directory = layout.prepare('scratch', 'entry');
+  for (const saved of [directory, precopyOf(directory)])
+    fs.mkdirSync(join(saved, 'saved'), { recursive: true });
+  layout.keep(directory, { ...volume, reason: 'rollout', time, rollout: time });
+  noteGivenUp(layout.pathOf('kept'), { uid: volume.uid, id: 'earlier' });
+  const limits = { ...copierLimits };
+  Object.assign(copierLimits, { roomyBytes: 0, reserveBytes: 0 });
+  vi.useFakeTimers({ now: new Date('2099-01-01'), toFake: ['Date', 'setInterval', 'clearInterval'] });
+  onTestFinished(() => {
+    vi.useRealTimers();
+    Object.assign(copierLimits, limits);
+  });
+  const leftAfter = async (hours: number): Promise<number[]> => {
+    const removal = new KeptRemoval(
+      { layout, orders: () => ({ groups: [], discard: [] }), onChange: () => {} },
+      () => {},
+    );
+    await vi.advanceTimersByTimeAsync(hours * 3_600_000);
+    removal.close();
+    const precopies = layout.kept().filter(({ path }) => fs.existsSync(precopyOf(dirname(path))));
+    return [precopies.length, givenUpWarnings(layout.pathOf('kept')).length];
+  };
+  expect(await leftAfter(100)).toEqual([1, 1]);
+  expect(await leftAfter(68)).toEqual([1, 1]);
+  expect(await leftAfter(1)).toEqual([0, 0]);
+  await until('the blocks are gone', () => layout.entriesOf('scratch').length === 0);
+  expect(layout.kept()).toHaveLength(1);
 });
