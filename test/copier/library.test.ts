@@ -156,6 +156,16 @@ test('kept data stays shared if a failover has no space for it, and a rotten cop
   expect(holder.dependents()).toHaveLength(1);
 });
 
+test('the generation that a thin restore sets aside keeps its version', async () => {
+  const { rig, volume, holder, push, at } = await library();
+  await push(keeping(1));
+  overwrite(at('db/hot'), 0, 'migrated');
+  const version = 'a'.repeat(32);
+  await rig.push([{ ...volume, versionNow: () => version }], [holder]);
+  await holder.copies.revert(volume.uid, present(holder.kept()[0], 'it is kept').home, async () => {});
+  expect(holder.kept().filter(({ cause }) => cause === 'superseded')).toMatchObject([{ version }]);
+});
+
 test('kept data outlasts an owner that has lost its key', async () => {
   const { rig, volume, push, at, expectKept } = await library();
   await push(keeping(1));

@@ -58,7 +58,8 @@ export async function revert(
     }
     journal.create(uid);
     const { passes, touched, spaceBytes } = volume;
-    const current = { ...before, time: store.generationOf(uid)?.time ?? new Date().toISOString() };
+    const time = store.generationOf(uid)?.time ?? new Date().toISOString();
+    const current = { ...before, time, version: volume.whole?.version };
     const step = { name, uid, current, next: volume.after, touched, spaceBytes, exclude: [] };
     const followUp =
       passes === 0
