@@ -1,16 +1,19 @@
-// How long a holder lets kept data delay a failover, and a reader hold up copies and backups.
+// How long a holder lets kept data delay a failover, and a reader hold up copies and backups. Its regular
+// verification outlasts errors.
 
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import * as fs from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
-import { setImmediate } from 'node:timers/promises';
+import timers, { setImmediate } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { KeptGenerationReader } from '../../agent/volumes/copier/kept-generation-reader.ts';
 import { copierLimits } from '../../agent/volumes/copier/limits.ts';
 import type { CopierConfig, Loan } from '../../agent/volumes/replication/calls.ts';
 import { Holding } from '../../agent/volumes/replication/holding.ts';
 import { MiB } from '../../src/lib/limits.ts';
+import type { Log } from '../../src/lib/log.ts';
 import { keeping, newRig, type TestHolder } from './rig.ts';
 
 function withLimits(changes: Partial<Record<keyof typeof copierLimits, number>>): void {
@@ -19,8 +22,8 @@ function withLimits(changes: Partial<Record<keyof typeof copierLimits, number>>)
   onTestFinished(() => void Object.assign(copierLimits, limits));
 }
 
-function holdingOn({ copies }: TestHolder, onChange = (): void => {}): Holding {
-  const options = { copies, place: { use: () => {} }, onChange, onError: () => {}, log: () => {} };
+function holdingOn({ copies }: TestHolder, onChange = (): void => {}, log: Log = () => {}): Holding {
+  const options = { copies, place: { use: () => {} }, onChange, onError: () => {}, log };
   return new Holding(options as unknown as ConstructorParameters<typeof Holding>[0]);
 }
 
@@ -146,4 +149,23 @@ test('a backup goes on under a leader of 0.3.0, where each one holds up the copi
   fs.writeFileSync(join(volume.data, 'new'), 'text');
   await expect(rig.push([volume], [holder])).rejects.toThrow('is being read');
   expect(signal.aborted).toBe(false);
+});
+
+test('a round of verifications that fails is logged, and the next one takes place', async () => {
+  const holder = await newRig().holder();
+  const due = vi.spyOn(holder.copies.rounds, 'due').mockRejectedValueOnce(new Error('too many open files'));
+  const sleep = vi
+    .spyOn(timers, 'setTimeout')
+    .mockResolvedValueOnce(undefined)
+    .mockResolvedValueOnce(undefined);
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    sleep.mockRestore();
+    syncBuiltinESMExports();
+  });
+  const log = vi.fn<Log>();
+  holdingOn(holder, undefined, log);
+  await setImmediate();
+  expect(due).toHaveBeenCalledTimes(2);
+  expect(log.mock.calls).toEqual([[{ error: 'too many open files' }, expect.stringContaining('failed')]]);
 });

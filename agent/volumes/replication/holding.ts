@@ -411,10 +411,14 @@ export class Holding {
   }
 
   async #verifyRegularly(): Promise<void> {
-    const { rounds } = this.#options.copies;
+    const { copies, log } = this.#options;
     for (await sleep(verification.firstMs); ; await sleep(verification.everyMs)) {
-      for (const uid of await rounds.probe()) this.#noteDamage(uid, 'its disk cannot read it');
-      for (const copy of await rounds.due()) await this.verify(copy);
+      try {
+        for (const uid of await copies.rounds.probe()) this.#noteDamage(uid, 'its disk cannot read it');
+        for (const copy of await copies.rounds.due()) await this.verify(copy);
+      } catch (error) {
+        log({ error: messageOf(error) }, 'failed to schedule the verification of copies');
+      }
     }
   }
 }
