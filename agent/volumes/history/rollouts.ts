@@ -55,8 +55,8 @@ const staleFactor = 30;
 /** The length of each list of the rollouts whose data the holders keep (R4). */
 const holderRolloutsMax = 100;
 
-/** The attempts that are remembered. */
-const attemptsMax = 1_000;
+/** The attempts, and the changes of images, that are remembered. */
+const rememberedMax = 1_000;
 
 type Stage = KeepStage;
 /**
@@ -175,7 +175,7 @@ export class RolloutKeeper implements VolumeExtension {
     const error =
       ordered.hasOtherGroups === true ? await this.#keepOthers(launch, request, isRestart) : undefined;
     if (error !== undefined) return failure('KEEP_FAILED', error);
-    if (stage === 'final' && launch.isWanted()) this.#keptBefore.set(assigned.service, change);
+    if (stage === 'final' && launch.isWanted()) remember(this.#keptBefore, assigned.service, change);
     return undefined;
   }
 
@@ -378,11 +378,10 @@ export class RolloutKeeper implements VolumeExtension {
 
   #recordAttempt({ volumes, rollout, isNewImage }: RolloutKeep, repeatFromMs: number): void {
     for (const key of volumes.map(({ uid }) => `${uid} ${rollout}`))
-      this.#attempts.set(key, {
+      remember(this.#attempts, key, {
         repeatFromMs,
         isNewImage: isNewImage ?? this.#attempts.get(key)?.isNewImage ?? false,
       });
-    for (const key of [...this.#attempts.keys()].slice(0, -attemptsMax)) this.#attempts.delete(key);
   }
 
   #isKept(uid: string, rollout: string): boolean {
@@ -409,4 +408,11 @@ export class RolloutKeeper implements VolumeExtension {
     const ordered = this.#host.orders().groups.flatMap(({ volumes }) => volumes);
     return ordered.find((one) => one.uid === uid) ?? policyOf({});
   }
+}
+
+/** Sets a key, and forgets the one that was set longest ago if there are too many. */
+function remember<Value>(memory: Map<string, Value>, key: string, value: Value): void {
+  memory.delete(key);
+  memory.set(key, value);
+  for (const old of [...memory.keys()].slice(0, -rememberedMax)) memory.delete(old);
 }

@@ -72,7 +72,10 @@ export class Ownership {
   readonly #adoptions = new Map<string, 'running' | 'ended'>();
   /** By uid. */
   readonly #errors = new Map<string, string>();
-  /** By uid: the id of the last restore or import that began while this node served the volume (W3). */
+  /**
+   * By uid: the id of the last restore or import that began while this node served the volume (W3). If a
+   * restart loses it, the replaced directory is kept as superseded, which only a user removes.
+   */
   readonly #replacements = new Map<string, string>();
   #retry: NodeJS.Timeout | undefined;
   #isClosed = false;
@@ -170,7 +173,9 @@ export class Ownership {
         this.#try(volume, () => this.#promoteStaged(volume, mayRetry));
       for (const volume of isConfirmed ? volumes : []) this.#try(volume, () => this.#cancelHandOver(volume));
     }
-    for (const directory of this.#options.directories.list())
+    const present = this.#options.directories.list();
+    this.#forgetAllBut(present);
+    for (const directory of present)
       if (!this.#options.isAbandoned(directory.uid))
         this.#try(directory, () => this.#retireIfOutdated(directory));
   }
@@ -185,6 +190,14 @@ export class Ownership {
   close(): void {
     this.#isClosed = true;
     clearTimeout(this.#retry);
+  }
+
+  #forgetAllBut(directories: readonly VolumeEpoch[]): void {
+    for (const uid of this.#replacements.keys())
+      if (!directories.some((one) => one.uid === uid)) this.#replacements.delete(uid);
+    for (const [key, state] of this.#adoptions)
+      if (state === 'ended' && !directories.some((one) => epochKeyOf(one) === key))
+        this.#adoptions.delete(key);
   }
 
   /** Whether its epoch has an origin, and has yet to get its directory. */

@@ -26,6 +26,7 @@ const dateOf = (day: number): string => new Date(Date.UTC(2026, 0, day)).toISOSt
 class Rig {
   readonly layout = new VolumeLayout(temporaryDirectory());
   rule: { keepBeforeRollout: number; isKeepRequired?: true } = { keepBeforeRollout: 1 };
+  service = 'app';
   content = 'first';
   copies = 0;
   isWanted = true;
@@ -92,6 +93,7 @@ class Rig {
   /** A step of a held replica of the rollout of this day. */
   async run(step: 'earlyStep' | 'step', day = 2): Promise<Failure | void> {
     const assigned = {
+      service: this.service,
       held: true,
       keep: { volumes: [volume], rollout: dateOf(day), since: dateOf(day - 1), ...this.keep },
       workload: this.workload,
@@ -293,4 +295,19 @@ test('the copy of a replica that is no longer wanted is aborted, and the next re
   rig.onCopy = () => {};
   await rig.run('step');
   expect(rig.kept).toEqual(['first']);
+});
+
+test('a change of images is remembered only for the last 1,000 services', async () => {
+  const rig = new Rig();
+  Object.assign(rig, { images: { last: 'v1', next: 'v2' }, keep: { edits: [] } });
+  let nowMs = 0; // Each restart is a rollout, which its time identifies.
+  vi.spyOn(rig.layout.clock, 'nowMs').mockImplementation(() => ++nowMs);
+  const copiesAfter = async (service: string, keepBeforeRollout: number): Promise<number> => {
+    Object.assign(rig, { service, rule: { keepBeforeRollout } });
+    await rig.run('step');
+    return rig.copies;
+  };
+  expect([await copiesAfter('app', 1), await copiesAfter('app', 1)]).toEqual([1, 1]);
+  for (let other = 0; other < 1_000; other++) await copiesAfter(`other-${other}`, 0);
+  expect(await copiesAfter('app', 1)).toBe(2);
 });
