@@ -7,7 +7,7 @@
 //   .copies.notes/         the times and verifications of all copies; not on named disks (copier/notes.ts)
 //   .sending/UID/          the copier's index and spool for a volume of this node
 //   .staged/UID.ID/data/   complete data that becomes the volume with the next epoch
-//   .filling/UID/          the unfinished copy of a conversion (copier/mirror.ts)
+//   .filling/UID/          the unfinished copy of a conversion (copier/resumable-copy.ts)
 //   .devices/UID/          the image of a synchronous volume (devices/record.ts)
 //   .kept/ID/              kept.json, data/ and its checksums (copier/seals.ts): from before a rollout or a collapse, or set aside.
 //                          Large data is thin, and has no data/ (thin.ts). The restore of a path keeps only part/ (files/restore.ts)

@@ -36,13 +36,13 @@ import { type HolderHooks, receiveGroup } from './receiver.ts';
 import { recheck } from './recheck.ts';
 import { copyPaths, type OpenCopy, type KeyedIndex, type WholeCopy } from './records.ts';
 import { revert, tryRevert } from './revert.ts';
-import { VerificationSchedule } from './rounds.ts';
 import type { Sender } from './sender.ts';
 import { type Shelves, singleShelf } from './shelves.ts';
 import { isIndexWithin } from './sizes.ts';
 import { removeStaleLinks } from './stale-links.ts';
 import type { Predecessor } from './succession.ts';
 import { basesOfLive, copyThin, type LiveVolume, withThinReader } from './thin-data.ts';
+import { VerificationSchedule } from './verification-schedule.ts';
 import { verifyCopy } from './verify.ts';
 import { type CopyOptions, Work } from './work.ts';
 

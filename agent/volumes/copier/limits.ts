@@ -43,7 +43,7 @@ export const copierLimits = {
   volumesMax: 256,
   /** The entries that a scan keeps in memory. */
   batchEntries: 1_024,
-  /** The entries that a resumable copy (mirror.ts) keeps in memory until their data is durable. */
+  /** The entries that a resumable copy (resumable-copy.ts) keeps in memory until their data is durable. */
   journalEntriesMax: 50_000,
   /** The files of one call of getfattr. */
   attributeFilesMax: 256,

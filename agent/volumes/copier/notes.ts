@@ -2,7 +2,7 @@
 // They are next to the main shelf (shelves.ts):
 //
 //   .copies.notes/UID.time       a later time at which the recorded generation was still current
-//   .copies.notes/UID.reading    the state of its regular verification (rounds.ts)
+//   .copies.notes/UID.reading    the state of its regular verification (verification-schedule.ts)
 //
 // O1. A time counts only for exactly the record that it was noted for. So a new record ends it, also one that
 //     release 0.4.0 writes, and so does the rollback of a disk.

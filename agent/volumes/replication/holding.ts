@@ -39,7 +39,7 @@ import type { VersionStore } from '../versions/store.ts';
 import type { CopierConfig, CopierState, Loan } from './calls.ts';
 import type { Work } from './jobs.ts';
 
-/** When it looks for copies that are due (copier/rounds.ts), and how fast it reads them. */
+/** When it looks for copies that are due (copier/verification-schedule.ts), and how fast it reads them. */
 const verification = { firstMs: 600_000, everyMs: 3_600_000, bytesPerSecond: 80_000_000 };
 const progressMs = 1_000;
 /** The owner may have a small copy read for a move before its holder has the orders of that move. */

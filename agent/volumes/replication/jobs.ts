@@ -8,7 +8,7 @@ import { hasReflinks } from '../../file-systems/traits.ts';
 import type { Copies, ThinSource } from '../copier/copies.ts';
 import { fingerprintOf } from '../copier/fingerprint.ts';
 import { copyTree } from '../copier/local-copy.ts';
-import { type ResumableCopy, type ResumableCopyOptions, copyResumably } from '../copier/mirror.ts';
+import { type ResumableCopy, type ResumableCopyOptions, copyResumably } from '../copier/resumable-copy.ts';
 import { findDamageIn } from '../copier/seals.ts';
 import { areWithin } from '../copier/sizes.ts';
 import { Work as CopierWork } from '../copier/work.ts';

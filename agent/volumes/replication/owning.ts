@@ -31,9 +31,9 @@ import { dataName } from '../paths.ts';
 import type { Senders } from '../places/spare.ts';
 import { versionLabelIn } from '../versions/store.ts';
 import type { CopierConfig, CopierState, CopyRequest, Generations } from './calls.ts';
-import type { LineageChecks } from './descents.ts';
-import { CopyStats } from './figures.ts';
+import { CopyStats } from './copy-stats.ts';
 import type { RolloutData, RolloutRequest, Work } from './jobs.ts';
+import type { LineageChecks } from './lineage-checks.ts';
 import { keepForRollout } from './rollout-data.ts';
 import {
   type Attempt,

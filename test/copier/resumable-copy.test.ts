@@ -5,7 +5,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { copierLimits } from '../../agent/volumes/copier/limits.ts';
-import { type ResumableCopyOptions, copyResumably } from '../../agent/volumes/copier/mirror.ts';
+import { type ResumableCopyOptions, copyResumably } from '../../agent/volumes/copier/resumable-copy.ts';
 import { Tree } from '../../agent/volumes/copier/tree.ts';
 import { applyEdit, edits } from './edits.ts';
 import {
@@ -21,7 +21,7 @@ import {
 
 const runs = Number(process.env['COPIER_RUNS'] ?? 16);
 
-function mirrorOf(rig: Rig, files: Readonly<Record<string, string | Buffer>> = {}) {
+function resumableCopyOf(rig: Rig, files: Readonly<Record<string, string | Buffer>> = {}) {
   const { data: from } = rig.volume('original', files);
   const directory = rig.place();
   const run = (isFinal: boolean, options: Partial<ResumableCopyOptions> = {}): Promise<void> =>
@@ -48,7 +48,7 @@ function watchReads(): () => string[] {
   return () => spy.mock.calls.map(([{ path }]) => path.slice(1));
 }
 
-describe.skipIf(!canCompare)('a mirror', () => {
+describe.skipIf(!canCompare)('a resumable copy', () => {
   const photos = Object.fromEntries(['a', 'b', 'c', 'd'].map((name) => [name, Buffer.alloc(200_000, name)]));
 
   test('equals its original after any edits and interruptions', async () => {
@@ -60,7 +60,7 @@ describe.skipIf(!canCompare)('a mirror', () => {
       checkpointMs: fc.constantFrom(0, 60_000),
     });
     const property = fc.asyncProperty(fc.array(round, { minLength: 2, maxLength: 4 }), async (rounds) => {
-      const { from, copy, run, interrupt } = mirrorOf(rig, photos);
+      const { from, copy, run, interrupt } = resumableCopyOf(rig, photos);
       const places = { root: from, outside: rig.volume('outside', { 'a b': 'x' }).data, hidden: rig.place() };
       for (const { changes, lookups, checkpointMs } of rounds) {
         awaitTick(rig.root);
@@ -77,7 +77,7 @@ describe.skipIf(!canCompare)('a mirror', () => {
   test('continues after an interruption, and its final pass reads only what has changed', async () => {
     const rig = newRig();
     onTestFinished(ageStamps());
-    const { from, copy, run, interrupt } = mirrorOf(rig, photos);
+    const { from, copy, run, interrupt } = resumableCopyOf(rig, photos);
     let isReading = false;
     await interrupt((path) => (isReading ||= fs.existsSync(join(copy, 'c'))) && path === '/d');
     const reads = watchReads();
@@ -92,7 +92,7 @@ describe.skipIf(!canCompare)('a mirror', () => {
 
   test('does not trust a file that a power cut has left with its size and time, or a torn journal', async () => {
     onTestFinished(ageStamps());
-    const { from, directory, copy, run, interrupt } = mirrorOf(newRig(), photos);
+    const { from, directory, copy, run, interrupt } = resumableCopyOf(newRig(), photos);
     await interrupt((path) => path === '/d' && fs.existsSync(join(copy, 'c')), 60_000);
     const { mtimeNs } = fs.statSync(join(copy, 'a'), { bigint: true });
     overwrite(join(copy, 'a'), 0, Buffer.alloc(200_000));
@@ -104,7 +104,7 @@ describe.skipIf(!canCompare)('a mirror', () => {
 
   test('reads a file again that was mapped, since such writes set no time', async () => {
     onTestFinished(ageStamps());
-    const { from, run } = mirrorOf(newRig(), photos);
+    const { from, run } = resumableCopyOf(newRig(), photos);
     const { ino } = fs.statSync(join(from, 'c'), { bigint: true });
     await run(false, { mappedInodes: () => new Set([ino]) });
     const reads = watchReads();
@@ -113,7 +113,7 @@ describe.skipIf(!canCompare)('a mirror', () => {
   });
 
   test('is refused if the original keeps changing, or does not fit', async () => {
-    const { from, run } = mirrorOf(newRig(), photos);
+    const { from, run } = resumableCopyOf(newRig(), photos);
     await expect(run(false, { reserveBytes: 2 ** 60 })).rejects.toMatchObject({ code: 'DISK_FULL' });
     let passes = 0;
     const mappedInodes = (): Set<bigint> => {

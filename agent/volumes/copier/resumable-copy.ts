@@ -1,6 +1,6 @@
 // A resumable local copy of a directory whose writers cannot be paused. It continues after any interruption,
 // a power cut included. Callers run `copyResumably` while the app runs, and again with `isFinal` after it has
-// stopped. It is unrelated to the DRBD mirror of a synchronous volume.
+// stopped.
 //
 //   data/      the copy
 //   key        the key of the block hashes
