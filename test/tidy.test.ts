@@ -257,7 +257,22 @@ test.each([
 /** These change a device that orion has formatted, or rename within a directory that a service may change. */
 const directCallers = /^agent\/volumes\/(devices\/|copier\/applier|files\/install|conversion\/originals)/;
 
+/** A doc comment that has nothing but the numbers of rules. */
+const bareLabel = /\/\*\*\s*([A-Z]{1,2}\d+[a-z]?([,.;:\s]|and|to)*)+\*\//;
+
+test.each([
+  ['/** U1. */', true],
+  ['  /** A3 */', true],
+  ['/** S4, S5. */', true],
+  ['/** O2 to O4. */', true],
+  ['/** Leaves a slot for a restore (S4). */', false],
+  ['/** R2. The first failure ends the other starts. */', false],
+])('%j is a bare label: %j', (line, isBare) => {
+  expect(bareLabel.test(line)).toBe(isBare);
+});
+
 const bans: readonly Ban[] = [
+  { where: product, pattern: bareLabel, instead: 'say what it is or does, and cite the rule after that' },
   {
     where: (file) => /^agent\/(mounts|paths|volumes\/(orders\/|space|places\/named-disks))/.test(file),
     pattern: /\breadDiskSpace(Sync)?\(/,
