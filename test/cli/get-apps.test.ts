@@ -92,12 +92,13 @@ async function mediaStack(first: typeof pi): Promise<Record<string, string>> {
   });
   const isLost = first.status.state === 'down';
   const unplaced = { type: 'Placed', status: 'False', reason: 'NoNode', message: '' };
-  const services = Object.keys(homes).map((name) => {
+  const serviceOf = (name: string): object => {
     const { spec, status, ...rest } = service(name);
     const counts =
       isLost && name === 'lidarr' ? { running: 0, ready: 0, conditions: [unplaced] } : { ready: 3 };
     return { ...rest, spec: { ...spec, volumes: [{ volume: name }] }, status: { ...status, ...counts } };
-  });
+  };
+  const services = Object.keys(homes).map(serviceOf);
   const outage = isLost ? { outage: 'its node is down' } : {};
   const volumes = [volume('lidarr', { usedBy: ['lidarr'], ...outage })];
   const api = await FakeApi.start(

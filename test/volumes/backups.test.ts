@@ -80,6 +80,8 @@ journey(
     step('a holder backs up all that was written before the request, and shows no secret', async () => {
       await deploy();
       await rig.untilCopied('notes');
+      // The first use of a target asks the nodes in turn, and would wait at the owner while the server is frozen.
+      expect(await rig.cli('target', 'test', 'nas')).toMatchObject({ exitCode: 0 });
       await rig.addNote('notes', 'one');
       const holder = rig.agent((await rig.volume('notes')).status.holders?.[0]);
       const showsSecrets = (text: string): boolean => text.includes(password) || text.includes(secretKey);
