@@ -45,6 +45,7 @@ export function createReplicas(host: ModuleHost, modules: Modules, start: number
     faultOf: (assigned) => reconciler.faultOf(assigned),
     drainSecondsOf: (assigned) => network.drainSecondsOf(assigned),
   });
+  reconciler.onFault(() => supervisor.checkFaults());
   const acceptance = new Acceptance({
     ...host,
     run: (set) => supervisor.apply(set),

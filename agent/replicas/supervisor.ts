@@ -339,6 +339,12 @@ export class Supervisor {
     while (units.some(isAwaited)) await sleep(this.#options.timing.stoppingPollMs);
   }
 
+  /** Stops the replicas that have a fault, without waiting for the next poll. */
+  checkFaults(): void {
+    const isPolling = this.#timers.length > 0 && this.#phase !== 'closed';
+    if (isPolling) this.#pollLive();
+  }
+
   /** Stops supervising, and leaves the processes running (V5). */
   close(): void {
     this.#phase = 'closed';

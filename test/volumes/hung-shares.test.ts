@@ -229,6 +229,7 @@ test.skipIf(!canMount('mergerfs'))(
       awaitsPromotion: () => false,
       witnesses: () => [],
       onPlaceChange: () => {},
+      onFault: () => {},
       onChange: () => {},
     } as unknown as FaultsOptions);
     const read = (): void =>

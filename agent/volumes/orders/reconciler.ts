@@ -94,6 +94,7 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
   readonly #watch: Watch;
   readonly #parts: VolumeParts;
   readonly #extensions: VolumeExtension[] = [];
+  #faultListener = (): void => {};
   /** The last orders are from: the disk, an earlier session of this agent, or the current one. */
   #ordersSource: 'disk' | 'earlier' | 'session' = 'disk';
   /** When the last assignments came from a leader that sends orders. */
@@ -228,8 +229,14 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
         this.#copier.forget();
         onPlace();
       },
+      onFault: () => setImmediate(this.#faultListener), // A review may be part of a replica's start.
       onChange: () => this.onChange(),
     });
+  }
+
+  /** Calls `listener` soon after each new fault. A poll of {@link faultOf} would miss a disk that is replaced and accepted at once. */
+  onFault(listener: () => void): void {
+    this.#faultListener = listener;
   }
 
   extend(extension: VolumeExtension): void {

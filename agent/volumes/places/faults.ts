@@ -44,6 +44,8 @@ export interface FaultsOptions extends InspectorOptions {
   readonly copy: (group: GroupOrder, signal: AbortSignal) => Promise<unknown>;
   /** Called when a place has gone, has returned, or is another directory, before any other code sees that. */
   readonly onPlaceChange: () => void;
+  /** Called when the findings have changed, and include a fault. */
+  readonly onFault: () => void;
   readonly onChange: () => void;
 }
 
@@ -79,7 +81,7 @@ export class Faults {
 
   /** Reads the files again. `isConfirmed`: the orders are those of the current leader. */
   review(isConfirmed = false): void {
-    const { place, disks, layout, owned, awaitsPromotion, witnesses, onChange } = this.#options;
+    const { place, disks, layout, owned, awaitsPromotion, witnesses, onFault, onChange } = this.#options;
     this.followPlace();
     if (this.#isPostponed) return;
     const volumes = owned().flatMap((group) => group.volumes);
@@ -111,8 +113,10 @@ export class Faults {
       this.#place?.stamp,
       [...this.#inspections.values()],
     ]);
-    if (summary !== this.#summary) onChange();
+    if (summary === this.#summary) return;
+    onChange();
     this.#summary = summary;
+    if ([...this.#inspections.values()].some(({ fault }) => fault !== undefined)) onFault();
   }
 
   /**
