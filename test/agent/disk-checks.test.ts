@@ -18,6 +18,19 @@ test('a root with files of unknown origin needs the consent of the machine', () 
   expect(refusalOfUnknownRoot(root, consent)).toBeUndefined();
 });
 
+test('the empty directories of a removed disk need no consent, unless others can write or have filled them', () => {
+  const [root, consent] = [temporaryDirectory(), join(temporaryDirectory(), 'consent')];
+  const copies = join(root, '.copies');
+  createIdentity(root);
+  fs.mkdirSync(copies, { mode: 0o700 });
+  expect(refusalOfUnknownRoot(root, consent)).toBeUndefined();
+  fs.chmodSync(copies, 0o777);
+  expect(refusalOfUnknownRoot(root, consent)).toContain(`touch ${consent}`);
+  fs.chmodSync(copies, 0o700);
+  fs.symlinkSync('/', join(copies, 'link'));
+  expect(refusalOfUnknownRoot(root, consent)).toContain(`touch ${consent}`);
+});
+
 test('a root that services could replace is refused', () => {
   const path = fs.realpathSync(temporaryDirectory());
   const refusal = () =>

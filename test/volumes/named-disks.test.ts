@@ -357,6 +357,8 @@ describe.skipIf(!isRoot)('in a cluster', () => {
           'the agent has forgotten it',
           () => readDiskRecords(rig.agent(node).dataDir).length === 0,
         );
+        // The copier's indexes may remain, and the leader may have forgotten the disk by now.
+        fs.writeFileSync(join(rig.agent(node).dataDir, 'adopt-disk-hdd'), '');
         await succeeds('node', 'disk', 'add', node, 'hdd', pathOf(node));
         await untilDisk(node, undefined);
       }

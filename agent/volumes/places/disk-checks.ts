@@ -55,11 +55,14 @@ export function refusalOfUnknownRoot(root: string, consent: string): string | un
   const isIdentity = (name: string): boolean =>
     name.includes(basename(identityFileOf(root))) &&
     unlessUnreadable(() => fs.lstatSync(join(root, name)).isFile()) === true;
-  const areMarks = (name: string): boolean => {
-    const stats = name === marksName ? unlessUnreadable(() => fs.lstatSync(join(root, name))) : undefined;
-    return stats?.isDirectory() === true && stats.uid === process.getuid?.();
+  // The marks of a pool, or an empty directory that others cannot write, as a removed disk has them.
+  const isOwnDirectory = (name: string): boolean => {
+    const stats = unlessUnreadable(() => fs.lstatSync(join(root, name)));
+    if (stats?.isDirectory() !== true || stats.uid !== process.getuid?.()) return false;
+    const isEmpty = (): boolean => unlessUnreadable(() => fs.readdirSync(join(root, name)).length) === 0;
+    return name === marksName || ((stats.mode & 0o022) === 0 && isEmpty());
   };
-  if (entriesIn(root).every((name) => isIdentity(name) || areMarks(name)) || fs.existsSync(consent))
+  if (entriesIn(root).every((name) => isIdentity(name) || isOwnDirectory(name)) || fs.existsSync(consent))
     return undefined;
   return `${root} has files that this node has not written: move them away, or run \`touch ${consent}\` if only orion has written them`;
 }
