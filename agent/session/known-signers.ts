@@ -1,4 +1,4 @@
-// What an agent knows about the peers that may sign a takeover for its side (src/model/takeover-signers.ts).
+// The agent's record of the peers that may sign a takeover for its side (src/model/takeover-signers.ts).
 
 import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '../../src/lib/errors.ts';

@@ -86,7 +86,7 @@ interface LoginsSource {
   readonly security: { logins(token: string): LoginsRow | undefined };
 }
 
-/** What is valid of a token's record at `nowMs`. */
+/** The parts of a token's record that are valid at `nowMs`. */
 export function loginsOf({ clusterId, security }: LoginsSource, token: string, nowMs: number): LoginsRow {
   const row = security.logins(token);
   if (row?.clusterId !== clusterId) return { kind: 'Logins', token, clusterId, devices: [] }; // D3

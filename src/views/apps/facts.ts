@@ -1,4 +1,4 @@
-// What both UIs say about one app. They only lay it out, and each uses every export (test/tui/parity.test.ts).
+// The facts that both UIs show about one app. They only lay it out, and each uses every export (test/tui/parity.test.ts).
 
 import { type AppMember, membersOf, serviceNameOfMember } from '../../model/apps.ts';
 import type { Event, Volume } from '../../model/objects.ts';

@@ -1,4 +1,4 @@
-// What becomes of each app that a machine's failure affects, and which failovers a user should be offered.
+// Predicts the outcome for each app that a machine's failure affects, and chooses the failovers to offer.
 
 import { groupBy } from '../../lib/group-by.ts';
 import type { Service, Volume } from '../../model/objects.ts';
@@ -11,7 +11,7 @@ import { stateIn } from '../model/service-state.ts';
 import type { World } from '../model/world.ts';
 import { appOf, appsText, namedMax } from './headline.ts';
 
-/** What needs a user comes first. */
+/** The kinds that need a user come first. */
 const kinds = ['manual', 'stranded', 'automatic', 'running'] as const;
 
 export interface Fate {

@@ -19,7 +19,7 @@ export interface Listing<T> {
   readonly details?: (item: T) => string;
   /** A line below the whole list on a terminal. */
   readonly footer?: string;
-  /** What makes the items fail. A terminal gets it below the table, in place of their messages. */
+  /** The cause of the items' failure. A terminal gets it below the table, in place of their messages. */
   readonly cause?: string;
   /** Why the list may be incomplete. They go to standard error. */
   readonly warnings?: readonly string[];
