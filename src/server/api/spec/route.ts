@@ -75,6 +75,7 @@ export function errorsOf(route: Route): readonly ErrorCode[] {
     ...(['BUSY', 'NO_LEADER'] as const),
     ...(route.anyQuery === true ? [] : (['MALFORMED'] as const)),
     ...(route.method === 'get' ? [] : (['TOO_LARGE', 'UNSUPPORTED_MEDIA_TYPE'] as const)),
+    ...(route.body === undefined ? [] : (['INVALID'] as const)),
     ...route.errors,
     ...(isSlowWrite ? (['OUTCOME_UNKNOWN'] as const) : []),
   ] as const;
