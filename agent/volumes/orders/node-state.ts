@@ -28,8 +28,16 @@ export function buildNodeState(
   work: readonly ExtensionState[],
   host: ModuleHost,
 ): VolumeState {
-  const { desired, assigned } = host;
-  const isLevel4 = recordsPlaces(host);
+  const state = currentState(parts, contents, work, host);
+  return recordsPlaces(host) ? state : stateAtLevel3(state);
+}
+
+function currentState(
+  parts: VolumeParts,
+  contents: Contents,
+  work: readonly ExtensionState[],
+  { desired, assigned }: ModuleHost,
+): VolumeState {
   const { disks, orders, ownership, faults } = parts;
   const { state: copier, problem } = parts.copier;
   const { places, directories, missing, warnings, kept: all } = contents;
@@ -40,12 +48,9 @@ export function buildNodeState(
   const fenced = ownership.owned.filter(({ fence }) => mayFence && fence !== undefined);
   const faulty = faults.state();
   const unusable = faulty.map(({ name, uid, epoch }) => ({ name, uid, epoch }));
-  // A leader before 0.4.0 knows no faults. It must not take such a volume for a served one.
-  const listed = directories
-    .filter(({ uid }) => isLevel4 || faulty.every((one) => one.uid !== uid))
-    .filter(({ uid }) => !orders.abandoned.includes(uid));
-  // An older leader would take a part for a whole entry. Parts are last, since a long list is cut.
-  const kept = [...all.filter(isWhole), ...all.filter((one) => isLevel4 && !isWhole(one))];
+  const listed = directories.filter(({ uid }) => !orders.abandoned.includes(uid));
+  // Entries with only a part of a volume are last, since a long list is cut.
+  const kept = [...all.filter(isWhole), ...all.filter((one) => !isWhole(one))];
   const devices = work
     .flatMap((one) => one.devices ?? [])
     .filter(({ uid }) => !orders.abandoned.includes(uid));
@@ -55,22 +60,46 @@ export function buildNodeState(
   });
   return {
     ...(copier?.port !== undefined && { port: copier.port }),
-    directories: listed.map((directory) => describeDirectory(parts, directory, isLevel4)),
+    directories: listed.map((directory) => describeDirectory(parts, directory)),
     missing: [...unusable, ...missing.filter(({ uid }) => unusable.every((one) => one.uid !== uid))],
-    ...(isLevel4 && { places, faults: faulty }),
-    ...(isLevel4 && disks.places.length > 0 && { space: disks.space() }),
+    places,
+    faults: faulty,
+    ...(disks.places.length > 0 && { space: disks.space() }),
     copies: (copier?.copies ?? []).flatMap((copy) => {
       if (!contents.copies.has(copy.uid) || orders.abandoned.includes(copy.uid)) return [];
       const disk = contents.copies.get(copy.uid);
-      return isLevel4 && disk !== undefined ? Object.assign({ disk }, copy) : copy;
+      return disk === undefined ? copy : Object.assign({ disk }, copy);
     }),
-    kept: kept.map(isLevel4 ? describeKept : describeKeptAtLevel3),
-    ...(isLevel4 && notices.length > 0 && { notices }),
-    ...(isLevel4 && devices.length > 0 && { devices }),
+    kept: kept.map(describeKept),
+    ...(notices.length > 0 && { notices }),
+    ...(devices.length > 0 && { devices }),
     fences: fenced.length === 0 ? [] : acknowledgedFences(fenced, [...(desired.set ?? []), ...assigned()]),
     progress: states.flatMap((one) => one.progress ?? []),
     warnings: states.flatMap((one) => one.warnings ?? []),
     results: states.flatMap((one) => one.results ?? []),
+  };
+}
+
+/**
+ * The report for a leader before 0.4.0, which refuses unknown fields. It would take a faulty volume for a served one, and the part of
+ * a volume for a whole entry, so those are left out, too.
+ */
+function stateAtLevel3(state: VolumeState): VolumeState {
+  const {
+    places: _places,
+    space: _space,
+    notices: _notices,
+    devices: _devices,
+    faults = [],
+    ...known
+  } = state;
+  return {
+    ...known,
+    directories: state.directories
+      .filter(({ uid }) => faults.every((one) => one.uid !== uid))
+      .map(({ disk: _disk, lineage: _lineage, ...directory }) => directory),
+    copies: state.copies.map(({ disk: _disk, ...copy }) => copy),
+    kept: state.kept.filter(isWhole).map(describeKeptAtLevel3),
   };
 }
 
@@ -91,17 +120,25 @@ function describeKept(entry: KeptOnDisk): KeptReport {
   };
 }
 
-function describeKeptAtLevel3({ name, uid, id, reason, time, path, only, version }: KeptOnDisk): KeptReport {
+function describeKeptAtLevel3({
+  name,
+  uid,
+  id,
+  reason,
+  time,
+  path,
+  only,
+  version,
+}: KeptReport | KeptOnDisk): KeptReport {
   return { name, uid, id, reason, time, path, only, version };
 }
 
 function describeDirectory(
   { copier, sizes }: VolumeParts,
   { name, uid, epoch, isNew, disk, lineage }: Contents['directories'][number],
-  isLevel4: boolean,
 ): VolumeState['directories'][number] {
   const stats = copier.state?.directories.find((one) => one.uid === uid && one.epoch === epoch);
-  return { ...stats, ...sizes.of(uid), name, uid, epoch, isNew, ...(isLevel4 && { disk, lineage }) };
+  return { ...stats, ...sizes.of(uid), name, uid, epoch, isNew, disk, lineage };
 }
 
 /** `replicas` are the saved ones, and those of the supervisor (F1). */

@@ -45,8 +45,7 @@ export const advance = inStep<CommandOf<'update.advance'>>((overlay, app, run) =
   switch (run.step) {
     case 'preparing': {
       if (run.isUndo === true) return validateRollback(overlay, app) ?? stopApp(overlay, app);
-      const message =
-        obstacleInVolumes(overlay, app) ?? (overlay.level < 5 ? undefined : obstacleToResume(overlay, app));
+      const message = obstacleToStop(overlay, app);
       return message === undefined ? stopApp(overlay, app) : giveUp(overlay, app, run, { message });
     }
     case 'stopping':
@@ -88,6 +87,10 @@ export const fail = inStep<CommandOf<'update.fail'>>((overlay, app, run, command
   patchActiveUpdate(overlay, app, { isUndo: true, failure: command.message });
   return stopApp(overlay, app);
 });
+
+/** Why the update must not stop the app. Up to level 4, it does so even if the app could not start again. */
+const obstacleToStop = (overlay: Overlay, app: AppMembers): string | undefined =>
+  obstacleInVolumes(overlay, app) ?? (overlay.level < 5 ? undefined : obstacleToResume(overlay, app));
 
 export function stopApp(overlay: Overlay, app: AppMembers): void {
   patchActiveUpdate(overlay, app, ({ spec }) => ({
@@ -233,12 +236,13 @@ function giveUp(
 
 /** Names the revision of the app from before the update. Otherwise an undo would only take back an edit that has followed. */
 function undoRevisionFlag(overlay: Overlay, app: AppMembers): string {
+  if (overlay.level < versionLevel) return '';
   const indexes = app.services.flatMap((service) => {
     const { image, returnsTo = Infinity } = activeUpdate(service) ?? {};
     const switched = overlay.revisionsOf(service.metadata.name).find(({ revision }) => revision > returnsTo);
     return image === undefined ? [] : (switched?.index ?? []);
   });
-  if (overlay.level < versionLevel || indexes.length === 0) return '';
+  if (indexes.length === 0) return '';
   return ` --to-revision ${appRevisionBefore(app, overlay, Math.min(...indexes))}`;
 }
 

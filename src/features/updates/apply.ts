@@ -40,18 +40,17 @@ export const updateState = {
 } satisfies FeatureState<UpdateCommand>;
 
 function recordFindings(overlay: Overlay, { findings }: CommandOf<'update.found'>): ApplyResult {
-  for (const { service: name, revision, available, higher, problem } of findings) {
+  for (const finding of findings) {
+    const { service: name, revision, available, problem } = finding;
     const service = overlay.get('service', name);
     if (service?.status.revision !== revision) continue;
     const known = service.status.update?.available;
     const since = known !== undefined && known.image === available?.image ? known.since : overlay.time;
-    const failedChecks = (service.status.update?.failedChecks ?? 0) + 1;
     patchUpdateStatus(overlay, name, {
       problem,
-      ...(overlay.level >= 5 && { failedChecks: problem === undefined ? undefined : failedChecks }),
       ...(problem === undefined && { available: available && { ...available, since } }),
     });
-    if (problem === undefined && overlay.level >= 5) recordHigherVersion(overlay, service, higher);
+    if (overlay.level >= 5) recordOutcomeOfCheck(overlay, service, finding);
     if (available === undefined || available.image === known?.image) continue;
     recordEvent(overlay, {
       regarding: { kind: 'Service', name, uid: service.metadata.uid },
@@ -64,14 +63,17 @@ function recordFindings(overlay: Overlay, { findings }: CommandOf<'update.found'
   return { kind: 'done' };
 }
 
-function recordHigherVersion(
+/** Counts the checks that have failed in a row. One that succeeds resets the count, and records the higher version. */
+function recordOutcomeOfCheck(
   overlay: Overlay,
-  { metadata, status }: Service,
-  higher: Finding['higher'],
+  { metadata: { name }, status: { update } }: Service,
+  { higher, problem }: Finding,
 ): void {
-  const known = status.update?.higher;
+  if (problem !== undefined)
+    return patchUpdateStatus(overlay, name, { failedChecks: (update?.failedChecks ?? 0) + 1 });
+  const known = update?.higher;
   const since = known !== undefined && known.tag === higher?.tag ? known.since : overlay.time;
-  patchUpdateStatus(overlay, metadata.name, { higher: higher && { ...higher, since } });
+  patchUpdateStatus(overlay, name, { failedChecks: undefined, higher: higher && { ...higher, since } });
 }
 
 /** An apply function that runs only if the app exists and has no update (U1). */
@@ -147,6 +149,7 @@ function startUndo(
  * app.
  */
 function recordServing(overlay: Overlay): void {
+  if (overlay.level < 4) return;
   const servingService = (replica: Assignment): Service | undefined => {
     const service = overlay.get('service', replica.spec.service);
     const run = service && activeUpdate(service);
@@ -165,7 +168,7 @@ function recordServing(overlay: Overlay): void {
     overlay.level >= versionLevel &&
     (['route', 'service', 'job'] as const).some((table) => overlay.changes(table, ({ spec }) => spec)) &&
     overlay.services().some(activeUpdate);
-  if (overlay.level < 4 || !(mayHaveChanged() || mayHaveClient())) return;
+  if (!(mayHaveChanged() || mayHaveClient())) return;
   for (const replica of overlay.all('assignment')) {
     const service = servingService(replica);
     const app = service && appIn(overlay, appNameOf(service));

@@ -77,16 +77,12 @@ export class RegistryChecks {
     const findings = targets.map(({ service, group }) =>
       findingForPolicy(rowsOf(view), group, service, lookups),
     );
-    const changed = findings
-      .map((finding) => (view.level < 5 ? { ...finding, higher: undefined } : finding))
-      .filter((finding) => {
-        const service = view.services.get(finding.service);
-        return (
-          service !== undefined &&
-          updateMode(rowsOf(view), service) !== 'off' &&
-          needsRecording(service, finding, view.level)
-        );
-      });
+    const toRecord = view.level < 5 ? findingToRecordAtLevel4 : findingToRecord;
+    const changed = findings.flatMap((finding) => {
+      const service = view.services.get(finding.service);
+      if (service === undefined || updateMode(rowsOf(view), service) === 'off') return [];
+      return toRecord(service, finding) ?? [];
+    });
     if (changed.length > 0) await propose(term, { kind: 'update.found', fence: { term }, findings: changed });
     return { findings, notes: notesIn(latest) };
   }
@@ -153,18 +149,30 @@ export class RegistryChecks {
 }
 
 /**
- * Whether the finding changes the status. A lasting problem is recorded only until it raises its alert, since
- * its text may differ each time.
+ * The finding, unless the status has it already. A lasting problem is recorded only until it raises its alert, since its text may
+ * differ each time.
  */
-function needsRecording(
-  { status: { update } }: Service,
-  { available, higher, problem }: Finding,
-  level: number,
-): boolean {
-  if (problem !== undefined)
-    return level < 5
-      ? update?.problem === undefined
-      : (update?.failedChecks ?? 0) < updateLimits.failedChecksMax;
+function findingToRecord(service: Service, finding: Finding): Finding | undefined {
+  const { failedChecks = 0 } = service.status.update ?? {};
+  const isNew =
+    finding.problem === undefined
+      ? changesOffer(service, finding)
+      : failedChecks < updateLimits.failedChecksMax;
+  return isNew ? finding : undefined;
+}
+
+/** Up to level 4, the status has no higher version and no count of failed checks, so only the first problem is recorded. */
+function findingToRecordAtLevel4(service: Service, found: Finding): Finding | undefined {
+  const finding = { ...found, higher: undefined };
+  const isNew =
+    finding.problem === undefined
+      ? changesOffer(service, finding)
+      : service.status.update?.problem === undefined;
+  return isNew ? finding : undefined;
+}
+
+/** Whether a check that has succeeded ends a problem, or has found other images than the status has. */
+function changesOffer({ status: { update } }: Service, { available, higher }: Finding): boolean {
   if (update?.problem !== undefined) return true;
   const { since: _since, ...known } = update?.available ?? {};
   const { since: _found, ...knownHigher } = update?.higher ?? {};

@@ -123,23 +123,30 @@ function recover(overlay: Overlay, command: CommandOf<'volume.recover'>): ApplyR
   return obstacle === undefined ? { kind: 'done' } : stale(obstacle);
 }
 
+/** Up to level 3, a failover does not ask whether the users can run on the target, and its event names no newer copy. */
+const failoverAtLevel3 = ({ newerOn: _newerOn, ...failover }: Failover): Failover => ({
+  ...failover,
+  isForced: true,
+});
+
 /** Returns the obstacle, if there is one, and then changes nothing. */
 function failOver(
   overlay: Overlay,
-  failover: Failover,
+  planned: Failover,
   {
     reason,
     cause,
     extent = '',
   }: { readonly reason: string; readonly cause: string; readonly extent?: string },
 ): Reason | undefined {
+  const failover = overlay.level < 4 ? failoverAtLevel3(planned) : planned;
   const obstacle = obstacleToFailover(overlay, failover);
   if (obstacle !== undefined) return obstacle;
   const { to, newerOn } = failover;
   const emptied = (failover.emptied ?? []).flatMap((one) => volumeAtEpoch(overlay, one) ?? []);
   const names = emptied.map(({ metadata }) => metadata.name).join(', ');
   const notes = [
-    ...(overlay.level >= 4 && newerOn !== undefined ? [`; the newer copy on ${newerOn} was not used`] : []),
+    ...(newerOn === undefined ? [] : [`; the newer copy on ${newerOn} was not used`]),
     ...(names === ''
       ? []
       : [`; without a copy, ${names} ${emptied.length === 1 ? 'starts' : 'start'} empty`]),
@@ -190,7 +197,7 @@ function obstacleToFailover(overlay: Overlay, failover: Failover): Reason | unde
   if (first === undefined || rows.length < volumes.length) return ['epoch-changed'];
   if (!copied.every((one) => hasMirrorAsPlanned(overlay, one, to))) return ['epoch-changed'];
   const group = groupOf(groupsOf(overlay), first.metadata.name)?.volumes ?? [first];
-  // An owner that is up keeps what is intact and would otherwise be lost, or need not leave.
+  // An owner that is up may keep a volume that has no copy, or all volumes if none continues from a copy.
   const mayStay = ({ spec }: Volume): boolean =>
     overlay.level >= 4 && isOwnerOutdated && (spec.copies === 0 || copied.length === 0);
   if (rows.some((one) => !group.includes(one)) || group.some((one) => !rows.includes(one) && !mayStay(one)))
@@ -198,7 +205,7 @@ function obstacleToFailover(overlay: Overlay, failover: Failover): Reason | unde
   if (!isOwnerOutdated && !isLossless(failover) && isAlive(first.status.node, overlay))
     return ['owner-is-back', first.status.node ?? ''];
   let obstacle = obstacleOnNode(to, overlay);
-  if (overlay.level >= 4 && isForced !== true) {
+  if (isForced !== true) {
     const app = usersAsApp(rows, overlay);
     obstacle ??=
       misfitAfterFailover(app, to, overlay) ?? stepBeforeFailover(app, to, overlay, overlay.timeMs);

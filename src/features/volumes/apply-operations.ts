@@ -59,8 +59,11 @@ import { volumeLimits } from './limits.ts';
 /** An operation in the state, with all its volumes. */
 type ActiveOperation = OperationIntent & VolumeOperation;
 
+type Begin = CommandOf<'volume.begin'>;
+
 export const operationAppliers = {
-  'volume.begin': beginOperation,
+  'volume.begin': (overlay: Overlay, command: Begin) =>
+    beginOperation(overlay, requestAt(overlay.level, command)),
   'volume.convert': beginConversion,
   'volume.evacuate': evacuate,
   'volume.stop': inStep(['preparing'], stopUsers),
@@ -74,7 +77,15 @@ export const operationAppliers = {
 
 const participles = { move: 'moved', restore: 'restored', import: 'imported' } as const;
 
-function beginOperation(overlay: Overlay, command: CommandOf<'volume.begin'>): ApplyResult {
+/** The command without the fields that `level` ignores. */
+function requestAt(level: number, command: Begin): Begin {
+  if (level >= 5 || command.operation === 'move') return command;
+  const { version: _version, otherVersion: _otherVersion, ...atLevel4 } = command;
+  const { isOwnerOutdated: _isOwnerOutdated, emptied: _emptied, ...atLevel3 } = atLevel4;
+  return level === 4 ? atLevel4 : atLevel3;
+}
+
+function beginOperation(overlay: Overlay, command: Begin): ApplyResult {
   const { id, name, to, operation: kind } = command;
   const sources = command.operation === 'move' ? {} : command.sources;
   const filled = Object.entries(sources).map(([one, source]) =>
@@ -88,11 +99,11 @@ function beginOperation(overlay: Overlay, command: CommandOf<'volume.begin'>): A
     putResult(overlay, volume, { id, kind });
     return { kind: 'done' };
   }
-  const outage = overlay.level >= 4 ? outageFields(command) : {};
+  const outage = outageFields(command);
   const intent = { kind, to, volumes: kind === 'move' ? movedWith(volume, overlay) : filled, ...outage };
   const scope = scopeOfVolumes(intent.volumes, overlay);
   const undo = undoBehind(overlay, intent.volumes, id);
-  const changes = (command.operation === 'move' || overlay.level < 5 ? undefined : command.version) ?? [];
+  const changes = (command.operation === 'move' ? undefined : command.version) ?? [];
   const obstacle = obstacleToBegin(intent, overlay, undo?.id) ?? obstacleToVersion(overlay, changes);
   if (obstacle !== undefined)
     return refused('CONFLICT', ['operation-blocked', name, kind, ['detail', obstacle]]);
@@ -104,14 +115,12 @@ function beginOperation(overlay: Overlay, command: CommandOf<'volume.begin'>): A
   );
   const result = begin(overlay, intent, { id, ...outage }, sources);
   planVersionChanges(overlay, name, changes);
-  if (overlay.level >= 5 && command.operation === 'restore' && command.otherVersion !== undefined)
+  if (command.operation === 'restore' && command.otherVersion !== undefined)
     planOtherVersion(overlay, id, command.otherVersion);
   return result;
 }
 
-function outageFields(
-  command: CommandOf<'volume.begin'>,
-): Pick<VolumeOperation, 'isOwnerOutdated' | 'emptied'> {
+function outageFields(command: Begin): Pick<VolumeOperation, 'isOwnerOutdated' | 'emptied'> {
   if (command.operation === 'move') return {};
   const { isOwnerOutdated, emptied } = command;
   return { ...(isOwnerOutdated && { isOwnerOutdated }), ...(emptied && { emptied }) };

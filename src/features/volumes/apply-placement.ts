@@ -68,7 +68,7 @@ export function placeVolumes(overlay: Overlay): void {
     const next = {
       ...(status.phase === 'ready' ? status : withNode(status, placements.get(metadata.name)?.node)),
       usedBy,
-      ...(hasLostHolders(overlay, volume) && { hadHolder: true as const }),
+      ...(hasLostHoldersAtLevel4(overlay, volume) && { hadHolder: true as const }),
     };
     if (!same(status, next)) overlay.put('volume', { ...volume, status: next });
   }
@@ -79,7 +79,8 @@ export function placeVolumes(overlay: Overlay): void {
   }
 }
 
-const hasLostHolders = (overlay: Overlay, { metadata, status }: Volume): boolean =>
+/** Only level 4 records `hadHolder`, for `expectsHolder` of control/copies.ts. */
+const hasLostHoldersAtLevel4 = (overlay: Overlay, { metadata, status }: Volume): boolean =>
   overlay.level === 4 &&
   status.holders === undefined &&
   overlay.before('volume', metadata.name)?.status.holders !== undefined;

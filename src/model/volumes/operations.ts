@@ -196,14 +196,14 @@ export function obstacleToOperation(intent: OperationIntent, rows: OperationRows
   if (convertedAppOf(intent.volumes) !== undefined) return obstacleToConversion(intent, app, rows);
   if (rows.level < 4)
     return obstacleInTies(intent, app, rows) ?? obstacleAtLevel3Target(intent.to, app, rows);
-  // A user should not follow a hint only to learn that the target is too small.
-  // An undo has stopped the app already, and needs the node with the kept data even if that is cordoned.
-  const ignoresCordon =
-    rows.level >= 5 &&
-    app.members.some((one) => activeUpdate(one)?.step === 'restoring') &&
-    intent.kind === 'restore';
+  const ignoresCordon = isRestoreOfUndo(intent, app, rows);
+  // The target comes first: a user should not follow the hint about a tie only to learn that the target is too small.
   return obstacleAtTarget(app, intent.to, rows, { ignoresCordon }) ?? obstacleInTies(intent, app, rows);
 }
+
+/** An undo has stopped the app already, so from level 5 on it gets the node with the kept data even if that is cordoned. */
+const isRestoreOfUndo = ({ kind }: OperationIntent, { members }: App, { level }: OperationRows): boolean =>
+  level >= 5 && kind === 'restore' && members.some((one) => activeUpdate(one)?.step === 'restoring');
 
 /** A failover or a restore may end on a node without synchronous volumes, but a move does not give them up. */
 function obstacleInMirrors({ to, volumes }: OperationIntent, rows: OperationRows): string | undefined {
