@@ -4,13 +4,18 @@
 // Each `await...` function resolves with undefined on success, and otherwise with the problem. That text may
 // include the output of the service, so the caller must mask its secrets.
 
-import { setTimeout as sleep } from 'node:timers/promises';
+import type { Clock } from '../../src/lib/clock.ts';
 import { type Check, checkDefaults, startSecondsDefault } from '../../src/model/services/health.ts';
 import { helperPath } from '../../src/platform/helper-programs.ts';
 import { readOr } from '../../src/platform/process/proc-files.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { runProgram } from '../runtimes/process/program.ts';
 import type { BesideEnd, Isolated, IsolateOptions } from '../runtimes/runtime.ts';
+import { sleep } from './sleep.ts';
+
+export interface CheckOptions extends IsolateOptions {
+  readonly clock: Clock;
+}
 
 export interface PortCheck {
   readonly port: number;
@@ -62,14 +67,14 @@ export function failureToleranceMs(check: Check): number {
 
 export const awaitCheck = (
   isolated: Isolated,
-  options: IsolateOptions,
+  options: CheckOptions,
   isLate: () => boolean,
 ): Promise<string | undefined> =>
   repeat(isolated, options, { attempt: healthAttempt(isolated, options), isLate });
 
 export const awaitCommand = (
   isolated: Isolated,
-  options: IsolateOptions,
+  options: CheckOptions,
   command: readonly string[],
   isLate: () => boolean,
 ): Promise<string | undefined> =>
@@ -85,33 +90,34 @@ export const awaitCommand = (
  */
 async function repeat(
   isolated: Isolated,
-  { assigned, signal }: IsolateOptions,
+  options: CheckOptions,
   { attempt, readiness, isLate }: Repetition,
 ): Promise<string | undefined> {
+  const { assigned, clock, signal } = options;
   for (;;) {
-    const hasStarted = readiness !== undefined && (await runOnce(readiness, signal)).hasSucceeded;
-    const end = attempt && (await runOnce(attempt, signal));
+    const hasStarted = readiness !== undefined && (await runOnce(readiness, options)).hasSucceeded;
+    const end = attempt && (await runOnce(attempt, options));
     const exit = await describeExit(isolated, assigned);
     if (exit !== undefined || attempt === undefined || end?.hasSucceeded !== false) return exit;
     const problem = describeEnd(`${attempt.subject} of ${assigned.service}`, end);
     if (hasStarted || isLate()) return withOutput(problem, assigned, isolated);
-    await sleep(retryMs, undefined, { signal });
+    await sleep(clock, retryMs, signal);
   }
 }
 
 /** Waits until it listens on one of `ports`. Without any, it must keep running for a few seconds. */
 export async function awaitPort(
   isolated: Isolated,
-  { assigned, signal }: IsolateOptions,
+  { assigned, clock, signal }: CheckOptions,
   { ports, isRequired, isLate }: PortWait,
 ): Promise<string | undefined> {
-  if (ports.length === 0) await sleep(uncheckedMs, undefined, { signal });
+  if (ports.length === 0) await sleep(clock, uncheckedMs, signal);
   for (;;) {
     const isOpen = ports.length === 0 || listeningPorts(isolated).some((port) => ports.includes(port));
     const exit = await describeExit(isolated, assigned);
     if (exit !== undefined || isOpen) return exit;
     if (isLate()) break;
-    await sleep(retryMs, undefined, { signal });
+    await sleep(clock, retryMs, signal);
   }
   const problem = `${assigned.service} does not listen on port ${ports.join(' or ')}, as the running version does`;
   return isRequired ? withOutput(problem, assigned, isolated) : undefined;
@@ -147,7 +153,7 @@ const commandAttempt = (isolated: Isolated, argv: readonly string[], timeoutMs: 
   start: (onEnd) => isolated.run(argv, onEnd),
 });
 
-function healthAttempt(isolated: Isolated, { assigned, ports }: IsolateOptions): Attempt | undefined {
+function healthAttempt(isolated: Isolated, { assigned, ports }: CheckOptions): Attempt | undefined {
   const check = healthCheckFor(isolated, assigned);
   if (check === undefined) return undefined;
   const timeoutMs = Math.max(healthCheckMsMin, (check.timeoutSeconds ?? 0) * 1_000);
@@ -168,7 +174,7 @@ function healthAttempt(isolated: Isolated, { assigned, ports }: IsolateOptions):
   };
 }
 
-async function runOnce({ start, timeoutMs }: Attempt, signal: AbortSignal): Promise<BesideEnd> {
+async function runOnce({ start, timeoutMs }: Attempt, { clock, signal }: CheckOptions): Promise<BesideEnd> {
   const over = new AbortController();
   let cancel: (() => void) | undefined;
   const ended = new Promise<BesideEnd>((resolve) => (cancel = start(resolve)));
@@ -180,7 +186,7 @@ async function runOnce({ start, timeoutMs }: Attempt, signal: AbortSignal): Prom
   try {
     return await Promise.race([
       ended,
-      sleep(timeoutMs, late, { signal: AbortSignal.any([signal, over.signal]) }),
+      sleep(clock, timeoutMs, AbortSignal.any([signal, over.signal])).then(() => late),
     ]);
   } finally {
     over.abort();

@@ -21,7 +21,7 @@ import { withUsableMounts } from './node-paths.ts';
  */
 export type Purpose = 'update' | 'restore' | 'rehearsal';
 
-export interface TrialParts extends Pick<SharedParts, 'directory' | 'runtimes' | 'masking'> {
+export interface TrialParts extends Pick<SharedParts, 'directory' | 'runtimes' | 'masking' | 'clock'> {
   readonly sources: Pick<Sources, 'prepare'>;
 }
 

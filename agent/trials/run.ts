@@ -11,7 +11,6 @@
 // R5. A service has the deadline of its rollout to become ready. In the control run, it gets at least its
 //     start period, since it must recover as after a crash.
 
-import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { joinedServiceOf, joinedServicesOf } from '../../src/model/services/container-options.ts';
@@ -21,11 +20,12 @@ import { skipTestLabel, trialPortOf } from '../../src/model/volumes/backups.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { TrialService } from '../../src/protocol/agent/backup-orders.ts';
 import { forIsolation, ImageFault, NoIsolatedNetwork, withoutNetwork } from '../runtimes/isolated.ts';
-import type { Isolated, IsolateOptions } from '../runtimes/runtime.ts';
+import type { Isolated } from '../runtimes/runtime.ts';
 import {
   awaitCheck,
   awaitCommand,
   awaitPort,
+  type CheckOptions,
   healthCheckFor,
   describeEnd,
   listeningPorts,
@@ -36,6 +36,7 @@ import {
 import { SidecarFailure, TrialFailure } from './failure.ts';
 import { createVolumes, prepareService, type Purpose, type TrialParts } from './preparation.ts';
 import { needsInternet, networkProblem, sidecarKindOf } from './sidecars.ts';
+import { sleep } from './sleep.ts';
 import { stopCleanly } from './stopping.ts';
 
 /** What the control run has shown about each service, for comparison with its new image. */
@@ -61,7 +62,7 @@ type WithheldPath = Pick<Mount, 'source'> & { readonly target?: string | undefin
 
 interface Member extends TrialService {
   readonly name: string;
-  options: IsolateOptions;
+  options: CheckOptions;
   /** The mounts and devices that it has in the cluster, but not in isolation. */
   readonly withheld: readonly WithheldPath[];
   isolated?: Isolated | undefined;
@@ -113,7 +114,7 @@ export class TrialRun {
       isolated === undefined ? [] : { ...member, isolated, openPorts: listeningPorts(isolated) },
     );
     for (const { name, isolated, options, openPorts } of started.toReversed()) {
-      const uncleanStop = await stopCleanly(isolated, options.assigned, this.#options.signal);
+      const uncleanStop = await stopCleanly(isolated, { ...options, signal: this.#options.signal });
       baseline.push([name, { openPorts, uncleanStop }] as const);
     }
     return new Map(baseline);
@@ -133,7 +134,7 @@ export class TrialRun {
       onActivity(`preparing ${name}`);
       const assigned = await prepareService(this.#parts, forIsolation(live, position), { purpose, signal });
       const ports = Object.fromEntries(workload.ports.map((port, at) => [port.name, trialPortOf(port, at)]));
-      const options = { assigned, directory, ports, signal };
+      const options = { assigned, directory, ports, signal, clock: this.#parts.clock };
       this.#members.push({ ...one, name, options, withheld: withheldPaths(live, assigned), restarts: 0 });
     }
     await createVolumes(
@@ -176,7 +177,7 @@ export class TrialRun {
         elapsedMs() < this.#readyDeadlineMs(member, isolated) &&
         (await isolated.endOf()) !== undefined;
       if (!mayRestart) throw await this.#classifyFailure(member, problem);
-      await sleep(restartMs, undefined, { signal: this.#signal }); // R3
+      await sleep(this.#parts.clock, restartMs, this.#signal); // R3
       member.isolated = undefined;
       await isolated.stop();
     }
@@ -187,7 +188,7 @@ export class TrialRun {
   }
 
   #stopwatch(): () => number {
-    const nowMs = (): number => performance.now() - (this.#options.excusedMs?.() ?? 0);
+    const nowMs = (): number => this.#parts.clock.monotonicMs() - (this.#options.excusedMs?.() ?? 0);
     const beganMs = nowMs();
     return () => nowMs() - beganMs;
   }
@@ -273,10 +274,11 @@ export class TrialRun {
   }
 
   async #awaitStep({ name, options }: Member, isolated: Isolated): Promise<string | undefined> {
-    for (const endMs = performance.now() + stepMs; performance.now() < endMs;) {
+    const { clock } = this.#parts;
+    for (const endMs = clock.monotonicMs() + stepMs; clock.monotonicMs() < endMs;) {
       const end = await isolated.endOf();
       if (end !== undefined) return end.hasSucceeded ? undefined : describeEnd(`the step ${name}`, end);
-      await sleep(pollMs, undefined, { signal: this.#signal });
+      await sleep(clock, pollMs, this.#signal);
     }
     return withOutput(
       `the step ${name} did not end within ${stepMs / 60_000} minutes`,
@@ -301,8 +303,9 @@ export class TrialRun {
 
   /** Watches the services for `steadyMs` (R4). A check may fail for as long as a replica would stay ready. */
   async #assertSteady(): Promise<void> {
-    for (const endMs = performance.now() + (this.#options.steadyMs ?? 0); performance.now() < endMs;) {
-      await sleep(steadyPollMs, undefined, { signal: this.#signal });
+    const { clock } = this.#parts;
+    for (const endMs = clock.monotonicMs() + (this.#options.steadyMs ?? 0); clock.monotonicMs() < endMs;) {
+      await sleep(clock, steadyPollMs, this.#signal);
       for (const member of this.#members) {
         const { name, isolated, options } = member;
         await this.#assertRuns(member);

@@ -1,27 +1,30 @@
 // Stops an isolated service as a replica is stopped: with its signal and its grace period.
 
-import { setTimeout as sleep } from 'node:timers/promises';
 import { readOr } from '../../src/platform/process/proc-files.ts';
-import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { Isolated } from '../runtimes/runtime.ts';
+import type { CheckOptions } from './check.ts';
+import { sleep } from './sleep.ts';
 
 const pollMs = 200;
 
 /** Returns a problem if it was still stopping when its time was over. A program that ignores its signal is always killed. */
 export async function stopCleanly(
   isolated: Isolated,
-  { service, workload: { stop } }: Assigned,
-  signal: AbortSignal,
+  { assigned, clock, signal }: Pick<CheckOptions, 'assigned' | 'clock' | 'signal'>,
 ): Promise<string | undefined> {
+  const {
+    service,
+    workload: { stop },
+  } = assigned;
   const sent = await isolated.askToStop?.();
   if (sent === undefined) return undefined;
-  const endMs = performance.now() + stop.graceSeconds * 1_000;
+  const endMs = clock.monotonicMs() + stop.graceSeconds * 1_000;
   while ((await isolated.endOf()) === undefined) {
-    if (performance.now() > endMs)
+    if (clock.monotonicMs() > endMs)
       return stop.graceSeconds > 0 && handlesSignal(isolated.pid, sent)
         ? `the running version of ${service} did not stop within ${stop.graceSeconds} s (raise \`stop.graceSeconds\`, or \`stop_grace_period\` in Compose)`
         : undefined;
-    await sleep(pollMs, undefined, { signal });
+    await sleep(clock, pollMs, signal);
   }
   return undefined;
 }

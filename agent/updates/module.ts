@@ -27,7 +27,7 @@ interface Needs {
 const describeError = (error: unknown): string => messageOf(error).slice(0, updateMessageCharsMax);
 
 export const updateModule: AgentModule<Needs> = (host, { reconciler, keeper, sources }) => {
-  const { serve, directory, runtimes, masking } = host;
+  const { serve, directory, runtimes, masking, clock } = host;
 
   serve(checkRegistry, async (request, signal) => {
     const { askRegistry } = await import('./check.ts');
@@ -43,7 +43,7 @@ export const updateModule: AgentModule<Needs> = (host, { reconciler, keeper, sou
     session: AbortSignal,
   ): Promise<ResultOf<typeof tryRunning>> => {
     const { tryImages } = await import('./trial.ts');
-    const parts = { directory, runtimes, masking, sources, host: reconciler };
+    const parts = { directory, runtimes, masking, clock, sources, host: reconciler };
     return within(session, tryUpdate.timeoutMs, 'it took too long', (signal) =>
       tryImages(parts, { ...request, purpose }, signal),
     ).then(

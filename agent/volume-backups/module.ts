@@ -22,8 +22,8 @@ interface Needs {
 }
 
 export const volumeBackupModule: AgentModule<Needs, Lifecycle> = (host, { reconciler, sources }) => {
-  const { serve, directory, runtimes, masking, log } = host;
-  reconciler.extend(new Backups({ directory, host: reconciler, runtimes, sources, masking, log }));
+  const { serve, directory, runtimes, masking, clock, log } = host;
+  reconciler.extend(new Backups({ directory, host: reconciler, runtimes, sources, masking, clock, log }));
   const node = { directory, clock: reconciler.layout.clock };
   const stateUpload = new StateUpload(directory, node.clock);
   serve(sightBackupTarget, async ({ place, ...manner }, signal) => ({

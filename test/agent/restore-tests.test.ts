@@ -9,6 +9,7 @@ import { withinMemory } from '../../agent/trials/memory.ts';
 import type { Workload } from '../../src/model/objects.ts';
 import type { Health } from '../../src/model/services/health.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
+import { SkippingClock } from '../lib/skipping-clock.ts';
 import { spec } from '../state/lab.ts';
 
 const assignedOf = (workload: Partial<Workload>, health?: Health): Assigned => ({
@@ -110,7 +111,13 @@ test.each<[string, { health?: Health; command?: string[]; hasExited?: true }, bo
     stop: () => Promise.resolve(),
   };
   const { signal } = new AbortController();
-  const options = { assigned: assignedOf({}, health), directory: '', ports: {}, signal };
+  const options = {
+    assigned: assignedOf({}, health),
+    directory: '',
+    ports: {},
+    signal,
+    clock: new SkippingClock(),
+  };
   const isLate = (): boolean => health?.startSeconds === 0;
   const found = command
     ? awaitCommand(isolated, options, command, isLate)

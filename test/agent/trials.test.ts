@@ -17,6 +17,7 @@ import { type DataHost, withData } from '../../agent/updates/trial-data.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import type { Workload } from '../../src/model/objects.ts';
 import type { TrialService } from '../../src/protocol/agent/backup-orders.ts';
+import { SkippingClock } from '../lib/skipping-clock.ts';
 import { spec } from '../state/lab.ts';
 
 interface Conduct {
@@ -93,6 +94,7 @@ class Bench {
     const directory = scratch();
     const parts = {
       directory,
+      clock: new SkippingClock(),
       runtimes: { container },
       masking: { message: keep, output: keep },
       sources: { prepare: async () => undefined },
@@ -315,7 +317,7 @@ test('a failover gets the copy at once from a trial that is stuck, which still c
 test('a rehearsal pulls no image, and gives way to another trial', async () => {
   const bench = new Bench({ 'db:1': { isAbsent: true }, 'slow:1': { failedChecks: Infinity } });
   expect(await bench.outcomeOf('rehearsal', [db])).toMatch(/^failed: .*does not have .* db:1/);
-  const rehearsal = bench.outcomeOf('rehearsal', [service('slow', {}, { deadlineSeconds: 300 })]);
+  const rehearsal = bench.outcomeOf('rehearsal', [service('slow', {}, { deadlineSeconds: Infinity })]);
   await expect.poll(() => bench.events).toContain('start slow:1');
   expect(await bench.outcomeOf('restore', [db])).toBe('passed');
   expect(await rehearsal).toMatch(/^impossible: it gave way/);
