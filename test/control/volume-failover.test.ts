@@ -520,7 +520,7 @@ describe('the status of a synchronous volume', () => {
   });
 
   test.each([
-    [nodes, /until its files are converted/],
+    [nodes, /until the switch to `sync` has ended/],
     [['n2'], /n1 .*drbd-utils.*volume move/],
   ])('warns until it is converted, with DRBD on %j', async (able, warning) => {
     const world = await CopyWorld.with();

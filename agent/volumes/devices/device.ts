@@ -483,7 +483,7 @@ export class Device {
 
   #work(): Work {
     const onProgress: Work['onProgress'] = (progress) => {
-      this.progress = { ...progress, activity: 'converting' };
+      this.progress = { ...progress, activity: 'switching sync' };
       this.#host.onChange();
     };
     return { signal: this.#orderChanged.signal, onProgress };

@@ -79,7 +79,10 @@ export const jobs = {
       signal,
       onProgress: (doneBytes, totalBytes) => onProgress({ activity: 'copying', doneBytes, totalBytes }),
     }),
-  /** One at a time, since an aborted one may still write. */
+  /**
+   * A resumable copy, which has nothing to do with the mirror of a volume: agents of 0.4.0 call it by this name. One runs at a time,
+   * since an aborted one may still write.
+   */
   mirrorTree: (
     { reserveBytes, ...copy }: ResumableCopy & Pick<ResumableCopyOptions, 'reserveBytes'>,
     { signal, onProgress }: JobContext,

@@ -89,7 +89,7 @@ export const createVolumes: SectionApplier = (overlay, command) => {
 function shrinkProblem(volume: Volume | undefined, { sync, size = 0 }: VolumeSettings): string | undefined {
   const before = volume?.spec.size ?? 0;
   if (volume?.status.device === undefined || sync !== true || size >= before) return undefined;
-  return `the volume "${volume.metadata.name}" cannot shrink: keep ${exactSize(before)}, or remove \`sync\`, and set it again after the conversion`;
+  return `the volume "${volume.metadata.name}" cannot shrink: keep ${exactSize(before)}, or remove \`sync\`, and set it again after the switch`;
 }
 
 /** By volume. One that its manifest no longer lists keeps its spec, except with `prune`. */

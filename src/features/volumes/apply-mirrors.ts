@@ -24,7 +24,7 @@ function switchVolume(
     isSync !== (volume.spec.sync === true) ||
     (status.device === undefined) === (volume.status.device === undefined)
   )
-    return stale(`volume "${expected.name}" needs no conversion`);
+    return stale(`volume "${expected.name}" needs no switch`);
   overlay.put('volume', { ...volume, status });
   suspendApp(overlay, { kind: 'replacement', volume });
   resumeApp(overlay, { kind: 'volumes', volumes: [volume], node: status.node ?? '' });

@@ -301,7 +301,7 @@ const mirrorSchema = z.strictObject({
 export const storedStatusShape = {
   device: deviceSchema
     .optional()
-    .describe('With `sync`, once it is converted: the block device that has its files.'),
+    .describe('With `sync`, after the switch: the block device that has its files.'),
   mirror: mirrorSchema.optional().describe('With `device`: the second node that gets each write.'),
   holders: z.array(z.string()).optional().describe('The nodes that should have a copy. Absent: none.'),
   leavingHolder: z.string().optional().describe('The holder whose copy moves to another node.'),

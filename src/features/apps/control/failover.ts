@@ -92,7 +92,7 @@ function forecastStart(unit: Unit, group: VolumeGroup, target: string, facts: Su
   return { to, obstacles: misfitsOn(unit, [to], facts) };
 }
 
-/** Until its conversion, a volume fails over like any other. */
+/** Until its switch to `sync`, a volume fails over like any other. */
 const mirrorObstacles = ({ volumes }: VolumeGroup, facts: SurvivalFacts): readonly Obstacle[] =>
   volumes.flatMap((volume): Obstacle[] => {
     const gap = volume.status.device && mirrorGapOf(volume, facts);

@@ -214,10 +214,10 @@ function obstacleToAutomatic(group: VolumeGroup, facts: VolumeFacts): string | u
   if (losslessTargetOf(volumes) !== undefined) return undefined;
   const behind = volumes.find((one) => one.status.device !== undefined && currentMirrorOf(one) === undefined);
   if (behind !== undefined) return `the mirror of ${behind.metadata.name} is not current`;
-  const unconverted = volumes.find(
+  const unswitched = volumes.find(
     ({ spec, status }) => spec.sync === true && (spec.failover ?? status.device) === undefined,
   );
-  return unconverted && `${unconverted.metadata.name} has no mirror yet`;
+  return unswitched && `${unswitched.metadata.name} has no mirror yet`;
 }
 
 /** Why it is not certain that the owner stops the users when it is cut off (A3). */

@@ -50,7 +50,8 @@ export function mirrorGapOf(volume: Volume, facts: VolumeFacts): MirrorGap | und
   if (mirror === undefined) {
     const row = view.nodes.get(owner);
     const obstacle = row && obstacleToSync(row);
-    if (obstacle === undefined) return { text: 'is not synchronous until its files are converted', hint };
+    if (obstacle === undefined)
+      return { text: 'is not synchronous until the switch to `sync` has ended', hint };
     return {
       text: 'is not synchronous',
       hint: `${obstacle}; or run \`orion volume move ${metadata.name} NODE\``,
