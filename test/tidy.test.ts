@@ -272,7 +272,11 @@ test.each([
 });
 
 const bans: readonly Ban[] = [
-  { where: product, pattern: bareLabel, instead: 'say what it is or does, and cite the rule after that' },
+  {
+    where: (file) => file !== 'test/tidy.test.ts',
+    pattern: bareLabel,
+    instead: 'say what it is or does, and cite the rule after that',
+  },
   {
     where: (file) => /^agent\/(mounts|paths|volumes\/(orders\/|space|places\/named-disks))/.test(file),
     pattern: /\breadDiskSpace(Sync)?\(/,

@@ -41,7 +41,7 @@ class SimLevel implements LevelDatabase {
     this.#path = path;
   }
 
-  /** L2. */
+  /** Recovers the batches up to the first incomplete one (L2). */
   async open(): Promise<void> {
     const names = await this.#disk.list(this.#path);
     if (!names.includes(currentName)) {
@@ -91,7 +91,7 @@ class SimLevel implements LevelDatabase {
     return { nextv: async (size) => rows.splice(0, size), close: async () => undefined };
   }
 
-  /** L3. */
+  /** Copies the rows, so that later writes do not show (L3). */
   snapshot(): View {
     const view = { close: async () => undefined } as View;
     this.#views.set(view, new Map(this.#rows));

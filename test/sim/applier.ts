@@ -42,7 +42,7 @@ export class SimApplier {
     this.#flushLater();
   }
 
-  /** A2. */
+  /** Whether a snapshot is staged, so that no other is accepted (A2). */
   get takesIn(): boolean {
     return this.#incoming !== undefined;
   }
@@ -110,7 +110,7 @@ export class SimApplier {
     onMoved();
   }
 
-  /** A3. */
+  /** Compacts the log on the disk some time after the core has done so (A3). */
   cutLater(base: LogIndex): void {
     const { time, prng, plan, disk } = this.#options;
     time.after(drawFrom(prng, plan.disk.syncMs), () => {

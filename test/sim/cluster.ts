@@ -142,7 +142,7 @@ export class SimCluster {
     return this.#retired.has(peer);
   }
 
-  /** C2. */
+  /** Stops a removed peer, and never starts it again (C2). */
   retire(peer: SimPeer): void {
     assert(this.wasRemoved(peer.storeId), 'whoever may be needed is not retired');
     this.#retired.add(peer);

@@ -122,7 +122,7 @@ export class DiskImage {
     if (this.#log.length > 1) this.#log.pop();
   }
 
-  /** I1, I2. */
+  /** Damages the state, the log or both at random (I1, I2). */
   damage(): void {
     this.#counters.add('disks damaged');
     if (this.#prng.chance(0.3)) this.#damageState();

@@ -105,7 +105,7 @@ export class MemberNemesis {
     return peers.length < storesMax ? this.#cluster.addPeer().storeId : undefined;
   }
 
-  /** M1. */
+  /** Retires a random peer if it was removed (M1). */
   #retireSome(): void {
     const peer = this.#drawOf(this.#cluster.peers);
     if (peer?.up === true && this.#cluster.wasRemoved(peer.storeId)) this.#cluster.retire(peer);

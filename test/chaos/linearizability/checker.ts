@@ -58,7 +58,7 @@ class Search<State, Call> {
   readonly #steps: Step<State>[] = [];
   /** What was placed in which order. */
   readonly #order: number[] = [];
-  /** L3. */
+  /** The pairs of placed operations and state that the search has visited (L3). */
   readonly #seen = new Set<string>();
   #placedKnown = 0;
   /** Of the known ones, the first that is not placed. */

@@ -95,7 +95,7 @@ export class Transfers {
     for (const transfer of this.#transfers) if (transfer.from === from) this.end(from, transfer.to, 'failed');
   }
 
-  /** T4. */
+  /** Whether the peer has yet to install an earlier snapshot (T4). */
   #isInstalling(name: string): boolean {
     const { base, applied } = this.#around.nodeOf(name).status;
     return base > applied;

@@ -158,7 +158,7 @@ export class AgentSession {
     }
   }
 
-  /** E3. */
+  /** Sends heartbeats, and leaves a leader that has been silent for too long (E3). */
   #beatLater(everyMs: number): void {
     const { time } = this.#options;
     const attempt = this.#attempt;

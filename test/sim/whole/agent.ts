@@ -118,7 +118,7 @@ export class SimAgent {
     return (this.#run?.session.peers ?? this.#remembered).includes(api);
   }
 
-  /** A3. */
+  /** Restarts the agent with other `--peers` (A3). */
   restartWith(peers: readonly DialledPeer[]): void {
     this.kill();
     this.#configured = peers.map(({ api }) => api);

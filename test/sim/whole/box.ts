@@ -204,7 +204,7 @@ export class SimBox {
     return versionOf(workload);
   }
 
-  /** B2. */
+  /** Ends a program with `onIsolation: stop` once its lease is over (B2). */
   #guard(program: Program): void {
     this.#after(program, guardMs, () => {
       if (program.assigned.onIsolation !== 'stop') return;

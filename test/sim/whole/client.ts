@@ -121,7 +121,7 @@ export class WholeClient {
     }
   }
 
-  /** C1. */
+  /** Reports a request that has exceeded its time limit (C1). */
   #checkTime(what: string, begunMs: number): void {
     const tookMs = this.#options.time.now - begunMs;
     if (!this.#options.answersInTime || tookMs <= limits.requestMs + graceMs) return;

@@ -81,7 +81,7 @@ export class Copies {
     return this.#revisions.get(assignmentId) ?? revision;
   }
 
-  /** C3. */
+  /** Whether the replica was left on a node that the cluster gave up, and so may run next to its successor (C3). */
   #isLeft({ name }: SimBox, { assigned }: Program): boolean {
     const placed = present(this.#placed.get(assigned.assignmentId), 'what runs was placed by an entry');
     return assigned.onIsolation !== 'stop' && placed < (this.#givenUp.get(name) ?? 0);

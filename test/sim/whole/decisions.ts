@@ -45,7 +45,7 @@ export class Decisions {
     return () => void this.#stopping.delete(assignmentId);
   }
 
-  /** D2. */
+  /** A replica may move only while all of its service are ready (D2). */
   #checkSpread(name: string): void {
     const live = this.#view.assignmentsOfService(name).filter(isLive);
     if (live.length !== this.#view.services.get(name)?.spec.replicas || !live.every(isReady))

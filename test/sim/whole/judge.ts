@@ -221,7 +221,7 @@ export class WholeJudge {
     }
   }
 
-  /** V2. */
+  /** At most one peer may run the controllers (V2). */
   #checkControl(peers: readonly WholePeer[]): void {
     const controlling = peers.filter(({ peer }) => peer?.controlTerm() !== undefined);
     if (controlling.length <= 1) return;

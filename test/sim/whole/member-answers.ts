@@ -50,7 +50,7 @@ export class MemberAnswers {
     this.#checkTold();
   }
 
-  /** A1. */
+  /** Each change of the members needs a request (A1). */
   #checkAsked(before: Configuration, after: Configuration): void {
     const [old, now] = [namesOf(before), namesOf(after)];
     for (const [storeId, name] of now) {
@@ -82,7 +82,7 @@ export class MemberAnswers {
       throw new Violation(`members: ${name} ${what} with entry ${index}, and nobody asked for it`);
   }
 
-  /** A3. */
+  /** Each change that was reported as done must be in the log (A3). */
   #checkTold(): void {
     for (const [index, told] of this.#told) {
       if ((this.#newest?.index ?? 0) < index) continue;

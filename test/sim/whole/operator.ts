@@ -89,7 +89,7 @@ export class Operator {
     });
   }
 
-  /** P2. */
+  /** Replaces lost disks until the cluster is healthy (P2). */
   #repair(): void {
     if (this.isWell()) return;
     this.#cluster.time.after(repairMs, () => this.#repair());

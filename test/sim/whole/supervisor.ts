@@ -52,7 +52,7 @@ export interface SupervisorOptions {
 export class SimSupervisor {
   readonly #options: SupervisorOptions;
   readonly #units = new Map<string, Unit>();
-  /** V3, V4. */
+  /** Delays launches until a leader has sent a set, and earlier replicas have ended (V3, V4). */
   readonly #gate = new LaunchGate({ units: this.#units, launch: (unit) => this.#launch(unit) });
   readonly #order = new StopOrder(this.#units);
   readonly #startedMs: number;
@@ -133,7 +133,7 @@ export class SimSupervisor {
     for (const unit of this.#units.values()) this.#want(unit, this.#isServing(unit));
   }
 
-  /** V5. */
+  /** Ends the agent's run, and leaves its programs running (V5). */
   close(): void {
     this.#isClosed = true;
     this.#options.box.watch = undefined;
@@ -247,7 +247,7 @@ export class SimSupervisor {
     return replica.phase.kind === 'running' && program?.isReady === true;
   }
 
-  /** V6. */
+  /** Passes the desired state to a replica, or stops it if the lease is over (V6). */
   #want(unit: Unit, isServing = false): void {
     const { box, time } = this.#options;
     if (this.#isClosed) return;

@@ -267,7 +267,7 @@ export class WholePeer {
     this.#options.situations.add('builds upgraded');
   }
 
-  /** W2. */
+  /** Ends the peer's process, and restarts it later if its disk has failed or is full (W2). */
   #onFatal(run: Run, error: unknown): void {
     this.#note('fatal', messageOf(error));
     if (isOrionError(error, 'LOG_CORRUPT')) return this.#giveUp();

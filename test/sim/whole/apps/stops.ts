@@ -105,7 +105,7 @@ export class Stops {
     );
   }
 
-  /** S2. */
+  /** Whether no other program of its service still serves (S2). */
   #isLast(program: Program): boolean {
     const orderOf = ({ assigned }: Program): number =>
       this.#verdicts.get(assigned.assignmentId)?.order ?? Infinity;

@@ -43,7 +43,7 @@ export class SimDrbd implements KernelState {
     this.#writes.push(onSynced);
   }
 
-  /** K2. */
+  /** Ends the connection on this side only, which freezes a primary with fencing (K2). */
   disconnect(next: 'none' | 'waiting' = 'none'): void {
     this.isFrozen ||= this.#peer !== undefined && this.isPrimary && this.hasFencing;
     this.#peer = undefined;
@@ -78,7 +78,7 @@ export class SimDrbd implements KernelState {
     for (const onSynced of this.#writes.splice(0)) onSynced();
   }
 
-  /** K3. */
+  /** Connects to a waiting secondary of the same link (K3). */
   #connect(nowMs: number, reached: readonly SimDrbd[]): void {
     const peer = reached.find(
       (one) => one.connection === 'waiting' && !one.isPrimary && one.passage === this.passage,

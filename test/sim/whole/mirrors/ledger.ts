@@ -106,7 +106,7 @@ export class SyncLedger {
     truth.epochs.givenUp = truth.volume.status.epoch;
   }
 
-  /** Y3. */
+  /** The mirror must have flushed every acknowledged row (Y3). */
   #checkMirror(truth: Truth, node: string | undefined, what: string): void {
     if (node !== undefined)
       assertHasAll(this.#options.flushedOn(node, truth.volume.metadata.uid), truth, `${what}: ${node}`);

@@ -103,7 +103,7 @@ export class SimCopier {
     this.#dueMs = 0;
   }
 
-  /** K2. */
+  /** Drops the copier's work, and restarts it after a delay (K2). */
   kill(): void {
     if (!this.#isUp) return;
     this.stop();

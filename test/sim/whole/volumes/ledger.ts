@@ -130,7 +130,7 @@ export class VolumeLedger {
     );
   }
 
-  /** L1. */
+  /** Finds the record of a volume that a program writes to, which must be in the newest epoch (L1). */
   #current(node: string, uid: string, directories: ReadonlyMap<string, Directory>): Truth {
     const truth = this.#truths.get(uid);
     const directory = directories.get(uid);
@@ -141,7 +141,7 @@ export class VolumeLedger {
   }
 }
 
-/** L2, L3. */
+/** Throws unless a program starts on all written rows, or after a failover on a long enough prefix (L2, L3). */
 function assertContinues({ rows }: Directory, truth: Truth, what: string): void {
   const histories = truth.rowsMin === undefined ? [truth] : [truth, ...truth.earlier];
   if (!histories.some((history) => continues(history, { rows }))) throw new Violation(`other rows: ${what}`);

@@ -120,7 +120,7 @@ export class NodeVolumes implements AgentVolumes {
     if (disk !== undefined && !this.#isParting) this.#discard(disk);
   }
 
-  /** N1. */
+  /** Whether the directories have the uids and epochs of the replica's claims (N1). */
   mayStart({ workload, volumes: claims = [] }: Assigned): boolean {
     if (workload.volumes === undefined) return true;
     if (this.#isParting) return false;
@@ -193,7 +193,7 @@ export class NodeVolumes implements AgentVolumes {
     }
   }
 
-  /** N2. */
+  /** Creates the directories of new epochs, and sets those of older ones aside (N2). */
   #follow(disk: VolumeDisk): void {
     const { directories, copies, staged, kept } = disk;
     // N4
@@ -239,7 +239,7 @@ export class NodeVolumes implements AgentVolumes {
       : undefined;
   }
 
-  /** N2, N3. */
+  /** Sets an outdated directory aside, or makes it the copy after a move (N2, N3). */
   #retire(
     { directories, copies, kept }: VolumeDisk,
     { uid, epoch, origin }: VolumeOrders['discard'][number],

@@ -7,7 +7,7 @@ import type { SimBox } from '../box.ts';
 import type { Ordered, SimCopier } from './copier.ts';
 import type { SimPlace } from './place.ts';
 
-/** F3. */
+/** How long starts wait for the holders to report their generations (F3). */
 const comparisonMs = 10_000;
 
 interface OwnerFaultsOptions {
@@ -30,7 +30,7 @@ export class OwnerFaults {
     this.#options = options;
   }
 
-  /** F1, F3, F4. */
+  /** Whether there is no fault, the holders were asked, and no failover can be in progress (F1, F3, F4). */
   get allowsStart(): boolean {
     const { time, copier } = this.#options;
     const isCompared = copier.asked !== undefined || time.now - this.#startedMs > comparisonMs;
@@ -41,7 +41,7 @@ export class OwnerFaults {
     this.#startedMs = this.#options.time.now;
   }
 
-  /** F1. */
+  /** Kills the programs while a volume has a fault (F1). */
   review(): void {
     const { box, time } = this.#options;
     const faults = this.#found();
@@ -51,7 +51,7 @@ export class OwnerFaults {
     else for (const { assigned, handle } of box.programs.values()) box.signal(assigned, handle, 'SIGKILL');
   }
 
-  /** F2. */
+  /** The faults as the leader receives them (F2). */
   report(): VolumeFault[] {
     const { copier } = this.#options;
     const stoppedMs = this.#stoppedMs ?? Infinity;
