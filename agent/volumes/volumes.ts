@@ -46,6 +46,10 @@ import { seed, type Seeder, seedLate } from './seeding.ts';
 /** How often a waiting replica looks at its assignment. */
 const pollMs = 50;
 
+async function pollWhile(holds: () => boolean): Promise<void> {
+  while (holds()) await sleep(pollMs);
+}
+
 interface VolumesOptions extends ModuleHost {
   readonly reconciler: VolumeReconciler;
 }
@@ -127,13 +131,10 @@ export class Volumes implements Lifecycle {
       launch.isWanted() &&
       launch.latest().asksForVolumes === true &&
       uncoveredPaths(launch.latest().workload, paths).length > 0;
-    const untilAnswered = async (): Promise<void> => {
-      while (isWaiting()) await sleep(pollMs);
-    };
     if (isWaiting()) {
       this.#wantedPaths.set(assignmentId, paths);
       this.#report();
-      await launch.waitFor('the volumes of its image', untilAnswered());
+      await launch.waitFor('the volumes of its image', pollWhile(isWaiting));
       this.#wantedPaths.delete(assignmentId);
     }
     launch.replica = { ...launch.replica, assigned: launch.latest() };
@@ -232,13 +233,13 @@ export class Volumes implements Lifecycle {
       if (claim.isNew === true) return this.#options.reconciler.creationBlocker(claim);
       return this.#options.reconciler.startBlocker(claim);
     };
-    const whileAwaited = async (what: string): Promise<void> => {
-      while (awaited() === what) await sleep(pollMs);
-    };
     for (let what = awaited(); what !== undefined; what = awaited()) {
       // The start queue repeats the admission. A replica that still counted as a user would hold up a move or a failover.
       if (this.#admitted.has(launch.latest().assignmentId)) this.#endAdmission(launch.latest());
-      await launch.waitFor(what, whileAwaited(what));
+      await launch.waitFor(
+        what,
+        pollWhile(() => awaited() === what),
+      );
     }
   }
 
@@ -254,9 +255,7 @@ export class Volumes implements Lifecycle {
       user,
     };
     const claimNow = (): VolumeClaim | undefined => launch.latest().volumes?.find((one) => one.name === name);
-    const waitWhile = async (holds: () => boolean): Promise<void> => {
-      while (launch.isWanted() && holds()) await sleep(pollMs);
-    };
+    const waitWhile = (holds: () => boolean): Promise<void> => pollWhile(() => launch.isWanted() && holds());
     while (launch.isWanted()) {
       const claim = claimNow();
       if (claim === undefined)

@@ -26,7 +26,7 @@ const verificationSchema = z.object({
   isLarge: z.boolean().optional(),
   /** When its disk last answered a probe. Default: `timeMs`. */
   probedMs: z.number().optional(),
-  /** Of a verification that has not ended: the first path that it has not read, and those before that have differed. */
+  /** Of a verification that has not ended: the first path that it has not read, and the earlier paths that have differed. */
   position: z.object({ path: z.string(), suspects: z.array(z.string()) }).optional(),
 });
 
@@ -40,7 +40,7 @@ export const withTime = (record: CopyRecord, time: string): CopyRecord => ({
 export class Notes {
   readonly #directory: string;
   /** By uid: the state of its verification, also if it could not be written (O2). */
-  readonly #readings = new Map<string, VerificationState>();
+  readonly #verifications = new Map<string, VerificationState>();
 
   /** `main`: the directory of the main shelf. */
   constructor(main: string) {
@@ -57,26 +57,26 @@ export class Notes {
     this.#write(`${stored.uid}.time`, { of: stored.whole, time });
   }
 
-  readingOf(uid: string): VerificationState | undefined {
-    return this.#readings.get(uid) ?? this.#read(`${uid}.reading`, verificationSchema);
+  verificationOf(uid: string): VerificationState | undefined {
+    return this.#verifications.get(uid) ?? this.#read(`${uid}.reading`, verificationSchema);
   }
 
-  noteReading(uid: string, reading: VerificationState): void {
-    this.#readings.set(uid, reading);
+  noteVerification(uid: string, state: VerificationState): void {
+    this.#verifications.set(uid, state);
     try {
-      this.#write(`${uid}.reading`, reading);
+      this.#write(`${uid}.reading`, state);
     } catch {
       // O2
     }
   }
 
-  /** Before files that were not read become a whole copy. It is then due until a verification has ended. */
+  /** Makes the copy due for verification until one has ended. It precedes turning files that nothing has read into a whole copy. */
   noteUnread(uid: string): void {
-    this.noteReading(uid, { timeMs: Date.now(), digest: '', position: { path: '', suspects: [] } });
+    this.noteVerification(uid, { timeMs: Date.now(), digest: '', position: { path: '', suspects: [] } });
   }
 
   remove(uid: string): void {
-    this.#readings.delete(uid);
+    this.#verifications.delete(uid);
     for (const kind of ['time', 'reading'])
       fs.rmSync(join(this.#directory, `${uid}.${kind}`), { force: true });
   }

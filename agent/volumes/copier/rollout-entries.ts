@@ -21,7 +21,7 @@ export async function addRolloutEntry(
   if (whole === undefined) throw new OrionError('CONFLICT', `its copy of ${name} is damaged`);
   const earlier = keptIn(keptDirectory).filter((one) => one.uid === uid && one.rollout === rollout);
   const copyEpoch = whole.generation.epoch;
-  // The rollout may have changed the data on a former owner.
+  // An entry from another epoch stays: the rollout may have changed the data on a former owner since.
   if (earlier.some((one) => one.copyEpoch !== copyEpoch)) return;
   const record: KeptRecord = {
     name,

@@ -104,10 +104,10 @@ export class VerificationSchedule {
 
   /** A copy without a note has just arrived, or release 0.4.0 has read it daily. */
   #lastVerification(uid: string): VerificationState {
-    const noted = this.#store.notes.readingOf(uid);
-    const reading = noted ?? { timeMs: Date.now(), digest: '' };
-    if (noted === undefined) this.#note(uid, reading);
-    return reading;
+    const noted = this.#store.notes.verificationOf(uid);
+    const state = noted ?? { timeMs: Date.now(), digest: '' };
+    if (noted === undefined) this.#note(uid, state);
+    return state;
   }
 
   /** A large copy is recorded as such, since this check wakes its disk. A damaged index is for the verification to report. */
@@ -119,7 +119,7 @@ export class VerificationSchedule {
     return isSmall;
   }
 
-  #note(uid: string, reading: VerificationState): void {
-    if (this.#store.records.has(uid)) this.#store.notes.noteReading(uid, reading);
+  #note(uid: string, state: VerificationState): void {
+    if (this.#store.records.has(uid)) this.#store.notes.noteVerification(uid, state);
   }
 }

@@ -46,7 +46,7 @@ import { makeWriteThrough } from './write-through.ts';
  * The kernel devices of an open image, saved until the next boot. `loops` is absent while the image is being
  * opened or closed.
  */
-const slotSchema = z.object({ minor: z.int(), loops: z.array(z.string()).optional() });
+const handlesSchema = z.object({ minor: z.int(), loops: z.array(z.string()).optional() });
 
 /** The size of DRBD's metadata: a bit for each 4 KiB, and a header. */
 const metaBytesOf = (sizeBytes: number): number => (2 + Math.ceil(sizeBytes / 32_768 / MiB)) * MiB;
@@ -92,16 +92,16 @@ interface ImageOptions {
 
 export class Image {
   readonly #options: ImageOptions;
-  readonly #slotFile: string;
+  readonly #handlesFile: string;
   readonly #lostRequests = new LostRequests();
-  #slot: z.infer<typeof slotSchema> | undefined;
+  #handles: z.infer<typeof handlesSchema> | undefined;
   #record: ImageRecord | undefined;
 
   constructor(options: ImageOptions) {
     this.#options = options;
     makePrivate(options.memory);
-    this.#slotFile = join(options.memory, `device.${options.uid}.json`);
-    this.#slot = readWhole(this.#slotFile, slotSchema);
+    this.#handlesFile = join(options.memory, `device.${options.uid}.json`);
+    this.#handles = readWhole(this.#handlesFile, handlesSchema);
   }
 
   get record(): ImageRecord | undefined {
@@ -109,25 +109,25 @@ export class Image {
   }
 
   get kernel(): KernelState | undefined {
-    return this.#slot?.loops && readKernel(this.#slot.minor);
+    return this.#handles?.loops && readKernel(this.#handles.minor);
   }
 
   /** Unlike `kernel`, this is also known while the image is being closed. */
   get isFrozen(): boolean {
-    return this.#slot !== undefined && readKernel(this.#slot.minor)?.isFrozen === true;
+    return this.#handles !== undefined && readKernel(this.#handles.minor)?.isFrozen === true;
   }
 
   sampleRequests(): RequestHealth {
-    if (this.#slot === undefined) return 'fine';
-    return this.#lostRequests.sample(readRequests(this.#slot.minor), performance.now());
+    if (this.#handles === undefined) return 'fine';
+    return this.#lostRequests.sample(readRequests(this.#handles.minor), performance.now());
   }
 
   get isHalfOpen(): boolean {
-    return this.#slot !== undefined && this.#slot.loops === undefined;
+    return this.#handles !== undefined && this.#handles.loops === undefined;
   }
 
   get minor(): number {
-    return present(this.#slot, 'the image is open').minor;
+    return present(this.#handles, 'the image is open').minor;
   }
 
   pathOf(name: '' | 'image' | 'meta' | 'root' | 'plain'): string {
@@ -176,7 +176,7 @@ export class Image {
 
   /** Uses the reserved space. It must be mounted, and not connected. Can be repeated after a crash. */
   async grow(): Promise<void> {
-    for (const loop of this.#slot?.loops ?? []) await tool('losetup', '--set-capacity', loop);
+    for (const loop of this.#handles?.loops ?? []) await tool('losetup', '--set-capacity', loop);
     await tool('drbdsetup', 'resize', this.minor, '--assume-peer-has-space');
     await tool('resize2fs', devicePathOf(this.minor)).finally(() =>
       this.update({ sizeBytes: this.reservedBytes }),
@@ -190,8 +190,8 @@ export class Image {
     this.update({ isOpen: true, isSuspect: isSuspect || isOpen || isNew });
     await removeDetachedMinors();
     const minor = await createMinor();
-    this.#setSlot({ minor });
-    this.#setSlot({
+    this.#setHandles({ minor });
+    this.#setHandles({
       minor,
       loops: await attach(minor, { image: this.pathOf('image'), meta: this.pathOf('meta') }, isNew),
     });
@@ -254,7 +254,7 @@ export class Image {
    * with a weaker promise.
    */
   async writeThrough(): Promise<void> {
-    const [loop = ''] = this.#slot?.loops ?? [];
+    const [loop = ''] = this.#handles?.loops ?? [];
     const weakness = await makeWriteThrough(this.pathOf('image'), loop).catch(messageOf);
     await this.flush();
     await flushBetweenWrites(this.minor, weakness !== undefined);
@@ -273,10 +273,14 @@ export class Image {
     }
   }
 
+  /**
+   * Removes the device, and unmounts the image. A primary first loses its users (I1, I3). The record calls the image closed only if
+   * the device still had its disk and all is flushed, so that the next `open` can otherwise suspect lost writes.
+   */
   async close(): Promise<void> {
-    const { minor } = this.#slot ?? {};
+    const { minor } = this.#handles ?? {};
     if (minor === undefined) return this.#unmount();
-    this.#setSlot({ minor });
+    this.#setHandles({ minor });
     const wasUsed = readKernel(minor)?.isPrimary === true && this.#options.evict();
     if (wasUsed) await awaitFlushes(minor);
     await disconnect(minor);
@@ -296,7 +300,7 @@ export class Image {
     const isRemoved = await removeMinor(minor);
     if (hadDisk && !isRemoved) await detach(); // I2
     if (!isRemoved) detachedMinors.add(minor);
-    this.#setSlot(undefined);
+    this.#setHandles(undefined);
     if (!hadDisk || !isRemoved || this.record === undefined) return;
     await this.flush();
     this.update({ isOpen: false });
@@ -311,9 +315,9 @@ export class Image {
     }
   }
 
-  #setSlot(slot: z.infer<typeof slotSchema> | undefined): void {
-    if (slot === undefined) fs.rmSync(this.#slotFile, { force: true });
-    else writeWhole(this.#slotFile, slot);
-    this.#slot = slot;
+  #setHandles(handles: z.infer<typeof handlesSchema> | undefined): void {
+    if (handles === undefined) fs.rmSync(this.#handlesFile, { force: true });
+    else writeWhole(this.#handlesFile, handles);
+    this.#handles = handles;
   }
 }

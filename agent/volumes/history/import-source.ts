@@ -58,7 +58,7 @@ export async function pathOf(
   const named = source.kind === 'path' ? source.path : await mountpointOf(source.volume, engine);
   if (hangs(named)) throw new Error(silenceOf(named));
   const path = resolved(named);
-  if (path === undefined && isHidden(named))
+  if (path === undefined && isDenied(named))
     throw new Error(`the agent may not read ${named}: run it as root`);
   if (path === undefined) throw new MissingSource(`${named} does not exist on this node`);
   if (isWithin(path, systemDirectories) && !isWithin(path, ['/run/media']))
@@ -109,7 +109,7 @@ async function mountpointOf(name: string, engine: ImportEngine): Promise<string>
   throw new Error(`the engine mounts ${name} only for containers: mount it yourself, and import that path`);
 }
 
-function isHidden(path: string): boolean {
+function isDenied(path: string): boolean {
   try {
     fs.statSync(path);
     return false;
@@ -118,6 +118,7 @@ function isHidden(path: string): boolean {
   }
 }
 
+/** The real path. Undefined if it is missing, may not be read, or is on a share that hangs. */
 export function resolved(path: string): string | undefined {
   if (hangs(path)) return undefined;
   try {
@@ -133,15 +134,16 @@ export function resolved(path: string): string | undefined {
  */
 function daemonAround(path: string): string | undefined {
   const children = fs.statSync(path).isDirectory() ? subdirectoriesOf(path) : [];
-  return daemonAbove(path) ?? [...children, ...children.flatMap(subdirectoriesOf)].find(isOfDaemon);
+  return daemonAbove(path) ?? [...children, ...children.flatMap(subdirectoriesOf)].find(isDaemonDirectory);
 }
 
 export function daemonAbove(path: string): string | undefined {
-  if (isOfDaemon(path)) return path;
+  if (isDaemonDirectory(path)) return path;
   return path === '/' ? undefined : daemonAbove(dirname(path));
 }
 
-const isOfDaemon = (directory: string): boolean =>
+/** Recognises the directory of an agent or a peer by the files in it. */
+const isDaemonDirectory = (directory: string): boolean =>
   [
     ['identity.json', 'replicas'],
     ['state/CURRENT', 'log'],

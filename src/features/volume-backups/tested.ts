@@ -21,6 +21,7 @@ import { builtImageName, withBuiltImage } from '../../server/state/apply/built-i
 import { mountRulesFor } from '../../server/state/apply/privileges.ts';
 import { rowsOf } from '../../server/state/rows.ts';
 import type { View } from '../../server/state/view.ts';
+import { wantsNoReplicas } from '../volumes/versions/describe.ts';
 import { verifiesTargets } from './repositories.ts';
 
 /**
@@ -37,7 +38,7 @@ export function testedServices(view: View, volume: Volume, node: string): readon
   if (own?.spec.runtime !== 'container') return [own ?? []].flat();
   const members = [...view.services.values()]
     .filter((one) => one.spec.runtime === 'container' && appNameOf(one) === appNameOf(own))
-    .filter((one) => one === own || !isOff(one) || isOff(own));
+    .filter((one) => one === own || !wantsNoReplicas(one) || wantsNoReplicas(own));
   const agents = agentSupports(view.nodes.get(node), 'level5') ? 'current' : 'older';
   const candidates = isolatableServices(members, { own, agents });
   const isMissing = (name: string): boolean => candidates.every(({ metadata }) => metadata.name !== name);
@@ -76,9 +77,6 @@ export function isolatableServices(
 const primaryUser = ({ metadata: { name } }: Volume, services: readonly Service[]): Service | undefined =>
   services.find(({ spec }) => writesVolume(spec, name)) ??
   services.find(({ spec }) => mountsVolume(spec, name));
-
-const isOff = ({ spec }: Service): boolean =>
-  spec.stopped === true || (spec.replicas === 0 && spec.everyNode !== true);
 
 export const needsDevice = ({ spec: { devices = [] } }: Service): boolean =>
   devices.some((one) => one.optional !== true && !isTun(one));

@@ -7,10 +7,10 @@
 //
 // F1. Every replica of a user of such a group has `onIsolation: stop`, and so has every other replica that
 //     mounts one of its volumes.
-// F2. A replica that had it from its creation never ran without it. If an existing one gets it, the owner
-//     must acknowledge a new fence.
-// F3. So a new owner, which gets only new replicas, inherits the acknowledgement: it may fail before it has
-//     said anything.
+// F2. If an existing replica gets that setting, the owner must acknowledge a new fence. A new replica needs
+//     no acknowledgement, since it never runs without the setting.
+// F3. So a new owner, which gets only new replicas, inherits the acknowledgement. It may fail before it has
+//     sent a report.
 // F4. A group with current mirrors has no fence, so it needs no quorum. Without them it has one, since a user
 //     may fail it over.
 // F5. These replicas have the group's long lease, unless their own service or job says `onIsolation: stop`.
@@ -42,39 +42,47 @@ type Isolation = Pick<Assignment['spec'], 'onIsolation' | 'leaseSeconds' | 'form
 
 export function fenceGroups(overlay: Overlay): void {
   if (!concernsFences(overlay)) return;
-  const fenced = new Set<string>();
-  for (const group of groupsOf(overlay)) {
-    const isMirrored = losslessTargetOf(group.volumes) !== undefined; // F4
-    const isAutomatic =
-      automaticFailoverOf(group.volumes, overlay.levelAfter) !== undefined &&
-      !isMirrored &&
-      !isFailoverSuspended(group.volumes); // F6
-    // Not even the attempt of a job may make a failover to the mirror wait.
-    for (const replica of isMirrored ? replicasToFence(overlay, group) : [])
-      setIsolation(overlay, replica, { onIsolation: replica.spec.onIsolation });
-    const replicas = isAutomatic ? replicasToFence(overlay, group) : [];
-    for (const { metadata } of replicas) fenced.add(metadata.name);
-    const fence = isAutomatic ? fenceReplicas(overlay, group, replicas) : undefined;
-    for (const volume of group.volumes) {
-      if (same(volume.status.fence, fence)) continue;
-      // Without the fence, the services may write while no leader counts the time.
-      const status =
-        fence?.acknowledged === true ? volume.status : withField(volume.status, 'lagSeconds', undefined);
-      overlay.put('volume', { ...volume, status: withField(status, 'fence', fence) });
-    }
+  const fenced = groupsOf(overlay).flatMap((group) => fenceGroup(overlay, group));
+  releaseOthers(overlay, new Set(fenced.map(({ metadata }) => metadata.name)));
+}
+
+/** Gives the group a fence if it fails over by itself, and otherwise removes its fence. Returns the fenced replicas. */
+function fenceGroup(overlay: Overlay, group: VolumeGroup): readonly Assignment[] {
+  const isMirrored = losslessTargetOf(group.volumes) !== undefined; // F4
+  const isAutomatic =
+    automaticFailoverOf(group.volumes, overlay.levelAfter) !== undefined &&
+    !isMirrored &&
+    !isFailoverSuspended(group.volumes); // F6
+  // A failover to the mirror must not wait for a lease, so all replicas lose theirs, also the attempts of jobs.
+  for (const replica of isMirrored ? replicasToFence(overlay, group) : [])
+    setIsolation(overlay, replica, { onIsolation: replica.spec.onIsolation });
+  const replicas = isAutomatic ? replicasToFence(overlay, group) : [];
+  const fence = isAutomatic ? fenceReplicas(overlay, group, replicas) : undefined;
+  for (const volume of group.volumes) {
+    if (same(volume.status.fence, fence)) continue;
+    // Without the fence, the services may write while no leader counts the time.
+    const status =
+      fence?.acknowledged === true ? volume.status : withField(volume.status, 'lagSeconds', undefined);
+    overlay.put('volume', { ...volume, status: withField(status, 'fence', fence) });
   }
-  // Attempts of jobs and replicas of earlier revisions keep it until they end.
-  for (const { metadata, spec, status } of overlay
-    .services()
-    .filter((one) => fenceInputsOf(one) !== undefined)) {
+  return replicas;
+}
+
+/**
+ * Returns the replicas that are not `fenced` to the `onIsolation` of their own service. Attempts of jobs and replicas of earlier
+ * revisions keep what they have until they end.
+ */
+function releaseOthers(overlay: Overlay, fenced: ReadonlySet<string>): void {
+  const services = overlay.services().filter((one) => fenceInputsOf(one) !== undefined);
+  for (const { metadata, spec, status } of services) {
     for (const replica of overlay.assignmentsOfService(metadata.name)) {
       const isCurrent = replica.spec.serviceUid === metadata.uid && replica.spec.revision === status.revision;
-      if (isCurrent && !fenced.has(replica.metadata.name))
-        setIsolation(
-          overlay,
-          replica,
-          spec.onIsolation === 'stop' ? isolationWithLease(replica, undefined) : {},
-        );
+      if (!isCurrent || fenced.has(replica.metadata.name)) continue;
+      setIsolation(
+        overlay,
+        replica,
+        spec.onIsolation === 'stop' ? isolationWithLease(replica, undefined) : {},
+      );
     }
   }
 }
@@ -82,6 +90,7 @@ export function fenceGroups(overlay: Overlay): void {
 const fenceInputsOf = ({ spec }: Service | Job): unknown =>
   (spec.volumes ?? spec.app) && [spec.volumes, spec.app, spec.onIsolation];
 
+/** Whether the command has changed an input of the fences. Levels 4 and 5 have each added inputs. */
 function concernsFences(overlay: Overlay): boolean {
   const isChanged =
     (overlay.level < overlay.levelAfter && overlay.levelAfter >= 4) ||

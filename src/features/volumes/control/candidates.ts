@@ -58,6 +58,7 @@ export function failoverCandidates(group: VolumeGroup, facts: VolumeFacts): read
 const countCurrentMirrors = ({ volumes }: Candidate): number =>
   volumes.filter(({ mirror }) => mirror?.isCurrent === true).length;
 
+/** More current mirrors come first. Then each volume votes for the candidate that has its later generation. */
 export const newerFirst = (a: Candidate, b: Candidate): number =>
   countCurrentMirrors(b) - countCurrentMirrors(a) ||
   a.volumes.reduce(
@@ -72,7 +73,10 @@ export function mirrorStateOf({ volumes }: Candidate): FailoverTarget['mirror'] 
   return volumes.some(({ mirror }) => mirror?.hasCrashed === true) ? 'crashed' : 'current';
 }
 
-/** Whether only a user may choose this candidate (A4). */
+/**
+ * Whether only a user may choose this candidate (A4): it lacks synced writes, has a copy from before a restore or an import, or shows
+ * its volumes at different times.
+ */
 export function needsConsent({ volumes }: VolumeGroup, candidate: Candidate): boolean {
   return candidate.volumes.some(({ uid, copy, mirror }, at) => {
     if (volumes[at]?.status.device !== undefined) return mirror?.isCurrent !== true;

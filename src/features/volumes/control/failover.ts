@@ -179,6 +179,7 @@ function lostSecondsOf(
     ({ copy, mirror }) => mirror === undefined && states.times.isAgeUnknown(to, copy.uid),
   );
   const byAge = isAgeUnknown ? Infinity : secondsSince(time, lastSignMs + unseenSeconds * 1_000);
+  // The age of a copy overstates the loss if the lag that the leader has measured is smaller (lag.ts).
   const copied = group.volumes.filter(reliesOnCopy);
   return copied.length === 0 || !isDown(group.node, view)
     ? byAge
@@ -198,7 +199,7 @@ function obstacleToAutomatic(group: VolumeGroup, facts: VolumeFacts): string | u
     volumes.find((one) => !isCopied(one) && !isExpendable(one));
   if (manual !== undefined)
     return `the volume ${manual.metadata.name} has \`${isCopied(manual) ? 'failover: manual' : 'copies: 0'}\``;
-  // Otherwise this is a forecast for the loss of the node.
+  // A node that is up has either lost its disk, or is only assumed to be lost, for a forecast.
   const leavesLiveNode =
     view.nodes.get(node)?.status.state === 'ready' &&
     (isOwnerOutdated(group, facts) || isFailoverDue(group, facts));

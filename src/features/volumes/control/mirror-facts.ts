@@ -67,23 +67,20 @@ export function mirrorAsSource(
   const { view, states } = facts;
   const {
     metadata,
-    status: { device, mirror, epoch },
+    status: { device, epoch },
   } = volume;
   const report = deviceReportOn(node, volume, facts);
   const former = device?.former?.node === node ? device.former : undefined; // M7
   if (device === undefined || report?.whole !== (former ?? device).id) return undefined;
-  const wasCurrent = currentMirrorOf(volume) === node;
   const copies = [...states.current.values()].flatMap((state) => copyIn(state, metadata) ?? []);
-  const isConfirmed = wasCurrent && !isUnconfirmed(volume, view.clusterId);
-  const isCurrent = isConfirmed && !mayLackWrites(volume, facts);
-  let time = device.stale?.node === node ? device.stale.time : undefined;
-  if (wasCurrent) time = mirror?.since;
-  // It was connected until the power cut, whose time is unknown.
-  const times = copies.map((copy) => copy.time);
-  if (isConfirmed) time = [time ?? '', ...times].toSorted().at(-1);
-  if (former !== undefined)
-    time = [former.since, ...times.filter((one) => one < former.until)].toSorted().at(-1);
-  if (isCurrent) time = new Date(states.wallMs()).toISOString();
+  const isCurrent =
+    currentMirrorOf(volume) === node &&
+    !isUnconfirmed(volume, view.clusterId) &&
+    !mayLackWrites(volume, facts);
+  const copyTimes = copies.map((copy) => copy.time);
+  const time = isCurrent
+    ? new Date(states.wallMs()).toISOString()
+    : timeOfStaleImage(volume, node, copyTimes, facts);
   if (time === undefined || (!isCurrent && copies.some((copy) => copy.time > time))) return undefined;
   const number = 1 + Math.max(0, ...copies.map((copy) => copy.number));
   const hasCrashed = isCurrent && view.level >= 5 && report.isSuspect === true; // M8
@@ -94,10 +91,31 @@ export function mirrorAsSource(
   };
 }
 
+/** The latest time up to which the image on `node` is known to have all writes. It had those of each copy that was made while it was current. */
+function timeOfStaleImage(
+  volume: Volume,
+  node: string,
+  copyTimes: readonly string[],
+  { view }: VolumeFacts,
+): string | undefined {
+  const { device, mirror } = volume.status;
+  const { former, stale } = device ?? {};
+  if (former?.node === node)
+    return latest([former.since, ...copyTimes.filter((time) => time < former.until)]);
+  if (currentMirrorOf(volume) !== node) return stale?.node === node ? stale.time : undefined;
+  if (isUnconfirmed(volume, view.clusterId)) return mirror?.since;
+  // It was connected until the power cut, whose time is unknown.
+  return latest([mirror?.since ?? '', ...copyTimes]);
+}
+
+const latest = (times: readonly string[]): string | undefined => times.toSorted().at(-1);
+
 /**
- * Whether a group with current mirrors on `to` should continue there. Any answer is safe. An owner that has restarted yields, too:
- * its disk may have failed before, so that the last writes reached only the mirror. A silent one gets the time to return if the mirror
- * was cut off, too, since its services could just continue.
+ * Whether a group with current mirrors on `to` should continue there. No synced write is lost either way.
+ *
+ * It does if the owner's device has failed or is closed, as after a restart: its disk may have failed before, so that the last writes
+ * reached only the mirror. It also does if the owner is silent, unless the mirror was cut off, too. The owner may then return, and its
+ * services can just continue.
  */
 export function isPromotionDue({ node, volumes }: VolumeGroup, to: string, facts: VolumeFacts): boolean {
   const has = (side: string, ...phases: readonly DeviceReport['phase'][]): boolean =>

@@ -11,8 +11,8 @@ type Status = Volume['status'];
 export const withoutDevice = ({ device: _device, mirror: _mirror, ...status }: Status): Status => status;
 
 /**
- * The status with a new device and no mirror yet, for data that no mirror has. `keepsEarlier`: the former
- * owner may not have kept the data that this replaces.
+ * The status with a new device and no mirror yet, for data that no mirror has. With `keepsEarlier`, nodes
+ * keep their images of earlier epochs, since the former owner may not have kept the data that this replaces.
  */
 export function withNewDevice(overlay: Overlay, { spec, status }: Volume, keepsEarlier = false): Status {
   const node = overlay.get('node', status.node ?? '');
@@ -39,13 +39,13 @@ export function withNewLink(
   const { node: owner, device, mirror } = volume.status;
   if (device === undefined) return {};
   const { isSpoiled, ...rest } = device;
-  const last = node === owner ? owner : currentMirrorOf(volume);
+  const lastCurrent = node === owner ? owner : currentMirrorOf(volume);
   return {
     device: {
       ...rest,
       link: index,
       ...(node !== owner && node !== mirror?.node && { pair: index }),
-      ...(last !== undefined && isSpoiled !== true && { stale: { node: last, time } }),
+      ...(lastCurrent !== undefined && isSpoiled !== true && { stale: { node: lastCurrent, time } }),
     },
     mirror: { node, state: 'missing', since: time },
   };

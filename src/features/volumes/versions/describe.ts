@@ -37,8 +37,7 @@ export function describeMember(member: AppMember, rows: Rows): RecordedMember {
   };
 }
 
-/** Whether it wants no replicas. */
-export const isIdle = ({ spec }: Service): boolean =>
+export const wantsNoReplicas = ({ spec }: Service): boolean =>
   spec.stopped === true || (spec.replicas === 0 && spec.everyNode !== true);
 
 const isStarted = ({ spec, status }: Assignment): boolean =>
@@ -61,7 +60,8 @@ export function describeGroup(group: VolumeGroup, rows: Rows): GroupVersion {
   const all = membersOfVersion(group, rows);
   const services = all.filter((one) => one.kind === 'Service');
   const started = services.filter((one) => hasStarted(one, rows));
-  const isRolledOut = started.length > 0 && services.every((one) => started.includes(one) || isIdle(one));
+  const isRolledOut =
+    started.length > 0 && services.every((one) => started.includes(one) || wantsNoReplicas(one));
   const privileges = Privileges.ifSecure(rows);
   const describe = (member: AppMember): RecordedMember => ({
     ...describeMember(member, rows),

@@ -7,7 +7,7 @@ import type { MemberSummary } from '../../../model/volumes/version-schema.ts';
 import { summarizeMember } from '../../../model/volumes/versions.ts';
 import type { Rows } from '../../../server/state/rows.ts';
 import { membersOfVersion } from '../control/version-members.ts';
-import { describeMember, isIdle } from './describe.ts';
+import { describeMember, wantsNoReplicas } from './describe.ts';
 
 const hasOtherImage = (recorded: MemberSummary, current: MemberSummary): boolean =>
   recorded.image !== current.image || (recorded.digest ?? current.digest) !== current.digest;
@@ -38,7 +38,9 @@ export function versionComparer(
 ): (recorded: readonly MemberSummary[]) => EntryVersion {
   const members = membersOfVersion(group, rows);
   const current = members.map((one) => summarizeMember(describeMember(one, rows)));
-  const active = members.filter((one) => one.kind === 'Service' && !isIdle(one)).map(serviceNameOfMember);
+  const active = members
+    .filter((one) => one.kind === 'Service' && !wantsNoReplicas(one))
+    .map(serviceNameOfMember);
   return (recorded) => ({
     members: recorded.map(({ name, image, digest }) => ({ name, image, digest })),
     differences: [
