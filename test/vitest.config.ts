@@ -10,7 +10,7 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 
 /** The tests of the groups and journeys: those that start clusters, and searches through many seeds, cuts or damaged files. */
 const long = [
-  'test/{apps,bitflip,builds,compose,contract,copier,crash,e2e,fuzz,gitea,hosts,journeys,life,models,monitoring,pausing,release,volumes,web}/**/*.test.ts',
+  'test/{apps,bitflip,builds,compose,contract,copier,crash,e2e,fuzz,gitea,hosts,journeys,life/real,models,monitoring,pausing,release,volumes,web}/**/*.test.ts',
   'test/raft/*-chaos.test.ts',
   'test/wasm/*.test.ts',
   'test/sim/{exhaustive,mutations,sim}.test.ts',

@@ -27,7 +27,7 @@ const allowedSkips: readonly AllowedSkip[] = [
     when: () => !Object.values(releasedCommits).every(isInHistory),
   },
   {
-    test: /^test\/compose\/oracle\.test\.ts: |^test\/apps\/templates\.test\.ts: .*gitea|^test\/apps\/homelab\.test\.ts: |^test\/(models|vscode)\/|^test\/volumes\/.*(rclone|current restic)/,
+    test: /^test\/compose\/oracle\.test\.ts: |^test\/apps\/templates\.test\.ts: .*gitea|^test\/apps\/homelab\.test\.ts: |^test\/(life|models|vscode)\/|^test\/volumes\/.*(rclone|current restic)/,
     reason:
       'code-server, Compose, Gitea, llama.cpp, rclone and a current restic come from conda-forge, and this machine has no micromamba',
     when: () => findProgram('micromamba') === undefined,

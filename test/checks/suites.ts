@@ -202,9 +202,9 @@ export const groups: readonly Group[] = [
     ),
     withSizes({ SEEDS: [200, 1_000] }, simLife('--seeds $SEEDS')),
     search('mutants-life', 'sim/gate-main.js --only life:'),
-    needing('podman registry restic', {
+    needing('podman registry restic compose', {
       ...withSizes({ LIVES: [2, 8] }, tests('life', filesIn('life/real', 'lives'))),
-      timeout: '120m',
+      timeout: `${120 + Number(process.env['LIFE_MINUTES'] ?? 0)}m`,
     }),
     needing('compose', tests('compose', ['test/compose/'])),
   ]),

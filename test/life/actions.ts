@@ -3,10 +3,11 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { present } from '../../src/lib/assert.ts';
-import type { Backup } from '../../src/model/objects.ts';
+import type { Backup, Service } from '../../src/model/objects.ts';
 import type { AppView } from '../../src/protocol/api/apps.ts';
-import { app, type Conduct, conducts, webService } from './app.ts';
-import { Broken, hintsIn, type Reply, type User, within } from './user.ts';
+import { app, type Conduct, conducts, dataVolume, webService } from './app.ts';
+import { ejectAndAdopt, rejoin, takeOver } from './shell-actions.ts';
+import { Broken, failoverSeconds, hintsIn, type Reply, type User, within } from './user.ts';
 
 export interface Action {
   /** How often it is drawn, relative to the others. It is also part of this many lives in {@link weightOfAll}. */
@@ -25,8 +26,8 @@ export interface Action {
 /** An action of this weight is part of every life. A life with few actions lets those meet more often. */
 export const weightOfAll = 8;
 
-/** Longer than a lease and an automatic failover. */
-const failoverSeconds = 240;
+/** Longer than the wait for a check, a trial and an update. */
+const updateSeconds = 300;
 const backupSeconds = 60;
 /** Long enough for a copy, and for a run of the job. */
 const minuteMs = 70_000;
@@ -45,6 +46,11 @@ async function machineAt(user: User, place: string): Promise<string> {
 const serves = async ({ homelab }: User): Promise<boolean> => (await homelab.page()) !== undefined;
 const exists = ({ diary }: User): boolean => !diary.isDeleted;
 const isRunning = (user: User): boolean => exists(user) && !user.diary.runs.has(false);
+const hasBackups = (user: User): boolean =>
+  exists(user) && (user.setup.hasBackups || user.diary.hasDefaultTarget);
+
+/** The app's data by the name that the user has given it. */
+const dataOf = ({ setup }: User): string => (setup.format === 'compose' ? 'notes data' : dataVolume);
 
 /** Starts the file as it is, which asks for its edit. It asks for its version only if the user has written that tag. */
 async function startFile(user: User, flags?: string): Promise<Reply> {
@@ -123,6 +129,37 @@ const updateOf = (subject: string, weight: number): Action => ({
   },
 });
 
+/** Sets `update: auto` until that has had a result, and then `notify`, which must leave the version alone. */
+async function updateAutomatically(user: User, conduct: string): Promise<void> {
+  const { diary, homelab, setup } = user;
+  const setMode = (mode: 'auto' | 'notify'): Promise<Reply> => {
+    const update = { mode, schedule: '* * * * *', ...(setup.tags === 'numbered' && { tags: '>=1' }) };
+    diary.file = { ...diary.file, update };
+    return startFile(user);
+  };
+  const lastResult = async () =>
+    (await homelab.get<Service>(`services/${webService}`))?.status.update?.result;
+  const isJudged = user.isUndisturbed && !diary.mayNeedUser && (await user.cordoned()).length === 0;
+  const before = await lastResult();
+  await changeVersion(user, conduct, async () => {
+    const { ok } = await setMode('auto');
+    const hasEnded = await within(updateSeconds, async () => (await lastResult())?.time !== before?.time);
+    if (ok && isJudged && !hasEnded)
+      throw new Broken(
+        'effect',
+        `\`update: auto\` has tried nothing: ${(await user.orion('get updates')).text}`,
+      );
+    return { ok: false, text: '' }; // No reply names the version.
+  });
+  // An earlier check may have found another one.
+  const running = Math.min(...diary.version.values);
+  const later = diary.released.map(({ number }) => number).filter((number) => number > running);
+  diary.asked.push(...later.filter((number) => !diary.asked.includes(number)));
+  diary.version.asked(false, ...later);
+  diary.updatedTo = diary.released.length;
+  await setMode('notify');
+}
+
 async function undoWithData(user: User): Promise<void> {
   const { diary } = user;
   const { undoesTo } = diary;
@@ -136,7 +173,7 @@ async function undoWithData(user: User): Promise<void> {
     throw new Broken('way back', `the last change cannot be undone: ${reply.text}`);
 }
 
-async function restore(user: User, which: string, manner: string): Promise<void> {
+async function restore(user: User, which: string, manner: string, subject = app): Promise<void> {
   const { diary } = user;
   const works = (version: number | undefined): boolean =>
     diary.released.some(({ number, conduct }) => number === version && conduct !== 'crashes');
@@ -147,7 +184,7 @@ async function restore(user: User, which: string, manner: string): Promise<void>
   const version = present(data.ran.at(-1), 'a version has run on it');
   const differs = !diary.version.has(version);
   const flag = manner === 'with-version' ? ' --with-version' : '';
-  const { ok, text } = await user.orion(`volume restore ${app} --at ${entry.id} --yes${flag}`);
+  const { ok, text } = await user.orion(`volume restore ${subject} --at ${entry.id} --yes${flag}`);
   if (manner === 'with-version') {
     diary.wentBack(false);
     diary.version.asked(ok && user.isUndisturbed, version);
@@ -170,9 +207,9 @@ async function stop(user: User): Promise<void> {
     throw new Broken('effect', 'the app is stopped, and its job still writes');
 }
 
-async function backUp(user: User): Promise<void> {
+async function backUp(user: User, subject = app): Promise<void> {
   const { rows = [] } = (await user.homelab.read('live')) ?? {};
-  if (!(await user.orion(`volume backup ${app}`)).ok || !user.isUndisturbed) return;
+  if (!(await user.orion(`volume backup ${subject}`)).ok || !user.isUndisturbed) return;
   const newest = (await user.history()).find(({ entry }) => entry.kind === 'backup');
   if (newest === undefined || rows.some((row) => !newest.data.rows.includes(row)))
     throw new Broken('effect', `the backup has succeeded, but no backup has the rows ${rows.join(' ')}`);
@@ -181,6 +218,7 @@ async function backUp(user: User): Promise<void> {
 async function pullPlug(user: User, place: string): Promise<void> {
   const { diary, homelab } = user;
   const machine = await machineAt(user, place);
+  if (machine === homelab.spared) return;
   const isJudged = user.isUndisturbed && isRunning(user) && (await serves(user));
   const survives = isJudged ? (await homelab.get<AppView>('apps/notes'))?.status.survives : undefined;
   user.print(`${machine} loses its power; the app survives: ${survives ?? 'unknown'}`);
@@ -218,6 +256,29 @@ async function failOver(user: User): Promise<void> {
     throw new Broken('effect', 'the failover has succeeded, but the app does not serve');
 }
 
+/** Types each command of `orion status` that is for the laptop, and gives up nothing but what a failover does. */
+async function followStatus(user: User): Promise<void> {
+  const { problems = [], leader = null } = (await user.status()) ?? {};
+  const commands = problems.flatMap(({ steps }) => steps.map(({ command }) => command.replace('orion ', '')));
+  for (const command of leader === null ? [] : new Set(commands)) {
+    const isFailover = command.startsWith('volume failover');
+    if (!isFailover && !/^(why|describe|silence)\b/.test(command)) continue;
+    const { ok, text } = await user.orion(isFailover ? `${command} --yes` : command);
+    const isOffered = async (): Promise<boolean> => JSON.stringify(await user.status()).includes(command);
+    if (!ok && (await isOffered())) throw new Broken('status', `its hint \`${command}\` fails: ${text}`);
+  }
+}
+
+async function makeWitness(user: User, place: string): Promise<void> {
+  const machine = await machineAt(user, place);
+  const isJudged = user.isUndisturbed && !user.diary.mayNeedUser && (await user.cordoned()).length === 0;
+  // The command has no timeout, and a drain waits while the app cannot move.
+  if (!isJudged || !(await user.orion(`node witness ${machine}`)).ok) return;
+  const { node, holders = [] } = (await user.volume()) ?? {};
+  if ([node, ...holders].includes(machine))
+    throw new Broken('effect', `${machine} is a witness, and still has the volume or its copy`);
+}
+
 /** The recovery of the manual. The user has confirmed the loss of all that no backup has. */
 async function loseAllMachines(user: User, moment: string): Promise<void> {
   const { diary, homelab } = user;
@@ -230,7 +291,7 @@ async function loseAllMachines(user: User, moment: string): Promise<void> {
   const version = backups[0]?.data.ran.at(-1);
   if (version === undefined || !(await within(backupSeconds, isStateSaved))) return;
   user.print('all machines are lost');
-  await homelab.replaceMachines?.();
+  await homelab.replaceMachines();
   await user.orion('volume recover');
   diary.rows = diary.rows.filter((row) => backups.some(({ data }) => data.rows.includes(row)));
   diary.changes = [];
@@ -315,6 +376,7 @@ export const actions: Readonly<Record<string, Action>> = {
   },
   update: updateOf(webService, 6),
   'update-app': updateOf(app, 3),
+  'auto-update': { weight: 2, choices: [conducts], isPossible: isRunning, run: updateAutomatically },
   undo: { weight: 5, lasts: true, isPossible: isRunning, run: undoWithData },
   'undo-image': {
     weight: 1,
@@ -330,8 +392,29 @@ export const actions: Readonly<Record<string, Action>> = {
     weight: 3,
     lasts: true,
     interrupts: true,
-    isPossible: (user) => exists(user) && user.setup.hasBackups,
+    isPossible: hasBackups,
     run: backUp,
+  },
+  'backup-data': {
+    weight: 1,
+    lasts: true,
+    isPossible: hasBackups,
+    run: (user) => backUp(user, dataOf(user)),
+  },
+  'default-target': {
+    weight: 2,
+    choices: [['nas', '--none']],
+    interrupts: true,
+    isPossible: () => true,
+    run: async (user, target) => {
+      if ((await user.orion(`target default ${target}`)).ok) user.diary.hasDefaultTarget = target === 'nas';
+    },
+  },
+  /** It lets the last backup before a loss expire, which takes longer than a life. */
+  accept: {
+    weight: 1,
+    interrupts: true,
+    run: async (user) => void (await user.orion(`volume accept ${dataOf(user)} --yes`)),
   },
   rehearse: { weight: 3, lasts: true, interrupts: true, run: rehearse },
   restore: {
@@ -342,6 +425,12 @@ export const actions: Readonly<Record<string, Action>> = {
     ],
     lasts: true,
     run: restore,
+  },
+  'restore-data': {
+    weight: 2,
+    choices: [['newest', 'oldest']],
+    lasts: true,
+    run: (user, which) => restore(user, which, 'data', dataOf(user)),
   },
   move: {
     weight: 4,
@@ -355,6 +444,12 @@ export const actions: Readonly<Record<string, Action>> = {
       if (ok && user.isUndisturbed && (await user.volume())?.node !== machine)
         throw new Broken('effect', `the move has succeeded, but the volume is not on ${machine}`);
     },
+  },
+  rebalance: {
+    weight: 1,
+    lasts: true,
+    interrupts: true,
+    run: async (user) => void (await user.orion('rebalance --with-data --yes')),
   },
   cordon: {
     weight: 3,
@@ -380,7 +475,31 @@ export const actions: Readonly<Record<string, Action>> = {
     weight: 2,
     isPossible: () => true,
     run: async (user) => {
-      for (const machine of await user.cordoned()) await user.orion(`node uncordon ${machine}`);
+      for (const machine of await user.cordoned())
+        for (const line of [`witness ${machine} --off`, `uncordon ${machine}`])
+          await user.orion(`node ${line}`);
+    },
+  },
+  witness: {
+    weight: 2,
+    choices: [places],
+    isPossible: (user) => isRunning(user) && user.setup.machines === 3,
+    run: makeWitness,
+  },
+  isolation: {
+    weight: 2,
+    choices: [['strict', 'off']],
+    interrupts: true,
+    isPossible: () => true,
+    run: async (user, mode) => void (await user.orion(`setting set orion-isolation ${mode}`)),
+  },
+  status: { weight: 3, isPossible: () => true, run: followStatus },
+  'eject-adopt': {
+    weight: 2,
+    isPossible: (user) =>
+      isRunning(user) && user.isUndisturbed && !user.diary.mayNeedUser && user.homelab.shell !== undefined,
+    run: async (user) => {
+      if ((await user.cordoned()).length === 0) await ejectAndAdopt(user, await machineAt(user, 'own'));
     },
   },
 
@@ -405,19 +524,25 @@ export const actions: Readonly<Record<string, Action>> = {
   'plug-in': {
     weight: weightOfAll,
     isPossible: ({ diary }) => diary.off !== undefined,
-    run: async ({ diary, homelab }) => {
-      await homelab.plugIn(present(diary.off, 'a machine is off'));
+    run: async (user) => {
+      const { diary, homelab } = user;
+      const machine = present(diary.off, 'a machine is off');
+      await homelab.plugIn(machine);
+      if (diary.mustRejoin) await rejoin(user, machine);
       diary.off = undefined;
     },
+  },
+  takeover: {
+    weight: weightOfAll,
+    isPossible: ({ diary, homelab, setup }) =>
+      diary.off !== undefined && setup.machines === 2 && homelab.shell !== undefined,
+    run: takeOver,
   },
   'lose-all': {
     weight: 3,
     choices: [['backed-up', 'as-is']],
     isPossible: (user) =>
-      isRunning(user) &&
-      user.isUndisturbed &&
-      user.setup.hasBackups &&
-      user.homelab.replaceMachines !== undefined,
+      isRunning(user) && user.isUndisturbed && user.setup.hasBackups && user.homelab.spared === undefined,
     run: loseAllMachines,
   },
 };

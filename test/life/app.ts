@@ -63,13 +63,15 @@ export interface AppFile {
   /** A second service, with a volume and a port that only the app can reach. */
   readonly hasDatabase: boolean;
   readonly failover: 'auto' | 'manual' | undefined;
+  /** The update policy of its web server. */
+  readonly update?: { readonly mode: 'auto' | 'notify'; readonly tags?: string; readonly schedule: string };
 }
 
 const check = ['wget', '-qO-', 'http://127.0.0.1:8080/cgi-bin/page'];
 
 /** `registry` has the repositories `notes` and `tools`. JSON is YAML, too. */
 export function composeFile(registry: string, file: AppFile): string {
-  const { tag, edit, hasBackups, hasDatabase, failover } = file;
+  const { tag, edit, hasBackups, hasDatabase, failover, update } = file;
   const healthcheck = { test: ['CMD', ...check], interval: '1s' };
   const common = { restart: 'unless-stopped', healthcheck };
   const web = {
@@ -78,6 +80,7 @@ export function composeFile(registry: string, file: AppFile): string {
     ports: [`${publishedPort}:8080`],
     environment: { EDIT: String(edit) },
     volumes: ['data:/data'],
+    ...(update && { 'x-orion': { update } }),
   };
   const db = { ...common, image: `${registry}/tools:1`, expose: ['8080'], volumes: ['db:/data'] };
   return JSON.stringify({
@@ -90,7 +93,7 @@ export function composeFile(registry: string, file: AppFile): string {
 
 /** The same app as a manifest. It also has a job, which writes to its data every minute. */
 export function manifestFile(registry: string, file: AppFile): string {
-  const { tag, edit, hasBackups, hasDatabase, failover } = file;
+  const { tag, edit, hasBackups, hasDatabase, failover, update } = file;
   const health = { ready: { command: check, everySeconds: 1 } };
   const mounting = (volume: string): object => ({ mounts: [{ volume, target: '/data' }] });
   const web = {
@@ -99,6 +102,7 @@ export function manifestFile(registry: string, file: AppFile): string {
     ports: [{ name: 'tcp', target: 8_080, publish: publishedPort }],
     env: { EDIT: String(edit) },
     health,
+    update,
     ...mounting(dataVolume),
   };
   const tools = `${registry}/tools:1`;

@@ -2,6 +2,9 @@
 
 import type { AppFile, Version } from './app.ts';
 
+const rowsMax = 200;
+const changesMax = 40;
+
 /** The values that the user would accept for one property of the app. */
 class Expected<T> {
   #current: ReadonlySet<T>;
@@ -64,6 +67,10 @@ export class Diary {
   undoesTo: number | undefined;
   /** The machine without power. */
   off: string | undefined;
+  /** The other machine has taken over since. */
+  mustRejoin = false;
+  /** The backup target is the default. */
+  hasDefaultTarget = false;
   /** Since the app last served, something has happened after which it may wait for the user. */
   mayNeedUser = false;
   /** The last version that crashes and was rolled out without an update. That rollout may wait for a cordon. */
@@ -75,6 +82,12 @@ export class Diary {
 
   constructor(file: AppFile) {
     this.file = file;
+  }
+
+  /** Keeps the checks of a long life from getting slower. Each row and change has passed many by then. */
+  forgetOldest(): void {
+    this.rows = this.rows.slice(-rowsMax);
+    this.changes = this.changes.slice(-changesMax);
   }
 
   /** The user has gone back, by a command that does not say beforehand to which version and edit. */

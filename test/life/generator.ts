@@ -1,6 +1,7 @@
 // Draws a life from a seed, as commands of fast-check, and shrinks one that breaks a rule.
 
 import fc from 'fast-check';
+import { present } from '../../src/lib/assert.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import { Prng } from '../../src/lib/prng.ts';
 import { type Action, actions, weightOfAll } from './actions.ts';
@@ -41,10 +42,13 @@ const wordsOf = (entries: readonly Entry[]): fc.Arbitrary<Words> =>
     })),
   );
 
-function stepsOf(seed: number): fc.Arbitrary<Step> {
+function entriesOf(seed: number): readonly Entry[] {
   const prng = new Prng(seed);
-  const entries = Object.entries(actions).filter(([, { weight }]) => prng.chance(weight / weightOfAll));
-  const interruptions = entries.filter(([, { interrupts }]) => interrupts);
+  return Object.entries(actions).filter(([, { weight }]) => prng.chance(weight / weightOfAll));
+}
+
+function stepsOf(entries: readonly Entry[], others = entries): fc.Arbitrary<Step> {
+  const interruptions = others.filter(([, { interrupts }]) => interrupts);
   if (interruptions.length === 0) return fc.record({ words: wordsOf(entries) });
   const meanwhile = fc.record({
     afterSeconds: fc.constantFrom(0, 1, 2, 4, 8, 14),
@@ -67,7 +71,10 @@ const failureOf = (error: unknown): string =>
 /** A shrunk life breaks the same rule as the drawn one. */
 export async function liveSeed(seed: number, options: LifeOptions): Promise<LifeResult> {
   const { driver, stepsMax = 40, shrinks = false, print = () => {} } = options;
-  const commands = fc.commands([stepsOf(seed).map(commandOf)], { maxCommands: stepsMax, size: 'max' });
+  const commands = fc.commands([stepsOf(entriesOf(seed)).map(commandOf)], {
+    maxCommands: stepsMax,
+    size: 'max',
+  });
   let result: LifeResult | undefined;
   let brokenRule: string | undefined;
   const holds = fc.asyncProperty(setups, commands, async (setup, drawn) => {
@@ -90,14 +97,49 @@ export async function liveSeed(seed: number, options: LifeOptions): Promise<Life
   return result;
 }
 
-export async function liveStory(
-  story: Story,
+export function liveStory(story: Story, options: LifeOptions): Promise<LifeResult> {
+  options.print?.(storyText(story));
+  return liveSteps(story.setup, story.steps, options);
+}
+
+/** One life on three machines, which goes on for `minutes`. It takes shuffled rounds of all actions, so that none is left out. */
+export function liveLong(seed: number, minutes: number, options: LifeOptions): Promise<LifeResult> {
+  const prng = new Prng(seed);
+  const draw = <T>(arbitrary: fc.Arbitrary<T>): T => {
+    const parameters = { seed: prng.int({ from: 0, to: 2 ** 31 }), numRuns: 1, unbiased: true };
+    return present(fc.sample(arbitrary, parameters)[0], 'there is a sample');
+  };
+  const entries = Object.entries(actions);
+  const round = entries.flatMap((entry) =>
+    Array.from({ length: Math.ceil(entry[1].weight / 3) }, () => entry),
+  );
+  function* steps(): Generator<Step> {
+    const endMs = performance.now() + minutes * 60_000;
+    for (;;) {
+      for (const entry of draw(fc.shuffledSubarray(round, { minLength: round.length }))) {
+        if (performance.now() >= endMs) return;
+        yield draw(stepsOf([entry], entries));
+      }
+    }
+  }
+  const setup = { ...draw(setups), machines: 3, format: 'compose', hasBackups: true } as const;
+  options.print?.(storyText({ setup, steps: [] }));
+  return liveSteps(setup, steps(), options);
+}
+
+async function liveSteps(
+  setup: Setup,
+  steps: Iterable<Step>,
   { driver, print = () => {} }: LifeOptions,
 ): Promise<LifeResult> {
-  print(storyText(story));
+  const story = { setup, steps: [] as Step[] };
   try {
-    await live(driver, story.setup, print, async (user) => {
-      for (const step of story.steps) if (isPossible(user, step.words)) await takeStep(user, step);
+    await live(driver, setup, print, async (user) => {
+      for (const step of steps) {
+        if (!isPossible(user, step.words)) continue;
+        story.steps.push(step);
+        await takeStep(user, step);
+      }
     });
     return { failure: undefined, story };
   } catch (error) {

@@ -4,13 +4,24 @@ import type { HistoryEntry } from '../../src/model/volumes/history-schema.ts';
 import type { Outcome } from '../cli/terminal.ts';
 import type { Data, Page, Version } from './app.ts';
 
-/** A secure cluster with the backup target `nas`. Each of three machines has a peer; of fewer, only the first. */
+/** Runs commands as root on a machine. */
+export interface Shell {
+  orion(machine: string, words: readonly string[], limitMs: number): Promise<Outcome>;
+  /** Runs `docker compose` in `directory`. */
+  compose(machine: string, directory: string, words: readonly string[]): Promise<Outcome>;
+}
+
+/** A secure cluster with the backup target `nas`. Each of three machines votes; of fewer, only the first. */
 export interface Homelab {
   readonly machines: readonly string[];
   /** Host and port of its registry. */
   readonly registry: string;
   /** A directory for the user's files. */
   readonly directory: string;
+  /** A machine that no fault may strike, so that leaks in its processes add up. */
+  readonly spared?: string | undefined;
+  /** Absent: its machines have no engine, and no files of a peer. */
+  readonly shell?: Shell;
 
   /** Runs the CLI, and presses Ctrl-C if it has not ended after `limitMs`. */
   orion(words: readonly string[], limitMs: number): Promise<Outcome>;
@@ -19,19 +30,19 @@ export interface Homelab {
   /** Pushes an image to the registry. */
   publish(repository: string, tag: string, version: Version): Promise<void>;
 
-  /** Asks the app through its published port. Undefined if it does not respond. */
-  page(): Promise<Page | undefined>;
+  /** Asks the app through its published port, on `machine` or any. Undefined if it does not respond. */
+  page(machine?: string): Promise<Page | undefined>;
   /** Returns whether the app has acknowledged the row. */
-  write(row: number): Promise<boolean>;
+  write(row: number, machine?: string): Promise<boolean>;
   /** The app's data in an entry of its history, or in its volume. Undefined if it cannot be read now. */
-  read(entry: HistoryEntry | 'live'): Promise<Data | undefined>;
+  read(entry: HistoryEntry | 'live', volume?: string): Promise<Data | undefined>;
 
   pullPlug(machine: string): Promise<void>;
   plugIn(machine: string): Promise<void>;
   /** Kills the leader's process, and starts it again. */
   killLeader(): Promise<void>;
-  /** Replaces all machines by empty ones with the same names, and restores the newest backup of the state. Absent: it cannot. */
-  replaceMachines?(): Promise<void>;
+  /** Replaces all machines by empty ones with the same names, and restores the newest backup of the state. */
+  replaceMachines(): Promise<void>;
 }
 
 /** Starts a homelab, calls `use`, and removes the homelab. */

@@ -55,6 +55,7 @@ export async function takeStep(user: User, step: Step): Promise<void> {
   if (setup.tags === 'latest' && diary.haveRun.has(diary.released.length)) await user.release('migrates');
   await (meanwhile === undefined ? act(user, words) : overlap(user, words, meanwhile));
   await checkRules(user);
+  diary.forgetOldest();
 }
 
 async function overlap(user: User, words: Words, meanwhile: NonNullable<Step['meanwhile']>): Promise<void> {

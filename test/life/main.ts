@@ -2,10 +2,11 @@
 //   npm run sim:life -- --seeds 100 --from 1      a failure is shrunk, unless --no-shrink is given
 //   npm run sim:life -- --seed 17                 one life, with all commands and their output
 //   npm run sim:life -- --story '2 latest: move next; edit variable'      the same for a story (story.ts)
+//   npm run sim:life -- --minutes 120             long lives, as the suite `life` has one
 
 import { parseArgs } from 'node:util';
 import { simulatedHomelab } from '../sim/life/homelab.ts';
-import { type LifeOptions, type LifeResult, liveSeed, liveStory } from './generator.ts';
+import { type LifeOptions, type LifeResult, liveLong, liveSeed, liveStory } from './generator.ts';
 import { parseStory, storyText } from './story.ts';
 
 const write = (line: string): boolean => process.stdout.write(`${line}\n`);
@@ -16,6 +17,7 @@ const { values } = parseArgs({
     seeds: { type: 'string', default: '20' },
     from: { type: 'string', default: '1' },
     steps: { type: 'string', default: '40' },
+    minutes: { type: 'string' },
     story: { type: 'string', multiple: true },
     print: { type: 'boolean', default: false },
     'no-shrink': { type: 'boolean', default: false },
@@ -24,9 +26,10 @@ const { values } = parseArgs({
 const first = Number(values.seed ?? values.from);
 const count = values.story?.length ?? (values.seed === undefined ? Number(values.seeds) : 1);
 const stepsMax = Number(values.steps);
-if (![first, count, stepsMax].every((one) => Number.isSafeInteger(one) && one >= 1)) {
+const minutes = values.minutes === undefined ? undefined : Number(values.minutes);
+if (![first, count, stepsMax, minutes ?? 1].every((one) => Number.isSafeInteger(one) && one >= 1)) {
   process.stderr.write(
-    'usage: npm run sim:life -- [--steps N] [--seeds N] [--from SEED] | --seed N | --story TEXT\n',
+    'usage: npm run sim:life -- [--steps N | --minutes N] [--seeds N] [--from SEED] | --seed N | --story TEXT\n',
   );
   process.exit(2);
 }
@@ -38,11 +41,14 @@ const options: LifeOptions = {
   ...(prints && { print: write }),
 };
 
+const liveFrom = (seed: number): Promise<LifeResult> =>
+  minutes === undefined ? liveSeed(seed, options) : liveLong(seed, minutes, options);
+
 let [failed, steps] = [0, 0];
 for (let at = 0; at < count; at += 1) {
   const text = values.story?.[at];
   const { failure, story }: LifeResult = await (text === undefined
-    ? liveSeed(first + at, options)
+    ? liveFrom(first + at)
     : liveStory(parseStory(text), options));
   steps += story.steps.length;
   if (failure === undefined) continue;

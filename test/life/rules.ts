@@ -9,8 +9,10 @@
 //   serves      With all machines on, the app serves. After a bad version or a risky command, `why` may have to name a command first.
 //   effect      An accepted change takes effect, or is reported as failed.
 //   survives    An app with `survives: yes` survives the loss of any one machine.
+//   status      While an app that should run does not serve for long, `orion status` names it in a problem. Its commands work.
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Status } from '../../src/views/explain/status.ts';
 import { app, type Data, type Page } from './app.ts';
 import type { Diary } from './diary.ts';
 import { Broken, hintsIn, type User, within } from './user.ts';
@@ -27,6 +29,7 @@ export async function checkRules(user: User): Promise<void> {
   await sleep(restMs);
   const page = await checkService(user);
   await checkData(user);
+  if (page === undefined && !user.diary.runs.has(false)) await checkStatus(user);
   user.diary.wasSeen = page !== undefined;
   if (page !== undefined) observe(user, page);
 }
@@ -41,6 +44,7 @@ async function checkService(user: User): Promise<Page | undefined> {
     return page === undefined ? !mustServe : surpriseIn(page, diary) === undefined;
   };
   if (await within(diary.mayNeedUser ? maySeconds : mustSeconds, isAsExpected)) return page;
+  if (page === undefined && diary.mayNeedUser) await checkStatus(user);
   const typed = new Set<string>();
   for (;;) {
     if (page !== undefined) throw surpriseIn(page, diary);
@@ -57,6 +61,17 @@ async function checkService(user: User): Promise<Page | undefined> {
     else if (page === undefined)
       throw new Broken('serves', `no command of \`why\` brings the app back: ${text}`);
   }
+}
+
+async function checkStatus(user: User): Promise<void> {
+  let status: Status | undefined;
+  const isTruthful = async (): Promise<boolean> => {
+    if ((await user.homelab.page()) !== undefined) return true;
+    status = await user.status();
+    return status?.problems.some(({ apps }) => apps.includes('notes')) ?? true;
+  };
+  if (!(await within(mustSeconds, isTruthful)))
+    throw new Broken('status', `the app does not serve, and no problem names it: ${JSON.stringify(status)}`);
 }
 
 function surpriseIn({ version, edit }: Page, diary: Diary): Broken | undefined {

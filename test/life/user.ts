@@ -3,15 +3,19 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { present } from '../../src/lib/assert.ts';
 import type { Node, Volume } from '../../src/model/objects.ts';
 import type { HistoryEntry, VolumeHistory } from '../../src/model/volumes/history-schema.ts';
+import type { Status } from '../../src/views/explain/status.ts';
 import { composeFile, type Conduct, type Data, dataVolume, manifestFile, type Version } from './app.ts';
 import type { Diary } from './diary.ts';
-import type { Homelab } from './homelab.ts';
+import type { Homelab, Shell } from './homelab.ts';
 
 /** How long the user waits for a command. */
 const commandMs = 600_000;
 const pollMs = 1_000;
+/** Longer than a lease and an automatic failover. */
+export const failoverSeconds = 240;
 
 export type Rule =
   | 'writes'
@@ -21,7 +25,8 @@ export type Rule =
   | 'way back'
   | 'serves'
   | 'effect'
-  | 'survives';
+  | 'survives'
+  | 'status';
 
 /** The product has broken a rule of rules.ts. */
 export class Broken extends Error {
@@ -88,16 +93,40 @@ export class User {
     return new User({ homelab, setup, diary, print, overlap: earlier === undefined ? {} : { earlier } });
   }
 
-  async orion(line: string): Promise<Reply> {
-    this.print(`$ orion ${line}`);
-    const beganMs = performance.now();
-    const { exitCode, stdout, stderr } = await this.homelab.orion(line.split(' '), commandMs);
+  /** `machine`: where it runs as root. Default: on the user's laptop. */
+  async orion(line: string, machine?: string): Promise<Reply> {
+    this.print(`${machine ?? ''}$ orion ${line}`);
+    const [beganMs, words] = [performance.now(), line.split(' ')];
+    const { exitCode, stdout, stderr } = await (machine === undefined
+      ? this.homelab.orion(words, commandMs)
+      : this.#shell.orion(machine, words, commandMs));
     const text = stderr + stdout;
     this.print(`${text}[${exitCode}]`.replaceAll(/^/gm, '    '));
     if (performance.now() - beganMs >= commandMs && this.diary.off === undefined)
       throw new Broken('effect', `\`orion ${line}\` neither ends nor fails`);
     await this.#overlap?.earlier;
     return { ok: exitCode === 0, text };
+  }
+
+  async compose(line: string, machine: string, directory: string): Promise<Reply> {
+    this.print(`${machine}$ docker compose ${line}`);
+    const { exitCode, stdout, stderr } = await this.#shell.compose(machine, directory, line.split(' '));
+    return { ok: exitCode === 0, text: stderr + stdout };
+  }
+
+  get #shell(): Shell {
+    return present(this.homelab.shell, 'the machines have a shell');
+  }
+
+  /** Undefined if no peer responds. */
+  async status(): Promise<Status | undefined> {
+    const { exitCode, stdout } = await this.homelab.orion(['status', '-o', 'json'], commandMs);
+    const status = stdout === '' ? undefined : (JSON.parse(stdout) as Status);
+    const summaries = status?.problems.map(({ summary }) => `\n    ${summary}`) ?? [];
+    this.print(`$ orion status${summaries.join('')}\n    [${exitCode}]`);
+    if ((exitCode === 0) !== (status?.ok === true))
+      throw new Broken('status', `\`orion status\` exits with status ${exitCode} after: ${stdout}`);
+    return status;
   }
 
   /** Saves the diary's file, and starts it. */
@@ -126,10 +155,12 @@ export class User {
     return (await this.homelab.get<Volume>(`volumes/${dataVolume}`))?.status;
   }
 
-  /** The names of the nodes that are cordoned or drained. */
+  /** The names of the nodes that are cordoned, drained or witnesses. */
   async cordoned(): Promise<readonly string[]> {
     const { items = [] } = (await this.homelab.get<{ items: Node[] }>('nodes')) ?? {};
-    return items.filter(({ spec }) => spec.schedulable === false).map(({ metadata }) => metadata.name);
+    return items
+      .filter(({ spec }) => spec.schedulable === false || spec.witness)
+      .map(({ metadata }) => metadata.name);
   }
 
   /** The kept data and backups that can be read now, newest first. Copies do not count, since the next one replaces them. */
@@ -167,3 +198,6 @@ export function hintsIn(text: string): readonly string[] {
     .filter((line) => !onlyReads.test(line) && !/\b[A-Z]{2,}\b/.test(line))
     .map((line) => (asks.test(line) ? `${line} --yes` : line));
 }
+
+/** From the output of `orion cluster invite`. */
+export const tokenIn = (text: string): string => present(/\S+(?=\s*$)/.exec(text)?.[0], 'it prints a token');

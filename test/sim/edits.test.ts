@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { brokenText, bugs } from '../chaos/broken.ts';
 import { projectRoot } from '../e2e/program.ts';
+import { lifeMutations } from './life/mutations.ts';
 import { mutations } from './mutations/all.ts';
 import { applyEdits } from './mutations/mutation.ts';
 import { appMutations } from './whole/apps/mutations.ts';
@@ -20,6 +21,7 @@ test.each([
   ...volumeMutations,
   ...leaseMutations,
   ...mirrorMutations,
+  ...lifeMutations,
 ])('the mutation applies to $file: $name', (mutation) => {
   const source = readFileSync(join(projectRoot, mutation.file), 'utf8');
   expect(applyEdits(source, mutation)).not.toBe(source);

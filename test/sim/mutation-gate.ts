@@ -1,6 +1,7 @@
 // The mutation gate: known bugs put back one at a time, each of which the simulator must find. A simulator that misses one
 // is not good enough, and says nothing when it is clean.
 
+import type { LifeMutation } from './life/mutations.ts';
 import { applyEdits, type Mutation } from './mutations/mutation.ts';
 import { rebuild } from './rebuilt.ts';
 import type { SimResult } from './run.ts';
@@ -82,11 +83,12 @@ export async function simulateApps(mutation: Mutation): Promise<(seed: number) =
   return (seed) => runApps(seed);
 }
 
-/** The same for the generated lives of a user. */
-export async function simulateLives(mutation: Mutation): Promise<(seed: number) => Promise<Outcome>> {
+/** Lives the story of the bug with it. Throws if the story also fails without it. */
+export async function simulateLife(mutation: LifeMutation): Promise<Outcome> {
+  const { failure } = await (await import('./life/run.ts')).runLife(mutation.story);
+  if (failure !== undefined) throw new Error(`its story fails without the bug: ${failure}`);
   const built = await rebuildWith(mutation, 'test/sim/life/run.ts');
-  const { runLife } = built as { readonly runLife: (seed: number) => Promise<Outcome> };
-  return (seed) => runLife(seed);
+  return (built as { readonly runLife: (story: string) => Promise<Outcome> }).runLife(mutation.story);
 }
 
 async function rebuildWith(mutation: Mutation, entry: string): Promise<unknown> {

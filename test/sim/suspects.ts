@@ -10,7 +10,7 @@ import {
   seedsMax,
   simulate,
   simulateApps,
-  simulateLives,
+  simulateLife,
   simulateMirrors,
   simulateVolumes,
   simulateWhole,
@@ -105,6 +105,6 @@ export const suspects: readonly Suspect[] = [
   ...lifeMutations.map((mutation) => ({
     name: `life: ${mutation.name}`,
     source: mutation.source,
-    hunt: async (options: HuntOptions) => huntWhole(await simulateLives(mutation), options),
+    hunt: async () => ({ verdict: await hunt(() => simulateLife(mutation), 1), failed: undefined }),
   })),
 ];

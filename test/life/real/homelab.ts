@@ -1,60 +1,83 @@
-// A real homelab for generated lives: the site of the journeys, with Podman, a registry, and a directory as the target of restic.
+// A real homelab for generated lives: installed machines with Podman, a registry, and a directory as the target of restic.
 
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
+import { present } from '../../../src/lib/assert.ts';
+import { messageOf } from '../../../src/lib/errors.ts';
+import type { Node } from '../../../src/model/objects.ts';
 import type { HistoryEntry } from '../../../src/model/volumes/history-schema.ts';
+import type { ClusterView } from '../../../src/protocol/api/api.ts';
 import { forwardPort } from '../../apps/forward-port.ts';
 import { RealRegistry } from '../../apps/real-registry.ts';
 import type { Outcome } from '../../cli/terminal.ts';
 import { mainFile } from '../../e2e/program.ts';
-import { Site } from '../../journeys/site.ts';
+import { until } from '../../e2e/until.ts';
+import { Hosts } from '../../hosts/hosts.ts';
 import { type Data, dataVolume, type Page, publishedPort, type Version } from '../app.ts';
-import type { Driver, Homelab } from '../homelab.ts';
+import type { Driver, Homelab, Shell } from '../homelab.ts';
 import { configOf, dataFile, packLayer, parseData } from './image.ts';
+import { type Machine, Machines } from './machines.ts';
 
 const requestMs = 8_000;
-/** restic may have to read a backup. */
-const readMs = 120_000;
+const commandMs = 180_000;
+
+export const composeProgram = process.env['ORION_TEST_COMPOSE'] ?? '';
+
+/** Presses Ctrl-C after `limitMs`. */
+function run([program = '', ...args]: readonly string[], cwd: string, limitMs: number): Promise<Outcome> {
+  return new Promise((resolve) => {
+    const child = execFile(
+      program,
+      args,
+      { cwd, timeout: limitMs, killSignal: 'SIGINT' },
+      (_, stdout, stderr) => resolve({ exitCode: child.exitCode ?? 1, stdout, stderr }),
+    );
+  });
+}
 
 class RealHomelab implements Homelab {
   readonly machines: readonly string[];
   readonly registry: string;
   readonly directory: string;
-  readonly #site: Site;
+  readonly spared: string | undefined;
+  readonly #machines: Machines;
   readonly #registry: RealRegistry;
   readonly #layer: Buffer;
   /** By id. A backup never changes, and restic is slow. */
   readonly #backups = new Map<string, Data>();
+  /** By node and id, in the order of their reading. Kept data piles up in a long life, so it is read again in turn. */
+  readonly #kept = new Map<string, Data>();
 
-  constructor(site: Site, registry: RealRegistry) {
-    this.machines = site.nodes.map(({ name }) => name);
+  readonly shell: Shell = {
+    orion: (name, words, limitMs) => {
+      const { prefix, dataDir } = this.#machines.named(name);
+      const where = words[0] === 'cluster' ? ['--data-dir', dataDir] : [];
+      const command = [...prefix, ...this.#machines.login, process.execPath, mainFile, ...words, ...where];
+      return run(command, this.directory, limitMs);
+    },
+    compose: (name, directory, words) =>
+      run([...this.#machines.named(name).prefix, composeProgram, ...words], directory, commandMs),
+  };
+
+  constructor(machines: Machines, registry: RealRegistry, spared: string | undefined) {
+    this.machines = machines.all.map(({ box }) => box.name);
     this.registry = registry.address;
-    this.directory = site.laptop.directory;
-    this.#site = site;
+    this.directory = machines.laptop.directory;
+    this.spared = spared;
+    this.#machines = machines;
     this.#registry = registry;
     this.#layer = packLayer(join(this.directory, 'layer'));
   }
 
   async prepare(): Promise<void> {
-    const site = this.#site;
-    for (const box of site.nodes) await forwardPort(box, this.registry);
-    site.write('restic-key', 'the-password-of-restic');
-    await site.orion('secret', 'set', 'restic-key', '-f', 'restic-key');
-    const repository = join(this.directory, 'nas');
-    await site.apply('nas', { backupTargets: [{ name: 'nas', repository, password: 'restic-key' }] });
-    for (const name of this.machines) await site.orion('node', 'trust', name);
+    for (const { box } of this.#machines.all) await forwardPort(box, this.registry);
+    await this.#joinOthers();
+    await this.#type('target', 'add', 'nas', join(this.directory, 'nas'));
   }
 
   orion(words: readonly string[], limitMs: number): Promise<Outcome> {
-    const { laptop, login } = this.#site;
-    const variables = Object.entries({ ...login, HOME: this.directory }).map((pair) => pair.join('='));
-    const [program = '', ...args] = [...laptop.prefix, ...variables, process.execPath, mainFile, ...words];
-    return new Promise((resolve) => {
-      const options = { cwd: this.directory, timeout: limitMs, killSignal: 'SIGINT' } as const;
-      const child = execFile(program, args, options, (_, stdout, stderr) =>
-        resolve({ exitCode: child.exitCode ?? 1, stdout, stderr }),
-      );
-    });
+    const { laptop, login } = this.#machines;
+    return run([...laptop.prefix, ...login, process.execPath, mainFile, ...words], this.directory, limitMs);
   }
 
   async get<T>(path: string): Promise<T | undefined> {
@@ -66,78 +89,169 @@ class RealHomelab implements Homelab {
     await this.#registry.push(repository, tag, [this.#layer], configOf(version));
   }
 
-  async page(): Promise<Page | undefined> {
-    const text = await this.#ask('page');
+  async page(machine?: string): Promise<Page | undefined> {
+    const text = await this.#ask('page', machine);
     return text?.startsWith('{') === true ? (JSON.parse(text) as Page) : undefined;
   }
 
-  async write(row: number): Promise<boolean> {
-    return (await this.#ask(`write?${row}`)) === 'ok\n';
+  async write(row: number, machine?: string): Promise<boolean> {
+    return (await this.#ask(`write?${row}`, machine)) === 'ok\n';
   }
 
-  async read(entry: HistoryEntry | 'live'): Promise<Data | undefined> {
-    const id = entry === 'live' ? undefined : entry.id;
-    const known = this.#backups.get(id ?? '');
-    if (known !== undefined) return known;
-    const text = await this.#text(
-      `volumes/${dataVolume}/file?path=${dataFile}${id === undefined ? '' : `&at=${id}`}`,
-    );
-    if (text === undefined) return undefined;
-    if (entry !== 'live' && entry.kind === 'backup') this.#backups.set(entry.id, parseData(text));
-    return parseData(text);
+  async read(entry: HistoryEntry | 'live', volume = dataVolume): Promise<Data | undefined> {
+    const path = `volumes/${volume}/file?path=${dataFile}`;
+    if (entry === 'live') {
+      this.#kept.delete(this.#kept.keys().next().value ?? '');
+      return this.#data(path);
+    }
+    const [known, key] =
+      entry.kind === 'backup' ? [this.#backups, entry.id] : [this.#kept, `${entry.node} ${entry.id}`];
+    const data = known.get(key) ?? (await this.#data(`${path}&at=${entry.id}`));
+    if (data !== undefined) known.set(key, data);
+    return data;
   }
 
-  pullPlug(machine: string): Promise<void> {
-    return this.#site.pullPlug(this.#site.machine(machine));
+  pullPlug(name: string): Promise<void> {
+    return this.#machines.named(name).pullPlug();
   }
 
-  async plugIn(machine: string): Promise<void> {
-    const box = this.#site.machine(machine);
-    await forwardPort(box, this.registry);
-    await this.#site.plugIn(box);
+  async plugIn(name: string): Promise<void> {
+    const machine = this.#machines.named(name);
+    await this.#switchOn(machine);
+    if (!(await machine.boot()).includes('has given way')) await this.#untilReady();
   }
 
+  /** The spared machine hands the leadership on first, and gets it back, so that its peer mostly leads. */
   async killLeader(): Promise<void> {
-    const { cluster } = this.#site;
-    if (!cluster.peers.some(({ running }) => running)) return;
-    const leader = await cluster.leader();
-    await leader.kill();
-    leader.start();
-    await cluster.leader();
+    const { spared } = this;
+    if (spared !== undefined) await this.orion(['cluster', 'transfer', this.#unspared], commandMs);
+    const { leader = null, term = 0 } = (await this.get<ClusterView>('cluster')) ?? {};
+    if (leader === null || leader === spared || !this.#machines.named(leader).isOn) return;
+    this.#machines.named(leader).killPeer();
+    await until('there is a new leader', async () => {
+      const cluster = await this.get<ClusterView>('cluster');
+      const isBack = cluster?.peers.some(({ id, role }) => id === leader && role !== 'unknown');
+      return (
+        cluster !== undefined && cluster.term > term && isBack && (await this.get('nodes')) !== undefined
+      );
+    });
+    if (spared !== undefined) await this.orion(['cluster', 'transfer', spared], commandMs);
   }
 
-  async #text(path: string): Promise<string | undefined> {
-    const response = await this.#site.api(path, { timeoutMs: readMs }).catch(() => undefined);
-    if (response?.status !== 200) process.stdout.write(`(${path}: ${response?.body ?? 'no response'})\n`);
-    return response?.status === 200 ? response.body : undefined;
+  async replaceMachines(): Promise<void> {
+    const sheet = await this.#type('cluster', 'recovery-sheet');
+    for (const machine of this.#machines.all) await machine.pullPlug();
+    for (const machine of this.#machines.all) {
+      machine.engine.podman('rm', '--all', '--force', '--time', '0');
+      await this.#switchOn(machine);
+    }
+    process.stdout.write(await this.#machines.recover(sheet));
+    await this.#joinOthers();
   }
 
-  /** Every node opens the published port. */
-  async #ask(path: string): Promise<string | undefined> {
-    const { laptop, nodes } = this.#site;
-    if (nodes[0] === undefined) return undefined;
-    const url = await laptop.reach(`http://${nodes[0].address}:${publishedPort}/cgi-bin/${path}`);
-    return fetch(url, { signal: AbortSignal.timeout(requestMs), headers: { connection: 'close' } })
-      .then((response) => response.text())
-      .catch(() => undefined);
+  /** The state of the cluster and the end of each log, for the report of a failure. */
+  async describe(): Promise<string> {
+    const commands = ['cluster status', 'get nodes', 'get assignments', 'get volumes', 'get events'];
+    const outputs = commands.map(
+      async (line) => `--- orion ${line}\n${await this.#type(...line.split(' ')).catch(messageOf)}`,
+    );
+    return (await Promise.all(outputs)).join('\n');
+  }
+
+  get #unspared(): string {
+    const other = this.#machines.running.find(({ box }) => box.name !== this.spared);
+    return present(other, 'at most one of three machines is off').box.name;
+  }
+
+  /** Throws unless the command succeeds. */
+  async #type(...words: readonly string[]): Promise<string> {
+    const { exitCode, stdout, stderr } = await this.orion(words, commandMs);
+    if (exitCode !== 0) throw new Error(`orion ${words.join(' ')}: ${stderr}${stdout}`);
+    return stdout;
+  }
+
+  async #switchOn(machine: Machine): Promise<void> {
+    await machine.plugIn();
+    await forwardPort(machine.box, this.registry);
+  }
+
+  async #joinOthers(): Promise<void> {
+    await this.#machines.joinOthers(() => this.#type('cluster', 'invite'));
+    await this.#untilReady();
+    for (const name of this.machines) await this.#type('node', 'trust', name);
+  }
+
+  async #untilReady(): Promise<void> {
+    await until('all nodes are ready, and the voters vote', async () => {
+      const { items } = JSON.parse(await this.#machines.read('nodes')) as { items: Node[] };
+      const { quorum, level } = JSON.parse(await this.#machines.read('cluster')) as ClusterView;
+      const { length } = this.machines;
+      return (
+        items.filter(({ status }) => status.state === 'ready').length === length &&
+        quorum.voters === (length === 3 ? 3 : 1) &&
+        level?.active === level?.supported
+      );
+    });
+  }
+
+  async #data(path: string): Promise<Data | undefined> {
+    const text = await this.#text(path);
+    return text === undefined ? undefined : parseData(text);
+  }
+
+  #text(path: string): Promise<string | undefined> {
+    return this.#machines
+      .read(path)
+      .catch((error: unknown) => void process.stdout.write(`(${path}: ${messageOf(error)})\n`));
+  }
+
+  /** Every node opens the published port, except a witness. */
+  async #ask(path: string, machine: string | undefined): Promise<string | undefined> {
+    const { laptop, running } = this.#machines;
+    for (const { box } of machine === undefined ? running.slice(0, 2) : [this.#machines.named(machine)]) {
+      const url = await laptop.reach(`http://${box.address}:${publishedPort}/cgi-bin/${path}`);
+      const text = await fetch(url, {
+        signal: AbortSignal.timeout(requestMs),
+        headers: { connection: 'close' },
+      })
+        .then((response) => response.text())
+        .catch(() => undefined);
+      if (text !== undefined) return text;
+      const node =
+        machine === undefined ? await this.get<Node>(`nodes/${box.name}?consistency=stale`) : undefined;
+      if (node?.spec.witness !== true) break;
+    }
+    return undefined;
   }
 }
 
-/** Call it within a test of vitest. */
-export const realHomelab: Driver = async (machines, use) => {
-  const site = new Site(machines);
-  let registry: RealRegistry | undefined;
-  try {
-    await site.start({ hasPodman: true });
-    registry = await RealRegistry.start(join(site.laptop.directory, 'registry'));
-    const homelab = new RealHomelab(site, registry);
-    await homelab.prepare();
-    await use(homelab);
-  } catch (error) {
-    process.stderr.write(`${await site.describe()}\n`);
-    throw error;
-  } finally {
-    registry?.close();
-    await site.close();
-  }
-};
+/** Watches the machines while they are in use. No fault strikes the machine `spared`. */
+export interface Watcher {
+  readonly spared: string;
+  during(machines: readonly Machine[], life: () => Promise<void>): Promise<void>;
+}
+
+/** Call the driver within a test of vitest. */
+export const realHomelab =
+  (watcher?: Watcher): Driver =>
+  async (count, use) => {
+    const names = Array.from({ length: count }, (_, at) => `pi-${at + 1}`);
+    const hosts = await Hosts.start([...names, 'laptop'], { ownHostsFiles: true });
+    const machines = new Machines(hosts);
+    let registry: RealRegistry | undefined;
+    let describe = async (): Promise<string> => 'The cluster has not started.';
+    try {
+      await machines.start();
+      registry = await RealRegistry.start(join(machines.laptop.directory, 'registry'));
+      const homelab = new RealHomelab(machines, registry, watcher?.spared);
+      describe = () => homelab.describe();
+      await homelab.prepare();
+      await (watcher?.during(machines.all, () => use(homelab)) ?? use(homelab));
+    } catch (error) {
+      process.stderr.write(`${[await describe(), ...machines.all.map((one) => one.logs())].join('\n')}\n`);
+      throw error;
+    } finally {
+      registry?.close();
+      await machines.close().finally(() => hosts.close());
+    }
+  };

@@ -2,6 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseImageName } from '../../../src/model/services/image-name.ts';
+import { higherTags } from '../../../src/model/services/tag-ranges.ts';
 import {
   type AgentCall,
   type AgentDown,
@@ -52,7 +53,9 @@ const responders: Responders = {
 
   'updates.check': async ({ surroundings }, { replica, question }) => {
     const { name, version } = parseImageName(replica.workload.image?.split('@')[0] ?? '');
-    const tag = question.tag ?? version;
+    const tags = [...surroundings.registry.keys()].flatMap((one) => one.split(`${name}:`)[1] ?? []);
+    const [highest] = question.range === undefined ? [] : higherTags(version, tags, question.range);
+    const tag = question.tag ?? highest ?? version;
     const { digest } = surroundings.registry.get(`${name}:${tag}`) ?? {};
     if (digest === undefined) return { error: noSuchTag };
     return { found: { tag, digest, isCurrent: question.current.includes(digest) } };

@@ -4,28 +4,37 @@ import type { Mutation } from '../mutations/mutation.ts';
 
 const source = 'found in this project';
 
-export const lifeMutations: readonly Mutation[] = [
+export interface LifeMutation extends Mutation {
+  /** A life that shows it, and that passes without it. Unlike a seed, it outlasts new actions. */
+  readonly story: string;
+}
+
+export const lifeMutations: readonly LifeMutation[] = [
   {
     name: 'an update cannot start its app again on a cordoned node',
     source,
+    story: '1 numbered: cordon own; update good no-trial',
     file: 'src/server/state/apply/suspension.ts',
     edits: [{ find: "overlay.get('node', name) !== undefined", replace: 'false' }],
   },
   {
     name: 'an undo overwrites an edit that was accepted meanwhile',
     source,
+    story: '1 numbered: update good no-trial; undo + 0 edit variable',
     file: 'src/features/updates/apply-steps.ts',
     edits: [{ find: 'repeatEdits(overlay, services);', replace: '' }],
   },
   {
     name: 'the jobs of a stopped app go on writing',
     source,
+    story: '1 numbered manifest: stop',
     file: 'src/features/app-actions/apply.ts',
     edits: [{ find: 'stopJobs(overlay, app.name);', replace: '' }],
   },
   {
     name: 'an edit resolves the tag again',
     source,
+    story: '2 latest: move next; edit variable',
     file: 'src/server/state/apply/inherited-image.ts',
     edits: [
       {
@@ -37,6 +46,7 @@ export const lifeMutations: readonly Mutation[] = [
   {
     name: 'a failed rollout returns the earlier image to the data of the later one',
     source,
+    story: '1 numbered: new-tag crashes',
     file: 'src/server/state/later-images.ts',
     edits: [
       { find: "rows.level < versionLevel || service.spec.rollout?.onFailure === 'revert'", replace: 'true' },
@@ -45,31 +55,36 @@ export const lifeMutations: readonly Mutation[] = [
   {
     name: 'the hint of a refused undo drops --with-data',
     source,
+    story: '1 numbered: auto-update migrates; undo',
     file: 'src/features/app-actions/undo-gaps.ts',
     edits: [{ find: "${withData ? ' --with-data' : ''}", replace: '' }],
   },
   {
     name: 'a port that a database only declares keeps a failed update from being reverted',
     source,
+    story: '1 numbered db: update-app crashes no-trial',
     file: 'src/features/updates/state/exposure.ts',
     edits: [{ find: 'rows.level < versionLevel ?', replace: 'true ?' }],
   },
   {
     name: 'an edit removes the data from before an update',
     source,
+    story: '1 numbered: update damages no-trial; edit variable; edit variable; edit variable',
     file: 'agent/volumes/history/retention.ts',
     edits: [{ find: 'edits?.includes(rollout) ?? true', replace: 'true' }],
   },
   {
     name: 'the data from before an update is on one machine only',
     source,
+    story: '3 numbered: update good no-trial; pull-plug own',
     file: 'src/features/volumes/control/kept-transfers.ts',
     edits: [{ find: 'facts.view.level < 5 ?', replace: 'true ?' }],
   },
   {
     name: 'a recovery starts the version of an old backup of the state on newer data',
     source,
-    file: 'src/cli/commands/volumes/recover.ts',
+    story: '1 numbered backups: update migrates no-trial; lose-all backed-up',
+    file: 'src/cli/commands/volumes/lost-volumes.ts',
     edits: [{ find: 'isFirstOfGroup && backup?.version !== undefined', replace: 'false' }],
     alongWith: {
       file: 'src/features/state-backups/worker.ts',
@@ -79,6 +94,7 @@ export const lifeMutations: readonly Mutation[] = [
   {
     name: 'a failed update is not reverted while its node is drained',
     source,
+    story: '1 numbered: update crashes no-trial + 2 drain own',
     file: 'src/model/volumes/operations.ts',
     edits: [
       {
@@ -92,12 +108,15 @@ export const lifeMutations: readonly Mutation[] = [
   {
     name: 'a file with a tag from the middle of several updates starts that image',
     source,
+    story:
+      '1 numbered: update good no-trial; update good no-trial; undo; update migrates no-trial; edit variable',
     file: 'src/model/services/replaced-images.ts',
     edits: [{ find: ' || updatedVia.includes(name)', replace: '' }],
   },
   {
     name: 'why names no command after a restore of the data of a later version',
     source,
+    story: '1 numbered backups: update migrates no-trial; backup; undo; restore newest data',
     file: 'src/views/explain/diagnosis.ts',
     edits: [{ find: 'failingStates.has(diagnosis.state)', replace: 'false' }],
   },

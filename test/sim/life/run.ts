@@ -1,6 +1,8 @@
 // One simulated life, for the mutation gate.
 
-import { type LifeResult, liveSeed } from '../../life/generator.ts';
+import { type LifeResult, liveStory } from '../../life/generator.ts';
+import { parseStory } from '../../life/story.ts';
 import { simulatedHomelab } from './homelab.ts';
 
-export const runLife = (seed: number): Promise<LifeResult> => liveSeed(seed, { driver: simulatedHomelab });
+export const runLife = (story: string): Promise<LifeResult> =>
+  liveStory(parseStory(story), { driver: simulatedHomelab });
