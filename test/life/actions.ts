@@ -46,6 +46,7 @@ async function machineAt(user: User, place: string): Promise<string> {
 const serves = async ({ homelab }: User): Promise<boolean> => (await homelab.page()) !== undefined;
 const exists = ({ diary }: User): boolean => !diary.isDeleted;
 const isRunning = (user: User): boolean => exists(user) && !user.diary.runs.has(false);
+const isHealthy = (user: User): boolean => isRunning(user) && user.isUndisturbed && !user.diary.mayNeedUser;
 const hasBackups = (user: User): boolean =>
   exists(user) && (user.setup.hasBackups || user.diary.hasDefaultTarget);
 
@@ -139,7 +140,7 @@ async function updateAutomatically(user: User, conduct: string): Promise<void> {
   };
   const lastResult = async () =>
     (await homelab.get<Service>(`services/${webService}`))?.status.update?.result;
-  const isJudged = user.isUndisturbed && !diary.mayNeedUser && (await user.cordoned()).length === 0;
+  const isJudged = isHealthy(user) && (await user.cordoned()).length === 0;
   const before = await lastResult();
   await changeVersion(user, conduct, async () => {
     const { ok } = await setMode('auto');
@@ -217,8 +218,9 @@ async function backUp(user: User, subject = app): Promise<void> {
 
 async function pullPlug(user: User, place: string): Promise<void> {
   const { diary, homelab } = user;
-  const machine = await machineAt(user, place);
-  if (machine === homelab.spared) return;
+  const chosen = await machineAt(user, place);
+  const machine =
+    chosen === homelab.spared ? await machineAt(user, place === 'next' ? 'last' : 'next') : chosen;
   const isJudged = user.isUndisturbed && isRunning(user) && (await serves(user));
   const survives = isJudged ? (await homelab.get<AppView>('apps/notes'))?.status.survives : undefined;
   user.print(`${machine} loses its power; the app survives: ${survives ?? 'unknown'}`);
@@ -234,9 +236,9 @@ async function pullPlug(user: User, place: string): Promise<void> {
 
 /** The other rules show that it has changed nothing. */
 async function rehearse(user: User): Promise<void> {
-  const { diary, homelab } = user;
+  const { homelab } = user;
   const statusOf = async () => (await homelab.get<AppView>('apps/notes'))?.status;
-  const isJudged = user.isUndisturbed && isRunning(user) && !diary.mayNeedUser && (await serves(user));
+  const isJudged = isHealthy(user) && (await serves(user));
   const survives = isJudged ? (await statusOf())?.survives : undefined;
   const { ok, text } = await user.orion(`rehearse ${app}`);
   if (!isJudged) return;
@@ -269,11 +271,16 @@ async function followStatus(user: User): Promise<void> {
   }
 }
 
+async function uncordon(user: User): Promise<void> {
+  for (const machine of await user.cordoned())
+    for (const line of [`witness ${machine} --off`, `uncordon ${machine}`]) await user.orion(`node ${line}`);
+}
+
+/** The command has no timeout, so the app must be able to leave the machine. */
 async function makeWitness(user: User, place: string): Promise<void> {
+  await uncordon(user);
   const machine = await machineAt(user, place);
-  const isJudged = user.isUndisturbed && !user.diary.mayNeedUser && (await user.cordoned()).length === 0;
-  // The command has no timeout, and a drain waits while the app cannot move.
-  if (!isJudged || !(await user.orion(`node witness ${machine}`)).ok) return;
+  if (!(await user.orion(`node witness ${machine}`)).ok) return;
   const { node, holders = [] } = (await user.volume()) ?? {};
   if ([node, ...holders].includes(machine))
     throw new Broken('effect', `${machine} is a witness, and still has the volume or its copy`);
@@ -474,16 +481,12 @@ export const actions: Readonly<Record<string, Action>> = {
   uncordon: {
     weight: 2,
     isPossible: () => true,
-    run: async (user) => {
-      for (const machine of await user.cordoned())
-        for (const line of [`witness ${machine} --off`, `uncordon ${machine}`])
-          await user.orion(`node ${line}`);
-    },
+    run: uncordon,
   },
   witness: {
     weight: 2,
     choices: [places],
-    isPossible: (user) => isRunning(user) && user.setup.machines === 3,
+    isPossible: (user) => isHealthy(user) && user.setup.machines === 3,
     run: makeWitness,
   },
   isolation: {
@@ -496,10 +499,10 @@ export const actions: Readonly<Record<string, Action>> = {
   status: { weight: 3, isPossible: () => true, run: followStatus },
   'eject-adopt': {
     weight: 2,
-    isPossible: (user) =>
-      isRunning(user) && user.isUndisturbed && !user.diary.mayNeedUser && user.homelab.shell !== undefined,
+    isPossible: (user) => isHealthy(user) && user.homelab.shell !== undefined,
     run: async (user) => {
-      if ((await user.cordoned()).length === 0) await ejectAndAdopt(user, await machineAt(user, 'own'));
+      await uncordon(user);
+      await ejectAndAdopt(user, await machineAt(user, 'own'));
     },
   },
 

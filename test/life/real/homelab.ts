@@ -142,7 +142,7 @@ class RealHomelab implements Homelab {
     const sheet = await this.#type('cluster', 'recovery-sheet');
     for (const machine of this.#machines.all) await machine.pullPlug();
     for (const machine of this.#machines.all) {
-      machine.engine.podman('rm', '--all', '--force', '--time', '0');
+      await machine.removeContainers();
       await this.#switchOn(machine);
     }
     process.stdout.write(await this.#machines.recover(sheet));

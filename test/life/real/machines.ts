@@ -84,6 +84,13 @@ export class Machine {
     await this.#program?.exited;
   }
 
+  /** Podman learns only from a failed removal that a power cut has ended a container. */
+  async removeContainers(): Promise<void> {
+    await until('the containers are removed', () =>
+      this.engine.podman('rm', '--all', '--force', '--time', '0'),
+    );
+  }
+
   /** Starts everything but orion. */
   async plugIn(): Promise<void> {
     await this.engine.restart();
@@ -103,7 +110,8 @@ export class Machine {
   }
 
   async close(): Promise<void> {
-    await this.box.crash();
+    await this.#program?.kill('SIGTERM');
+    if (!this.isOn) await this.removeContainers();
     await this.engine.remove();
   }
 }

@@ -68,14 +68,20 @@ const mibIn = (path: string, ...options: readonly string[]): Promise<number> =>
     );
   });
 
-/** The Raft log is compacted only beyond 32 MiB, and kept data stays for 7 days. */
+/** Backups of the state, kept data, their versions, and restic's cache. Their retention is longer than a life. */
+const history = ['backups', '.kept', '.versions', 'restic-cache'];
+
+/** The Raft log is compacted only beyond 32 MiB, and LevelDB's after 4 MiB. */
 async function sampleDisk({ box: { name }, dataDir }: Machine): Promise<readonly Sample[]> {
   const [peer, agent] = [join(dataDir, 'peer'), join(dataDir, 'agent')];
+  const withoutHistory = history.map((one) => `--exclude=${one}`);
+  const log = await mibIn(join(peer, 'log'));
+  const [ofPeer, ofAgent] = [await mibIn(peer, ...withoutHistory), await mibIn(agent, ...withoutHistory)];
   return [
-    [`${name}: peer's MiB`, await mibIn(peer, '--exclude=log'), 1],
-    [`${name}: agent's MiB`, await mibIn(agent, '--exclude=.kept'), 0.25],
-    [`${name}: Raft log's MiB`, await mibIn(join(peer, 'log')), Infinity],
-    [`${name}: kept data's MiB`, await mibIn(join(agent, 'volumes/.kept')), Infinity],
+    [`${name}: peer's MiB`, ofPeer - log, 4],
+    [`${name}: agent's MiB`, ofAgent, 0.25],
+    [`${name}: Raft log's MiB`, log, Infinity],
+    [`${name}: history's MiB`, (await mibIn(peer)) + (await mibIn(agent)) - ofPeer - ofAgent, Infinity],
   ];
 }
 
