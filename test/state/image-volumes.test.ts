@@ -7,7 +7,7 @@ import { parseManifests, renderManifests } from '../../src/model/manifest/manife
 import { singleManifest } from '../../src/model/manifest/single.ts';
 import { namePattern } from '../../src/model/names.ts';
 import { objectSchemas, type Volume } from '../../src/model/objects.ts';
-import { hasImageVolumes, imageVolumeNameOf } from '../../src/model/services/image-volumes.ts';
+import { imageVolumeNameOf } from '../../src/model/services/image-volumes.ts';
 import { namesAt } from '../releases.ts';
 import { Lab } from './lab.ts';
 
@@ -129,7 +129,10 @@ test('settings reach existing and later volumes without a revision, and a listed
     issues: [{ path: 'spec.imageVolumes.backup.to' }],
   });
   lab.apply({}, { imageVolumes: undefined });
-  expect([hasImageVolumes(lab.service('redis')), lab.service('redis').status.revision]).toEqual([false, 1]);
+  expect([lab.service('redis').spec.imageVolumes, lab.service('redis').status.revision]).toEqual([
+    undefined,
+    1,
+  ]);
   expect(lab.mounts).toHaveLength(2);
 });
 

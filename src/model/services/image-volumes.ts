@@ -5,7 +5,7 @@
 
 import { fnv1a } from '../../lib/fnv.ts';
 import { nameFrom } from '../names.ts';
-import type { Service, ServiceSpec, Volume, Workload } from '../objects.ts';
+import type { ServiceSpec, Volume, Workload } from '../objects.ts';
 import { keptVolumesOf, normalPath } from './binding.ts';
 import type { VolumeMount } from './volume-schema.ts';
 
@@ -21,9 +21,6 @@ export function imageVolumeNameOf(service: string, path: string): string {
   const hash = fnv1a(`${service}:${normalPath(path)}`).toString(36);
   return `${readable}-${hash.padStart(6, '0').slice(-6)}`;
 }
-
-/** Whether the manifest of a container service had `spec.imageVolumes`. */
-export const hasImageVolumes = ({ spec }: Pick<Service, 'spec'>): boolean => spec.imageVolumes !== undefined;
 
 /** `spec.imageVolumes` of a manifest that lists `members`. */
 export function imageVolumesFor(
