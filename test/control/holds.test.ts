@@ -39,6 +39,17 @@ describe('a crossing', () => {
 
 const cordon: CommandBody = { kind: 'node.schedule', name: 'n1', schedulable: false };
 
+test('an update that a recovered volume interrupts names that cause', async () => {
+  const world = await runningShop();
+  world.start();
+  await untilStep(world, 'update', 'preparing');
+  const { metadata, status } = present(world.lab.state.table('volume').get('data'), 'the volume exists');
+  const directory = { uid: metadata.uid, epoch: status.epoch };
+  const volume = { name: 'data', ...directory };
+  world.lab.run({ kind: 'volume.adopt', fence: world.lab.fence, volume, node: 'n2', directory });
+  expect(world.lab.service('web').status.update?.run?.interruption).toMatch(/data was recovered/);
+});
+
 function objectsOf({ lab: { state, time } }: UpdateWorld): Parameters<typeof diagnoseJob>[1] {
   return {
     services: [...state.services.values()],

@@ -32,6 +32,8 @@ import { startEmpty } from './apply-emptying.ts';
 import { commitEpoch, mirrorOriginOf, withoutWork } from './apply-epoch.ts';
 import { withNewDevice } from './state/devices.ts';
 
+const recovered = 'was recovered after a restore of the cluster';
+
 export const failoverAppliers = {
   'volume.holders': setHolders,
   'volume.lag': setLag,
@@ -153,7 +155,7 @@ function failOver(
   ].join('');
   for (const volume of emptied) {
     startEmpty(overlay, volume, `a failover ${cause}`);
-    leaveFormerData(overlay, volume);
+    leaveFormerData(overlay, volume, 'failed over');
     resumeApp(overlay, { kind: 'volumes', volumes: [volume], node: to });
   }
   for (const {
@@ -170,7 +172,7 @@ function failOver(
       error: 'the volume failed over',
       keepsImage: mirror?.hasCrashed === true,
     });
-    leaveFormerData(overlay, volume);
+    leaveFormerData(overlay, volume, 'failed over');
     if (isLossless(failover)) abandonUsers(overlay, volume);
     const from = volume.status.phase === 'ready' ? ` from ${volume.status.node}` : '';
     const age = secondsText(secondsSince(time, overlay.timeMs));
@@ -274,7 +276,7 @@ function adopt(
       ),
     });
   }
-  leaveFormerData(overlay, volume);
+  leaveFormerData(overlay, volume, recovered);
   const message = `it continues from its directory on ${node}, which has survived a restore of the cluster`;
   recordVolumeEvent(overlay, volume, { type: 'Normal', reason: 'VolumeRecovered', message });
   return { kind: 'done' };
@@ -290,13 +292,13 @@ function confirm(overlay: Overlay, { volume: expected }: CommandOf<'volume.confi
   const { fence: _fence, ...status } = withNewDevice(overlay, volume, true);
   overlay.put('volume', { ...volume, status: { ...status, confirmedIn: overlay.clusterId } });
   const isSwitched = (status.device === undefined) !== (volume.status.device === undefined);
-  if (isSwitched) leaveFormerData(overlay, volume);
+  if (isSwitched) leaveFormerData(overlay, volume, recovered);
   return { kind: 'done' };
 }
 
 /** Stops what runs on the former data of `volume`, whatever holds its app. The controllers replace it on the new node. */
-function leaveFormerData(overlay: Overlay, volume: Volume): void {
-  const reason = `the volume ${volume.metadata.name} failed over`;
+function leaveFormerData(overlay: Overlay, volume: Volume, change: string): void {
+  const reason = `the volume ${volume.metadata.name} ${change}`;
   preemptUpdates(overlay, 'failover', scopeOfVolumes([volume], overlay), reason);
   suspendApp(overlay, { kind: 'replacement', volume });
 }
