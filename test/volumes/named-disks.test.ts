@@ -20,6 +20,7 @@ import { MiB } from '../../src/lib/limits.ts';
 import type { Node } from '../../src/model/objects.ts';
 import { placeOf } from '../../src/model/volumes/places.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
+import type { VolumeOrders } from '../../src/protocol/agent/volume-orders.ts';
 import { orion } from '../cli/terminal.ts';
 import { isRoot, Rig, TestHolder } from '../copier/rig.ts';
 import { mainFile } from '../e2e/program.ts';
@@ -357,8 +358,6 @@ describe.skipIf(!isRoot)('in a cluster', () => {
           'the agent has forgotten it',
           () => readDiskRecords(rig.agent(node).dataDir).length === 0,
         );
-        // The copier's indexes may remain, and the leader may have forgotten the disk by now.
-        fs.writeFileSync(join(rig.agent(node).dataDir, 'adopt-disk-hdd'), '');
         await succeeds('node', 'disk', 'add', node, 'hdd', pathOf(node));
         await untilDisk(node, undefined);
       }
@@ -420,16 +419,28 @@ test.skipIf(!isRoot).each([
 );
 
 /** Adds a disk to a new agent, whose directory is `agent` next to it. */
-function add(prepare: (path: string) => unknown): { top: string; root: string; problem: string | undefined } {
+function add(prepare: (path: string) => unknown): {
+  top: string;
+  root: string;
+  problem: string | undefined;
+  disks: NamedDisks;
+  orders: VolumeOrders;
+} {
   const top = fs.mkdtempSync(join(base, 'node-'));
   const [directory, path] = [join(top, 'agent'), join(top, 'hdd')];
   fs.mkdirSync(join(directory, 'volumes'), { recursive: true });
   prepare(path);
-  const orders = { groups: [], discard: [], disks: [{ name: 'hdd', path }] };
+  const orders: VolumeOrders = { groups: [], discard: [], disks: [{ name: 'hdd', path }] };
   const disks = new NamedDisks({ directory, nodeId: 'node', user: undefined, orders: () => orders });
   disks.onOrders();
   disks.review();
-  return { top, root: join(path, 'orion-volumes'), problem: disks.places[0]?.problem?.message };
+  return {
+    top,
+    root: join(path, 'orion-volumes'),
+    problem: disks.places[0]?.problem?.message,
+    disks,
+    orders,
+  };
 }
 
 test.each<[string, (path: string) => unknown]>([
@@ -447,6 +458,18 @@ test.each<[string, (path: string) => unknown]>([
   const { root, problem } = add(prepare);
   expect(problem).toContain(message);
   expect(fs.existsSync(join(root, '.place.json'))).toBe(false);
+});
+
+test('a disk that was removed before the copier had dropped its indexes can be added again', async () => {
+  const { root, disks, orders } = add((path) => fs.mkdirSync(path));
+  fs.mkdirSync(join(root, '.sending/db-uid'), { recursive: true, mode: 0o700 });
+  fs.writeFileSync(join(root, '.sending/db-uid/sent.json'), '{}');
+  for (const ordered of [[], orders.disks]) {
+    await Promise.resolve(); // A place remembers its state until then.
+    orders.disks = ordered;
+    disks.review();
+  }
+  expect(disks.places.map(({ problem }) => problem)).toEqual([undefined]);
 });
 
 test('a developer reaches the root of a disk only through a volume', () => {

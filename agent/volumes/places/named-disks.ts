@@ -12,6 +12,7 @@ import { dirname, join } from 'node:path';
 import { MiB } from '../../../src/lib/limits.ts';
 import type { NamedDisk } from '../../../src/model/volumes/place-schema.ts';
 import { diskDirectory } from '../../../src/model/volumes/places.ts';
+import { removeTreeSync } from '../../../src/platform/fs/remove-tree.ts';
 import { volumeMarkerSchema } from '../../../src/protocol/agent/agent-directory.ts';
 import type { VolumeOrders, VolumeState } from '../../../src/protocol/agent/volume-orders.ts';
 import { readWhole } from '../../files.ts';
@@ -160,6 +161,7 @@ export class NamedDisks implements Disks {
       this.#refreshRecord(disk);
       const isRenamed = ordered.some(({ path }) => path === disk.record.path);
       if (ordered.some((one) => one.name === name) || (!isRenamed && this.#isNeeded(disk))) continue;
+      removeUnusedLedgers(disk);
       disk.place.forget();
       this.#disks.delete(name);
     }
@@ -239,6 +241,12 @@ export class NamedDisks implements Disks {
       ({ owner, volumes }) => owner === nodeId && volumes.some(({ uid }) => uids.includes(uid)),
     );
   }
+}
+
+/** No copier will see this disk again, and files that stay would need consent if a user adds it again. */
+function removeUnusedLedgers({ record: { root, isUsed, uids, otherUids }, place }: Disk): void {
+  if (isUsed && place.problem === undefined && uids.length + otherUids.length === 0)
+    unlessUnreadable(() => removeTreeSync(join(root, '.sending')));
 }
 
 const wholeMebibytes = (bytes: number): number => Math.floor(bytes / MiB) * MiB;
