@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { asDamaged, copyPaths, writeRecord } from '../../agent/volumes/copier/records.ts';
 import { VolumeDirectories } from '../../agent/volumes/directories.ts';
+import { keptIn } from '../../agent/volumes/layout.ts';
 import { Sizes } from '../../agent/volumes/orders/sizes.ts';
 import { Faults } from '../../agent/volumes/places/faults.ts';
 import type { Workload } from '../../src/model/objects.ts';
@@ -158,6 +159,49 @@ test('after a move, the former owner has a whole copy before the new owner has s
   order(former, { ...group, volumes: [{ ...from(1), epoch: 3 }] });
   await former.run('second', appending, { ...claim, epoch: 3 });
   expect(rowsIn(former.data)).toBe('xx');
+});
+
+test('a move sets nothing aside on a further holder, which misses its last copy', async () => {
+  const [[owner, target], further] = [await withData(), await nodeNamed('node-3')];
+  const remaining = await hold(further, group);
+  const holders = [...(await hold(target, group)), ...remaining];
+  order(owner, { ...group, holders });
+  await reported(further, 'a copy', ({ copies }) => copies[0]);
+  await owner.run('second', appending);
+  for (const step of ['preparing', 'finishing'] as const) {
+    const moving = { ...group, holders, volumes: [{ ...db, operation: { ...move, step } }] };
+    for (const rig of [target, owner]) order(rig, moving);
+    await reported(owner, step, ({ results }) => results.some((one) => one.step === step));
+  }
+
+  const moved = { ...group, owner: 'node-2', volumes: [from(2)], holders: remaining };
+  for (const rig of [further, target]) order(rig, moved);
+  await reported(further, 'the next epoch', ({ copies }) => copies[0]?.generation.epoch === 2);
+  expect(keptIn(join(further.dataDir, 'volumes/.kept'))).toEqual([]);
+});
+
+test('a replica stops as soon as its volume has a fault, without a poll', async () => {
+  const owner = await VolumeRig.start({ timing: { ...impatient, adoptedPollMs: 3_600_000 } });
+  order(owner, group);
+  await owner.create('first', appending);
+  const serving = script('setInterval(() => {}, 1_000)', { volumes: [{ volume: 'db' }] });
+  owner.leader.desire(owner.replica('server', serving));
+  await owner.leader.status('server', { state: 'running' });
+
+  const { epoch, term, version } = owner.leader;
+  const witnesses = [{ uid: db.uid, node: 'node-2', epoch: 1, number: 1 }];
+  owner.order({
+    type: 'volumes.orders',
+    version: { epoch, term, version },
+    groups: [group],
+    discard: [],
+    witnesses,
+  });
+  const { message } = await owner.leader.status(
+    'server',
+    (one) => one.state !== 'running' && one.message?.includes('db') === true,
+  );
+  expect(message).toContain('older than the copy on node-2');
 });
 
 test('an outdated directory is set aside after its last program has ended, and nothing starts on it', async () => {

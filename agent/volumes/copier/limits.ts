@@ -41,6 +41,8 @@ export const copierLimits = {
   /** Each level takes a file descriptor. */
   depthMax: 256,
   volumesMax: 256,
+  /** The digests that a commit names for one volume (ancestry.ts). */
+  ancestorsMax: 32,
   /** The entries that a scan keeps in memory. */
   batchEntries: 1_024,
   /** The entries that a resumable copy (resumable-copy.ts) keeps in memory until their data is durable. */

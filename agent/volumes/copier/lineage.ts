@@ -31,6 +31,7 @@ import { writeWhole } from '../../files.ts';
 import { isOwnDirectory, makePrivate } from '../../private-directory.ts';
 import { unlessUnreadable } from '../directories.ts';
 import { writeEvenIfFull } from '../places/disk-errors.ts';
+import type { Ancestry } from './ancestry.ts';
 import type { Offer } from './channel.ts';
 import { readSmall, writeSmall } from './small-records.ts';
 
@@ -141,14 +142,19 @@ export class LineageCheck {
     return Math.max(this.#lineage.inherited, ...Object.values(this.#lineage.offered));
   }
 
-  /** Records the offer (N1). Must precede the update of the ledger, which then no longer shows an inherited generation. */
-  offer(nodes: readonly string[], number: number): void {
+  /**
+   * Records the offer (N1), and returns the ancestors of that generation. Must precede the update of the
+   * ledger, which then no longer shows an inherited generation.
+   */
+  offer(nodes: readonly string[], next: { readonly number: number; readonly digest: string }): string[] {
     this.#options.assertUnchanged();
-    this.#file.offer(nodes, number);
+    this.#file.offer(nodes, next.number);
+    return this.#options.ancestry.offer(this.#volume.uid, nodes, next, (node) => this.follows(node));
   }
 }
 
 interface LineageCheckOptions {
+  readonly ancestry: Ancestry;
   /** With the copy that is ahead, if there is one. */
   readonly onCompared: (witness: Witness | undefined) => void;
   /** Throws unless the capture has read the volume's own directories. */

@@ -23,6 +23,7 @@ import { type KeptEntry, keptIn, keptRecordOf } from '../layout.ts';
 import { claimedPrecopyOf } from '../precopy.ts';
 import type { VersionStore } from '../versions/store.ts';
 import type { Access } from './access.ts';
+import type { Ancestry } from './ancestry.ts';
 import { Backlog } from './backlog.ts';
 import { decodeChange } from './changes.ts';
 import type { Channel, MessageOf, Offer, Purpose } from './channel.ts';
@@ -55,6 +56,7 @@ export interface HolderHooks extends Pick<Transfer, 'isLegacy'> {
   /** A copy was read, as the owner has asked. */
   readonly onVerified?: (uid: string, damage: string | undefined) => void;
   readonly versions?: Pick<VersionStore, 'read' | 'add'>;
+  readonly ancestry?: Ancestry;
 }
 
 export interface ReceiveContext extends Omit<Transfer, 'directory'>, HolderHooks {
@@ -89,6 +91,8 @@ export async function receiveGroup(offers: readonly Offer[], context: ReceiveCon
       if (message.kind === 'commit') {
         for (const text of message.versions ?? []) context.versions?.add(text);
         await commitDated(volumes, message, context);
+        for (const [position, { digest, ancestors }] of message.volumes.entries())
+          context.ancestry?.receive(uids[position] ?? '', ancestors ?? [digest]);
         return await keepAsAsked(offers, message, context);
       }
       if (current === undefined)
@@ -350,6 +354,7 @@ async function keepWhatItReplaces(
   {
     doubt,
     replacedEpoch,
+    ancestors = [],
     spaceBytes,
   }: Partial<MessageOf<'commit'>['volumes'][number]> & { spaceBytes: number },
   { store, access, journal, work, termsOf, isLegacy }: ReceiveContext,
@@ -361,7 +366,8 @@ async function keepWhatItReplaces(
   const copy = {
     epoch: store.records.get(uid)?.epoch ?? epoch,
     generation,
-    wasAway: !store.uptimes.has(uid),
+    // The owner's last generation and its next one count even if it names no ancestors.
+    isUnknown: before !== undefined && ![offer.digest, next.digest, ...ancestors].includes(before.digest),
   };
   const cause = causeToKeep(copy, { epoch, origin, doubt, replacedEpoch });
   if (before === undefined || (passes === 0 && cause === undefined && !volume.hasNewIndex))

@@ -357,9 +357,9 @@ export class Sender {
         links,
       );
       findings.reviewBranches(branchStampsOf(data), { epoch, number });
-      descent?.offer(
+      const ancestors = descent?.offer(
         links.flatMap(({ node, error }) => (error === undefined ? node : [])),
-        number,
+        { number, digest: index.digest },
       );
       this.#ledgers.set(
         uid,
@@ -370,6 +370,7 @@ export class Sender {
         generation: { epoch, number, time: captured.time },
         doubt: findings.doubt,
         replacedEpoch,
+        ancestors,
         keep: push.keepOf?.(uid, captured.time),
         version: captured.versions[position],
       });

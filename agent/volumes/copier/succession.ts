@@ -9,8 +9,8 @@ export interface Predecessor {
   readonly epoch: number;
   /** Undefined if damage has made it unknown. */
   readonly generation: Numbered | undefined;
-  /** Its holder has restarted since the last transfer. */
-  readonly wasAway?: boolean;
+  /** The owner does not name it as an ancestor (ancestry.ts). */
+  readonly isUnknown?: boolean;
 }
 
 /** The owner cannot vouch for the data that follows this generation, so holders keep a copy that is not later. */
@@ -30,12 +30,9 @@ export interface Successor {
 const isSuperseded = ({ epoch, generation }: Predecessor, next: Successor): boolean =>
   epoch < next.epoch && !(generation !== undefined && descendsFrom(next.origin, generation));
 
-/** An owner that was rolled back meanwhile may have passed the number of the copy, and the new epoch has no lineage to show that. */
-const mayBeUndone = ({ generation, wasAway }: Predecessor, { origin }: Successor): boolean =>
-  wasAway === true &&
-  origin?.kind === 'copy' &&
-  generation?.epoch === origin.generation.epoch &&
-  generation.number < origin.generation.number;
+/** An owner that was rolled back may have reached the number of the copy again, and a later epoch has no lineage to show that. */
+const mayBeUndone = ({ epoch, isUnknown }: Predecessor, next: Successor): boolean =>
+  isUnknown === true && epoch < next.epoch;
 
 /** Undefined: `next` continues the copy, and may overwrite it unless it is a collapse (collapse.ts). */
 export function causeToKeep(copy: Predecessor, next: Successor): KeptCause | 'replaced' | undefined {
@@ -46,12 +43,12 @@ export function causeToKeep(copy: Predecessor, next: Successor): KeptCause | 're
   return mayBeUndone(copy, next) ? 'spare' : undefined;
 }
 
-/** Undefined: it can be removed. */
+/** Undefined: it can be removed. Only in its own epoch can the leader know that no rollback has undone it. */
 export function causeToKeepDiscarded(
   copy: Predecessor,
   order: Omit<VolumeOrders['discard'][number], 'name' | 'uid'>,
 ): KeptCause | undefined {
   if (isSuperseded(copy, order)) return 'superseded';
   if (order.fate === 'keep') return 'damage';
-  return order.fate === 'remove' ? undefined : 'spare';
+  return order.fate === 'remove' && copy.epoch === order.epoch ? undefined : 'spare';
 }

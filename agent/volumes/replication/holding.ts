@@ -26,6 +26,7 @@ import { randomHex } from '../../../src/lib/hash.ts';
 import type { Log } from '../../../src/lib/log.ts';
 import type { VolumeEpoch, VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { GroupOrder, VolumeNotice } from '../../../src/protocol/agent/volume-orders.ts';
+import type { Ancestry } from '../copier/ancestry.ts';
 import type { Copies, ReceiveHooks, ThinSource } from '../copier/copies.ts';
 import { newDetachBudget } from '../copier/detaching.ts';
 import type { Provenance } from '../copier/findings.ts';
@@ -60,6 +61,7 @@ interface OpenLoan extends Pick<Loan, 'reader'> {
 interface HoldingOptions {
   readonly nodeId: string;
   readonly copies: Copies;
+  readonly ancestry: Ancestry;
   readonly versions: VersionStore;
   readonly place: PlaceGuard;
   readonly onError: (error: unknown) => void;
@@ -177,6 +179,7 @@ export class Holding {
           isLegacy: () => this.#isLegacy,
           isArriving: (uid) => this.#incomingMoveId(uid) !== undefined,
           interruptReaders: (uid) => this.#endLoans(uid, 'a rollout has needed the copy', 'STALE'),
+          ancestry: this.#options.ancestry,
           versions: this.#options.versions,
           termsOf: (uid) => this.#volumeOrder(uid),
           onVerified: (uid, damage) => {

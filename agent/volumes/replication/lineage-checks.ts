@@ -6,6 +6,7 @@ import { OrionError } from '../../../src/lib/errors.ts';
 import type { VolumeEpoch, VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { Witness } from '../../../src/protocol/agent/volume-orders.ts';
 import { ownMountPoints } from '../../mounts/mount-points.ts';
+import type { Ancestry } from '../copier/ancestry.ts';
 import { LineageCheck, LineageFile } from '../copier/lineage.ts';
 import type { VolumeDirectories } from '../directories.ts';
 import type { VolumeLayout } from '../layout.ts';
@@ -13,6 +14,7 @@ import { stampOf, observeDirectories } from '../places/sights.ts';
 import type { CopierConfig, CopierState } from './calls.ts';
 
 interface LineageChecksOptions {
+  readonly ancestry: Ancestry;
   readonly layout: VolumeLayout;
   readonly directories: VolumeDirectories;
   /** See places/memory.ts. */
@@ -43,11 +45,12 @@ export class LineageChecks {
 
   /** For one push. */
   of(volume: VolumeEpoch): LineageCheck {
-    const { layout, directories, memory, onChange } = this.#options;
+    const { ancestry, layout, directories, memory, onChange } = this.#options;
     const { name, uid } = volume;
     const paths = { directory: directories.pathOf(name), ledger: layout.pathOf('sending', uid), memory };
     const stamp = this.#stampOf(name);
     return new LineageCheck(volume, new LineageFile(volume, paths), {
+      ancestry,
       onCompared: (witness) => {
         const isNews = !this.#compared.has(uid) || witness !== undefined;
         this.#compared.set(uid, witness);

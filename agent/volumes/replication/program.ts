@@ -7,6 +7,7 @@ import type { Log } from '../../../src/lib/log.ts';
 import { defaultPorts } from '../../../src/model/network/default-ports.ts';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import { NodeTransport } from '../../network/node-transport.ts';
+import { Ancestry } from '../copier/ancestry.ts';
 import { Copies } from '../copier/copies.ts';
 import { recordedIndexIn } from '../copier/ledger.ts';
 import { Sender } from '../copier/sender.ts';
@@ -78,13 +79,24 @@ const onError = (error: unknown): void => {
   diskErrors += Number(isDiskError(error));
   if (isOrionError(error, 'DISK_FULL')) onKeptChange(); // A holder may have given up an entry.
 };
+const ancestry = new Ancestry();
 const lineageChecks = new LineageChecks({
+  ancestry,
   layout,
   directories,
   memory: memoryDirectoryOf(directory),
   onChange,
 });
-const holding = new Holding({ nodeId, copies, versions: layout.versions, place, onError, onChange, log });
+const holding = new Holding({
+  nodeId,
+  copies,
+  ancestry,
+  versions: layout.versions,
+  place,
+  onError,
+  onChange,
+  log,
+});
 const liveOf = ({ name, uid }: VolumeId): LiveVolume => ({
   data: directories.dataOf(name),
   sent: recordedIndexIn(layout.pathOf('sending', uid)),
@@ -156,6 +168,7 @@ const link: Link<CopierCalls, AgentCalls> = new Link<CopierCalls, AgentCalls>(
       transport.onMembers();
       const listens = heldUids.length > 0 || config.keptTransfers?.some(({ to }) => to === nodeId) === true;
       void transport.configure({ credentials, insecure, listens });
+      ancestry.forgetAllBut(new Set(placements?.map(({ uid }) => uid)));
       holding.configure(config);
       lineageChecks.configure(config);
       void sharedEntries.configure(config.owned.flatMap(({ volumes }) => volumes.map(({ uid }) => uid)));

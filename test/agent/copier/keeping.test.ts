@@ -71,7 +71,8 @@ test('a discarded copy is removed only if the leader knows an equal one, and the
     {},
     { fate: 'keep' },
     { fate: 'remove', epoch: 2, origin: staged },
+    { fate: 'remove', epoch: 2, origin: from(1, 6) },
   ] as const;
   const causes = orders.map((order) => causeToKeepDiscarded(fifth, { epoch: 1, ...order }));
-  expect(causes).toEqual([undefined, 'spare', 'damage', 'superseded']);
+  expect(causes).toEqual([undefined, 'spare', 'damage', 'superseded', 'spare']);
 });

@@ -3,6 +3,7 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { Ancestry } from '../../../agent/volumes/copier/ancestry.ts';
 import { LineageCheck, LineageFile } from '../../../agent/volumes/copier/lineage.ts';
 import type { Pushed, SentVolume } from '../../../agent/volumes/copier/sender.ts';
 import { present } from '../../../src/lib/assert.ts';
@@ -11,9 +12,10 @@ import { duplicate, newRig, type TestHolder } from '../../copier/rig.ts';
 
 class Owner {
   readonly rig = newRig();
-  readonly volume = this.rig.volume('db', { diary: 'monday' });
+  volume = this.rig.volume('db', { diary: 'monday' });
   readonly directory = this.rig.place();
   readonly ledger = join(this.rig.root, 'sending', this.volume.uid);
+  ancestry = new Ancestry();
   witness: Witness | undefined;
 
   constructor() {
@@ -24,6 +26,7 @@ class Owner {
     const paths = { directory: this.directory, ledger: this.ledger, memory: join(this.rig.root, 'memory') };
     const onCompared = (witness: Witness | undefined): void => void (this.witness = witness);
     return new LineageCheck(volume, new LineageFile(volume, paths), {
+      ancestry: this.ancestry,
       onCompared,
       assertUnchanged: () => {},
     });
@@ -34,12 +37,31 @@ class Owner {
     return this.rig.push([{ ...volume, descent: this.descent(volume) }], holders);
   }
 
+  async holder(node: string): Promise<TestHolder> {
+    return Object.assign(await this.rig.holder(node), { host: { ancestry: new Ancestry() } });
+  }
+
+  /** Begins the next epoch with the copy of `target`, and returns that node as an owner. */
+  async moveTo(target: TestHolder, others: readonly TestHolder[]): Promise<Owner> {
+    const next = new Owner();
+    next.ancestry = present(target.host.ancestry, 'it is a holder of this owner');
+    next.volume = { ...this.volume, epoch: this.volume.epoch + 1, data: next.rig.place() };
+    await target.copies.take(this.volume.uid, async (copy) => {
+      const origin = { kind: 'copy', generation: copy.generation } as const;
+      for (const other of others) other.host = { ...other.host, termsOf: () => ({ origin, exclude: [] }) };
+      await next.rig.sender.inherit(copy, { isVerified: true });
+      fs.renameSync(copy.data, next.volume.data);
+    });
+    return next;
+  }
+
   /** Returns the function that rolls back to this moment. */
   snapshot(): () => void {
     const restore = [this.volume.data, this.directory, this.ledger].map((path) => snapshotOf(path, this));
     return () => {
       for (const one of restore) one();
       this.rig.sender = this.rig.newSender();
+      this.ancestry = new Ancestry();
     };
   }
 
@@ -56,10 +78,13 @@ function snapshotOf(path: string, { rig }: Owner): () => void {
   };
 }
 
+const keptOn = (holder: TestHolder): string[] =>
+  holder.kept().map(({ data }) => fs.readFileSync(join(data, 'diary'), 'utf8'));
+
 /** The owner is back at generation 1, and `ahead` has generation 2. `behind` has missed that. */
 async function rolledBack(): Promise<{ owner: Owner; ahead: TestHolder; behind: TestHolder }> {
   const owner = new Owner();
-  const [ahead, behind] = [await owner.rig.holder('ahead'), await owner.rig.holder('behind')];
+  const [ahead, behind] = [await owner.holder('ahead'), await owner.holder('behind')];
   await owner.push('monday', [ahead, behind]);
   const rollBack = owner.snapshot();
   await owner.push('tuesday', [ahead]);
@@ -85,16 +110,58 @@ test('higher numbers that it reaches with another holder do not hide the rollbac
   expect(owner.diaryOn(ahead)).toBe('accepted');
 });
 
-test('a holder that was off during both the rollback and a move keeps its newer data', async () => {
+test.each([
+  ['the same number', ['one']],
+  ['a higher number', ['one', 'two']],
+])('a holder that was cut off during a rollback and a move of %s keeps its data', async (_, texts) => {
   const { owner, ahead, behind } = await rolledBack();
-  await ahead.restart();
+  for (const text of texts) await owner.push(text, [behind]);
+  const next = await owner.moveTo(behind, [ahead]);
+  await next.push('moved', [ahead]);
+  expect([keptOn(ahead), owner.diaryOn(ahead)]).toEqual([['tuesday'], 'moved']);
+});
+
+test('it also keeps them if the disk was rolled back under a running owner', async () => {
+  const owner = new Owner();
+  const [ahead, behind] = [await owner.holder('ahead'), await owner.holder('behind')];
+  await owner.push('monday', [ahead, behind]);
+  const [rollBack, { ancestry }] = [owner.snapshot(), owner];
+  await owner.push('tuesday', [ahead]);
+  rollBack();
+  owner.ancestry = ancestry;
   for (const text of ['one', 'two']) await owner.push(text, [behind]);
-  const generation = present(behind.copies.list()[0], 'it has a copy').generation;
-  for (const holder of [ahead, behind])
-    holder.host = { termsOf: () => ({ origin: { kind: 'copy', generation }, exclude: [] }) };
-  await owner.push('moved', [ahead, behind], { ...owner.volume, epoch: 2 });
-  const diaries = ahead.kept().map(({ data }) => fs.readFileSync(join(data, 'diary'), 'utf8'));
-  expect([diaries, owner.diaryOn(ahead), behind.kept()]).toEqual([['tuesday'], 'moved', []]);
+  await (await owner.moveTo(behind, [ahead])).push('moved', [ahead]);
+  expect(keptOn(ahead)).toEqual(['tuesday']);
+});
+
+test('a move sets nothing aside on holders that are behind, have restarted, or have missed a commit', async () => {
+  const owner = new Owner();
+  const target = await owner.holder('target');
+  const [restarted, failing] = [await owner.holder('restarted'), await owner.holder('failing')];
+  await owner.push('monday', [target, restarted, failing]);
+  await restarted.restart();
+  failing.tap = (chunk) => (chunk.includes('"commit"') ? undefined : chunk);
+  await owner.push('tuesday', [target, restarted, failing]);
+  failing.tap = (chunk) => chunk;
+  expect([restarted.numbers(), failing.numbers()]).toEqual([[2], [1]]);
+  for (const text of ['one', 'two', 'three']) await owner.push(text, [target]);
+
+  const next = await owner.moveTo(target, [restarted, failing]);
+  for (const text of ['moved', 'later']) await next.push(text, [restarted]);
+  await next.push('last', [failing]);
+  expect([keptOn(restarted), keptOn(failing), owner.diaryOn(failing)]).toEqual([[], [], 'last']);
+});
+
+test('if the new owner names no ancestors, only a holder with other data than its own keeps a spare', async () => {
+  const owner = new Owner();
+  const target = await owner.holder('target');
+  const [current, behind] = [await owner.holder('current'), await owner.holder('behind')];
+  await owner.push('monday', [target, current, behind]);
+  await owner.push('tuesday', [target, current]);
+  const next = await owner.moveTo(target, [current, behind]);
+  fs.writeFileSync(join(next.volume.data, 'diary'), 'moved');
+  await next.rig.push([next.volume], [current, behind]);
+  expect([keptOn(current), keptOn(behind), behind.kept()[0]?.cause]).toEqual([[], ['monday'], 'spare']);
 });
 
 test('the holder refuses by itself, if the owner does not compare', async () => {
