@@ -118,6 +118,19 @@ test('an unset SERVICE_NAME_X makes a template only if X is a service', () => {
   expect(webOf('SERVICE_NAME_MY_DB')).toMatchObject({ env: { HOST: 'my-db', B: 'UTC' }, restart: 'always' });
 });
 
+test('a template whose only sign is SERVICE_NAME_X may merge a list', () => {
+  const text = `x-env: &env
+  - HOST=$SERVICE_NAME_DB
+services:
+  db: { image: db }
+  web:
+    image: web
+    environment:
+      <<: *env
+      A: b`;
+  expect(appOf(text).service('web').env).toMatchObject({ HOST: 'db', A: 'b' });
+});
+
 test.each<[string, string, Partial<ServiceSpec>]>([
   ['0.4.0', '', { restart: 'always' }],
   ['0.4.0', 'restart: "no"', { restart: 'on-failure' }],

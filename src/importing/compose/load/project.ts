@@ -11,7 +11,7 @@ import { isComposeName, mainFileIn, overrideFileIn } from './file-names.ts';
 import type { Scope, UnsetVariable, Variables } from './interpolation.ts';
 import { withUniqueItems } from './merge.ts';
 import { ModelReader } from './model.ts';
-import { type Dialect, dialectOf } from './template.ts';
+import { type Dialect, dialectOf, withListMergesQuoted } from './template.ts';
 
 export interface LoadOptions {
   /** The environment of the shell. */
@@ -82,10 +82,11 @@ export function loadProject(
   const files = options.files ?? (options.isExact === true ? paths : filesFor(disk, first, start, early));
   const directory = disk.absolute(dirname(files[0] ?? first));
   const known = directory === disk.absolute(start) ? early : envReader.withDotenv(early, dotenvIn(directory));
+  const quoted = { ...disk, textOf: (file: string) => withListMergesQuoted(disk.textOf(file)) };
   const { template, wasTemplate } = dialectOf(source.textOf(files[0] ?? first), known, () =>
-    files.flatMap((file) => documentsIn(disk, file)),
+    files.flatMap((file) => documentsIn(quoted, file)),
   );
-  const texts = { ...disk, textOf: (file: string) => template?.text(disk.textOf(file)) ?? disk.textOf(file) };
+  const texts = template === undefined ? disk : quoted;
   const name = nameOf(files, options.name, { disk: texts, directory, variables: known, whenUnset });
   const variables = new Map(known).set('COMPOSE_PROJECT_NAME', name);
   const reader = new ModelReader(texts, template?.withDefaults(whenUnset) ?? whenUnset, unsetIn, template);

@@ -62,6 +62,14 @@ export function dialectOf(
   };
 }
 
+/** Coolify's parser also merges lists with `<<`. Quotes make that an ordinary key, which `Template.document` resolves. */
+export function withListMergesQuoted(text: string): string {
+  const lists = new Set([...text.matchAll(/&([\w-]+) *\r?\n *- /g)].map(([, anchor]) => anchor));
+  return text.replaceAll(/^( *)<<(: *\*([\w-]+))/gm, (whole, indent: string, rest: string, anchor: string) =>
+    lists.has(anchor) ? `${indent}"<<"${rest}` : whole,
+  );
+}
+
 export class Template {
   /** The main port, from the header. */
   readonly port: number | undefined;
@@ -76,16 +84,6 @@ export class Template {
     const port = Number(/^# port: *(\d+)/m.exec(text)?.[1]);
     this.port = port >= 1 && port <= 65_535 ? port : undefined;
     this.#generated = generated;
-  }
-
-  /** Coolify's parser also merges lists with `<<`. Quotes make that an ordinary key, which `#rewritten` resolves. */
-  text(text: string): string {
-    const lists = new Set([...text.matchAll(/&([\w-]+) *\r?\n *- /g)].map(([, anchor]) => anchor));
-    return text.replaceAll(
-      /^( *)<<(: *\*([\w-]+))/gm,
-      (whole, indent: string, rest: string, anchor: string) =>
-        lists.has(anchor) ? `${indent}"<<"${rest}` : whole,
-    );
   }
 
   document(document: SourceDocument): SourceDocument {
