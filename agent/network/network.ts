@@ -34,6 +34,7 @@ import type { Status } from '../replicas/status.ts';
 import { Isolation } from './isolation.ts';
 import { KnownRows } from './known-rows.ts';
 import { KnownSecrets } from './known-secrets.ts';
+import { ServiceRoutes } from './names/service-routes.ts';
 import { chooseProxyPorts, type ProxyPorts } from './ports.ts';
 import { ProxyLink, proxyProgram } from './proxy-link.ts';
 import { proxyLogOf, proxySocket, releasedSocketOf } from './proxy-socket.ts';
@@ -66,6 +67,7 @@ export class Network implements Lifecycle {
   readonly #rows: KnownRows;
   readonly #secrets: KnownSecrets;
   readonly #link: ProxyLink;
+  readonly #routes: ServiceRoutes;
   /** Undefined: the proxy runs as this agent's user. */
   readonly #isolation: Isolation | undefined;
   readonly #unsubscribe: readonly (() => void)[];
@@ -114,7 +116,8 @@ export class Network implements Lifecycle {
       isExposed: () => this.#isExposed,
       pingProxy: (hasNewAddress) => this.#link.send({ type: 'ping', hasNewAddress }),
     });
-    this.strict = new StrictIsolation(options, () => this.#sendReport());
+    this.#routes = new ServiceRoutes(options, () => this.#rows.segments !== undefined);
+    this.strict = new StrictIsolation(options, this.#routes, () => this.#sendReport());
     this.#unsubscribe = [
       credentials.onChange(() => this.#link.refresh()),
       options.proxyCredentials.onChange(() => {
@@ -213,6 +216,7 @@ export class Network implements Lifecycle {
 
   #onEngineNetworks(): void {
     this.#followNames();
+    this.#routes.update();
     if (String(this.#options.runtimes.container.networks.joinable) !== this.#reportedNetworks)
       this.#sendReport();
   }
@@ -229,7 +233,7 @@ export class Network implements Lifecycle {
   onStatus({ state }: Status): void {
     this.#sendReplicasSoon();
     if (state === 'running') this.#options.names?.onReplicaStart();
-    this.strict.onStatus();
+    if (this.#rows.sharedNetworks !== undefined) this.#routes.update();
   }
 
   /** N2. Changes within one turn are sent together. */

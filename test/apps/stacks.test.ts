@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect } from 'vitest';
 import { routedAddressOf, routedRange } from '../../src/model/network/service-address.ts';
 import type { Node } from '../../src/model/objects.ts';
+import { Engine } from '../../src/platform/engine/engine.ts';
 import { projectRoot } from '../e2e/program.ts';
 import { journey } from '../journey.ts';
 import { AppLab, canRunApps, image, type LabNode } from './app-lab.ts';
@@ -246,6 +247,36 @@ journey(
       await start('gate', project);
       await untilServed(80, 'wiki.test', /pages/);
       expect(await start('wiki', wiki)).toMatch(/no routes, because gate-traefik uses port 80/);
+    });
+
+    step('names work beside a bridge with a name of its own, which still does not reach them', async () => {
+      const network = {
+        Name: 'lan',
+        Driver: 'bridge',
+        Options: { 'com.docker.network.bridge.name': 'lan0' },
+        IPAM: { Config: [{ Subnet: '10.199.0.0/24' }] },
+      };
+      await new Engine(() => second.engine.socket).perform({
+        method: 'POST',
+        path: '/networks/create',
+        body: network,
+      });
+      await lab.cluster.until('the node reports its network', async () =>
+        (await lab.cluster.list<Node>('nodes')).some(({ status }) => status.engineNetworks?.includes('lan')),
+      );
+      await start('media', {
+        services: { ui: client({ networks: ['lan', 'default'] }) },
+        networks: external('lan'),
+      });
+      const { pid } = (await lab.replicaOf('media-ui')).status;
+      const route = async (words: string): Promise<void> => {
+        const { stderr } = await second.box.run('sh', ['-c', `nsenter -n -t ${pid} ip route ${words}`]);
+        expect(stderr).toBe('');
+      };
+      await route('replace default via 10.199.0.1'); // As Docker before 28 may do.
+      await untilSeen('media-ui', 'base-db.orion:5432', 'rows');
+      await route(`add ${routedAddressOf('base-db')} via 10.199.0.1`);
+      expect(await wget('media-ui', 'base-db.orion:5432')).not.toContain('rows');
     });
   },
   { skip: !canRunApps || !hasPrograms },

@@ -13,12 +13,12 @@ import { agentLimits } from '../../limits.ts';
 import type { ModuleHost } from '../../module.ts';
 import { bridgeOf, networksOf } from '../../runtimes/containers/app-bridges.ts';
 import { findIsolationProblem } from '../isolation-support.ts';
+import type { ServiceRoutes } from '../names/service-routes.ts';
 import { loadRules, outputOf } from '../tools.ts';
 import { Updater } from '../updater.ts';
 import { HeldTable } from './held-table.ts';
 import { refusalsIn } from './refusals.ts';
 import { refusedSet, strictRulesOf, withFormer } from './rules.ts';
-import { ServiceRoutes } from './service-routes.ts';
 
 type Host = Pick<ModuleHost, 'agentId' | 'runtimes' | 'names' | 'supervisor' | 'log'>;
 
@@ -43,13 +43,13 @@ export class StrictIsolation {
   #timer: NodeJS.Timeout | undefined;
 
   /** `onChange`: of `problem`. */
-  constructor(host: Host, onChange: () => void) {
+  constructor(host: Host, routes: ServiceRoutes, onChange: () => void) {
     const directory = `/run/orion-isolation-${host.agentId}`;
     this.#host = host;
     this.#onChange = onChange;
     this.#plain = `orion_isolation_${host.agentId.replaceAll(/\W/g, '')}`;
     this.#held = new HeldTable(`${this.#plain}_held`, directory);
-    this.#routes = new ServiceRoutes(host);
+    this.#routes = routes;
     this.#isInstalled = existsSync(directory);
   }
 
@@ -76,11 +76,6 @@ export class StrictIsolation {
   covers({ workload: { app = '' }, attachment }: Assigned): boolean {
     const bridges = networksOf(app, attachment).map((one) => bridgeOf(this.#host.agentId, one));
     return this.#problem === undefined && bridges.every((one) => this.#bridges.has(one));
-  }
-
-  /** Call when a replica may have started. */
-  onStatus(): void {
-    if (this.#row !== undefined) this.#routes.update();
   }
 
   /** Call when the agent stops together with its services. */

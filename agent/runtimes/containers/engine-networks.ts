@@ -10,6 +10,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '../../../src/lib/errors.ts';
 import { hash128 } from '../../../src/lib/hash.ts';
+import { isContainerBridge } from '../../../src/model/network/service-address.ts';
 import {
   networkNameSchema,
   sharedNetworkLimits,
@@ -32,7 +33,13 @@ interface Network {
   readonly Name: string;
   readonly Driver: string;
   readonly Internal?: boolean;
+  readonly Options?: Readonly<Record<string, string>> | null;
   readonly Labels?: Readonly<Record<string, string>> | null;
+}
+
+interface PodmanNetwork {
+  readonly name: string;
+  readonly network_interface?: string;
 }
 
 interface Inspected {
@@ -69,10 +76,12 @@ export class EngineNetworks {
   /** Networks are shared, or were until the last scan, so a container may have to join or leave one. */
   #hadMembers = false;
   #networks: readonly Network[] = [];
+  /** The networks whose bridge has a name that the user chose. */
+  #customNamed: ReadonlySet<string> = new Set();
   /** By assignment. */
   readonly #endpoints = new Map<string, Endpoint & { readonly container: string }>();
   readonly #warnings = new Map<string, readonly string[]>();
-  /** Called when `joinable` or `bridges` may have changed. */
+  /** Called when `joinable`, `bridges` or `joinsCustomBridge` may have changed. */
   onChange: (() => void) | undefined;
 
   constructor(engine: Engine, addresses: Addresses, options: Pick<RuntimeOptions, 'agentId' | 'onReport'>) {
@@ -100,6 +109,11 @@ export class EngineNetworks {
 
   joinsAny(service: string): boolean {
     return this.#membershipsOf(service).length > 0;
+  }
+
+  /** Such a bridge may have a physical port, so it is not among `bridges`. */
+  joinsCustomBridge(service: string): boolean {
+    return this.#membershipsOf(service).some(({ name }) => this.#customNamed.has(name));
   }
 
   endpointOf(assignmentId: string): Endpoint | undefined {
@@ -182,7 +196,21 @@ export class EngineNetworks {
       .filter(({ Driver, Name }) => Driver === 'bridge' && networkNameSchema.safeParse(Name).success) // E3
       .filter(({ Name }) => Name !== 'bridge' && Name !== 'podman' && !isAppNetwork(Name))
       .toSorted((a, b) => (a.Name < b.Name ? -1 : 1));
+    const named = this.#memberships.length === 0 ? [] : await this.#bridgeNames(all);
+    this.#customNamed = new Set(
+      named.flatMap(([network, bridge]) => (bridge && !isContainerBridge(bridge) ? network : [])),
+    );
     this.onChange?.();
+  }
+
+  /** Docker reports no default name. Podman reports names only in its own API. */
+  async #bridgeNames(
+    all: readonly Network[],
+  ): Promise<readonly (readonly [network: string, bridge: string | undefined])[]> {
+    if (!(await this.#engine.isPodman()))
+      return all.map(({ Name, Options }) => [Name, Options?.[bridgeOption]]);
+    const own = await this.#engine.ask<readonly PodmanNetwork[]>({ path: '/v4.0.0/libpod/networks/json' });
+    return own.map((one) => [one.name, one.network_interface]);
   }
 
   /** `failures`: why networks could not be created, by their names. */

@@ -20,6 +20,9 @@ export const routedRange = '247.0.0.0/8';
 /** Their containers reach that range. Not `br-*`, Docker's default for further networks: administrators give such names to bridges with physical ports. */
 export const containerBridges = ['docker0', 'podman*', 'cni-podman*', 'orion*'];
 
+export const isContainerBridge = (name: string): boolean =>
+  containerBridges.some((one) => (one.endsWith('*') ? name.startsWith(one.slice(0, -1)) : name === one));
+
 export const routedAddressOf = (name: string): string => addressOfService(name).replace('127.', '247.');
 
 export const isRoutedAddress = (address: string): boolean => address.startsWith('247.');

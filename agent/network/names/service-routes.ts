@@ -1,6 +1,7 @@
-// Routes the addresses of services through the segment of a container that has also joined a network of the engine.
+// Routes the addresses of services through the app's own network, for a container that has also joined a network of the engine.
 //
-// Podman, and Docker before 28, may give that network the default route. The node would then not know the client, and refuse it.
+// Podman, and Docker before 28, may give that network the default route. The node then refuses the client under strict isolation, and
+// also if that bridge has a custom name (R3 of rules.ts). Other containers get no route, which could break their open connections.
 // The route is looked up each time, because Podman loses it when it restores its rules after a flush of the firewall.
 
 import { messageOf } from '../../../src/lib/errors.ts';
@@ -13,7 +14,7 @@ import { inNetworkOf } from '../namespace.ts';
 import { toolOptions } from '../tools.ts';
 import { Updater } from '../updater.ts';
 
-type Host = Pick<ModuleHost, 'agentId' | 'runtimes' | 'supervisor' | 'log'>;
+type Host = Pick<ModuleHost, 'agentId' | 'runtimes' | 'names' | 'supervisor' | 'log'>;
 
 /** The kernel writes the destination, `routedRange`, in its own byte order. */
 const hasRoute = (pid: number): boolean =>
@@ -21,12 +22,14 @@ const hasRoute = (pid: number): boolean =>
 
 export class ServiceRoutes {
   readonly #host: Host;
+  readonly #isStrict: () => boolean;
   readonly #updater = new Updater(() => this.#update());
   /** The processes of the containers for which it has failed. */
   #failed = new Set<string>();
 
-  constructor(host: Host) {
+  constructor(host: Host, isStrict: () => boolean) {
     this.#host = host;
+    this.#isStrict = isStrict;
   }
 
   update(): void {
@@ -34,12 +37,15 @@ export class ServiceRoutes {
   }
 
   async #update(): Promise<void> {
-    const { agentId, runtimes, supervisor, log } = this.#host;
+    const { agentId, runtimes, names, supervisor, log } = this.#host;
     const { networks, addresses } = runtimes.container;
     const failed = new Set<string>();
     for (const { assigned, process } of supervisor().running) {
       const { service, workload, attachment } = assigned;
-      if (workload.app === undefined || !networks.joinsAny(service)) continue;
+      const needsRoute = this.#isStrict()
+        ? networks.joinsAny(service)
+        : names?.isRouted === true && networks.joinsCustomBridge(service);
+      if (workload.app === undefined || !needsRoute) continue;
       if (hasRoute(process.pid) || runtimes.container.isRewired(assigned)) continue;
       const gateway = addresses.book.find(
         networkNameOf(agentId, networksOf(workload.app, attachment)[0]),
