@@ -120,4 +120,11 @@ export const lifeMutations: readonly LifeMutation[] = [
     file: 'src/views/explain/diagnosis.ts',
     edits: [{ find: 'failingStates.has(diagnosis.state)', replace: 'false' }],
   },
+  {
+    name: 'a failed undo to the image of an earlier update is not reverted',
+    source,
+    story: '1 latest: update migrates no-trial; undo-image',
+    file: 'src/server/control/services/rollout-turn.ts',
+    edits: [{ find: 'originOf(row) >= originOf(target)', replace: 'true' }],
+  },
 ];

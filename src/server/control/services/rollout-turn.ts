@@ -9,7 +9,7 @@
 import { verdictUnder } from '../../../model/holds/admission.ts';
 import { holdOfService } from '../../../model/holds/hold.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
-import { isBeforeUpdate, revertTarget } from '../../../model/services/revert.ts';
+import { isBeforeUpdate, originOf, revertTarget } from '../../../model/services/revert.ts';
 import { isRevertBarred } from '../../state/later-images.ts';
 import { rowsOf } from '../../state/rows.ts';
 import type { View } from '../../state/view.ts';
@@ -42,7 +42,9 @@ export function turnOf({ service, rollout, failed, view }: Turning): RolloutComm
     return version === undefined ? undefined : Number(version);
   });
   if (!('kind' in target)) return undefined;
-  if (verdictUnder(holdOfService(service), 'revert') !== 'go' || isBeforeUpdate(target, revisions))
+  // An undo to the image of an earlier update is no update.
+  const later = revisions.filter((row) => originOf(row) >= originOf(target));
+  if (verdictUnder(holdOfService(service), 'revert') !== 'go' || isBeforeUpdate(target, later))
     return undefined; // T3
   if (isRevertBarred(service, target, rowsOf(view))) return undefined; // T3
   return { kind: 'rollout.revert', ...rolloutKey(service), target: target.revision, message }; // T1
