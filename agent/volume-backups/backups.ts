@@ -74,6 +74,8 @@ interface OpenBackup extends OrderedBackup {
 const errorCharsMax = 4_096;
 /** After this time, the next group no longer waits for a backup. */
 const turnMs = 5 * 60_000;
+/** A backup that rollouts interrupt so often fails. */
+const interruptionsMax = 10;
 
 export class Backups implements VolumeExtension {
   readonly #options: BackupsOptions;
@@ -253,7 +255,7 @@ export class Backups implements VolumeExtension {
    * Backs up one generation of the volumes, which is pinned only while restic reads it. Gives each run its
    * outcome, or ends its task.
    */
-  async #writeSnapshots(runs: readonly OpenBackup[]): Promise<void> {
+  async #writeSnapshots(runs: readonly OpenBackup[], attempt = 1): Promise<void> {
     const volumes = runs.map(({ order }) => order.volume);
     const write = async (held: readonly HeldGeneration[], signal: AbortSignal): Promise<void> => {
       const time = this.#timeOf(present(held[0], 'a group has a volume'), runs[0]?.order.isOnOwner === true);
@@ -286,7 +288,8 @@ export class Backups implements VolumeExtension {
     } catch (cause) {
       // A rollout has interrupted it. restic does not send again what the repository has.
       const unfinished = runs.filter(({ task }) => task.result === undefined);
-      if (isOrionError(cause, 'STALE') && unfinished.length > 0) return this.#writeSnapshots(unfinished);
+      if (isOrionError(cause, 'STALE') && unfinished.length > 0 && attempt < interruptionsMax)
+        return this.#writeSnapshots(unfinished, attempt + 1);
       for (const { task } of runs) if (task.result === undefined) this.#end(task, { cause });
     }
   }
