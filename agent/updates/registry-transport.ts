@@ -55,6 +55,11 @@ export class RegistryTransport {
     };
   }
 
+  /** Whether any server has responded yet. */
+  get hasResponse(): boolean {
+    return this.#reached.size > 0;
+  }
+
   /** Resolves with the last response, whatever its status. */
   async send(method: 'GET' | 'HEAD', url: URL, headers: OutgoingHttpHeaders): Promise<BufferedResponse> {
     const { attemptsMax, firstPauseMs, pausesMsMax } = transportLimits;

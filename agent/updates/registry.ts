@@ -1,6 +1,7 @@
 // A minimal client of the OCI distribution API, which reads the tags and manifests of one repository. It runs
 // in a helper process (registry-main.ts), and pulls no layers.
 
+import { isErrno } from '../../src/lib/errors.ts';
 import { createSha256 } from '../../src/lib/hash.ts';
 import { parseJson } from '../../src/lib/json.ts';
 import type { BufferedResponse } from '../../src/platform/net/request.ts';
@@ -49,8 +50,6 @@ export class Registry {
   readonly #options: RegistryOptions;
   readonly #transport: RegistryTransport;
   #base: URL;
-  /** True until an insecure registry has responded over TLS, or has been asked without it. */
-  #mayLackTls: boolean;
   #isShortOfPulls = false;
   /** By origin. */
   readonly #authorizations = new Map<string, string>();
@@ -59,7 +58,6 @@ export class Registry {
     const host = options.host === 'docker.io' ? 'registry-1.docker.io' : options.host;
     this.#options = options;
     this.#transport = new RegistryTransport(options);
-    this.#mayLackTls = options.isInsecure;
     this.#base = new URL(`https://${host}/v2/${options.repository}/`);
   }
 
@@ -126,18 +124,16 @@ export class Registry {
     let url = new URL(path, this.#base);
     let isAuthorized = false;
     for (let hops = 0; hops < registryLimits.hopsMax; hops++) {
-      const response = await this.#send(method, url, this.#authorizations.get(url.origin)).catch(
-        (error: unknown) => {
-          if (!this.#mayLackTls) throw error;
-          this.#base = new URL(this.#base.href.replace('https:', 'http:'));
-          return undefined;
-        },
-      );
-      this.#mayLackTls = false;
-      if (response?.status === 200) return response;
-      const { location, 'www-authenticate': challenge } = response?.headers ?? {};
-      if (response === undefined) url = new URL(path, this.#base);
-      else if (response.status === 401 && challenge !== undefined && !isAuthorized) {
+      let response: BufferedResponse;
+      try {
+        response = await this.#send(method, url, this.#authorizations.get(url.origin));
+      } catch (error) {
+        response = await this.#sendWithoutTls(method, path, error);
+        url = new URL(path, this.#base);
+      }
+      if (response.status === 200) return response;
+      const { location, 'www-authenticate': challenge } = response.headers;
+      if (response.status === 401 && challenge !== undefined && !isAuthorized) {
         this.#authorizations.set(url.origin, await this.#authorize(url, challenge));
         isAuthorized = true;
       } else if (response.status >= 300 && response.status < 400 && location !== undefined)
@@ -145,6 +141,23 @@ export class Registry {
       else throw this.#refusal(response);
     }
     throw new Error('the registry redirects too often');
+  }
+
+  /**
+   * Like Docker and Podman, asks an insecure registry without TLS after any error with it, since a firewall may drop the port 443.
+   * Throws `tlsError` if the registry has shown that it has TLS, so that a passing failure never sends a login in plain text.
+   */
+  async #sendWithoutTls(method: 'GET' | 'HEAD', path: string, tlsError: unknown): Promise<BufferedResponse> {
+    if (!this.#options.isInsecure || this.#transport.hasResponse) throw tlsError;
+    const lacksTls = isErrno(tlsError, 'EPROTO');
+    this.#base = new URL(this.#base.href.replace('https:', 'http:'));
+    const response = await this.#send(method, new URL(path, this.#base), undefined).catch(
+      (error: unknown) => {
+        throw lacksTls ? error : tlsError;
+      },
+    );
+    if (response.status === 400 && !lacksTls) throw tlsError; // The response of a TLS port to plain HTTP.
+    return response;
   }
 
   /**

@@ -3,10 +3,12 @@
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { createServer as createTlsServer } from 'node:https';
+import { type AddressInfo, createServer as createTcpServer } from 'node:net';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { findNewestImage } from '../../agent/updates/newest-image.ts';
 import { Registry, type RegistryOptions } from '../../agent/updates/registry.ts';
+import { selfSigned } from '../proxy/http/self-signed.ts';
 
 async function serve(listener: RequestListener): Promise<string> {
   const server = createServer(listener).listen(0, '127.0.0.1');
@@ -99,6 +101,33 @@ test('errors name their cause, and quote no response', async () => {
     'refuses the login',
   );
   await expect(open(host, { isInsecure: false }).describe('1.0')).rejects.toMatchObject({ code: 'EPROTO' });
+});
+
+test.each([
+  ['after a response', [503], 0],
+  ['at once', [], 1],
+])('an insecure registry whose TLS breaks %s reports that error', async (_when, statuses, plainRequests) => {
+  const { privateKey: key, chain: cert } = selfSigned('registry.test');
+  const left = [...statuses];
+  const tls = createTlsServer({ key, cert }, ({ socket }, response) =>
+    left.length > 0 ? response.writeHead(left.shift() ?? 0).end() : socket.destroy(),
+  );
+  let count = 0;
+  // Like Go's server, it responds to plain HTTP with status 400.
+  const front = createTcpServer((socket) =>
+    socket.once('readable', () => {
+      const start = socket.read() as Buffer;
+      socket.unshift(start);
+      if (!start.toString().startsWith('HEAD')) return void tls.emit('connection', socket);
+      count += 1;
+      socket.resume().end('HTTP/1.0 400 Bad Request\r\n\r\n');
+    }),
+  ).listen(0, '127.0.0.1');
+  onTestFinished(() => void front.close());
+  await once(front, 'listening');
+  const registry = open(`127.0.0.1:${(front.address() as AddressInfo).port}`);
+  await expect(registry.describe('1.0')).rejects.toMatchObject({ code: 'ECONNRESET' });
+  expect(count).toBe(plainRequests);
 });
 
 test('a redirect to another host gets no credentials, and a manifest without the header gives its digest', async () => {
