@@ -122,7 +122,10 @@ test('a backup from before a volume was added needs consent, and leaves that vol
     { id: 'a0000001', lacks: ['added', 'cache'], isPartial: true },
   ]);
   await ask(restore, '409 CONFLICT', { path, body: { at: day(1) } });
-  await ask(restore, '202', { path, body: { at: day(1), partial: true } });
+  expect(await ask(restore, '409 CONFLICT', { path, body: { at: day(1), partial: true } })).toMatchObject({
+    detail: expect.stringContaining('--at a0000001'),
+  });
+  await ask(restore, '202', { path, body: { at: 'a0000001', partial: true } });
   expect(['added', 'files'].map((name) => world.row(name).status.operation?.source)).toMatchObject([
     undefined,
     { snapshot: 'b0000001' },

@@ -94,11 +94,8 @@ export const appVolumeRoutes = (parts: HistoryParts): readonly Handler[] => [
     const groups = groupsToRestore(params.name, groupsOfApp(view, params.name), body);
     for (const volume of groups.flat()) assertUnprotected(context.unredactedView, request.raw, volume);
     const { moment, listed } = await momentAt(parts, view, { app: params.name, groups, at: body.at });
-    if (moment.isPartial && body.partial !== true)
-      throw new OrionError(
-        'CONFLICT',
-        `The moment ${moment.id} lacks ${moment.lacks.join(', ')}, without backups by then: set "partial" to restore the other volumes.`,
-      );
+    const lacking = listed.filter(({ volume }) => moment.lacks.includes(volume.metadata.name));
+    if (moment.isPartial) assertPartialIsWanted(moment, lacking, body);
     const restored = listed.flatMap(({ volume, entries }) => {
       const entry = entries.find(({ id }) => id === moment.entries[volume.metadata.name]?.id);
       return entry === undefined ? [] : [{ volume, entry }];
@@ -117,7 +114,6 @@ export const appVolumeRoutes = (parts: HistoryParts): readonly Handler[] => [
     if (to === undefined)
       throw new OrionError('CONFLICT', 'No node can take a volume now: see `orion get nodes`.');
     // If a moment is on another node, the caches that it lacks start empty there, as they would after a failover.
-    const lacking = listed.filter(({ volume }) => moment.lacks.includes(volume.metadata.name));
     const leavesCaches =
       lacking.length > 0 && lacking.every(({ volume }) => isCache(volume)) && to !== first.status.node;
     const emptied = namesOf(volumesWithoutSource(lacking, to, { view, states: parts.states }));
@@ -164,6 +160,25 @@ function groupsToRestore(app: string, groups: Groups, { at, group }: AppRestoreB
     'INVALID',
     `The app "${app}" has several groups of volumes: set "group" to one of ${choices}.`,
   );
+}
+
+/** A volume with later backups may have lost its earlier ones to retention. Only a moment that is named by its id may leave it out. */
+function assertPartialIsWanted(
+  { id, lacks }: Moment,
+  lacking: readonly ListedHistory[],
+  body: AppRestoreBody,
+): void {
+  const problem = `The moment ${id} lacks ${lacks.join(', ')}`;
+  if (body.partial !== true)
+    throw new OrionError(
+      'CONFLICT',
+      `${problem}, without backups by then: set "partial" to restore the other volumes.`,
+    );
+  if (!isId(body.at) && lacking.some(({ entries }) => entries.some(({ kind }) => kind === 'backup')))
+    throw new OrionError(
+      'CONFLICT',
+      `${problem}, with later backups: name it with --at ${id} to restore the other volumes.`,
+    );
 }
 
 /** The volumes that a partial moment lacks, that their node has lost, and that have no reachable copy. */

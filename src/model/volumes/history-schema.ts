@@ -128,7 +128,7 @@ export const appRestoreBodySchema = z.strictObject({
     .boolean()
     .optional()
     .describe(
-      'Accepts a partial moment. The volumes that it lacks keep their data, or start empty if their node is lost and they have no copy.',
+      'Accepts a partial moment. The volumes that it lacks keep their data, or start empty if their node is lost and they have no copy. If one has later backups, `at` must be an id.',
     ),
   withVersion,
 });
