@@ -5,6 +5,8 @@ import { previewOf } from '../../src/features/git/preview-plan.ts';
 import { present } from '../../src/lib/assert.ts';
 import type { StoredValue } from '../../src/model/commit-plan.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
+import { areConnected, type Segment, segmentsOf } from '../../src/model/network/segments.ts';
+import type { Service } from '../../src/model/objects.ts';
 import { secretsOf } from '../../src/model/security/secret-references.ts';
 import { settingsOf } from '../../src/model/services/references.ts';
 import { applying, Lab } from '../state/lab.ts';
@@ -179,6 +181,35 @@ test('in an app, the original names stay as aliases, and only services behind th
     0,
     undefined,
     undefined,
+  ]);
+});
+
+test('a container that reaches nothing outside its app does not in a preview either', () => {
+  const back = { name: 'back', internal: true };
+  const { services } = preview({
+    together: true,
+    services: [
+      {
+        name: 'web',
+        ...container,
+        networks: [{ name: 'shop_default' }, { name: 'proxy', engine: 'join' }, back],
+      },
+      { name: 'db', ...container, networks: [back] },
+      { name: 'cron', ...container },
+    ],
+  });
+  expect(services[0]?.spec.networks).toEqual([
+    { name: 'shop-x_default' },
+    { name: 'shop-x_proxy' },
+    { name: 'shop-x_back', internal: true },
+  ]);
+  const members = services.map(({ name, spec }) => ({ metadata: { name }, spec }) as Service);
+  const [web, db, cron] = segmentsOf(members) as [Segment, Segment, Segment];
+  expect([web, db, cron].map(({ isInternal }) => isInternal)).toEqual([undefined, true, undefined]);
+  expect([areConnected(web, db), areConnected(web, cron), areConnected(db, cron)]).toEqual([
+    true,
+    true,
+    false,
   ]);
 });
 

@@ -3,6 +3,7 @@
 import type { ManifestService } from '../../model/command.ts';
 import { programsIn } from '../../model/jobs/jobs.ts';
 import { servicePorts, storedPorts } from '../../model/network/published-ports.ts';
+import { networkKeyOf } from '../../model/network/shared-networks.ts';
 import type { ServiceSpec } from '../../model/objects.ts';
 import { dependenciesOf } from '../../model/services/dependencies.ts';
 import type { Check } from '../../model/services/health.ts';
@@ -57,7 +58,7 @@ export function previewService(
         }),
       // Under its own name, so that it gets no requests of production.
       model: spec.model && { names: [scope.name(name)], slots: spec.model.slots },
-      networks: scope.omit('shared networks', spec.networks),
+      networks: previewNetworks(scope, spec),
       reachable: spec.reachable,
       metrics: undefined, // Unreviewed code must not write to Prometheus.
       update: undefined,
@@ -65,6 +66,20 @@ export function previewService(
       stopped: undefined,
     }),
   };
+}
+
+/** A preview joins no network of production. If one is internal, it gets its own of each, so that its containers are as confined. */
+function previewNetworks(scope: PreviewScope, { app, networks }: ServiceSpec): ServiceSpec['networks'] {
+  const all = [...scope.services.values()].flatMap((spec) => spec.networks ?? []);
+  scope.omit('shared networks', networks);
+  if (!all.some(({ internal }) => internal)) return undefined;
+  return networks?.map(({ name, internal }) => {
+    const key = networkKeyOf(name);
+    return {
+      name: `${scope.owner}_${key === `${app}_default` ? 'default' : key}`,
+      ...(internal && { internal }),
+    };
+  });
 }
 
 function previewPorts(scope: PreviewScope, spec: ServiceSpec): Pick<ServiceSpec, 'ports' | 'publish'> {
