@@ -2,6 +2,7 @@
 
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
+import { EventEmitter, once } from 'node:events';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -13,6 +14,8 @@ import { singleShelf } from '../../agent/volumes/copier/shelves.ts';
 import { givenUpWarnings } from '../../agent/volumes/given-up.ts';
 import { keptIn, markExpiring, writeKeptRecord } from '../../agent/volumes/layout.ts';
 import { completeMarkOf, precopyOf } from '../../agent/volumes/precopy.ts';
+import type { CopierState } from '../../agent/volumes/replication/calls.ts';
+import { KeptTransfers } from '../../agent/volumes/replication/kept-transfers.ts';
 import { lacksPrecopy } from '../../agent/volumes/thin.ts';
 import { present } from '../../src/lib/assert.ts';
 import { KiB, MiB } from '../../src/lib/limits.ts';
@@ -232,6 +235,30 @@ test('with a precopy, a library outlasts whatever the app does right after a fai
   fs.rmSync(next.data, { recursive: true });
   expect([holder.dependents(), await removePrecopy(holder.kept()[0]!.home)]).toEqual([[], false]);
   await setup.expectKept();
+});
+
+test('a precopy keeps to the rate of its volume, and reports its progress', async () => {
+  const { volume, holder, push } = await library();
+  await push(keeping(1));
+  const kept = keptIn(`${holder.directory}.kept`);
+  const shown: CopierState['progress'][number][] = [];
+  const events = new EventEmitter();
+  const transfers: KeptTransfers = new KeptTransfers({
+    nodeId: 'n2',
+    copies: holder.copies,
+    layout: { kept: () => kept },
+    onKeptChange: () => events.emit('kept'),
+    onChange: () => shown.push(...transfers.progress()),
+    log: () => {},
+  } as never);
+  const order = { uid: volume.uid, id: kept[0]?.id, from: 'n2', to: 'n2', port: 1, megabytesPerSecond: 10 };
+  const beganMs = performance.now();
+  transfers.configure({ keptTransfers: [order] } as never);
+  onTestFinished(() => transfers.configure({} as never));
+  await once(events, 'kept');
+  expect(performance.now() - beganMs).toBeGreaterThan(1_900); // For 20 MiB.
+  expect(shown[0]).toMatchObject({ uid: volume.uid, doneBytes: expect.any(Number), totalBytes: 20 * MiB });
+  expect([transfers.progress(), lackingPrecopy(holder)]).toEqual([[], 0]);
 });
 
 test('a failover continues a precopy that is not complete, and needs space only for the rest', async () => {

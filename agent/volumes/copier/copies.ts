@@ -267,9 +267,12 @@ export class Copies {
   }
 
   /** Writes the precopy of the thin kept data in the directory `entry` (../precopy.ts). */
-  precopy({ uid, entry }: Pick<ThinSource, 'uid' | 'entry'>, signal?: AbortSignal): Promise<void> {
-    const work = new Work(entry, { reserveBytes: this.#options.reserveBytes, signal });
-    return writePrecopy(entry, this.#store.baseOf(uid), work);
+  precopy(
+    { uid, entry }: Pick<ThinSource, 'uid' | 'entry'>,
+    { bytesPerSecond = Infinity, ...options }: CopyOptions & { readonly bytesPerSecond?: number } = {},
+  ): Promise<void> {
+    const work = new Work(entry, { ...options, reserveBytes: this.#options.reserveBytes });
+    return writePrecopy(entry, this.#store.baseOf(uid), work, bytesPerSecond);
   }
 
   /**

@@ -66,7 +66,7 @@ export async function detach(entry: string, base: Base, work: Work): Promise<voi
   const saveAll = (reader: KeptGenerationReader): Promise<boolean> =>
     saveFiles(reader, base.index, () => true);
   const into = fs.existsSync(join(claimedPrecopyOf(entry), 'saved')) ? claimedPrecopyOf(entry) : entry;
-  const isComplete = await withThinReader(entry, [base], work, saveAll, into);
+  const isComplete = await withThinReader(entry, [base], work, saveAll, { into });
   await syncFileSystem(entry, work.signal);
   if (isComplete) markDetached(entry);
 }

@@ -36,6 +36,8 @@ export interface KeptGenerationOptions {
   readonly savedBlockDirectories: readonly string[];
   readonly bases: readonly Base[];
   readonly work: Work;
+  /** Awaited after each block that is saved. */
+  readonly pace?: ((bytes: number) => Promise<void>) | undefined;
 }
 
 const shortHash = (bytes: Buffer): string => createHash('sha256').update(bytes).digest('hex').slice(0, 32);
@@ -151,7 +153,7 @@ export class KeptGenerationReader {
     options: { blocks: readonly number[]; sources: readonly number[]; isFinal?: boolean },
   ): Promise<number[]> {
     const { blocks, sources, isFinal = false } = options;
-    const { work } = this.options;
+    const { work, pace } = this.options;
     const file = openSaved(path, sources[0]);
     const missing: number[] = [];
     try {
@@ -171,6 +173,7 @@ export class KeptGenerationReader {
         work.claim(data.length);
         work.countRead(data.length);
         writeAll(file, data, block * blockBytes);
+        if (pace !== undefined) await pace(data.length);
       }
       return missing;
     } finally {

@@ -17,21 +17,29 @@ import { type Base, blocksOf, type KeptGenerationReader } from './kept-generatio
 import { removeAll } from './removal.ts';
 import { requireSpaceForFullCopy } from './sizes.ts';
 import { withThinReader } from './thin-data.ts';
-import type { Work } from './work.ts';
+import { rateLimit, type Work } from './work.ts';
 
 /** `entry`: its directory. Throws DISK_FULL. */
-export async function writePrecopy(entry: string, copy: Base, work: Work): Promise<void> {
+export async function writePrecopy(
+  entry: string,
+  copy: Base,
+  work: Work,
+  bytesPerSecond: number,
+): Promise<void> {
   if (wasReleased(entry)) throw new OrionError('DISK_FULL', 'it has needed that space for other data');
   // A promotion that failed has claimed the first one.
   const directory = fs.existsSync(claimedPrecopyOf(entry)) ? claimedPrecopyOf(entry) : precopyOf(entry);
+  const { sizeBytes } = await summarize(join(entry, 'index'), work);
+  work.totalBytes = sizeBytes;
   if (!fs.existsSync(join(directory, 'saved'))) {
-    requireSpaceForFullCopy((await summarize(join(entry, 'index'), work)).sizeBytes, entry);
+    requireSpaceForFullCopy(sizeBytes, entry);
     // Not with one recursive call, which would bring back an entry that has been removed.
     if (!fs.existsSync(directory)) fs.mkdirSync(directory, 0o700);
     fs.mkdirSync(join(directory, 'saved'), 0o700);
   }
   try {
-    await withThinReader(entry, [copy], work, saveAll, directory);
+    const pace = rateLimit(bytesPerSecond, work.signal);
+    await withThinReader(entry, [copy], work, saveAll, { into: directory, pace });
   } catch (error) {
     if (isOrionError(error, 'DISK_FULL')) await removePrecopy(entry);
     throw error;

@@ -56,11 +56,11 @@ export async function withThinReader<T>(
   bases: readonly Base[],
   work: Work,
   use: (reader: KeptGenerationReader) => Promise<T>,
-  into = entry,
+  { into = entry, pace }: { readonly into?: string } & Pick<KeptGenerationOptions, 'pace'> = {},
 ): Promise<T> {
   const options = thinReaderOptions(entry, bases, work);
   const savedBlockDirectories = [...new Set([into, ...options.savedBlockDirectories])];
-  const reader = new KeptGenerationReader({ ...options, savedBlockDirectories });
+  const reader = new KeptGenerationReader({ ...options, savedBlockDirectories, pace });
   return use(reader).finally(() => reader.close());
 }
 

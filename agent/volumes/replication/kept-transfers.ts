@@ -23,6 +23,8 @@ import type { Holding } from './holding.ts';
 const refusalBackoff = { baseMs: 1_000, maxMs: 6 * 3_600_000 };
 /** While the receiver lacks its orders or its copy, or has yet to report the entry. */
 const waitingBackoff = { baseMs: 200, maxMs: 30_000 };
+/** The shortest time between two reports of progress. */
+const progressMs = 1_000;
 
 interface KeptTransfersOptions {
   readonly nodeId: string;
@@ -43,6 +45,7 @@ interface Sending {
   readonly ended: AbortController;
   offer?: EntryOffer;
   warning?: string | undefined;
+  progress?: CopierState['progress'][number] | undefined;
 }
 
 export class KeptTransfers {
@@ -78,6 +81,10 @@ export class KeptTransfers {
     return [...this.#sending.values()].flatMap(({ order: { uid }, warning }) =>
       warning === undefined ? [] : { uid, message: warning },
     );
+  }
+
+  progress(): CopierState['progress'] {
+    return [...this.#sending.values()].flatMap(({ progress }) => progress ?? []);
   }
 
   /** Takes an entry that the orders name, and any entry from the node of a volume that this one holds (copier/shared-entries.ts). */
@@ -141,12 +148,24 @@ export class KeptTransfers {
     }
   }
 
-  async #precopy({ order: { id, uid }, ended: { signal } }: Sending): Promise<void> {
-    const { copies, layout, onKeptChange, log } = this.#options;
+  async #precopy(sending: Sending): Promise<void> {
+    const { nodeId, copies, layout, onKeptChange, onChange, log } = this.#options;
+    const { id, uid, megabytesPerSecond } = sending.order;
+    const { signal } = sending.ended;
     signal.throwIfAborted();
     const entry = layout.kept().find((one) => one.id === id && one.uid === uid);
     if (entry === undefined || !lacksPrecopy(entry)) return;
-    await copies.precopy({ uid, entry: dirname(entry.path) }, signal);
+    let shownMs = performance.now();
+    const onProgress = (doneBytes: number, totalBytes?: number): void => {
+      if (performance.now() - shownMs < progressMs) return;
+      shownMs = performance.now();
+      sending.progress = { uid, activity: `copying kept data on ${nodeId}`, doneBytes, totalBytes };
+      onChange();
+    };
+    const options = { signal, onProgress, bytesPerSecond: megabytesPerSecond * 1_000_000 };
+    await copies
+      .precopy({ uid, entry: dirname(entry.path) }, options)
+      .finally(() => (sending.progress = undefined));
     log({ volume: entry.name, id }, 'kept data is ready for a failover');
     onKeptChange();
   }

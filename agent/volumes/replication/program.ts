@@ -226,7 +226,7 @@ function onChange(): void {
       diskErrors,
       keptChanges,
       warnings,
-      progress: [...own.progress, ...held.progress],
+      progress: [...own.progress, ...held.progress, ...keptTransfers.progress()],
       notices: [...(own.notices ?? []), ...(held.notices ?? [])],
       ...(transport.port !== undefined && { port: transport.port }),
     };
