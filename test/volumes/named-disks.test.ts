@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { readLock } from '../../agent/lock.ts';
 import { diskProblem, mountProblem } from '../../agent/mounts/guard.ts';
 import { resolveUsers } from '../../agent/users/users.ts';
 import { Copies } from '../../agent/volumes/copier/copies.ts';
@@ -16,6 +17,7 @@ import { keptIn } from '../../agent/volumes/layout.ts';
 import { withVolumePaths } from '../../agent/volumes/paths.ts';
 import { readDiskRecords } from '../../agent/volumes/places/disk-records.ts';
 import { NamedDisks } from '../../agent/volumes/places/named-disks.ts';
+import { present } from '../../src/lib/assert.ts';
 import { MiB } from '../../src/lib/limits.ts';
 import type { Node } from '../../src/model/objects.ts';
 import { placeOf } from '../../src/model/volumes/places.ts';
@@ -303,6 +305,24 @@ describe.skipIf(!isRoot)('in a cluster', () => {
       await importing(source);
       await expectFilms('imported');
       expect(keptOn(node)).toMatchObject([{ name: 'films', reason: 'replaced' }]);
+    });
+
+    step('an import goes on while another disk is added', async () => {
+      const { node = '' } = (await rig.volume('films')).status;
+      const { dataDir } = rig.agent(node);
+      const source = join(pathOf(node), 'old-films');
+      const spare = pathOf('spare');
+      mount('spare');
+      const { pid } = present(readLock(join(dataDir, 'copier.json')), 'a copier runs');
+      process.kill(pid, 'SIGSTOP'); // So that the import is in flight when the disk comes.
+      const importing = succeeds('volume', 'import', 'films', '--from', `${node}:${source}`);
+      await rig.cluster.until(
+        'the import has begun',
+        async () => (await rig.volume('films')).status.operation !== undefined,
+      );
+      await Promise.all([importing, succeeds('node', 'disk', 'add', node, 'spare', spare)]);
+      await expectFilms('imported');
+      await succeeds('node', 'disk', 'rm', node, 'spare');
     });
 
     step.skipIf(user === undefined)('a service of `--run-as` owns its files on the disk', async () => {

@@ -24,7 +24,7 @@ import type { NamedDisks } from '../places/named-disks.ts';
 import type { Place } from '../places/place.ts';
 import type { AgentCalls, CopierCalls, CopierConfig } from '../replication/calls.ts';
 import type { Work } from '../replication/jobs.ts';
-import { type InputOf, Link, type LinkMessage, type OutputOf } from '../replication/link.ts';
+import { CopierRestarted, type InputOf, Link, type LinkMessage, type OutputOf } from '../replication/link.ts';
 
 const idleMs = 10_000;
 const restartBackoff = { baseMs: 200, maxMs: 30_000 };
@@ -97,6 +97,7 @@ export class CopierProcess {
 
   /** Ends the copier. The next one reads its directory again. */
   restart(): void {
+    this.#running?.link.close(new CopierRestarted('a disk for volumes has changed meanwhile'));
     this.#end(undefined);
   }
 

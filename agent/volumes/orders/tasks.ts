@@ -4,7 +4,9 @@
 //
 // T1. A task runs once, and is aborted when it is no longer wanted. Its result is reported for as long as it
 //     is wanted (O4 of volume-orders.ts).
+// T2. One that a restart of the copier has interrupted starts again, as it does after a restart of the agent.
 
+import { setImmediate } from 'node:timers/promises';
 import { messageOf } from '../../../src/lib/errors.ts';
 import type { Log } from '../../../src/lib/log.ts';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
@@ -17,6 +19,10 @@ import type {
 import type { VolumeState } from '../../../src/protocol/agent/volume-orders.ts';
 import { retryAfterSilence } from '../../shares/shares.ts';
 import type { Work } from '../replication/jobs.ts';
+import { CopierRestarted } from '../replication/link.ts';
+
+/** Of one task (T2). Adding a disk restarts the copier, and so does each change of a failing one. */
+const attemptsMax = 5;
 
 export interface Task {
   readonly id: string;
@@ -72,7 +78,7 @@ export class Tasks {
     };
   }
 
-  async #run(started: Started): Promise<void> {
+  async #run(started: Started, attempt = 1): Promise<void> {
     const { id, step, volumes, run } = started.task;
     const { signal } = started.controller;
     const common = { id, ...(step !== undefined && { step }) };
@@ -94,6 +100,11 @@ export class Tasks {
       };
       started.results = volumes.map(resultOf);
     } catch (cause) {
+      if (cause instanceof CopierRestarted && attempt < attemptsMax) {
+        this.#onChange();
+        await setImmediate(); // The review of the disks comes first.
+        if (!signal.aborted) return this.#run(started, attempt + 1);
+      }
       if (signal.aborted) return;
       const error = messageOf(cause);
       this.#log({ ...common, volumes: volumes.map(({ name }) => name), error }, 'volume task failed');

@@ -32,6 +32,9 @@ interface Pending {
   readonly onProgress: Work['onProgress'] | undefined;
 }
 
+/** Rejects the calls to a copier that its agent has restarted. The next copier may complete them. */
+export class CopierRestarted extends Error {}
+
 export class Link<Own extends Calls<Own>, Other extends Calls<Other>> {
   readonly #send: (message: LinkMessage) => void;
   readonly #handlers: Own;

@@ -21,7 +21,7 @@ import { volumes } from './volumes.ts';
 
 /**
  * The samples of one round are written at once. `disks` is early, because a new disk restarts the copier of its node, which fails an
- * import. `failover` is last, so that its node gets no data of the others.
+ * import in 0.4.0. `failover` is last, so that its node gets no data of the others.
  */
 const rounds = [
   [basics, disks],
