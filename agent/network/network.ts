@@ -88,6 +88,8 @@ export class Network implements Lifecycle {
   #reportedNetworks = '';
   #isSending = false;
   #isAwaitingCertificate = false;
+  /** Rows still arrive during a shutdown, and must not attach this node to the proxy again. */
+  #hasLeft = false;
   #idle: NodeJS.Timeout | undefined;
 
   constructor(options: NetworkOptions) {
@@ -262,7 +264,7 @@ export class Network implements Lifecycle {
 
   /** Call when the agent stops together with its services. */
   async leave(): Promise<void> {
-    this.#isAwaitingCertificate = false;
+    this.#hasLeft = true;
     await Promise.all([this.#leaveProxy(), this.#options.names?.leave(), this.strict.leave()]);
   }
 
@@ -290,7 +292,7 @@ export class Network implements Lifecycle {
   /** Starts or leaves the proxy, which runs while there are ports, routes or a shared address (N1). */
   #decide(): void {
     const clusterId = this.#options.clusterId();
-    if (clusterId === undefined) return;
+    if (clusterId === undefined || this.#hasLeft) return;
     if (this.#clusterId !== clusterId) {
       void this.#leaveProxy(); // N3
       this.#clusterId = clusterId;

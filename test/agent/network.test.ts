@@ -94,6 +94,22 @@ test('the proxy serves while agents come and go, and ends with the last one that
   await until('the proxy has ended', () => !hasProxy(leader));
 });
 
+test('rows that arrive during a shutdown start no proxy again', async () => {
+  const { leader, port } = await cluster();
+  const agent = await agentFor(leader);
+  await until('the leader knows the proxy', () =>
+    leader.messages.some((one) => one.type === 'proxy' && one.proxy.port !== undefined),
+  );
+  const ended = agent.shutDown();
+  await until('the proxy has ended', () => !hasProxy(leader));
+  leader.broadcast(message(leader, { 'service/web': published(port) }));
+  await expect(until('another proxy runs', () => hasProxy(leader), 1_500)).rejects.toThrow(
+    'another proxy runs',
+  );
+  leader.broadcast({ type: 'shutdown' });
+  await ended;
+});
+
 test('a replica of a waking service serves as soon as it listens, however young it is', async () => {
   const { leader, port } = await cluster({ onDemand: 'waking' });
   const agent = await agentFor(leader, { timing: { ...quick, aliveMs: 600_000, stableMs: 700_000 } });
