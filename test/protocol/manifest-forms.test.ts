@@ -149,6 +149,11 @@ test.each<[string, string, Partial<ServiceSpec>]>([
   expect(specOf(`${server}      ${field}\n`)).toMatchObject(spec);
 });
 
+test('a volume takes its copies in quotes', () => {
+  const [manifest] = parseManifests(`${head}${server}  volumes: [{ name: db, copies: "2" }]\n`, 'yaml');
+  expect(manifest?.sections?.volumes).toEqual([{ name: 'db', copies: 2 }]);
+});
+
 test('a command takes numbers as they are written', () => {
   const command = ['node', 'server.js', '--port', '8080', '1.10'];
   expect(specOf(`${program}      command: [node, server.js, --port, 8080, 1.10]\n`)?.command).toEqual(
@@ -204,6 +209,7 @@ test.each([
   ['env: { A: }', 'env.A: … empty … "" …'],
   ['env: { A: [1] }', 'env.A: must be a string: write it in quotes'],
   ['env: x', 'env: … map … not a text'],
+  ['rollout: { deadlineSeconds: "1.5" }', 'rollout.deadlineSeconds: … write 1.5 without quotes'],
   ['env: { my-key: x }', 'env.my-key: … variable name … my_key'],
   ['environment: { A: x }', 'environment: unknown key; did you mean env?'],
   ['args: --port 8080', 'args: must be a list: write args: ["--port","8080"]'],

@@ -82,7 +82,7 @@ class Forms {
       const [name = 'web'] = Object.keys(spec['services']);
       this.#refuse(path, `must be a list: write each service as - name: ${name}`);
     }
-    const { services, routes, jobs } = spec;
+    const { services, routes, jobs, volumes } = spec;
     if (isRaw(jobs))
       this.#refuse(
         ['spec', 'jobs'],
@@ -102,6 +102,9 @@ class Forms {
           services: services.map((service: unknown, index) => this.#service(service, [...path, index])),
         }),
         ...(Array.isArray(routes) && { routes: this.#each(routes, ['spec', 'routes'], this.#routes) }),
+        ...(Array.isArray(volumes) && {
+          volumes: this.#each(volumes, ['spec', 'volumes'], { copies: whole }),
+        }),
       },
     };
   }

@@ -384,6 +384,14 @@ const typeWords: Readonly<Record<string, string>> = {
   record: 'a map of keys and values',
 };
 
+const numberText = /^-?\d{1,15}(\.\d{1,15})?$/;
+/** The texts that would have each type without their quotes. */
+const quotable: Readonly<Record<string, RegExp>> = {
+  number: numberText,
+  int: numberText,
+  boolean: /^(true|false)$/,
+};
+
 export function inWords(issue: z.core.$ZodRawIssue): string | undefined {
   const { code, input } = issue;
   if (input === undefined) {
@@ -395,6 +403,8 @@ export function inWords(issue: z.core.$ZodRawIssue): string | undefined {
   const expected = typeWords[issue.expected] ?? issue.expected;
   if (input === null)
     return (issue.path ?? []).length === 0 ? 'it is empty' : `it is empty: write ${expected}`;
+  if (typeof input === 'string' && (quotable[issue.expected]?.test(input) ?? false))
+    return `${expected} is expected here, not a text: write ${input} without quotes`;
   return `${expected} is expected here, not ${typeWords[Array.isArray(input) ? 'array' : typeof input] ?? 'this'}`;
 }
 
