@@ -3,7 +3,7 @@
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { copyOfCase } from '../importing/folder.ts';
+import { copyOfCase, folderWith } from '../importing/folder.ts';
 import { AppLab, canRunApps } from './app-lab.ts';
 
 describe.skipIf(!canRunApps)('programs from a directory', () => {
@@ -97,6 +97,12 @@ describe.skipIf(!canRunApps)('programs from a directory', () => {
     expect(await lab.fetch(lab.node.box, `http://127.0.0.1:${replica?.status.ports['http']}/`)).toBe(
       'album\n',
     );
+  });
+
+  test('a single file responds on the port of `--port`', async () => {
+    const server = 'require("http").createServer((_, it) => it.end("single")).listen(process.env.PORT)';
+    await run(folderWith({ 'app.js': server }), 'start', 'app.js', '--port', '3000');
+    expect(await responseAt(3000)).toBe('single');
   });
 
   test('51-start-server-framework runs the server that its build makes, also with NODE_ENV=production', async () => {

@@ -1,8 +1,8 @@
 // Archives that go from a client to several peers and back, over their real APIs and disks.
 
 import { randomBytes } from 'node:crypto';
-import { readdirSync, truncateSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { mkdirSync, readdirSync, truncateSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { archiveLimits } from '../../src/features/archives/limits.ts';
@@ -184,6 +184,20 @@ const storeAlone = (clock: Clock = systemClock): Promise<ArchiveStore> =>
     isNamed: () => false,
     report: () => {},
   });
+
+test('a peer stores 20 GiB, and no more', async () => {
+  const [last, excess] = [archiveOf(randomBytes(1_000)), archiveOf(randomBytes(1_000))];
+  const sparse = join(first.directory, 'alone', `${'0'.repeat(64)}.tar`);
+  mkdirSync(dirname(sparse));
+  writeFileSync(sparse, '');
+  truncateSync(sparse, 20 * 2 ** 30 - last.bytes);
+  const store = await storeAlone();
+  await store.append(last, 0, last.read(0));
+  await expect(store.append(excess, 0, excess.read(0))).rejects.toMatchObject({
+    code: 'STORE_FULL',
+    message: expect.stringContaining('stores at most'),
+  });
+});
 
 test('a slow reader of a damaged file leaves the new copy alone', async () => {
   const store = await storeAlone();

@@ -1,8 +1,10 @@
 // A short life of a cluster that an installed `orion` runs: a service, a program with the client, an end by Ctrl-C.
 
+import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { trySignal } from '../../src/platform/process/signals.ts';
 import { until } from '../e2e/until.ts';
 import type { Project } from './npm.ts';
 
@@ -27,7 +29,7 @@ export const isUntyped: IsAny<typeof orion> | IsAny<Service> = false;
 const startMsMax = 5 * 60_000;
 
 /** Runs the cluster and `programFile` against it. Throws when something is not as the README says. */
-export async function tryCluster(project: Project, programFile: string): Promise<void> {
+export function tryCluster(project: Project, programFile: string): Promise<void> {
   const dev = project.start(
     'node',
     'node_modules/orion/dist/src/main.js',
@@ -35,6 +37,25 @@ export async function tryCluster(project: Project, programFile: string): Promise
     '--apply',
     'node_modules/orion/examples/hello/orion.yaml',
   );
+  return withDemo(dev, async (output) => {
+    const version = await project.run('npx', 'orion', 'version');
+    if (!version.includes('peer-3')) throw new Error(`orion version prints: ${version}`);
+    const peers = [...output.matchAll(/^peer-\d .*(http:\S+)$/gm)].map(([, peer]) => peer);
+    const said = await project.run('node', programFile, peers.join(','));
+    if (said !== 'hello\nNOT_FOUND\n') throw new Error(`the program prints: ${said}`);
+  });
+}
+
+/** The first commands of the README, in a fresh clone. */
+export function tryClone(clone: Project): Promise<void> {
+  return withDemo(clone.start('npm', 'start'), async () => {
+    const services = await clone.run('node', 'dist/src/main.js', 'get', 'services');
+    if (!services.includes('hello')) throw new Error(`orion get services prints: ${services}`);
+  });
+}
+
+/** Calls `use` once the example of `dev` responds, and then ends it as Ctrl-C does. */
+async function withDemo(dev: ChildProcess, use: (output: string) => Promise<void>): Promise<void> {
   let output = '';
   for (const stream of [dev.stdout, dev.stderr]) {
     stream?.setEncoding('utf8').on('data', (part: string) => (output += part));
@@ -57,13 +78,9 @@ export async function tryCluster(project: Project, programFile: string): Promise
     // A replica counts as running once its process lives, which may be before it listens.
     const greeting = await until('the example responds', async () => (await fetch(url)).text());
     if (!greeting.includes('Hello')) throw new Error(`the example responds: ${greeting}`);
-    const version = await project.run('npx', 'orion', 'version');
-    if (!version.includes('peer-3')) throw new Error(`orion version prints: ${version}`);
-    const peers = [...output.matchAll(/^peer-\d .*(http:\S+)$/gm)].map(([, peer]) => peer);
-    const said = await project.run('node', programFile, peers.join(','));
-    if (said !== 'hello\nNOT_FOUND\n') throw new Error(`the program prints: ${said}`);
+    await use(output);
   } finally {
-    dev.kill('SIGINT');
+    if (dev.pid !== undefined) trySignal(-dev.pid, 'SIGINT');
     await exit;
   }
   if (dev.exitCode !== 0)

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { messageOf } from '../../src/lib/errors.ts';
 import { removeTestDirectory } from '../e2e/leftovers.ts';
-import { compileProgram, tryCluster } from './cluster.ts';
+import { compileProgram, tryClone, tryCluster } from './cluster.ts';
 import { Project } from './npm.ts';
 
 /** The oldest Node that `engines` allows, and the newest of each line after it. */
@@ -80,6 +80,7 @@ try {
   const packed = new Project(join(directory, 'packed'), hereFolder);
   let program = '';
   let archive = '';
+  const repository = writeRepository();
 
   const packing = check('npm pack, install, compile a program', async () => {
     // The build that runs this test. The installation from git builds anew, and must have the same files.
@@ -91,7 +92,7 @@ try {
 
   const cloning = check('npm install from git', async () => {
     const cloned = new Project(join(directory, 'cloned'), hereFolder);
-    await cloned.install(`git+file://${writeRepository()}`);
+    await cloned.install(`git+file://${repository}`);
     await packing;
     const [files, expected] = [filesOf(cloned), filesOf(packed)];
     const odd = [...files, ...expected].filter((file) => !files.includes(file) || !expected.includes(file));
@@ -119,6 +120,11 @@ try {
   };
 
   await Promise.all([cloning, ...nodeVersions.map(tryOn)]);
+
+  await check('npm start in a clone', async () => {
+    git(directory, 'clone', '-q', repository, 'clone');
+    await tryClone(new Project(join(directory, 'clone'), hereFolder));
+  });
 } finally {
   await removeTestDirectory(directory);
 }

@@ -1,7 +1,7 @@
 // npm and the programs that it installs, run as a user would run them.
 
 import { spawn, type ChildProcess } from 'node:child_process';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 
@@ -31,6 +31,7 @@ export class Project {
   constructor(directory: string, nodeFolder: string, fields: object = {}) {
     this.directory = directory;
     this.#nodeFolder = nodeFolder;
+    if (existsSync(join(directory, 'package.json'))) return;
     mkdirSync(directory, { recursive: true });
     writeFileSync(
       join(directory, 'package.json'),
@@ -43,6 +44,7 @@ export class Project {
       cwd: this.directory,
       env: environmentOf(this.#nodeFolder),
       stdio: ['ignore', 'pipe', 'pipe'],
+      detached: true, // A process group of its own, as in a shell.
     });
   }
 

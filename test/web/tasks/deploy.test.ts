@@ -157,6 +157,29 @@ journey(
       expect(stored).not.toContain('hunter2');
     });
 
+    step('a plan before the first stats is the same as a later one', async () => {
+      const planned = async (): Promise<unknown> => {
+        await openForm();
+        const [request] = await Promise.all([
+          page.waitForRequest(/\/api\/deploy\?/),
+          plan({ Image: 'localhost/greeter:v1', Name: 'early', 'App port': '8080', Volumes: '/data' }),
+        ]);
+        await button(page, 'Start over').click();
+        return request.postDataJSON();
+      };
+      const later = await planned();
+      const watch = /\/api\/watch\?stats=true/;
+      await page.route(watch, (route) =>
+        route.continue({ url: route.request().url().replace('stats=true', 'stats=false') }),
+      );
+      try {
+        await page.goto(new URL(page.url()).origin);
+        expect(await planned()).toEqual(later);
+      } finally {
+        await page.unroute(watch);
+      }
+    });
+
     step('a taken name is refused, and an abandoned plan leaves no secret', async () => {
       await openForm();
       await plan(
