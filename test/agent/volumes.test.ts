@@ -7,7 +7,7 @@ import { buildVariablesOf } from '../../agent/sources/build-variables.ts';
 import { withVolumePaths } from '../../agent/volumes/paths.ts';
 import type { Workload } from '../../src/model/objects.ts';
 import { until } from '../e2e/until.ts';
-import { assigned, forever, script } from './rig.ts';
+import { assigned, forever, isPidAlive, quick, script } from './rig.ts';
 import { claim, VolumeRig } from './volume-rig.ts';
 
 const volumes = [{ volume: 'db' }];
@@ -187,4 +187,27 @@ test('a service waits for another one that is stopping on its volume', async () 
   await until('the old one handles signals', () => fs.existsSync(join(rig.data, 'up')));
   await rig.run('renamed', appending());
   expect(rowsOf(rig)).toBe('xlastx');
+});
+
+test('a replica stops as soon as its disk has a fault, without waiting for a poll', async () => {
+  const rig = await VolumeRig.start({ timing: { ...quick, volumeOrdersMs: 100, adoptedPollMs: 3_600_000 } });
+  const order = (version: number, everySeconds: number): void => {
+    const volume = { ...claim, isCopied: false, exclude: [], keepBeforeRollout: 0 };
+    const limits = { everySeconds, pauseSeconds: 1, megabytesPerSecond: 1 };
+    const groups = [{ owner: rig.nodeId, volumes: [volume], holders: [], copyTasks: [], ...limits }];
+    rig.order({
+      type: 'volumes.orders',
+      version: { epoch: 0, term: 1, version },
+      wallMs: Date.now(),
+      groups,
+      discard: [],
+    });
+  };
+  await rig.create('first', appending());
+  order(1_000, 60);
+  rig.leader.desire(rig.replica('long', script(forever, { volumes })));
+  const { pid = 0 } = await rig.leader.status('long', { state: 'running' });
+  fs.renameSync(join(rig.dataDir, 'volumes'), join(rig.dataDir, 'unmounted'));
+  order(1_001, 30); // New orders cause a review.
+  await until('the replica has stopped', () => !isPidAlive(pid));
 });
