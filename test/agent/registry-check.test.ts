@@ -118,9 +118,10 @@ test.each([
     socket.once('readable', () => {
       const start = socket.read() as Buffer;
       socket.unshift(start);
-      if (!start.toString().startsWith('HEAD')) return void tls.emit('connection', socket);
-      count += 1;
-      socket.resume().end('HTTP/1.0 400 Bad Request\r\n\r\n');
+      if (start.toString().startsWith('HEAD')) {
+        count += 1;
+        socket.resume().end('HTTP/1.0 400 Bad Request\r\n\r\n');
+      } else tls.emit('connection', socket);
     }),
   ).listen(0, '127.0.0.1');
   onTestFinished(() => void front.close());
