@@ -83,7 +83,8 @@ async function withDemo(dev: ChildProcess, use: (output: string) => Promise<void
     if (dev.pid !== undefined) trySignal(-dev.pid, 'SIGINT');
     await exit;
   }
-  if (dev.exitCode !== 0)
+  // After Ctrl-C, the status of npm is not that of its script.
+  if (dev.exitCode !== 0 && dev.spawnfile !== 'npm')
     throw new Error(`orion dev ends with ${dev.exitCode ?? dev.signalCode}:\n${output}`);
 }
 
