@@ -20,7 +20,7 @@ import { mainFile, type Program } from '../e2e/program.ts';
 import type { Box } from '../hosts/box.ts';
 import { startCluster } from '../hosts/cluster.ts';
 import { Hosts } from '../hosts/hosts.ts';
-import { isDocker } from './engine-name.ts';
+import { isUnpacked } from './engine-name.ts';
 import { type LabEngine, packBusybox, startEngine, whyNoEngine } from './engines.ts';
 
 export { image } from './engines.ts';
@@ -57,7 +57,7 @@ export class AppLab {
   /** Resolves when every node is ready and has {@link image}. `hasNames`: the agents provide NAME.orion. `program`: the main.js of the daemons. */
   static async start({ nodes: count = 1, hasNames = false, program = mainFile } = {}): Promise<AppLab> {
     const names = Array.from({ length: count }, (_, at) => `pi-${at + 1}`);
-    const hosts = await Hosts.start([...names, 'laptop'], { ownHostsFiles: hasNames || isDocker });
+    const hosts = await Hosts.start([...names, 'laptop'], { ownHostsFiles: hasNames || isUnpacked });
     const engines = new Map<Box, LabEngine>();
     try {
       const files = packBusybox(hosts.directory);

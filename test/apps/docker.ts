@@ -7,7 +7,6 @@ import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { basename, join } from 'node:path';
-import { assert } from '../../src/lib/assert.ts';
 import { removeTestDirectory } from '../e2e/leftovers.ts';
 import { projectRoot } from '../e2e/program.ts';
 import { until } from '../e2e/until.ts';
@@ -73,11 +72,6 @@ export class TestDocker {
 
   /** `box` must have its own mounts. It gets an empty /run. */
   static async start(box: Box, usesContainerdStore: boolean): Promise<TestDocker> {
-    const mounts = '/proc/self/ns/mnt';
-    assert(
-      box.inside.do('readlink', mounts).trim() !== fs.readlinkSync(mounts),
-      'the box has its own mounts',
-    );
     box.inside.do('sh', '-ec', 'mount -t tmpfs none /run; mount --make-rshared /');
     const engine = new TestDocker(box, usesContainerdStore);
     try {

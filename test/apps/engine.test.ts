@@ -28,6 +28,11 @@ test.skipIf(!canRunApps)(`the engine is ${engineName}`, async () => {
       engineName === 'docker' ? ['overlay2', false] : ['overlayfs', true],
     );
   }
+  if (engineName === 'podman-5') {
+    expect((await api.ask<Info>({ path: '/info' })).ServerVersion).toMatch(/^5\./);
+    const helpers = '{{.Host.NetworkBackendInfo.Version}}, {{.Host.NetworkBackendInfo.DNS.Version}}';
+    expect(engine.cli('info', '--format', helpers)).toMatch(/^netavark 1\.14\.\d+, aardvark-dns 1\.14\./);
+  }
 });
 
 test.skipIf(!canRunApps)('a closed engine leaves no process, cgroup or file', async () => {

@@ -3,13 +3,14 @@
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { present } from '../../src/lib/assert.ts';
+import { assert, present } from '../../src/lib/assert.ts';
 import { findProgram, noContainers, TestEngine } from '../agent/containers/engine.ts';
 import type { Box } from '../hosts/box.ts';
 import { Hosts } from '../hosts/hosts.ts';
 import { whyNoNamespaces } from '../hosts/namespace.ts';
 import { hasDocker, TestDocker } from './docker.ts';
-import { engineName, isDocker } from './engine-name.ts';
+import { engineName, isDocker, isUnpacked } from './engine-name.ts';
+import { hasPodman5, startPodman5 } from './podman-5.ts';
 
 /** All of busybox. It serves /www/index.html ("hello") on port 80, and has /state/first.txt ("seed") of the user 1000. */
 export const image = 'localhost/busybox:1';
@@ -30,14 +31,20 @@ export interface LabEngine {
 /** Why the engine cannot run here; undefined where it can. */
 export function whyNoEngine(): string | undefined {
   if (isDocker && !hasDocker) return '`.ci/install docker` has not run';
+  if (engineName === 'podman-5' && !hasPodman5) return '`.ci/install podman-5` has not run';
   return noContainers() ?? whyNoNamespaces;
 }
 
-/** For Docker, `box` must have its own mounts. `files`: from {@link packBusybox}; they become {@link image}. */
+function startBare(box: Box): Promise<LabEngine> {
+  if (!isUnpacked) return TestEngine.start(box.prefix);
+  const mounts = '/proc/self/ns/mnt';
+  assert(box.inside.do('readlink', mounts).trim() !== fs.readlinkSync(mounts), 'the box has its own mounts');
+  return isDocker ? TestDocker.start(box, engineName === 'docker-containerd') : startPodman5(box);
+}
+
+/** With {@link isUnpacked}, `box` must have its own mounts. `files`: from {@link packBusybox}; they become {@link image}. */
 export async function startEngine(box: Box, files: string): Promise<LabEngine> {
-  const engine = await (isDocker
-    ? TestDocker.start(box, engineName === 'docker-containerd')
-    : TestEngine.start(box.prefix));
+  const engine = await startBare(box);
   try {
     engine.cli('import', '-c', 'ENV PATH=/bin', '-c', 'CMD ["httpd","-f","-h","/www"]', files, image);
     return engine;
@@ -57,7 +64,7 @@ export interface LoneEngine {
 
 /** An engine in a box of its own, without a cluster. */
 export async function startLoneEngine(): Promise<LoneEngine> {
-  const hosts = await Hosts.start(['pi-1'], { ownHostsFiles: isDocker });
+  const hosts = await Hosts.start(['pi-1'], { ownHostsFiles: isUnpacked });
   try {
     const [box, files] = [hosts.box('pi-1'), packBusybox(hosts.directory)];
     const engine = await startEngine(box, files);

@@ -82,8 +82,8 @@ const onMachines = (suite: Suite) =>
 const machines = (name: string, scenarios: string, cores = 1) =>
   onMachines(program(name, `machines/main.js ${scenarios}`, cores));
 
-/** Repeats tests of Podman's suites, to which their files belong, on Docker (test/apps/engine-name.ts). */
-function onDocker(engine: string, name: string, files: readonly string[], workers = 1): Suite {
+/** Repeats tests of Podman's suites, to which their files belong, on another engine (test/apps/engine-name.ts). */
+function onEngine(engine: string, name: string, files: readonly string[], workers = 1): Suite {
   const suite = tests(`${name}-${engine}`, [...files, ...filesIn('apps', 'engine')], workers);
   return { ...suite, command: `env ORION_TEST_ENGINE=${engine} ${suite.command}`, files: [] };
 }
@@ -169,15 +169,17 @@ export const groups: readonly Group[] = [
       onMachines(program('real-apps-adoption', 'real-apps/main.js adoption', allCores)),
     ),
     needing(appPrograms, { ...tests('apps-podman', ['test/apps/'], 2), timeout: '75m' }),
-    needing(`docker ${appPrograms}`, {
-      // Without the file that starts no container. The flag --exclude does not override the setting of a project.
-      ...onDocker('docker', 'apps', ['$(ls test/apps/*.test.ts | grep -v /processes)'], 2),
-      timeout: '75m',
-    }),
+    ...['podman-5', 'docker'].map((engine) =>
+      needing(`${engine} ${appPrograms}`, {
+        // Without the file that starts no container. The flag --exclude does not override the setting of a project.
+        ...onEngine(engine, 'apps', ['$(ls test/apps/*.test.ts | grep -v /processes)'], 2),
+        timeout: '75m',
+      }),
+    ),
     // Docker's second image store differs only in how it keeps images.
     needing(
       `docker ${appPrograms}`,
-      onDocker(
+      onEngine(
         'docker-containerd',
         'images',
         filesIn('apps', 'adopt git-push pushed-images revisions unused-images updates'),
@@ -185,7 +187,7 @@ export const groups: readonly Group[] = [
     ),
     needing('podman', tests('builds-podman', ['test/builds/'])),
     ...['docker', 'docker-containerd'].map((engine) =>
-      needing('docker podman', onDocker(engine, 'builds', ['test/builds/'])),
+      needing('docker podman', onEngine(engine, 'builds', ['test/builds/'])),
     ),
     needing('podman runtimes', program('events', 'events/main.js --events 400')),
     needing(
