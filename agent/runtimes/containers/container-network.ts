@@ -36,7 +36,7 @@ export interface NetworkOptions {
   /** The node's address as the container sees it. Needed only if `needsGateway`. */
   readonly gateway: string | undefined;
   readonly owners: Owners;
-  /** The names of services, as `HOST:IP`. On the node's network it has them from the node's own file. */
+  /** The names of services, as `HOST:IP`. On the node's network it may have them from the node's own file. */
   readonly serviceHosts: readonly string[];
   /** A hook's container answers under no name of its service. */
   readonly isHook: boolean;
@@ -108,11 +108,12 @@ function bindingsOf({ assigned: { workload }, ports }: NetworkOptions): Readonly
 }
 
 function resolverPart({ assigned, engine, appNetwork, gateway, serviceHosts }: NetworkOptions): BodyPart {
-  const { dns, dnsSearch, extraHosts: own = [] } = assigned.workload.container ?? {};
+  const { network = 'host', dns, dnsSearch, extraHosts: own = [] } = assigned.workload.container ?? {};
   const node = (isPodmanBefore(engine, 5, 0) && gateway) || 'host-gateway';
   const hosts = own.map((entry) => entry.replace(/:host-gateway$/, `:${node}`));
-  // With any entry of its own, Docker omits those of the node's file.
-  const needsNames = hasOwnNetwork(assigned.workload) || own.length > 0;
+  // On the node's network, Docker copies the node's file only without entries of its own, and Podman 5 not at all.
+  const omitsFile = network === 'host' && engine.podman !== undefined && !isPodmanBefore(engine, 5, 0);
+  const needsNames = hasOwnNetwork(assigned.workload) || own.length > 0 || omitsFile;
   if (needsNames && assigned.workload.app !== isolatedApp) hosts.push(...serviceHosts); // O3
   // Otherwise `db` would mean a host in one of these domains before it means the container.
   const ownDomains = engine.podman !== undefined && appNetwork !== undefined ? ['dns.podman'] : [];
