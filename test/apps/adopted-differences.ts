@@ -24,6 +24,7 @@ const names: Readonly<Record<string, RegExp>> = {
   DnsOptions: /dns_opt/,
   Domainname: /domainname/,
   'generated host name': /new host name/,
+  HostsFile: /\/etc\/hosts/,
   // There, the id is the digest of a manifest, and the cluster writes its own.
   ...(engineName === 'docker-containerd' && { Image: /the cluster stores it/ }),
   IpcShared: /shareable IPC/,
@@ -103,16 +104,16 @@ function settingsOf({
   };
 }
 
+const withoutWildcard = (address = ''): string => address.replace(/^(?:0\.0\.0\.0|::)$/, '');
+
 /** The agent does these in place of the engine, so the service has them. Each is a pair of before and after. */
 function dutiesOf({ before, after, spec }: Adoption): Record<string, readonly [unknown, unknown]> {
   const { Config, HostConfig, NetworkSettings } = before;
   const published = Object.entries(NetworkSettings.Ports ?? {}).flatMap(([port, all]) =>
-    (all ?? []).map(({ HostIp, HostPort }) =>
-      [HostIp.replace(/^(?:0\.0\.0\.0|::)$/, ''), HostPort, port].join(),
-    ),
+    (all ?? []).map(({ HostIp, HostPort }) => [withoutWildcard(HostIp), HostPort, port].join()),
   );
   const served = servicePorts(spec).flatMap(({ address, publish, target, protocol }) =>
-    publish === undefined ? [] : [address, publish, `${target}/${protocol}`].join(),
+    publish === undefined ? [] : [withoutWildcard(address), publish, `${target}/${protocol}`].join(),
   );
   const { Test, Interval = 0, Timeout = 0 } = Config.Healthcheck ?? {};
   const ready = spec.health?.ready;

@@ -22,7 +22,8 @@ function changesOf(container: Container, { containers, host }: Group): readonly 
     joined.some((name) => ['bridge', 'podman'].includes(name)) &&
       'leaves the default bridge, so containers there no longer reach it by its address',
     isRunning(container) && !restarts(RestartPolicy) && 'has no restart policy, but orion restarts it',
-    host.isPodman && 'may get the umask 0000, as some versions of Podman set it through the Docker API',
+    host.isPodman &&
+      "may get the umask 0000 or lose the entries of this machine's /etc/hosts, as some versions of Podman do that through the Docker API",
     Memory > 0 && MemorySwap !== Memory && 'gets no swap beyond its memory limit',
     hasOwnLog && `loses its logging settings (${log?.Type}), since orion keeps its output`,
     Devices?.some(({ CgroupPermissions: given }) => !['', 'rwm'].includes(given)) === true &&

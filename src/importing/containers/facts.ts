@@ -48,9 +48,10 @@ export function variablesOf(
   { isPodman }: Host,
 ): Map<string, string | undefined> {
   const [variables, ofImage] = [variablesIn(Config), variablesIn(image?.Config)];
-  const added = { container: 'podman', TERM: 'xterm', HOSTNAME: Config.Hostname, HOME: '/root' };
-  for (const [name, value] of isPodman ? Object.entries(added) : [])
-    if (variables.get(name) === value && !ofImage.has(name)) variables.delete(name);
+  // Podman 5 leaves HOME empty if the image does not list the user.
+  const added = { container: ['podman'], TERM: ['xterm'], HOSTNAME: [Config.Hostname], HOME: ['/root', ''] };
+  for (const [name, values] of isPodman ? Object.entries(added) : [])
+    if (values.some((one) => one === variables.get(name)) && !ofImage.has(name)) variables.delete(name);
   return variables;
 }
 

@@ -19,7 +19,6 @@ const plainOfConfig = {
   OpenStdin: 'stdin_open',
 };
 const plainOfHost = {
-  Annotations: 'annotations',
   CapAdd: 'cap_add',
   CapDrop: 'cap_drop',
   CgroupParent: 'cgroup_parent',
@@ -55,7 +54,7 @@ const plainOfHost = {
 /** Those that other code of this directory writes. */
 const translated = `Image Env Entrypoint Cmd Labels ExposedPorts Volumes Healthcheck StopTimeout Binds Mounts Tmpfs VolumesFrom
   VolumeDriver NetworkMode PidMode IpcMode PortBindings PublishAllPorts RestartPolicy SecurityOpt MaskedPaths ReadonlyPaths NanoCpus
-  LogConfig Ulimits Devices DeviceRequests AutoRemove`;
+  Annotations LogConfig Ulimits Devices DeviceRequests AutoRemove`;
 /** Those that concern only the client that created the container, or builds. */
 const irrelevant = `AttachStdin AttachStdout AttachStderr StdinOnce ConsoleSize ContainerIDFile ArgsEscaped OnBuild Shell`;
 
@@ -112,6 +111,7 @@ export function settingsOf(container: Container, host: Host): Keys {
     restart: restartTextOf(HostConfig.RestartPolicy),
     environment: ownOf(variablesOf(container, host), variablesIn(container.image?.Config)),
     labels: labelsOf(container),
+    annotations: annotationsOf(container),
     ...portKeysOf(container),
     healthcheck: healthOf(container),
     // A negative timeout never ends.
@@ -153,6 +153,15 @@ const labelsOf = ({ Config, image }: Container): Keys =>
   ownOf(
     Object.entries(Config.Labels ?? {}).filter(([name]) => !isOfTool(name)),
     new Map(Object.entries(image?.Config?.Labels ?? {})),
+  );
+
+/** Podman 5 repeats other settings in these annotations. */
+const ofPodman =
+  /^(?:io\.podman\.annotations\.|io\.container\.manager$|org\.opencontainers\.image\.stopSignal$|org\.systemd\.property\.(?:KillSignal|TimeoutStopUSec)$)/;
+
+const annotationsOf = ({ HostConfig }: Container): Keys =>
+  Object.fromEntries(
+    Object.entries(HostConfig['Annotations'] ?? {}).filter(([name]) => !ofPodman.test(name)),
   );
 
 function portKeysOf(container: Container): Keys {
