@@ -138,7 +138,7 @@ describe.skipIf(!canRunApps)('the options of a container', () => {
       nas: 'grep -w nas /etc/hosts | cut -f1',
       node: 'awk \'$2 == "node" { print $1 }\' /etc/hosts',
       search: 'grep search /etc/resolv.conf',
-      side: 'ping -c 1 -W 5 side > /dev/null && echo found',
+      side: 'wget -qO- side:1 2>&1 | grep -q refused && echo found',
     });
     expect(outputs).toMatchObject({ hostname: 'gate', nas: '192.0.2.7', side: 'found' });
     expect(outputs['search']).toContain('home.arpa');

@@ -298,6 +298,22 @@ journey(
       },
     );
 
+    step('after a flush of the firewall, names, ports and the way out return without a restart', async () => {
+      const { stranger, node } = lab;
+      const pidOfWeb = async (): Promise<unknown> => (await lab.replicaOf('photos-web')).status.pid;
+      const before = await pidOfWeb();
+      expect((await node.box.run('nft', ['flush', 'ruleset'])).exitCode).toBe(0);
+      const script = `nc -w 1 ${stranger.address} 6060 -e true && timeout 2 wget -qO- db:7103`;
+      await lab.cluster.until(
+        'it reaches another machine, and then its database',
+        async () => (await outputOf('photos-web', script)) === 'photos',
+      );
+      await lab.cluster.until('its port responds', () =>
+        lab.fetch(stranger, `http://${node.box.address}:8081/`),
+      );
+      expect(await pidOfWeb()).toBe(before);
+    });
+
     step('an agent restores the firewall of its networks', async () => {
       const { agent, box } = lab.node;
       const tables = async (): Promise<readonly string[]> =>
