@@ -21,14 +21,14 @@ export interface BridgePort {
 }
 
 export interface EngineRules {
-  /** What the user can do if `restore` fails. */
-  readonly hint: string;
   /** The containers that have lost rules. Undefined if no rule is lost. `ports` must have been read after `ruleset`. */
   findLoss(ruleset: Ruleset, ports: readonly BridgePort[]): Promise<Loss | undefined>;
 }
 
 export interface Loss {
   readonly ports: readonly BridgePort[];
+  /** What the user can do if `restore` fails. */
+  readonly hint: string;
   /** What the repair leaves to the user. */
   readonly warning?: string;
   /** Restarts no container. Rejects with a message for the user. */

@@ -42,7 +42,6 @@ const closedPorts =
   'the rules behind DOCKER-USER were removed, so the ports of your own containers stay closed: restore those rules, and run `sudo systemctl restart docker`';
 
 export class DockerRules implements EngineRules {
-  readonly hint = 'sudo systemctl restart docker';
   readonly #engine: Engine;
   readonly #path: string;
   #copy: Copy | undefined;
@@ -69,6 +68,7 @@ export class DockerRules implements EngineRules {
     if (ports.length > 0 || /^-I [A-Z]+ \d+ (?!.*-[io] ).*-j DOCKER/m.test(script))
       return {
         ports,
+        hint: 'sudo systemctl restart docker',
         ...(copy !== undefined && isUnprotected(copy, iptables) && { warning: closedPorts }),
         restore: () => configure('iptables-restore', ['--noflush', '--wait'], { input: script }),
       };

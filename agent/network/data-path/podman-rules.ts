@@ -1,6 +1,10 @@
 // Restores the firewall rules of this agent's containers with `podman network reload`, which Podman's API lacks.
 // It attaches a container again with the same addresses.
+//
+// In Podman 6.1, that command fails for a container with a fixed address, and leaves it without any network. So from version 6 on,
+// the container is disconnected from each bridge and connected again.
 
+import { type Engine, isPodmanBefore } from '../../../src/platform/engine/engine.ts';
 import { isAppNetwork } from '../../runtimes/containers/app-bridges.ts';
 import { configure } from '../tools.ts';
 import type { BridgePort, EngineRules, Loss } from './bridge-ports.ts';
@@ -13,10 +17,23 @@ const reloadsMax = 2;
 const isShared = (network: string): boolean =>
   !isAppNetwork(network) && network !== 'podman' && network !== 'bridge';
 
+interface Endpoint {
+  readonly Aliases?: readonly string[] | null;
+  readonly MacAddress?: string;
+}
+
+interface Inspected {
+  readonly NetworkSettings: { readonly Networks: Readonly<Record<string, Endpoint>> };
+}
+
 export class PodmanRules implements EngineRules {
-  readonly hint = 'sudo podman network reload --all';
+  readonly #engine: Engine;
   /** By container, since it last had its rules. */
   readonly #reloads = new Map<string, number>();
+
+  constructor(engine: Engine) {
+    this.#engine = engine;
+  }
 
   async findLoss(ruleset: Ruleset, all: readonly BridgePort[]): Promise<Loss | undefined> {
     const lacking = withoutRules(ruleset, all).filter(
@@ -25,21 +42,45 @@ export class PodmanRules implements EngineRules {
     for (const id of this.#reloads.keys())
       if (!lacking.some(({ container }) => container === id)) this.#reloads.delete(id);
     const ports = lacking.filter(({ container }) => (this.#reloads.get(container) ?? 0) < reloadsMax);
-    return ports.length === 0 ? undefined : { ports, restore: () => this.#reload(ports) };
+    if (ports.length === 0) return undefined;
+    const canReload = isPodmanBefore(await this.#engine.kind(), 6, 0);
+    const attach = (id: string): Promise<void> => (canReload ? reload(id) : this.#reconnect(id, all));
+    const hint = canReload ? 'sudo podman network reload --all' : 'orion restart SERVICE';
+    return { ports, hint, restore: () => this.#restore(ports, attach) };
   }
 
-  async #reload(ports: readonly BridgePort[]): Promise<void> {
-    // The variables name Podman's configuration. With these two, it would be a remote client, which lacks the command.
-    const { CONTAINER_HOST: _host, CONTAINER_CONNECTION: _connection, ...env } = process.env;
+  async #restore(ports: readonly BridgePort[], attach: (id: string) => Promise<void>): Promise<void> {
     const failures: unknown[] = [];
     for (const id of new Set(ports.map(({ container }) => container))) {
-      await configure('podman', ['network', 'reload', id], { env }).then(
+      await attach(id).then(
         () => this.#reloads.set(id, (this.#reloads.get(id) ?? 0) + 1),
         (error: unknown) => failures.push(error),
       );
     }
     if (failures.length > 0) throw failures[0];
   }
+
+  async #reconnect(id: string, all: readonly BridgePort[]): Promise<void> {
+    const { NetworkSettings } = await this.#engine.ask<Inspected>({ path: `/containers/${id}/json` });
+    for (const { network, address } of all.filter(({ container }) => container === id)) {
+      const { Aliases, MacAddress } = NetworkSettings.Networks[network] ?? {};
+      const EndpointConfig = {
+        Aliases: Aliases?.filter((alias) => alias !== id.slice(0, 12)), // Podman adds this one.
+        MacAddress,
+        IPAMConfig: { IPv4Address: address },
+      };
+      const post = (action: string, body: object): Promise<void> =>
+        this.#engine.perform({ method: 'POST', path: `/networks/${network}/${action}`, body });
+      await post('disconnect', { Container: id });
+      await post('connect', { Container: id, EndpointConfig });
+    }
+  }
+}
+
+function reload(id: string): Promise<void> {
+  // The variables name Podman's configuration. With these two, it would be a remote client, which lacks the command.
+  const { CONTAINER_HOST: _host, CONTAINER_CONNECTION: _connection, ...env } = process.env;
+  return configure('podman', ['network', 'reload', id], { env });
 }
 
 /**

@@ -24,7 +24,7 @@ export interface FirewallState {
 
 export class FirewallRepair {
   readonly #host: RepairHost;
-  readonly #podman = new PodmanRules();
+  readonly #podman: PodmanRules;
   readonly #docker: DockerRules;
   #ownTables: readonly string[] = [];
   /** While these stay the same, the engine is not asked. */
@@ -33,6 +33,7 @@ export class FirewallRepair {
 
   constructor(host: RepairHost) {
     this.#host = host;
+    this.#podman = new PodmanRules(host.runtimes.container.engine);
     this.#docker = new DockerRules(host.runtimes.container.engine, host.directory);
   }
 
@@ -64,7 +65,7 @@ export class FirewallRepair {
       log({ error: failure }, 'cannot restore the firewall rules of the container engine');
     // One failure may be that of a container that has just ended.
     if (failure === undefined || !isRepeated) return undefined;
-    const fault = `the firewall rules of its network were removed, and cannot be restored (${failure}): run \`${rules.hint}\` on its node`;
+    const fault = `the firewall rules of its network were removed, and cannot be restored (${failure}): run \`${loss.hint}\` on its node`;
     return { ...state, faults: new Map(loss.ports.map(({ container }) => [container, fault])) };
   }
 

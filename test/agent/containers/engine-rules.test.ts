@@ -7,8 +7,9 @@ import {
   restorationOf,
   rulesOfDocker,
 } from '../../../agent/network/data-path/docker-rules.ts';
-import { withoutRules } from '../../../agent/network/data-path/podman-rules.ts';
+import { PodmanRules, withoutRules } from '../../../agent/network/data-path/podman-rules.ts';
 import { parseIptables, type Tables } from '../../../agent/network/data-path/ruleset.ts';
+import type { Engine } from '../../../src/platform/engine/engine.ts';
 
 const saved = `# A comment
 *filter
@@ -114,4 +115,36 @@ test.each<[string, Tables, Tables, boolean]>([
   ['forgotten by firewalld', nat('10.88.0.2'), { 'inet firewalld': [] }, true],
 ])("Podman's rules are %s", (_, iptables, nftables, isLost) => {
   expect(withoutRules({ iptables, nftables, own: [] }, [port])).toEqual(isLost ? [port] : []);
+});
+
+test('Podman 6 connects a container to each of its bridges again, with the same names and addresses', async () => {
+  const container = '0123456789abcdef';
+  const own = { ...port, container, network: 'orion-shop-0123456789' };
+  const shared = { ...own, network: 'edge', address: '10.89.0.9' };
+  const Networks = {
+    [own.network]: { Aliases: ['db', '0123456789ab'], MacAddress: '02:00:00:00:00:01' },
+    edge: { Aliases: null, MacAddress: '02:00:00:00:00:02' },
+  };
+  const requests: unknown[] = [];
+  const engine = {
+    kind: () => Promise.resolve({ podman: '6.1.1' }),
+    ask: () => Promise.resolve({ NetworkSettings: { Networks } }),
+    perform: ({ path, body }: { path: string; body: object }) => Promise.resolve(requests.push([path, body])),
+  } as unknown as Engine;
+  const foreign = { ...port, assignmentId: undefined };
+  const flushed = { iptables: {}, nftables: {}, own: [] };
+  const loss = await new PodmanRules(engine).findLoss(flushed, [own, shared, foreign]);
+  await loss?.restore();
+  const reconnection = ({ network, address }: BridgePort, endpoint: object): unknown[] => [
+    [`/networks/${network}/disconnect`, { Container: container }],
+    [
+      `/networks/${network}/connect`,
+      { Container: container, EndpointConfig: { ...endpoint, IPAMConfig: { IPv4Address: address } } },
+    ],
+  ];
+  expect(requests).toEqual([
+    ...reconnection(own, { Aliases: ['db'], MacAddress: '02:00:00:00:00:01' }),
+    ...reconnection(shared, { MacAddress: '02:00:00:00:00:02' }),
+  ]);
+  expect(loss?.hint).not.toContain('reload');
 });
