@@ -140,8 +140,9 @@ async function updateAutomatically(user: User, conduct: string): Promise<void> {
   };
   const lastResult = async () =>
     (await homelab.get<Service>(`services/${webService}`))?.status.update?.result;
-  const isJudged = isHealthy(user) && (await user.cordoned()).length === 0;
   const before = await lastResult();
+  // After an update that could not be done, `auto` waits for a day.
+  const isJudged = isHealthy(user) && (await user.cordoned()).length === 0 && before?.outcome !== 'unchanged';
   await changeVersion(user, conduct, async () => {
     const { ok } = await setMode('auto');
     const hasEnded = await within(updateSeconds, async () => (await lastResult())?.time !== before?.time);

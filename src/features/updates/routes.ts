@@ -17,7 +17,7 @@ import {
 } from '../../server/api/spec/route.ts';
 import { originOf } from '../../server/api/submit.ts';
 import { rowsOf } from '../../server/state/rows.ts';
-import { appRevisionBefore, planUndo } from '../app-actions/state/undo-plan.ts';
+import { appRevisionBefore, planUndo, type UndoPlan } from '../app-actions/state/undo-plan.ts';
 import { assertLastChange, undoWarnings } from '../app-actions/undo-gaps.ts';
 import type { VolumeFacts } from '../volumes/control/copies.ts';
 import type { VolumeStates } from '../volumes/control/states.ts';
@@ -142,6 +142,20 @@ function assertWholeGroups({ name, services }: AppMembers, targets: readonly Upd
     );
 }
 
+/**
+ * Throws CONFLICT if the last change is an edit that the revert of a failed update has applied again, in the same log entry.
+ * The app's revision before that entry has the failed image, and so has the data of that time.
+ */
+function assertNotRepeatedEdit(view: VolumeFacts['view'], name: string, { since, targets }: UndoPlan): void {
+  const hasFailed = (service: string): boolean =>
+    view.revisionsOf(service).findLast(({ index }) => index < since)?.result !== 'complete';
+  if (targets.some(({ service, index }) => index === since && hasFailed(service)))
+    throw new OrionError(
+      'CONFLICT',
+      `The last change of "${name}" was an edit during an update that failed, and the data of that time is that of the failed image. \`orion rollout undo app/${name}\` undoes the edit, and leaves the data.`,
+    );
+}
+
 /** Throws CONFLICT unless all the data can be restored now. */
 function planDataUndo(facts: VolumeFacts, name: string, revision: number | undefined): DataUndoPlan {
   const { view } = facts;
@@ -149,6 +163,7 @@ function planDataUndo(facts: VolumeFacts, name: string, revision: number | undef
   const plan = planUndo(app, view, revision);
   if (!('targets' in plan)) throw new OrionError('CONFLICT', renderReason(plan));
   if (revision === undefined) assertLastChange(view, app, plan, { withData: true });
+  if (revision === undefined) assertNotRepeatedEdit(view, name, plan);
   const earlier = revision === undefined ? revisionWithData(facts, app, plan.since) : undefined;
   if (earlier !== undefined) {
     const further = planDataUndo(facts, name, earlier);

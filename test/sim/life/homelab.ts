@@ -79,7 +79,9 @@ class SimulatedHomelab implements Homelab {
       spec: { backupTargets },
     });
     term.apply({ kind: 'level.raise', fence: { term: this.#term }, level: supportedLevel });
-    term.apply({ kind: 'security.found', mode: 'locked', ...keys, machines: [] });
+    const certificate = { key: '', box: '', authority: '', expires: authority.expires };
+    const machines = this.#voters.map((name) => Object.assign({ role: 'peer', name } as const, certificate));
+    term.apply({ kind: 'security.found', mode: 'locked', ...keys, machines });
     term.apply({
       kind: 'secret.put',
       sealed: { name: 'key', version: 'v1', data: '', key: '', generation: 1 },

@@ -127,4 +127,11 @@ export const lifeMutations: readonly LifeMutation[] = [
     file: 'src/server/control/services/rollout-turn.ts',
     edits: [{ find: 'originOf(row) >= originOf(target)', replace: 'true' }],
   },
+  {
+    name: 'an undo of an edit during a failed update returns to the failed image and its data',
+    source,
+    story: '1 numbered manifest: update crashes no-trial + 8 edit variable; undo',
+    file: 'src/features/updates/routes.ts',
+    edits: [{ find: 'index === since && hasFailed(service)', replace: 'false' }],
+  },
 ];
