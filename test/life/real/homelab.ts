@@ -129,11 +129,9 @@ class RealHomelab implements Homelab {
     if (leader === null || leader === spared || !this.#machines.named(leader).isOn) return;
     this.#machines.named(leader).killPeer();
     await until('there is a new leader', async () => {
-      const cluster = await this.get<ClusterView>('cluster');
-      const isBack = cluster?.peers.some(({ id, role }) => id === leader && role !== 'unknown');
-      return (
-        cluster !== undefined && cluster.term > term && isBack && (await this.get('nodes')) !== undefined
-      );
+      const cluster = JSON.parse(await this.#machines.read('cluster')) as ClusterView;
+      const isBack = cluster.peers.some(({ id, role }) => id === leader && role !== 'unknown');
+      return cluster.term > term && isBack && (await this.get('nodes')) !== undefined;
     });
     if (spared !== undefined) await this.orion(['cluster', 'transfer', spared], commandMs);
   }
@@ -252,6 +250,10 @@ export const realHomelab =
       throw error;
     } finally {
       registry?.close();
-      await machines.close().finally(() => hosts.close());
+      try {
+        await machines.close();
+      } finally {
+        await hosts.close();
+      }
     }
   };

@@ -32,27 +32,38 @@ function expectNoFailure(result: LifeResult): void {
   expect(result.failure, `LIFE_STORY='${storyText(result.story)}'`).toBeUndefined();
 }
 
-if (minutes === undefined) {
-  test.skipIf(!canRun)('a story breaks no rule', { timeout }, async () => {
-    expectNoFailure(await liveStory(parseStory(story ?? disasters), options));
-  });
+// Each table is empty if its tests are not asked for, since the runner accepts no skip for that.
+const isLong = minutes !== undefined;
+const seeds = Array.from(
+  { length: isLong || story !== undefined ? 0 : Number(lives) },
+  (_, at) => freshSeed + at,
+);
 
-  const seeds = Array.from({ length: story === undefined ? Number(lives) : 0 }, (_, at) => freshSeed + at);
-  test.skipIf(!canRun).for(seeds)('the life of seed %i breaks no rule', { timeout }, async (seed) => {
-    expectNoFailure(await liveSeed(seed, options));
-  });
-} else {
-  const limit = { timeout: Number(minutes) * 60_000 + timeout };
-  test.skipIf(!canRun)('a long life breaks no rule, and its use of resources levels off', limit, async () => {
+test.skipIf(!canRun).for(isLong ? [] : [story ?? disasters])(
+  'a story breaks no rule',
+  { timeout },
+  async (text) => {
+    expectNoFailure(await liveStory(parseStory(text), options));
+  },
+);
+
+test.skipIf(!canRun).for(seeds)('the life of seed %i breaks no rule', { timeout }, async (seed) => {
+  expectNoFailure(await liveSeed(seed, options));
+});
+
+test.skipIf(!canRun).for(isLong ? [Number(minutes)] : [])(
+  'a life of %i minutes breaks no rule, and its use of resources levels off',
+  { timeout: Number(minutes ?? 0) * 60_000 + timeout },
+  async (length) => {
     const resources = new Resources(print);
-    const result = await liveLong(freshSeed, Number(minutes), { driver: realHomelab(resources), print });
+    const result = await liveLong(freshSeed, length, { driver: realHomelab(resources), print });
     const { spared, daemons, figures } = resources;
-    const taken = result.story.steps.map(({ words }) => words[0]);
+    const taken = result.story.steps.map(({ words }) => words[0] ?? '');
     print(`${taken.length} steps of ${[...new Set(taken)].sort().join(', ')}`);
     print(`Processes and mounts are those of ${spared}, whose peer and agent no fault has struck.`);
     print(tableOf(figures));
     expectNoFailure(result);
     expect(daemons.size, `the peer and the agent of ${spared} have run throughout`).toBe(2);
     expect(figures.filter(stillGrows).map(({ name }) => name)).toEqual([]);
-  });
-}
+  },
+);

@@ -135,11 +135,11 @@ export class Machines {
     for (const box of this.#hosts.boxes) if (box !== this.laptop) this.all.push(await Machine.start(box));
     const output = await this.#first.install('init');
     this.#recoveryKey = present(/on paper:\s+(.+)/.exec(output)?.[1], 'it prints the recovery key');
-    const read = <T>(...path: string[]): T => JSON.parse(readFileSync(join(...path), 'utf8')) as T;
+    const read = (...path: string[]): unknown => JSON.parse(readFileSync(join(...path), 'utf8'));
     const { box, dataDir } = this.#first;
-    const logins = read<Record<string, { token: string }>>(box.directory, '.config/orion/credentials.json');
+    const logins = read(box.directory, '.config/orion/credentials.json') as Record<string, { token: string }>;
     this.#token = present(Object.values(logins)[0], 'there is a login').token;
-    this.#authorities = read<{ authorities: string[] }>(dataDir, 'agent/credentials.json').authorities;
+    this.#authorities = (read(dataDir, 'agent/credentials.json') as { authorities: string[] }).authorities;
   }
 
   /** The first machine recovers from `sheet`. All machines must be new. */

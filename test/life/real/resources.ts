@@ -102,7 +102,9 @@ export class Resources implements Watcher {
 
   async during(machines: readonly Machine[], life: () => Promise<void>): Promise<void> {
     let sampled = this.#sample(machines);
-    const timer = setInterval(() => (sampled = sampled.then(() => this.#sample(machines))), sampleMs);
+    const timer = setInterval(() => {
+      sampled = sampled.then(() => this.#sample(machines));
+    }, sampleMs);
     try {
       await life();
     } finally {
