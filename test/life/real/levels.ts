@@ -12,9 +12,9 @@ export interface Figure {
 }
 
 /** With fewer, the floors show the warm-up and the steps of the moment. */
-export const samplesMin = 60;
+const samplesMin = 60;
 
-export function floorsOf(samples: readonly number[]): readonly number[] {
+function floorsOf(samples: readonly number[]): readonly number[] {
   const start = (quarter: number): number => Math.floor((samples.length * quarter) / 4);
   return [0, 1, 2, 3].map((quarter) => Math.min(...samples.slice(start(quarter), start(quarter + 1))));
 }
