@@ -145,7 +145,10 @@ async function updateAutomatically(user: User, conduct: string): Promise<void> {
   const isJudged = isHealthy(user) && (await user.cordoned()).length === 0 && before?.outcome !== 'unchanged';
   await changeVersion(user, conduct, async () => {
     const { ok } = await setMode('auto');
-    const hasEnded = await within(updateSeconds, async () => (await lastResult())?.time !== before?.time);
+    const hasEnded = await within(
+      updateSeconds,
+      async () => ![undefined, before?.time].includes((await lastResult())?.time),
+    );
     if (ok && isJudged && !hasEnded)
       throw new Broken(
         'effect',
