@@ -4,7 +4,7 @@
 // In Podman 6.1, that command fails for a container with a fixed address, and leaves it without any network. So from version 6 on,
 // the container is disconnected from each bridge and connected again.
 
-import { type Engine, isPodmanBefore } from '../../../src/platform/engine/engine.ts';
+import { type Engine, ignoreMissing, isPodmanBefore } from '../../../src/platform/engine/engine.ts';
 import { isAppNetwork } from '../../runtimes/containers/app-bridges.ts';
 import { configure } from '../tools.ts';
 import type { BridgePort, EngineRules, Loss } from './bridge-ports.ts';
@@ -30,6 +30,8 @@ export class PodmanRules implements EngineRules {
   readonly #engine: Engine;
   /** By container, since it last had its rules. */
   readonly #reloads = new Map<string, number>();
+  /** By container: a port that is yet to be connected again. The engine no longer lists it. */
+  readonly #detached = new Map<string, { readonly port: BridgePort; readonly config: object }>();
 
   constructor(engine: Engine) {
     this.#engine = engine;
@@ -41,7 +43,13 @@ export class PodmanRules implements EngineRules {
     );
     for (const id of this.#reloads.keys())
       if (!lacking.some(({ container }) => container === id)) this.#reloads.delete(id);
-    const ports = lacking.filter(({ container }) => (this.#reloads.get(container) ?? 0) < reloadsMax);
+    // A request may have failed after it had taken effect.
+    for (const { container, network } of all)
+      if (this.#detached.get(container)?.port.network === network) this.#detached.delete(container);
+    const ports = [
+      ...[...this.#detached.values()].map(({ port }) => port),
+      ...lacking.filter(({ container }) => (this.#reloads.get(container) ?? 0) < reloadsMax),
+    ];
     if (ports.length === 0) return undefined;
     const canReload = isPodmanBefore(await this.#engine.kind(), 6, 0);
     const attach = (id: string): Promise<void> => (canReload ? reload(id) : this.#reconnect(id, all));
@@ -61,19 +69,31 @@ export class PodmanRules implements EngineRules {
   }
 
   async #reconnect(id: string, all: readonly BridgePort[]): Promise<void> {
+    await this.#connectDetached(id);
     const { NetworkSettings } = await this.#engine.ask<Inspected>({ path: `/containers/${id}/json` });
-    for (const { network, address } of all.filter(({ container }) => container === id)) {
-      const { Aliases, MacAddress } = NetworkSettings.Networks[network] ?? {};
-      const EndpointConfig = {
+    for (const port of all.filter(({ container }) => container === id)) {
+      const { Aliases, MacAddress } = NetworkSettings.Networks[port.network] ?? {};
+      const config = {
         Aliases: Aliases?.filter((alias) => alias !== id.slice(0, 12)), // Podman adds this one.
         MacAddress,
-        IPAMConfig: { IPv4Address: address },
+        IPAMConfig: { IPv4Address: port.address },
       };
-      const post = (action: string, body: object): Promise<void> =>
-        this.#engine.perform({ method: 'POST', path: `/networks/${network}/${action}`, body });
-      await post('disconnect', { Container: id });
-      await post('connect', { Container: id, EndpointConfig });
+      await this.#post(port, 'disconnect');
+      this.#detached.set(id, { port, config });
+      await this.#connectDetached(id);
     }
+  }
+
+  async #connectDetached(id: string): Promise<void> {
+    const detached = this.#detached.get(id);
+    if (detached === undefined) return;
+    await this.#post(detached.port, 'connect', { EndpointConfig: detached.config }).catch(ignoreMissing);
+    this.#detached.delete(id);
+  }
+
+  #post({ container, network }: BridgePort, action: string, fields = {}): Promise<void> {
+    const body = { Container: container, ...fields };
+    return this.#engine.perform({ method: 'POST', path: `/networks/${network}/${action}`, body });
   }
 }
 

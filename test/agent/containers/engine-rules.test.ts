@@ -9,7 +9,7 @@ import {
 } from '../../../agent/network/data-path/docker-rules.ts';
 import { PodmanRules, withoutRules } from '../../../agent/network/data-path/podman-rules.ts';
 import { parseIptables, type Tables } from '../../../agent/network/data-path/ruleset.ts';
-import type { Engine } from '../../../src/platform/engine/engine.ts';
+import { type Engine, EngineError } from '../../../src/platform/engine/engine.ts';
 
 const saved = `# A comment
 *filter
@@ -148,3 +148,33 @@ test('Podman 6 connects a container to each of its bridges again, with the same 
   ]);
   expect(loss?.hint).not.toContain('reload');
 });
+
+test.for([
+  ['is connected by the next repair', undefined],
+  ['is forgotten once it is removed', new EngineError(404, 'no such container')],
+] as const)(
+  'on Podman 6, a container that has lost its network in a failed repair %s',
+  async ([, second]) => {
+    const own = { ...port, network: 'orion-shop-0123456789' };
+    const failures = [new EngineError(500, 'netavark has failed'), second];
+    const actions: unknown[] = [];
+    const engine = {
+      kind: () => Promise.resolve({ podman: '6.1.1' }),
+      ask: () => Promise.resolve({ NetworkSettings: { Networks: {} } }),
+      perform: ({ path }: { path: string }) => {
+        actions.push(path.split('/').at(-1));
+        const failure = path.endsWith('/connect') ? failures.shift() : undefined;
+        return failure === undefined ? Promise.resolve() : Promise.reject(failure);
+      },
+    } as unknown as Engine;
+    const rules = new PodmanRules(engine);
+    const flushed = { iptables: {}, nftables: {}, own: [] };
+    await expect((await rules.findLoss(flushed, [own]))?.restore()).rejects.toThrow('netavark');
+
+    const loss = await rules.findLoss(flushed, []);
+    expect(loss?.ports).toEqual([own]);
+    await loss?.restore();
+    expect(actions).toEqual(['disconnect', 'connect', 'connect']);
+    expect(await rules.findLoss(flushed, [])).toBeUndefined();
+  },
+);
