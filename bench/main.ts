@@ -71,7 +71,8 @@ const benches: Readonly<
   failover: { usage: 'failover [RUNS]', run: () => benchFailover(count(50)) },
   flood: { usage: 'flood [SECONDS]', run: () => benchFlood(count(20)) },
   homelab: {
-    usage: 'homelab [rest] [boot] [plug] [--apps COUNT] [--seconds SECONDS] | homelab slow',
+    usage:
+      'homelab [rest] [boot] [plug] [--apps COUNT] [--seconds SECONDS] [--release VERSION] | homelab slow',
     run: () => benchHomelab(process.argv.slice(3)),
   },
   idle: { usage: 'idle [SECONDS] [BUILD...]', run: () => benchIdle(count(120), process.argv.slice(4)) },

@@ -6,12 +6,17 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { parseArgs } from 'node:util';
 import { hasDocker } from '../../test/apps/docker.ts';
+import { buildOf, isRelease, releasedCommits } from '../../test/released/build.ts';
 import { machinesIn } from './machine.ts';
 
 export async function benchHomelab(args: readonly string[]): Promise<void> {
   if (process.getuid?.() !== 0 || !hasDocker)
     throw new Error('this benchmark needs root, and `.ci/install compose docker podman`');
+  // The build of a release may need the host's network.
+  const { release } = parseArgs({ args, options: { release: { type: 'string' } }, strict: false }).values;
+  if (typeof release === 'string' && isRelease(release)) await buildOf(releasedCommits[release]);
   const directory = mkdtempSync(join(tmpdir(), 'orion-homelab-'));
   const isolation = '--pdeathsig KILL unshare --net --mount --pid --fork --kill-child --mount-proc'.split(
     ' ',

@@ -53,6 +53,7 @@ export class Machine {
   /** The CPU limit of orion and the engine, from the next boot on. */
   cores: number | undefined;
   readonly #number: number;
+  /** Zero while it is off. */
   #initPid = 0;
 
   /** It creates nothing yet. `parent` is the benchmark's directory. */
@@ -113,8 +114,10 @@ export class Machine {
 
   /** The cable goes first, so that no other machine sees a connection close. The disk keeps all writes. */
   async pullPlug(): Promise<void> {
+    if (this.#initPid === 0) return;
     await shell(`ip link delete ${this.name}`);
     process.kill(this.#initPid, 'SIGKILL');
+    this.#initPid = 0;
     await this.cgroup.remove();
   }
 
@@ -155,7 +158,10 @@ export class Machine {
   }
 }
 
-export const machinesIn = (directory: string): Readonly<Record<'orion' | 'compose', readonly Machine[]>> => ({
+type Side = 'orion' | 'compose' | 'release';
+
+export const machinesIn = (directory: string): Readonly<Record<Side, readonly Machine[]>> => ({
   orion: [1, 2, 3].map((number) => new Machine(directory, number)),
   compose: [4, 5, 6].map((number) => new Machine(directory, number)),
+  release: [7, 8, 9].map((number) => new Machine(directory, number)),
 });

@@ -6,8 +6,9 @@ import { agentArguments, peerArguments, readMachine } from '../../src/cli/instal
 import { agentUnit, peerUnit } from '../../src/cli/install/units.ts';
 import { present } from '../../src/lib/assert.ts';
 import type { Node } from '../../src/model/objects.ts';
-import { mainFile, projectRoot } from '../../test/e2e/program.ts';
+import { projectRoot } from '../../test/e2e/program.ts';
 import { until } from '../../test/e2e/until.ts';
+import type { Build } from '../../test/released/build.ts';
 import { variablesOfUnit } from '../idle.ts';
 import { diskPath, type Machine } from './machine.ts';
 
@@ -16,23 +17,23 @@ const dataDirectory = join(diskPath, 'orion');
 /** PSS divides shared pages among their users, so each machine has its own copy of Node. */
 const nodeOf = ({ directory }: Machine): string => join(directory, 'node');
 
-export const orionOn = (machine: Machine, words: string): readonly string[] => [
+export const orionOn = (machine: Machine, { mainFile }: Build, words: string): readonly string[] => [
   nodeOf(machine),
   mainFile,
   ...words.split(' '),
 ];
 
-export async function installOrion(machines: readonly Machine[]): Promise<void> {
+export async function installOrion(machines: readonly Machine[], build: Build): Promise<void> {
   const first = present(machines[0], 'there are machines');
   const invite = async (): Promise<string> =>
-    `cluster join ${(await first.run(...orionOn(first, 'cluster invite'))).trim()}`;
+    `cluster join ${(await first.run(...orionOn(first, build, 'cluster invite'))).trim()}`;
   for (const machine of machines) {
     copyFileSync(process.execPath, nodeOf(machine));
     const command = machine === first ? 'cluster init' : await invite();
     const flags = `--foreground --id ${machine.name} --address ${machine.address} --data-dir ${dataDirectory}`;
-    machine.start('setup', orionOn(machine, `${command} ${flags}`));
+    machine.start('setup', orionOn(machine, build, `${command} ${flags}`));
     await until(`${machine.name} is set up`, () => machine.logOf('setup').includes('Ctrl-C'), 90_000);
-    addDaemons(machine);
+    addDaemons(machine, build);
   }
   await Promise.all(machines.map((machine) => machine.pullPlug()));
   await Promise.all(machines.map((machine) => machine.boot()));
@@ -42,14 +43,14 @@ export async function installOrion(machines: readonly Machine[]): Promise<void> 
     ),
   );
   await until('all nodes can run containers', async () => {
-    const { items } = JSON.parse(await first.run(...orionOn(first, 'get nodes -o json'))) as {
+    const { items } = JSON.parse(await first.run(...orionOn(first, build, 'get nodes -o json'))) as {
       items: Node[];
     };
     return items.every(({ status }) => status.state === 'ready' && status.runtimes.includes('container'));
   });
 }
 
-function addDaemons(machine: Machine): void {
+function addDaemons(machine: Machine, { mainFile }: Build): void {
   const installed = present(readMachine(join(machine.disk, 'orion')), 'the machine is set up');
   const add = (name: string, unit: string, args: readonly string[]): void => {
     const variables = Object.entries(variablesOfUnit(join(projectRoot, 'examples/systemd', unit)));

@@ -1,11 +1,12 @@
 // The phases of the homelab benchmark, which docs/internals/benchmarks.md describes. homelab.ts starts this program.
 //
-//   rest   waits 70 s, and then measures both sides at once, for 120 s or `--seconds`
+//   rest   waits 70 s, and then measures all sides at once, for 120 s or `--seconds`
 //   boot   cuts the power of each side in turn, and waits until all containers have started and all apps respond
 //   plug   cuts the power of one machine, and waits until all apps respond through another
 //   slow   holds orion and Docker to a quarter of a core, and fails unless 25 containers start once when deployed, and once after a boot
 //
 // Without a phase, the first three run, in about ten minutes. They need root, and `.ci/install compose docker podman`.
+// `--release 0.4.0` adds a third side, which runs that release.
 
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
@@ -13,8 +14,16 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { present } from '../../src/lib/assert.ts';
 import { projectRoot } from '../../test/e2e/program.ts';
+import {
+  type Build,
+  currentBuild,
+  isRelease,
+  type Release,
+  buildOf,
+  releasedCommits,
+} from '../../test/released/build.ts';
 import { Apps, openRegistry } from './apps.ts';
-import { measureCost, type Metrics } from './cost.ts';
+import { type Cost, measureCost, type Metrics } from './cost.ts';
 import { createSwitch, machinesIn } from './machine.ts';
 import { installOrion, orionOn } from './orion.ts';
 
@@ -28,12 +37,23 @@ const slow = { apps: 17, cores: 0.25 };
 
 const programs = process.env['ORION_TEST_PROGRAMS'] ?? join(projectRoot, '.orion/runtimes');
 const { values, positionals } = parseArgs({
-  options: { apps: { type: 'string', default: '30' }, seconds: { type: 'string', default: '120' } },
+  options: {
+    apps: { type: 'string', default: '30' },
+    seconds: { type: 'string', default: '120' },
+    release: { type: 'string' },
+  },
   allowPositionals: true,
 });
 const [directory = '', ...chosen] = positionals;
 const phases = chosen.length === 0 ? comparisons : chosen;
 const machines = machinesIn(directory);
+
+/** A side that runs orion. */
+interface Cluster {
+  readonly name: string;
+  readonly build: Build;
+  readonly apps: Apps;
+}
 
 function say(text: string): void {
   process.stderr.write(`[${Math.round(process.uptime())} s] ${text}\n`);
@@ -64,29 +84,36 @@ async function startCompose(apps: Apps): Promise<void> {
   await apps.deploy(() => [join(programs, 'compose/bin/docker-compose'), 'up', '-d']);
 }
 
-async function startOrion(apps: Apps): Promise<void> {
-  say('installing orion');
+async function startOrion({ name, build, apps }: Cluster): Promise<void> {
+  say(`installing ${name}`);
   await Promise.all(apps.machines.map((machine) => machine.create()));
-  await installOrion(apps.machines);
-  say('starting the apps under orion');
-  await apps.deploy((machine) => orionOn(machine, 'start . --protect --yes --no-wait'));
+  await installOrion(apps.machines, build);
+  say(`starting the apps under ${name}`);
+  await apps.deploy((machine) => orionOn(machine, build, 'start . --protect --yes --no-wait'));
 }
 
-async function rest(ours: Apps, theirs: Apps): Promise<void> {
+async function rest(clusters: readonly Cluster[], compose: Apps): Promise<void> {
   say('settling');
   await sleep(settleMs);
   say('measuring the cost at rest');
-  const measure = async (apps: Apps): ReturnType<typeof measureCost> => {
+  const measure = async (apps: Apps): Promise<Cost> => {
     const cost = await measureCost(apps.machines, Number(values.seconds));
     return { ...cost, total: { ...cost.total, starts: await apps.countStarts() } };
   };
-  const [orion, compose] = await Promise.all([measure(ours), measure(theirs)]);
-  const added = difference(orion.total, compose.total);
-  report('rest', Object.entries({ Compose: compose.total, orion: orion.total, added }));
-  report(
-    'added by program',
-    [...orion.programs].map(([name, cost]) => [name, difference(cost, compose.programs.get(name))]),
-  );
+  const [base, costs] = await Promise.all([
+    measure(compose),
+    Promise.all(clusters.map(async ({ name, apps }) => [name, await measure(apps)] as const)),
+  ]);
+  report('rest', [
+    ['Compose', base.total],
+    ...costs.map(([name, { total }]) => [name, total] as const),
+    ...costs.map(([name, { total }]) => [`${name} adds`, difference(total, base.total)] as const),
+  ]);
+  for (const [name, cost] of costs)
+    report(
+      `${name} adds, by program`,
+      [...cost.programs].map(([program, own]) => [program, difference(own, base.programs.get(program))]),
+    );
 }
 
 async function cutPower(apps: Apps): Promise<void> {
@@ -121,23 +148,33 @@ function loseMachine(apps: Apps): Promise<Metrics> {
   });
 }
 
-async function compare(count: number): Promise<void> {
-  const [ours, theirs] = [new Apps(count, machines.orion), new Apps(count, machines.compose)];
-  await Promise.all([startOrion(ours), phases.some((one) => one !== 'plug') && startCompose(theirs)]);
-  await (phases.includes('rest') ? rest(ours, theirs) : sleep(copyMs));
-  if (phases.includes('boot')) {
-    const compose = await coldBoot(theirs, 0);
-    await cutPower(theirs);
-    report('boot', Object.entries({ Compose: compose, orion: await coldBoot(ours, copyMs) }));
+/** Each side is switched off after its turn, so that this build recovers on an idle host. */
+async function compare(count: number, release: Release | undefined): Promise<void> {
+  const compose = new Apps(count, machines.compose);
+  const clusters = [{ name: 'orion', build: currentBuild, apps: new Apps(count, machines.orion) }];
+  if (release !== undefined) {
+    const build = await buildOf(releasedCommits[release]);
+    clusters.unshift({ name: release, build, apps: new Apps(count, machines.release) });
   }
-  if (phases.includes('plug')) report('plug', [['orion', await loseMachine(ours)]]);
+  await Promise.all([
+    ...clusters.map(startOrion),
+    phases.some((one) => one !== 'plug') && startCompose(compose),
+  ]);
+  await (phases.includes('rest') ? rest(clusters, compose) : sleep(copyMs));
+  if (phases.includes('boot')) report('boot', [['Compose', await coldBoot(compose, 0)]]);
+  await cutPower(compose);
+  for (const { name, apps } of clusters) {
+    if (phases.includes('boot')) report('boot', [[name, await coldBoot(apps, copyMs)]]);
+    if (phases.includes('plug')) report('plug', [[name, await loseMachine(apps)]]);
+    await cutPower(apps);
+  }
 }
 
 /** The apps come one after another when they are deployed, and all at once after a boot. */
 async function checkSlowMachine(): Promise<void> {
   for (const machine of machines.orion) machine.cores = slow.cores;
   const apps = new Apps(slow.apps, machines.orion, machines.orion.slice(0, 1));
-  await startOrion(apps);
+  await startOrion({ name: 'orion', build: currentBuild, apps });
   await sleep(copyMs);
   const deployment = { starts: await apps.countStarts() };
   const boot = await coldBoot(apps, settleMs);
@@ -148,13 +185,18 @@ async function checkSlowMachine(): Promise<void> {
 
 assert.equal(process.pid, 1, 'start it with `npm run bench -- homelab`, which isolates it');
 const isSlow = phases.join() === 'slow';
-const hasNumbers = Object.values(values).every((value) => /^[1-9]\d*$/.test(value));
+const hasNumbers = [values.apps, values.seconds].every((value) => /^[1-9]\d*$/.test(value));
 if (!hasNumbers || !(isSlow || phases.every((phase) => comparisons.includes(phase)))) {
   say('choose among rest, boot and plug, or slow alone; --apps and --seconds take positive numbers');
   process.exit(2);
 }
+const { release } = values;
+if (release !== undefined && !isRelease(release)) {
+  say(`--release takes one of ${Object.keys(releasedCommits).join(', ')}`);
+  process.exit(2);
+}
 await createSwitch();
 const registry = await openRegistry(directory);
-await (isSlow ? checkSlowMachine() : compare(Number(values.apps)));
+await (isSlow ? checkSlowMachine() : compare(Number(values.apps), release));
 registry.close();
 say('done');
