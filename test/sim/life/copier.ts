@@ -8,7 +8,9 @@ import {
   isCopiedRegularly,
   planCopy,
 } from '../../../agent/volumes/replication/schedule.ts';
+import { present } from '../../../src/lib/assert.ts';
 import type { VolumeEpoch } from '../../../src/model/services/volume-schema.ts';
+import { emptyLineage, withOffer } from '../../../src/model/volumes/lineage.ts';
 import type { GroupOrder } from '../../../src/protocol/agent/volume-orders.ts';
 import type { Copy } from './disk.ts';
 import type { Node } from './node.ts';
@@ -67,6 +69,7 @@ export class Copier {
     if (holder === undefined || orders.length < copies.length) return false;
     for (const { copy, order } of orders) {
       const { epoch, origin, uid } = order;
+      this.#offer(name, copy);
       const before = holder.disk.copies.get(copy.name);
       holder.disk.copies.set(copy.name, copy);
       if (before === undefined) continue;
@@ -77,5 +80,10 @@ export class Copier {
       if (cause !== undefined) holder.disk.keep(name, keptRecordOf(before, cause, generation.time), data);
     }
     return true;
+  }
+
+  #offer(holder: string, { name, generation }: Copy): void {
+    const directory = present(this.#node.disk.directories.get(name), 'a copy is made of a directory');
+    directory.lineage = withOffer(directory.lineage ?? emptyLineage, [holder], generation.number);
   }
 }

@@ -2,6 +2,7 @@
 
 import type { KeptRecord } from '../../../agent/volumes/layout.ts';
 import type { VolumeEpoch, VolumeId } from '../../../src/model/services/volume-schema.ts';
+import type { Lineage } from '../../../src/model/volumes/lineage.ts';
 import type { Generation } from '../../../src/model/volumes/status-schema.ts';
 import type { Snapshot } from '../../../src/protocol/agent/backup-orders.ts';
 import type { Data } from '../../life/app.ts';
@@ -22,6 +23,8 @@ export interface Directory extends VolumeEpoch {
   isNew: boolean;
   /** The last generation that was made of it. */
   captured?: Copy;
+  /** Without it, the leader would take each copy for a later one, and never have it discarded. */
+  lineage?: Lineage;
   /** The move that has taken its final data. */
   handedOver?: string | undefined;
 }

@@ -201,8 +201,8 @@ export class AppVolumes implements AgentVolumes, Node {
     const state: VolumeState = {
       port: 7_171,
       places: [{ name: defaultPlace, id: this.box.name }],
-      directories: [...directories.values()].map(({ name, uid, epoch, isNew }) =>
-        Object.assign({ name, uid, epoch, sizeBytes: 4_096 }, isNew && { isNew }),
+      directories: [...directories.values()].map(({ name, uid, epoch, isNew, lineage }) =>
+        Object.assign({ name, uid, epoch, lineage, sizeBytes: 4_096 }, isNew && { isNew }),
       ),
       missing: this.owned
         .flatMap(({ volumes }) => volumes)
