@@ -58,29 +58,32 @@ describe.skipIf(!canRunApps)('the projects of an engine', () => {
     if (ids !== null) cli('rm', '--force', ...ids);
   });
 
-  test.skipIf(!canCompose)('Compose recreates a container with random options from its file', async () => {
-    for (const network of networks) cli('network', 'create', ...network);
-    const directory = fs.mkdtempSync(join(lone.box.directory, 'bound-'));
-    const recreates = fc.asyncProperty(argumentsIn(directory, 0), async (args) => {
-      try {
-        run('random', ...args);
-        const [before, project] = [reportOf('random'), await projectOf('random')];
-        const obstacles = args.includes('--workdir=/')
-          ? [expect.stringContaining('working directory /')]
-          : [];
-        expect(project).toMatchObject({ source: 'containers', obstacles, differences: [] });
-        expect(convertCompose(diskOf(project), project.paths, project.options).services).toHaveLength(1);
-        saveFile(project);
-        cli('rm', '--force', 'random');
-        compose(['-f', ...project.paths, 'up', '-d']);
-        expect(reportOf('random')).toEqual(before);
-        expect(await projectOf('random')).toMatchObject({ source: 'file', differences: [] });
-      } finally {
-        cli('rm', '--force', 'random');
-      }
-    });
-    await fc.assert(recreates, { numRuns: 15, endOnFailure: true });
-  });
+  test.skipIf(!canCompose)(
+    'on Docker, Compose recreates a container with random options from its file',
+    async () => {
+      for (const network of networks) cli('network', 'create', ...network);
+      const directory = fs.mkdtempSync(join(lone.box.directory, 'bound-'));
+      const recreates = fc.asyncProperty(argumentsIn(directory, 0), async (args) => {
+        try {
+          run('random', ...args);
+          const [before, project] = [reportOf('random'), await projectOf('random')];
+          const obstacles = args.includes('--workdir=/')
+            ? [expect.stringContaining('working directory /')]
+            : [];
+          expect(project).toMatchObject({ source: 'containers', obstacles, differences: [] });
+          expect(convertCompose(diskOf(project), project.paths, project.options).services).toHaveLength(1);
+          saveFile(project);
+          cli('rm', '--force', 'random');
+          compose(['-f', ...project.paths, 'up', '-d']);
+          expect(reportOf('random')).toEqual(before);
+          expect(await projectOf('random')).toMatchObject({ source: 'file', differences: [] });
+        } finally {
+          cli('rm', '--force', 'random');
+        }
+      });
+      await fc.assert(recreates, { numRuns: 15, endOnFailure: true });
+    },
+  );
 
   test('a written file has no defaults of the image or the engine, and only its owner reads it', async () => {
     run('Plain', '-eTHEME=dark', '-vplain-data:/state', image);
@@ -105,7 +108,7 @@ describe.skipIf(!canRunApps)('the projects of an engine', () => {
     expect(fs.statSync(file).mode & 0o777).toBe(0o600);
   });
 
-  test.skipIf(!canCompose)('a file counts only while it gives the containers', async () => {
+  test.skipIf(!canCompose)('on Docker, a file counts only while it gives the containers', async () => {
     const directory = fs.mkdtempSync(join(lone.box.directory, 'shop-'));
     const [file, variables] = [join(directory, 'compose.yaml'), join(directory, 'live.env')];
     const written = `x-base: &base { image: '${image}', stop_grace_period: 0s }
@@ -187,13 +190,13 @@ secrets: { key: { file: live.env } }
     expect((await projectOf('lasting')).obstacles).toEqual(isOld ? [expect.stringContaining('5.1')] : []);
   });
 
-  test.skipIf(!isDocker)('a container that would not become ready is left', async () => {
+  test.skipIf(!isDocker)('on Docker, a container that would not become ready is left', async () => {
     run('frozen', '--network=none', image);
     cli('pause', 'frozen');
     expect((await projectOf('frozen')).obstacles).toEqual(['frozen is paused: fix or stop it first']);
   });
 
-  test.skipIf(!isDocker)('a setting that no file would have is named', async () => {
+  test.skipIf(!isDocker)('on Docker, a setting that no file would have is named', async () => {
     run('target', image);
     run('linked', '--link=target', image);
     run('joined', '--network=container:target', image);

@@ -49,7 +49,7 @@ const behindTraefik = (name: string, middlewares: string): object => ({
 });
 
 journey(
-  'a host with its own proxies',
+  'a host with its own proxies on Docker',
   (step) => {
     let lab: AppLab;
     let other: LabNode;

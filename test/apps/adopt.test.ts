@@ -106,7 +106,7 @@ describe.skipIf(!canRunApps)('orion adopt', () => {
   });
   afterAll(() => lab.close());
 
-  describe.skipIf(!isDocker || composeProgram === undefined)('of Compose projects', () => {
+  describe.skipIf(!isDocker || composeProgram === undefined)('of Compose projects on Docker', () => {
     test('it continues after kills, and the originals stay stopped or raise an alert', async () => {
       const db = { ...web, stop_grace_period: '3s', volumes: ['rows:/data'], environment: { PASSWORD: 'p' } };
       const directory = await up('shop', { web: serving(8101), db, side }, { volumes: { rows: {} } });

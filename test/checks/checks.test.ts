@@ -86,10 +86,14 @@ describe('counting', () => {
     const title = 'a program may ignore the signal to stop, but not the one to kill';
     const allowed = `test/agent/wasm.test.ts: wasm: ${title}`;
     const other = `test/agent/containers/container-runtime.test.ts: containers: ${title}`;
-    expect(resultOf({ passed: 1, failed: 0, skipped: [allowed, other] }, 0)).toMatchObject({
+    expect(resultOf('integration', { passed: 1, failed: 0, skipped: [allowed, other] }, 0)).toMatchObject({
       failed: 1,
       problems: [`unexpected skip: ${other}`],
     });
+    const counts = { passed: 1, failed: 0, skipped: ['test/apps/adopt.test.ts: on Docker, it is undone'] };
+    expect(['apps-podman-5', 'apps-docker'].map((suite) => resultOf(suite, counts, 0).failed)).toEqual([
+      0, 1,
+    ]);
   });
 
   test.each([

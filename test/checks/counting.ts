@@ -66,6 +66,7 @@ export function cpuSecondsIn(output: string): number {
 
 /** `exit` is the suite's exit status, or the signal that killed it. `traces` are what it left on the machine. */
 export function resultOf(
+  suite: string,
   counts: Counts | undefined,
   exit: number | string,
   traces: readonly string[] = [],
@@ -73,7 +74,7 @@ export function resultOf(
   const { passed, failed, skipped } = counts ?? { passed: 0, failed: 0, skipped: [] };
   // A journey skips the steps after a failed one, which are no further failures.
   const problems = skipped
-    .filter((name) => failed === 0 && skipReason(name) === undefined)
+    .filter((name) => failed === 0 && skipReason(name, suite) === undefined)
     .map((name) => `unexpected skip: ${name}`);
   if (exit === timedOut) problems.push('timed out');
   else if (failed === 0 && exit !== 0) problems.push(`exited with ${exit}`);

@@ -38,7 +38,7 @@ function suiteLines(suite: Suite, outcomes: readonly Outcome[], repeat: string):
   const [first, last] = [outcomes[0], outcomes.at(-1)];
   if (first === undefined || last === undefined) return [`── ${suite.name}: interrupted before it started`];
   const skips = last.skipped.flatMap((test) => {
-    const reason = skipReason(test);
+    const reason = skipReason(test, suite.name);
     return reason === undefined ? [] : [`   allowed skip: ${test} (${reason})`];
   });
   const lines = [headline(suite, last), ...skips];

@@ -89,7 +89,7 @@ export async function runSuite(suite: Suite, run: Run, logName = suite.name): Pr
     vitest: () => (existsSync(json) ? countVitest(readFileSync(json, 'utf8')) : undefined),
     printed: () => countPrinted(output),
   };
-  const result = resultOf(count[suite.report](), exit, [...leftBehind(output), ...hostChanges]);
+  const result = resultOf(suite.name, count[suite.report](), exit, [...leftBehind(output), ...hostChanges]);
   if (result.failed === 0) await rm(scratch, { recursive: true });
   return {
     ...result,

@@ -9,7 +9,7 @@ interface AllowedSkip {
   readonly test: RegExp;
   readonly reason: string;
   /** Without it, the skip is always allowed. */
-  readonly when?: () => boolean;
+  readonly when?: (suite: string) => boolean;
 }
 
 const allowedSkips: readonly AllowedSkip[] = [
@@ -20,6 +20,11 @@ const allowedSkips: readonly AllowedSkip[] = [
   {
     test: /^test\/agent\/(wasm|containers\/container-runtime)\.test\.ts: .* only its logs are left$/,
     reason: 'only the process runtime has a test program that leaves files behind',
+  },
+  {
+    test: /^test\/apps\/adopt[\w-]*\.test\.ts: .*\bon Docker\b/,
+    reason: 'the suite apps-docker runs it',
+    when: (suite) => suite.startsWith('apps-podman'),
   },
   {
     test: /git history|^test\/e2e\/lock\.test\.ts: agents of the first release|^test\/e2e\/proxy-takeover\.test\.ts: (a proxy of release|with --proxy-as)/,
@@ -39,7 +44,7 @@ const allowedSkips: readonly AllowedSkip[] = [
   },
 ];
 
-/** Why `test` may be skipped, or undefined if it may not. */
-export function skipReason(test: string): string | undefined {
-  return allowedSkips.find((allowed) => allowed.test.test(test) && allowed.when?.() !== false)?.reason;
+/** Why `test` may be skipped in the suite of that name, or undefined if it may not. */
+export function skipReason(test: string, suite: string): string | undefined {
+  return allowedSkips.find((allowed) => allowed.test.test(test) && allowed.when?.(suite) !== false)?.reason;
 }
