@@ -68,7 +68,9 @@ async function startFile(user: User, flags?: string): Promise<Reply> {
     // The user may have missed that a later one has started.
     if (diary.version.values.some((one) => one > version && diary.haveRun.has(one) && !diary.wasSeen))
       diary.mayDowngrade = diary.mayNeedUser = true;
-    diary.version.asked(reply.ok && user.isUndisturbed, version);
+    // An update that was interrupted may have replaced that tag all the same, if the reply says so.
+    const isReplaced = /an\s+update\s+has\s+replaced/.test(reply.text);
+    diary.version.asked(reply.ok && user.isUndisturbed && !isReplaced, version);
   }
   // A stopped app may stay so.
   if (diary.runs.has(false)) diary.runs.asked(reply.ok && diary.isDeleted, true);
@@ -98,9 +100,11 @@ async function changeVersion(
 }
 
 async function rollOut(user: User, conduct: string, command: (tag: string) => Promise<Reply>): Promise<void> {
-  const { diary } = user;
   await changeVersion(user, conduct, command);
-  if (conduct !== 'crashes') return;
+  if (conduct === 'crashes') awaitCrash(user);
+}
+
+function awaitCrash({ diary }: User): void {
   diary.mayNeedUser = true;
   diary.awaitedCrash = diary.released.length;
 }
@@ -127,6 +131,9 @@ const updateOf = (subject: string, weight: number): Action => ({
       throw new Broken('serves', `an update to a version that works has stopped the app in vain: ${text}`);
     // No client can reach a version that crashes, so it is reverted unless an edit or a lost machine comes between.
     if (conduct === 'crashes' && (diary.file !== file || diary.off !== undefined)) diary.mayNeedUser = true;
+    // A pull that waits for a cordon takes the version that has the tag when it runs.
+    if (conduct === 'crashes' && user.setup.tags === 'latest' && /rollout\s+of.*not\s+complete/s.test(text))
+      awaitCrash(user);
   },
 });
 

@@ -7,7 +7,7 @@ import type { AppMembers } from '../../model/apps.ts';
 import { agentSupports } from '../../model/capabilities.ts';
 import type { Service, Volume } from '../../model/objects.ts';
 import { isLive } from '../../model/services/replica.ts';
-import { isGood } from '../../model/services/revert.ts';
+import { isGood, withResolvedImage } from '../../model/services/revert.ts';
 import { partsOfImage, activeUpdate } from '../../model/services/updates.ts';
 import { holdersOf, type VolumeGroup } from '../../model/volumes/groups.ts';
 import { isAnchored } from '../../model/volumes/policy.ts';
@@ -89,9 +89,10 @@ export class Preparation {
     await this.#until(() => unreportedNodes(this.#parts).length === 0, updateLimits.reconnectMs);
     for (const service of this.#app.services) {
       const revision = activeUpdate(service)?.returnsTo;
-      const row = view.revisionsOf(service.metadata.name).find((one) => one.revision === revision);
+      const rows = view.revisionsOf(service.metadata.name);
+      const row = rows.find((one) => one.revision === revision);
       for (const node of this.#nodesAfterUndo(service, keptAt)) {
-        const replica = row && imageNeededOn(view, row, node);
+        const replica = row && imageNeededOn(view, withResolvedImage(row, rows), node);
         const message = replica && (await this.#fetchOn(node, replica));
         if (message !== undefined) return { message };
       }

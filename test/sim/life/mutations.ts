@@ -134,4 +134,11 @@ export const lifeMutations: readonly LifeMutation[] = [
     file: 'src/features/updates/routes.ts',
     edits: [{ find: 'index === since && hasFailed(service)', replace: 'false' }],
   },
+  {
+    name: 'an undo to a pull that an edit has overtaken runs the image that has failed since',
+    source,
+    story: '1 latest: new-tag good + 0 edit variable; new-tag crashes; undo + 0 edit variable',
+    file: 'src/model/services/revert.ts',
+    edits: [{ find: 'row.pushed !== undefined', replace: 'true' }],
+  },
 ];

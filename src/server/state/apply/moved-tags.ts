@@ -10,7 +10,7 @@ import type { Assignment } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
 import type { ReplicaPin, RevisionPin } from '../../../model/services/image-pin.ts';
 import { isActiveReplica } from '../../../model/services/replica.ts';
-import { isGood } from '../../../model/services/revert.ts';
+import { isGood, withResolvedImage } from '../../../model/services/revert.ts';
 import { isSameImage, versionLevel } from '../../../model/services/same-image.ts';
 import type { Overlay } from '../overlay.ts';
 import { same } from '../same.ts';
@@ -23,8 +23,11 @@ export function withKnownTags({ image, updatedFrom }: RevisionRow): RevisionPin 
 }
 
 /** The pin of `row` for an undo, which overrides what users have done to the tag until now. */
-export const withoutKnownTags = ({ level }: Overlay, { image }: RevisionRow): RevisionPin | undefined =>
-  level < versionLevel || image === undefined ? image : { ...image, tags: {} };
+export function pinForUndo(overlay: Overlay, row: RevisionRow): RevisionPin | undefined {
+  if (overlay.level < versionLevel) return row.image;
+  const { image } = withResolvedImage(row, overlay.revisionsOf(row.service));
+  return image && { ...image, tags: {} };
+}
 
 /** The fields of a new replica of `row` on `node`, whose pin is `pin`. */
 export function pinOrTag(

@@ -16,7 +16,7 @@ import { keepImageVolumes } from './image-volumes.ts';
 import { maybeStartJobs } from './job-stop.ts';
 import { leaveUpdates } from './left-updates.ts';
 import { withCurrentModel } from './models.ts';
-import { withoutKnownTags } from './moved-tags.ts';
+import { pinForUndo } from './moved-tags.ts';
 import { outcomeWith } from './outcome.ts';
 import { portIssues, withCurrentNetworking } from './ports.ts';
 import { restartDependents } from './restart-with.ts';
@@ -72,7 +72,7 @@ export function undoService(overlay: Overlay, command: CommandOf<'service.undo'>
   beginRevision(overlay, undone, {
     revision: revision + 1,
     repeats,
-    image: withoutKnownTags(overlay, target),
+    image: pinForUndo(overlay, target),
     pushed: target.pushed,
     kept: target.kept,
     commit: target.commit,
