@@ -60,6 +60,7 @@ async function startFile(user: User, flags?: string): Promise<Reply> {
   const isAskingForTag = setup.tags === 'numbered' && diary.updatedTo === undefined;
   const isChange = !diary.edit.has(edit);
   const reply = await user.start(flags);
+  diary.startedTag = tag;
   // A running undo or restore may take back a value that the app already had, but only if the reply says so.
   const isBinding = isChange || !/may\s+take\s+back/.test(reply.text);
   diary.edit.asked(reply.ok && isBinding, edit);
@@ -544,6 +545,7 @@ export const actions: Readonly<Record<string, Action>> = {
       await homelab.plugIn(machine);
       if (diary.mustRejoin) await rejoin(user, machine);
       diary.off = undefined;
+      if ((await user.cordoned()).includes(machine)) diary.mayNeedUser = true;
     },
   },
   takeover: {

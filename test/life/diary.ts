@@ -48,6 +48,8 @@ export class Diary {
   file: AppFile;
   /** The version of the last update, while the file names an earlier one. `orion start` then keeps this one. */
   updatedTo: number | undefined;
+  /** The tag that the file had when it was last started. Only that one stands for the version of an update. */
+  startedTag: string | undefined;
   readonly released: Version[] = [];
   /** The versions that the user has asked for. */
   readonly asked = [1];

@@ -142,7 +142,8 @@ function observe(user: User, page: Page): void {
   diary.edit.observed(page.edit);
   diary.runs.observed(true);
   if (page.version !== diary.updatedTo) diary.updatedTo = undefined;
-  if (diary.updatedTo === undefined) diary.file = { ...diary.file, tag: user.tagOf(page.version) };
+  if (diary.updatedTo === undefined || diary.file.tag !== diary.startedTag)
+    diary.file = { ...diary.file, tag: user.tagOf(page.version) };
   if (diary.off !== undefined) return;
   diary.mayDowngrade = false;
   diary.mayNeedUser = diary.version.has(diary.awaitedCrash) && !diary.haveRun.has(diary.awaitedCrash);
