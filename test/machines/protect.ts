@@ -50,11 +50,11 @@ const untilHas = (app: keyof typeof ports, items: readonly string[], asked = mac
 const survivalOf = async (app: string): Promise<AppView['status']> =>
   (JSON.parse(await first.type(`orion get app ${app} -o json`)) as AppView).status;
 
-/** The last line of its standard error. */
+/** The last line of its output that says whether the app survives. */
 async function start(app: string, options: string): Promise<string> {
   const output = await second.type(`cd ~/${app} && orion start compose.yaml ${options} --timeout 10m 2>&1`);
   process.stdout.write(`${output.replaceAll(/^/gm, '    ')}\n`);
-  return output.split('\n').at(-1) ?? '';
+  return output.split('\n').findLast((line) => /^\S+ (survives|does not survive) /.test(line)) ?? '';
 }
 
 export const protect =
@@ -82,10 +82,10 @@ export const protect =
         );
         for (const app of apps) await compose(app, 'up -d');
         for (const app of apps) {
-          const database = app === 'photos' ? 'database' : 'db';
+          const web = app === 'photos' ? 'server' : 'webserver';
           if (app !== 'home')
-            await until(`${app} has its database`, () =>
-              compose(app, `exec -T ${database} pg_isready -h 127.0.0.1`),
+            await until(`${app} reaches its database and its cache`, () =>
+              compose(app, `exec -T ${web} sh -c 'pg_isready -d $DATABASE_URL && redis-cli -h $CACHE ping'`),
             );
           await request(second, app, 'compose');
           await untilHas(app, items[app], [second]);
