@@ -197,8 +197,10 @@ async function restore(user: User, which: string, manner: string, subject = app)
   const version = present(data.ran.at(-1), 'a version has run on it');
   const differs = !diary.version.has(version);
   const flag = manner === 'with-version' ? ' --with-version' : '';
-  const { ok, text } = await user.orion(`volume restore ${subject} --at ${entry.id} --yes${flag}`);
+  const line = `volume restore ${subject} --at ${entry.id} --yes${flag}`;
+  const { ok, text } = await user.orion(line);
   if (manner === 'with-version') {
+    if (ok) diary.unprovenRestore = line;
     diary.wentBack(false);
     diary.version.asked(ok && user.isUndisturbed, version);
     return;

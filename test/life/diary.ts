@@ -77,6 +77,8 @@ export class Diary {
   mayNeedUser = false;
   /** The last version that crashes and was rolled out without an update. That rollout may wait for a cordon. */
   awaitedCrash = 0;
+  /** A restore with its version since the app last served. orion knows no revision that works on that data, so the user repeats it. */
+  unprovenRestore: string | undefined;
   /** Since the app last served, the user has chosen data or a version regardless of the other. */
   mayDowngrade = false;
   /** The `ran` of data up to each earlier version that the user has started on it. */

@@ -51,7 +51,9 @@ async function checkService(user: User): Promise<Page | undefined> {
     checkDowngrades(diary, await allData(user));
     const { text } = await user.orion(`why ${app}`);
     if (!diary.mayNeedUser) throw new Broken('serves', `the app is down without a reason: ${text}`);
-    const hint = hintsIn(text).find((line) => !typed.has(line));
+    const hint = hintsIn(text)
+      .concat(diary.unprovenRestore ?? [])
+      .find((line) => !typed.has(line));
     if (hint !== undefined && typed.size < hintsMax) {
       typed.add(hint);
       await user.orion(hint);
@@ -141,6 +143,7 @@ function observe(user: User, page: Page): void {
   diary.version.observed(page.version);
   diary.edit.observed(page.edit);
   diary.runs.observed(true);
+  diary.unprovenRestore = undefined;
   if (page.version !== diary.updatedTo) diary.updatedTo = undefined;
   if (diary.updatedTo === undefined || diary.file.tag !== diary.startedTag)
     diary.file = { ...diary.file, tag: user.tagOf(page.version) };
