@@ -19,7 +19,7 @@ import { patchActiveUpdate, patchUpdateStatus } from './apply-run.ts';
 import { advance, fail, validateRollback, stopApp } from './apply-steps.ts';
 import type { Finding, UpdateCommand } from './schema.ts';
 import { whenExposed } from './state/exposure.ts';
-import { appIn, obstacleInVolumes, obstacleToUpdate } from './state/facts.ts';
+import { appIn, obstacleInVolumes, obstacleToUpdate, workingRevision } from './state/facts.ts';
 import { keptDataTime } from './state/kept-at.ts';
 import { updateRoles } from './state/roles.ts';
 
@@ -96,16 +96,16 @@ function startUpdate(
 ): ApplyResult {
   const obstacle = obstacleToUpdate(overlay, app, targets);
   if (obstacle !== undefined) return refused('CONFLICT', ['update-blocked', app.name, obstacle]);
-  for (const { metadata, status } of app.services) {
-    const { image } = targets.find(({ service }) => service === metadata.name) ?? {};
-    const { revision } = status;
-    const own = image === undefined ? {} : { image, returnsTo: revision };
+  for (const service of app.services) {
+    const { metadata, status } = service;
+    const { image } = targets.find((one) => one.service === metadata.name) ?? {};
+    const own = image === undefined ? {} : { image, returnsTo: workingRevision(overlay, service) };
     const run = {
       id,
       step: 'preparing',
       actor: overlay.actor,
       services: app.services.length,
-      revision,
+      revision: status.revision,
       ...own,
     } as const;
     patchUpdateStatus(overlay, metadata.name, {

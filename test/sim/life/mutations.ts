@@ -141,4 +141,12 @@ export const lifeMutations: readonly LifeMutation[] = [
     file: 'src/model/services/revert.ts',
     edits: [{ find: 'row.pushed !== undefined', replace: 'true' }],
   },
+  {
+    name: 'a failed update returns to a failed rollout, although an earlier replica had served',
+    source,
+    story:
+      '1 latest: update good no-trial; cordon own; new-tag good; auto-update good; update crashes no-trial',
+    file: 'src/features/updates/state/facts.ts',
+    edits: [{ find: 'working?.revision ?? status.revision', replace: 'status.revision' }],
+  },
 ];

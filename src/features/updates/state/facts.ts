@@ -9,6 +9,8 @@ import { isOfPreview } from '../../../model/preview-mark.ts';
 import type { RevisionRow } from '../../../model/records.ts';
 import { activeBindings, sharedMountsOf } from '../../../model/services/binding.ts';
 import { parseImageName } from '../../../model/services/image-name.ts';
+import { isReady } from '../../../model/services/replica.ts';
+import { versionLevel } from '../../../model/services/same-image.ts';
 import type { UpdatePolicy } from '../../../model/services/update-schema.ts';
 import { partsOfImage, activeUpdate } from '../../../model/services/updates.ts';
 import { usersOf } from '../../../model/volumes/operations.ts';
@@ -21,6 +23,21 @@ export const appIn = (rows: Rows, name: string): AppMembers | undefined =>
 
 export const currentRevision = (rows: Rows, { metadata }: Service): RevisionRow | undefined =>
   rows.revisionsOf(metadata.name).at(-1);
+
+/**
+ * The revision to which a failed update returns. If the latest rollout has failed and left the earlier replicas in place, it is
+ * theirs: the update must not end with less than it found.
+ */
+export function workingRevision(rows: Rows, service: Service): number {
+  const { metadata, status } = service;
+  if (rows.level < versionLevel || currentRevision(rows, service)?.result !== 'failed')
+    return status.revision;
+  const ready = rows.assignmentsOfService(metadata.name).filter(isReady);
+  const working = rows
+    .revisionsOf(metadata.name)
+    .findLast(({ revision }) => ready.some(({ spec }) => spec.revision === revision));
+  return working?.revision ?? status.revision;
+}
 
 /** The volumes of the app that have data. */
 export const readyVolumes = (rows: Rows, app: AppMembers): readonly Volume[] =>
