@@ -60,7 +60,7 @@ async function startFile(user: User, flags?: string): Promise<Reply> {
   const isAskingForTag = setup.tags === 'numbered' && diary.updatedTo === undefined;
   const isChange = !diary.edit.has(edit);
   const reply = await user.start(flags);
-  diary.startedTag = tag;
+  diary.knownTag = tag;
   // A running undo or restore may take back a value that the app already had, but only if the reply says so.
   const isBinding = isChange || !/may\s+take\s+back/.test(reply.text);
   diary.edit.asked(reply.ok && isBinding, edit);
@@ -91,6 +91,7 @@ async function changeVersion(
   const { number } = await user.release(conduct as Conduct);
   diary.asked.push(number);
   const before = diary.version.values;
+  if (before.every((one) => user.tagOf(one) === diary.file.tag)) diary.knownTag = diary.file.tag;
   const { rows } = (await homelab.read('live')) ?? { rows: [] };
   const hadCopy = user.isUndisturbed && ((await user.volume())?.copies?.length ?? 0) > 0;
   diary.changes = [...diary.changes, { to: number, rows, hadCopy }];

@@ -48,8 +48,8 @@ export class Diary {
   file: AppFile;
   /** The version of the last update, while the file names an earlier one. `orion start` then keeps this one. */
   updatedTo: number | undefined;
-  /** The tag that the file had when it was last started. Only that one stands for the version of an update. */
-  startedTag: string | undefined;
+  /** The file's tag, if it was started or ran before an update. Only then does it stand for the version of that update. */
+  knownTag: string | undefined;
   readonly released: Version[] = [];
   /** The versions that the user has asked for. */
   readonly asked = [1];

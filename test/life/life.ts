@@ -40,7 +40,7 @@ async function install(user: User): Promise<void> {
   const { diary, homelab, setup } = user;
   await homelab.publish('tools', '1', { number: 1, conduct: 'good' });
   diary.file = { ...diary.file, tag: user.tagOf((await user.release('good')).number) };
-  diary.startedTag = diary.file.tag;
+  diary.knownTag = diary.file.tag;
   const { ok, text } = await user.start();
   if (!ok) throw new Broken('serves', `the app cannot be installed: ${text}`);
   await checkRules(user);

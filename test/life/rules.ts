@@ -145,7 +145,7 @@ function observe(user: User, page: Page): void {
   diary.runs.observed(true);
   diary.unprovenRestore = undefined;
   if (page.version !== diary.updatedTo) diary.updatedTo = undefined;
-  if (diary.updatedTo === undefined || diary.file.tag !== diary.startedTag)
+  if (diary.updatedTo === undefined || diary.file.tag !== diary.knownTag)
     diary.file = { ...diary.file, tag: user.tagOf(page.version) };
   if (diary.off !== undefined) return;
   diary.mayDowngrade = false;
