@@ -85,7 +85,7 @@ export const protect =
           const web = app === 'photos' ? 'server' : 'webserver';
           if (app !== 'home')
             await until(`${app} reaches its database and its cache`, () =>
-              compose(app, `exec -T ${web} sh -c 'pg_isready -d $DATABASE_URL && redis-cli -h $CACHE ping'`),
+              compose(app, `exec -T ${web} sh -c 'psql $DATABASE_URL -wl && redis-cli -h $CACHE ping'`),
             );
           await request(second, app, 'compose');
           await untilHas(app, items[app], [second]);
