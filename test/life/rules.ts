@@ -148,6 +148,6 @@ function observe(user: User, page: Page): void {
   if (diary.updatedTo === undefined || diary.file.tag !== diary.knownTag)
     diary.file = { ...diary.file, tag: user.tagOf(page.version) };
   if (diary.off !== undefined) return;
-  diary.mayDowngrade = false;
+  diary.mayDowngrade &&= diary.version.values.some((one) => one < page.version);
   diary.mayNeedUser = diary.version.has(diary.awaitedCrash) && !diary.haveRun.has(diary.awaitedCrash);
 }

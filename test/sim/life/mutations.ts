@@ -149,4 +149,11 @@ export const lifeMutations: readonly LifeMutation[] = [
     file: 'src/features/updates/state/facts.ts',
     edits: [{ find: 'working?.revision ?? status.revision', replace: 'status.revision' }],
   },
+  {
+    name: 'an undo looks for the data from before an edit that never got a node',
+    source,
+    story: '3 numbered: pull-plug own; edit variable; new-tag crashes; plug-in',
+    file: 'src/features/updates/state/kept-at.ts',
+    edits: [{ find: 'isUnplaced !== true', replace: 'true' }],
+  },
 ];
