@@ -93,7 +93,9 @@ export function settledApp(client: OrionClient, name: string, stderr: Writable):
       );
       const busy = volumes.filter(({ status }) => status.progress !== undefined);
       lines.show(
-        busy.length > 0 ? busy.map((one) => lineOf(one, stderr)) : [{ key: 'app', text: passing.message }],
+        busy.length > 0
+          ? busy.map((one) => lineOf(one, stderr))
+          : [{ key: 'app', text: `waiting: ${passing.message}` }],
       );
       const state = JSON.stringify([passing, busy.map(({ status }) => status.progress)]);
       if (state !== seen) [seen, seenMs] = [state, performance.now()];
