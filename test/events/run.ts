@@ -9,7 +9,7 @@ import { sourceLimits } from '../../agent/sources/limits.ts';
 import { present } from '../../src/lib/assert.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import { Prng } from '../../src/lib/prng.ts';
-import type { Event, Node, Service } from '../../src/model/objects.ts';
+import type { Assignment, Event, Node, Service } from '../../src/model/objects.ts';
 import type { TestEngine } from '../agent/containers/engine.ts';
 import { makeAgent } from '../e2e/agent.ts';
 import { Cluster } from '../e2e/cluster.ts';
@@ -280,8 +280,13 @@ class World {
         const missing = wanted.filter((one) => !now.includes(one));
         const excess = now.filter((one, at) => !wanted.includes(one) || now.indexOf(one) !== at);
         const names = unready.map(({ metadata }) => metadata.name);
+        const reports = (await cluster.list<Assignment>('assignments'))
+          .filter(({ spec }) => names.includes(spec.service))
+          .map(
+            ({ metadata, spec, status }) => `\n${metadata.name} on ${spec.node}: ${JSON.stringify(status)}`,
+          );
         throw new Error(
-          `missing: ${missing.join(' ')}; too many: ${excess.join(' ')}; not ready: ${names.join(' ')}`,
+          `missing: ${missing.join(' ')}; too many: ${excess.join(' ')}; not ready: ${names.join(' ')}${reports.join('')}`,
         );
       },
       300_000,

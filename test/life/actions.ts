@@ -478,7 +478,13 @@ export const actions: Readonly<Record<string, Action>> = {
     choices: [struckPlaces],
     interrupts: true,
     isPossible: () => true,
-    run: async (user, place) => void (await user.orion(`node cordon ${await machineAt(user, place)}`)),
+    run: async (user, place) => {
+      await user.orion(`node cordon ${await machineAt(user, place)}`);
+      // Only an app that an update or an operation has stopped is exempt from a cordon.
+      const service = await user.homelab.get<Service>(`services/${webService}`);
+      const isHeld = (service?.status.update?.run ?? (await user.volume())?.operation) !== undefined;
+      if (!isHeld && !(await serves(user))) user.diary.mayNeedUser = true;
+    },
   },
   drain: {
     weight: 2,
