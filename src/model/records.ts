@@ -127,8 +127,6 @@ export interface RevisionRow {
   readonly hasOtherData?: true;
   /** It has completed with zero replicas, and none has been ready since. From level 4 on. */
   readonly isUntried?: true;
-  /** None of its replicas has got a node yet, so none has had data kept. From level 5 on. */
-  readonly isUnplaced?: true;
 }
 
 /** The active level (level.ts), from 2 on. */

@@ -119,7 +119,7 @@ function startUpdate(
 function startUndo(
   overlay: Overlay,
   app: AppMembers,
-  { id, revision }: CommandOf<'update.undo'>,
+  { id, revision, dataSince }: CommandOf<'update.undo'>,
 ): ApplyResult {
   const plan = planUndo(app, overlay, revision);
   if (!('targets' in plan)) return refused('CONFLICT', plan);
@@ -132,7 +132,7 @@ function startUndo(
     services: app.services.length,
     isUndo: true,
   } as const;
-  const keptAt = keptDataTime(app, overlay, plan.since);
+  const keptAt = keptDataTime(app, overlay, dataSince ?? plan.since);
   for (const { metadata, status } of app.services) {
     const returnsTo = plan.targets.find(({ service }) => service === metadata.name)?.revision;
     const own = { revision: status.revision, ...(returnsTo !== undefined && { returnsTo }) };

@@ -23,7 +23,7 @@ import type { VolumeFacts } from '../volumes/control/copies.ts';
 import type { VolumeStates } from '../volumes/control/states.ts';
 import { appNamedIn, checkOnRequest } from './check-response.ts';
 import type { RegistryChecks } from './checks.ts';
-import { groupsOfApp, planRestore, revisionWithData } from './control/way-back.ts';
+import { groupsOfApp, laterChangeWithData, planRestore, revisionWithData } from './control/way-back.ts';
 import type { RequestedChecks } from './requested-checks.ts';
 import type { DataUndoPlan, UpdateTarget } from './schema.ts';
 import { rollbackGaps } from './state/facts.ts';
@@ -111,11 +111,12 @@ export const updateRoutes = (
     if (revision !== undefined && !/^[1-9]\d{0,14}$/.test(revision))
       throw new OrionError('MALFORMED', '"revision" must be a positive whole number.');
     const facts = { view: await readView(), states };
-    return sendJson(
-      reply,
-      200,
-      planDataUndo(facts, params.name, revision === undefined ? undefined : Number(revision)),
+    const { dataSince: _dataSince, ...plan } = planDataUndo(
+      facts,
+      params.name,
+      revision === undefined ? undefined : Number(revision),
     );
+    return sendJson(reply, 200, plan);
   }),
 
   handle(
@@ -124,9 +125,17 @@ export const updateRoutes = (
       if (!isLeader()) return forward();
       const [body, view, { operation: id }] = [await readBody(), await readView(), originOf(request)];
       // Apply responds to a repeated request.
-      const { revision = 0 } =
-        view.operation(id) === undefined ? planDataUndo({ view, states }, name, body.revision) : body;
-      await commit({ kind: 'update.undo', id, name, revision });
+      const { revision = 0, dataSince } =
+        view.operation(id) === undefined
+          ? planDataUndo({ view, states }, name, body.revision)
+          : { ...body, dataSince: undefined };
+      await commit({
+        kind: 'update.undo',
+        id,
+        name,
+        revision,
+        ...(dataSince !== undefined && { dataSince }),
+      });
       return sendJson(reply, 202, { id });
     },
   ),
@@ -156,8 +165,11 @@ function assertNotRepeatedEdit(view: VolumeFacts['view'], name: string, { since,
     );
 }
 
+/** `dataSince`: as in `update.undo`. */
+type PlannedUndo = DataUndoPlan & { readonly dataSince: number | undefined };
+
 /** Throws CONFLICT unless all the data can be restored now. */
-function planDataUndo(facts: VolumeFacts, name: string, revision: number | undefined): DataUndoPlan {
+function planDataUndo(facts: VolumeFacts, name: string, revision: number | undefined): PlannedUndo {
   const { view } = facts;
   const [rows, app] = [rowsOf(view), appNamedIn(view, name)];
   const plan = planUndo(app, view, revision);
@@ -176,8 +188,15 @@ function planDataUndo(facts: VolumeFacts, name: string, revision: number | undef
       'CONFLICT',
       `The data of "${name}" cannot be restored: ${obstacle}. \`orion volume history app/${name}\` lists what is left.`,
     );
+  const dataSince = laterChangeWithData(facts, app, plan.since);
+  const laterData =
+    dataSince === undefined
+      ? []
+      : [
+          'no node has the data from before an edit that never completed, so this restores the data from after it',
+        ];
   const restores = groupsOfApp(view, app).flatMap((group) => {
-    const restore = planRestore(facts, group, keptDataTime(app, rows, plan.since) ?? '');
+    const restore = planRestore(facts, group, keptDataTime(app, rows, dataSince ?? plan.since) ?? '');
     if (typeof restore === 'string') throw refusal(restore);
     if (restore === undefined) return [];
     const { sources, to, isOwnerOutdated } = restore.request;
@@ -191,6 +210,7 @@ function planDataUndo(facts: VolumeFacts, name: string, revision: number | undef
     services: plan.targets.map(({ service }) => service),
     volumes: restores.flatMap(({ request }) => Object.keys(request.sources)),
     time: restores[0]?.time,
-    warnings: [...undoWarnings(view, app, plan), ...rollbackGaps(rows, app)],
+    warnings: [...laterData, ...undoWarnings(view, app, plan), ...rollbackGaps(rows, app)],
+    dataSince,
   };
 }

@@ -123,8 +123,15 @@ export type UpdateCommand =
       readonly targets: readonly UpdateTarget[];
       readonly skipsTrial?: true;
     }
-  /** `revision`: as in `app.undo`. */
-  | { readonly kind: 'update.undo'; readonly id: string; readonly name: string; readonly revision: number }
+  | {
+      readonly kind: 'update.undo';
+      readonly id: string;
+      readonly name: string;
+      /** As in `app.undo`. */
+      readonly revision: number;
+      /** Restores the data from before this log index, instead of that before the first change. From level 5 on. */
+      readonly dataSince?: number;
+    }
   /** The step is done. */
   | (AtStep & { readonly kind: 'update.advance' })
   /** The step has failed. `isRejected`: the images are at fault. `staysStopped`: the data may not fit any images. */

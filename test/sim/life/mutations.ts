@@ -153,7 +153,7 @@ export const lifeMutations: readonly LifeMutation[] = [
     name: 'an undo looks for the data from before an edit that never got a node',
     source,
     story: '3 numbered: pull-plug own; edit variable; new-tag crashes; plug-in',
-    file: 'src/features/updates/state/kept-at.ts',
-    edits: [{ find: 'isUnplaced !== true', replace: 'true' }],
+    file: 'src/features/updates/control/way-back.ts',
+    edits: [{ find: '!isUnfinishedEdit', replace: 'true' }],
   },
 ];

@@ -87,11 +87,7 @@ export function planRestore(
  */
 export function revisionWithData(facts: VolumeFacts, app: AppMembers, since: number): number | undefined {
   const { view } = facts;
-  const canRestore = (index: number): boolean => {
-    const keptAt = keptDataTime(app, rowsOf(view), index) ?? '';
-    return groupsOfApp(view, app).every((group) => typeof planRestore(facts, group, keptAt) !== 'string');
-  };
-  if (view.level < 5 || unreportedNodes(facts).length > 0 || canRestore(since)) return undefined;
+  if (!needsOtherData(facts, app, since)) return undefined;
   const changes = app.services.flatMap(({ metadata }) => {
     const rows = view.revisionsOf(metadata.name);
     return rows.filter(
@@ -100,7 +96,38 @@ export function revisionWithData(facts: VolumeFacts, app: AppMembers, since: num
   });
   const last = Math.max(0, ...changes.map(({ index }) => index));
   const revision = appRevisionBefore(app, view, last);
-  return last < since && revision > 0 && canRestore(last) ? revision : undefined;
+  return last < since && revision > 0 && canRestore(facts, app, last) ? revision : undefined;
+}
+
+/**
+ * A fallback if the first changes from the log index `since` on are edits that never completed, and have left no data, as during an
+ * outage. Returns the index of the next change whose earlier data can be restored. No other image has run on that data.
+ */
+export function laterChangeWithData(facts: VolumeFacts, app: AppMembers, since: number): number | undefined {
+  if (!needsOtherData(facts, app, since)) return undefined;
+  const changes = app.services.flatMap(({ metadata }) => {
+    const rows = facts.view.revisionsOf(metadata.name);
+    return rows
+      .filter(({ index }) => index >= since)
+      .map((row) => ({
+        index: row.index,
+        isUnfinishedEdit: row.result !== 'complete' && imageChangeOf(row, rows) !== 'changed',
+      }));
+  });
+  for (const { index, isUnfinishedEdit } of changes.toSorted((a, b) => a.index - b.index)) {
+    if (canRestore(facts, app, index)) return index;
+    if (!isUnfinishedEdit) return undefined;
+  }
+  return undefined;
+}
+
+/** Whether the data from before the log index `since` is known to be out of reach. */
+const needsOtherData = (facts: VolumeFacts, app: AppMembers, since: number): boolean =>
+  facts.view.level >= 5 && unreportedNodes(facts).length === 0 && !canRestore(facts, app, since);
+
+function canRestore(facts: VolumeFacts, app: AppMembers, since: number): boolean {
+  const keptAt = keptDataTime(app, rowsOf(facts.view), since) ?? '';
+  return groupsOfApp(facts.view, app).every((group) => typeof planRestore(facts, group, keptAt) !== 'string');
 }
 
 const volumeNames = (volumes: readonly Volume[]): string =>

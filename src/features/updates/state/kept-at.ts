@@ -14,14 +14,12 @@ export function keptDataTime({ services }: AppMembers, rows: Rows, since: number
   return first?.keptAt ?? first?.time;
 }
 
-/** Nothing is kept for a revision that was replaced before it got a node or its image, as during an outage or with a mistyped tag. */
+/** Nothing is kept for a revision that was replaced before it got its image, such as one with a mistyped tag. */
 function firstToRun(rows: Rows, service: string, since: number): RevisionRow | undefined {
   const later = rows.revisionsOf(service).filter(({ index }) => index >= since);
   if (rows.level < versionLevel) return later[0];
   return later.find(mayHaveRun) ?? later[0];
 }
 
-function mayHaveRun({ spec, image, result, keptOn, isUnplaced }: RevisionRow): boolean {
-  if (result === 'complete' || keptOn !== undefined) return true;
-  return isUnplaced !== true && (spec.runtime !== 'container' || image !== undefined);
-}
+const mayHaveRun = ({ spec, image, result }: RevisionRow): boolean =>
+  spec.runtime !== 'container' || image !== undefined || result === 'complete';

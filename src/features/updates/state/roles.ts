@@ -36,5 +36,5 @@ const earlierRevisions: Rule<{ readonly name: string; readonly revision: number 
 
 export const updateRoles = {
   'update.start': { name: allMembers, id: 'developer', targets: 'developer', skipsTrial: 'developer' },
-  'update.undo': { name: allMembers, revision: earlierRevisions, id: allVolumes },
+  'update.undo': { name: allMembers, revision: earlierRevisions, id: allVolumes, dataSince: 'developer' },
 } as const;

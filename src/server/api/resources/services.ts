@@ -82,7 +82,6 @@ function revisionView(row: RevisionRow): RevisionView {
     hasLaterImage: _hasLaterImage,
     hasEnded: _hasEnded,
     isUntried: _isUntried,
-    isUnplaced: _isUnplaced,
     updatedFrom: _updatedFrom,
     updatedVia: _updatedVia,
     keptAt: _keptAt,

@@ -61,7 +61,7 @@ import { recordEvent } from './event.ts';
 import { pinForNew } from './image-pin.ts';
 import { asksForVolumesOn } from './image-volumes.ts';
 import { mountRulesFor } from './privileges.ts';
-import { currentOf, currentWorkload, recordPlacement } from './revision.ts';
+import { currentOf, currentWorkload } from './revision.ts';
 import { keepFor } from './rollout-keep.ts';
 import { storedImageFor } from './stored-images.ts';
 import { succeed } from './succession.ts';
@@ -177,7 +177,6 @@ export function placeReplica(
     status: { state: 'pending', sequence: 0, ports: {}, restarts: 0 },
   };
   overlay.put('assignment', assignment);
-  if (trial === undefined) recordPlacement(overlay, service);
   succeed(overlay, assignment);
   return assignment;
 }

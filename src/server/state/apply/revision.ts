@@ -132,7 +132,6 @@ export function beginRevision(
     ...(followsTag !== undefined && { followsTag }),
     ...(kept !== undefined && { kept }),
     ...(changed.length > 0 && { changedValues: changed }),
-    ...(overlay.level >= 5 && { isUnplaced: true }),
     ...updated,
   });
 }
@@ -286,14 +285,6 @@ export function recordRolloutResult(overlay: Overlay, service: Service): void {
   if (result === row.result) return overlay.putRevision(after);
   const withHookRun = settleRevision(overlay, service, after);
   if (withHookRun !== service) overlay.put('service', withHookRun);
-}
-
-/** A replica of the current revision of `service` has got a node. */
-export function recordPlacement(overlay: Overlay, service: Service): void {
-  const row = currentOf(overlay, service);
-  if (row?.isUnplaced !== true) return;
-  const { isUnplaced: _isUnplaced, ...placed } = row;
-  overlay.putRevision(placed);
 }
 
 export function dropRevisions(overlay: Overlay, service: Service): void {
