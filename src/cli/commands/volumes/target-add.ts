@@ -75,6 +75,7 @@ export class TargetAddCommand extends OutputCommand {
       [objectName('backuptarget', name)],
       `added, and works on ${nodes.join(', ')}`,
     );
+    await this.readVolumeNames();
     if (this.isDefault) this.say(await coverageText(client));
     else if (!hasDefault)
       this.say(`No volume is backed up to it yet: \`orion target default ${name}\` sends all.`);

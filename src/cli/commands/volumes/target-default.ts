@@ -32,6 +32,7 @@ export class TargetDefaultCommand extends OutputCommand {
     const name = this.name ?? before;
     if (name === undefined) return this.say('there is no default target');
     const covered = await volumesOnDefault(client);
+    await this.readVolumeNames();
     const target = await client.setDefaultTarget(name, !this.none);
     const outcome = this.none ? 'is no longer the default' : 'is the default';
     await this.showOutcome(target, [objectName('backuptarget', name)], outcome);
@@ -50,8 +51,11 @@ const volumesOnDefault = async (client: OrionClient): Promise<readonly string[]>
 /** What the default target gets. */
 export async function coverageText(client: OrionClient): Promise<string> {
   const covered = await volumesOnDefault(client);
-  const existing = covered.length === 0 ? '' : `${covered.join(', ')}, and of `;
+  const existing =
+    covered.length === 0
+      ? ''
+      : `the ${covered.length === 1 ? 'volume' : 'volumes'} ${covered.join(', ')}, and of `;
   const exclusion =
-    'To exclude a volume, give it `backup: off` in spec.volumes or `x-orion`, and start its file again, even if orion 0.4.0 has applied that already.';
+    'To exclude a volume, give it `backup: off` in spec.volumes or `x-orion`, and start its file again.';
   return `It gets daily backups of ${existing}each new volume without \`backup\`.\n${exclusion}`;
 }
