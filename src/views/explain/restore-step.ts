@@ -2,6 +2,7 @@
 
 import { appNameOf } from '../../model/apps.ts';
 import type { Service } from '../../model/objects.ts';
+import { isSameImage } from '../../model/services/same-image.ts';
 import type { WhyObjects } from './why.ts';
 
 /** A much later failure has another cause, and repeating the restore would set aside all that was written since. */
@@ -13,16 +14,17 @@ export function stepAfterRestore(
   { volumes = [], assignments, wallMs }: WhyObjects,
 ): string | undefined {
   const { metadata, status } = service;
-  const images = assignments
+  const pins = assignments
     .filter(({ spec }) => spec.serviceUid === metadata.uid && spec.revision === status.revision)
-    .flatMap(({ spec }) => spec.pin?.id ?? []);
+    .flatMap(({ spec }) => spec.pin ?? []);
   const restore = volumes
     .flatMap((volume) => volume.status.otherVersion ?? [])
     .filter(({ time }) => wallMs - Date.parse(time) < suspectedMs)
     .find(({ services }) =>
       services.some(
         ({ name, image }) =>
-          name === metadata.name && (image === undefined || images.every((id) => id === image)),
+          name === metadata.name &&
+          (image === undefined || pins.every((pin) => isSameImage(pin, { id: image, digests: [] }))),
       ),
     );
   if (restore === undefined) return undefined;

@@ -156,4 +156,11 @@ export const lifeMutations: readonly LifeMutation[] = [
     file: 'src/features/updates/control/way-back.ts',
     edits: [{ find: '!isUnfinishedEdit', replace: 'true' }],
   },
+  {
+    name: 'why overlooks a restore of later data under the image of an update',
+    source,
+    story: '1 numbered: update good no-trial; update migrates no-trial; undo; restore newest data',
+    file: 'src/views/explain/restore-step.ts',
+    edits: [{ find: 'isSameImage(pin, { id: image, digests: [] })', replace: 'pin.id === image' }],
+  },
 ];
