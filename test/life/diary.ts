@@ -79,7 +79,7 @@ export class Diary {
   awaitedCrash = 0;
   /** A restore with its version since the app last served. orion knows no revision that works on that data, so the user repeats it. */
   unprovenRestore: string | undefined;
-  /** Since the app last served, the user has chosen data or a version regardless of the other. */
+  /** The user has chosen data or a version regardless of the other. It ends when the app serves, and no earlier version is pending. */
   mayDowngrade = false;
   /** The `ran` of data up to each earlier version that the user has started on it. */
   readonly downgrades = new Set<string>();
