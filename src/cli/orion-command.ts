@@ -94,7 +94,8 @@ export abstract class OrionCommand extends Command<Context> {
   protected tableStyle(format: OutputFormat): TableStyle {
     const isWide = format === 'wide';
     const cells = isWide ? undefined : terminalSize(this.context.stdout, 'columns');
-    return { isWide, hasTitles: true, paint: this.paint, cells };
+    const volumeNames = format === 'table' && isTerminal(this.context.stdout) ? this.volumeNames : undefined;
+    return { isWide, hasTitles: true, paint: this.paint, cells, volumeNames };
   }
 }
 
@@ -161,11 +162,6 @@ export abstract class ClientCommand extends OrionCommand {
   /** Reads the names if `text` may need them. It is the result of the command, so a failure only leaves the stored names. */
   protected async readNamesFor(text: string): Promise<void> {
     if (/volume/i.test(text)) await this.readVolumeNames().catch(() => undefined);
-  }
-
-  protected override tableStyle(format: OutputFormat): TableStyle {
-    const isForUser = format === 'table' && isTerminal(this.context.stdout);
-    return { ...super.tableStyle(format), volumeNames: isForUser ? this.volumeNames : undefined };
   }
 
   protected override async beforeError(error: unknown): Promise<void> {

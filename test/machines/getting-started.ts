@@ -156,7 +156,9 @@ const steps: Record<StepTitle, (type: () => Promise<string>) => Promise<void>> =
 
   'Add a witness or a third machine': async (type) => {
     await homelab.bootWithoutEngine(third);
-    await type();
+    const joined = await type();
+    assert.match(joined, /can now lose a machine/);
+    assert.doesNotMatch(joined, /orion address set/);
     await untilApp(second, 'yes');
     const { peers } = await orionJson<ClusterView>('cluster status');
     assert.equal(peers.filter(({ voter }) => voter).length, 3);
@@ -187,7 +189,7 @@ const steps: Record<StepTitle, (type: () => Promise<string>) => Promise<void>> =
     await computer.type(
       `scp sheet.txt ${newMachine.name}: && scp ${releaseFile('run')} ${newMachine.name}:orion.run`,
     );
-    await type();
+    assert.match(await type(), /^volume gitea \S+ +back/m);
     await until('the computer finds the cluster', () =>
       orion(`context add home https://${sharedAddresses.elsewhere}:6060 --replace`),
     );

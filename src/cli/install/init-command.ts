@@ -9,6 +9,7 @@ import { engineSocket } from '../../platform/engine/engine-socket.ts';
 import { textOfFile } from '../../project/input-text.ts';
 import type { BackupFiles, CheckedBackup } from '../../protocol/recovery.ts';
 import { timeText } from '../../views/time.ts';
+import { VolumeNames } from '../../views/volumes/volume-names.ts';
 import { exitFailed } from '../exit.ts';
 import { isolationCommand, offerIsolation } from '../isolation.ts';
 import { clientOfPeer } from './cluster-facts.ts';
@@ -142,6 +143,7 @@ export class ClusterInitCommand extends InstalledCommand {
     await site.runner.start(machine);
     await this.openAccess(site, machine);
     const client = await clientOfCaller(context, site, machine);
+    this.volumeNames = new VolumeNames((await client.listAll('volumes')).items);
     const rows = await finishRecovery(
       site,
       { client, node: machine.name, env: context.env, say: (text) => this.say(text) },

@@ -18,11 +18,13 @@ import { callerOf, tokensOf } from './user.ts';
 const voteMs = 120_000;
 const pollMs = 250;
 
-const tolerant = `Three peers vote: the cluster can now lose a machine. Next:
+const addressStep =
+  '  orion address set ADDRESS   give the cluster one address that follows a healthy machine\n';
+
+const tolerant = (hasAddress: boolean): string => `Three peers vote: the cluster can now lose a machine. Next:
 
   orion start DIRECTORY       run a program or a Compose app
-  orion address set ADDRESS   give the cluster one address that follows a healthy machine
-  orion ui                    open the dashboard
+${hasAddress ? '' : addressStep}  orion ui                    open the dashboard
 
 `;
 
@@ -67,7 +69,10 @@ export async function printFaultTolerance(
   context.stderr.write('waiting until three peers vote\n');
   const deadlineMs = performance.now() + voteMs;
   while (performance.now() < deadlineMs && site.runner.failure() === undefined) {
-    if (await client.cluster().then(hasThreeVoters, () => false)) return void context.stdout.write(tolerant);
+    if (await client.cluster().then(hasThreeVoters, () => false)) {
+      const addresses = await client.listAll('addresses').catch(() => undefined);
+      return void context.stdout.write(tolerant(addresses?.items[0] !== undefined));
+    }
     await sleep(pollMs);
   }
   context.stderr.write(
