@@ -141,7 +141,7 @@ const otherVersionSchema = z.strictObject({
     .array(
       z.strictObject({
         name: z.string().describe('Its name.'),
-        image: z.string().optional().describe('The id of the image that it had then.'),
+        image: z.string().optional().describe('The digest or id of the image that it had then.'),
       }),
     )
     .describe('The services whose version differed from that of the data.'),
