@@ -75,6 +75,30 @@ test('a client that arrives while the new images start counts, too', async () =>
   expect(await world.finish()).toBe('failed');
 });
 
+test.for([
+  ['has not run', 'web:1'],
+  ['completes while the update fetches its image', 'web:1b'],
+] as const)('after a failed rollout that %s, it returns to %s', async ([, image]) => {
+  const world = await prepared(await UpdateWorld.running(shop()));
+  world.run({ kind: 'node.schedule', name: 'n1', schedulable: false });
+  world.run(applyingApp(shop({}, { image: 'web:1b', rollout: { onFailure: 'stop' } })));
+  const result = (): string | undefined => world.lab.state.revisionsOf('web').at(-1)?.result;
+  for (let minutes = 0; minutes < 30 && result() !== 'failed'; minutes++) await world.pass(60);
+  expect([result(), world.running('web').length]).toEqual(['failed', 1]);
+
+  let finishFetch = (): void => {};
+  const fetched = new Promise((resolve) => (finishFetch = () => resolve({})));
+  world.responders['images.prefetch'] = () => fetched;
+  world.start(2, { skipsTrial: true });
+  if (image === 'web:1b') {
+    world.run({ kind: 'node.schedule', name: 'n1', schedulable: true });
+    await world.pass(20);
+    expect([result(), world.update().run?.step]).toEqual(['complete', 'preparing']);
+  }
+  finishFetch();
+  expect([await world.finish(), world.lab.service('web').spec.image]).toEqual(['reverted', image]);
+});
+
 test('the hint of a failed update still goes back after an edit', async () => {
   const published = { ports: [{ ...sql, publish: 5432 }] };
   const world = await prepared(await UpdateWorld.running(shop(published)));

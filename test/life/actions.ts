@@ -77,7 +77,7 @@ async function startFile(user: User, flags?: string): Promise<Reply> {
   if (diary.runs.has(false)) diary.runs.asked(reply.ok && diary.isDeleted, true);
   if (diary.isDeleted && (await user.cordoned()).length > 0) diary.mayNeedUser = true;
   diary.isDeleted &&= (await user.homelab.get(`services/${webService}`)) === undefined;
-  diary.undoesTo = undefined;
+  diary.undoesTo = diary.undoesFrom = undefined;
   return reply;
 }
 
@@ -98,6 +98,7 @@ async function changeVersion(
   const reply = await command(user.tagOf(number));
   diary.version.asked(reply.ok, number);
   diary.undoesTo = reply.ok && before.length === 1 ? before[0] : undefined;
+  diary.undoesFrom = reply.ok ? number : undefined;
   return reply;
 }
 
@@ -176,11 +177,13 @@ async function updateAutomatically(user: User, conduct: string): Promise<void> {
 
 async function undoWithData(user: User): Promise<void> {
   const { diary } = user;
-  const { undoesTo } = diary;
+  const { undoesTo, undoesFrom } = diary;
   let reply = await user.orion(`rollout undo ${app} --with-data --yes`);
   const hint = hintsIn(reply.text).findLast((line) => line.startsWith('rollout undo'));
   if (!reply.ok && hint !== undefined && user.isUndisturbed) reply = await user.orion(hint);
   diary.wentBack(reply.ok);
+  if (reply.ok && undoesFrom !== undefined)
+    diary.version.asked(true, ...diary.asked.filter((number) => number !== undoesFrom));
   if (undoesTo === undefined) return;
   if (reply.ok) diary.version.asked(true, undoesTo);
   else if (user.isUndisturbed)
@@ -367,7 +370,7 @@ export const actions: Readonly<Record<string, Action>> = {
       const { ok } = await user.orion('delete app notes --yes');
       diary.runs.asked(ok, false);
       diary.isDeleted = ok;
-      diary.undoesTo = undefined;
+      diary.undoesTo = diary.undoesFrom = undefined;
     },
   },
   start: {

@@ -67,6 +67,8 @@ export class Diary {
   changes: readonly VersionChange[] = [];
   /** The version before the last change of the app, if that was one of the version alone. */
   undoesTo: number | undefined;
+  /** The version that this change has brought. An undo must leave it, even if it is unknown to which. */
+  undoesFrom: number | undefined;
   /** The machine without power. */
   off: string | undefined;
   /** The other machine has taken over since. */
@@ -98,6 +100,6 @@ export class Diary {
   wentBack(hasSucceeded: boolean): void {
     this.version.asked(hasSucceeded, ...this.asked);
     this.edit.asked(hasSucceeded, ...Array.from({ length: this.file.edit + 1 }, (_, edit) => edit));
-    this.undoesTo = undefined;
+    this.undoesTo = this.undoesFrom = undefined;
   }
 }

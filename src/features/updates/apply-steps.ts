@@ -23,7 +23,7 @@ import { appRevisionBefore } from '../app-actions/state/undo-plan.ts';
 import { repeatEdits } from './apply-edits.ts';
 import { patchActiveUpdate, servicesInUpdate, patchUpdateStatus } from './apply-run.ts';
 import { updateLimits } from './limits.ts';
-import { appIn, rollbackGaps, obstacleInVolumes, readyVolumes } from './state/facts.ts';
+import { appIn, rollbackGaps, obstacleInVolumes, readyVolumes, workingRevision } from './state/facts.ts';
 import { interruptionReason, obstacleToResume } from './state/obstacles.ts';
 import { pinOfUpdate, replicasLeft } from './state/replicas.ts';
 
@@ -61,11 +61,13 @@ export const advance = inStep<CommandOf<'update.advance'>>((overlay, app, run) =
       }
       if (run.isUndo === true)
         return validateRollback(overlay, app) ?? patchActiveUpdate(overlay, app, { step: 'restoring' });
-      return patchActiveUpdate(overlay, app, {
+      return patchActiveUpdate(overlay, app, (service) => ({
         step: 'keeping',
         keptAt: readyVolumes(overlay, app).length === 0 ? undefined : overlay.time,
         noReturn: rollbackGaps(overlay, app)[0],
-      });
+        // A failed rollout may have run since the update began.
+        ...(activeUpdate(service)?.image !== undefined && { returnsTo: workingRevision(overlay, service) }),
+      }));
     case 'keeping':
       for (const service of servicesInUpdate(overlay, app)) switchImage(overlay, app, service);
       return startApp(overlay, app);

@@ -53,18 +53,5 @@ export const isBeforeUpdate = (row: RevisionRow, revisions: readonly RevisionRow
     (one) => one.revision > row.revision && one.updatedFrom !== undefined && one.image?.id !== row.image?.id,
   );
 
-/**
- * `row` as an undo runs it. If an edit overtook it before it had resolved its tag, it gets the image that the edit resolved: by now,
- * the tag may be that of a later version.
- */
-export function withResolvedImage(row: RevisionRow, revisions: readonly RevisionRow[]): RevisionRow {
-  if (row.pushed !== undefined) return row;
-  const { spec, image } =
-    revisions.find(
-      (one) => one.revision >= row.revision && (one.image !== undefined || one.spec.image !== row.spec.image),
-    ) ?? row;
-  return image !== undefined && spec.image === row.spec.image ? { ...row, image } : row;
-}
-
 /** The revision that first asked for the version that a row runs. */
 export const originOf = ({ repeats, revision }: RevisionRow): number => repeats ?? revision;

@@ -138,16 +138,16 @@ export const lifeMutations: readonly LifeMutation[] = [
     name: 'an undo to a pull that an edit has overtaken runs the image that has failed since',
     source,
     story: '1 latest: new-tag good + 0 edit variable; new-tag crashes; undo + 0 edit variable',
-    file: 'src/model/services/revert.ts',
-    edits: [{ find: 'row.pushed !== undefined', replace: 'true' }],
+    file: 'src/server/state/resolved-image.ts',
+    edits: [{ find: '(row.image ?? row.pushed) !== undefined', replace: 'true' }],
   },
   {
-    name: 'a failed update returns to a failed rollout, although an earlier replica had served',
+    name: 'an undo to a pull that an update has overtaken runs the image of that update',
     source,
     story:
-      '1 latest: update good no-trial; cordon own; new-tag good; auto-update good; update crashes no-trial',
-    file: 'src/features/updates/state/facts.ts',
-    edits: [{ find: 'working?.revision ?? status.revision', replace: 'status.revision' }],
+      '1 latest: update good no-trial; cordon own; new-tag good; auto-update good; update damages no-trial; undo',
+    file: 'src/server/state/resolved-image.ts',
+    edits: [{ find: '!isEdit(next, row)', replace: 'false' }],
   },
   {
     name: 'an undo looks for the data from before an edit that never got a node',

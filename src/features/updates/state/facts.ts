@@ -9,7 +9,7 @@ import { isOfPreview } from '../../../model/preview-mark.ts';
 import type { RevisionRow } from '../../../model/records.ts';
 import { activeBindings, sharedMountsOf } from '../../../model/services/binding.ts';
 import { parseImageName } from '../../../model/services/image-name.ts';
-import { isReady } from '../../../model/services/replica.ts';
+import { isGood } from '../../../model/services/revert.ts';
 import { versionLevel } from '../../../model/services/same-image.ts';
 import type { UpdatePolicy } from '../../../model/services/update-schema.ts';
 import { partsOfImage, activeUpdate } from '../../../model/services/updates.ts';
@@ -25,18 +25,18 @@ export const currentRevision = (rows: Rows, { metadata }: Service): RevisionRow 
   rows.revisionsOf(metadata.name).at(-1);
 
 /**
- * The revision to which a failed update returns. If the latest rollout has failed and left the earlier replicas in place, it is
- * theirs: the update must not end with less than it found.
+ * The revision that goes with the present data, to which a failed update returns. An update may be the fix for a failed rollout: if that
+ * has not run on the data (G2 of last-good.ts), this is the last good revision, which may still serve.
  */
-export function workingRevision(rows: Rows, service: Service): number {
-  const { metadata, status } = service;
-  if (rows.level < versionLevel || currentRevision(rows, service)?.result !== 'failed')
-    return status.revision;
-  const ready = rows.assignmentsOfService(metadata.name).filter(isReady);
-  const working = rows
-    .revisionsOf(metadata.name)
-    .findLast(({ revision }) => ready.some(({ spec }) => spec.revision === revision));
-  return working?.revision ?? status.revision;
+export function workingRevision(rows: Rows, { metadata, status }: Service): number {
+  const revisions = rows.revisionsOf(metadata.name);
+  const good = revisions.findLast(isGood);
+  if (good === undefined || (good.laterWriters ?? good.hasLaterImage) !== undefined) return status.revision;
+  // Earlier levels have not recorded all that has run.
+  const hasNotRun = ({ result, level = 0 }: RevisionRow): boolean =>
+    result !== 'complete' && level >= versionLevel;
+  const later = revisions.filter(({ revision }) => revision > good.revision);
+  return later.every(hasNotRun) ? good.revision : status.revision;
 }
 
 /** The volumes of the app that have data. */

@@ -10,9 +10,10 @@ import type { Assignment } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
 import type { ReplicaPin, RevisionPin } from '../../../model/services/image-pin.ts';
 import { isActiveReplica } from '../../../model/services/replica.ts';
-import { isGood, withResolvedImage } from '../../../model/services/revert.ts';
+import { isGood } from '../../../model/services/revert.ts';
 import { isSameImage, versionLevel } from '../../../model/services/same-image.ts';
 import type { Overlay } from '../overlay.ts';
+import { withResolvedImage } from '../resolved-image.ts';
 import { same } from '../same.ts';
 
 /** The pin of `row`. Earlier releases recorded no tags, but a revision that has run on only one node has resolved the tag there. */
