@@ -10,6 +10,7 @@ import { present } from '../../src/lib/assert.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import { Prng } from '../../src/lib/prng.ts';
 import type { Assignment, Event, Node, Service } from '../../src/model/objects.ts';
+import { conditionOf } from '../../src/model/services/progress.ts';
 import type { TestEngine } from '../agent/containers/engine.ts';
 import { makeAgent } from '../e2e/agent.ts';
 import { Cluster } from '../e2e/cluster.ts';
@@ -264,10 +265,12 @@ class World {
   async #settle(): Promise<void> {
     const cluster = this.#cluster;
     await cluster.ready();
+    const retried = new Set<string>();
     await cluster.until(
       'exactly what is asked for runs',
       async () => {
         const services = await cluster.list<Service>('services');
+        await this.#retryFailedRollouts(services, retried);
         const wanted = services.flatMap(({ metadata, spec }) =>
           spec.stopped === true
             ? []
@@ -292,6 +295,21 @@ class World {
       300_000,
     );
     await this.#judgeOverlaps();
+  }
+
+  /**
+   * Kills and a full disk can fail a rollout. The last good version then has to serve, and a user tries again. The events are over, so
+   * one retry must do.
+   */
+  async #retryFailedRollouts(services: readonly Service[], retried: Set<string>): Promise<void> {
+    for (const service of services) {
+      const [{ name }, { failure } = {}] = [service.metadata, service.status.fallback];
+      const serves = conditionOf(service, 'Available')?.status === 'True';
+      if (failure === undefined || !serves || retried.has(name)) continue;
+      retried.add(name);
+      this.#count(`rollout failed: ${failure.message.split('\n')[0]}`);
+      await this.#write('POST', `/api/services/${name}/restart`);
+    }
   }
 
   #look(): void {
