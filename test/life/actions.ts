@@ -69,6 +69,8 @@ async function startFile(user: User, flags?: string): Promise<Reply> {
     // The user may have missed that a later one has started.
     if (diary.version.values.some((one) => one > version && diary.haveRun.has(one) && !diary.wasSeen))
       diary.mayDowngrade = diary.mayNeedUser = true;
+    // The file is outdated, and the reply says so.
+    if (/goes\s+back\s+from/.test(reply.text)) diary.mayDowngrade = diary.mayNeedUser = true;
     // An update that was interrupted may have replaced that tag all the same, if the reply says so.
     const isReplaced = /an\s+update\s+has\s+replaced/.test(reply.text);
     diary.version.asked(reply.ok && user.isUndisturbed && !isReplaced, version);

@@ -64,19 +64,20 @@ const hasData = ({ spec, status }: Service): boolean =>
   dataMountsOf(spec).length + sharedMountsOf(spec).length > 0 ||
   status.bindings?.some((one) => usesData(spec, one)) === true;
 
-/** The tag on a node may be older than the data, so a replica or attempt of a member with data must not run it in place of its image. */
-export function exactImageFor(
-  member: Service | Job,
-  rows: Rows,
-): Pick<Assignment['spec'], 'needsExactImage'> {
-  if (rows.level < versionLevel) return {};
+/** Whether `member` has data, or may change that of its app. */
+export function reachesData(member: Service | Job, rows: Rows): boolean {
   const { metadata, spec } = member;
   const hasOwnData =
     member.kind === 'Service' ? hasData(member) : (spec.volumes ?? spec.mounts) !== undefined;
-  return hasOwnData || dataDependenciesOf(metadata.name, spec, rows).length > 0
-    ? { needsExactImage: true }
-    : {};
+  return hasOwnData || dataDependenciesOf(metadata.name, spec, rows).length > 0;
 }
+
+/** The tag on a node may be older than the data, so a replica or attempt of a member with data must not run it in place of its image. */
+export const exactImageFor = (
+  member: Service | Job,
+  rows: Rows,
+): Pick<Assignment['spec'], 'needsExactImage'> =>
+  rows.level >= versionLevel && reachesData(member, rows) ? { needsExactImage: true } : {};
 
 /** Whether `replica` runs another image than the revision `row`, or may. A process has no image. */
 export function runsOtherImage(row: RevisionRow, { spec, status }: Assignment, rows: Rows): boolean {

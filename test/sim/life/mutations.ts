@@ -150,6 +150,13 @@ export const lifeMutations: readonly LifeMutation[] = [
     edits: [{ find: '!isEdit(next, row)', replace: 'false' }],
   },
   {
+    name: 'an outdated file starts an earlier version after a restore, without a warning',
+    source,
+    story: '1 numbered: new-tag good; undo; restore newest with-version + 14 edit variable',
+    file: 'src/server/api/resources/version-warnings.ts',
+    edits: [{ find: 'from.name !== to.name', replace: 'true' }],
+  },
+  {
     name: 'an undo looks for the data from before an edit that never got a node',
     source,
     story: '3 numbered: pull-plug own; edit variable; new-tag crashes; plug-in',

@@ -108,7 +108,7 @@ async function apply(call: Call, read: () => Promise<Content>): Promise<FastifyR
     ...keepWarnings(view, index, (volume) => context.ports.addVolumeReports(volume, view)),
     ...networkWarnings(view, manifests),
     ...isolationWarnings(view, manifests),
-    ...versionWarnings(view, manifests),
+    ...versionWarnings(view, manifests, index),
     ...directoryWriterWarnings(manifests),
     ...mistakesOf(command),
   ];

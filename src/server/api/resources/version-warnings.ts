@@ -1,14 +1,23 @@
-// Warns when a manifest that was applied does not decide what runs, because of an update, an undo or a restore.
+// Warns when a manifest that was applied does not decide what runs, because of an update, an undo or a restore, or when it
+// takes data back to an earlier release.
 
 import type { Manifest } from '../../../model/command.ts';
 import { holdOfService, holdOfVolume } from '../../../model/holds/hold.ts';
 import type { Service } from '../../../model/objects.ts';
+import { parseImageName } from '../../../model/services/image-name.ts';
 import { overriddenImageText } from '../../../model/services/replaced-images.ts';
+import { higherTags } from '../../../model/services/tag-ranges.ts';
 import { versionChangesOf } from '../../../model/volumes/version-changes.ts';
+import { reachesData } from '../../state/later-images.ts';
+import { rowsOf } from '../../state/rows.ts';
 import type { View } from '../../state/view.ts';
 
-/** `view` is the state after the apply. */
-export function versionWarnings(view: View, manifests: readonly Manifest[]): readonly string[] {
+/** `view` is the state after the apply, whose log index is `index`. */
+export function versionWarnings(
+  view: View,
+  manifests: readonly Manifest[],
+  index: number,
+): readonly string[] {
   const warnings = manifests
     .flatMap(({ services }) => services)
     .flatMap((written) => {
@@ -17,9 +26,22 @@ export function versionWarnings(view: View, manifests: readonly Manifest[]): rea
         ? []
         : (pendingReturn(view, service) ??
             overriddenImageText(written, view.revisionsOf(written.name).at(-1)) ??
+            downgrade(view, service, index) ??
             []);
     });
   return [...new Set(warnings)];
+}
+
+/** A file may be outdated, as after a restore of a later version. Only tags that are versions show that. */
+function downgrade(view: View, service: Service, index: number): string | undefined {
+  const { metadata, spec } = service;
+  const rows = view.revisionsOf(metadata.name);
+  const before = rows.slice(0, -1).findLast(({ image }) => image !== undefined)?.spec.image;
+  if (rows.at(-1)?.index !== index || before === undefined || spec.image === undefined) return undefined;
+  const [from, to] = [parseImageName(before), parseImageName(spec.image)];
+  if (from.name !== to.name || higherTags(to.version, [from.version], '*').length === 0) return undefined;
+  if (!reachesData(service, rowsOf(view))) return undefined;
+  return `${metadata.name} goes back from ${from.version} to ${to.version}, on data that ${from.version} may have migrated: if the file is outdated, put ${from.version} into it and apply it again`;
 }
 
 /** An undo keeps only the fields that an apply has changed, and a restore of the version goes on only if it has changed none. */
