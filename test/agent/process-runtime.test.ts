@@ -1,7 +1,9 @@
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import { ProcessRuntime } from '../../agent/runtimes/process/process-runtime.ts';
+import { scriptFileOf } from '../../agent/runtimes/process/process.ts';
 import { readRun } from '../../agent/runtimes/process/shim.ts';
 import { until } from '../e2e/until.ts';
 import { forever, isPidAlive, script } from './rig.ts';
@@ -20,6 +22,16 @@ runtimeSuite('processes', (options) => new ProcessRuntime(options), {
   teller: shell('printf "%s\\n" "$@" "$GREETING" "$PORT" "$PORT_ADMIN" "$ORION_REPLICA_ID"'),
   leaver: shell('setsid sleep 1000 & exit 0'),
   missing: script('', { command: ['no-such-program'] }),
+});
+
+test('the script of a start that has met a full disk goes with its replica', async () => {
+  const rig = new RuntimeRig((options) => new ProcessRuntime(options), orderly);
+  const runFile = rig.options.runFileOf(rig.assigned.assignmentId);
+  const runtime = rig.runtime();
+  symlinkSync('/dev/full', scriptFileOf(runFile));
+  expect((await rig.start(runtime)).started.kind).toBe('failed');
+  runtime.remove(rig.assigned);
+  expect(readdirSync(dirname(runFile))).toEqual([]);
 });
 
 test('logs of a process that ended are waited for while its relay still has to write them', async () => {

@@ -58,6 +58,7 @@ import {
   environmentOf,
   inputFileOf,
   launch,
+  scriptFileOf,
   type ProcessStartOptions,
   secretNamesOf,
 } from './process.ts';
@@ -337,7 +338,8 @@ export class ProcessRuntime implements Runtime {
     this.#seen.delete(assignmentId);
     this.#killed.delete(assignmentId);
     const runFile = this.#options.runFileOf(assignmentId);
-    for (const file of [inputFileOf(runFile), userFileOf(runFile), runFile]) fs.rmSync(file, { force: true });
+    for (const file of [inputFileOf(runFile), scriptFileOf(runFile), userFileOf(runFile), runFile])
+      fs.rmSync(file, { force: true });
   }
 
   #limitsOf(workload: Workload): ResourceLimits | undefined {

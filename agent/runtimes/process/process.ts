@@ -54,6 +54,9 @@ export interface LaunchOptions extends ProcessStartOptions {
 
 export const inputFileOf = (runFile: string): string => `${runFile}.in`;
 
+/** The script of the shim. It remains only if the disk was full, or the agent was killed during the start. */
+export const scriptFileOf = (runFile: string): string => `${runFile}.sh`;
+
 /** Starts the process. A mistake in the workload is returned, never thrown. */
 export async function launch(options: LaunchOptions): Promise<Started> {
   const { workload, assignmentId } = options.assigned;
@@ -88,7 +91,7 @@ export async function launch(options: LaunchOptions): Promise<Started> {
       groups: options.groups,
       opening: options.opening,
     });
-    shim = spawnShim(script, `${runFile}.sh`, cwd, options.onChannel !== undefined);
+    shim = spawnShim(script, scriptFileOf(runFile), cwd, options.onChannel !== undefined);
   } catch (error) {
     return { kind: 'failed', message: explain(error, workload, argv) };
   }
