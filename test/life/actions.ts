@@ -211,6 +211,7 @@ async function restore(user: User, which: string, manner: string, subject = app)
     diary.version.asked(ok && user.isUndisturbed, version);
     return;
   }
+  if (/waits\s+for\s+the\s+volume/.test(text)) diary.mayNeedUser = true;
   if (ok && differs && !/version|image/.test(text))
     throw new Broken('record', `the restore of the data of version ${version} names no difference: ${text}`);
   if (diary.version.values.some((running) => running < Math.max(version, data.schema)))
@@ -241,7 +242,9 @@ async function pullPlug(user: User, place: string): Promise<void> {
   const chosen = await machineAt(user, place);
   const machine =
     chosen === homelab.spared ? await machineAt(user, place === 'next' ? 'last' : 'next') : chosen;
-  const isJudged = user.isUndisturbed && isRunning(user) && (await serves(user));
+  // A failover starts a version that has waited for a cordon.
+  const awaitsCrash = diary.version.has(diary.awaitedCrash);
+  const isJudged = user.isUndisturbed && isRunning(user) && !awaitsCrash && (await serves(user));
   const survives = isJudged ? (await homelab.get<AppView>('apps/notes'))?.status.survives : undefined;
   user.print(`${machine} loses its power; the app survives: ${survives ?? 'unknown'}`);
   diary.off = machine;

@@ -157,6 +157,13 @@ export const lifeMutations: readonly LifeMutation[] = [
     edits: [{ find: 'from.name !== to.name', replace: 'true' }],
   },
   {
+    name: 'a restore leaves another volume of the app on a dead node, without a warning',
+    source,
+    story: '3 numbered db: new-tag good; pull-plug own; wait; restore-data newest; plug-in',
+    file: 'src/cli/commands/volumes/restore.ts',
+    edits: [{ find: 'other.status.node === node', replace: 'true' }],
+  },
+  {
     name: 'an undo looks for the data from before an edit that never got a node',
     source,
     story: '3 numbered: pull-plug own; edit variable; new-tag crashes; plug-in',

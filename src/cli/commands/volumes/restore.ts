@@ -105,13 +105,28 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
       if (!asks && as === undefined) this.#sayVersion(entry);
       this.say(`restoring ${describeEntry(entry)}`);
     };
-    await this.follow(
-      (options) =>
-        this.client()
-          .volume(name)
-          .restore({ at, as, withVersion: this.withVersion || undefined, onStart, ...options }),
-      ({ status }) => `restored on ${status.node}`,
+    const { groupedWith = [] } = as === undefined ? (await this.client().get('volumes', name)).status : {};
+    const restored = await this.watch((options) =>
+      this.client()
+        .volume(name)
+        .restore({ at, as, withVersion: this.withVersion || undefined, onStart, ...options }),
     );
+    if (restored === undefined) return;
+    await this.report(restored, `restored on ${restored.status.node}`);
+    await this.#sayLeftBehind(groupedWith, restored);
+  }
+
+  /** The other volumes of a group cannot follow if their node is down. The restore has succeeded, so a failed read is no error. */
+  async #sayLeftBehind(group: readonly string[], { status: { node } }: Volume): Promise<void> {
+    for (const name of group) {
+      const other = await this.client()
+        .get('volumes', name)
+        .catch(() => undefined);
+      if (other?.status.phase !== 'ready' || other.status.node === node) continue;
+      this.say(
+        `warning: the app waits for the volume ${name}, which is still on ${other.status.node}: restore it, fail it over, or run \`orion volume move ${name} ${node}\` once that node is back`,
+      );
+    }
   }
 
   /** Names the differences between the current version and that of `entry`. */
