@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import type { CommandBody } from '../../src/model/command.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import { rolloutOf } from '../../src/model/services/rollout.ts';
+import { versionWarnings } from '../../src/server/api/resources/version-warnings.ts';
 import { diagnose } from '../../src/views/explain/diagnosis.ts';
 import { stepAfterUpdate } from '../../src/views/explain/next-step.ts';
 import { applyingApp, type Members } from './app-world.ts';
@@ -97,6 +98,41 @@ test.for([
   }
   finishFetch();
   expect([await world.finish(), world.lab.service('web').spec.image]).toEqual(['reverted', image]);
+});
+
+test('after a failed undo with data, it does not return to the version that was undone', async () => {
+  const world = await UpdateWorld.running(shop());
+  world.start();
+  expect(await world.finish()).toBe('updated');
+  world.nodeFault = ({ spec }) =>
+    spec.service === 'web' && versionOf(spec) !== 2
+      ? { reason: 'CRASH_LOOP', message: 'no space' }
+      : undefined;
+  world.run({
+    kind: 'update.undo',
+    id: 'undo',
+    name: 'shop',
+    revision: world.lab.state.revisionsOf('web')[0]?.index ?? 0,
+  });
+  expect(await world.finish()).toBe('failed');
+  world.start(3, { skipsTrial: true });
+  expect([await world.finish(), world.schema]).toEqual(['failed', 1]);
+});
+
+test.for([
+  ['web:16.4', 'web:15', true],
+  ['web:1.2.0-alpine', 'web:1.1.9-alpine', true],
+  ['web:16.4', 'web:16', false],
+  ['web:1', 'web:2', false],
+  ['web:2', 'web:latest', false],
+  ['web:2', 'other:1', false],
+] as const)('a file that goes from %s to %s gets a warning: %s', async ([from, to, warns]) => {
+  const world = await UpdateWorld.running(shop({}, { image: from }));
+  const command = applyingApp(shop({}, { image: to }));
+  world.run(command);
+  const { state } = world.lab;
+  const warnings = versionWarnings(state, command.manifests, state.appliedIndex);
+  expect(warnings).toEqual(warns ? [expect.stringContaining('web goes back from')] : []);
 });
 
 test('the hint of a failed update still goes back after an edit', async () => {

@@ -6,19 +6,23 @@ import { workloadOf } from '../../model/services/replica.ts';
 import { same } from './same.ts';
 
 /**
- * `row` as an undo runs it. If an edit overtook it, it gets the image that the edit resolved. If a pull or an update did, it gets the
- * image that ran until then.
+ * `row` as an undo runs it. If only edits and restarts overtook it, it gets the image that they resolved. If a pull or an update did, it
+ * gets the image that ran until then.
  */
 export function withResolvedImage(row: RevisionRow, revisions: readonly RevisionRow[]): RevisionRow {
   if ((row.image ?? row.pushed) !== undefined) return row;
   const known = revisions.filter(({ image, spec }) => image !== undefined || spec.image !== row.spec.image);
   const before = known.findLast(({ revision }) => revision < row.revision);
   const next = known.find(({ revision }) => revision > row.revision);
-  const isReplaced = row.result !== 'complete' && next !== undefined && !isEdit(next, row);
+  const later = revisions.filter(
+    ({ revision }) => revision > row.revision && revision <= (next?.revision ?? 0),
+  );
+  const isReplaced =
+    row.result !== 'complete' && later.some((one, at) => changesOnlyImage(one, later[at - 1] ?? row));
   const { image } =
     (isReplaced ? [before, next] : [next]).find((one) => one?.spec.image === row.spec.image) ?? row;
   return image === undefined ? row : { ...row, image };
 }
 
-const isEdit = (later: RevisionRow, row: RevisionRow): boolean =>
-  later.changedValues !== undefined || !same(workloadOf(later.spec), workloadOf(row.spec));
+const changesOnlyImage = (row: RevisionRow, previous: RevisionRow): boolean =>
+  (row.repeats ?? row.changedValues) === undefined && same(workloadOf(row.spec), workloadOf(previous.spec));

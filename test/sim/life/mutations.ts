@@ -147,7 +147,7 @@ export const lifeMutations: readonly LifeMutation[] = [
     story:
       '1 latest: update good no-trial; cordon own; new-tag good; auto-update good; update damages no-trial; undo',
     file: 'src/server/state/resolved-image.ts',
-    edits: [{ find: '!isEdit(next, row)', replace: 'false' }],
+    edits: [{ find: "row.result !== 'complete'", replace: 'false' }],
   },
   {
     name: 'an outdated file starts an earlier version after a restore, without a warning',

@@ -9,7 +9,7 @@ import { isOfPreview } from '../../../model/preview-mark.ts';
 import type { RevisionRow } from '../../../model/records.ts';
 import { activeBindings, sharedMountsOf } from '../../../model/services/binding.ts';
 import { parseImageName } from '../../../model/services/image-name.ts';
-import { isGood } from '../../../model/services/revert.ts';
+import { isGood, originOf } from '../../../model/services/revert.ts';
 import { versionLevel } from '../../../model/services/same-image.ts';
 import type { UpdatePolicy } from '../../../model/services/update-schema.ts';
 import { partsOfImage, activeUpdate } from '../../../model/services/updates.ts';
@@ -32,11 +32,11 @@ export function workingRevision(rows: Rows, { metadata, status }: Service): numb
   const revisions = rows.revisionsOf(metadata.name);
   const good = revisions.findLast(isGood);
   if (good === undefined || (good.laterWriters ?? good.hasLaterImage) !== undefined) return status.revision;
-  // Earlier levels have not recorded all that has run.
-  const hasNotRun = ({ result, level = 0 }: RevisionRow): boolean =>
-    result !== 'complete' && level >= versionLevel;
+  // Earlier levels have not recorded all that has run, and an undo may have brought earlier data.
+  const leavesDataAlone = (row: RevisionRow): boolean =>
+    row.result !== 'complete' && (row.level ?? 0) >= versionLevel && originOf(row) >= originOf(good);
   const later = revisions.filter(({ revision }) => revision > good.revision);
-  return later.every(hasNotRun) ? good.revision : status.revision;
+  return later.every(leavesDataAlone) ? good.revision : status.revision;
 }
 
 /** The volumes of the app that have data. */

@@ -6,6 +6,7 @@ import { holdOfService, holdOfVolume } from '../../../model/holds/hold.ts';
 import type { Service } from '../../../model/objects.ts';
 import { parseImageName } from '../../../model/services/image-name.ts';
 import { overriddenImageText } from '../../../model/services/replaced-images.ts';
+import { parseTag } from '../../../model/services/tag-forms.ts';
 import { higherTags } from '../../../model/services/tag-ranges.ts';
 import { versionChangesOf } from '../../../model/volumes/version-changes.ts';
 import { reachesData } from '../../state/later-images.ts';
@@ -39,7 +40,9 @@ function downgrade(view: View, service: Service, index: number): string | undefi
   const before = rows.slice(0, -1).findLast(({ image }) => image !== undefined)?.spec.image;
   if (rows.at(-1)?.index !== index || before === undefined || spec.image === undefined) return undefined;
   const [from, to] = [parseImageName(before), parseImageName(spec.image)];
-  if (from.name !== to.name || higherTags(to.version, [from.version], '*').length === 0) return undefined;
+  // The range keeps 16.4 from counting as later than 16.
+  const range = `>${parseTag(to.version)?.version.join('.')}`;
+  if (from.name !== to.name || higherTags(to.version, [from.version], range).length === 0) return undefined;
   if (!reachesData(service, rowsOf(view))) return undefined;
   return `${metadata.name} goes back from ${from.version} to ${to.version}, on data that ${from.version} may have migrated: if the file is outdated, put ${from.version} into it and apply it again`;
 }
