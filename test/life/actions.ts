@@ -61,6 +61,7 @@ async function startFile(user: User, flags?: string): Promise<Reply> {
   const isChange = !diary.edit.has(edit);
   const reply = await user.start(flags);
   diary.knownTag = tag;
+  diary.mayUpdateItself &&= !reply.ok;
   // A running undo or restore may take back a value that the app already had, but only if the reply says so.
   const isBinding = isChange || !/may\s+take\s+back/.test(reply.text);
   diary.edit.asked(reply.ok && isBinding, edit);

@@ -69,6 +69,8 @@ export class Diary {
   undoesTo: number | undefined;
   /** The version that this change has brought. An undo must leave it, even if it is unknown to which. */
   undoesFrom: number | undefined;
+  /** Going back may have brought `update: auto` back, until the user starts the file again. */
+  mayUpdateItself = false;
   /** The machine without power. */
   off: string | undefined;
   /** The other machine has taken over since. */
@@ -101,5 +103,6 @@ export class Diary {
     this.version.asked(hasSucceeded, ...this.asked);
     this.edit.asked(hasSucceeded, ...Array.from({ length: this.file.edit + 1 }, (_, edit) => edit));
     this.undoesTo = this.undoesFrom = undefined;
+    this.mayUpdateItself = this.file.update !== undefined;
   }
 }

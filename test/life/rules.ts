@@ -56,13 +56,22 @@ async function checkService(user: User): Promise<Page | undefined> {
       .find((line) => !typed.has(line));
     if (hint !== undefined && typed.size < hintsMax) {
       typed.add(hint);
-      await user.orion(hint);
+      await typeHint(user, hint);
       if (/^(rollout undo|volume restore)/.test(hint)) diary.wentBack(false);
       if (await within(maySeconds, isAsExpected)) return page;
     } else if (await within(mustSeconds, isAsExpected)) return page;
     else if (page === undefined)
       throw new Broken('serves', `no command of \`why\` brings the app back: ${text}`);
   }
+}
+
+/** The data for an undo may be only on a node that the user has drained. */
+async function typeHint(user: User, hint: string): Promise<void> {
+  const { ok, text } = await user.orion(hint);
+  const [uncordon] = /node uncordon [\w-]+/.exec(text) ?? [];
+  if (ok || uncordon === undefined) return;
+  await user.orion(uncordon);
+  await user.orion(hint);
 }
 
 async function checkStatus(user: User): Promise<void> {
@@ -78,7 +87,8 @@ async function checkStatus(user: User): Promise<void> {
 
 function surpriseIn({ version, edit }: Page, diary: Diary): Broken | undefined {
   if (!diary.runs.has(true)) return new Broken('effect', 'the app serves after it was stopped or deleted');
-  if (!diary.version.has(version))
+  const isUpdated = diary.mayUpdateItself && [...diary.haveRun].every((one) => one < version);
+  if (!diary.version.has(version) && !isUpdated)
     return new Broken('version', `the app has version ${version}, not ${diary.version.values.join(' or ')}`);
   if (!diary.edit.has(edit))
     return new Broken('effect', `the app has edit ${edit}, not ${diary.edit.values.join(' or ')}`);

@@ -164,6 +164,13 @@ export const lifeMutations: readonly LifeMutation[] = [
     edits: [{ find: 'other.status.node === node', replace: 'true' }],
   },
   {
+    name: 'an undo after a move restores data on which the failed image has run',
+    source,
+    story: '3 numbered: pull-plug own; new-tag crashes; drain next; failover',
+    file: 'src/features/volumes/control/rollout-entries.ts',
+    edits: [{ find: 'version === earliest?.version', replace: 'true' }],
+  },
+  {
     name: 'an undo looks for the data from before an edit that never got a node',
     source,
     story: '3 numbered: pull-plug own; edit variable; new-tag crashes; plug-in',

@@ -16,6 +16,7 @@ import type { VolumeFacts } from '../../volumes/control/copies.ts';
 import { isLost, restoreIntentFor } from '../../volumes/control/failover-plan.ts';
 import { groupIn } from '../../volumes/control/groups.ts';
 import { restoreTargetsOf } from '../../volumes/control/keepers.ts';
+import { isBeforeRollout } from '../../volumes/control/rollout-entries.ts';
 import { unreportedNodes } from '../../volumes/control/survivors.ts';
 import { keepsBeforeRollout, readyVolumes } from '../state/facts.ts';
 import { keptDataTime } from '../state/kept-at.ts';
@@ -54,7 +55,7 @@ export function planRestore(
   const reports = [...facts.states.current].sort((a, b) => nodeRank(a) - nodeRank(b));
   for (const [to, { kept }] of reports) {
     const keptEntry = ({ metadata }: Volume): (typeof kept)[number] | undefined =>
-      kept.find(({ uid, rollout }) => uid === metadata.uid && rollout === keptAt);
+      kept.find((one) => one.uid === metadata.uid && one.rollout === keptAt && isBeforeRollout(one, facts));
     const entries = volumes.flatMap((one) => keptEntry(one) ?? []);
     const [first] = entries;
     if (first === undefined || !needed.every(keptEntry) || (needed.length === 0 && to !== owner)) continue;

@@ -22,6 +22,7 @@ import type { View } from '../../../server/state/view.ts';
 import { hasCurrentCopy, isCopied, isDown, isServed, type VolumeFacts } from './copies.ts';
 import { groupsIn } from './groups.ts';
 import { restoreTargetsOf } from './keepers.ts';
+import { isBeforeRollout } from './rollout-entries.ts';
 
 interface EntryOnNode {
   readonly node: string;
@@ -73,7 +74,7 @@ function transfersOfRollout(
     (to) => canTransfer(to) && complete.every(({ node }) => node !== to),
   );
   const [source] = complete
-    .filter(({ node }) => canTransfer(node))
+    .filter(({ node, entry }) => canTransfer(node) && isBeforeRollout(entry, facts))
     .toSorted((a, b) => a.node.localeCompare(b.node));
   // Those that have it or get it. One that has yet to report, as to a new leader, probably has it.
   const holders = holdersOf(group).filter((holder) =>
