@@ -54,4 +54,6 @@ export const appRegressionSeeds: readonly number[] = [
   239,
   // An app that had returned to its working replica moved again, because the image of its step was missing.
   455,
+  // The checker expected an app to return to a replica that had started unseen.
+  1_754_637_529,
 ];

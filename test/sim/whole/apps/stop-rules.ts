@@ -137,12 +137,17 @@ function isTiedToNewNode({ row, service, view, boxOf }: Decision): boolean {
   );
 }
 
-/** The leader cannot have heard that it is ready. A node that returns has to be asked first. */
-function isStillStarting({ row, boxOf }: Decision): boolean {
+/**
+ * The leader cannot have heard that it is ready. A node that returns has to be asked first, unless the app has left it before the replica
+ * had reported whether its image has data.
+ */
+function isStillStarting(decision: Decision): boolean {
+  const { row, boxOf } = decision;
+  if (row.status.state === 'lost') return hasAppLeft(decision) && row.status.data === undefined;
   const box = boxOf(row.spec.node);
   const program = box.programs.get(row.metadata.name);
   const isUnreported = program?.isReady !== true || program.readyMs + reportMs > box.heardMs;
-  return row.status.state !== 'lost' && row.status.ready !== true && isUnreported;
+  return row.status.ready !== true && isUnreported;
 }
 
 const drainOf = ({ row, view }: Decision): { readonly deadline?: string | undefined } | undefined =>
