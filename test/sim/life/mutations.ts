@@ -171,6 +171,14 @@ export const lifeMutations: readonly LifeMutation[] = [
     edits: [{ find: 'version === earliest?.version', replace: 'true' }],
   },
   {
+    name: 'an undo without the data of an edit goes back to an image that had failed',
+    source,
+    story:
+      '1 latest manifest: update crashes no-trial + 8 edit variable; edit variable; update crashes no-trial; undo',
+    file: 'src/features/updates/control/way-back.ts',
+    edits: [{ find: '!hadFailedImage', replace: 'true' }],
+  },
+  {
     name: 'an undo looks for the data from before an edit that never got a node',
     source,
     story: '3 numbered: pull-plug own; edit variable; new-tag crashes; plug-in',

@@ -84,7 +84,7 @@ export function planRestore(
 /**
  * A fallback for an undo of the edit at the log index `since`, if the data from before that edit is gone.
  * Returns the revision of the app before its last change of images, provided that the data from then can be
- * restored.
+ * restored, and that its images had worked: the last change may be the way back from a failed one.
  */
 export function revisionWithData(facts: VolumeFacts, app: AppMembers, since: number): number | undefined {
   const { view } = facts;
@@ -97,7 +97,14 @@ export function revisionWithData(facts: VolumeFacts, app: AppMembers, since: num
   });
   const last = Math.max(0, ...changes.map(({ index }) => index));
   const revision = appRevisionBefore(app, view, last);
-  return last < since && revision > 0 && canRestore(facts, app, last) ? revision : undefined;
+  const hadFailedImage = app.services.some(({ metadata }) => {
+    const rows = view.revisionsOf(metadata.name);
+    const row = rows.findLast(({ index }) => index < last);
+    return row !== undefined && row.result !== 'complete' && imageChangeOf(row, rows) === 'changed';
+  });
+  return last < since && revision > 0 && !hadFailedImage && canRestore(facts, app, last)
+    ? revision
+    : undefined;
 }
 
 /**
