@@ -7,7 +7,7 @@ import { rolloutOf } from '../../src/model/services/rollout.ts';
 import { versionWarnings } from '../../src/server/api/resources/version-warnings.ts';
 import { diagnose } from '../../src/views/explain/diagnosis.ts';
 import { stepAfterUpdate } from '../../src/views/explain/next-step.ts';
-import { applyingApp, type Members } from './app-world.ts';
+import { applyingApp, appText, type Members } from './app-world.ts';
 import { mounting } from './copy-world.ts';
 import { UpdateWorld, versionOf } from './update-world.ts';
 
@@ -128,10 +128,10 @@ test.for([
   ['web:2', 'other:1', false],
 ] as const)('a file that goes from %s to %s gets a warning: %s', async ([from, to, warns]) => {
   const world = await UpdateWorld.running(shop({}, { image: from }));
-  const command = applyingApp(shop({}, { image: to }));
-  world.run(command);
+  const manifests = parseManifests(appText(shop({}, { image: to })), 'json');
+  world.run({ kind: 'manifest.apply', manifests, prune: false });
   const { state } = world.lab;
-  const warnings = versionWarnings(state, command.manifests, state.appliedIndex);
+  const warnings = versionWarnings(state, manifests, state.appliedIndex);
   expect(warnings).toEqual(warns ? [expect.stringContaining('web goes back from')] : []);
 });
 
