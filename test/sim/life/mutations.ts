@@ -161,7 +161,7 @@ export const lifeMutations: readonly LifeMutation[] = [
     source,
     story: '3 numbered db: new-tag good; pull-plug own; wait; restore-data newest; plug-in',
     file: 'src/cli/commands/volumes/restore.ts',
-    edits: [{ find: 'other.status.node === node', replace: 'true' }],
+    edits: [{ find: 'other.node === node', replace: 'true' }],
   },
   {
     name: 'an undo after a move restores data on which the failed image has run',

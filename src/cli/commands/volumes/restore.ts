@@ -105,7 +105,7 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
       if (!asks && as === undefined) this.#sayVersion(entry);
       this.say(`restoring ${describeEntry(entry)}`);
     };
-    const { groupedWith = [] } = as === undefined ? (await this.client().get('volumes', name)).status : {};
+    const group = as === undefined ? (await this.#statusOf(name))?.groupedWith : undefined;
     const restored = await this.watch((options) =>
       this.client()
         .volume(name)
@@ -113,20 +113,26 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
     );
     if (restored === undefined) return;
     await this.report(restored, `restored on ${restored.status.node}`);
-    await this.#sayLeftBehind(groupedWith, restored);
+    await this.#sayLeftBehind(group ?? [], restored);
   }
 
-  /** The other volumes of a group cannot follow if their node is down. The restore has succeeded, so a failed read is no error. */
+  /** The other volumes of a group cannot follow if their node is down. */
   async #sayLeftBehind(group: readonly string[], { status: { node } }: Volume): Promise<void> {
     for (const name of group) {
-      const other = await this.client()
-        .get('volumes', name)
-        .catch(() => undefined);
-      if (other?.status.phase !== 'ready' || other.status.node === node) continue;
+      const other = await this.#statusOf(name);
+      if (other?.phase !== 'ready' || other.node === node) continue;
       this.say(
-        `warning: the app waits for the volume ${name}, which is still on ${other.status.node}: restore it, fail it over, or run \`orion volume move ${name} ${node}\` once that node is back`,
+        `warning: the app waits for the volume ${name}, which is still on ${other.node}: restore it, fail it over, or run \`orion volume move ${name} ${node}\` once that node is back`,
       );
     }
+  }
+
+  /** Only for a warning, so a failure is no error. */
+  async #statusOf(name: string): Promise<Volume['status'] | undefined> {
+    const volume = await this.client()
+      .get('volumes', name)
+      .catch(() => undefined);
+    return volume?.status;
   }
 
   /** Names the differences between the current version and that of `entry`. */
