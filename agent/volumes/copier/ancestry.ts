@@ -4,7 +4,7 @@
 // A lineage (lineage.ts) ends with its epoch, and after a rollback the numbers of that epoch stand for two
 // histories. So a holder lets a later epoch overwrite its copy only if that is an ancestor (succession.ts).
 //
-// They are only in memory, since a forgotten one costs no more than a spare.
+// They are only in memory, since a forgotten one costs no more than an entry in the history.
 
 import { copierLimits } from './limits.ts';
 

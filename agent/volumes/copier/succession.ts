@@ -27,12 +27,13 @@ export interface Successor {
   readonly replacedEpoch?: number | undefined;
 }
 
-const isSuperseded = ({ epoch, generation }: Predecessor, next: Successor): boolean =>
-  epoch < next.epoch && !(generation !== undefined && descendsFrom(next.origin, generation));
-
-/** An owner that was rolled back may have reached the number of the copy again, and a later epoch has no lineage to show that. */
-const mayBeUndone = ({ epoch, isUnknown }: Predecessor, next: Successor): boolean =>
-  isUnknown === true && epoch < next.epoch;
+/** Whether the copy may have writes that `next` lacks. Only a user removes such data. */
+function isSuperseded({ epoch, generation, isUnknown }: Predecessor, next: Successor): boolean {
+  // An owner that was rolled back may have reached the number of the copy again, and a later epoch has no lineage to show that.
+  const mayBeUndone = isUnknown === true && next.origin?.kind === 'copy';
+  const isContinued = generation !== undefined && descendsFrom(next.origin, generation) && !mayBeUndone;
+  return epoch < next.epoch && !isContinued;
+}
 
 /** Undefined: `next` continues the copy, and may overwrite it unless it is a collapse (collapse.ts). */
 export function causeToKeep(copy: Predecessor, next: Successor): KeptCause | 'replaced' | undefined {
@@ -40,7 +41,8 @@ export function causeToKeep(copy: Predecessor, next: Successor): KeptCause | 're
   const { doubt } = next;
   const generation = copy.generation ?? { epoch: copy.epoch, number: 0 };
   if (doubt !== undefined && compareGenerations(generation, doubt) <= 0) return doubt.cause;
-  return mayBeUndone(copy, next) ? 'spare' : undefined;
+  // A mirror has all synced writes, but knows no ancestors.
+  return copy.isUnknown === true && copy.epoch < next.epoch ? 'spare' : undefined;
 }
 
 /** Undefined: it can be removed. Only in its own epoch can the leader know that no rollback has undone it. */
@@ -48,7 +50,7 @@ export function causeToKeepDiscarded(
   copy: Predecessor,
   order: Omit<VolumeOrders['discard'][number], 'name' | 'uid'>,
 ): KeptCause | undefined {
-  if (isSuperseded(copy, order)) return 'superseded';
+  if (isSuperseded({ ...copy, isUnknown: true }, order)) return 'superseded';
   if (order.fate === 'keep') return 'damage';
   return order.fate === 'remove' && copy.epoch === order.epoch ? undefined : 'spare';
 }

@@ -74,5 +74,17 @@ test('a discarded copy is removed only if the leader knows an equal one, and the
     { fate: 'remove', epoch: 2, origin: from(1, 6) },
   ] as const;
   const causes = orders.map((order) => causeToKeepDiscarded(fifth, { epoch: 1, ...order }));
-  expect(causes).toEqual([undefined, 'spare', 'damage', 'superseded', 'spare']);
+  expect(causes).toEqual([undefined, 'spare', 'damage', 'superseded', 'superseded']);
+});
+
+test.each<[string, Parameters<typeof causeToKeep>[1], string | undefined]>([
+  ['the same epoch', { epoch: 1 }, undefined],
+  [
+    'an unverified failover',
+    { epoch: 2, origin: from(1, 6), doubt: { epoch: 1, number: 6, cause: 'spare' } },
+    'superseded',
+  ],
+  ['a current mirror', { epoch: 2, origin: { kind: 'mirror', device: 'd', since: 1 } }, 'spare'],
+])('a copy that is no known ancestor, and is followed by %s', (_, next, cause) => {
+  expect(causeToKeep({ ...fifth, isUnknown: true }, next)).toBe(cause);
 });

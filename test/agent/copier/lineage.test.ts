@@ -6,6 +6,7 @@ import { expect, test } from 'vitest';
 import { Ancestry } from '../../../agent/volumes/copier/ancestry.ts';
 import { LineageCheck, LineageFile } from '../../../agent/volumes/copier/lineage.ts';
 import type { Pushed, SentVolume } from '../../../agent/volumes/copier/sender.ts';
+import { expiredEntries, keptHours } from '../../../agent/volumes/history/retention.ts';
 import { present } from '../../../src/lib/assert.ts';
 import type { Witness } from '../../../src/protocol/agent/volume-orders.ts';
 import { duplicate, newRig, type TestHolder } from '../../copier/rig.ts';
@@ -119,6 +120,7 @@ test.each([
   const next = await owner.moveTo(behind, [ahead]);
   await next.push('moved', [ahead]);
   expect([keptOn(ahead), owner.diaryOn(ahead)]).toEqual([['tuesday'], 'moved']);
+  expect(expiredEntries(ahead.kept().map((one) => ({ ...one, hours: 10 * keptHours })))).toEqual([]);
 });
 
 test('it also keeps them if the disk was rolled back under a running owner', async () => {
@@ -152,7 +154,7 @@ test('a move sets nothing aside on holders that are behind, have restarted, or h
   expect([keptOn(restarted), keptOn(failing), owner.diaryOn(failing)]).toEqual([[], [], 'last']);
 });
 
-test('if the new owner names no ancestors, only a holder with other data than its own keeps a spare', async () => {
+test('if the new owner names no ancestors, only a holder with other data than its own keeps it', async () => {
   const owner = new Owner();
   const target = await owner.holder('target');
   const [current, behind] = [await owner.holder('current'), await owner.holder('behind')];
@@ -161,7 +163,7 @@ test('if the new owner names no ancestors, only a holder with other data than it
   const next = await owner.moveTo(target, [current, behind]);
   fs.writeFileSync(join(next.volume.data, 'diary'), 'moved');
   await next.rig.push([next.volume], [current, behind]);
-  expect([keptOn(current), keptOn(behind), behind.kept()[0]?.cause]).toEqual([[], ['monday'], 'spare']);
+  expect([keptOn(current), keptOn(behind), behind.kept()[0]?.cause]).toEqual([[], ['monday'], 'superseded']);
 });
 
 test('the holder refuses by itself, if the owner does not compare', async () => {
