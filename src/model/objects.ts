@@ -364,7 +364,7 @@ export const serviceSchema = z.strictObject({
       resumesOn: z
         .array(z.string())
         .optional()
-        .describe('Nodes on which it may start despite a cordon, until its app runs again after an update.'),
+        .describe('Nodes on which it may start despite a cordon, until its app runs again.'),
       hooks: z
         .array(hookRunSchema)
         .optional()

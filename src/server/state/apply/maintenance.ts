@@ -7,13 +7,18 @@
 //     exit by itself, so it moves.
 // M5. Services that an operation or a failover of their volume has stopped start again on a cordoned node, until the deadline of its
 //     drain.
+// M6. A cordon keeps no app down that has data on the node: one that is down at that moment may start there, until it runs again.
 
+import { groupBy } from '../../../lib/group-by.ts';
+import { appNameOf } from '../../../model/apps.ts';
 import type { ApplyResult } from '../../../model/command.ts';
 import { verdictUnder } from '../../../model/holds/admission.ts';
 import { holdOfService } from '../../../model/holds/hold.ts';
 import { jobNameOf } from '../../../model/jobs/jobs.ts';
 import type { Node, Service } from '../../../model/objects.ts';
+import { pinsOf } from '../../../model/scheduling/app.ts';
 import { drainedType } from '../../../model/scheduling/node.ts';
+import { isDown } from '../../../model/services/progress.ts';
 import { isEnded, isInterrupted, isLive, isTrial } from '../../../model/services/replica.ts';
 import { withConditions } from '../conditions.ts';
 import type { Overlay } from '../overlay.ts';
@@ -37,7 +42,10 @@ export function beginMaintenance(overlay: Overlay): void {
 type MaintenanceCommand = CommandOf<'node.schedule' | 'node.drain' | 'node.label' | 'node.trust'>;
 
 export function scheduleNode(overlay: Overlay, command: CommandOf<'node.schedule'>): ApplyResult {
-  if (!command.schedulable) endResumptions(overlay, command.name, isWithoutUpdate);
+  if (!command.schedulable) {
+    endResumptions(overlay, command.name, isWithoutUpdate);
+    letDownAppsResume(overlay, command.name);
+  }
   return change(overlay, command, (node) => {
     const { drain, ...spec } = node.spec;
     const { schedulable } = command;
@@ -144,6 +152,19 @@ function endResumptions(overlay: Overlay, name: string, isChosen: (service: Serv
     if (status.resumesOn?.includes(name) !== true || !isChosen(service)) continue;
     const others = status.resumesOn.filter((one) => one !== name);
     overlay.put('service', { ...service, status: withField(status, 'resumesOn', others) });
+  }
+}
+
+/** M6 */
+function letDownAppsResume(overlay: Overlay, name: string): void {
+  const node = overlay.get('node', name);
+  if (overlay.level < 5 || node === undefined || node.spec.drain !== undefined) return;
+  for (const members of groupBy(overlay.services(), appNameOf).values()) {
+    if (!members.some(isDown) || pinsOf({ members }).every((pin) => pin.node !== name)) continue;
+    for (const one of members) {
+      const resumesOn = [...new Set(one.status.resumesOn).add(name)];
+      overlay.put('service', { ...one, status: { ...one.status, resumesOn } });
+    }
   }
 }
 

@@ -7,7 +7,7 @@ import { type AppMembers, appNameOf } from '../../../model/apps.ts';
 import { isAttempt, serviceNameOf } from '../../../model/jobs/jobs.ts';
 import type { Assignment, Service, Volume } from '../../../model/objects.ts';
 import { pinsOf } from '../../../model/scheduling/app.ts';
-import { conditionOf, progressingType } from '../../../model/services/progress.ts';
+import { conditionOf, isDown, progressingType } from '../../../model/services/progress.ts';
 import { isFaultOfNode, isReserving, isTrial } from '../../../model/services/replica.ts';
 import { activeUpdate, awaitsUpdate } from '../../../model/services/updates.ts';
 import { mountsVolume } from '../../../model/services/volumes.ts';
@@ -138,7 +138,7 @@ const isBack = (one: Service): boolean =>
   !awaitsUpdate(one) &&
   (one.status.resumesOn === undefined ||
     one.spec.stopped === true ||
-    conditionOf(one, progressingType)?.reason === 'Complete');
+    (conditionOf(one, progressingType)?.reason === 'Complete' && !isDown(one)));
 
 /** Once the whole app of `service` runs again, cordons apply to it as before. */
 export function maybeEndResumption(overlay: Overlay, service: Service): void {
