@@ -24,7 +24,7 @@ import {
   until,
   untilStep,
 } from './hold-world.ts';
-import { UpdateWorld, versionOf } from './update-world.ts';
+import { digestOf, UpdateWorld, versionOf } from './update-world.ts';
 
 /** It shares no factor with the number of actions, so that each action and each step is among the picked ones. */
 const pickEvery = 7;
@@ -98,13 +98,30 @@ describe('on a cordoned node', () => {
     expect([await world.finish(), world.where()]).toEqual(['updated', ['web@n1']]);
   });
 
-  test('an update that has failed does not exempt its app from a later cordon', async () => {
+  test('an update that has failed does not exempt its app from a later drain', async () => {
     const world = await UpdateWorld.running({ web: { image: 'web:1', mounts: [mount] } });
     crashVersion2(world);
     world.start(2, { skipsTrial: true });
     expect(await world.finish()).toBe('failed');
-    world.run(cordon);
-    expect(world.lab.service('web').status.resumesOn).toBeUndefined();
+    for (const command of [{ kind: 'node.drain', name: 'n1' } as const, cordon]) {
+      world.run(command);
+      expect(world.lab.service('web').status.resumesOn).toBeUndefined();
+    }
+  });
+
+  test.each<[string, object]>([
+    ['an app with a job', { jobs }],
+    ['separate services', { together: false }],
+  ])('a start of %s goes on next to the data, and the cordon then holds', async (_case, options) => {
+    const world = await UpdateWorld.running(shop(), options);
+    const restart = async (...meanwhile: readonly CommandBody[]): Promise<number> => {
+      world.run({ kind: 'app.stop', name: 'shop' });
+      await world.pass(3);
+      for (const command of [{ kind: 'app.start', name: 'shop' } as const, ...meanwhile]) world.run(command);
+      await world.pass(10);
+      return world.running('db').length;
+    };
+    expect([await restart(cordon), await restart()]).toEqual([1, 0]);
   });
 
   test('a drain that begins in an update says that it waits, and then moves the app', async () => {
@@ -251,6 +268,29 @@ test('an undo whose earlier image cannot be fetched leaves the app running on it
   expect(world.update().result?.message).toBe(
     'nothing was changed: n1 could not fetch the image of web: it is gone',
   );
+});
+
+test.each([
+  ['web:1', digestOf(2), 'unchanged'],
+  ['web:1', digestOf(1), 'undone'],
+  ['web:1', undefined, 'undone'],
+])('an undo to data on which %s (%s) has run is %s', async (image, digest, outcome) => {
+  const world = await runningShop();
+  await beginUndo(world);
+  const before = world.running('web');
+  world.keptVersion = { name: 'web', image, digest, files: '', values: '' };
+  expect(await world.finish()).toBe(outcome);
+  if (outcome === 'undone') return;
+  expect([world.running('web'), world.volume().epoch]).toEqual([before, 1]);
+  expect(world.update().result?.message).toMatch(/new version of web has already run on the data that n1/);
+});
+
+test('an undo also refuses such data if it turns up after the stop', async () => {
+  const world = await runningShop();
+  await beginUndo(world);
+  while (world.update().run?.step !== 'stopping') await world.pass(1);
+  world.keptVersion = { name: 'web', image: 'web:1', digest: digestOf(2), files: '', values: '' };
+  expect([await world.finish(), world.versions(), world.volume().epoch]).toEqual(['unchanged', [2], 1]);
 });
 
 describe('a hold that makes no progress ends', () => {

@@ -100,6 +100,23 @@ test.for([
   expect([await world.finish(), world.lab.service('web').spec.image]).toEqual(['reverted', image]);
 });
 
+test('after a failed rollout that has run, it returns to the revision that still served', async () => {
+  const world = await UpdateWorld.running(shop());
+  await world.pass(5);
+  world.nodeFault = ({ spec }) =>
+    spec.workload.image === 'web:1b' || versionOf(spec) === 2
+      ? { reason: 'CRASH_LOOP', message: 'no such table', exitCode: 1 }
+      : undefined;
+  world.run(applyingApp(shop({}, { image: 'web:1b' })));
+  const rows = () => world.lab.state.revisionsOf('web');
+  for (let minutes = 0; minutes < 30 && rows().at(-1)?.result !== 'failed'; minutes++) await world.pass(60);
+  expect([rows()[0]?.hasLaterImage, world.running('web').length]).toEqual([true, 1]);
+
+  world.start(2, { skipsTrial: true });
+  expect([await world.finish(), world.lab.service('web').spec.image]).toEqual(['reverted', 'web:1']);
+  expect(world.running('web')).toHaveLength(1);
+});
+
 test('after a failed undo with data, it does not return to the version that was undone', async () => {
   const world = await UpdateWorld.running(shop());
   world.start();

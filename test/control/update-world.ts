@@ -15,6 +15,7 @@ import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import type { Assignment, Volume } from '../../src/model/objects.ts';
 import { higherTags } from '../../src/model/services/tag-ranges.ts';
 import type { UpdateStatus } from '../../src/model/services/update-schema.ts';
+import type { MemberSummary } from '../../src/model/volumes/version-schema.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { noSuchTag, type RegistryQuestion } from '../../src/protocol/agent/updates.ts';
 import type { VolumeState } from '../../src/protocol/agent/volume-orders.ts';
@@ -39,6 +40,8 @@ export class UpdateWorld extends OperationWorld {
   readonly repositories = new Map<string, ReadonlyMap<string, number> | string>([['web', this.registry]]);
   /** The highest version of `web` that has run on the data. */
   schema = 1;
+  /** What the agents have recorded for all kept data. */
+  keptVersion: MemberSummary | undefined;
   readonly calls: string[] = [];
   taskError = (_id: string): string | undefined => undefined;
   /** The calls with a pending response whose signal has aborted. */
@@ -94,6 +97,7 @@ export class UpdateWorld extends OperationWorld {
     'updates.verifyCopy': () => ({}),
     'updates.tryRunning': () => ({}),
     'updates.draft': () => ({}),
+    'versions.summarize': () => ({ versions: { kept: [this.keptVersion] } }),
     'updates.keep': ({ keep }: { keep: { rollout: string } }, node) => {
       expect(this.where()).toEqual([]);
       this.#kept.set(keep.rollout, { node, schema: this.schema });
@@ -267,6 +271,7 @@ export class UpdateWorld extends OperationWorld {
   }
 
   #reportVolumes(): void {
+    const version = this.keptVersion && 'kept';
     for (const node of this.control.liveNodes) {
       const lists = { directories: [], missing: [], copies: [], kept: [], results: [] };
       const state: VolumeState = { ...lists, port: 7_000, fences: [], progress: [], warnings: [] };
@@ -279,7 +284,16 @@ export class UpdateWorld extends OperationWorld {
           state.directories.push({ name, uid, epoch });
         }
         for (const [id] of [...this.#kept].filter(([, kept]) => kept.node === node))
-          state.kept.push({ name, uid, id, rollout: id, time: id, reason: 'rollout', path: '/kept' });
+          state.kept.push({
+            name,
+            uid,
+            id,
+            rollout: id,
+            time: id,
+            reason: 'rollout',
+            path: '/kept',
+            version,
+          });
         if (operation?.source?.kind !== 'kept' || operation.to !== node) continue;
         state.results.push({ uid, id: operation.id, step: 'preparing' });
         this.#restored = operation.source.id;

@@ -138,7 +138,7 @@ function recordMembership(overlay: Overlay, app: AppMembers | undefined): void {
   if (added.length === 0 && hold.run.services === app.services.length) return;
   if (verdictUnder(hold, added.length > 0 ? 'edit' : 'delete') === 'preempt') return;
   const { image: _image, returnsTo: _returnsTo, editedFields: _editedFields, ...common } = hold.run;
-  const { isEditedByDeveloper: _isEditedByDeveloper, droppedEdit: _droppedEdit, ...shared } = common;
+  const { isEditedByDeveloper: _byDeveloper, droppedEdit: _droppedEdit, served: _served, ...shared } = common;
   for (const { metadata, status } of added) {
     const run: UpdateRun = { ...shared, revision: status.revision, resumes: true, edited: 'new' };
     patchUpdateStatus(overlay, metadata.name, { run });

@@ -23,7 +23,14 @@ import { appRevisionBefore } from '../app-actions/state/undo-plan.ts';
 import { repeatEdits } from './apply-edits.ts';
 import { patchActiveUpdate, servicesInUpdate, patchUpdateStatus } from './apply-run.ts';
 import { updateLimits } from './limits.ts';
-import { appIn, rollbackGaps, obstacleInVolumes, readyVolumes, workingRevision } from './state/facts.ts';
+import {
+  appIn,
+  rollbackGaps,
+  obstacleInVolumes,
+  readyVolumes,
+  servingRevision,
+  workingRevision,
+} from './state/facts.ts';
 import { interruptionReason, obstacleToResume } from './state/obstacles.ts';
 import { pinOfUpdate, replicasLeft } from './state/replicas.ts';
 
@@ -46,7 +53,9 @@ export const advance = inStep<CommandOf<'update.advance'>>((overlay, app, run) =
     case 'preparing': {
       if (run.isUndo === true) return validateRollback(overlay, app) ?? stopApp(overlay, app);
       const message = obstacleToStop(overlay, app);
-      return message === undefined ? stopApp(overlay, app) : giveUp(overlay, app, run, { message });
+      if (message !== undefined) return giveUp(overlay, app, run, { message });
+      patchActiveUpdate(overlay, app, (service) => ({ served: servingRevision(overlay, service) }));
+      return stopApp(overlay, app);
     }
     case 'stopping':
       if (replicasLeft(overlay, app).length > 0) return stale('a replica has to end first');
@@ -61,13 +70,7 @@ export const advance = inStep<CommandOf<'update.advance'>>((overlay, app, run) =
       }
       if (run.isUndo === true)
         return validateRollback(overlay, app) ?? patchActiveUpdate(overlay, app, { step: 'restoring' });
-      return patchActiveUpdate(overlay, app, (service) => ({
-        step: 'keeping',
-        keptAt: readyVolumes(overlay, app).length === 0 ? undefined : overlay.time,
-        noReturn: rollbackGaps(overlay, app)[0],
-        // A failed rollout may have run since the update began.
-        ...(activeUpdate(service)?.image !== undefined && { returnsTo: workingRevision(overlay, service) }),
-      }));
+      return beginKeeping(overlay, app);
     case 'keeping':
       for (const service of servicesInUpdate(overlay, app)) switchImage(overlay, app, service);
       return startApp(overlay, app);
@@ -93,6 +96,22 @@ export const fail = inStep<CommandOf<'update.fail'>>((overlay, app, run, command
 /** Why the update must not stop the app. Up to level 4, it does so even if the app could not start again. */
 const obstacleToStop = (overlay: Overlay, app: AppMembers): string | undefined =>
   obstacleInVolumes(overlay, app) ?? (overlay.level < 5 ? undefined : obstacleToResume(overlay, app));
+
+/** A revision that has served up to the stop goes with the kept data, even if a failed rollout has run beside it. */
+function beginKeeping(overlay: Overlay, app: AppMembers): void {
+  const [noReturn] = rollbackGaps(overlay, app);
+  patchActiveUpdate(overlay, app, (service) => {
+    const { image, served } = activeUpdate(service) ?? {};
+    // A failed rollout may have run since the update began.
+    const returnsTo = (noReturn === undefined ? served : undefined) ?? workingRevision(overlay, service);
+    return {
+      step: 'keeping',
+      keptAt: readyVolumes(overlay, app).length === 0 ? undefined : overlay.time,
+      noReturn,
+      ...(image !== undefined && { returnsTo }),
+    };
+  });
+}
 
 export function stopApp(overlay: Overlay, app: AppMembers): void {
   patchActiveUpdate(overlay, app, ({ spec }) => ({

@@ -15,6 +15,7 @@ import { secondsText } from '../../model/volumes/ages.ts';
 import type { Controller } from '../../server/control/leader-loop.ts';
 import { rowsOf } from '../../server/state/rows.ts';
 import type { RowChange } from '../../server/state/view.ts';
+import { obstacleInVersions } from './control/later-data.ts';
 import { type ConditionTimer, startupVerdict } from './control/verdict.ts';
 import { groupsOfApp, planRestore } from './control/way-back.ts';
 import { updateLimits } from './limits.ts';
@@ -211,8 +212,9 @@ export class UpdateController implements Controller {
     if (plan === undefined) return 'done';
     const attempt = (restoreAttemptNumber(run.id, last?.id ?? '') ?? 0) + 1;
     if (attempt > updateLimits.restoreAttemptsMax) return failure(last?.error ?? '');
-    let obstacle = plan;
-    if (typeof plan === 'object') {
+    // A node may have left since the undo was prepared.
+    let obstacle = typeof plan === 'string' ? plan : await obstacleInVersions(this.#parts, app, plan);
+    if (typeof plan === 'object' && obstacle === undefined) {
       const { result } = await propose(this.#term, {
         kind: 'volume.begin',
         id: restoreIdOf(run.id, attempt),
@@ -220,7 +222,7 @@ export class UpdateController implements Controller {
       });
       if (result.kind === 'refused') obstacle = result.message;
     }
-    return typeof obstacle === 'string' && lastedMs('blocked') > updateLimits.keeperMs
+    return obstacle !== undefined && lastedMs('blocked') > updateLimits.keeperMs
       ? failure(obstacle)
       : 'waits';
   }

@@ -23,6 +23,7 @@ import { imageNeededOn } from '../prefetch/control/needed-image.ts';
 import { imageReplicaOf } from '../prefetch/control/plan.ts';
 import { isCopied, type VolumeFacts } from '../volumes/control/copies.ts';
 import { unreportedNodes } from '../volumes/control/survivors.ts';
+import { obstacleInVersions } from './control/later-data.ts';
 import { groupsOfApp, planRestore } from './control/way-back.ts';
 import { updateLimits } from './limits.ts';
 import { keepsBeforeRollout } from './state/facts.ts';
@@ -84,10 +85,16 @@ export class Preparation {
     return undefined;
   }
 
-  /** Fetches the earlier images while the app runs. They may be gone, or the app may have moved since they ran. */
+  /** Checks the kept data, and fetches the earlier images while the app runs. They may be gone, or the app may have moved. */
   async prepareUndo(keptAt: string | undefined): Promise<Failure | undefined> {
     const { view } = this.#parts;
     await this.#until(() => unreportedNodes(this.#parts).length === 0, updateLimits.reconnectMs);
+    for (const group of groupsOfApp(view, this.#app)) {
+      const plan = keptAt === undefined ? undefined : planRestore(this.#parts, group, keptAt);
+      const message =
+        typeof plan === 'object' ? await obstacleInVersions(this.#parts, this.#app, plan) : undefined;
+      if (message !== undefined) return { message };
+    }
     for (const service of this.#app.services) {
       const revision = activeUpdate(service)?.returnsTo;
       const rows = view.revisionsOf(service.metadata.name);

@@ -58,6 +58,10 @@ const runSchema = z.strictObject({
   revision: z.int().describe('The revision of this service. Any other ends the update.'),
   image: exactImageSchema.optional().describe('The image that this service gets.'),
   returnsTo: z.int().optional().describe('The revision of this service that goes with the kept data.'),
+  served: z
+    .int()
+    .optional()
+    .describe('An earlier revision that still served when the app was stopped. From level 5 on.'),
   resumes: z.literal(true).optional().describe('The update has stopped this service, and starts it again.'),
   edited: z
     .enum(['settings', 'image', 'new'])

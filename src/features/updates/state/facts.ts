@@ -4,11 +4,12 @@
 import { appNamed, appNameOf, type AppMembers, volumesOfApp } from '../../../model/apps.ts';
 import { obstacleInHolds } from '../../../model/holds/admission.ts';
 import { scopeOfApp } from '../../../model/holds/hold.ts';
-import type { Service, Volume } from '../../../model/objects.ts';
+import type { Assignment, Service, Volume } from '../../../model/objects.ts';
 import { isOfPreview } from '../../../model/preview-mark.ts';
 import type { RevisionRow } from '../../../model/records.ts';
 import { activeBindings, sharedMountsOf } from '../../../model/services/binding.ts';
 import { parseImageName } from '../../../model/services/image-name.ts';
+import { isServing } from '../../../model/services/replica.ts';
 import { isGood, originOf } from '../../../model/services/revert.ts';
 import { versionLevel } from '../../../model/services/same-image.ts';
 import type { UpdatePolicy } from '../../../model/services/update-schema.ts';
@@ -37,6 +38,15 @@ export function workingRevision(rows: Rows, { metadata, status }: Service): numb
     row.result !== 'complete' && (row.level ?? 0) >= versionLevel && originOf(row) >= originOf(good);
   const later = revisions.filter(({ revision }) => revision > good.revision);
   return later.every(leavesDataAlone) ? good.revision : status.revision;
+}
+
+/** The last good revision, if a replica of it serves although a later one was rolled out. */
+export function servingRevision(rows: Rows, { metadata: { name }, status }: Service): number | undefined {
+  const revision = rows.revisionsOf(name).findLast(isGood)?.revision;
+  const serves = (one: Assignment): boolean =>
+    one.spec.revision === revision && isServing(one, rows.get('node', one.spec.node));
+  const isEarlier = rows.level >= versionLevel && revision !== status.revision;
+  return isEarlier && rows.assignmentsOfService(name).some(serves) ? revision : undefined;
 }
 
 /** The volumes of the app that have data. */
