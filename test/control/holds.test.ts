@@ -124,6 +124,19 @@ describe('on a cordoned node', () => {
     expect([await restart(cordon), await restart()]).toEqual([1, 0]);
   });
 
+  test('an app that was only unready for a moment is not exempt afterwards', async () => {
+    const world = await UpdateWorld.running(shop());
+    const replica = present(world.running('db')[0], 'it runs');
+    const report = (ready: boolean): CommandBody =>
+      world.lab.reporting(replica.metadata.name, 'running', { ready, data: world.data(replica) });
+    const exempt = (): unknown => world.lab.service('web').status.resumesOn;
+    for (const command of [report(false), cordon]) world.run(command);
+    expect(exempt()).toEqual(['n1']);
+    world.run(report(true));
+    await world.pass(5);
+    expect(exempt()).toBeUndefined();
+  });
+
   test('a drain that begins in an update says that it waits, and then moves the app', async () => {
     const world = await runningShop();
     world.start();

@@ -488,11 +488,16 @@ export const actions: Readonly<Record<string, Action>> = {
     interrupts: true,
     isPossible: () => true,
     run: async (user, place) => {
-      await user.orion(`node cordon ${await machineAt(user, place)}`);
-      // Only an app that an update or an operation has stopped is exempt from a cordon.
-      const service = await user.homelab.get<Service>(`services/${webService}`);
-      const isHeld = (service?.status.update?.run ?? (await user.volume())?.operation) !== undefined;
-      if (!isHeld && !(await serves(user))) user.diary.mayNeedUser = true;
+      const machine = await machineAt(user, place);
+      await user.orion(`node cordon ${machine}`);
+      // An app is exempt from a cordon next to its data, or if an update or an operation has stopped it.
+      const [service, volume] = [
+        await user.homelab.get<Service>(`services/${webService}`),
+        await user.volume(),
+      ];
+      const isExempt =
+        volume?.node === machine || (service?.status.update?.run ?? volume?.operation) !== undefined;
+      if (!isExempt && !(await serves(user))) user.diary.mayNeedUser = true;
     },
   },
   drain: {

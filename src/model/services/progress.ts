@@ -11,10 +11,6 @@ export const progressingType = 'Progressing';
 export const conditionOf = ({ status }: Service, type: string): Condition | undefined =>
   status.conditions.find((one) => one.type === type);
 
-/** Whether it should run, and lacks a replica. */
-export const isDown = (service: Service): boolean =>
-  service.spec.stopped !== true && conditionOf(service, 'Available')?.status !== 'True';
-
 /** Set by the entry that begins a revision, because the previous condition described another revision. */
 export function rollingOut(revision: number): ConditionUpdate {
   const message = `replicas of revision ${revision} are being started`;

@@ -44,6 +44,8 @@ export interface Findings {
   readonly rollout: RolloutProgress;
   /** The failure that the current revision reverts. Empty if it is not a revert. */
   readonly revertedFor: string;
+  /** Its app runs again. The command ends its exemption from cordons, so it is due even if no condition changes. */
+  readonly hasResumed: boolean;
 }
 
 /** The command that updates the conditions, or none if they are up to date. */
@@ -57,7 +59,7 @@ export function reportOn(service: Service, slots: readonly Slot[], findings: Fin
   ];
   if (findings.usable !== undefined) conditions.push(findings.usable);
   if (findings.started !== undefined) conditions.push(findings.started);
-  return conditionsCommand(service, conditions);
+  return conditionsCommand(service, conditions, findings.hasResumed);
 }
 
 /** Like `reportOn`, while the first replicas wait. */
@@ -94,11 +96,15 @@ export function reportStop(service: Service): ConditionsCommand[] {
   return conditionsCommand(service, [progressing, ...spread(service, undefined)]);
 }
 
-function conditionsCommand(service: Service, conditions: readonly ConditionUpdate[]): ConditionsCommand[] {
+function conditionsCommand(
+  service: Service,
+  conditions: readonly ConditionUpdate[],
+  isDue = false,
+): ConditionsCommand[] {
   const { name, uid, generation } = service.metadata;
   const { revision } = service.status;
   const isKnown = conditions.every((condition) => isUpToDate(service, condition));
-  if (isKnown && service.status.observedGeneration === generation) return [];
+  if (!isDue && isKnown && service.status.observedGeneration === generation) return [];
   return [{ kind: 'service.conditions', service: name, serviceUid: uid, generation, revision, conditions }];
 }
 

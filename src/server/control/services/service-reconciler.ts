@@ -25,6 +25,7 @@ import { limits } from '../../../lib/limits.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
 import { failureOf, nodesUsable, nodesUsableType } from '../../../model/scheduling/avoidance.ts';
 import { isEnded, isFaultOfNode, isLive } from '../../../model/services/replica.ts';
+import { resumedMembers } from '../../../model/services/resumption.ts';
 import { hasFailed } from '../../../model/services/rollout.ts';
 import { isAsleep } from '../../../model/services/sleep.ts';
 import { isStopped } from '../../../model/services/updates.ts';
@@ -164,6 +165,7 @@ function planReplicas(situation: Situation, excess: readonly ControlCommand[]): 
     usable: usableNodes(service, retried, pass),
     started: hooks.started,
     spread: spread.warning,
+    hasResumed: resumedMembers(service, () => view.services.values()).length > 0,
     rollout,
     revertedFor: failureBefore(service, rollout, view),
   });

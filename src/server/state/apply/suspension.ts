@@ -3,12 +3,12 @@
 // At level 4, an update borrowed that flag; the entry that raises the level returns it.
 
 import { unreachable } from '../../../lib/assert.ts';
-import { type AppMembers, appNameOf } from '../../../model/apps.ts';
+import type { AppMembers } from '../../../model/apps.ts';
 import { isAttempt, serviceNameOf } from '../../../model/jobs/jobs.ts';
 import type { Assignment, Service, Volume } from '../../../model/objects.ts';
 import { pinsOf } from '../../../model/scheduling/app.ts';
-import { conditionOf, isDown, progressingType } from '../../../model/services/progress.ts';
 import { isFaultOfNode, isReserving, isTrial } from '../../../model/services/replica.ts';
+import { resumedMembers } from '../../../model/services/resumption.ts';
 import { activeUpdate, awaitsUpdate } from '../../../model/services/updates.ts';
 import { mountsVolume } from '../../../model/services/volumes.ts';
 import {
@@ -134,17 +134,8 @@ function withNodesToResumeOn(overlay: Overlay, service: Service): Service {
   return { ...service, status: withField(status, 'resumesOn', resumesOn) };
 }
 
-const isBack = (one: Service): boolean =>
-  !awaitsUpdate(one) &&
-  (one.status.resumesOn === undefined ||
-    one.spec.stopped === true ||
-    (conditionOf(one, progressingType)?.reason === 'Complete' && !isDown(one)));
-
 /** Once the whole app of `service` runs again, cordons apply to it as before. */
 export function maybeEndResumption(overlay: Overlay, service: Service): void {
-  if (service.status.resumesOn === undefined) return;
-  const members = overlay.services().filter((one) => appNameOf(one) === appNameOf(service));
-  if (!members.every(isBack)) return;
-  for (const one of members)
+  for (const one of resumedMembers(service, () => overlay.services()))
     overlay.put('service', { ...one, status: withField(one.status, 'resumesOn', undefined) });
 }
