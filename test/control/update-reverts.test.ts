@@ -1,15 +1,20 @@
 // A failed update restores images and data by itself, unless a client can have connected.
 
 import { expect, test } from 'vitest';
+import { planUndo, type UndoPlan } from '../../src/features/app-actions/state/undo-plan.ts';
+import { undoWarnings } from '../../src/features/app-actions/undo-gaps.ts';
+import { appIn } from '../../src/features/updates/state/facts.ts';
+import { present } from '../../src/lib/assert.ts';
 import type { CommandBody } from '../../src/model/command.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import { rolloutOf } from '../../src/model/services/rollout.ts';
 import { versionWarnings } from '../../src/server/api/resources/version-warnings.ts';
+import { rowsOf } from '../../src/server/state/rows.ts';
 import { diagnose } from '../../src/views/explain/diagnosis.ts';
 import { stepAfterUpdate } from '../../src/views/explain/next-step.ts';
 import { applyingApp, appText, type Members } from './app-world.ts';
 import { mounting } from './copy-world.ts';
-import { UpdateWorld, versionOf } from './update-world.ts';
+import { digestOf, UpdateWorld, versionOf } from './update-world.ts';
 
 const sql = { name: 'sql', target: 5432 };
 
@@ -103,18 +108,44 @@ test.for([
 test('after a failed rollout that has run, it returns to the revision that still served', async () => {
   const world = await UpdateWorld.running(shop());
   await world.pass(5);
+  const image = { id: 'id-1b', digests: [`web@${digestOf(9)}`] };
   world.nodeFault = ({ spec }) =>
     spec.workload.image === 'web:1b' || versionOf(spec) === 2
-      ? { reason: 'CRASH_LOOP', message: 'no such table', exitCode: 1 }
+      ? {
+          reason: 'CRASH_LOOP',
+          message: 'no such table',
+          exitCode: 1,
+          ...(versionOf(spec) === 1 && { image }),
+        }
       : undefined;
   world.run(applyingApp(shop({}, { image: 'web:1b' })));
   const rows = () => world.lab.state.revisionsOf('web');
   for (let minutes = 0; minutes < 30 && rows().at(-1)?.result !== 'failed'; minutes++) await world.pass(60);
-  expect([rows()[0]?.hasLaterImage, world.running('web').length]).toEqual([true, 1]);
+  expect([rows()[0]?.hasLaterImage, rows()[1]?.image?.id, world.running('web').length]).toEqual([
+    true,
+    'id-1b',
+    1,
+  ]);
 
+  world.keptVersion = { name: 'web', image: 'web:1b', files: '', values: '' };
   world.start(2, { skipsTrial: true });
   expect([await world.finish(), world.lab.service('web').spec.image]).toEqual(['reverted', 'web:1']);
   expect(world.running('web')).toHaveLength(1);
+});
+
+test('an undo warns if it returns to a failed rollout', async () => {
+  const world = await UpdateWorld.running(shop());
+  world.nodeFault = ({ spec }) =>
+    spec.workload.image === 'web:1b' ? { reason: 'CRASH_LOOP', message: 'no', exitCode: 1 } : undefined;
+  const { state } = world.lab;
+  const warningsAfter = async (image: string): Promise<readonly string[]> => {
+    world.run(applyingApp(shop({}, { image })));
+    while (state.revisionsOf('web').at(-1)?.result === 'progressing') await world.pass(60);
+    const app = present(appIn(rowsOf(state), 'shop'), 'it exists');
+    return undoWarnings(state, app, planUndo(app, state, undefined) as UndoPlan);
+  };
+  expect(await warningsAfter('web:1b')).toEqual([]);
+  expect(await warningsAfter('web:1c')).toEqual([expect.stringMatching(/web returns to .* had failed/)]);
 });
 
 test('after a failed undo with data, it does not return to the version that was undone', async () => {

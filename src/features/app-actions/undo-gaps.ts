@@ -15,7 +15,11 @@ export function undoWarnings(view: View, app: AppMembers, plan: UndoPlan): reado
     .filter(({ kind, name, action }) =>
       kind === 'Service' ? action === 'deleted' && view.services.get(name) === undefined : true,
     );
+  const failed = plan.targets.filter(({ service, revision }) =>
+    view.revisionsOf(service).some((row) => row.revision === revision && row.result === 'failed'),
+  );
   return [
+    ...failed.map(({ service }) => `service/${service} returns to a revision whose rollout had failed`),
     ...plan.added.map(
       (name) => `service/${name} was added, and stays: \`orion delete service ${name}\` deletes it`,
     ),

@@ -175,7 +175,7 @@ export class UpdateController implements Controller {
       case 'keeping':
         return (keptAt === undefined ? undefined : await preparation.keep(keptAt)) ?? 'done';
       case 'restoring':
-        return keptAt === undefined ? 'done' : this.#restore(app, { id: run.id, keptAt }, lastedMs);
+        return keptAt === undefined ? 'done' : this.#restore(app, { ...run, keptAt }, lastedMs);
       case 'starting': {
         const verdict = startupVerdict(view, app, lastedMs);
         if (typeof verdict === 'object') return { message: verdict.failure };
@@ -192,7 +192,7 @@ export class UpdateController implements Controller {
    */
   async #restore(
     app: AppMembers,
-    run: Record<'id' | 'keptAt', string>,
+    run: UpdateRun & { readonly keptAt: string },
     lastedMs: ConditionTimer,
   ): Promise<Outcome> {
     const { view, propose } = this.#parts;
@@ -212,8 +212,10 @@ export class UpdateController implements Controller {
     if (plan === undefined) return 'done';
     const attempt = (restoreAttemptNumber(run.id, last?.id ?? '') ?? 0) + 1;
     if (attempt > updateLimits.restoreAttemptsMax) return failure(last?.error ?? '');
-    // A node may have left since the undo was prepared.
-    let obstacle = typeof plan === 'string' ? plan : await obstacleInVersions(this.#parts, app, plan);
+    let obstacle = typeof plan === 'string' ? plan : undefined;
+    // A node may have left since a user's undo was prepared. A failed update has kept its data itself, only once.
+    if (typeof plan === 'object' && run.failure === undefined)
+      obstacle = await obstacleInVersions(this.#parts, app, plan);
     if (typeof plan === 'object' && obstacle === undefined) {
       const { result } = await propose(this.#term, {
         kind: 'volume.begin',

@@ -120,7 +120,9 @@ test.each([
   const next = await owner.moveTo(behind, [ahead]);
   await next.push('moved', [ahead]);
   expect([keptOn(ahead), owner.diaryOn(ahead)]).toEqual([['tuesday'], 'moved']);
-  expect(expiredEntries(ahead.kept().map((one) => ({ ...one, hours: 10 * keptHours })))).toEqual([]);
+  expect(expiredEntries(ahead.kept().map((one) => Object.assign(one, { hours: 10 * keptHours })))).toEqual(
+    [],
+  );
 });
 
 test('it also keeps them if the disk was rolled back under a running owner', async () => {
