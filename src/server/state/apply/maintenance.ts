@@ -155,7 +155,7 @@ function endResumptions(overlay: Overlay, name: string, isChosen: (service: Serv
   }
 }
 
-/** M6 */
+/** Exempts the apps that are down, and have data on the node, from its cordon (M6). */
 function letDownAppsResume(overlay: Overlay, name: string): void {
   const node = overlay.get('node', name);
   if (overlay.level < 5 || node === undefined || node.spec.drain !== undefined) return;

@@ -1,16 +1,16 @@
 // Refuses to restore data on which a version that the undo takes back has run. A replica keeps the data on each node on which it starts,
 // under the same label. `planRestore` prefers the earliest entry, but the node with that one may be off.
 
-import type { AppMembers } from '../../../model/apps.ts';
-import type { RevisionRow } from '../../../model/records.ts';
-import { isSameImage } from '../../../model/services/same-image.ts';
-import { activeUpdate } from '../../../model/services/updates.ts';
-import type { MemberSummary } from '../../../model/volumes/version-schema.ts';
-import { programOf, summarizeMember } from '../../../model/volumes/versions.ts';
-import { summarizeVersions } from '../../../protocol/agent/versions.ts';
-import type { Agents } from '../../../server/dispatcher/agents.ts';
-import type { VolumeFacts } from '../../volumes/control/copies.ts';
-import type { Restore } from './way-back.ts';
+import type { AppMembers } from '../../model/apps.ts';
+import type { RevisionRow } from '../../model/records.ts';
+import { isSameImage } from '../../model/services/same-image.ts';
+import { activeUpdate } from '../../model/services/updates.ts';
+import type { MemberSummary } from '../../model/volumes/version-schema.ts';
+import { programOf, summarizeMember } from '../../model/volumes/versions.ts';
+import { summarizeVersions } from '../../protocol/agent/versions.ts';
+import type { Agents } from '../../server/dispatcher/agents.ts';
+import type { VolumeFacts } from '../volumes/control/copies.ts';
+import type { Restore } from './control/way-back.ts';
 
 /** Why the undo of `app` must not restore these entries. One whose version is unknown passes. */
 export async function obstacleInVersions(
