@@ -3,6 +3,7 @@
 
 import type { AppMembers } from '../../model/apps.ts';
 import type { RevisionRow } from '../../model/records.ts';
+import { originOf } from '../../model/services/revert.ts';
 import { isSameImage } from '../../model/services/same-image.ts';
 import { activeUpdate } from '../../model/services/updates.ts';
 import type { MemberSummary } from '../../model/volumes/version-schema.ts';
@@ -36,11 +37,11 @@ export async function obstacleInVersions(
   return `the new version of ${undone.name} has already run on the data that ${to} has kept: ${hint}`;
 }
 
-/** Whether `recorded` is the program of a revision after `returnsTo`, and not also of that one. */
+/** Whether `recorded` is a program that was first deployed after `returnsTo`. A later revert may have brought back an earlier one. */
 function isUndone(recorded: MemberSummary, rows: readonly RevisionRow[], returnsTo: number): boolean {
   const matching = rows.filter((row) => row.revision >= returnsTo && mayBeProgramOf(recorded, row));
   return (
-    matching.every(({ revision }) => revision !== returnsTo) &&
+    matching.every((row) => originOf(row) > returnsTo) &&
     matching.some(({ spec, image }) => spec.runtime !== 'container' || image !== undefined)
   );
 }
