@@ -11,7 +11,7 @@
 // B5. A branch that was rebuilt, as by snapraid, has its marks but may lack its newest files. Its marks are then other inodes.
 
 import * as fs from 'node:fs';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { isInconclusive } from '../../src/lib/errors.ts';
 import { randomHex } from '../../src/lib/hash.ts';
 import { namesIn } from '../../src/platform/fs/directories.ts';
@@ -53,8 +53,9 @@ function read(file: string): string | undefined {
 /** B2. The agent and its copier may do this at the same time. */
 export function writeOnBranch(file: string, text: string): void {
   const directory = dirname(file);
-  if (!fs.existsSync(directory)) {
-    fs.mkdirSync(directory, { recursive: true, mode: 0o700 });
+  // The branch may have gone since it was listed. Marks in its empty mount point would count as lost when it returns.
+  if (basename(directory) === marksName && !fs.existsSync(directory)) {
+    fs.mkdirSync(directory, { mode: 0o700 });
     fsyncDirectorySync(dirname(directory));
   }
   replaceFile(file, text, { flush: true, temporary: `${file}.${process.pid}` });

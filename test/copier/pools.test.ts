@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { findPoolWarning } from '../../agent/file-systems/branch-marks.ts';
+import { findPoolWarning, markBranches, partsOf } from '../../agent/file-systems/branch-marks.ts';
 import { link, rename, syncDirectory, syncFileSystem } from '../../agent/file-systems/operations.ts';
 import { findBranches } from '../../agent/file-systems/pools.ts';
 import { hasReflinks, traitsOf } from '../../agent/file-systems/traits.ts';
@@ -169,6 +169,18 @@ describe.skipIf(!canMount('mergerfs'))('a pool', () => {
       disk.cutPower();
       expect(findIdentity(root)).toEqual({ kind: 'identified', id: 'id', stamp: expect.any(String) });
     }
+  });
+
+  test('leaves no marks in the mount point of a branch that goes away while they are checked', () => {
+    const { root, branches } = newPool('ff');
+    put(branches[1], 'place/photo');
+    const { id } = findIdentity(root) as { id: string };
+    const parts = partsOf(root);
+    run('mount', '-t', 'tmpfs', 'tmpfs', branches[1]);
+    markBranches(root, id, parts);
+    const left = fs.readdirSync(branches[1]);
+    unmount(branches[1]);
+    expect([left, findIdentity(root).gap]).toEqual([[], undefined]);
   });
 
   test('may lose a branch that has no files, or whose files were copied to another', () => {

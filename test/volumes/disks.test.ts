@@ -46,7 +46,8 @@ async function roles(name = 'db'): Promise<{ owner: string; holder: string }> {
 const untilPlace = (node: string, kind: string | undefined, disk?: string): Promise<unknown> =>
   rig.cluster.until(`the place of ${node} is ${kind ?? 'present'}`, async () => {
     const place = placeOf((await rig.cluster.get<Node>(`/api/nodes/${node}`)).body, disk);
-    return place !== undefined && place.problem?.kind === kind;
+    if (place !== undefined && place.problem?.kind === kind) return true;
+    throw new Error(JSON.stringify(place));
   });
 
 async function untilHeldBack(owner: string): Promise<void> {
