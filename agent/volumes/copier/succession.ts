@@ -27,12 +27,16 @@ export interface Successor {
   readonly replacedEpoch?: number | undefined;
 }
 
-/** Whether the copy may have writes that `next` lacks. Only a user removes such data. */
-function isSuperseded({ epoch, generation, isUnknown }: Predecessor, next: Successor): boolean {
-  // An owner that was rolled back may have reached the number of the copy again, and a later epoch has no lineage to show that.
-  const mayBeUndone = isUnknown === true && next.origin?.kind === 'copy';
-  const isContinued = generation !== undefined && descendsFrom(next.origin, generation) && !mayBeUndone;
-  return epoch < next.epoch && !isContinued;
+const isSuperseded = ({ epoch, generation }: Predecessor, next: Successor): boolean =>
+  epoch < next.epoch && !(generation !== undefined && descendsFrom(next.origin, generation));
+
+/**
+ * For a copy that is no known ancestor. An owner that was rolled back may have reached its number again, and a later epoch has no
+ * lineage to show that. Only a user removes superseded data. A mirror knows no ancestors, but has all synced writes.
+ */
+function causeIfUndone({ epoch }: Predecessor, next: Successor): KeptCause | undefined {
+  if (epoch >= next.epoch) return undefined;
+  return next.origin?.kind === 'mirror' ? 'spare' : 'superseded';
 }
 
 /** Undefined: `next` continues the copy, and may overwrite it unless it is a collapse (collapse.ts). */
@@ -40,9 +44,8 @@ export function causeToKeep(copy: Predecessor, next: Successor): KeptCause | 're
   if (isSuperseded(copy, next)) return copy.epoch === next.replacedEpoch ? 'replaced' : 'superseded';
   const { doubt } = next;
   const generation = copy.generation ?? { epoch: copy.epoch, number: 0 };
-  if (doubt !== undefined && compareGenerations(generation, doubt) <= 0) return doubt.cause;
-  // A mirror has all synced writes, but knows no ancestors.
-  return copy.isUnknown === true && copy.epoch < next.epoch ? 'spare' : undefined;
+  const doubted = doubt !== undefined && compareGenerations(generation, doubt) <= 0 ? doubt.cause : undefined;
+  return doubted === 'damage' || copy.isUnknown !== true ? doubted : (causeIfUndone(copy, next) ?? doubted);
 }
 
 /** Undefined: it can be removed. Only in its own epoch can the leader know that no rollback has undone it. */
@@ -50,7 +53,7 @@ export function causeToKeepDiscarded(
   copy: Predecessor,
   order: Omit<VolumeOrders['discard'][number], 'name' | 'uid'>,
 ): KeptCause | undefined {
-  if (isSuperseded({ ...copy, isUnknown: true }, order)) return 'superseded';
+  if (isSuperseded(copy, order) || causeIfUndone(copy, order) === 'superseded') return 'superseded';
   if (order.fate === 'keep') return 'damage';
   return order.fate === 'remove' && copy.epoch === order.epoch ? undefined : 'spare';
 }

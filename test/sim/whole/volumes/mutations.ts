@@ -52,7 +52,7 @@ export const volumeMutations: readonly Mutation[] = [
     name: 'a holder does not keep a copy that the new epoch does not continue',
     source: 'agent/volumes/copier/succession.ts',
     file: 'agent/volumes/copier/succession.ts',
-    edits: [{ find: 'epoch < next.epoch && !isContinued', replace: 'false' }],
+    edits: [{ find: '  epoch < next.epoch && ', replace: '  false && ' }],
   },
   {
     name: 'the age of a copy is computed from the date of its owner',
