@@ -386,7 +386,10 @@ export const actions: Readonly<Record<string, Action>> = {
       const { diary } = user;
       if (diary.isDeleted) await startFile(user);
       else diary.runs.asked((await user.orion(`start ${app} --wait --timeout 90s`)).ok, true);
-      if ((await user.cordoned()).length > 0) diary.mayNeedUser = true;
+      if ((await user.cordoned()).length === 0) return;
+      diary.mayNeedUser = true;
+      // An edit of the stopped app rolls out only now, and is reverted if it waits too long for the cordon.
+      if (!(await serves(user))) diary.edit.asked(false, ...Array(diary.file.edit + 1).keys());
     },
   },
 
