@@ -175,7 +175,7 @@ function buildHello(
   { agentId, supervisor, desired, inventory, session, modules }: Components,
   localAddress: string | undefined,
 ): AgentUp {
-  const digest = session.capabilities.has('level2') ? modules.network.digest : undefined;
+  const digest = modules.network.digest;
   return {
     type: 'hello',
     protocol: agentProtocolVersion,

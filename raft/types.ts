@@ -74,6 +74,8 @@ export interface Genesis {
   readonly name: string;
   /** Sorted by store id. */
   readonly founders: readonly Member[];
+  /** The feature level at which the state machine begins. Clusters of releases up to 0.5.0 have none. */
+  readonly level?: number | undefined;
 }
 
 export type EntryPayload =

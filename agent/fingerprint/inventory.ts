@@ -5,7 +5,6 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Capability } from '../../src/model/capabilities.ts';
 import type { Runtime as RuntimeName } from '../../src/model/objects.ts';
 import { engineProblemCharsMax, type MachineFacts } from '../../src/model/scheduling/machine-facts.ts';
-import { isFirstRuntime } from '../../src/model/services/runtime-names.ts';
 import type { AgentUp } from '../../src/protocol/agent/agent.ts';
 import { findIsolationProblem } from '../network/isolation-support.ts';
 import { findInstalled } from '../runtimes/runtimes.ts';
@@ -53,13 +52,12 @@ export class Inventory {
     this.#reported = this.#current;
     const { devices = [], git: _git, ...older } = this.#facts;
     this.#reportedDevices = devices;
-    if (!known.has('level2')) return { runtimes: this.#installed.filter(isFirstRuntime) };
-    const sync = known.has('level4') && { sync: this.#sync };
-    const isolationProblem = known.has('level5') ? this.#isolationProblem : undefined;
+    const sync = { sync: this.#sync };
+    const isolationProblem = this.#isolationProblem;
     const isolation = isolationProblem !== undefined && { isolationProblem };
     return {
       runtimes: [...this.#installed],
-      facts: known.has('level3') ? { ...this.#facts, ...sync, ...isolation } : older,
+      facts: { ...this.#facts, ...sync, ...isolation },
     };
   }
 

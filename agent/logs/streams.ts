@@ -188,7 +188,7 @@ export class LogStreams implements Lifecycle {
   }
 
   #logOf(index: number, reader: LogReader, isFollowed: () => boolean): LogSource {
-    const isTolerant = (): boolean => this.#options.session.capabilities.has('level2');
+    const isTolerant = (): boolean => true;
     return new OneLog({ index, reader, isFollowed, isTolerant });
   }
 

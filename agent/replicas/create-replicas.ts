@@ -5,7 +5,7 @@ import type { ModuleHost } from '../module.ts';
 import type { Modules } from '../modules.ts';
 import { Acceptance } from '../session/acceptance.ts';
 import { PortBook } from './ports.ts';
-import { createSequence, forFirstRelease, type Status } from './status.ts';
+import { createSequence, type Status } from './status.ts';
 import { replicaSteps } from './steps.ts';
 import { Supervisor } from './supervisor.ts';
 
@@ -26,7 +26,7 @@ export function createReplicas(host: ModuleHost, modules: Modules, start: number
     for (const module of lifecycles) module.onStatus?.(status, assigned);
     masking.status(status, assigned, (masked) => {
       if (assigned !== undefined) maskedLogs.onReport(assigned, masked.message);
-      send(session.capabilities.has('level2') ? masked : forFirstRelease(masked));
+      send(masked);
     });
   };
   const ofSteps = { ports: new PortBook(), healthFiles: new HealthFiles(directory, log) };

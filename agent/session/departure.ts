@@ -39,7 +39,6 @@ export class Departure {
 
   /** A peer of an earlier version would not understand it. */
   #announce(): void {
-    if (this.#session.capabilities.has('level2')) this.#session.send({ type: 'shutdown' });
-    else this.#settle();
+    this.#session.send({ type: 'shutdown' });
   }
 }

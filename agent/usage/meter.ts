@@ -172,10 +172,10 @@ export class UsageMeter implements Lifecycle {
         ...reconciler.disks(),
         ...(hasContainers ? await runtimes.container.imageDisk.directories() : []),
       ];
-      this.#volumeDisks = await usageOf(session.capabilities.has('level4') ? paths : []);
+      this.#volumeDisks = await usageOf(paths);
     };
     const readSpare = async (): Promise<void> => {
-      this.#spareBytes = session.capabilities.has('level3') ? await reconciler.spareBytes() : undefined;
+      this.#spareBytes = await reconciler.spareBytes();
     };
     void Promise.allSettled([readOwn(), readVolumes(), readSpare()]);
   }
@@ -183,7 +183,7 @@ export class UsageMeter implements Lifecycle {
   /** Also reads for the next sample, since a driver may be slow. */
   async #readGpus(): Promise<void> {
     const { session, machine } = this.#options;
-    this.#gpus = session.capabilities.has('level2') ? await machine.measureGpus() : undefined;
+    this.#gpus = await machine.measureGpus();
   }
 
   /** Saves the history for an orderly restart (G1). */

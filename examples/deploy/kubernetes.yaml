@@ -93,7 +93,7 @@ spec:
             matchLabels: { app.kubernetes.io/name: orion-peer }
       containers:
         - name: peer
-          image: localhost/orion:0.5.0 # Replace it with the name in your registry.
+          image: localhost/orion:0.6.0 # Replace it with the name in your registry.
           args: [peer, start, --config=/etc/orion/cluster.toml, --id=$(POD_NAME), --data-dir=/var/lib/orion/peer]
           env:
             - name: POD_NAME

@@ -19,7 +19,6 @@ import {
   type Survey,
   type SurveyBody,
 } from '../model/volumes/conversion-schema.ts';
-import { recognitionLevel } from '../model/volumes/conversion.ts';
 import { defaultPlace } from '../model/volumes/places.ts';
 import { uncopiedHint } from '../model/volumes/policy.ts';
 import type { OriginalSource } from '../model/volumes/status-schema.ts';
@@ -153,7 +152,7 @@ export function surveyBodyOf(
   const neighbours = [...new Set(mounted)]
     .filter((path) => !isSystemPath(path))
     .slice(0, conversionLimits.neighboursMax);
-  return { originals, ...(level >= recognitionLevel && { neighbours }) };
+  return { originals, neighbours };
 }
 
 type Decision = Omit<Row, 'title'> & { readonly fate?: Fate; readonly offer?: DiskOffer | undefined };

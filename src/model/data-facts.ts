@@ -116,12 +116,11 @@ export function dataFactsOf(
   { level, voters, peers = voters, nodes = [], services, volumes }: DataSources,
   app?: string,
 ): DataFacts | undefined {
-  if (level < dataLevel) return undefined;
   const imported = new Set(services.filter(({ metadata }) => importLabel in metadata.labels).map(appNameOf));
   const size = { voters, peers, nodes: nodes.filter((node) => !isTakenOver(node)).length };
   return {
     keepsQuorum: voters >= tolerantVoters,
-    ...(level >= 5 && isSmallCluster(size) && { isSmall: true }),
+    ...(isSmallCluster(size) && { isSmall: true }),
     level,
     services: services.filter((one) => app === undefined || appNameOf(one) === app).map(serviceFactsOf),
     volumes: volumes.map((one) => volumeFactsOf(one, imported)),

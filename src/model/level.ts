@@ -1,18 +1,24 @@
 // Feature levels: the behaviour that all members of a cluster support while they run different builds.
 //
-// L1. A cluster has one active level. It is part of the replicated state, only rises, and is 1 in a cluster that never raised it.
-// L2. Each peer announces the highest level that its build supports; a build supports all levels below. The leader raises the active
-//     level once every member supports the higher one (control/level-raise.ts).
+// L1. A cluster has one active level. It is part of the replicated state, and only rises. A new cluster begins at the level of its
+//     build, which its genesis names.
+// L2. A build runs at its own level and at that of the release before it. Each peer announces the higher one, and the leader raises the
+//     active level once every member supports it (control/level-raise.ts).
 // L3. What apply writes into rows depends on the active level, never on the build: peers of different builds that apply the same log
 //     must have equal state hashes. New commands, row fields and behaviour of apply belong to a new level.
 // L4. A state at a level above 1 is stored in a format that older builds refuse (`formatAt`).
-//
-// Level 1: the first release. CHANGELOG.md lists the features of each later level.
+// L5. Data below `oldestLevel` is migrated offline (src/server/offline/migrate.ts). Peers, agents and clients below it are refused.
 
 /** The highest level that this build supports. */
-export const supportedLevel = 5;
+export const supportedLevel = 6;
 
-/** The level of builds that announce none. */
+/** The level of the previous release: the lowest at which this build runs, and that it accepts of other programs. */
+export const oldestLevel = 5;
+
+/** The release that brought {@link oldestLevel}. */
+export const oldestRelease = '0.5.0';
+
+/** The level of a state that names none. Clusters began with it up to release 0.5.0. */
 export const firstLevel = 1;
 
 /**

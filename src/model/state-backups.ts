@@ -19,7 +19,7 @@ export function youngBackups(backups: Iterable<Backup>, level: number): Readonly
     reason: spec.reason === 'manual' ? ('manual' as const) : ('scheduled' as const),
     mayBeYoung: spec.reason !== 'volumes',
   }));
-  if (level < 4 || dated[0] === undefined) return new Set();
+  if (dated[0] === undefined) return new Set();
   const young = [...protectedBackups(dated, Date.parse(dated[0].time))];
   return new Set(young.filter(({ mayBeYoung }) => mayBeYoung).map(({ name }) => name));
 }

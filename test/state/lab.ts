@@ -9,6 +9,7 @@ import type {
   Origin,
   SeenEvent,
 } from '../../src/model/command.ts';
+import { supportedLevel } from '../../src/model/level.ts';
 import type { Assignment, Node, ReplicaReport, Service, ServiceSpec } from '../../src/model/objects.ts';
 import type { MachineFacts } from '../../src/model/scheduling/machine-facts.ts';
 import { rolledOut, rollingOut } from '../../src/model/services/progress.ts';
@@ -116,9 +117,9 @@ export class Lab {
   /** As after a leader whose clock was ahead, entries have this time until `time` reaches it. */
   logTimeMin = 0;
 
-  constructor(state: State = newState()) {
+  constructor(state: State = newState(), level = supportedLevel) {
     this.state = state;
-    if (state.appliedIndex === 0) this.#apply({ kind: 'genesis', clusterId });
+    if (state.appliedIndex === 0) this.#apply({ kind: 'genesis', clusterId, level });
   }
 
   /** `origin`: it is a user's. */

@@ -19,7 +19,7 @@ import type { VolumeParts } from './parts.ts';
 /**
  * Whether the peer of the last session records places. Faults, notices and causes came with the same release.
  */
-export const recordsPlaces = ({ session }: ModuleHost): boolean => session.capabilities.has('level4');
+export const recordsPlaces = ({ session }: ModuleHost): boolean => true;
 
 /** `work` has the states of the tasks and of the extensions. */
 export function buildNodeState(

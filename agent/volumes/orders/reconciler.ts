@@ -278,7 +278,6 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
   }
 
   onAssignments(): void {
-    if (!this.#options.session.capabilities.has('level3')) return; // An older leader sends no orders.
     this.#assignmentsMs = performance.now();
     if (this.#ownership.owned.length > 0) this.#scheduleUpdate();
   }

@@ -3,7 +3,7 @@ name: orion-nas
 
 services:
   orion:
-    image: localhost/orion:0.5.0
+    image: localhost/orion:0.6.0
     pull_policy: never
     command:
       - cluster

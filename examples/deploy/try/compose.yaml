@@ -3,7 +3,7 @@
 name: orion-try
 
 x-orion: &orion
-  image: localhost/orion:0.5.0
+  image: localhost/orion:0.6.0
   pull_policy: never
   init: true
   cap_drop: [ALL]

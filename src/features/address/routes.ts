@@ -13,7 +13,6 @@ import { originOf } from '../../server/api/submit.ts';
 import type { View } from '../../server/state/view.ts';
 import { addressLimits } from './limits.ts';
 import type { AddressReports } from './reports.ts';
-import { addressModel } from './schema.ts';
 
 export const addressSpec = {
   put: replacement('Address', 'AddressBody', {
@@ -41,7 +40,7 @@ export const addressRoutes = (agents: Pick<AddressReports, 'probe'>): readonly H
     if (!call.isLeader()) return call.forward();
     // Apply responds to a repeated request, and reports a level that is too low.
     const isNew = view.operation(originOf(request).operation) === undefined;
-    if (isNew && view.level >= addressModel.commands['address.put']) await assertUsable(agents, view, spec);
+    if (isNew) await assertUsable(agents, view, spec);
     return call.write({ kind: 'address.put', spec, ...preconditions });
   }),
 ];

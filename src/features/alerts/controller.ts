@@ -9,7 +9,7 @@ import { evaluate, type Evaluation } from './evaluate.ts';
 import { findInCluster } from './find-cluster.ts';
 import type { Facts, Finding } from './finding.ts';
 import { alertLimits, builtInDelayMs } from './limits.ts';
-import { type Alert, type AlertCommand, alertModel } from './schema.ts';
+import { type Alert, type AlertCommand } from './schema.ts';
 import { type TrafficSource, TrafficWindow } from './traffic-window.ts';
 import { planUpdates, type Timers } from './transitions.ts';
 
@@ -47,7 +47,6 @@ export class AlertController extends LeaderLoop {
 
   protected override next(term: number): (() => Promise<unknown>) | undefined {
     const { view, clock } = this.#options;
-    if (view.level < alertModel.commands['alert.update']) return undefined;
     const isUsed = (['channel', 'alert', 'silence'] as const).some((table) => view.table(table).size > 0);
     const elapsedMs = clock.monotonicMs() - this.#evaluatedMs;
     if (elapsedMs < (isUsed ? alertLimits.evaluateEveryMs : alertLimits.unusedEveryMs)) return undefined;
@@ -87,7 +86,6 @@ export class AlertController extends LeaderLoop {
     const isWatched = rules.length + view.table('channel').size > 0;
     const always = isWatched ? [] : findInCluster(facts);
     // A leader of an earlier release would resolve the other incidents.
-    if (!isWatched && view.level < 5) return { findings: always, noData: new Map() };
     const evaluation = evaluate({
       ...facts,
       states,

@@ -81,7 +81,7 @@ export function evaluate(facts: Facts): Evaluation {
   };
   const alerts = [...facts.view.table('alert').values()];
   const ruleNames = new Set(alerts.filter(hasRule).map(({ metadata }) => metadata.name));
-  const builtIn = [...finders, ...(facts.view.level < 4 ? [] : sinceLevel4)]
+  const builtIn = [...finders, ...sinceLevel4]
     .flatMap((find) => attempt(() => find(facts)))
     .filter(({ alert }) => !ruleNames.has(alert));
   const noData = new Map<string, string>();

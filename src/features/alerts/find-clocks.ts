@@ -8,7 +8,6 @@ const alert = 'clock-skew';
 
 /** A node and a peer of one name are one machine. */
 export function findClocks({ view, states, cluster, peerAheadMs }: Facts): readonly Finding[] {
-  if (view.level < 4) return [];
   const peers = cluster.peers.filter(({ role }) => role !== 'leader').map(({ id }) => id);
   const nodes = Array.from(view.nodes.values(), ({ metadata }) => metadata.name);
   const leader = cluster.peers.find(({ role }) => role === 'leader')?.id;

@@ -7,13 +7,10 @@ import { withLiveStatus } from '../volumes/control/live-status.ts';
 import type { Facts, Finding } from './finding.ts';
 import { builtInDelayMs } from './limits.ts';
 
-export const findPlaces = (facts: Facts): readonly Finding[] =>
-  facts.view.level < 4
-    ? []
-    : [
-        ...[...facts.view.nodes.values()].flatMap(unavailableDisk),
-        ...[...facts.view.table('volume').values()].flatMap((volume) => heldBack(volume, facts)),
-      ];
+export const findPlaces = (facts: Facts): readonly Finding[] => [
+  ...[...facts.view.nodes.values()].flatMap(unavailableDisk),
+  ...[...facts.view.table('volume').values()].flatMap((volume) => heldBack(volume, facts)),
+];
 
 /** A node that is not ready has `node-down`. */
 function unavailableDisk(node: Node): readonly Finding[] {

@@ -15,7 +15,7 @@ export function* findRepositories(facts: Facts): Generator<Finding> {
   for (const repository of facts.view.table('repository').values()) {
     if (repository.spec.paused) continue;
     yield* ofPoll(facts, repository);
-    if (facts.view.level >= 4) yield* ofDeployment(repository);
+    yield* ofDeployment(repository);
   }
 }
 
@@ -37,7 +37,7 @@ function* ofPoll({ view, lastPoll }: Facts, { metadata: { name }, status }: Repo
       forMs: refusedPattern.test(poll.error) ? builtInDelayMs.repositoryRefused : builtInDelayMs.repository,
     };
   }
-  if (view.level < 4 || status.unreported.length === 0) return;
+  if (status.unreported.length === 0) return;
   const warning = poll?.warnings.at(-1);
   if (warning === undefined) yield { kind: 'unknown', ...reporting };
   else

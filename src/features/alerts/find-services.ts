@@ -61,7 +61,7 @@ function findingsOf(facts: Facts, service: Service): readonly Finding[] {
     alert,
     summary,
   });
-  const degradation = view.level < 4 ? undefined : degradationOf(service, replicas);
+  const degradation = degradationOf(service, replicas);
   // These two stand for no other alert.
   const minor = [
     ...(revert === undefined ? [] : [problem(revert)]),

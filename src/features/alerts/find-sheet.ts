@@ -7,7 +7,7 @@ import { builtInDelayMs } from './limits.ts';
 export function findSheet({ view }: Pick<Facts, 'view'>): readonly Finding[] {
   const { clusterId, level } = view;
   const targets = [...view.table('backupTarget').values()];
-  if (level < 5 || targets.length === 0) return [];
+  if (targets.length === 0) return [];
   const problem = sheetProblem({ clusterId, targets, secrets: view.table('secret').values() });
   if (problem === undefined) return [];
   const about = { kind: 'problem', alert: 'recovery-sheet-outdated', subject: '', severity: 'info' } as const;

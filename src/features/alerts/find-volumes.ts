@@ -57,7 +57,7 @@ function unheldVolume({ view }: Facts, volume: Volume): Finding | undefined {
   const { node = '', holders = [] } = status;
   const { copies } = policyOf(spec);
   const count = holders.filter((holder) => view.nodes.get(holder) !== undefined).length;
-  if (view.level < 4 || !expectsHolder(volume, view) || count >= copies) return undefined;
+  if (!expectsHolder(volume, view) || count >= copies) return undefined;
   const hint = holderDiskHint(groupIn(view, volume).volumes, view.nodes.values());
   const about = { alert: 'volume-no-holder', subject: name };
   if (!isNodeReady(view, node)) return { kind: 'unknown', ...about };

@@ -27,7 +27,7 @@ export function protectApp(overlay: Overlay, app: AppMembers): ApplyResult {
     );
   const labels = {
     [protectLabel]: 'true',
-    ...(overlay.level >= 5 && isImplied && { [impliedFailoverLabel]: 'true' }),
+    ...(isImplied && { [impliedFailoverLabel]: 'true' }),
   };
   // The next import of its Compose file recognises the protection by these marks.
   for (const service of app.services.filter(({ spec }) => spec.app !== undefined)) {

@@ -2,9 +2,8 @@
 
 import { type AppMembers, appNamed } from '../../model/apps.ts';
 import type { ApplyResult, ObjectChange } from '../../model/command.ts';
-import { holdOfService, isSuspending } from '../../model/holds/hold.ts';
 import type { Service } from '../../model/objects.ts';
-import { keptProjectLevel, pastedFormName } from '../../model/pasted-form.ts';
+import { pastedFormName } from '../../model/pasted-form.ts';
 import { isCompleted } from '../../model/services/replica.ts';
 import { startJobs, stopJobs } from '../../server/state/apply/job-stop.ts';
 import { applyManifests } from '../../server/state/apply/manifest.ts';
@@ -79,8 +78,7 @@ const isStopped = ({ spec }: Service): boolean => spec.stopped === true;
 function stopApp(overlay: Overlay, app: AppMembers): ApplyResult {
   stopJobs(overlay, app.name);
   // Below level 5, an update suspends a service with the same flag.
-  const mayBeBorrowed = (service: Service): boolean =>
-    overlay.level < 5 && isSuspending(holdOfService(service));
+  const mayBeBorrowed = (service: Service): boolean => false;
   return changeServices(app, (name, service) =>
     isStopped(service) && !mayBeBorrowed(service)
       ? undefined
@@ -141,8 +139,7 @@ function deleteApp(
 function deletePastedForm(overlay: Overlay, app: string): void {
   const name = pastedFormName(app);
   const owner = overlay.get('setting', name)?.metadata.owner;
-  if (owner === app || (owner === undefined && overlay.level >= keptProjectLevel))
-    deleteSetting(overlay, { kind: 'setting.delete', name });
+  if (owner === app || owner === undefined) deleteSetting(overlay, { kind: 'setting.delete', name });
 }
 
 /** Otherwise the next commit would bring the app back. With `retry`, resuming deploys it without a new commit. */

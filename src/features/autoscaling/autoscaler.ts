@@ -51,7 +51,7 @@ export class Autoscaler extends LeaderLoop {
   protected next(term: number): (() => Promise<unknown>) | undefined {
     const { view, nowMs } = this.#options;
     const atMs = nowMs();
-    if (view.level < 2 || atMs - this.#sampledMs < scalingLimits.scaleEveryMs) return undefined;
+    if (atMs - this.#sampledMs < scalingLimits.scaleEveryMs) return undefined;
     this.#sampledMs = atMs;
     const scaled = [...view.services.values()].filter(
       (one) => one.spec.scale !== undefined && !isStopped(one),

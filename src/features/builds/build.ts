@@ -289,10 +289,7 @@ export class Build {
     }
     const { view } = this.#host;
     const isMarked =
-      view.level >= 4 &&
-      Privileges.in(view).isEnforced &&
-      this.#privilegedOn !== node &&
-      mayUseLayerCache(spec.workload); // B4
+      Privileges.in(view).isEnforced && this.#privilegedOn !== node && mayUseLayerCache(spec.workload); // B4
     await this.#host.propose({
       kind: 'build.complete',
       ...this.#target,

@@ -40,7 +40,7 @@ export class RenewalChecks {
   isDue({ metadata, spec, status }: Certificate): boolean {
     const { view, wallMs } = this.#options;
     const isSettled = status.chain !== undefined && status.attempts === undefined;
-    if (view.level < 3 || spec.issuer !== 'acme' || !isSettled) return false;
+    if (spec.issuer !== 'acme' || !isSettled) return false;
     const leftMs = (this.#nextMs.get(metadata.name) ?? 0) - wallMs();
     return leftMs <= 0 || leftMs > checkMaxMs; // The clock may have jumped back.
   }

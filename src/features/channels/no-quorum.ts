@@ -87,7 +87,7 @@ export class QuorumWatch {
     if (this.#downMs < (isBooting ? quorumLimits.bootMs : quorumLimits.fireMs) || this.#isSilenced()) return;
     const missing = voters.filter(({ role }) => role === 'unknown').map((one) => one.id);
     const unreachable = missing.length === 0 ? '' : ` Unreachable: ${missing.join(', ')}.`;
-    const isMajorityMissing = view.level >= 5 && missing.length > 0 && missing.length * 2 >= voters.length;
+    const isMajorityMissing = missing.length > 0 && missing.length * 2 >= voters.length;
     const [cause, hint] = isMajorityMissing ? ['', takeoverHint(missing)] : [` (${problem})`, ''];
     const sinceMs = clock.wallMs() - this.#downMs;
     const incident: Incident = {

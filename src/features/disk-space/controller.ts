@@ -27,7 +27,6 @@ export class DiskController extends LeaderLoop {
 
   protected next(term: number): (() => Promise<unknown>) | undefined {
     const { view, diskOf, propose } = this.#options;
-    if (view.level < 3) return undefined;
     for (const node of view.nodes.values()) {
       const { name } = node.metadata;
       const disk = diskOf(name);

@@ -16,7 +16,7 @@ import { contactFor, receivedContactSchema } from './contact.ts';
 import { encodeInvitation, hashOf, type Invitation, parseInvitation } from './invitation.ts';
 import { federationLimits } from './limits.ts';
 import { dialFailureOf, readMessage, readReason } from './messages.ts';
-import { type ClusterInvitation, type Contact, federationModel } from './schema.ts';
+import { type ClusterInvitation, type Contact } from './schema.ts';
 
 /** Returns the current cluster secret, if this peer has it. */
 export type GetSecret = () => OpenSecret | undefined;
@@ -136,8 +136,6 @@ async function readSecurity(
   const { level, security } = view;
   if (security.cluster?.mode !== 'locked')
     throw new OrionError('CONFLICT', 'Federation needs a secure cluster. Run `orion cluster lock` first.');
-  if (level < federationModel.commands['hub.join'])
-    throw new OrionError('LEVEL_TOO_LOW', 'Federation needs feature level 3: upgrade all peers.');
   const secret = getSecret();
   const ca = security.cluster.authorities.at(-1)?.fingerprint;
   if (secret === undefined || ca === undefined)

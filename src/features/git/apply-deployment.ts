@@ -6,7 +6,6 @@ import { obstacleInHolds } from '../../model/holds/admission.ts';
 import { scopeOfAppNamed } from '../../model/holds/scope.ts';
 import { ownedManifest } from '../../model/manifest/owned.ts';
 import { overriddenImageText } from '../../model/services/replaced-images.ts';
-import { versionLevel } from '../../model/services/same-image.ts';
 import { secretBytesOf } from '../../protocol/api/secrets.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
 import type { Import } from '../../server/state/apply/kept-values.ts';
@@ -36,7 +35,7 @@ export function startDeployment(
 ): ApplyResult {
   const { owner, commit, preview = false } = target;
   if (wasTried(repository, owner, commit.id)) return stale(['commit-tried']);
-  const held = overlay.level < 5 ? undefined : obstacleInHolds('deployment', scopeOfAppNamed(owner, overlay));
+  const held = obstacleInHolds('deployment', scopeOfAppNamed(owner, overlay));
   if (held !== undefined) return stale(held);
   const manifests = content.manifests.map((manifest) => ownedManifest(manifest, owner, commit)); // G3
   const refusal =
@@ -72,7 +71,6 @@ function notesOf(
   manifests: readonly Manifest[],
   { notes }: CommitContent,
 ): readonly string[] {
-  if (overlay.level < versionLevel) return notes;
   const overridden = manifests
     .flatMap(({ services }) => services)
     .flatMap((written) => overriddenImageText(written, overlay.revisionsOf(written.name).at(-1)) ?? []);
@@ -186,7 +184,7 @@ function replace(
   const last = deploymentOf(repository, owner);
   const reports = new Map(unreported.map((one) => [`${one.owner} ${one.commit}`, one]));
   const queue = ({ commit: { id }, branch }: Deployment, result: Report['result']): void =>
-    void reports.set(`${owner} ${id}`, { owner, commit: id, result, ...(overlay.level >= 4 && { branch }) });
+    void reports.set(`${owner} ${id}`, { owner, commit: id, result, branch });
   if (last?.state === 'deploying') queue(last, 'superseded');
   if (next?.state === 'deploying') reports.delete(`${owner} ${next.commit.id}`);
   if (next?.state === 'deployed' || next?.state === 'failed') queue(next, next.state);

@@ -152,8 +152,7 @@ function statusFor({ spec: before, status }: Repository, spec: Spec, level: numb
   const isNewSource = !sameIn(['url', 'branch', 'path', 'files', 'variables'], before, spec);
   const mayFix = !sameIn([...grantFields, 'role'], before, spec);
   const choosesFiles =
-    level >= 4 &&
-    (before.path !== spec.path || before.variables?.['COMPOSE_FILE'] !== spec.variables?.['COMPOSE_FILE']);
+    before.path !== spec.path || before.variables?.['COMPOSE_FILE'] !== spec.variables?.['COMPOSE_FILE'];
   const kept = status.deployments
     .map((one) => (choosesFiles ? { ...one, files: [] } : one))
     .map((one) => (mayFix ? withField(one, 'accepted', undefined) : one)); // G7

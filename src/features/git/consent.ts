@@ -17,7 +17,7 @@ export function consentFor(
   { manifests, secrets, settings }: CommitContent,
 ): { readonly message: string; readonly losses: readonly string[] } | undefined {
   const { view } = host.peer;
-  if (preview === true || view.level < 4) return undefined;
+  if (preview === true) return undefined;
   const last = deploymentOf(repository, owner);
   const open = lossesOf({
     running: [...view.services.values(), ...view.table('job').values()].filter(

@@ -80,7 +80,7 @@ export async function contentOf(
     ...candidatesFor(host.peer.view, host.registrar, manifests),
     ...fileKeys,
     ...changed,
-    ...(plan.files && host.peer.view.level >= 4 && { files: plan.files }),
+    ...(plan.files && { files: plan.files }),
     notes: boundedMessage([...notes, ...(preview?.notes ?? []), ...plan.notes].join('\n'))
       .split('\n')
       .filter((line) => line !== ''),

@@ -135,7 +135,7 @@ async function deploy(scope: Scope, head: Head & Pick<Target, 'owner' | 'preview
     });
     return earlier?.kind === 'prepared' ? earlier.plan.files : undefined;
   };
-  const files = host.peer.view.level >= 4 ? await keptFiles(scope, head, detectIn) : undefined;
+  const files = await keptFiles(scope, head, detectIn);
   const prepared = await prepare(head.commit, head, files);
   const target = { ...head, commit: { author: '', message: '', ...prepared.commit, id: head.commit } };
   const reject = (message: string): Promise<void> =>

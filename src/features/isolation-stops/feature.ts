@@ -7,7 +7,7 @@ export const isolationStopFeature = {
   start: ({ agents, peer, propose, logError }) => {
     const recording = new Set<string>();
     agents.onReport('isolation', (node, { id, services }, session) => {
-      if (peer.view.level < 5 || recording.has(node)) return;
+      if (recording.has(node)) return;
       const { term } = session;
       recording.add(node);
       void propose(term, { kind: 'node.isolated', fence: { term }, node, id, services })

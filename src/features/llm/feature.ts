@@ -24,7 +24,7 @@ export const llmFeature = {
 function recordUsage({ peer, propose, agents, logError }: FeatureHost): void {
   const recording = new WeakSet<AgentSession>();
   agents.onReport('model.usage', (_node, { report }, session) => {
-    if (recording.has(session) || peer.view.level < 3) return;
+    if (recording.has(session)) return;
     recording.add(session);
     const { term } = session;
     void propose(term, { kind: 'model.usage', fence: { term }, report })

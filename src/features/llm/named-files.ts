@@ -168,7 +168,7 @@ export class FleetFiles {
     const { view } = controlPlane;
     const term = controlPlane.controlTerm();
     const report = this.#nodes.get(node);
-    if (term === undefined || report === undefined || view.level < 3 || this.#recording.has(node)) return;
+    if (term === undefined || report === undefined || this.#recording.has(node)) return;
     const files = report.held.toSorted();
     if (String(files) === String(view.nodes.get(node)?.status.files ?? [])) return;
     this.#recording.add(node);

@@ -37,8 +37,6 @@ export const llmRoutes = (
     const sha256 = sha256Schema.safeParse(name).data;
     if (sha256 === undefined || bytes === undefined)
       throw new OrionError('MALFORMED', 'Expected /api/files/SHA256/upload?bytes=SIZE.');
-    if (view.level < 3)
-      throw new OrionError('LEVEL_TOO_LOW', 'Named files need feature level 3: upgrade all peers.');
     const node = files.chooseReceiver(sha256);
     if (node === undefined)
       return (client) => {

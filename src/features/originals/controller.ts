@@ -35,7 +35,7 @@ export class OriginalController extends LeaderLoop {
 
   protected next(term: number): (() => Promise<unknown>) | undefined {
     const { view, nowMs } = this.#options;
-    if (view.level < 5 || nowMs() < this.#dueMs) return undefined;
+    if (nowMs() < this.#dueMs) return undefined;
     this.#dueMs = nowMs() + pollMs;
     const adopted = groupBy(
       [...view.services.values()].filter(({ spec }) => spec.stopped !== true), // O2

@@ -32,7 +32,7 @@ class OtelController extends LeaderLoop {
 
   protected override next(term: number): (() => Promise<void>) | undefined {
     const { peer } = this.#host;
-    const setting = peer.view.level < 3 ? undefined : peer.view.settings.get(otelSetting);
+    const setting = peer.view.settings.get(otelSetting);
     const options = otelOptionsOf(setting);
     if (setting === undefined || options === undefined) {
       if (this.#running !== undefined) this.#feed.publish(undefined);

@@ -85,7 +85,6 @@ export class PathController extends LeaderLoop {
 
   protected next(term: number): (() => Promise<unknown>) | undefined {
     const { view, propose, nowMs } = this.#options;
-    if (view.level < 4) return undefined;
     const survey = (this.#survey ??= this.#newSurvey());
     const { paths, pending } = survey;
     for (const node of view.nodes.values()) {

@@ -21,7 +21,6 @@ export class PlaceController extends LeaderLoop {
 
   protected next(term: number): (() => Promise<unknown>) | undefined {
     const { view, states, propose } = this.#options;
-    if (view.level < 4) return undefined;
     for (const [name, { places }] of states.current) {
       const node = view.nodes.get(name);
       if (node === undefined || places === undefined) continue;

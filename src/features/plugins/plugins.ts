@@ -8,7 +8,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../lib/clock.ts';
 import { isOrionError, messageOf, passingCodes } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
-import { type CommandBody, commandLevels } from '../../model/command.ts';
+import { type CommandBody } from '../../model/command.ts';
 import type { Plugin } from '../../model/objects.ts';
 import type { PluginConfig } from '../../platform/config/plugins.ts';
 import type {
@@ -83,7 +83,7 @@ export class Plugins implements Controller {
   tick(): void {
     const { view, configs, peer } = this.#options;
     const term = this.#term;
-    if (term === undefined || view.level < commandLevels['plugin.report']) return;
+    if (term === undefined) return;
     if (this.#haveValuesChanged) for (const { runner } of this.#running.values()) runner.onValuesChanged();
     this.#haveValuesChanged = false;
     for (const config of configs) {

@@ -45,7 +45,7 @@ export class PortController extends LeaderLoop {
 
   protected next(term: number): (() => Promise<void>) | undefined {
     const { view, nowMs } = this.#options;
-    return view.level < 4 || nowMs() < this.#dueMs ? undefined : () => this.#round(term);
+    return nowMs() < this.#dueMs ? undefined : () => this.#round(term);
   }
 
   async #round(term: number): Promise<void> {

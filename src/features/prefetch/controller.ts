@@ -2,7 +2,7 @@
 // the agent, and now and then. A node that has a pinned image responds without a request to the registry.
 
 import { backoffMs } from '../../lib/backoff.ts';
-import { prefetchedLevel, prefetchOn } from '../../model/services/prefetched.ts';
+import { prefetchOn } from '../../model/services/prefetched.ts';
 import type { ResultOf } from '../../protocol/agent/declare.ts';
 import type { prefetchImage } from '../../protocol/agent/images.ts';
 import { LeaderLoop, type Propose } from '../../server/control/leader-loop.ts';
@@ -73,7 +73,7 @@ export class PrefetchController extends LeaderLoop {
 
   protected next(term: number): undefined {
     const { view, isConnected, nowMs } = this.#options;
-    if (view.level < 4 || (this.#plan === undefined && nowMs() < this.#planAtMs)) return;
+    if (this.#plan === undefined && nowMs() < this.#planAtMs) return;
     if (view.level !== this.#level) this.#attempts.clear(); // The earlier level may have recorded no results.
     this.#level = view.level;
     for (const one of (this.#plan ??= this.#replan())) {
@@ -117,7 +117,7 @@ export class PrefetchController extends LeaderLoop {
     const { view, propose } = this.#options;
     const { service: name, revision } = replica;
     const service = view.services.get(name);
-    if (view.level < prefetchedLevel || service?.status.revision !== revision) return;
+    if (service?.status.revision !== revision) return;
     const known = prefetchOn(service, node, image);
     if (known !== undefined && (known.error === undefined) === (error === undefined)) return;
     const failure = error !== undefined && { error: error.slice(0, prefetchLimits.errorCharsMax) };

@@ -17,7 +17,7 @@ import { otherWorkOn } from './control/other-work.ts';
 import { rehearsalLimits } from './limits.ts';
 import { planRehearsal, type Stage } from './plan.ts';
 import { dueApp } from './schedule.ts';
-import { rehearsalLevel, type Verdict } from './schema.ts';
+import { type Verdict } from './schema.ts';
 import { rehearsalsOf, revisionsOf } from './state/records.ts';
 
 export interface RehearsalParts extends AttemptParts {
@@ -94,7 +94,7 @@ export class RehearsalController extends LeaderLoop {
   protected next(term: number): Step | undefined {
     const { view, clock, propose, newId } = this.#parts;
     const isUnused = !this.#mayHaveRequests && view.settings.get(rehearsalSetting) === undefined;
-    if (isUnused || view.level < rehearsalLevel || clock.monotonicMs() < this.#lookMs) return undefined;
+    if (isUnused || clock.monotonicMs() < this.#lookMs) return undefined;
     this.#lookMs = clock.monotonicMs() + rehearsalLimits.lookMs;
     const requests = this.#requests(term);
     this.#mayHaveRequests = requests.length > 0;

@@ -58,7 +58,7 @@ function begin(
 function isFull(overlay: Overlay): boolean {
   const isRecent = ({ metadata }: Backup): boolean =>
     Math.abs(overlay.timeMs - Date.parse(metadata.createdAt)) < 7 * 86_400_000;
-  return overlay.level >= 4 && overlay.backups().filter(isRecent).length >= stateBackupLimits.youngMax;
+  return overlay.backups().filter(isRecent).length >= stateBackupLimits.youngMax;
 }
 
 const pending = (kind: BackupCopy['kind'], name: string): BackupCopy => ({ kind, name, state: 'pending' });

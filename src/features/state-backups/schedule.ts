@@ -12,11 +12,9 @@ import type { ControlPlane } from '../../server/peer/control-plane.ts';
 import type { CommandOf } from '../../server/state/apply/validate.ts';
 import type { View } from '../../server/state/view.ts';
 import { stateBackupLimits } from './limits.ts';
-import { stateBackupModel } from './schema.ts';
 
 /** Whether a changed state gets a daily backup now. A new target does not wait for the next day. */
 export function isDue(view: View, wallMs: number, uptimeMs: number): boolean {
-  if (view.level < stateBackupModel.commands['stateBackup.begin']) return false;
   const backups = newestFirst(view.table('backup').values());
   const { state, copies = [] } = backups[0]?.status ?? {};
   if (state === 'running') return false;
@@ -36,7 +34,7 @@ export function isDue(view: View, wallMs: number, uptimeMs: number): boolean {
 /** Identifies the last backups of the volumes, if one of them is later than the last backup of the state. */
 export function laterVolumeBackups(view: View): string | undefined {
   const [newest] = newestFirst(view.table('backup').values());
-  if (view.level < 5 || newest?.status.state === 'running') return undefined;
+  if (newest?.status.state === 'running') return undefined;
   const later = [...view.table('volume').values()].flatMap(({ status: { backup, results = [] } }) => {
     const { time = '' } = results.find(({ kind, error }) => kind === 'backup' && error === undefined) ?? {};
     return backup !== undefined && time > (newest?.metadata.createdAt ?? '') ? backup.snapshot : [];
@@ -53,7 +51,7 @@ export function beginCommand(
   const places = peers.length === 2 ? peers.filter(({ witness }) => !witness) : storingPeers(peers);
   const voters = places.map(({ id }) => id).toSorted();
   const { view } = peer;
-  const definitions = view.level >= 5 && { definitions: definitionsOf(view) };
+  const definitions = { definitions: definitionsOf(view) };
   return {
     ...definitions,
     fingerprint: fingerprintOf(view, voters),

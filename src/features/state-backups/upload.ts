@@ -3,7 +3,6 @@
 import { messageOf } from '../../lib/errors.ts';
 import type { Backup } from '../../model/objects.ts';
 import type { BackupCopy } from '../../model/state-backups.ts';
-import { targetLevel } from '../../model/volumes/targets.ts';
 import { sealBackup, stateRepository } from '../../platform/pki/sealed-backup.ts';
 import {
   slotWait,
@@ -66,13 +65,12 @@ async function uploadThrough(
   const repository = sealedRepository({ view, deliver }, { node, target, volume: name });
   if (row === undefined || repository === undefined)
     throw new Error('the target or its secrets are not available');
-  const isCurrent = view.level >= targetLevel;
   const keepsAll =
     [...view.table('volume').values()].some(
       ({ spec: { backup } }) => backup?.to === target && backup.keep === 'off',
     ) ||
     targets.isChecked(repository.location) ||
-    (isCurrent && !verifiesTargets(view, node)); // An agent of 0.3.0 would remove young backups.
+    !verifiesTargets(view, node); // An agent of 0.3.0 would remove young backups.
   const order = {
     repository,
     clusterId: view.clusterId,
@@ -83,7 +81,6 @@ async function uploadThrough(
   };
   const error = await sendPieces({ agents, node, signal }, sealBackup(recoveryKey, read()), order);
   const location = `${repository.location}, from ${node}`;
-  if (!isCurrent) return { location };
   await targets.report(row, { stateRepository: name });
   return {
     location,

@@ -18,7 +18,6 @@ import { compareMs, type Sides } from './sides.ts';
 const waitShare = 0.05;
 const waitMaxMs = 60_000;
 const removedWaitMs = 3_600_000;
-const takeoverLevel = 5;
 
 /** Whether a peer that has not given way to `offered` never will. One that is rejoining this side has not refused. */
 function isRefusal({ signed, removedDisks }: TakeoverReply, offered: Takeover): boolean {
@@ -50,7 +49,7 @@ export class ReturnController extends LeaderLoop {
   protected next(term: number): (() => Promise<unknown>) | undefined {
     const { peer, sides, clock } = this.#options;
     const nowMs = clock.monotonicMs();
-    if (nowMs < this.#dueMs || peer.view.level < takeoverLevel) return undefined;
+    if (nowMs < this.#dueMs) return undefined;
     this.#dueMs = nowMs + compareMs;
     const { self, peers } = peer.cluster();
     const away = awayPeersOf(peer.view);

@@ -44,7 +44,6 @@ const hasSameVersion = (a: RevisionRow, b: RevisionRow): boolean =>
 
 /** Runs after each command, and records its changes in the updates that are in progress. */
 export function recordEdits(overlay: Overlay): void {
-  if (overlay.level < 5) return;
   const isChanged = overlay.changes('service', ({ metadata, spec, status }) => [
     spec,
     metadata.labels,

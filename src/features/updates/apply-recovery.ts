@@ -3,7 +3,6 @@
 
 import { appNameOf } from '../../model/apps.ts';
 import type { Service } from '../../model/objects.ts';
-import { versionLevel } from '../../model/services/same-image.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { patchUpdateStatus } from './apply-run.ts';
 
@@ -11,7 +10,6 @@ const hasFailedResult = ({ status }: Service): boolean => status.update?.result?
 
 /** Runs after each command. It acts when the next revision begins, so that the result can be read until then. */
 export function forgetFailedUpdates(overlay: Overlay): void {
-  if (overlay.level < versionLevel) return;
   if (!overlay.changes('service', (one) => hasFailedResult(one) && one.status.revision)) return;
   const failed = overlay.services().filter(hasFailedResult);
   for (const app of new Set(failed.map(appNameOf))) {

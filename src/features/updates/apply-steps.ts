@@ -8,7 +8,6 @@ import type { ApplyResult } from '../../model/command.ts';
 import type { Service } from '../../model/objects.ts';
 import { parseImageName } from '../../model/services/image-name.ts';
 import { afterUpdate } from '../../model/services/replaced-images.ts';
-import { versionLevel } from '../../model/services/same-image.ts';
 import type { UpdateResult, UpdateRun } from '../../model/services/update-schema.ts';
 import { partsOfImage, activeUpdate, shortImage } from '../../model/services/updates.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
@@ -95,7 +94,7 @@ export const fail = inStep<CommandOf<'update.fail'>>((overlay, app, run, command
 
 /** Why the update must not stop the app. Up to level 4, it does so even if the app could not start again. */
 const obstacleToStop = (overlay: Overlay, app: AppMembers): string | undefined =>
-  obstacleInVolumes(overlay, app) ?? (overlay.level < 5 ? undefined : obstacleToResume(overlay, app));
+  obstacleInVolumes(overlay, app) ?? obstacleToResume(overlay, app);
 
 /** A revision that has served up to the stop goes with the kept data, even if a failed rollout has run beside it. */
 function beginKeeping(overlay: Overlay, app: AppMembers): void {
@@ -131,7 +130,6 @@ function startApp(overlay: Overlay, app: AppMembers): void {
  * level 5, the update has already set `spec.stopped`.
  */
 function leaveStopped(overlay: Overlay, app: AppMembers): void {
-  if (overlay.level < 5) return;
   stopJobs(overlay, app.name);
   for (const { metadata } of app.services)
     stopService(overlay, { kind: 'service.stop', name: metadata.name });
@@ -146,7 +144,7 @@ function switchImage(overlay: Overlay, app: AppMembers, service: Service): void 
   const image = tag === parseImageName(spec.image).version ? spec.image : `${name}:${tag}`;
   const current = currentOf(overlay, service);
   const names = afterUpdate(current, spec.image);
-  const replaced = overlay.level < versionLevel ? { updatedFrom: names.updatedFrom } : names;
+  const replaced = names;
   const revision = status.revision + 1;
   const pin = { ...pinOfUpdate(exact), nodes: {} };
   beginRevision(
@@ -240,7 +238,7 @@ function giveUp(
     end(overlay, app, 'failed', `it was restored only in part, and stays stopped; ${hint}: ${message}`);
   } else if (step === 'starting' && isUndo === true)
     end(overlay, app, 'failed', `its earlier images and data are back, but do not work: ${message}`);
-  else if (step === 'starting' && overlay.level >= 5 && message === interruptionReason(app))
+  else if (step === 'starting' && message === interruptionReason(app))
     end(overlay, app, 'failed', `it was interrupted while ${images} started; ${undo} goes back: ${message}`);
   else if (step === 'starting') {
     const why = noReturn === undefined ? '' : `, and stays because ${noReturn}`;
@@ -257,7 +255,6 @@ function giveUp(
 
 /** Names the revision of the app from before the update. Otherwise an undo would only take back an edit that has followed. */
 function undoRevisionFlag(overlay: Overlay, app: AppMembers): string {
-  if (overlay.level < versionLevel) return '';
   const indexes = app.services.flatMap((service) => {
     const { image, returnsTo = Infinity } = activeUpdate(service) ?? {};
     const switched = overlay.revisionsOf(service.metadata.name).find(({ revision }) => revision > returnsTo);

@@ -6,7 +6,6 @@ import type { ApplyResult } from '../../model/command.ts';
 import { blockingHold } from '../../model/holds/admission.ts';
 import type { Assignment, Service } from '../../model/objects.ts';
 import { isReady } from '../../model/services/replica.ts';
-import { versionLevel } from '../../model/services/same-image.ts';
 import { activeUpdate, shortImage } from '../../model/services/updates.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
 import { type CommandOf, refused } from '../../server/state/apply/validate.ts';
@@ -16,7 +15,7 @@ import { planUndo } from '../app-actions/state/undo-plan.ts';
 import { recordEdits } from './apply-edits.ts';
 import { forgetFailedUpdates } from './apply-recovery.ts';
 import { patchActiveUpdate, patchUpdateStatus } from './apply-run.ts';
-import { advance, fail, validateRollback, stopApp } from './apply-steps.ts';
+import { advance, fail, validateRollback } from './apply-steps.ts';
 import type { Finding, UpdateCommand } from './schema.ts';
 import { whenExposed } from './state/exposure.ts';
 import { appIn, obstacleInVolumes, obstacleToUpdate, workingRevision } from './state/facts.ts';
@@ -50,7 +49,7 @@ function recordFindings(overlay: Overlay, { findings }: CommandOf<'update.found'
       problem,
       ...(problem === undefined && { available: available && { ...available, since } }),
     });
-    if (overlay.level >= 5) recordOutcomeOfCheck(overlay, service, finding);
+    recordOutcomeOfCheck(overlay, service, finding);
     if (available === undefined || available.image === known?.image) continue;
     recordEvent(overlay, {
       regarding: { kind: 'Service', name, uid: service.metadata.uid },
@@ -139,7 +138,6 @@ function startUndo(
     patchUpdateStatus(overlay, metadata.name, { result: undefined, run: { ...shared, keptAt, ...own } });
   }
   // From level 5 on, the app runs until the earlier images have been fetched.
-  if (overlay.level < 5) stopApp(overlay, app);
   return validateRollback(overlay, app) ?? { kind: 'done' };
 }
 
@@ -149,7 +147,6 @@ function startUndo(
  * app.
  */
 function recordServing(overlay: Overlay): void {
-  if (overlay.level < 4) return;
   const servingService = (replica: Assignment): Service | undefined => {
     const service = overlay.get('service', replica.spec.service);
     const run = service && activeUpdate(service);
@@ -165,7 +162,6 @@ function recordServing(overlay: Overlay): void {
     overlay.changes('service', (one) => activeUpdate(one) && whenExposed(one, overlay));
   // From level 5 on, a route or another app may bring a client.
   const mayHaveClient = (): boolean =>
-    overlay.level >= versionLevel &&
     (['route', 'service', 'job'] as const).some((table) => overlay.changes(table, ({ spec }) => spec)) &&
     overlay.services().some(activeUpdate);
   if (!(mayHaveChanged() || mayHaveClient())) return;

@@ -77,7 +77,7 @@ export class RegistryChecks {
     const findings = targets.map(({ service, group }) =>
       findingForPolicy(rowsOf(view), group, service, lookups),
     );
-    const toRecord = view.level < 5 ? findingToRecordAtLevel4 : findingToRecord;
+    const toRecord = findingToRecord;
     const changed = findings.flatMap((finding) => {
       const service = view.services.get(finding.service);
       if (service === undefined || updateMode(rowsOf(view), service) === 'off') return [];
@@ -158,16 +158,6 @@ function findingToRecord(service: Service, finding: Finding): Finding | undefine
     finding.problem === undefined
       ? changesOffer(service, finding)
       : failedChecks < updateLimits.failedChecksMax;
-  return isNew ? finding : undefined;
-}
-
-/** Up to level 4, the status has no higher version and no count of failed checks, so only the first problem is recorded. */
-function findingToRecordAtLevel4(service: Service, found: Finding): Finding | undefined {
-  const finding = { ...found, higher: undefined };
-  const isNew =
-    finding.problem === undefined
-      ? changesOffer(service, finding)
-      : service.status.update?.problem === undefined;
   return isNew ? finding : undefined;
 }
 

@@ -142,7 +142,7 @@ export class Preparation {
         volumes,
         rollout: keptAt,
         since,
-        ...(view.level >= 5 && { edits: editsOf(view, group.users) }),
+        edits: editsOf(view, group.users),
       };
       const ask = () =>
         this.#callAgent(group.node, (signal) => agents.call(group.node, keepForUpdate, { keep }, { signal }));

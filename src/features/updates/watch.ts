@@ -65,7 +65,7 @@ export class UpdateWatch extends LeaderLoop {
 
   protected next(term: number): (() => Promise<unknown>) | undefined {
     const { view, clock, random, propose, newId } = this.#parts;
-    if (view.level < 4 || clock.monotonicMs() < this.#lookMs) return undefined;
+    if (clock.monotonicMs() < this.#lookMs) return undefined;
     this.#lookMs = clock.monotonicMs() + updateLimits.lookMs;
     const rows = rowsOf(view);
     const apps = groupBy(

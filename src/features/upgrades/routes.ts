@@ -12,7 +12,7 @@ import type { Agents } from '../../server/dispatcher/agents.ts';
 import type { View } from '../../server/state/view.ts';
 import { askMachines } from './controller.ts';
 import { type RequestFacts, specOf } from './request.ts';
-import { type UpgradeRequest, upgradeModel } from './schema.ts';
+import { type UpgradeRequest } from './schema.ts';
 
 export const upgradeSpec = {
   start: {
@@ -48,7 +48,7 @@ export const upgradeRoutes = (agents: Agents): readonly Handler[] => [
       throw invalid([{ path: 'digests', message: 'give either the digests of releases, or undo' }]);
     if (!isLeader()) return forward();
     const isNew = view.operation(originOf(request).operation) === undefined;
-    const isApplied = isNew && view.level >= upgradeModel.commands['upgrade.start'];
+    const isApplied = isNew;
     const spec = isApplied ? specOf(body, await collectFacts(context, agents, view)) : unusedSpec;
     return write({ kind: 'upgrade.start', spec });
   }),

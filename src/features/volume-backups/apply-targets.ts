@@ -4,7 +4,6 @@ import type { Issue } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import type { ApplyResult, ObjectChange } from '../../model/command.ts';
 import { imageVolumesFor } from '../../model/services/image-volumes.ts';
-import { targetLevel } from '../../model/volumes/targets.ts';
 import { rootOf } from '../../server/state/apply/outcome.ts';
 import { type CommandOf, notFound, refused, unmetPrecondition } from '../../server/state/apply/validate.ts';
 import type { SectionApplier } from '../../server/state/feature.ts';
@@ -47,7 +46,7 @@ export const applyTargets: SectionApplier = (overlay, { manifests }) => {
         spec,
         status: isInPlace ? existing.status : { ...(existing && locationIndependentStatus(existing)) },
       });
-      if (!isInPlace && overlay.level >= targetLevel) markBackupsUnconfirmed(overlay, name);
+      if (!isInPlace) markBackupsUnconfirmed(overlay, name);
       const action = existing === undefined ? 'created' : isSame ? 'unchanged' : 'updated';
       if (!changes.has(name)) changes.set(name, { kind: 'BackupTarget', name, action });
     }

@@ -11,7 +11,7 @@ import type { Clock } from '../../lib/clock.ts';
 import { messageOf } from '../../lib/errors.ts';
 import type { BackupTarget } from '../../model/objects.ts';
 import { newestFirst } from '../../model/state-backups.ts';
-import { hasBackupAt, type RepositoryCheck, targetLevel } from '../../model/volumes/targets.ts';
+import { hasBackupAt, type RepositoryCheck } from '../../model/volumes/targets.ts';
 import { LeaderLoop } from '../../server/control/leader-loop.ts';
 import { backupLimits } from './limits.ts';
 import { type RepositoryFacts, sealedRepository, verifiesTargets } from './repositories.ts';
@@ -37,7 +37,7 @@ export class RepositoryChecks extends LeaderLoop {
   protected next(): (() => Promise<unknown>) | undefined {
     const { view, targets, clock } = this.#options;
     const nowMs = clock.monotonicMs();
-    if (view.level < targetLevel || nowMs - this.#lookedMs < backupLimits.lookMs) return undefined;
+    if (nowMs - this.#lookedMs < backupLimits.lookMs) return undefined;
     this.#lookedMs = nowMs;
     for (const [name, dueMs] of this.#retryMs) if (dueMs <= nowMs) this.#retryMs.delete(name);
     for (const target of view.table('backupTarget').values()) {

@@ -27,7 +27,7 @@ import {
 import { holdersOf, type VolumeGroup } from '../../model/volumes/groups.ts';
 import { hasCollapsed } from '../../model/volumes/losses.ts';
 import type { VolumeTask } from '../../model/volumes/status-schema.ts';
-import { hasBackupAt, targetLevel } from '../../model/volumes/targets.ts';
+import { hasBackupAt } from '../../model/volumes/targets.ts';
 import type { BackupOutcome } from '../../protocol/agent/backup-orders.ts';
 import { LeaderLoop, type Propose } from '../../server/control/leader-loop.ts';
 import { rowsOf } from '../../server/state/rows.ts';
@@ -120,7 +120,6 @@ export class BackupController extends LeaderLoop {
       task === 'backup'
         ? backups.map(({ metadata: { name } }) => ({ name, id: newId() }))
         : withTestIds(view, tests, newId);
-    if (view.level < targetLevel) return volumes.map((one) => ({ kind: 'volume.startTask', ...one, task }));
     const isScheduled = task === 'backup';
     return volumes.length === 0
       ? []
@@ -208,7 +207,7 @@ export class BackupController extends LeaderLoop {
     const { view } = this.#options;
     const { spec } = volume;
     const [first = ''] = scope.nodes;
-    if (spec.backup === undefined || view.level < targetLevel) return { node: first };
+    if (spec.backup === undefined) return { node: first };
     const known = this.#searches.get(id);
     if (known !== undefined && (known.search === 'running' || same(known.scope, scope))) return known.search;
     const entry: { scope: SearchScope; search: Search } = { scope, search: 'running' };

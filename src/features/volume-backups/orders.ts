@@ -13,7 +13,6 @@ import { mountsVolume } from '../../model/services/volumes.ts';
 import { wasFilled } from '../../model/volumes/backups.ts';
 import { openLossOf } from '../../model/volumes/losses.ts';
 import type { VolumeTask } from '../../model/volumes/status-schema.ts';
-import { targetLevel } from '../../model/volumes/targets.ts';
 import type { Assigned, DeliveredSecret } from '../../protocol/agent/agent.ts';
 import type { BackupOrder, BackupOrders, TestOrder } from '../../protocol/agent/backup-orders.ts';
 import { type Deliver, secretDelivery } from '../../server/dispatcher/secrets.ts';
@@ -82,7 +81,7 @@ export function buildBackupOrder(
   const lossTime = openLossOf(status)?.time;
   const mayRemove =
     (knowsLosses || losses.length === 0) &&
-    (isCurrent || facts.view.level < targetLevel) &&
+    isCurrent &&
     !isBeingRead(facts.view, name) &&
     !facts.targets.isChecked(repository.location);
   const groupedWith = group

@@ -6,7 +6,7 @@ import { mayEntrust } from '../../model/security/node-trust.ts';
 import { backupUse } from '../../model/security/secret-uses.ts';
 import { lineageOf } from '../../model/takeover.ts';
 import { repositoryOf } from '../../model/volumes/backups.ts';
-import { hasBackupAt, identityRepository, targetLevel } from '../../model/volumes/targets.ts';
+import { hasBackupAt, identityRepository } from '../../model/volumes/targets.ts';
 import { stateRepository } from '../../platform/pki/sealed-backup.ts';
 import { sealSecretFor } from '../../platform/pki/secrets.ts';
 import type { Repository } from '../../protocol/agent/backup-orders.ts';
@@ -20,7 +20,7 @@ export interface RepositoryFacts {
 
 /** Whether the agent of `node` verifies targets, and keeps young backups. */
 export const verifiesTargets = (view: View, node: string): boolean =>
-  view.level >= targetLevel && agentSupports(view.nodes.get(node), 'level4');
+  agentSupports(view.nodes.get(node), 'level4');
 
 /** Whether a user has sent the backups of the volume to this target, and so allows its nodes to have the secrets. */
 const namesTarget = ({ spec: { backup } }: Volume, target: string): boolean =>

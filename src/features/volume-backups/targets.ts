@@ -14,7 +14,6 @@ import { newestFirst, storedCopies } from '../../model/state-backups.ts';
 import { repositoryOf } from '../../model/volumes/backups.ts';
 import {
   hasBackupAt,
-  defaultTargetLevel,
   identityRepository,
   isPath,
   passwordRepository,
@@ -243,7 +242,7 @@ export class BackupTargets {
 
   /** Peers of earlier levels would call each failure a missing target. */
   get #recordsFailures(): boolean {
-    return this.#options.view.level >= defaultTargetLevel;
+    return true;
   }
 
   #identityOf({ id, seenBy }: Found): NonNullable<TargetReport['identity']> {

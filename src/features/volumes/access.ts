@@ -40,9 +40,7 @@ export const earlierVolumeField = (
   { level }: View,
   restored: readonly { readonly volume: Volume; readonly entry: { readonly uid: string } }[],
 ): { readonly isOfEarlier?: true } =>
-  level >= 5 && restored.some(({ volume, entry }) => entry.uid !== volume.metadata.uid)
-    ? { isOfEarlier: true }
-    : {};
+  restored.some(({ volume, entry }) => entry.uid !== volume.metadata.uid) ? { isOfEarlier: true } : {};
 
 /** Hides the names of replaced files from a caller who may not list the volume. */
 export function visibleEntries(

@@ -9,7 +9,7 @@
 
 import type { Volume } from '../../model/objects.ts';
 import { hasOwnBackup } from '../../model/volumes/policy.ts';
-import { defaultTargetLevel, defaultTargetOf, followsDefault } from '../../model/volumes/targets.ts';
+import { defaultTargetOf, followsDefault } from '../../model/volumes/targets.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { same } from '../../server/state/same.ts';
 import { withField } from '../../server/state/with-field.ts';
@@ -17,7 +17,7 @@ import { backupLimits } from '../volume-backups/limits.ts';
 
 /** Runs after all else that a command does to the specs of volumes. */
 export function followDefaultTarget(overlay: Overlay): void {
-  if (overlay.level < defaultTargetLevel || overlay.sizeBefore('backupTarget') === 0) return;
+  if (overlay.sizeBefore('backupTarget') === 0) return;
   const isChanged =
     overlay.changes('backupTarget', ({ status }) => status.isDefault) ||
     overlay.changes('volume', ({ metadata, spec }) => [spec, metadata.annotations]);

@@ -63,15 +63,13 @@ function lossesOf({ level, clusterId, time }: Overlay, volume: Volume): Loss[] {
  * expendable ones unless another volume would keep the app from starting anyway.
  */
 export function volumesToEmpty(overlay: Overlay, intent: OperationIntent): readonly Volume[] {
-  if (overlay.level < 4 || intent.kind === 'move') return [];
+  if (intent.kind === 'move') return [];
   const left = volumesLeftBehind(intent, overlay);
   const stranded = left.filter((one) => isStranded(one, intent, overlay));
   const isGivenUp = ({ metadata }: Volume): boolean => intent.emptied?.includes(metadata.name) === true;
   // Up to level 4, nothing tells a cache from a library.
   const isLost = (one: Volume): boolean =>
-    overlay.level < 5 ||
-    !isAlive(one.status.node, overlay) ||
-    hasFailedPlace(overlay.get('node', one.status.node ?? ''), [one]);
+    !isAlive(one.status.node, overlay) || hasFailedPlace(overlay.get('node', one.status.node ?? ''), [one]);
   // After a restore of the cluster, its backup is restored next.
   const awaitsBackup = (one: Volume): boolean =>
     backupTargetsOf(one).length > 0 && isUnconfirmed(one, overlay.clusterId);

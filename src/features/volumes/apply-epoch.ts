@@ -63,7 +63,7 @@ function displacedFrom(
   { node, error }: NewEpoch,
 ): string | undefined {
   const isForced = error !== undefined || operation?.isForDrain === true;
-  if (level < 5 || (!isForced && operation?.kind === 'move')) return undefined;
+  if (!isForced && operation?.kind === 'move') return undefined;
   const from = isForced ? (earlier ?? former) : earlier;
   return from === node ? undefined : from;
 }
@@ -75,7 +75,7 @@ function withVersionCheck(
   status: Volume['status'],
   origin: Origin,
 ): Volume['status'] {
-  if (level < 5 || !isInherited(volume.metadata.uid, clusterId)) return status;
+  if (!isInherited(volume.metadata.uid, clusterId)) return status;
   if (origin.kind === 'staged') return { ...status, versionCheckedIn: clusterId };
   return isUnconfirmed(volume, clusterId) ? withField(status, 'versionCheckedIn', undefined) : status;
 }

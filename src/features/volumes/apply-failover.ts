@@ -105,9 +105,8 @@ function failOverAutomatically(overlay: Overlay, command: CommandOf<'volume.auto
     (one) => volumeAtEpoch(overlay, one)?.status.device !== undefined && one.mirror?.isCurrent !== true,
   );
   if (givesUpSynced) return stale('only a user gives up synced writes'); // M3 of mirrors.ts
-  if (!(isFenced || isLossless(command)) || (command.isOwnerOutdated && overlay.level < 4))
-    return stale('the owner may still run the services');
-  const extent = `, ${overlay.level < 5 ? 'about' : 'up to about'} ${secondsText(command.lostSeconds)} of them`;
+  if (!(isFenced || isLossless(command))) return stale('the owner may still run the services');
+  const extent = `, ${'up to about'} ${secondsText(command.lostSeconds)} of them`;
   const obstacle = failOver(overlay, command, { reason: 'VolumeFailedOver', cause: 'automatically', extent });
   return obstacle === undefined ? { kind: 'done' } : stale(obstacle);
 }
@@ -125,12 +124,6 @@ function recover(overlay: Overlay, command: CommandOf<'volume.recover'>): ApplyR
   return obstacle === undefined ? { kind: 'done' } : stale(obstacle);
 }
 
-/** Up to level 3, a failover does not ask whether the users can run on the target, and its event names no newer copy. */
-const failoverAtLevel3 = ({ newerOn: _newerOn, ...failover }: Failover): Failover => ({
-  ...failover,
-  isForced: true,
-});
-
 /** Returns the obstacle, if there is one, and then changes nothing. */
 function failOver(
   overlay: Overlay,
@@ -141,7 +134,7 @@ function failOver(
     extent = '',
   }: { readonly reason: string; readonly cause: string; readonly extent?: string },
 ): Reason | undefined {
-  const failover = overlay.level < 4 ? failoverAtLevel3(planned) : planned;
+  const failover = planned;
   const obstacle = obstacleToFailover(overlay, failover);
   if (obstacle !== undefined) return obstacle;
   const { to, newerOn } = failover;
@@ -201,7 +194,7 @@ function obstacleToFailover(overlay: Overlay, failover: Failover): Reason | unde
   const group = groupOf(groupsOf(overlay), first.metadata.name)?.volumes ?? [first];
   // An owner that is up may keep a volume that has no copy, or all volumes if none continues from a copy.
   const mayStay = ({ spec }: Volume): boolean =>
-    overlay.level >= 4 && isOwnerOutdated && (spec.copies === 0 || copied.length === 0);
+    isOwnerOutdated && (spec.copies === 0 || copied.length === 0);
   if (rows.some((one) => !group.includes(one)) || group.some((one) => !rows.includes(one) && !mayStay(one)))
     return ['group-changed'];
   if (!isOwnerOutdated && !isLossless(failover) && isAlive(first.status.node, overlay))

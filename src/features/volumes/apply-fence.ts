@@ -90,16 +90,16 @@ function releaseOthers(overlay: Overlay, fenced: ReadonlySet<string>): void {
 const fenceInputsOf = ({ spec }: Service | Job): unknown =>
   (spec.volumes ?? spec.app) && [spec.volumes, spec.app, spec.onIsolation];
 
-/** Whether the command has changed an input of the fences. Levels 4 and 5 have each added inputs. */
+/** Whether the command has changed an input of the fences. A new level may add inputs. */
 function concernsFences(overlay: Overlay): boolean {
   const isChanged =
-    (overlay.level < overlay.levelAfter && overlay.levelAfter >= 4) ||
+    overlay.level < overlay.levelAfter ||
     overlay.changes('volume', ({ spec, status }) => [
       spec.failover,
       spec.sync,
       status.mirror,
-      overlay.level >= 4 && isExpendable({ spec }),
-      overlay.level >= 5 && [spec.everySeconds, spec.copies],
+      isExpendable({ spec }),
+      [spec.everySeconds, spec.copies],
       status.fromImage,
       status.phase,
       status.node,

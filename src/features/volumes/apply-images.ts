@@ -176,7 +176,7 @@ function watchedMountsOf({ spec }: Service): unknown {
  * those of `imageVolumes`.
  */
 export function recordImageOrigins(overlay: Overlay): void {
-  if (overlay.level < 4 || !overlay.changes('service', watchedMountsOf)) return;
+  if (!overlay.changes('service', watchedMountsOf)) return;
   for (const { metadata, spec } of overlay.services()) {
     for (const { volume: name, target: path = '' } of imageMountsOf(spec)) {
       const volume = overlay.get('volume', name);

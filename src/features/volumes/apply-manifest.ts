@@ -14,7 +14,6 @@ import { imageVolumesIn } from '../../model/services/image-volumes.ts';
 import { volumeNamesOf, writesVolume } from '../../model/services/volumes.ts';
 import { settingsOf } from '../../model/volumes/policy.ts';
 import type { VolumeSettings, VolumeSpec } from '../../model/volumes/spec-schema.ts';
-import { defaultTargetLevel } from '../../model/volumes/targets.ts';
 import { rootOf } from '../../server/state/apply/outcome.ts';
 import { type CommandOf, refused } from '../../server/state/apply/validate.ts';
 import type { SectionApplier } from '../../server/state/feature.ts';
@@ -122,7 +121,7 @@ function settingsIn(
 /** Earlier levels did not record `backup: off`. */
 function lacksOnlyOff(overlay: Overlay, name: string, settings: VolumeSettings): boolean {
   const volume = overlay.get('volume', name);
-  if (volume === undefined || settings.backup !== 'off' || overlay.level < defaultTargetLevel) return false;
+  if (volume === undefined || settings.backup !== 'off') return false;
   return same(
     { ...settingsOf(volume.spec), noBackup: true },
     specFromSettings(settings, volume, overlay.level),
@@ -149,7 +148,7 @@ export function specFromSettings(
 ): VolumeSpec {
   const { backup = volume?.spec.backup, ...written } = settings;
   const rest = written.cache === true ? { ...written, copies: 0 } : written;
-  if (backup === 'off' && level >= defaultTargetLevel) return { ...rest, noBackup: true };
+  if (backup === 'off') return { ...rest, noBackup: true };
   return typeof backup === 'object' ? { ...rest, backup } : rest;
 }
 

@@ -52,7 +52,7 @@ function changeMirror(
   }
   if (change.kind === 'renew') {
     const renewed = withNewDevice(overlay, volume);
-    if (overlay.level < 5 || renewed.device === undefined) return stale('it cannot get a new device');
+    if (renewed.device === undefined) return stale('it cannot get a new device');
     const former = { id: device.id, node, since: mirror.since, until: overlay.time };
     const keeping = { ...renewed.device, keepsBefore: status.epoch + 1, former };
     const missing = { node, state: 'missing', since: overlay.time } as const;

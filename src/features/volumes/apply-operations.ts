@@ -79,10 +79,7 @@ const participles = { move: 'moved', restore: 'restored', import: 'imported' } a
 
 /** The command without the fields that `level` ignores. */
 function requestAt(level: number, command: Begin): Begin {
-  if (level >= 5 || command.operation === 'move') return command;
-  const { version: _version, otherVersion: _otherVersion, ...atLevel4 } = command;
-  const { isOwnerOutdated: _isOwnerOutdated, emptied: _emptied, ...atLevel3 } = atLevel4;
-  return level === 4 ? atLevel4 : atLevel3;
+  return command;
 }
 
 function beginOperation(overlay: Overlay, command: Begin): ApplyResult {

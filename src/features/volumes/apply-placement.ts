@@ -46,7 +46,6 @@ export function placeVolumes(overlay: Overlay): void {
   if (!concernsVolumes(overlay)) return;
   // The fallback of a failed rollout may mount volumes that its service no longer names.
   const hasMounts = ({ kind, metadata }: Service | Job): boolean =>
-    overlay.level >= 4 &&
     kind === 'Service' &&
     overlay.assignmentsOfService(metadata.name).some(({ spec }) => spec.workload.volumes !== undefined);
   const members = [...overlay.services(), ...overlay.jobs()].filter(

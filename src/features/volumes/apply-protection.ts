@@ -25,7 +25,7 @@ function mark(overlay: Overlay, volume: Volume, needsAdmin: true | undefined): V
 
 /** Call it after `usedBy` has been derived. */
 export function protectLeftVolumes(overlay: Overlay, before: View): void {
-  if (overlay.level < 5 || !overlay.changes('volume', ({ status }) => status.usedBy)) return;
+  if (!overlay.changes('volume', ({ status }) => status.usedBy)) return;
   const [earlier, now] = [Privileges.ifSecure(rowsOf(before)), Privileges.ifSecure(overlay)];
   const left: Volume[] = [];
   for (const volume of overlay.volumes()) {
@@ -50,7 +50,7 @@ export function withRoleOfSource(
   volume: Volume,
   { from, isOfEarlier }: { readonly from: string | undefined; readonly isOfEarlier: boolean },
 ): Volume {
-  if (overlay.level < 5 || from === undefined) return volume;
+  if (from === undefined) return volume;
   const isProtected =
     (isOfEarlier && volume.status.usedBy.length === 0) ||
     (from !== volume.metadata.name && Privileges.ifSecure(overlay).protectionOfVolumes([from]) !== undefined);

@@ -33,7 +33,7 @@ export async function holderForExport(name: string, parts: ExportParts): Promise
 function holdersFor(name: string, facts: VolumeFacts): readonly string[] {
   const { view, states } = facts;
   const volume = view.table('volume').get(name);
-  if (volume === undefined || view.level < 4 || !isCopied(volume)) return [];
+  if (volume === undefined || !isCopied(volume)) return [];
   const { node = '', tasks = [] } = volume.status;
   const { sizeBytes = 0 } = directoryIn(states.current.get(node), volume.metadata) ?? {};
   if (sizeBytes <= volumeLimits.ownExportBytesMax || tasks.some(({ kind }) => kind === 'backup')) return [];

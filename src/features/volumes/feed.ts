@@ -91,7 +91,7 @@ export class VolumeFeed {
     if (row?.status.deletedVolumes !== undefined) this.#sendDeletions(row);
     this.#reports.set(node, new VolumeReports({ node, session, peer, states: this.states, log }));
     this.states.onContact(node);
-    if (!agents.supports(node, 'level3') || view.level < 3) return;
+    if (!agents.supports(node, 'level3')) return;
     this.#sessions.set(node, { session, sent: undefined });
     this.#schedule();
   }

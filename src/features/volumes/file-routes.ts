@@ -86,11 +86,6 @@ const restoreRoutes = (streams: FileStreams, restores: PathRestores): readonly H
         'INVALID',
         'Name a file or directory in the volume, or restore all of it without a path.',
       );
-    if (view.level < 4)
-      throw new OrionError(
-        'LEVEL_TOO_LOW',
-        'The restore of single files needs feature level 4: finish the upgrade of the cluster.',
-      );
     const { operation, bodyDigest = '' } = originOf(request);
     const id = operation + bodyDigest;
     const repeated = restores.find(volume.metadata.uid, id);

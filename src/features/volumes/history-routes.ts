@@ -55,7 +55,7 @@ export const historyRoutes = (parts: HistoryParts): readonly Handler[] => [
       const entries = (await withVersions(parts, view, volume, all)).map(withoutSource);
       return sendJson(reply, 200, {
         entries,
-        ...(view.level >= 4 && { asOf: new Date(parts.clock.wallMs()).toISOString() }),
+        asOf: new Date(parts.clock.wallMs()).toISOString(),
         warnings: [
           ...[backups.error ?? backups.warning ?? []].flat(),
           ...silentNodeWarnings(parts.states, view),
@@ -79,7 +79,6 @@ export const historyRoutes = (parts: HistoryParts): readonly Handler[] => [
       );
     // Data from before a change of images is on several nodes, each of which would send it to the others again.
     const isSameRollout = (one: Restorable): boolean =>
-      view.level >= 5 &&
       one.kind === 'kept' &&
       one.reason === 'rollout' &&
       entry.reason === 'rollout' &&

@@ -32,7 +32,7 @@ export const scopeOfUser = (user: Service, rows: Pick<OperationRows, 'all'>): Ho
 
 /** The volumes, the other volumes of their users, and the apps of those. Below level 5, work on volumes ignores updates. */
 export function scopeOfVolumes(volumes: readonly Volume[], rows: OperationRows): HoldScope {
-  const users = rows.level < 5 ? [] : usersOf(volumes, rows);
+  const users = usersOf(volumes, rows);
   return {
     services: users.flatMap((user) => scopeOfUser(user, rows).services),
     volumes: volumesTiedTo(volumes, rows),

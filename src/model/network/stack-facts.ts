@@ -62,7 +62,6 @@ export function stackFactsOf(
   nodes: readonly Node[],
   settings: readonly Setting[] = [],
 ): StackFacts | undefined {
-  if (level < 4) return undefined;
   const live = nodes.filter(({ status }) => status.state !== 'down');
   const textOf = (name: string): string | undefined =>
     settings.find(({ metadata }) => metadata.name === name)?.spec.data;
@@ -71,8 +70,8 @@ export function stackFactsOf(
     proxyOptions: textOf(proxySetting),
     hosts: textOf(hostsSetting),
     middlewares: textOf(middlewaresSetting),
-    ...(level >= 5 && isStrictText(textOf(isolationSetting)) && { isStrict: true }),
-    ...(level >= 5 && { joins: joinsOf(services) }),
+    ...(isStrictText(textOf(isolationSetting)) && { isStrict: true }),
+    joins: joinsOf(services),
     ports: services.flatMap(portsOf),
     routes: routes.map((one) => ({
       name: one.metadata.name,

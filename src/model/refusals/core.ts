@@ -63,7 +63,7 @@ export const coreRefusals = {
   ),
   'app-exists': (name: string) => `There is already an app "${name}": edit it, or choose another name.`,
   'precondition-needs-one': (level: number) =>
-    `If-Match and If-None-Match go with one service${level >= 3 ? ' or job' : ''}, and without prune.`,
+    `If-Match and If-None-Match go with one service${' or job'}, and without prune.`,
   'model-name-taken': () => 'A model name is taken: choose another one.',
   'rename-needs-prune': () => 'A new service would write to the data of one that is no longer listed.',
   'route-taken': () => 'Another route has this name, or this host and path: change or delete one of them.',
@@ -187,8 +187,8 @@ export const coreRefusals = {
   'node-has-volumes': (name: string, ...volumes: string[]) =>
     `The node "${name}" has the volume${volumes.length > 1 ? 's' : ''} ${volumes.join(', ')}: run \`orion volume failover\`, \`orion volume restore\` or \`orion delete volume\` first, or \`orion node remove ${name} --force\`.`,
   'node-not-down': (name: string, state: string, level: number) => {
-    const drain = level < 2 ? '' : `run \`orion node drain ${name} --wait\`, then `;
-    const force = level < 4 ? '' : ` \`orion node remove ${name} --force\` throws it out now.`;
+    const drain = `run \`orion node drain ${name} --wait\`, then `;
+    const force = ` \`orion node remove ${name} --force\` throws it out now.`;
     return `The node "${name}" is ${state}, and only one that is down can be deleted: ${drain}stop its agent.${force}`;
   },
   'node-is-witness': (name: string) => `"${name}" is a witness, and only votes: choose another node.`,

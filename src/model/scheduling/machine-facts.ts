@@ -71,9 +71,5 @@ export type RuntimeVersion = z.infer<typeof runtimeVersionSchema>;
 
 /** Omits what the peers of a lower level do not know. They would store it as they get it. */
 export function factsAt(level: number, facts: MachineFacts): MachineFacts {
-  if (level >= 5) return facts;
-  const { isolationProblem: _problem, ...older } = facts;
-  if (older.sync === undefined) return older;
-  const { weakness: _weakness, ...sync } = older.sync;
-  return { ...older, sync };
+  return facts;
 }

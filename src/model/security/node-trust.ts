@@ -12,8 +12,7 @@ interface Cluster {
 }
 
 /** Whether nodes get only what they need. An insecure cluster cannot tell them apart. */
-export const restrictsNodes = (cluster: Cluster): boolean =>
-  cluster.level >= 4 && cluster.security.cluster?.mode === 'locked';
+export const restrictsNodes = (cluster: Cluster): boolean => cluster.security.cluster?.mode === 'locked';
 
 /** An admin's decision comes before the default. */
 export const isTrusted = ({ spec, status }: Node): boolean =>

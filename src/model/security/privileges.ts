@@ -52,7 +52,7 @@ const checks: Readonly<Record<(typeof checkedRoles)[number], Check>> = {
     for (const [option, role] of Object.entries(optionRoles)) {
       if (container[option as keyof ContainerOptions] === undefined || role === 'developer') continue;
       if (role === 'admin') return ['sets-option', option];
-      const raised = level >= 4 ? raisedUlimit(container) : undefined;
+      const raised = raisedUlimit(container);
       if (raised !== undefined) return ['raises-ulimit', raised, developerUlimits[raised] ?? 0];
     }
     return undefined;
@@ -67,7 +67,7 @@ const checks: Readonly<Record<(typeof checkedRoles)[number], Check>> = {
   },
   // It reaches every port of containers that orion does not run, and can answer under their names.
   networks: ({ networks = [] }, { level }) => {
-    const joined = level >= 4 ? networks.find(({ engine }) => engine !== undefined) : undefined;
+    const joined = networks.find(({ engine }) => engine !== undefined);
     return joined && ['joins-engine-network', joined.name];
   },
 };

@@ -28,7 +28,7 @@ export function mustEndFirst(
 ): readonly Assignment[] {
   const { metadata, spec, status } = service;
   if (!isRecreated(service)) {
-    if (level < 3 || (spec.mounts ?? spec.volumes ?? spec.image ?? spec.dockerfile) === undefined) return [];
+    if ((spec.mounts ?? spec.volumes ?? spec.image ?? spec.dockerfile) === undefined) return [];
     const isPredecessor = (row: Assignment): boolean =>
       row.spec.index === index && (sharesData(service, row) || holdsPorts(service, row, level));
     return siblings.filter(
@@ -46,7 +46,6 @@ export function mustEndFirst(
 
 /** A running replica of the current revision does not count: its successor is on another node. */
 const holdsPorts = ({ spec, status }: Service, row: Assignment, level: number): boolean =>
-  level >= 4 &&
   sharesPorts(spec) &&
   sharesPorts(row.spec.workload) &&
   !isHeld(row) &&
@@ -54,7 +53,6 @@ const holdsPorts = ({ spec, status }: Service, row: Assignment, level: number): 
 
 /** The only replica of a service starts after all others that write to its volumes, such as those of a revision that had several. */
 const isSurplusWriter = ({ spec }: Service, row: Assignment, level: number): boolean =>
-  level >= 4 &&
   spec.replicas === 1 &&
   row.spec.index > 0 &&
   !isHeld(row) &&

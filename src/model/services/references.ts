@@ -94,7 +94,7 @@ export function settingIssues(
 
 /** Removes the trailing newline of a one-line setting, from level 2 on (F2). */
 export function lineOf(data: string, level: number): string {
-  return level >= 2 && data.indexOf('\n') === data.length - 1 ? data.replace(/\r?\n$/, '') : data;
+  return data.indexOf('\n') === data.length - 1 ? data.replace(/\r?\n$/, '') : data;
 }
 
 /**

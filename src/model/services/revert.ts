@@ -29,7 +29,7 @@ export function revertTarget(
     ...[...settingsOf(target.spec)].map((name) => ['setting', name] as const),
     ...[...secretsOf(target.spec)].map((name) => ['secret', name] as const),
   ];
-  const isOtherVersion = level >= 4 && originOf(revisions.at(-1) ?? target) !== originOf(target);
+  const isOtherVersion = originOf(revisions.at(-1) ?? target) !== originOf(target);
   for (const [kind, name] of used) {
     const index = changedAt(kind, name);
     const mayHaveChanged =

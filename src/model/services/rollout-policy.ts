@@ -24,15 +24,6 @@ export interface RolloutRules {
   readonly canary: RolloutPolicy['canary'];
 }
 
-/** The rules of the first release (level.ts): a running replica is healthy, and there is no deadline. */
-const firstRules: RolloutRules = {
-  ...rolloutDefaults,
-  healthySeconds: 0,
-  deadlineSeconds: Number.POSITIVE_INFINITY,
-  onFailure: 'stop',
-  canary: undefined,
-};
-
 /**
  * How the replicas of `spec` are replaced while `level` is active. `hasImageCheck`: their ready check is that of their image.
  * `isFromGit`: their revision has a commit. A rejected commit must not stay the one that a replacement would start.
@@ -45,7 +36,6 @@ export function rolloutRules(
     isFromGit = false,
   }: { readonly hasImageCheck?: boolean; readonly isFromGit?: boolean } = {},
 ): RolloutRules {
-  if (level < 2) return firstRules;
   const { rollout, health } = spec;
   const defaults = rolloutDefaults;
   // A revert would run the earlier revision of a step a second time.

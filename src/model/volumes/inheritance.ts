@@ -20,7 +20,4 @@ export const awaitsVersionCheck = (
   { metadata, status }: Volume,
   { level, clusterId }: { readonly level: number; readonly clusterId: string },
 ): boolean =>
-  level >= 5 &&
-  status.phase === 'ready' &&
-  isInherited(metadata.uid, clusterId) &&
-  status.versionCheckedIn !== clusterId;
+  status.phase === 'ready' && isInherited(metadata.uid, clusterId) && status.versionCheckedIn !== clusterId;

@@ -69,7 +69,6 @@ export const mayWriteUnseen = ({ status: { device, fence } }: Volume): boolean =
  * 5.
  */
 export const canWriteThrough = (node: Node, level: number): boolean =>
-  level >= 5 &&
   agentSupports(node, 'level5') &&
   obstacleToSync(node) === undefined &&
   node.status.sync?.weakness === undefined;

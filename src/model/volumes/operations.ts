@@ -109,10 +109,13 @@ export function membersStoppedFor(volumes: readonly Volume[], rows: OperationRow
 
 /** The volume whose restore has stopped `member` to change its version. */
 const volumeRestoringVersion = ({ metadata }: Service, rows: OperationRows): Volume | undefined =>
-  (rows.level < 5 ? [] : rows.all('volume')).find(
-    ({ status: { operation } }) =>
-      operation?.step === 'stopping' && operation.version?.changes.some(({ name }) => name === metadata.name),
-  );
+  rows
+    .all('volume')
+    .find(
+      ({ status: { operation } }) =>
+        operation?.step === 'stopping' &&
+        operation.version?.changes.some(({ name }) => name === metadata.name),
+    );
 
 /** The users of the volumes of `user`, which must all run on one node. */
 export const usersSharingVolumes = (user: Service, rows: OperationRows): App =>
@@ -145,7 +148,7 @@ export function replicasToEnd({ volumes, to }: OperationIntent, rows: OperationR
 export function suspendingVolume(user: Service, rows: OperationRows): Volume | undefined {
   if ((user.spec.volumes ?? user.spec.app) === undefined) return volumeRestoringVersion(user, rows);
   const { app } = user.spec;
-  const [converted] = app === undefined || rows.level < 4 ? [] : volumesInConversion(app, rows);
+  const [converted] = app === undefined ? [] : volumesInConversion(app, rows);
   if (converted !== undefined && converted.status.operation?.step !== 'preparing') return converted;
   const members = withApp(user, rows);
   const isPreparing = (to: string): boolean =>
@@ -194,8 +197,6 @@ export function obstacleToOperation(intent: OperationIntent, rows: OperationRows
     intent.kind === 'move' ? obstacleInMirrors(intent, rows) : obstacleInLostOwner(intent, rows);
   if (unmirrored !== undefined) return unmirrored;
   if (convertedAppOf(intent.volumes) !== undefined) return obstacleToConversion(intent, app, rows);
-  if (rows.level < 4)
-    return obstacleInTies(intent, app, rows) ?? obstacleAtLevel3Target(intent.to, app, rows);
   const ignoresCordon = isRestoreOfUndo(intent, app, rows);
   // The target comes first: a user should not follow the hint about a tie only to learn that the target is too small.
   return obstacleAtTarget(app, intent.to, rows, { ignoresCordon }) ?? obstacleInTies(intent, app, rows);
@@ -203,7 +204,7 @@ export function obstacleToOperation(intent: OperationIntent, rows: OperationRows
 
 /** An undo has stopped the app already, so from level 5 on it gets the node with the kept data even if that is cordoned. */
 const isRestoreOfUndo = ({ kind }: OperationIntent, { members }: App, { level }: OperationRows): boolean =>
-  level >= 5 && kind === 'restore' && members.some((one) => activeUpdate(one)?.step === 'restoring');
+  kind === 'restore' && members.some((one) => activeUpdate(one)?.step === 'restoring');
 
 /** A failover or a restore may end on a node without synchronous volumes, but a move does not give them up. */
 function obstacleInMirrors({ to, volumes }: OperationIntent, rows: OperationRows): string | undefined {
@@ -296,7 +297,7 @@ export function volumesLeftBehind({ to, volumes }: OperationIntent, rows: Operat
   const names = new Set(volumes.map(({ metadata }) => metadata.name));
   return [...new Set(usersOf(volumes, rows).flatMap((member) => volumesOf(member, rows)))]
     .filter(({ metadata, status }) => !names.has(metadata.name) && status.node !== to)
-    .filter(({ status }) => rows.level < 4 || status.phase === 'ready');
+    .filter(({ status }) => status.phase === 'ready');
 }
 
 /** Whether the node of `other` cannot hand it over to the target of a restore or an import. */
@@ -325,14 +326,6 @@ function obstacleInTies(intent: OperationIntent, { members }: App, rows: Operati
   return `its users also mount the volume ${left.metadata.name} on ${left.status.node}: ${hint}`;
 }
 
-/** The check of the target up to level 3, which {@link obstacleAtTarget} has replaced. */
-function obstacleAtLevel3Target(to: string, app: App, rows: OperationRows): string | undefined {
-  const node = rows.get('node', to);
-  if (node === undefined) return `there is no node "${to}"`;
-  const state = shownNodeState(node);
-  return state === 'ready' ? misfitOfUsers(app, to, rows) : `${to} is ${state}`;
-}
-
 /** `volumes`, the other volumes of their users, and those that a conversion of their apps fills. Some may come twice. */
 export function volumesTiedTo(volumes: readonly Volume[], rows: OperationRows): readonly Volume[] {
   const users = usersOf(volumes, rows);
@@ -352,9 +345,7 @@ export function obstacleAtSource(volumes: readonly Volume[], rows: OperationRows
     return `its disk on ${node} does not work: see \`orion describe volume ${name}\` for a failover or restore`;
   if (isAlive(node, rows)) return obstacleOnNode(node, rows);
   // Only the leader knows whether there is a copy.
-  return rows.level < 4
-    ? `its node ${node} is down: bring it back, or run \`orion volume failover ${name}\``
-    : `its node ${node} is down: bring it back, or see \`orion describe volume ${name}\` for a failover or restore`;
+  return `its node ${node} is down: bring it back, or see \`orion describe volume ${name}\` for a failover or restore`;
 }
 
 /**

@@ -80,7 +80,7 @@ export function decidingVolumes<One extends GroupVolume>(
   volumes: readonly One[],
   level: number,
 ): readonly One[] {
-  if (level < 4 || volumes.every(isExpendable)) return volumes;
+  if (volumes.every(isExpendable)) return volumes;
   const kept = volumes.filter((one) => !isExpendable(one));
   return kept.every(followsGroup) ? kept : kept.filter((one) => !followsGroup(one));
 }
@@ -122,7 +122,7 @@ export function leaseSecondsOf(group: readonly GroupVolume[], level: number): nu
     ? group.filter(reliesOnCopy)
     : group.filter(({ spec }) => spec.sync);
   const intervals = copied.map(({ spec }) => policyOf(spec).everySeconds);
-  if (level < 5 || failover === undefined || intervals.length === 0) return undefined;
+  if (failover === undefined || intervals.length === 0) return undefined;
   const spareSeconds = Math.floor((failover.maxAgeSeconds - Math.min(...intervals)) / 2);
   const seconds = Math.min(failover.afterSeconds, spareSeconds, leaseSecondsMax);
   return seconds * 1_000 > limits.nodeDownMs ? seconds : undefined;

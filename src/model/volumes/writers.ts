@@ -45,9 +45,7 @@ export function writersOf({ kind, spec }: Service | Job): Writers {
 
 /** The most replicas that autoscaling may give `service`. Only one from an earlier release can have a higher `scale.max`. */
 export const autoscalingLimitOf = ({ spec }: Service, level: number, volumeOf: VolumeOf): number =>
-  level >= writersLevel && exclusiveVolumesOf(spec, volumeOf).length > 0
-    ? Math.max(1, spec.replicas)
-    : Infinity;
+  exclusiveVolumesOf(spec, volumeOf).length > 0 ? Math.max(1, spec.replicas) : Infinity;
 
 /** An attempt that must end before `job` gets another one. A job that an earlier release has applied keeps its overlapping runs. */
 export function conflictingAttempt(
@@ -67,7 +65,7 @@ export function writersWarningsOf(
   { metadata: { name }, spec, status }: Volume,
   rows: OperationRows,
 ): readonly string[] {
-  if (spec.manyWriters === true || rows.level < writersLevel) return [];
+  if (spec.manyWriters === true) return [];
   return status.usedBy.flatMap((user) => {
     const member = rows.get('job', jobNameOf(user) ?? '') ?? rows.get('service', user);
     if (member === undefined || !writesVolume(member.spec, name)) return [];

@@ -45,9 +45,7 @@ function withClientTime({ viewOf }: ApiContext, { headers, raw }: FastifyRequest
   const text = headers['orion-client-ms'];
   if (typeof text !== 'string' || !/^\d{1,7}$/.test(text)) return origin;
   const { level, settings } = viewOf(raw);
-  return level >= 3 && settings.get(otelSetting) !== undefined
-    ? { ...origin, clientMs: Number(text) }
-    : origin;
+  return settings.get(otelSetting) !== undefined ? { ...origin, clientMs: Number(text) } : origin;
 }
 
 /** The operation that `request` was submitted as; undefined when it never came so far. */

@@ -79,9 +79,8 @@ export function stepOfDrain(node: Node, draining: Draining): DrainCommand | unde
 
 /** Whether `action` waits for the update of one of these services. */
 const awaitsHold = (names: readonly string[], action: Action, view: View): boolean =>
-  view.level >= 5 &&
   blockingHold(action, { services: names.flatMap((name) => view.services.get(name) ?? []), volumes: [] }) !==
-    undefined;
+  undefined;
 
 function conditionOf(
   left: readonly Assignment[],

@@ -1,6 +1,6 @@
 // Controller commands without their fence, which Control adds when it proposes them.
 
-import { type CommandBody, commandLevels, type NewReplica, type PlannedOn } from '../../model/command.ts';
+import { type CommandBody, type NewReplica, type PlannedOn } from '../../model/command.ts';
 import type { JobControlCommand } from '../../model/jobs/job-commands.ts';
 import type { Assignment, Service } from '../../model/objects.ts';
 import type { StopCause } from '../../model/services/stop-cause.ts';
@@ -47,7 +47,6 @@ export function creation(service: Service, index: number, node: string): CreateC
 
 /** The plan of one service as it is proposed at `level`: consecutive creations share a log entry. */
 export function batched(commands: readonly ControlCommand[], level: number): readonly ControlCommand[] {
-  if (level < commandLevels['assignment.createSome']) return commands;
   const result: ControlCommand[] = [];
   let replicas: NewReplica[] | undefined;
   for (const command of commands) {

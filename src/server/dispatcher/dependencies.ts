@@ -9,7 +9,6 @@ import type { RowChange, View } from '../state/view.ts';
 
 /** Below level 4, the files of an agent must stay readable for release 0.3.0. */
 export function withDependencies(assigned: Assigned, view: View): Assigned {
-  if (view.level < 4) return assigned;
   const { service } = assigned;
   const owner = view.services.get(service) ?? view.table('job').get(jobNameOf(service) ?? '');
   const dependencies = allDependenciesOf(owner?.spec ?? {}, (name) => view.services.get(name));
@@ -19,7 +18,7 @@ export function withDependencies(assigned: Assigned, view: View): Assigned {
 /** The replicas whose dependencies have changed. A change of `dependsOn` creates no revision, and so changes no assignment. */
 export function reorderedBy(changes: readonly RowChange[], view: View): readonly Assignment[] {
   const services = new Set<Service>();
-  for (const { before, after } of view.level < 4 ? [] : changes) {
+  for (const { before, after } of changes) {
     if (before?.kind !== 'Service' || after?.kind !== 'Service') continue;
     if (same(before.spec.dependsOn, after.spec.dependsOn)) continue;
     const dependents = dependentsOf(after.metadata.name, view.services.values(), (name) =>

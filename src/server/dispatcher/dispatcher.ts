@@ -272,9 +272,7 @@ export class Dispatcher implements LogSource, SessionHost {
 
   onLive(session: Session, node: string): void {
     this.#options.liveness.sessionOpened(node);
-    if (session.capabilities.has('level2') && this.controlPlane.view.level >= 2) {
-      for (const part of this.#network) part.begin(session, node);
-    }
+    for (const part of this.#network) part.begin(session, node);
     this.log({ node }, 'agent connected');
     this.#logs.refresh();
   }

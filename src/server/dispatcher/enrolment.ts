@@ -58,7 +58,7 @@ export class AgentEnrolment {
     if (isBusy || !locking.mayEnrolAgents) return;
     this.#asked = undefined;
     for (const { node, session } of sessions()) {
-      const isAble = session.isLive && session.node === undefined && session.capabilities.has('level2');
+      const isAble = session.isLive && session.node === undefined;
       if (!isAble || this.#seen.has(session) || !locking.isWaiting('agent', node)) continue;
       const nonce = randomHex(16);
       this.#seen.add(session);

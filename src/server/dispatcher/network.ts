@@ -292,9 +292,8 @@ function serviceRow(name: string, view: View): NetworkRowOf['service'] | undefin
   const { drainSeconds } = service.spec.rollout ?? {};
   const replicas = view.assignmentsOfService(name).filter((one) => one.spec.serviceUid === uid);
   // As under Compose, another program can take the ports of a stopped service.
-  const isReleased = view.level >= 5 && service.spec.stopped === true;
+  const isReleased = service.spec.stopped === true;
   const isRecovering =
-    view.level >= 3 &&
     !replicas.some(isOffered) &&
     replicas.some((one) => isLost(one) && one.spec.revision === service.status.revision);
   const ports = isSealed(service, view) ? portsOf(service).map(unpublished) : portsOf(service);
@@ -391,7 +390,7 @@ function routeRow(name: string, view: View): NetworkRowOf['route'] | undefined {
 /** Below level 3, developers may write the setting. */
 function trustRow(view: Pick<View, 'settings' | 'level'>): NetworkRowOf['trust'] | undefined {
   const setting = view.settings.get(proxySetting);
-  if (setting === undefined || view.level < 3) return undefined;
+  if (setting === undefined) return undefined;
   const options = validOrUndefined(parseProxyOptions, setting.spec.data);
   return options && { ranges: options.trustedProxies };
 }

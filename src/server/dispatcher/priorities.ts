@@ -12,7 +12,7 @@ const startingWith = (service: Service, view: View): readonly Service[] =>
 /** Below level 5, the files of an agent must stay readable for release 0.4.0. */
 export function withPriority(assigned: Assigned, view: View): Assigned {
   const service = view.services.get(assigned.service);
-  if (view.level < 5 || service === undefined) return assigned;
+  if (service === undefined) return assigned;
   const priority = Math.max(...startingWith(service, view).map(priorityOf));
   return priority === 0 ? assigned : { ...assigned, priority };
 }
@@ -20,7 +20,7 @@ export function withPriority(assigned: Assigned, view: View): Assigned {
 /** The replicas whose priority may have changed. That creates no revision, and so changes no assignment. */
 export function reprioritizedBy(changes: readonly RowChange[], view: View): readonly Assignment[] {
   const names = new Set<string>();
-  for (const { before, after } of view.level < 5 ? [] : changes) {
+  for (const { before, after } of changes) {
     if (before?.kind !== 'Service' || after?.kind !== 'Service') continue;
     if (priorityOf(before) === priorityOf(after)) continue;
     for (const { metadata } of startingWith(after, view)) names.add(metadata.name);

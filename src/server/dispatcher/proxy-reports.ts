@@ -30,7 +30,7 @@ export class ProxyReports {
   onReport(node: string, proxy: NodeProxy, engineNetworks?: readonly string[]): void {
     this.#engineNetworks = engineNetworks;
     const { routePorts: _ports, ...ofLevel2 } = proxy;
-    this.#waiting = this.#host.controlPlane.view.level < 3 ? ofLevel2 : proxy;
+    this.#waiting = proxy;
     if (!this.#isPaused) void this.#report(node);
   }
 
@@ -38,9 +38,9 @@ export class ProxyReports {
     const { controlPlane, clock, log } = this.#host;
     const proxy = this.#waiting;
     this.#waiting = undefined;
-    if (proxy === undefined || this.#session.isClosed || controlPlane.view.level < 2) return;
+    if (proxy === undefined || this.#session.isClosed) return;
     const { status } = controlPlane.view.nodes.get(node) ?? {};
-    const engineNetworks = controlPlane.view.level >= 4 ? this.#engineNetworks : undefined;
+    const engineNetworks = this.#engineNetworks;
     if (isSame(status?.proxy ?? {}, proxy) && String(status?.engineNetworks) === String(engineNetworks))
       return; // P1
     this.#isPaused = true; // P2

@@ -200,8 +200,8 @@ export class Session implements AgentSession {
     if (this.#state.kind !== 'live') return false;
     const { view } = this.#host.controlPlane;
     const node = view.nodes.get(this.#state.agent.nodeId);
-    if (view.level >= 3 && this.#level < Math.min(view.level, 5)) return true;
-    return view.level >= 2 && node !== undefined && node.status.capabilities === undefined;
+    if (this.#level < Math.min(view.level, 5)) return true;
+    return node !== undefined && node.status.capabilities === undefined;
   }
 
   sendChanges(version: number, changes: readonly AssignedChange[]): void {
@@ -222,8 +222,7 @@ export class Session implements AgentSession {
 
   sendHook(message: RunMessage): void {
     const state = this.#state;
-    if (state.kind !== 'live' || state.cancelCatchUp !== undefined || !this.capabilities.has('level2'))
-      return;
+    if (state.kind !== 'live' || state.cancelCatchUp !== undefined) return;
     if (this.#host.controlPlane.controlTerm() === this.term) this.send(message);
     else this.#catchUpLater(state); // S1
   }
@@ -259,7 +258,7 @@ export class Session implements AgentSession {
     const state = this.#state;
     if (state.kind !== 'live' || message === undefined || message === state.sentSigners) return;
     state.sentSigners = message;
-    if (this.capabilities.has('level5')) this.sendText(message);
+    this.sendText(message);
   }
 
   send(message: AgentDown): boolean {
@@ -308,7 +307,7 @@ export class Session implements AgentSession {
   expel(): void {
     const version = this.#host.controlPlane.view.appliedIndex;
     if (this.isLive) this.#sendAssignments({ version, previous: 0, complete: true, set: [] });
-    const removal = this.capabilities.has('level4') && { isRemoved: true as const };
+    const removal = { isRemoved: true as const };
     this.send({ type: 'refused', reason: removedReason, ...removal });
     this.end('its node was removed');
   }
@@ -493,15 +492,13 @@ export class Session implements AgentSession {
   async #evictNode({ nodeId: node }: AgentIdentity): Promise<void> {
     const { controlPlane, log } = this.#host;
     try {
-      if (controlPlane.view.level >= 2) {
-        const fence = { term: this.term };
-        await controlPlane.proposeAsLeader(this.term, {
-          kind: 'node.evict',
-          fence,
-          node,
-          cause: 'shutdown',
-        });
-      }
+      const fence = { term: this.term };
+      await controlPlane.proposeAsLeader(this.term, {
+        kind: 'node.evict',
+        fence,
+        node,
+        cause: 'shutdown',
+      });
       this.send({ type: 'shutdown' });
     } catch (error) {
       log(
@@ -534,7 +531,7 @@ export class Session implements AgentSession {
       clusterId: view.clusterId,
       heartbeatMs: limits.agentHeartbeatMs,
       peers,
-      ...(epoch > 0 && this.capabilities.has('level5') && { epoch }),
+      ...(epoch > 0 && { epoch }),
       ...(takeover && { takeover }),
     });
     for (const listener of this.#host.agents.sessionListeners) listener.onStart?.(agent.nodeId, this);
@@ -558,7 +555,6 @@ export class Session implements AgentSession {
     if (!mayReceive(this.capabilities, assigned)) return [];
     const report = supportedPart(this.capabilities, this.#host.withSecrets(agent.nodeId, assigned));
     const { view } = this.#host.controlPlane;
-    if (!this.capabilities.has('level2')) return [report];
     return [
       [withNetworking, withAttachment, withDependencies, withPriority].reduce(
         (one, add) => add(one, view),

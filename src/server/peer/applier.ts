@@ -186,8 +186,10 @@ export class Applier {
         return { index, term, time, payload };
       case 'configuration':
         return { index, term, time, payload: this.#changeOf(payload) };
-      case 'genesis':
-        return { index, term, time, payload: { kind: 'genesis', clusterId: payload.genesis.clusterId } };
+      case 'genesis': {
+        const { clusterId, level } = payload.genesis;
+        return { index, term, time, payload: { kind: 'genesis', clusterId, level } };
+      }
       case 'command':
         return { index, term, time, payload: { kind: 'command', command: this.#codec.decode(payload.data) } };
       default:

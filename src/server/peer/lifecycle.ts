@@ -117,6 +117,7 @@ export class Lifecycle {
       logger: options.peer.logger,
     });
     this.#bootstrap = new Bootstrap({
+      level: options.supportedLevel,
       name: clusterName,
       founders: joins ? [] : founders.map((founder) => founder.peerId),
       self: this.self,

@@ -42,7 +42,7 @@ export class FirstProposal extends LeaderLoop {
 
   protected next(term: number): (() => Promise<unknown>) | undefined {
     const command = this.#command;
-    if (command === undefined || this.#options.view.level < 2) return undefined;
+    if (command === undefined) return undefined;
     return () => this.#options.propose(term, command);
   }
 }

@@ -194,7 +194,7 @@ export class Registrar {
     const { role, name } = row;
     const own = { ...origin, actor: `${role}/${name}` }; // also while the cluster is being locked, when callers are anonymous
     const proxyCertificate =
-      agent !== undefined && role === 'agent' && view.level >= 4
+      agent !== undefined && role === 'agent'
         ? await certifyProxy(signer, row, agent, { nowMs, issue: this.#options.issue }) // M5
         : undefined;
     const proxy = proxyCertificate !== undefined && { proxyCertificate };
@@ -226,11 +226,6 @@ export class Registrar {
       await this.#propose({ kind: 'security.forget' }, origin);
       await renewOwn(); // The caller's new token names the current CA alone.
       return this.status();
-    }
-    if (controlPlane.view.level < 3) {
-      const message =
-        'Below feature level 3, a rotation would lock out every client: upgrade all peers first, or remove those that will not return.';
-      throw new OrionError('LEVEL_TOO_LOW', message);
     }
     if (cluster === undefined || isInFlight) {
       const late = this.status().machines.filter(({ renewed }) => !renewed);

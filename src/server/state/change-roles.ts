@@ -3,7 +3,6 @@
 import { appNameOf } from '../../model/apps.ts';
 import type { ObjectKind } from '../../model/kinds.ts';
 import type { Image, Job, ObjectOf, Service, ServiceSpec } from '../../model/objects.ts';
-import { keptProjectLevel } from '../../model/pasted-form.ts';
 import type { Reason } from '../../model/refusals/reason.ts';
 import { containerMounts, covers, inheritanceOf } from '../../model/security/privileges.ts';
 import { secretsOf } from '../../model/security/secret-references.ts';
@@ -75,7 +74,7 @@ export function reasonForChange({ before, after }: RowChange, privileges: Privil
   const rule = rules[row.kind] as 'developer' | 'admin' | ChangeRule<ObjectRow>;
   const change = { row, before, after };
   const reason = typeof rule === 'function' ? rule(change, privileges) : undefined;
-  if (reason !== undefined || privileges.rows.level < 4 || same(before?.spec, after?.spec)) return reason;
+  if (reason !== undefined || same(before?.spec, after?.spec)) return reason;
   return rule === 'admin' ? ['admin-object', row.kind, row.metadata.name] : reasonForUses(change, privileges);
 }
 
@@ -140,7 +139,7 @@ function reasonForUpdates(
 function reasonForApp(before: Owner | undefined, after: Owner, privileges: Privileges): Reason | undefined {
   const { rows } = privileges;
   const { app } = after.spec;
-  if (app === undefined || rows.level < 4) return undefined;
+  if (app === undefined) return undefined;
   const arch = rows.get('node', after.status.appNode?.name ?? '')?.status.arch;
   const runsThere = ({ status }: Owner): boolean =>
     arch === undefined || status.pushedImage?.architectures.includes(arch) !== false;
@@ -199,7 +198,7 @@ export function reasonForValue(
     const lastGood = rows.revisionsOf(metadata.name).findLast(isGood);
     return namesOf(spec).has(name) || (lastGood !== undefined && namesOf(lastGood.spec).has(name));
   };
-  const services = rows.level >= 4 ? rows.all('service').filter(mayRunIt) : [];
+  const services = rows.all('service').filter(mayRunIt);
   return (
     (kind === 'Secret' ? privileges.protectionOfSecret(name) : undefined) ??
     firstOf([...rows.all('job').filter(isUser), ...services], (owner) => privileges.protectionOf(owner))
@@ -208,18 +207,16 @@ export function reasonForValue(
 
 /** An admin deploys this text with the next edit of the app. */
 const reasonForPastedFile = (privileges: Privileges, name: string): Reason | undefined =>
-  privileges.rows.level < 4 ? undefined : protectionOfKeptFile(privileges, name);
+  protectionOfKeptFile(privileges, name);
 
 /** A service could print it. */
 const reasonForKeptFiles = ({ spec }: Owner, privileges: Privileges): Reason | undefined =>
-  privileges.rows.level < keptProjectLevel
-    ? undefined
-    : firstOf(settingsOf(spec), (name) => protectionOfKeptFile(privileges, name));
+  firstOf(settingsOf(spec), (name) => protectionOfKeptFile(privileges, name));
 
 /** Peers do not read Dockerfiles, so every image of an admin may be the base of a privileged build. Without it, the name would mean a registry's. */
 function reasonForImage({ row, before }: Change<Image>, privileges: Privileges): Reason | undefined {
   const { rows } = privileges;
-  const mayBeBase = rows.level >= 4 && before?.spec.variants.some((one) => one.byDeveloper !== true) === true;
+  const mayBeBase = before?.spec.variants.some((one) => one.byDeveloper !== true) === true;
   return firstOf([...rows.all('service'), ...rows.all('job')], (owner) => {
     if (namesPushed(owner.spec, row.spec.reference)) return privileges.protectionOf(owner);
     const protection = mayBeBase && owner.spec.dockerfile ? privileges.protectionOf(owner) : undefined;

@@ -28,7 +28,7 @@ export type CommandRoles<Body extends CommandBody> = Roles<Exclude<Body, Fenced>
 export const fromLevel4 =
   <Command>(rule: Rule<Command>): Rule<Command> =>
   (command, privileges) =>
-    privileges.rows.level >= 4 ? rule(command, privileges) : undefined;
+    rule(command, privileges);
 
 /** A command without an entry needs `admin`. */
 export function reasonForCommand(
@@ -40,8 +40,7 @@ export function reasonForCommand(
     | Readonly<Record<string, 'developer' | Rule<CommandBody>>>
     | string
     | undefined;
-  if (typeof fields !== 'object')
-    return privileges.rows.level >= 4 ? ['admin-command', command.kind] : undefined;
+  if (typeof fields !== 'object') return ['admin-command', command.kind];
   return firstOf(Object.entries(fields), ([field, rule]) =>
     rule === 'developer' || Reflect.get(command, field) === undefined ? undefined : rule(command, privileges),
   );

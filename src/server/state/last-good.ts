@@ -33,8 +33,7 @@ export function lastGoodOf(service: Service, rows: Rows): LastGood | undefined {
   const revisions = rows.revisionsOf(service.metadata.name);
   const row = revisions.findLast(isGood);
   const current = revisions.at(-1);
-  if (rows.level < 4 || row === undefined || current === undefined || current.result === 'complete')
-    return undefined;
+  if (row === undefined || current === undefined || current.result === 'complete') return undefined;
   if (verdictUnder(holdOfService(service), 'revert') !== 'go' || isLeftToUpdate(row, revisions))
     return undefined; // G3
   if (row.hasEnded === true || !canRun(row.spec, service, rows)) return undefined;

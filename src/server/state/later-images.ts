@@ -16,7 +16,7 @@ import {
 import { isStep } from '../../model/services/dependencies.ts';
 import { isHeld, isReserving, type ReplicaReason } from '../../model/services/replica.ts';
 import { isGood, originOf } from '../../model/services/revert.ts';
-import { isSameImage, versionLevel } from '../../model/services/same-image.ts';
+import { isSameImage } from '../../model/services/same-image.ts';
 import { volumeNamesOf, writesVolume } from '../../model/services/volumes.ts';
 import { policyOf } from '../../model/volumes/policy.ts';
 import { builtImageName } from './apply/built-images.ts';
@@ -77,7 +77,7 @@ export const exactImageFor = (
   member: Service | Job,
   rows: Rows,
 ): Pick<Assignment['spec'], 'needsExactImage'> =>
-  rows.level >= versionLevel && reachesData(member, rows) ? { needsExactImage: true } : {};
+  reachesData(member, rows) ? { needsExactImage: true } : {};
 
 /** Whether `replica` runs another image than the revision `row`, or may. A process has no image. */
 export function runsOtherImage(row: RevisionRow, { spec, status }: Assignment, rows: Rows): boolean {
@@ -111,7 +111,7 @@ export function migratesOwnData(good: RevisionRow, replica: Assignment, rows: Ro
  * that with `onFailure: revert`. A replica that is free to start counts until it has reported its end.
  */
 export function isRevertBarred(service: Service, target: RevisionRow, rows: Rows): boolean {
-  if (rows.level < versionLevel || service.spec.rollout?.onFailure === 'revert') return false;
+  if (service.spec.rollout?.onFailure === 'revert') return false;
   return (
     target.hasLaterImage === true ||
     rows

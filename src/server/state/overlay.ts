@@ -127,7 +127,7 @@ export class Overlay {
     this.timeMs = entry.time;
     this.actor = origin.actor;
     this.level = base.level?.level ?? 1;
-    this.byDeveloper = origin.role === 'developer' && this.level >= 4;
+    this.byDeveloper = origin.role === 'developer';
   }
 
   get<Name extends TableName>(table: Name, name: string): RowOf[Name] | undefined {
@@ -402,7 +402,7 @@ export class Overlay {
       const { name } = row.metadata;
       nodes.add(name);
       // Every agent registers with each new leader, which usually changes nothing for the services.
-      if (this.level >= 2 && isSameForServices(this.#tables.node.get(name), this.get('node', name))) return;
+      if (isSameForServices(this.#tables.node.get(name), this.get('node', name))) return;
       for (const assignment of this.assignmentsOfNode(name)) services.add(assignment.spec.service);
       for (const { metadata, spec } of this.services())
         if (spec.everyNode === true) services.add(metadata.name);

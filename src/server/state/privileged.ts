@@ -101,7 +101,7 @@ export class Privileges {
   }
 
   get isEnforced(): boolean {
-    return this.rows.level >= 3 && (this.#isAssumedSecure || this.rows.security.cluster?.mode === 'locked');
+    return this.#isAssumedSecure || this.rows.security.cluster?.mode === 'locked';
   }
 
   /** Why `owner` is privileged, such as "mounts /etc". Undefined if it is not. */
@@ -113,7 +113,7 @@ export class Privileges {
 
   /** The same for the spec of `owner` alone, with these mounts from before level 3. */
   ofSpec(owner: Owner, inherited: Permitted['inherited']): Reason | undefined {
-    const uses = this.rows.level >= 4 ? secretUsesOf(owner) : programUses(owner.spec);
+    const uses = secretUsesOf(owner);
     return this.#reasonFor(this.#newMember(owner, [owner.spec], uses, inherited));
   }
 
@@ -169,7 +169,6 @@ export class Privileges {
   protectionOfSecret(secret: string): Reason | undefined {
     const user = this.#reservationOf(secret);
     if (user !== undefined) return ['admin-secret', secret, user];
-    if (this.rows.level < 4) return undefined;
     const called = membersIn(this.#groups('webhook', [secret]));
     const protection = firstOf(called, ({ owner }) => this.protectionOf(owner));
     return protection && ['secret-starts-job', secret, protection];
@@ -184,7 +183,7 @@ export class Privileges {
 
   /** A developer can give any other service a higher priority, so only privileged services preempt privileged ones. An app counts as one. */
   readonly mayPreempt = (preemptor: Service, victim: Service | undefined): boolean => {
-    if (victim === undefined || this.rows.level < 4 || !this.isEnforced) return true;
+    if (victim === undefined || !this.isEnforced) return true;
     const arePrivileged = (service: Service): readonly boolean[] => {
       const { app } = service.spec;
       const members = app === undefined ? [] : this.rows.membersOf(app);
@@ -206,12 +205,12 @@ export class Privileges {
     });
     const reason =
       byFields ??
-      firstOf(level >= 4 ? reached : reached.slice(0, 1), ([{ uses }, path]) => {
+      firstOf(reached, ([{ uses }, path]) => {
         const user = firstOf(uses, ({ secret }) => this.#reservationOf(secret));
         return user && reachedBy(path, ['uses-admin-secret', user]);
       });
     // A walk at level 3 ends after one step, so it proves nothing about the others.
-    if (reason === undefined && level >= 4) {
+    if (reason === undefined) {
       for (const [member] of reached) this.#harmless.add(member);
       for (const group of expanded) this.#harmless.add(group);
     }
@@ -238,7 +237,6 @@ export class Privileges {
       for (const group of groups) expanded.add(group);
       for (const next of membersIn(groups))
         add(next, [member === start ? findLink(start, next) : ['is-connected', next.owner.metadata.name]]);
-      if (this.rows.level < 4) break;
     }
     return reached;
   }
@@ -247,7 +245,7 @@ export class Privileges {
   #joinedWith(start: Member, isNew: (member: Member) => boolean): readonly Member[] {
     const apps = new Set(start.programs.flatMap(({ app }) => app ?? []));
     const others = membersIn(this.#groups('app', [...apps])).filter(
-      (one) => one.name !== start.name && (this.rows.level < 4 || isNew(one)),
+      (one) => one.name !== start.name && isNew(one),
     );
     const joined = new Set([start]);
     for (const member of joined)
@@ -259,7 +257,6 @@ export class Privileges {
   /** A program may run what it finds in its volumes or its input, and sockets work in a read-only mount, too. */
   #linksOf({ owner, volumes, uses }: Member): readonly Group[] {
     const sharing = this.#groups('volume', volumes);
-    if (this.rows.level < 4) return sharing;
     const secrets = uses.map(({ secret }) => secret);
     const outputs = owner.kind === 'Job' ? [owner.metadata.name] : [];
     return [...sharing, ...this.#groups('webhook', secrets), ...this.#groups('after', outputs)];
@@ -293,10 +290,7 @@ export class Privileges {
     const workloads = this.rows.assignmentsOfService(name).map((one) => one.spec.workload);
     const revisions = kind === 'Job' ? [] : this.rows.revisionsOf(name);
     const fallback = revisions.findLast(isGood)?.spec ?? spec;
-    const uses =
-      this.rows.level >= 4
-        ? [...secretUsesOf(owner), ...programUses(fallback), ...workloads.flatMap(workloadUses)]
-        : programUses(spec);
+    const uses = [...secretUsesOf(owner), ...programUses(fallback), ...workloads.flatMap(workloadUses)];
     const inherited = inheritanceOf(metadata)?.mounts ?? [];
     const member = this.#newMember(owner, [spec, fallback, ...workloads], uses, inherited);
     this.#members.set(owner, member);

@@ -9,7 +9,6 @@ import { coversHost } from '../../model/network/route-names.ts';
 import type { Route, Setting } from '../../model/objects.ts';
 import type { Reason } from '../../model/refusals/reason.ts';
 import {
-  oidcLevel,
   type OidcOptions,
   oidcOptionsOf,
   oidcSetting,
@@ -19,7 +18,7 @@ import type { Rows } from './rows.ts';
 import type { RowChange } from './view.ts';
 
 export const oidcOptionsIn = (rows: Pick<Rows, 'get' | 'level'>): OidcOptions | undefined =>
-  rows.level < oidcLevel ? undefined : oidcOptionsOf(rows.get('setting', oidcSetting));
+  oidcOptionsOf(rows.get('setting', oidcSetting));
 
 export const routesOfHost = (rows: Rows, host: string): readonly Route[] =>
   rows.all('route').filter(({ spec }) => spec.host?.toLowerCase() === host);

@@ -7,7 +7,7 @@ import { dnsSetting, validZones } from '../../model/network/dns-zones.ts';
 import type { ObjectOf, Setting } from '../../model/objects.ts';
 import { otelOptionsOf, otelSetting } from '../../model/otel-options.ts';
 import type { Reason } from '../../model/refusals/reason.ts';
-import { oidcLevel, oidcOptionsOf, oidcSetting } from '../../model/security/oidc-options.ts';
+import { oidcOptionsOf, oidcSetting } from '../../model/security/oidc-options.ts';
 import { isOwnName } from '../../model/security/own-secrets.ts';
 import {
   assistantUse,
@@ -97,7 +97,7 @@ export const secretUsersIn = (
   objectKinds
     .flatMap((kind): readonly ObjectRow[] => (usesByKind[kind] === 'none' ? [] : rows.all(kinds[kind].table)))
     .flatMap((row) => secretUsesOf(row).flatMap((use) => (isWanted(use, row) ? { row, use } : [])))
-    .filter(({ use }) => use.purpose !== 'oidc' || rows.level >= oidcLevel)
+    .filter(({ use }) => true)
     .sort((a, b) => purposes.indexOf(a.use.purpose) - purposes.indexOf(b.use.purpose));
 
 /** Looks up the object that reserves a secret for admins. */
@@ -106,7 +106,7 @@ export function reservationsIn(
 ): (secret: string) => Reason | undefined {
   let users: readonly SecretUser[] | undefined;
   return (secret) => {
-    if (rows.level >= 4 && isOwnName(secret)) return ['cluster-itself'];
+    if (isOwnName(secret)) return ['cluster-itself'];
     const provider = oidcOptionsIn(rows)?.app; // Its secrets include the keys with which it signs logins.
     users ??= secretUsersIn(rows, (use, row) => isReserving(use) || isOfApp(row, provider));
     const user = users.find(({ use }) => use.secret === secret);

@@ -17,7 +17,7 @@ import type { View } from './view.ts';
 
 /** Below level 5, the setting could have any meaning. */
 export const isStrict = (view: Pick<View, 'settings' | 'level'>): boolean =>
-  view.level >= 5 && isStrictText(view.settings.get(isolationSetting)?.spec.data);
+  isStrictText(view.settings.get(isolationSetting)?.spec.data);
 
 export interface AppSegment extends Segment {
   readonly app: string;

@@ -50,7 +50,7 @@ export interface Applicable {
   readonly time: number;
   readonly payload:
     | { readonly kind: 'noop' }
-    | { readonly kind: 'genesis'; readonly clusterId: string }
+    | { readonly kind: 'genesis'; readonly clusterId: string; readonly level?: number | undefined }
     | MembersChanged
     | { readonly kind: 'command'; readonly command: Command };
 }
@@ -204,6 +204,7 @@ export class State implements View {
         return { result: undefined, changes: [] };
       case 'genesis':
         this.#clusterId = payload.clusterId;
+        if (payload.level !== undefined) this.#raiseLevel(payload.level);
         return { result: undefined, changes: [] };
       case 'members':
         return this.#applyMembers(payload, entry);

@@ -86,7 +86,7 @@ function tally({ metadata, status }: Service, { assignments, isNodeReady, level 
       serving.add(index);
       if (revision === status.revision) current.add(index);
     } else if (state === 'running' && isLive(one)) unready.add(index);
-    else if (level >= 2 && revision === status.revision && isCompleted(one)) completed.add(index);
+    else if (revision === status.revision && isCompleted(one)) completed.add(index);
   }
   return { running, current, serving, completed, unready };
 }

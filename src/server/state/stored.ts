@@ -14,7 +14,7 @@ const splitLevel = 2;
 
 /** The rows of `object` at `level`. */
 export function rowsOfObject(object: ObjectRow, level: number): readonly Row[] {
-  return level >= splitLevel && isLarge(object) ? [headOf(object), specOf(object)] : [object];
+  return isLarge(object) ? [headOf(object), specOf(object)] : [object];
 }
 
 /** The row writes for an object change at `level`. An unchanged spec row is not written. */

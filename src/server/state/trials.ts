@@ -26,8 +26,7 @@ export function trialFor(
   rows: Rows,
 ): NewReplica | undefined {
   const node = rows.get('node', name);
-  if (rows.level < 4 || node === undefined || !agentSupports(node, 'level3') || isJobMember(service))
-    return undefined;
+  if (node === undefined || !agentSupports(node, 'level3') || isJobMember(service)) return undefined;
   const running = leaving
     .filter(({ spec }) => spec.serviceUid === service.metadata.uid && isAskedFor(service, spec))
     .find((one) => needsTrial(one) && one.spec.node !== name);

@@ -50,9 +50,6 @@ type ChangeRecord = readonly [
   changes: readonly (readonly [table: TableName, name: string, before: Before | null])[],
 ];
 
-/** The level from which records omit unchanged specs. */
-const briefLevel = 2;
-
 /** An empty record that marks the start of the window: no change up to its entry is known. */
 const beginning = ({ index, time }: Pick<Change, 'index' | 'time'>): string =>
   recordText({ index, time, previous: index }, '[]');
@@ -121,7 +118,7 @@ export class ChangeWindow {
   push({ index, time, changes }: Change, level: number = firstLevel): void {
     const previous = this.#kept.at(-1)?.index ?? 0;
     assert(index > previous, 'changes come in the order of their entries');
-    const text = changesText(changes, level >= briefLevel);
+    const text = changesText(changes, true);
     if (isLonger(text, this.#bounds.changeBytesMax)) {
       while (this.bundles.length > 0) this.#dropOldest(); // N4
       this.#kept.push({ index, previous: index, time, changes: [] });

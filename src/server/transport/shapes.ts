@@ -37,6 +37,7 @@ export function isGenesis(value: unknown): value is Genesis {
     genesis !== undefined &&
     isText(genesis['clusterId']) &&
     isText(genesis['name']) &&
+    (genesis['level'] === undefined || isCount(genesis['level'])) &&
     isSmallList(genesis['founders'], isMember)
   );
 }

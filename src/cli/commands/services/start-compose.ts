@@ -15,7 +15,6 @@ import { clusterSizeOf, dataFactsOf, nodeLabel } from '../../../model/data-facts
 import { asService } from '../../../model/jobs/jobs.ts';
 import { stackFactsOf } from '../../../model/network/stack-facts.ts';
 import type { Node, Volume } from '../../../model/objects.ts';
-import { keptProjectLevel } from '../../../model/pasted-form.ts';
 import { workersOf } from '../../../model/scheduling/witness.ts';
 import { imageMountsOf } from '../../../model/services/image-volumes.ts';
 import { recognitionLevel } from '../../../model/volumes/conversion.ts';
@@ -159,11 +158,9 @@ export class ComposeStart {
     }
     await storeValues(client, draft, { env: context.env, say, dryRun });
     await this.#labelNode();
-    if (level >= keptProjectLevel) {
-      const { isSecure } = this.#state.cluster;
-      const whyNot = await keepProject(client, { draft, manifests, isSecure, dryRun });
-      if (whyNot !== undefined) say(`note: the cluster keeps no copy of the Compose file, because ${whyNot}`);
-    }
+    const { isSecure } = this.#state.cluster;
+    const whyNot = await keepProject(client, { draft, manifests, isSecure, dryRun });
+    if (whyNot !== undefined) say(`note: the cluster keeps no copy of the Compose file, because ${whyNot}`);
     if (plan?.node === undefined || plan.conversions.length === 0) return;
     await dryRun();
     const { disks } = this.#protection;
@@ -306,7 +303,7 @@ export class ComposeStart {
     const planned = (): Promise<ProtectionPlan> =>
       planOn(home, this.#import({ fates, disks }).data, this.#planning);
     const plan = await planned();
-    if (!this.#mayAsk || this.#state.level < recognitionLevel) return plan;
+    if (!this.#mayAsk) return plan;
     for (const { title, volume, disk, isWholeDisk } of plan.offers) {
       if (disk === undefined || isWholeDisk) continue;
       const question = `Keep ${title} on the disk ${disk}? Its copy then needs a disk of that name on another node. [y/N] `;
@@ -318,7 +315,7 @@ export class ComposeStart {
   /** Throws CONFLICT for an outdated original. */
   async #recogniseOriginals(node: string | undefined): Promise<ComposeDraft['notes']> {
     const { level, volumes } = this.#state;
-    if (node === undefined || level < recognitionLevel) return [];
+    if (node === undefined) return [];
     const commandFor = (name: string): string =>
       protectCommandOf({ ...this.#request, options: { ...this.#request.options, name } });
     const { recognised, notes } = await recogniseOriginals(this.#client, {

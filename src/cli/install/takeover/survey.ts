@@ -31,7 +31,6 @@ export interface Survey {
   readonly otherPeers: LastState['peers'];
 }
 
-const takeoverLevel = 5;
 /** For a node without a proxy. A closed port shows as much as an open one. */
 const anyPort = 6060;
 
@@ -73,12 +72,6 @@ export async function survey(state: LastState, probes: Probes): Promise<Survey> 
     throw new OrionError(
       'CONFLICT',
       `${stalled.name} responds at ${stalled.at}, although its peer does not, so its apps may still run. Start orion there, or turn that machine off and repeat this command. If only its peer's data is lost, run \`orion cluster recover\` here`,
-    );
-  }
-  if (state.level < takeoverLevel) {
-    throw new OrionError(
-      'LEVEL_TOO_LOW',
-      `a takeover needs orion 0.5.0 on all peers, and this cluster is at feature level ${state.level}. Make sure that the lost machines are off. Then run \`orion cluster recover\`, and \`orion volume failover app/NAME\` for each app`,
     );
   }
   const isLost = (name: string): boolean => name !== self && on.every((one) => one.name !== name); // S3

@@ -154,7 +154,7 @@ function settingObstacles(
   { view }: SurvivalFacts,
 ): readonly Obstacle[] {
   const { node, volumes, users } = group;
-  const isDisposable = (one: Volume): boolean => view.level >= 4 && isExpendable(one);
+  const isDisposable = (one: Volume): boolean => isExpendable(one);
   const hint = `${volumes.some(isCache) ? 'remove `cache: true`, and ' : ''}set \`copies: 1\` and \`failover: auto\``;
   if (volumes.every(isDisposable))
     return [{ kind: 'cache', message: `${volumesHave(volumes)} \`copies: 0\`, and would start empty`, hint }];

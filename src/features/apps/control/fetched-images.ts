@@ -4,7 +4,7 @@
 import { agentSupports } from '../../../model/capabilities.ts';
 import type { Service } from '../../../model/objects.ts';
 import { trustHint } from '../../../model/security/node-trust.ts';
-import { hasImageOn, prefetchedLevel, prefetchOn } from '../../../model/services/prefetched.ts';
+import { hasImageOn, prefetchOn } from '../../../model/services/prefetched.ts';
 import type { Obstacle } from '../../../protocol/api/apps.ts';
 import type { View } from '../../../server/state/view.ts';
 import { isFromRegistry, lacksTrust, prefetchesOf } from '../../prefetch/control/plan.ts';
@@ -15,7 +15,6 @@ import { asStarted, currentRevisionOf, isRunning, replicasOf, type Unit } from '
 
 /** `to`: the nodes on which the unit continues. One of them must have each image. */
 export function unfetchedImages(unit: Unit, to: readonly string[], view: View): readonly Obstacle[] {
-  if (view.level < prefetchedLevel) return [];
   return asStarted(unit).members.flatMap((member) => {
     const runsThere = replicasOf(member, unit).some((one) => isRunning(one) && to.includes(one.spec.node));
     if (runsThere || member.spec.stopped === true) return [];

@@ -49,7 +49,7 @@ export function quorumObstacles(name: string, facts: SurvivalFacts): readonly Ob
   const hasSurvivor = cluster.peers.some(
     (peer) => !peer.witness && !runsOn(peer, node) && absenceOf(peer) === undefined,
   );
-  return [view.level >= 5 && hasSurvivor ? takeover : fewVoters(message, facts)];
+  return [hasSurvivor ? takeover : fewVoters(message, facts)];
 }
 
 /** Two voters fail twice as often as one, so they are never enough, wherever they run. */
@@ -62,7 +62,7 @@ const fewVoters = (message: string, { view }: SurvivalFacts): Obstacle => ({
   kind: 'quorum',
   message,
   hint: `${addMachineHint}, until there are three voters`,
-  ...(view.level >= 5 && { smallCluster: 'few-voters' }),
+  smallCluster: 'few-voters',
 });
 
 /** Gives the cluster's size as one obstacle instead of each of its effects. `volumes`: those of the app. */

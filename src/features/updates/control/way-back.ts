@@ -131,7 +131,7 @@ export function laterChangeWithData(facts: VolumeFacts, app: AppMembers, since: 
 
 /** Whether the data from before the log index `since` is known to be out of reach. */
 const needsOtherData = (facts: VolumeFacts, app: AppMembers, since: number): boolean =>
-  facts.view.level >= 5 && unreportedNodes(facts).length === 0 && !canRestore(facts, app, since);
+  unreportedNodes(facts).length === 0 && !canRestore(facts, app, since);
 
 function canRestore(facts: VolumeFacts, app: AppMembers, since: number): boolean {
   const keptAt = keptDataTime(app, rowsOf(facts.view), since) ?? '';

@@ -8,7 +8,6 @@ import { joinsEngine, wantedNames } from '../../../model/network/shared-networks
 import type { Service } from '../../../model/objects.ts';
 import { secretsOf } from '../../../model/security/secret-references.ts';
 import { settingsOf } from '../../../model/services/references.ts';
-import { versionLevel } from '../../../model/services/same-image.ts';
 import type { Rows } from '../../../server/state/rows.ts';
 
 /** When a replica may have such a client: as soon as it is placed, once the proxies get it, or never. */
@@ -16,12 +15,9 @@ export function whenExposed(service: Service, rows: Rows): 'placed' | 'ready' | 
   const { spec } = service;
   if (spec.container?.network === 'host' || spec.ports.some(({ port }) => port !== undefined))
     return 'placed';
-  const isExposed = rows.level < versionLevel ? isExposedAtLevel4(service) : isReachable(service, rows);
+  const isExposed = isReachable(service, rows);
   return isExposed ? 'ready' : undefined;
 }
-
-const isExposedAtLevel4 = ({ spec }: Service): boolean =>
-  spec.ports.length > 0 || (spec.model ?? spec.networks) !== undefined;
 
 /** A port that is only declared counts if a route or another app leads to it. */
 function isReachable(service: Service, rows: Rows): boolean {

@@ -45,7 +45,7 @@ export function servingRevision(rows: Rows, { metadata: { name }, status }: Serv
   const revision = rows.revisionsOf(name).findLast(isGood)?.revision;
   const serves = (one: Assignment): boolean =>
     one.spec.revision === revision && isServing(one, rows.get('node', one.spec.node));
-  const isEarlier = rows.level >= versionLevel && revision !== status.revision;
+  const isEarlier = revision !== status.revision;
   return isEarlier && rows.assignmentsOfService(name).some(serves) ? revision : undefined;
 }
 
@@ -114,7 +114,7 @@ export function obstacleToUpdate(
 
 /** The operation on a volume of the app that keeps an update from stopping it. Below level 5, only volumes with data count. */
 export function obstacleInVolumes(rows: Rows, app: AppMembers): string | undefined {
-  const volumes = rows.level < 5 ? readyVolumes(rows, app) : scopeOfApp(app, rows.all('volume')).volumes;
+  const volumes = scopeOfApp(app, rows.all('volume')).volumes;
   return obstacleInHolds('update', { services: [], volumes });
 }
 

@@ -3,7 +3,6 @@
 
 import type { AppMembers } from '../../../model/apps.ts';
 import type { RevisionRow } from '../../../model/records.ts';
-import { versionLevel } from '../../../model/services/same-image.ts';
 import type { Rows } from '../../../server/state/rows.ts';
 
 /** `since`: the log index of the earliest change that is undone. Undefined if no revision is that recent. */
@@ -17,7 +16,6 @@ export function keptDataTime({ services }: AppMembers, rows: Rows, since: number
 /** Nothing is kept for a revision that was replaced before it got its image, such as one with a mistyped tag. */
 function firstToRun(rows: Rows, service: string, since: number): RevisionRow | undefined {
   const later = rows.revisionsOf(service).filter(({ index }) => index >= since);
-  if (rows.level < versionLevel) return later[0];
   return later.find(mayHaveRun) ?? later[0];
 }
 

@@ -42,9 +42,7 @@ export const isCopied = ({ spec }: Volume): boolean => policyOf(spec).copies > 0
 
 /** On a single machine the default of one copy cannot be met. That is no fault, except below level 5 after the loss of a holder. */
 export const expectsHolder = ({ spec, status }: Volume, view: View): boolean =>
-  workersOf(view.nodes.values()).length > 1 ||
-  spec.copies !== undefined ||
-  (view.level < 5 && (status.hadHolder ?? status.holders) !== undefined);
+  workersOf(view.nodes.values()).length > 1 || spec.copies !== undefined;
 
 export const copiesWanted = ({ volumes }: VolumeGroup): number =>
   Math.max(...volumes.map(({ spec }) => policyOf(spec).copies));

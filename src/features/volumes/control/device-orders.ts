@@ -110,6 +110,6 @@ function endpointOn(volume: Volume, node: string | undefined, facts: VolumeFacts
     sizeBytes,
     isBound: phase === 'complete',
     ...(port !== undefined && { port }),
-    ...(facts.view.level >= 5 && report.isWriteThrough === true && { isWriteThrough: true }),
+    ...(report.isWriteThrough === true && { isWriteThrough: true }),
   };
 }

@@ -70,10 +70,7 @@ export const isLost = (volume: Volume, facts: VolumeFacts): boolean =>
 function failoverScope(group: VolumeGroup, isOwnerGone: boolean, facts: VolumeFacts): FailoverScope {
   const { volumes } = group;
   const isUncopied = (one: Volume): boolean =>
-    facts.view.level >= 4 &&
-    one.status.phase === 'ready' &&
-    !isCopied(one) &&
-    unknownLaterData(one, facts) === undefined;
+    one.status.phase === 'ready' && !isCopied(one) && unknownLaterData(one, facts) === undefined;
   const broken = isOwnerGone ? volumes : unservedVolumes(group, facts);
   const hasDisks = !hasFailedPlace(facts.view.nodes.get(group.node), broken);
   if (hasDisks && broken.length > 0 && broken.length < volumes.length && broken.every(isUncopied))
@@ -158,7 +155,7 @@ export function planFailover(
   isOwnerGone = isDown(group.node, facts.view),
 ): DetailedPlan {
   const scope = failoverScope(group, isOwnerGone, facts);
-  const subject = facts.view.level >= 4 ? groupNameOf(group, name) : name;
+  const subject = groupNameOf(group, name);
   const command = `orion volume failover ${subject}`;
   const valuable = scope.emptied.find((one) => !isExpendable(one));
   const context = { command: valuable === undefined ? command : `${command} --empty`, isOwnerGone };

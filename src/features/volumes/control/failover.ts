@@ -188,7 +188,7 @@ function lostSecondsOf(
 
 /** An agent of 0.3.0 overwrites a copy that the volume does not continue, and may still run at level 4. */
 const keepsSuperseded = (node: string, { view }: VolumeFacts): boolean =>
-  view.level >= 4 && agentSupports(view.nodes.get(node), 'level4');
+  agentSupports(view.nodes.get(node), 'level4');
 
 /** Why the settings or the state of the group rule out an automatic failover, whatever its copies are. */
 function obstacleToAutomatic(group: VolumeGroup, facts: VolumeFacts): string | undefined {
@@ -249,7 +249,7 @@ export function isFailoverDue(group: VolumeGroup, facts: VolumeFacts): boolean {
   if (policy === undefined) return false;
   const target = losslessTargetOf(volumes);
   if (target !== undefined) return isPromotionDue(group, target, facts);
-  const failedMs = view.level < 4 ? undefined : diskFailedMs(group, facts);
+  const failedMs = diskFailedMs(group, facts);
   if (failedMs !== undefined) return failedMs >= policy.afterSeconds * 1_000;
   if (!isDown(node, view) || states.silentMs(node) < limits.nodeDownMs) return false;
   // Successors would wait anyway, and the owner may yet return.

@@ -30,7 +30,7 @@ interface EntryOnNode {
 }
 
 export function keptTransfersOf(facts: VolumeFacts): readonly KeptTransfer[] {
-  const recent = facts.view.level < 5 ? undefined : recentEntriesOf(facts);
+  const recent = recentEntriesOf(facts);
   if (recent === undefined || recent.size === 0) return [];
   return groupsIn(facts.view).flatMap((group) => {
     const volumes = group.volumes.filter(

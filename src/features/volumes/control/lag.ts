@@ -50,7 +50,7 @@ export class LagBounds {
     const { view, states } = this.#facts;
     const isRenewing = states.hadContact(group.node) && states.silentMs(group.node) < limits.nodeUnknownMs;
     const volumes = group.volumes.filter(reliesOnCopy);
-    if (view.level < 5 || !isRenewing || volumes[0]?.status.fence?.acknowledged !== true) return [];
+    if (!isRenewing || volumes[0]?.status.fence?.acknowledged !== true) return [];
     for (const [key, { untilMs }] of this.#grants)
       if (untilMs + limits.nodeUnknownMs <= this.#nowMs()) this.#grants.delete(key);
     const scale = lagScaleOf(group, view.level);

@@ -73,8 +73,7 @@ export function withLiveStatus(volume: Volume, facts: VolumeFacts): Volume {
     status: {
       ...status,
       copies,
-      ...(facts.view.level >= 4 &&
-        (copies[0] ?? status.backup) !== undefined && { asOf: new Date(states.wallMs()).toISOString() }),
+      ...((copies[0] ?? status.backup) !== undefined && { asOf: new Date(states.wallMs()).toISOString() }),
       ...(sizeBytes !== undefined && { sizeBytes }),
       ...(usedPercent !== undefined && { usedPercent }),
       ...(status.mirror !== undefined && losesNothing(group, facts) && { losesNothing: true }),

@@ -83,7 +83,7 @@ export function mirrorAsSource(
     : timeOfStaleImage(volume, node, copyTimes, facts);
   if (time === undefined || (!isCurrent && copies.some((copy) => copy.time > time))) return undefined;
   const number = 1 + Math.max(0, ...copies.map((copy) => copy.number));
-  const hasCrashed = isCurrent && view.level >= 5 && report.isSuspect === true; // M8
+  const hasCrashed = isCurrent && report.isSuspect === true; // M8
   return {
     ...volumeEpoch(volume),
     copy: { uid: metadata.uid, epoch, number, time },

@@ -85,7 +85,7 @@ function nextMirrorChange(
         ? row !== undefined && (volume.spec.disk !== undefined || !canWriteThrough(row, view.level))
         : mayLackWrites(volume, facts);
     const hasCrashed = row !== undefined && deviceReportOn(group.node, volume, facts)?.isSuspect === true;
-    return { kind: view.level >= 5 && (isUnsure || hasCrashed) ? 'renew' : 'release' }; // M7, M8
+    return { kind: isUnsure || hasCrashed ? 'renew' : 'release' }; // M7, M8
   }
   if (owner === 'broken') return { kind: 'release' };
   if (chosen !== undefined && chosen !== mirror.node) return { kind: 'pair', node: chosen };

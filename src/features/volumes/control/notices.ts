@@ -17,7 +17,6 @@ export const damageOf = (volume: Volume, states: VolumeStates): VolumeNotice | u
   noticesOf(volume, states).find(({ kind }) => kind === 'damage');
 
 export function noticeSteps({ volumes }: VolumeGroup, { view, states }: VolumeFacts): readonly VolumeStep[] {
-  if (view.level < 4) return [];
   return volumes.flatMap((volume) =>
     noticesOf(volume, states)
       .slice(0, copyLimits.noticesMax)

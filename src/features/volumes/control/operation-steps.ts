@@ -15,7 +15,6 @@ import { deadlineOfLastCopy, operationDeadlines, stopLimitMs } from '../../../mo
 import type { Assignment, Service, Volume } from '../../../model/objects.ts';
 import { isLive, isTrial, messageOfReplica } from '../../../model/services/replica.ts';
 import { dependentsOf, stopMsOf } from '../../../model/services/stop-order.ts';
-import { recognitionLevel } from '../../../model/volumes/conversion.ts';
 import { compareGenerations } from '../../../model/volumes/generations.ts';
 import type { OperationStep } from '../../../model/volumes/operation-commands.ts';
 import {
@@ -188,7 +187,7 @@ function finalReads(
     readAt[volume.metadata.name] = result.generation.time;
     if (result.marks !== undefined) marks[volume.metadata.name] = result.marks;
   }
-  return { readAt, ...(observed.rows.level >= recognitionLevel && { marks }) };
+  return { readAt, marks };
 }
 
 function stopLimitOf({ spec }: Assignment, { volumes }: ActiveOperation, rows: OperationRows): number {

@@ -55,8 +55,7 @@ export function ordersByNode(facts: VolumeFacts): ReadonlyMap<string, CopyOrders
     orders.set(node, own);
     return own;
   };
-  const hasLevel4 = (node: string): boolean =>
-    facts.view.level >= 4 && agentSupports(facts.view.nodes.get(node), 'level4');
+  const hasLevel4 = (node: string): boolean => agentSupports(facts.view.nodes.get(node), 'level4');
   for (const { metadata, spec } of facts.view.nodes.values())
     if (spec.disks !== undefined && hasLevel4(metadata.name)) of(metadata.name).disks = [...spec.disks];
   for (const group of [...groupsIn(facts.view), ...groupsBeingFilled(facts)]) {
@@ -108,7 +107,7 @@ export function ordersByNode(facts: VolumeFacts): ReadonlyMap<string, CopyOrders
 
 function isEndangered(name: string, { view, states }: VolumeFacts): boolean {
   const volume = view.table('volume').get(name);
-  if (volume === undefined || view.level < 4) return false;
+  if (volume === undefined) return false;
   return (
     isDown(volume.status.node ?? '', view) ||
     isMissing(volume, states) ||
@@ -211,7 +210,7 @@ function fateOfDiscardedCopy(
   { view, states }: VolumeFacts,
 ): CopyOrders['discard'][number]['fate'] {
   const copy = copyIn(states.current.get(node), volume.metadata);
-  if (copy === undefined || view.level < 4) return undefined;
+  if (copy === undefined) return undefined;
   if (damageOf(volume, states) !== undefined) return 'keep';
   const hasSame = (holder: string): boolean => {
     const other = copyIn(states.current.get(holder), volume.metadata);

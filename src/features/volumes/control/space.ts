@@ -8,7 +8,7 @@ import { copyIn, directoryIn, type VolumeStates } from './states.ts';
 
 /** Whether `node` has earlier files of the volume, from which a copy starts. */
 function canReuse({ metadata, status }: Volume, node: string, { view, states }: VolumeFacts): boolean {
-  if (view.level < 4 || !agentSupports(view.nodes.get(node), 'level4')) return false;
+  if (!agentSupports(view.nodes.get(node), 'level4')) return false;
   const state = states.last.get(node);
   const isOutdated = (directoryIn(state, metadata)?.epoch ?? Infinity) < status.epoch;
   return isOutdated || state?.kept.some(({ uid, isReusable }) => uid === metadata.uid && isReusable) === true;

@@ -39,7 +39,7 @@ export function suspensionSteps(group: VolumeGroup, peers: Peers, facts: VolumeF
 export function lacksVoters({ node, users }: VolumeGroup, peers: Peers, { level, nodes }: View): boolean {
   const voters = peers.filter(({ voter }) => voter);
   const owner = nodes.get(node);
-  if (level < 5 || voters.length >= tolerantVoters || owner === undefined) return false;
+  if (voters.length >= tolerantVoters || owner === undefined) return false;
   const isOnVoter = voters.some((peer) => runsOn(peer, owner));
   if (!users.some(({ metadata }) => impliedFailoverLabel in metadata.labels))
     return isOnVoter && voters.length > 1;

@@ -32,7 +32,7 @@ export function deleteVolume(overlay: Overlay, command: CommandOf<'volume.delete
   if (users.length > 0) return refused('CONFLICT', ['volume-mounted', name, ...users.slice(0, 10)]);
   overlay.delete(volume);
   // Former owners and holders may have data of it, too, and so may the node of an unfinished conversion.
-  const wasFilled = overlay.level >= 4 && (operation ?? volume.status.results) !== undefined;
+  const wasFilled = (operation ?? volume.status.results) !== undefined;
   const mayHaveData = (node: Node): boolean =>
     node.metadata.name === nodeName ||
     ((volume.status.phase === 'ready' || wasFilled) && agentSupports(node, 'level3'));

@@ -81,7 +81,7 @@ export function otherVersionField(
   const services = (version?.differences ?? [])
     .filter(({ name, stays }) => stays !== true && jobNameOf(name) === undefined)
     .map(({ name }) => name);
-  if (level < 5 || services.length === 0) return {};
+  if (services.length === 0) return {};
   return { otherVersion: { services, ...(kind !== 'copy' && { entry: id }) } };
 }
 

@@ -78,7 +78,6 @@ export class VersionFeed {
     const changed = this.#changed;
     this.#changed = undefined;
     this.#level = view.level;
-    if (view.level < 5) return;
     const memberNamed = (name: string): AppMember | undefined =>
       view.services.get(name) ?? view.table('job').get(jobNameOf(name) ?? '');
     const isConcerned = ({ users }: VolumeGroup): boolean =>

@@ -62,7 +62,7 @@ export class Logins {
       ticket: this.#credentials.issue('ticket', subject),
       ...(isForwarded(raw.socket) && { routed: true }),
       ...(subject.parent !== undefined && { delegated: true }),
-      ...(isOwn && !isRemembered && view.level >= 5 && { rememberable: true }),
+      ...(isOwn && !isRemembered && { rememberable: true }),
       ...(isOwn && isInvited(view.table('token').get(subject.name)?.metadata.labels) && { invited: true }),
     });
   }

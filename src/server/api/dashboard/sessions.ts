@@ -102,11 +102,6 @@ export function sessionRoutes(credentials: SessionCredentials, logins: Logins): 
         );
       }
       // Earlier releases would let the new session outlive its parent.
-      if (parent !== undefined && view.level < 4)
-        throw new OrionError(
-          'LEVEL_TOO_LOW',
-          'Logging in another device needs feature level 4: upgrade all peers.',
-        );
       const code = credentials.issue('link', {
         ...token,
         ...(parent && { parent }),

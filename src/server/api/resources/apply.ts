@@ -10,7 +10,6 @@ import { verdictUnder } from '../../../model/holds/admission.ts';
 import { holdOfService } from '../../../model/holds/hold.ts';
 import { programsIn } from '../../../model/jobs/jobs.ts';
 import { mistakesIn, mistakeText } from '../../../model/manifest/mistakes.ts';
-import { releasedManifest } from '../../../model/manifest/released-form.ts';
 import { archivesOf } from '../../../model/services/mounted-files.ts';
 import { volumeNamesOf } from '../../../model/services/volumes.ts';
 import { sharedDirectoryOf, writersWarningsOf } from '../../../model/volumes/writers.ts';
@@ -71,17 +70,14 @@ async function apply(call: Call, read: () => Promise<Content>): Promise<FastifyR
   const preconditions = call.readPreconditions();
   const { body, ...more } = await read();
   const parsed = await context.bodies.manifests(body);
-  const { manifests, ...fileKeys } = await sealFileKeys(
-    view.level < 3 ? parsed.map(releasedManifest) : parsed,
-    {
-      view: context.unredactedView,
-      registrar: context.registrar,
-      openSecret: (use) => context.registrar.openSecret(use),
-      archives: context.ports.archives,
-      catchUp: () => context.controlPlane.readBarrier(),
-      isDeveloper: restrictedRoleOf(request.raw) !== undefined,
-    },
-  );
+  const { manifests, ...fileKeys } = await sealFileKeys(parsed, {
+    view: context.unredactedView,
+    registrar: context.registrar,
+    openSecret: (use) => context.registrar.openSecret(use),
+    archives: context.ports.archives,
+    catchUp: () => context.controlPlane.readBarrier(),
+    isDeveloper: restrictedRoleOf(request.raw) !== undefined,
+  });
   const command: ApplyCommand = {
     kind: 'manifest.apply',
     manifests,
@@ -171,9 +167,7 @@ const stopped = (view: View, { changes }: ApplyResponse): readonly string[] =>
     if (service?.spec.stopped === true)
       return `service "${name}" is stopped and stays so: \`orion start ${name}\` runs it`;
     const hold = service && action !== 'unchanged' ? holdOfService(service) : undefined;
-    return view.level >= 5 && verdictUnder(hold, 'edit') === 'wait'
-      ? `service "${name}" changes after ${hold?.title}`
-      : [];
+    return verdictUnder(hold, 'edit') === 'wait' ? `service "${name}" changes after ${hold?.title}` : [];
   });
 
 /** Routes that lose their service: those of other owners, which stay. */

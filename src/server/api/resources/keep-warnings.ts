@@ -4,7 +4,6 @@ import { MiB } from '../../../lib/limits.ts';
 import { appNamed, appNameOf, volumesOfApp } from '../../../model/apps.ts';
 import type { Service, Volume } from '../../../model/objects.ts';
 import { namesNewImage } from '../../../model/services/image-changes.ts';
-import { versionLevel } from '../../../model/services/same-image.ts';
 import type { View } from '../../state/view.ts';
 
 const GiB = 1_024 * MiB;
@@ -17,7 +16,7 @@ export function keepWarnings(
   index: number,
   withReports: (volume: Volume) => Volume,
 ): readonly string[] {
-  if (view.level < versionLevel || view.table('volume').size === 0) return [];
+  if (view.table('volume').size === 0) return [];
   const hasNewImage = ({ metadata }: Service): boolean => {
     const [row, before] = view.revisionsOf(metadata.name).toReversed();
     return row?.index === index && before !== undefined && namesNewImage(before.spec, row.spec);

@@ -9,7 +9,7 @@
 
 import { isOrionError, passingCodes } from '../../../lib/errors.ts';
 import { agentSupports } from '../../../model/capabilities.ts';
-import { type CommandBody, commandLevels } from '../../../model/command.ts';
+import { type CommandBody } from '../../../model/command.ts';
 import type { MachineProbe, ProbeOutcome } from '../../../model/network/machine-probe.ts';
 import { failsOverEarly } from '../../../model/services/early-failover.ts';
 import { probeNode } from '../../../protocol/agent/checks.ts';
@@ -62,7 +62,7 @@ export class FailureDetector implements Controller {
 
   tick(): void {
     const { view, survey, heardMs, nowMs, onError } = this.#options;
-    if (this.#term === undefined || view.level < commandLevels['node.unreachable']) return;
+    if (this.#term === undefined) return;
     for (const node of view.nodes.values()) {
       const { name } = node.metadata;
       if (this.#suspects.size >= suspectsMax) return;

@@ -126,7 +126,7 @@ export class JobReconciler {
   #nodesWithoutOutputs({ metadata: { name } }: Job): readonly string[] {
     const view = this.#view;
     const hasFollowers = [...view.table('job').values()].some(({ spec }) => spec.after?.includes(name));
-    if (view.level < 3 || !hasFollowers) return [];
+    if (!hasFollowers) return [];
     return [...view.nodes.values()]
       .filter((node) => !agentSupports(node, 'level3'))
       .map(({ metadata }) => metadata.name);

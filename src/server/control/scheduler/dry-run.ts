@@ -151,7 +151,7 @@ function warningsOf(
   }
   const replaced = slots.filter(({ current, old }) => current === undefined && old.some(isLive)).length;
   if (replaced > 0) {
-    const hasData = level >= 3 && slots.some(({ old }) => old.some((one) => sharesData(service, one)));
+    const hasData = slots.some(({ old }) => old.some((one) => sharesData(service, one)));
     const how =
       isRecreated(service) || hasData ? 'stop before new ones start' : 'are replaced, one after the other';
     warnings.push(`service "${name}": ${replaced} running replica(s) ${how}`);

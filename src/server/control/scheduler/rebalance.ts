@@ -147,8 +147,7 @@ function mayMove(service: Service, view: View): boolean {
     return false;
   if (spec.placement.plugin !== undefined || spec.app !== undefined) return false;
   if (isRecreated(service) || spec.rollout?.surge === 0) return false;
-  if (view.assignmentsOfService(metadata.name).some((row) => view.level >= 3 && sharesData(service, row)))
-    return false;
+  if (view.assignmentsOfService(metadata.name).some((row) => sharesData(service, row))) return false;
   if (resultOf(status.conditions) !== 'complete') return false;
   const rows = view.assignmentsOfService(metadata.name);
   return rows.every((row) => isLive(row) && row.spec.successor === undefined);

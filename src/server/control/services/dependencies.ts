@@ -111,7 +111,7 @@ function hasCurrentReplica(service: Service, view: View): boolean {
 function waitInAppFor(service: Service, dependency: Service, view: View): Wait | undefined {
   const wait = waitInApp(dependency, view);
   const own = revisionOf(service, view);
-  if (wait === undefined || view.level < 4 || own?.result !== 'complete') return wait;
+  if (wait === undefined || own?.result !== 'complete') return wait;
   if (!isStep(dependency.spec)) return isAvailable(dependency) ? undefined : wait;
   const isLater = (revisionOf(dependency, view)?.index ?? 0) > own.index;
   return isLater && wait.failure !== undefined ? undefined : wait;

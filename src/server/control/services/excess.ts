@@ -33,7 +33,7 @@ export function excessOf({ service, slots, view, pass }: Omit<Situation, 'rollou
     .filter(({ spec }) => spec.desired === 'running')
     .filter((one) => !isAskedFor(service, one.spec) || isOvertaken(one))
     .sort((a, b) => b.spec.index - a.spec.index);
-  if (excess.length === 0 || view.level < 4 || service.spec.everyNode === true) return excess;
+  if (excess.length === 0 || service.spec.everyNode === true) return excess;
   const serves = (one: Assignment): boolean => isServing(one, view.nodes.get(one.spec.node));
   const unserved = slots.filter(
     ({ current, old }) =>

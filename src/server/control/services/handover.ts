@@ -34,7 +34,7 @@ export function heldCreation(
   const node = view.nodes.get(name);
   const needsPreparation =
     hasOwnFiles(service.spec) || (service.spec.volumes ?? service.spec.namedFiles) !== undefined;
-  if (view.level < 3 || !needsPreparation || !old.some(isReserving) || node === undefined) return undefined;
+  if (!needsPreparation || !old.some(isReserving) || node === undefined) return undefined;
   if (!agentSupports(node, 'level3')) return undefined;
   if (misfitWhileHeld(service, node, freeCapacityOf(node, view.assignmentsOfNode(name))) !== undefined)
     return undefined;

@@ -86,9 +86,9 @@ export function relocate({ service, misplaced, view, pass }: Relocating): {
   readonly obstacle: Obstacle | undefined;
 } {
   const { strategy, surge, unavailable } = rolloutRules(service.spec, view.level);
-  const hasData = view.level >= 3 && misplaced.some((one) => sharesData(service, one));
-  const startsFirst = view.level >= 2 && strategy === 'rolling' && surge > 0 && !hasData; // M2
-  const stopsSome = view.level >= 2 && strategy === 'rolling' && !startsFirst;
+  const hasData = misplaced.some((one) => sharesData(service, one));
+  const startsFirst = strategy === 'rolling' && surge > 0 && !hasData; // M2
+  const stopsSome = strategy === 'rolling' && !startsFirst;
   const most = startsFirst ? surge : Math.max(1, unavailable) - (stopsSome ? missingOf(service, view) : 0);
   const commands: ControlCommand[] = [];
   const staysBound = ({ spec }: Assignment): number => Number(boundNode(service, spec.index) === spec.node);

@@ -15,7 +15,6 @@ import { isStuck } from './slots.ts';
 
 /** Whether a returned replica has yet to report whether it serves (N1). */
 export const awaitsReport = (assignments: readonly Assignment[], { level, nodes }: View): boolean =>
-  level >= 4 &&
   assignments.some(
     (one) =>
       one.status.state === 'starting' &&

@@ -95,7 +95,7 @@ export function progressOf(input: ProgressInput): RolloutProgress {
   };
 
   const isHealthy = (one: Assignment): boolean => {
-    if (view.level < 2 || !isReady(one) || (isOver && one.spec.replaces === undefined)) return isSettled(one);
+    if (!isReady(one) || (isOver && one.spec.replaces === undefined)) return isSettled(one);
     const isNodeReady = view.nodes.get(one.spec.node)?.status.state === 'ready';
     return isNodeReady && healthySinceMs(one) <= wallMs;
   };

@@ -25,6 +25,7 @@ const genesisIndex = asIndex(1);
 
 export class Bootstrap {
   readonly #name: string;
+  readonly #level: number;
   readonly #founders: readonly PeerId[];
   readonly #self: Member;
   readonly #log: LogStore;
@@ -33,6 +34,8 @@ export class Bootstrap {
 
   constructor(options: {
     name: string;
+    /** At which a new cluster begins. */
+    level: number;
     founders: readonly PeerId[];
     self: Member;
     log: LogStore;
@@ -40,6 +43,7 @@ export class Bootstrap {
     hash: (text: string) => string;
   }) {
     this.#name = options.name;
+    this.#level = options.level;
     this.#founders = options.founders;
     this.#self = options.self;
     this.#log = options.log;
@@ -66,7 +70,7 @@ export class Bootstrap {
       const { api, raft } = storeId === this.#self.storeId ? this.#self : this.#heard(storeId);
       return { storeId, peerId, api, raft };
     });
-    return makeGenesis({ name: this.#name, founders: members }, this.#hash);
+    return { ...makeGenesis({ name: this.#name, founders: members }, this.#hash), level: this.#level };
   }
 
   #heard(storeId: StoreId): PeerIdentity {

@@ -183,7 +183,6 @@ function withVolumes(overlay: Overlay, member: Service): Service {
 }
 
 export function refusedApps(overlay: Overlay, manifests: readonly Manifest[]): ApplyResult | undefined {
-  if (overlay.level < 3) return undefined;
   return manifests
     .map((one, number) =>
       refusedApp(

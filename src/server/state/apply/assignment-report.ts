@@ -5,7 +5,6 @@ import { isAttempt } from '../../../model/jobs/jobs.ts';
 import type { Assignment } from '../../../model/objects.ts';
 import { crashesAfter } from '../../../model/services/crashes.ts';
 import { isCompleted, isEnded, isInterrupted, isLive, isReady } from '../../../model/services/replica.ts';
-import { versionLevel } from '../../../model/services/same-image.ts';
 import type { Overlay } from '../overlay.ts';
 import { mayRunAgain } from './assignment-stop.ts';
 import { bindReported } from './binding.ts';
@@ -28,11 +27,11 @@ export function reportAssignments(overlay: Overlay, command: CommandOf<'assignme
     if (isAttempt(assignment)) {
       recordJobImage(overlay, assignment, report);
       recordRanImage(overlay, assignment, report);
-      if (overlay.level >= versionLevel && report.image !== undefined) recordLaterImage(overlay, reported);
+      if (report.image !== undefined) recordLaterImage(overlay, reported);
       reportAttempt(overlay, reported, report);
       continue;
     }
-    if (overlay.level >= 3 && report.image !== undefined) recordImage(overlay, assignment, report.image);
+    if (report.image !== undefined) recordImage(overlay, assignment, report.image);
     recordTag(overlay, assignment, report);
     maybeRecordWriter(overlay, reported);
     maybeRecordEnd(overlay, reported);
@@ -51,7 +50,7 @@ export function reportAssignments(overlay: Overlay, command: CommandOf<'assignme
 /** G1 of ../last-good.ts. The assignment itself is deleted when a later revision replaces it. */
 function maybeRecordEnd(overlay: Overlay, replica: Assignment): void {
   const { service, serviceUid, revision, workload } = replica.spec;
-  if (overlay.level < 4 || workload.restart !== 'on-failure') return;
+  if (workload.restart !== 'on-failure') return;
   if (!isEnded(replica) || isInterrupted(replica)) return;
   const row = overlay.revisionsOf(service).find((one) => one.revision === revision);
   if (row?.serviceUid === serviceUid && row.hasEnded !== true)
@@ -60,7 +59,7 @@ function maybeRecordEnd(overlay: Overlay, replica: Assignment): void {
 
 /** A revision that has completed with zero replicas becomes the last good one when a replica works. */
 function maybeRecordTried(overlay: Overlay, replica: Assignment): void {
-  if (overlay.level < 4 || !(isReady(replica) || isCompleted(replica))) return;
+  if (!(isReady(replica) || isCompleted(replica))) return;
   const { service, serviceUid, revision } = replica.spec;
   const row = overlay.revisionsOf(service).find((one) => one.revision === revision);
   if (row?.serviceUid !== serviceUid || row.isUntried !== true) return;
@@ -76,13 +75,12 @@ const hasNeverRun = ({ spec }: Assignment, { reason, message }: AssignmentReport
   spec.evicted === true && reason === 'STOPPED' && message === undefined;
 
 function withReport(assignment: Assignment, report: AssignmentReport, { level, time }: Overlay): Assignment {
-  const added = level >= 3 && sinceLevel3(assignment, report, time);
+  const added = sinceLevel3(assignment, report, time);
   // The ports stay open while a container or its agent restarts.
-  const exposed = level >= 4 ? (report.exposed ?? assignment.status.exposed) : undefined;
-  const crashes = level >= 4 ? crashesAfter(assignment.status, report, time) : undefined;
+  const exposed = report.exposed ?? assignment.status.exposed;
+  const crashes = crashesAfter(assignment.status, report, time);
   const status = { ...statusOf(report), ...added, ...(exposed && { exposed }), ...(crashes && { crashes }) };
   const reported = { ...assignment, status };
-  if (level < 2) return reported;
   const ready = report.ready !== undefined && { ready: report.ready && isLive(assignment) }; // A6
   const updated = { ...reported, status: { ...reported.status, ...ready } };
   if (!isReady(updated)) return updated;

@@ -15,7 +15,7 @@ export function askToStop(overlay: Overlay, assignment: Assignment, cause: StopC
   if (hasStopped && !mayRunAgain(overlay, assignment)) overlay.delete(assignment);
   else {
     const { readySince: _readySince, ...status } = assignment.status;
-    const stopCause = overlay.level >= 4 ? (alone.spec.stopCause ?? cause) : undefined;
+    const stopCause = alone.spec.stopCause ?? cause;
     overlay.put('assignment', {
       ...alone,
       spec: { ...alone.spec, desired: 'stopped', ...(stopCause !== undefined && { stopCause }) },
@@ -25,5 +25,4 @@ export function askToStop(overlay: Overlay, assignment: Assignment, cause: StopC
 }
 
 /** A3. Whether the agent may have started the replica since its last report. */
-export const mayRunAgain = (overlay: Overlay, assignment: Assignment): boolean =>
-  overlay.level >= 2 && isReserving(assignment);
+export const mayRunAgain = (overlay: Overlay, assignment: Assignment): boolean => isReserving(assignment);

@@ -172,7 +172,7 @@ export function placeReplica(
       ...(trial === undefined ? asksForVolumesOn(overlay, service, node) : { trial }),
       ...mountRulesFor(overlay, service),
       ...(trial === undefined && keepFor(overlay, service, node)),
-      ...(overlay.level >= 2 && { fence: overlay.nextFence() }),
+      fence: overlay.nextFence(),
     },
     status: { state: 'pending', sequence: 0, ports: {}, restarts: 0 },
   };
@@ -296,7 +296,7 @@ function obstacleOnNode(
 /** A9 to A11, A14: the operations, and replicas of other services and jobs, that keep one of `service` from starting on `node`. */
 export function obstacleFromOthers(overlay: Overlay, service: Service, node: string): Reason | undefined {
   const { app, mounts, volumes } = service.spec;
-  if (overlay.level < 3 || (app ?? mounts ?? volumes) === undefined) return undefined;
+  if ((app ?? mounts ?? volumes) === undefined) return undefined;
   const busy = suspendingVolume(service, overlay); // A11
   if (busy !== undefined) return ['volume-suspends', busy.metadata.name, busy.status.operation?.kind ?? ''];
   const writer = formerWriter(service, overlay.assignmentsOfNode(node), (name) =>

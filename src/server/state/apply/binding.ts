@@ -49,7 +49,7 @@ export function ownerOf(overlay: Overlay, name: string): Service | undefined {
 }
 
 /** Adds bindings to the owner `name`. They replace those with the same index and node, and those that are `obsolete`. */
-function putBindings(
+export function putBindings(
   overlay: Overlay,
   name: string,
   added: readonly Binding[],
@@ -71,7 +71,7 @@ const union = (a: readonly string[] = [], b: readonly string[]): string[] =>
   [...new Set([...a, ...b])].slice(-limits.dataPathsMax).sort();
 
 /** D2. `isConfirmed`: the replica has started with `data`. */
-function bind(overlay: Overlay, { spec }: Assignment, data: ReplicaData, isConfirmed: boolean): void {
+export function bind(overlay: Overlay, { spec }: Assignment, data: ReplicaData, isConfirmed: boolean): void {
   const { service: name, index, node } = spec;
   const owner = ownerOf(overlay, name);
   if (owner === undefined || spec.unbound === true || isBoundElsewhere(owner, spec)) return;
@@ -90,10 +90,11 @@ function bind(overlay: Overlay, { spec }: Assignment, data: ReplicaData, isConfi
   else putBindings(overlay, name, [binding], (one) => one.index === index && one.released === true);
 }
 
-const hasStarted = ({ status }: Assignment): boolean => (status.startedAt ?? status.exitCode) !== undefined;
+export const hasStarted = ({ status }: Assignment): boolean =>
+  (status.startedAt ?? status.exitCode) !== undefined;
 
 /** For replicas whose agents have not reported their data. */
-const assumedData = ({ spec }: Assignment): ReplicaData => ({
+export const assumedData = ({ spec }: Assignment): ReplicaData => ({
   mounts: dataMountsOf(spec.workload),
   imageVolumes: [],
 });
@@ -107,19 +108,19 @@ export function bindReported(overlay: Overlay, replica: Assignment): void {
 
 /** Binds a replica whose node went down, since it may have started (D1). */
 export function bindAssumed(overlay: Overlay, replica: Assignment): void {
-  if (overlay.level < 3 || replica.status.data !== undefined || replica.spec.held === true) return;
+  if (replica.status.data !== undefined || replica.spec.held === true) return;
   const data = assumedData(replica);
   if (data.mounts.length > 0) bind(overlay, replica, data, hasStarted(replica));
 }
 
 /** Among replicas with the same index, the serving one owns the data, or else the oldest revision. */
-const byClaim = (a: Assignment, b: Assignment): number =>
+export const byClaim = (a: Assignment, b: Assignment): number =>
   Number(isReady(b)) - Number(isReady(a)) || a.spec.revision - b.spec.revision;
 
 /** D3. `service` must be the row that was just written. */
 export function bindRunning(overlay: Overlay, service: Service): void {
   const sources = dataMountsOf(service.spec);
-  if (overlay.level < 3 || sources.length === 0) return;
+  if (sources.length === 0) return;
   for (const replica of overlay.assignmentsOfService(service.metadata.name).toSorted(byClaim)) {
     const mounts = (replica.spec.workload.mounts ?? [])
       .filter((mount) => !isDataMount(mount))
@@ -128,31 +129,6 @@ export function bindRunning(overlay: Overlay, service: Service): void {
     if (mounts.length === 0 || !hasStarted(replica)) continue;
     const { mounts: reported, imageVolumes } = replica.status.data ?? assumedData(replica);
     bind(overlay, replica, { mounts: [...reported, ...mounts], imageVolumes }, true);
-  }
-}
-
-/** Runs when level 3 is activated: binds services where they run, and jobs where they last succeeded. */
-export function beginBindings(overlay: Overlay): void {
-  for (const { metadata } of overlay.services()) {
-    for (const replica of overlay.assignmentsOfService(metadata.name).toSorted(byClaim)) {
-      const { mounts, image } = replica.spec.workload;
-      if ((mounts ?? image) === undefined) continue;
-      const data = assumedData(replica);
-      if (data.mounts.length > 0) bind(overlay, replica, data, hasStarted(replica));
-      // Reset the sequence, so that apply accepts the report that the agent repeats in its next session, with
-      // its data.
-      overlay.put('assignment', { ...replica, status: { ...replica.status, sequence: 0 } });
-    }
-  }
-  for (const { metadata, spec } of overlay.jobs()) {
-    const mounts = dataMountsOf(spec);
-    if (mounts.length === 0) continue;
-    const attempts = overlay.runsOf(metadata.name).flatMap(({ status }) => status.history);
-    const nodes = new Map(
-      attempts.filter(({ state }) => state === 'succeeded').map((one) => [one.task, one.node]),
-    );
-    const bindings = [...nodes].map(([index, node]) => ({ index, node, mounts, imageVolumes: [] }));
-    putBindings(overlay, serviceNameOf(metadata.name), bindings);
   }
 }
 
@@ -181,13 +157,13 @@ export function unbind(overlay: Overlay, command: CommandOf<'service.unbind'>): 
   const { app } = owner.spec;
   if (app !== undefined && index !== undefined) return refused('CONFLICT', ['unbind-app-member', name, app]);
   const owners = app === undefined ? [owner] : overlay.membersOf(app);
-  const goesFirst = overlay.level >= 4 && owners.some((one) => unboundBindings(one, node).length > 0); // D7
+  const goesFirst = owners.some((one) => unboundBindings(one, node).length > 0); // D7
   for (const { metadata, status } of goesFirst ? [] : owners) {
     const volume = status.volumes?.find(
       (one) => one.node !== node && overlay.get('volume', one.name)?.status.phase === 'ready', // D7
     );
     if (volume === undefined) continue;
-    if (overlay.level >= 4 && !isAlive(volume.node, overlay))
+    if (!isAlive(volume.node, overlay))
       return refused('CONFLICT', ['bound-by-lost-volume', metadata.name, volume.name]);
     return refused('CONFLICT', ['bound-by-volume', metadata.name, volume.name, volume.node]);
   }
@@ -269,7 +245,7 @@ export function leaveData(overlay: Overlay, { metadata: { name }, status }: Serv
 
 /** D4. The owner `name` was just created. */
 export function takeLeftData(overlay: Overlay, name: string): void {
-  const spec = overlay.level < 3 ? undefined : ownerOf(overlay, name)?.spec;
+  const spec = ownerOf(overlay, name)?.spec;
   if (spec === undefined || (spec.mounts ?? spec.image ?? spec.dockerfile) === undefined) return;
   const left = overlay.nodes().flatMap(({ status }) => status.leftData ?? []);
   const own = left.filter(

@@ -28,7 +28,7 @@ export function isUncounted(
   ended: Assignment,
 ): boolean {
   const { reason, message = '', startedAt = attempt.startedAt } = ended.status;
-  if (overlay.level < 3 || !isFaultOfNode(ended)) return false;
+  if (!isFaultOfNode(ended)) return false;
   if (attempt.state !== 'pending' || startedAt !== undefined) return false; // F1
   const earlier = uncountedAttempts(run, attempt.task);
   if (earlier.length >= uncountedMax || run.status.history.length >= jobLimits.attemptsMax) return false; // F3

@@ -9,11 +9,10 @@
 import type { Assignment, Service, ServiceSpec } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
 import type { ImageId, RevisionPin } from '../../../model/services/image-pin.ts';
-import { hasImageOn, prefetchedLevel } from '../../../model/services/prefetched.ts';
+import { hasImageOn } from '../../../model/services/prefetched.ts';
 import { lastUpdatedRow } from '../../../model/services/replaced-images.ts';
 import { isActiveReplica } from '../../../model/services/replica.ts';
 import { isGood } from '../../../model/services/revert.ts';
-import { versionLevel } from '../../../model/services/same-image.ts';
 import { exactImageFor } from '../later-images.ts';
 import type { Overlay } from '../overlay.ts';
 import { pinOrTag } from './moved-tags.ts';
@@ -21,7 +20,6 @@ import { pinOrTag } from './moved-tags.ts';
 /** The first image that a replica reports becomes the pin of its revision (I1). */
 export function recordImage(overlay: Overlay, replica: Assignment, { id, digests }: ImageId): void {
   const { spec, status } = replica;
-  if (overlay.level < 4 && spec.workload.container?.pull === 'always') return; // I3
   const row = overlay
     .revisionsOf(spec.service)
     .find(({ serviceUid, revision }) => serviceUid === spec.serviceUid && revision === spec.revision);
@@ -31,12 +29,12 @@ export function recordImage(overlay: Overlay, replica: Assignment, { id, digests
   const pinned = isPinned(row) ? row.image : undefined;
   const nodes = { ...(forgetsNodes ? activeNodesOf(overlay, row) : row.image?.nodes), [spec.node]: id };
   overlay.putRevision({ ...row, image: { ...(pinned ?? { id, digests }), nodes } });
-  if (overlay.level >= 4 && row.pullsImage === true) distrustTag(overlay, row, spec.node);
+  if (row.pullsImage === true) distrustTag(overlay, row, spec.node);
 }
 
 /** Whether replicas of an unpinned revision can fall back to its recorded image (I4). */
 const hasFallback = ({ level }: Overlay, row: RevisionRow): boolean =>
-  level >= prefetchedLevel && !isPinned(row) && (row.image?.digests.length ?? 0) > 0;
+  !isPinned(row) && (row.image?.digests.length ?? 0) > 0;
 
 function activeNodesOf(overlay: Overlay, { service, image }: RevisionRow): RevisionPin['nodes'] {
   const active = new Set(
@@ -113,7 +111,7 @@ const fallbackTo = (image: ImageId | undefined): Pick<Assignment['spec'], 'fallb
 
 /** If the pull of `row` fails, the service keeps its image. The tag on its node may be an earlier one. */
 function imageBeforePull(overlay: Overlay, row: RevisionRow): ImageId | undefined {
-  if (overlay.level < versionLevel || (row.pullsImage !== true && !pullsAlways(row))) return undefined;
+  if (row.pullsImage !== true && !pullsAlways(row)) return undefined;
   const rows = overlay.revisionsOf(row.service);
   const updated = lastUpdatedRow(rows.filter((one) => one.image !== undefined));
   const { image } =
@@ -131,7 +129,7 @@ export function sinceLastGood(rows: readonly RevisionRow[]): readonly RevisionRo
 
 /** I3. Its replicas may start again while the next revision has moved the tag. */
 export function pinOutgoing(overlay: Overlay, row: RevisionRow): void {
-  if (overlay.level < 4 || row.image === undefined || isPinned(row)) return;
+  if (row.image === undefined || isPinned(row)) return;
   const pinned: RevisionRow = { ...row, image: { ...row.image, isInherited: true } };
   overlay.putRevision(pinned);
   for (const replica of overlay.assignmentsOfService(row.service)) {

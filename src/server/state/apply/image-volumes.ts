@@ -30,7 +30,7 @@ export function withImageMounts(
   next: ServiceSpec,
 ): ServiceSpec {
   const spec = withoutImageMounts(next);
-  if (overlay.level < 4 || spec.runtime !== 'container') return spec;
+  if (spec.runtime !== 'container') return spec;
   const before = overlay.get('service', name)?.spec;
   const mounts: VolumeMount[] = imageMountsOf(before ?? {}).filter(({ target }) => isUncovered(spec, target));
   for (const { volume, path } of hasOneReplica(spec) ? imageVolumesIn(overlay.volumes(), name, owner) : []) {

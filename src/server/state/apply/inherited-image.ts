@@ -8,7 +8,6 @@ import type { RevisionRow } from '../../../model/records.ts';
 import { fullImageName } from '../../../model/services/image-name.ts';
 import type { RevisionPin } from '../../../model/services/image-pin.ts';
 import { isOutlived, lastUpdatedRow } from '../../../model/services/replaced-images.ts';
-import { versionLevel } from '../../../model/services/same-image.ts';
 import type { Overlay } from '../overlay.ts';
 import { provenImageOf, pullsAlways, sinceLastGood } from './image-pin.ts';
 import { withKnownTags } from './moved-tags.ts';
@@ -25,7 +24,6 @@ export interface InheritedImage {
 /** For a revision of the service `name` that has the changed workload `spec`. */
 export function imageForEdit(overlay: Overlay, name: string, spec: ServiceSpec): InheritedImage {
   const rows = overlay.revisionsOf(name);
-  if (overlay.level < versionLevel) return imageForEditAtLevel4(rows.at(-1), spec);
   const { image } = spec;
   if (image === undefined || pullsAlways({ spec }) || findPushed(overlay, image) !== undefined) return {};
   const recent = sinceLastGood(rows);
@@ -41,10 +39,6 @@ export function imageForEdit(overlay: Overlay, name: string, spec: ServiceSpec):
   return { image: withKnownTags(known), followsTag: true };
 }
 
-/** Only the image that an update has chosen is kept. */
-const imageForEditAtLevel4 = (row: RevisionRow | undefined, { image }: ServiceSpec): InheritedImage =>
-  row?.updatedFrom !== undefined && row.spec.image === image ? { image: row.image } : {};
-
 /**
  * For a restart of the current revision `row`, or a change of its values. It ignores a tag that a user has moved, unless the rollout
  * has not succeeded: then that tag may be the fix.
@@ -52,8 +46,7 @@ const imageForEditAtLevel4 = (row: RevisionRow | undefined, { image }: ServiceSp
 export function imageForRestart(overlay: Overlay, row: RevisionRow | undefined): InheritedImage {
   const image = provenImageOf(row);
   const proven = { image, pushed: image && row?.pushed };
-  if (overlay.level < versionLevel || row?.spec.image === undefined || row.pushed !== undefined)
-    return proven;
+  if (row?.spec.image === undefined || row.pushed !== undefined) return proven;
   const hasFailed = row.result === 'failed' && row.reverts === undefined;
   const isSettled = image !== undefined && !hasFailed && row.followsTag !== true;
   return isSettled ? proven : imageForEdit(overlay, row.service, row.spec);

@@ -15,7 +15,7 @@ import { withField } from '../with-field.ts';
 import { refused } from './validate.ts';
 
 export const isStrictIn = (overlay: Overlay): boolean =>
-  overlay.level >= 5 && isStrictText(overlay.get('setting', isolationSetting)?.spec.data);
+  isStrictText(overlay.get('setting', isolationSetting)?.spec.data);
 
 /** I1. Call after a write of the setting. */
 export function markNodes(overlay: Overlay): void {

@@ -135,7 +135,7 @@ function workloadOf(overlay: Overlay, job: Job, run: Run, attempt: number): Work
   const secretEnv = Object.entries(usedSecrets?.env ?? {}).filter(([name]) => !Object.hasOwn(env, name));
   return {
     ...workload,
-    ...(overlay.level >= 3 && { level: overlay.level }),
+    level: overlay.level,
     ...(usedSecrets !== undefined && { usedSecrets: { ...usedSecrets, env: Object.fromEntries(secretEnv) } }),
     args: [...workload.args, ...args],
     env: {
@@ -209,7 +209,7 @@ function recordEnd(overlay: Overlay, found: Found, report: AssignmentReport, unc
   const [sentence = '', ...lastLines] = (report.message ?? '').replace(lastLinesHeading, '\n').split('\n');
   const state = endState(found.run, reason);
   const last = lastAttempts(found.run);
-  const hasOutput = overlay.level >= 3 && output !== '' && state === 'succeeded' && last.includes(attempt);
+  const hasOutput = output !== '' && state === 'succeeded' && last.includes(attempt);
   const { run, result } = hasOutput
     ? collectOutput(found.run, attempt.task, Buffer.from(output, 'base64'))
     : { run: found.run, result: {} };
@@ -255,7 +255,7 @@ export function loseAttempt(overlay: Overlay, assignment: Assignment): void {
     message: `node ${assignment.spec.node} went silent`,
   });
   const job = overlay.get('job', found.run.spec.job);
-  if (overlay.level < 3 || job === undefined) return;
+  if (job === undefined) return;
   const regarding = { kind: 'Job', name: job.metadata.name, uid: job.metadata.uid };
   for (const message of blockagesOf(job, [lost]))
     recordEvent(overlay, { regarding, type: 'Warning', reason: 'JobBlocked', message, source: 'scheduler' });

@@ -6,7 +6,6 @@
 import type { AssignmentReport } from '../../../model/command.ts';
 import type { Assignment, Job } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
-import { versionLevel } from '../../../model/services/same-image.ts';
 import { exactImageFor } from '../later-images.ts';
 import type { Overlay } from '../overlay.ts';
 import { same } from '../same.ts';
@@ -23,7 +22,7 @@ export function withImageOfApp(overlay: Overlay, job: Job, spec: Assignment['spe
 function withPin(overlay: Overlay, job: Job, spec: Assignment['spec']): Assignment['spec'] {
   const row = siblingWithImage(overlay, job.metadata.owner, job.spec);
   if (row !== undefined) {
-    const pin = pinFor(overlay.level < versionLevel ? row : withRecordAsPin(row), spec.node);
+    const pin = pinFor(withRecordAsPin(row), spec.node);
     return { ...spec, workload: { ...spec.workload, image: row.spec.image }, ...pin };
   }
   if (!keepsImage(overlay, job) || pullsAlways(job) || spec.storedImage !== undefined) return spec;
@@ -61,4 +60,4 @@ const withRecordAsPin = (row: RevisionRow): RevisionRow =>
   row.image === undefined ? row : { ...row, image: { ...row.image, isInherited: true } };
 
 const keepsImage = ({ level }: Overlay, { spec }: Job): boolean =>
-  level >= versionLevel && spec.image !== undefined && isTiedToNode(spec);
+  spec.image !== undefined && isTiedToNode(spec);

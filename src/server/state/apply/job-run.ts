@@ -134,7 +134,7 @@ export function putRun(overlay: Overlay, run: Run): void {
     runs: run.spec.number,
     lastRun: { name, state, createdAt },
   };
-  const success = state === 'succeeded' && overlay.level >= 3 && { lastSuccess: overlay.time };
+  const success = state === 'succeeded' && { lastSuccess: overlay.time };
   overlay.put('job', { ...job, status: { ...job.status, active, ...newest, ...success } });
   if (isActive(run)) return;
   pruneRuns(overlay, job);
@@ -161,7 +161,7 @@ function startFollowers(overlay: Overlay, run: Run): void {
     const { name, uid } = job.metadata;
     const result = createFollowerRun(overlay, name, {
       startedBy: { kind: 'after', name: run.metadata.name },
-      ...(overlay.level >= 3 && inheritedFields(job, run, upstream)),
+      ...inheritedFields(job, run, upstream),
     });
     if (result.kind !== 'refused') continue;
     const regarding = { kind: 'Job', name, uid };

@@ -9,7 +9,7 @@ import { withField } from '../with-field.ts';
 
 /** A developer may stop and start the services of an app, but not its privileged jobs. */
 function jobsOf(overlay: Overlay, app: string): readonly Job[] {
-  const jobs = overlay.level < 5 ? [] : overlay.jobs().filter((one) => appNameOf(one) === app);
+  const jobs = overlay.jobs().filter((one) => appNameOf(one) === app);
   return jobs.filter(
     (one) => !overlay.byDeveloper || new Privileges(overlay).protectionOf(one) === undefined,
   );
@@ -44,7 +44,6 @@ export function maybeStartJobs(overlay: Overlay, leaving: Service): void {
 
 /** The status of a new job, which is stopped if its app is. */
 export function stoppedWithApp(overlay: Overlay, app: string): Pick<Job['status'], 'stopped'> {
-  if (overlay.level < 5) return {};
   const services = overlay.services().filter((one) => appNameOf(one) === app);
   const isStopped =
     services.length > 0

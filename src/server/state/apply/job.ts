@@ -89,7 +89,7 @@ export function applyJob(
   commit: Commit | undefined,
 ): ObjectChange {
   const existing = overlay.get('job', name);
-  const level = overlay.level >= 3 && { level: overlay.level };
+  const level = { level: overlay.level };
   if (existing === undefined) {
     const first: Job['status'] = {
       runs: 0,
@@ -105,7 +105,7 @@ export function applyJob(
   }
   if (same(existing.spec, spec) && same(existing.metadata.labels, labels))
     return { kind: 'Job', name, action: 'unchanged' };
-  const isFromRelease = overlay.level >= 3 && existing.status.level === undefined;
+  const isFromRelease = existing.status.level === undefined;
   const released = isFromRelease ? releasedJobSpec(spec) : withoutStopMark(spec);
   if (same(existing.spec, released) && same(existing.metadata.labels, labels)) {
     overlay.put('job', { ...existing, spec }); // A released build may have stored the same manifest (released-form.ts).
@@ -179,9 +179,7 @@ export function tickJob(overlay: Overlay, command: CommandOf<'job.tick'>): Apply
 /** Creates the run of a tick, or returns the tick as missed. */
 function fire(overlay: Overlay, job: Job, tick: string): readonly MissedTick[] {
   const { name } = job.metadata;
-  const attempts = overlay
-    .assignmentsOfService(serviceNameOf(name))
-    .filter((one) => overlay.level < 3 || !blocksJob(job, one)); // J4
+  const attempts = overlay.assignmentsOfService(serviceNameOf(name)).filter((one) => !blocksJob(job, one)); // J4
   const others = { runs: overlay.runsOf(name), attempts };
   if (overlapOf(job.spec) === 'forbid' && blockingRun(job, job.status.runs + 1, others) !== undefined)
     return [{ tick, reason: 'Overlap' }];

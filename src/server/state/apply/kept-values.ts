@@ -30,13 +30,12 @@ export const awaitsApply = (
   staged: true | undefined,
   from: Import | undefined,
 ): boolean =>
-  level >= 4 &&
   (staged ?? from?.manifests.some(({ services }) => services.some(({ name }) => name === metadata.name))) ===
-    true;
+  true;
 
 /** K2. Skips a setting that has changed since the revision began. That happens only below level 4, and its text is lost. */
 export function keepSettings(overlay: Overlay, service: string): void {
-  for (const row of overlay.level >= 4 ? overlay.revisionsOf(service) : []) {
+  for (const row of overlay.revisionsOf(service)) {
     const added = [...settingsOf(row.spec)].flatMap((name) => {
       const setting = row.index === overlay.index ? undefined : overlay.before('setting', name);
       if (setting === undefined || keptSetting(row.kept, name) !== undefined) return [];

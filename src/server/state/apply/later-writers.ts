@@ -7,7 +7,7 @@ import type { RevisionRow } from '../../../model/records.ts';
 import { indexesOf } from '../../../model/scheduling/every-node.ts';
 import { isStep } from '../../../model/services/dependencies.ts';
 import { isGood, originOf } from '../../../model/services/revert.ts';
-import { changesImage, versionLevel } from '../../../model/services/same-image.ts';
+import { changesImage } from '../../../model/services/same-image.ts';
 import { repeats } from '../last-good.ts';
 import {
   dataDependenciesOf,
@@ -22,10 +22,10 @@ import type { Overlay } from '../overlay.ts';
 /** `isLost`: its node is down, so it may have started without a report. */
 export function maybeRecordWriter(overlay: Overlay, replica: Assignment, isLost = false): void {
   const { spec, status } = replica;
-  if (overlay.level < 4 || !mayHaveStarted(replica)) return;
+  if (!mayHaveStarted(replica)) return;
   // No report shows that `beforeStart` has begun.
   if (!isLost && (status.startedAt ?? status.exitCode ?? status.data ?? spec.hooks) === undefined) return;
-  if (overlay.level >= versionLevel) recordLaterImage(overlay, replica);
+  recordLaterImage(overlay, replica);
   recordInOwnService(overlay, replica);
   const { app, mounts, volumes } = spec.workload;
   if (app === undefined || (mounts ?? volumes) === undefined) return;

@@ -9,7 +9,6 @@ import type { RevisionRow } from '../../../model/records.ts';
 import { sharedMountsOf } from '../../../model/services/binding.ts';
 import type { LeftUpdate } from '../../../model/services/image-pin.ts';
 import { isOutlived, lastUpdatedRow } from '../../../model/services/replaced-images.ts';
-import { versionLevel } from '../../../model/services/same-image.ts';
 import { stateLimits } from '../limits.ts';
 import type { Overlay } from '../overlay.ts';
 import { same } from '../same.ts';
@@ -18,15 +17,12 @@ import { withKnownTags } from './moved-tags.ts';
 
 /** Call it before members of the app are deleted. It records all its images: one service may have migrated the data of another. */
 export function leaveUpdates(overlay: Overlay, name: string): void {
-  const app = overlay.level < 4 ? undefined : appNamed(name, [...overlay.services(), ...overlay.jobs()]);
+  const app = appNamed(name, [...overlay.services(), ...overlay.jobs()]);
   if (app === undefined) return;
-  const updates =
-    overlay.level < versionLevel
-      ? app.services.flatMap((one) => recordAtLevel4(overlay, one) ?? [])
-      : [
-          ...app.jobs.flatMap((one) => recordOfJob(one) ?? []),
-          ...app.services.flatMap((one) => recordsOfService(overlay, one)),
-        ];
+  const updates = [
+    ...app.jobs.flatMap((one) => recordOfJob(one) ?? []),
+    ...app.services.flatMap((one) => recordsOfService(overlay, one)),
+  ];
   // A service with the same image has run on since an earlier record, and may have been updated again, or have gone back.
   const images = new Set([
     ...app.services.map(({ spec }) => spec.image),
@@ -112,14 +108,4 @@ function recordOfJob(job: Job): LeftUpdate | undefined {
     image: name,
     pin: { id, digests },
   };
-}
-
-/** Only an update is recorded. */
-function recordAtLevel4(overlay: Overlay, service: Service): LeftUpdate | undefined {
-  const { name } = service.metadata;
-  const { updatedFrom: from, image: pin } = overlay.revisionsOf(name).at(-1) ?? {};
-  const { image } = service.spec;
-  if (from === undefined || image === undefined) return undefined;
-  const pinned = pin && { pin: { id: pin.id, digests: pin.digests } };
-  return { app: appNameOf(service), service: name, from, image, ...pinned };
 }

@@ -29,16 +29,6 @@ import { preemptUpdates } from './preemption.ts';
 import { type CommandOf, notFound, refused, stale, unmetPrecondition } from './validate.ts';
 import { towardsWitness } from './witness.ts';
 
-/**
- * In the entry that activates level 2: existing nodes get the fields that `registerNode` writes from then on.
- */
-export function beginMaintenance(overlay: Overlay): void {
-  for (const node of overlay.nodes()) {
-    const { labels } = node.metadata;
-    overlay.put('node', { ...node, spec: { schedulable: true }, status: { ...node.status, labels } });
-  }
-}
-
 type MaintenanceCommand = CommandOf<'node.schedule' | 'node.drain' | 'node.label' | 'node.trust'>;
 
 export function scheduleNode(overlay: Overlay, command: CommandOf<'node.schedule'>): ApplyResult {
@@ -129,7 +119,7 @@ export function evictReplicas(overlay: Overlay, command: CommandOf<'node.evict'>
       overlay.put('node', { ...node, status: withField(node.status, 'resumable', undefined) }); // M5
   }
   const isDeadline = command.cause === 'deadline';
-  const spared = isDeadline && overlay.level >= 5 ? closeNode(overlay, command.node) : new Set();
+  const spared = isDeadline ? closeNode(overlay, command.node) : new Set();
   for (const assignment of overlay.assignmentsOfNode(command.node)) {
     const { spec } = assignment;
     if (spared.has(spec.service)) continue;
@@ -158,7 +148,7 @@ function endResumptions(overlay: Overlay, name: string, isChosen: (service: Serv
 /** Exempts the apps that are down, and have data on the node, from its cordon (M6). */
 function letDownAppsResume(overlay: Overlay, name: string): void {
   const node = overlay.get('node', name);
-  if (overlay.level < 5 || node === undefined || node.spec.drain !== undefined) return;
+  if (node === undefined || node.spec.drain !== undefined) return;
   for (const members of groupBy(overlay.services(), appNameOf).values()) {
     if (!members.some(isDown) || pinsOf({ members }).every((pin) => pin.node !== name)) continue;
     for (const one of members) {
@@ -200,8 +190,7 @@ export function letResume(overlay: Overlay, name: string, users: readonly Servic
   if (deadline !== undefined && Date.parse(deadline) <= overlay.timeMs) return;
   const names = new Set([...(node.status.resumable ?? []), ...users.map(({ metadata }) => metadata.name)]);
   // An app starts only on a node that all its members may use, so from level 4 on its jobs count.
-  const isJob = (one: string): boolean =>
-    overlay.level >= 4 && overlay.get('job', jobNameOf(one) ?? '') !== undefined;
+  const isJob = (one: string): boolean => overlay.get('job', jobNameOf(one) ?? '') !== undefined;
   const resumable = [...names].filter((one) => overlay.get('service', one) !== undefined || isJob(one));
   overlay.put('node', { ...node, status: withField(node.status, 'resumable', resumable) });
 }

@@ -173,9 +173,8 @@ function unmetForOne(overlay: Overlay, command: CommandOf<'manifest.apply'>): Ap
     ...services.map(({ name }) => ({ table: 'service' as const, name })),
     ...jobs.map(({ name }) => ({ table: 'job' as const, name })),
   ]);
-  const takesJobs = overlay.level >= 3;
   const hasMore = command.manifests.some(
-    ({ routes, jobs, sections }) => (routes ?? sections ?? (takesJobs ? undefined : jobs)) !== undefined,
+    ({ routes, jobs, sections }) => (routes ?? sections ?? undefined) !== undefined,
   );
   if (only === undefined || others.length > 0 || hasMore || command.prune)
     return refused('INVALID', ['precondition-needs-one', overlay.level]);
@@ -274,7 +273,7 @@ function absorbDefaults(
   isRevised: boolean,
 ): ManifestService {
   const { [composeDefaultsLabel]: defaults, ...others } = written.labels;
-  const labels = overlay.level >= 4 ? others : written.labels;
+  const labels = others;
   if (existing === undefined || isRevised) return { ...written, labels };
   const absorb = (spec: ServiceSpec): ServiceSpec =>
     absorbNetworks(overlay, existing, { ...written, spec: absorbStopMark(overlay, existing, spec) });

@@ -11,7 +11,7 @@ import type { RevisionRow } from '../../../model/records.ts';
 import type { ReplicaPin, RevisionPin } from '../../../model/services/image-pin.ts';
 import { isActiveReplica } from '../../../model/services/replica.ts';
 import { isGood } from '../../../model/services/revert.ts';
-import { isSameImage, versionLevel } from '../../../model/services/same-image.ts';
+import { isSameImage } from '../../../model/services/same-image.ts';
 import type { Overlay } from '../overlay.ts';
 import { withResolvedImage } from '../resolved-image.ts';
 import { same } from '../same.ts';
@@ -25,7 +25,6 @@ export function withKnownTags({ image, updatedFrom }: RevisionRow): RevisionPin 
 
 /** The pin of `row` for an undo, which overrides what users have done to the tag until now. */
 export function pinForUndo(overlay: Overlay, row: RevisionRow): RevisionPin | undefined {
-  if (overlay.level < versionLevel) return row.image;
   const { image } = withResolvedImage(row, overlay.revisionsOf(row.service));
   return image && { ...image, tags: {} };
 }
@@ -46,7 +45,7 @@ export function pinOrTag(
 /** Call it with each report, after `recordImage`. Only the first one with an image counts. */
 export function recordTag(overlay: Overlay, replica: Assignment, { image, tagged }: AssignmentReport): void {
   const { spec, status } = replica;
-  if (overlay.level < versionLevel || image === undefined || status.image !== undefined) return;
+  if (image === undefined || status.image !== undefined) return;
   const found = overlay
     .revisionsOf(spec.service)
     .find(({ serviceUid, revision }) => serviceUid === spec.serviceUid && revision === spec.revision);

@@ -65,7 +65,7 @@ const keepsLabels = (before: ServiceSpec, after: ServiceSpec): boolean =>
 /** Records since when, and by whom, a service has each of its names (W2, W3). `before`: the service before the apply. */
 export function recordNetworkNames(overlay: Overlay, name: string, before: Service | undefined): void {
   const service = overlay.get('service', name);
-  if (service === undefined || overlay.level < 4) return;
+  if (service === undefined) return;
   const held = new Map(before && networkNamesOf(before).map((one) => [`${one.network} ${one.name}`, one]));
   const names = wantedNames(name, service.spec).map((wanted): NetworkName => {
     const known = held.get(`${wanted.network} ${wanted.name}`);
@@ -84,7 +84,6 @@ export function recordNetworkNames(overlay: Overlay, name: string, before: Servi
 
 /** Called after the other writes of the request. One that does not add to the excess passes. */
 export function refusedNetworks(overlay: Overlay): ApplyResult | undefined {
-  if (overlay.level < 4) return undefined;
   const { rowBytesMax } = sharedNetworkLimits;
   const bytes = sharedBytesOf(overlay.services(), overlay);
   if (bytes <= rowBytesMax) return undefined;

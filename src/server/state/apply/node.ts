@@ -17,7 +17,7 @@
 //     row stays until it is down and has no open leases, so that nothing replaces a replica that may still run.
 
 import { unreachable } from '../../../lib/assert.ts';
-import { agentSupports, listsCapability } from '../../../model/capabilities.ts';
+import { listsCapability } from '../../../model/capabilities.ts';
 import type { ApplyResult } from '../../../model/command.ts';
 import { type ConditionUpdate, restated } from '../../../model/conditions.ts';
 import { isAttempt } from '../../../model/jobs/jobs.ts';
@@ -54,17 +54,16 @@ export function registerNode(overlay: Overlay, command: CommandOf<'node.register
     [readyCondition('ready', 'SessionOpened')],
     overlay.time,
   );
-  const isPlain = overlay.level < 2;
   // The proxy keeps running without its agent, which reports any changes.
   const proxy = listsCapability(capabilities, 'level2') ? existing?.status.proxy : undefined;
   const isInvited = overlay.security.credential('peer', name)?.isWitness === true;
   const kept = existing?.spec ?? (isInvited && { witness: true as const });
-  const spec: Node['spec'] = isPlain ? {} : { schedulable: true, ...kept }; // N5
+  const spec: Node['spec'] = { schedulable: true, ...kept }; // N5
   const allLabels = { ...labels, ...spec.labels };
   const wasLost = existing !== undefined && (existing.status.state === 'down' || isUnreachable(existing));
   const returnedAt = wasLost ? overlay.time : existing?.status.returnedAt;
   const defaultTrust = existing === undefined ? defaultTrustOf(overlay, name) : existing.status.defaultTrust;
-  const reportsPaths = overlay.level >= 4 && listsCapability(capabilities, 'level4');
+  const reportsPaths = listsCapability(capabilities, 'level4');
   const node: Node = {
     kind: 'Node',
     metadata: existing
@@ -78,22 +77,22 @@ export function registerNode(overlay: Overlay, command: CommandOf<'node.register
       allocated: existing?.status.allocated ?? { cpu: 0, memory: 0 },
       runtimes: [...command.runtimes],
       ...(facts !== undefined && statusOfMachine(facts)),
-      ...(overlay.level >= 4 && facts?.sync !== undefined && { sync: facts.sync }),
-      ...(overlay.level >= 3 && facts?.engineProblem !== undefined && { engineProblem: facts.engineProblem }),
-      ...(overlay.level >= 5 &&
-        facts?.isolationProblem !== undefined && { isolationProblem: facts.isolationProblem }),
+      ...(facts?.sync !== undefined && { sync: facts.sync }),
+      ...(facts?.engineProblem !== undefined && { engineProblem: facts.engineProblem }),
+      ...(facts?.isolationProblem !== undefined && { isolationProblem: facts.isolationProblem }),
       ...(isStrictIn(overlay) && { isStrict: true }),
-      ...(overlay.level >= 3 && facts?.devices !== undefined && { devices: facts.devices }),
+      ...(facts?.devices !== undefined && { devices: facts.devices }),
       ...(reportsPaths && { paths: existing?.status.paths ?? [] }),
-      ...(overlay.level >= 3 && facts?.lacks !== undefined && { lacks: facts.lacks }),
-      ...(overlay.level >= 3 && facts?.git !== undefined && { git: facts.git }),
-      ...(!isPlain && { ...(capabilities !== undefined && { capabilities: [...capabilities] }), labels }),
+      ...(facts?.lacks !== undefined && { lacks: facts.lacks }),
+      ...(facts?.git !== undefined && { git: facts.git }),
+      ...(capabilities !== undefined && { capabilities: [...capabilities] }),
+      labels,
       ...(proxy !== undefined && { proxy }),
       ...(existing?.status.engineNetworks !== undefined && {
         engineNetworks: existing.status.engineNetworks,
       }),
       ...(defaultTrust !== undefined && { defaultTrust }),
-      ...(overlay.level >= 3 && returnedAt !== undefined && { returnedAt }),
+      ...(returnedAt !== undefined && { returnedAt }),
       ...(existing?.status.leases !== undefined && { leases: existing.status.leases }),
       ...(existing?.status.isolations !== undefined && { isolations: existing.status.isolations }),
       ...(existing?.status.leftData !== undefined && { leftData: existing.status.leftData }),
@@ -116,7 +115,7 @@ export function registerNode(overlay: Overlay, command: CommandOf<'node.register
     else if (assignment.status.state === 'lost') {
       const hasLeft = hasAppLeft(overlay.get('service', assignment.spec.service), name); // N8
       if (stillRuns && !hasLeft) readmit(overlay, assignment); // N3
-      else if (overlay.level >= 2 && isUnknown(assignment) && isWanted(overlay, assignment)) {
+      else if (isUnknown(assignment) && isWanted(overlay, assignment)) {
         const event = stillRuns ? 'returned after its app had left' : 'returned without it';
         const { spec, ...rest } = withoutOutcome(assignment, event);
         overlay.put('assignment', { ...rest, spec: { ...spec, evicted: true } }); // N4
@@ -127,12 +126,6 @@ export function registerNode(overlay: Overlay, command: CommandOf<'node.register
     }
   }
   return { kind: 'object', created: existing === undefined, object: node };
-}
-
-/** Runs when level 4 is activated: placement follows the paths of the nodes whose agents can report them. */
-export function beginPaths(overlay: Overlay): void {
-  for (const node of overlay.nodes().filter((one) => agentSupports(one, 'level4')))
-    overlay.put('node', { ...node, status: { ...node.status, paths: [] } });
 }
 
 const statusOfMachine = ({
@@ -211,7 +204,7 @@ export function lose(overlay: Overlay, assignment: Assignment): void {
   if (isAttempt(assignment)) return loseAttempt(overlay, assignment);
   maybeRecordWriter(overlay, assignment, true);
   if (assignment.spec.desired === 'stopped') return overlay.delete(assignment); // N1
-  if (isEnded(assignment) && !(overlay.level >= 4 && isInterrupted(assignment))) return; // N2
+  if (isEnded(assignment) && !isInterrupted(assignment)) return; // N2
   const { pid: _pid, ready: _ready, readySince: _readySince, ...status } = assignment.status;
   const alone = withdrawn(overlay, assignment);
   overlay.put('assignment', { ...alone, status: { ...status, state: 'lost', reason: 'NODE_DOWN' } });
@@ -229,7 +222,7 @@ export function deleteNode(overlay: Overlay, command: CommandOf<'node.delete'>):
   const unmet = unmetPrecondition(command, node);
   if (unmet !== undefined) return unmet;
   const isDown = node.status.state === 'down';
-  if (!isDown && (command.force !== true || overlay.level < 4))
+  if (!isDown && command.force !== true)
     return refused('CONFLICT', ['node-not-down', command.name, node.status.state, overlay.level]);
   const volumes = overlay
     .volumes()
@@ -267,7 +260,7 @@ function deleteRow(overlay: Overlay, node: Node): void {
   overlay.delete(node);
   for (const assignment of overlay.assignmentsOfNode(node.metadata.name)) {
     if (assignment.status.state !== 'lost') continue;
-    if (overlay.level < 2 || isAttempt(assignment) || !isUnknown(assignment)) overlay.delete(assignment);
+    if (isAttempt(assignment) || !isUnknown(assignment)) overlay.delete(assignment);
     else overlay.put('assignment', withoutOutcome(assignment, 'was deleted')); // N4
   }
 }

@@ -148,8 +148,6 @@ export function outcomeOf(command: CommandBody, result: ApplyResult, level: numb
       const { code } = result;
       const { status } = errorMeanings[code];
       const charsMax = stateLimits.operationMessageCharsMax;
-      if (level < 4)
-        return { code, status, message: renderReason(result.reason, 'released').slice(0, charsMax) }; // N4
       const reason = toStoredReason(result.reason, charsMax);
       return { code, status, ...(reason && { reason }) };
     }

@@ -58,7 +58,7 @@ export function upstreamOf(overlay: Overlay, { spec, status }: Job, trigger: Run
 export function awaitedRun(overlay: Overlay, job: string): Run | undefined {
   const isAwaited = ({ spec, status }: Job): boolean =>
     status.succeeded?.includes(job) === true && spec.after?.includes(job) === true;
-  return overlay.level >= 3 && overlay.jobs().some(isAwaited) ? successesOf(overlay, job).at(-1) : undefined;
+  return overlay.jobs().some(isAwaited) ? successesOf(overlay, job).at(-1) : undefined;
 }
 
 /** P1: the fields that a run of `job` gets from its upstream runs. */

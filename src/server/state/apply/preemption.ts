@@ -11,7 +11,7 @@ export function preemptUpdates(overlay: Overlay, action: Action, scope: HoldScop
   const ids = holdsOn({ ...scope, volumes: [] })
     .filter((hold) => verdictUnder(hold, action) === 'preempt')
     .map(({ id }) => id);
-  if (overlay.level < 5 || ids.length === 0) return;
+  if (ids.length === 0) return;
   for (const service of overlay.services()) {
     const [run, { status }] = [activeUpdate(service), service];
     if (run === undefined || !ids.includes(run.id)) continue;

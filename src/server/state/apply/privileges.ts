@@ -7,7 +7,6 @@ import {
   containerMounts,
   type Inheritance,
   inheritedAnnotation,
-  isAdminSetting,
   isWithin,
   mountRulesOf,
   mountsSetting,
@@ -21,27 +20,10 @@ type RuleRows = Pick<Rows, 'level' | 'security' | 'get'>;
 
 /** The mount rules for a new replica of `owner`. */
 export function mountRulesFor(rows: RuleRows, owner: Service | Job): { readonly mountRules?: MountRules } {
-  if (
-    rows.level < 3 ||
-    (owner.spec.mounts ?? owner.spec.volumes) === undefined ||
-    rows.security.cluster?.mode !== 'locked'
-  )
+  if ((owner.spec.mounts ?? owner.spec.volumes) === undefined || rows.security.cluster?.mode !== 'locked')
     return {};
   const mountRules = mountRulesOf(owner, directoriesIn(rows));
   return mountRules === undefined ? {} : { mountRules };
-}
-
-/** Runs when level 3 is activated in a secure cluster, so that developers keep their existing access. */
-export function inheritAtUpgrade(overlay: Overlay): void {
-  if (overlay.security.cluster?.mode !== 'locked') return;
-  inheritMounts(overlay, ['/']);
-  for (const setting of overlay.settings()) {
-    if (!isAdminSetting(setting.metadata.name, undefined)) continue;
-    overlay.put('setting', {
-      ...setting,
-      metadata: annotated(setting.metadata, { at: overlay.time, mounts: [] }),
-    });
-  }
 }
 
 /**
@@ -49,10 +31,10 @@ export function inheritAtUpgrade(overlay: Overlay): void {
  * working.
  */
 export function inheritAtLock(overlay: Overlay): void {
-  if (overlay.level >= 3) inheritMounts(overlay, directoriesIn(overlay));
+  inheritMounts(overlay, directoriesIn(overlay));
 }
 
-function inheritMounts(overlay: Overlay, within: readonly string[]): void {
+export function inheritMounts(overlay: Overlay, within: readonly string[]): void {
   for (const owner of [...overlay.services(), ...overlay.jobs()]) {
     const mounts = containerMounts(owner.spec)
       .filter(({ source }) => isWithin(source, within))
@@ -63,7 +45,7 @@ function inheritMounts(overlay: Overlay, within: readonly string[]): void {
   }
 }
 
-const annotated = (metadata: Metadata, inheritance: Inheritance): Metadata => ({
+export const annotated = (metadata: Metadata, inheritance: Inheritance): Metadata => ({
   ...metadata,
   annotations: { ...metadata.annotations, [inheritedAnnotation]: JSON.stringify(inheritance) },
 });

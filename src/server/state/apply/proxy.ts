@@ -11,7 +11,7 @@ export function setProxy(overlay: Overlay, command: CommandOf<'node.proxy'>): Ap
   if (node === undefined) return stale(`node "${command.node}" is gone`);
   const { proxy } = command;
   const { proxy: _proxy, engineNetworks: _networks, ...status } = node.status;
-  const engineNetworks = overlay.level >= 4 && command.engineNetworks && [...command.engineNetworks];
+  const engineNetworks = command.engineNetworks && [...command.engineNetworks];
   const { problems = [] } = proxy;
   const conditions =
     problems.length === 0

@@ -13,7 +13,7 @@ export function refusedRenames(
   overlay: Overlay,
   { manifests, prune }: CommandOf<'manifest.apply'>,
 ): ApplyResult | undefined {
-  if (overlay.level < 3 || prune) return undefined;
+  if (prune) return undefined;
   const created = manifests.flatMap(({ services }, number) =>
     services
       .map(({ name, spec }, at) => ({

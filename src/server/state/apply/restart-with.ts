@@ -16,7 +16,7 @@ import { currentOf, repeatRevision } from './revision.ts';
 /** Called when the rollout of `completed` has become complete. */
 export function restartDependents(overlay: Overlay, completed: Service): void {
   const { app } = completed.spec;
-  if (app === undefined || overlay.level < 4) return;
+  if (app === undefined) return;
   const { name } = completed.metadata;
   const members = overlay.membersOf(app);
   const isComplete = (service: Service): boolean => currentOf(overlay, service)?.result === 'complete';

@@ -15,7 +15,7 @@ const startFields = ['health', 'hooks', 'placement', 'dependsOn'] as const;
 function isRetriable(overlay: Overlay, service: Service): boolean {
   const { spec, status } = service;
   const progressing = conditionOf(service, progressingType);
-  if (overlay.level < 4 || progressing?.status !== 'False' || isRevert(progressing)) return false;
+  if (progressing?.status !== 'False' || isRevert(progressing)) return false;
   return spec.restart !== 'never' && (currentOf(overlay, service)?.result === 'failed' || status.ready === 0);
 }
 

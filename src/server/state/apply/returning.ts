@@ -63,7 +63,7 @@ export function readmit(overlay: Overlay, replica: Assignment): void {
 function contendingService(overlay: Overlay, replica: Assignment): Service | undefined {
   const { spec } = replica;
   const service = overlay.get('service', spec.service);
-  if (overlay.level < 4 || service?.metadata.uid !== spec.serviceUid) return undefined;
+  if (service?.metadata.uid !== spec.serviceUid) return undefined;
   if (!(isAskedFor(service, spec) || isSurplus(service, replica)) || isBoundElsewhere(service, spec))
     return undefined;
   const isOnlyWriter =

@@ -124,7 +124,7 @@ export function beginRevision(
     result: 'progressing',
     ...(repeats !== undefined && { repeats }),
     ...(reverts !== undefined && { reverts }),
-    ...(level >= 3 && { level }),
+    level,
     ...(commit !== undefined && { commit }),
     ...(image !== undefined && { image: { ...image, isInherited: true } }),
     ...(pushed !== undefined && { pushed }),
@@ -144,10 +144,7 @@ function withoutStopped({ stopped: _stopped, ...spec }: ServiceSpec): ServiceSpe
 /** R2, R5: leaves space for one more. */
 function evictOldest(overlay: Overlay, service: string): void {
   const kept = overlay.revisionsOf(service);
-  const spared = new Set([
-    ...(overlay.level >= 2 ? [kept.findLast(isGood)] : []),
-    ...(overlay.level >= 5 ? rowsForWayBack(kept, overlay.time) : []),
-  ]);
+  const spared = new Set([kept.findLast(isGood), ...rowsForWayBack(kept, overlay.time)]);
   const excess = Math.max(0, kept.length + 1 - limits.revisionsMax);
   for (const row of kept.filter((one) => !spared.has(one)).slice(0, excess)) overlay.deleteRevision(row);
 }
@@ -213,7 +210,7 @@ export const withStopMark = (
  */
 export function absorbStopMark(overlay: Overlay, service: Service, spec: ServiceSpec): ServiceSpec {
   const row = currentOf(overlay, service);
-  if (overlay.level < 3 || spec.image === undefined || row?.level !== undefined) return spec;
+  if (spec.image === undefined || row?.level !== undefined) return spec;
   const unmarked = withoutStopMark(spec);
   if (!hasSameRevision(service.spec, unmarked)) return spec;
   if (row === undefined) return unmarked;
@@ -246,7 +243,7 @@ export function predatesLevel4(
   origin = originOf(overlay, service),
 ): boolean {
   const row = overlay.revisionsOf(service.metadata.name).find(({ revision }) => revision >= origin);
-  return overlay.level >= 4 && (row?.level ?? 0) < 4;
+  return (row?.level ?? 0) < 4;
 }
 
 /** R4. `service` must be the row that was just written. */
@@ -278,9 +275,8 @@ export function recordRolloutResult(overlay: Overlay, service: Service): void {
   if (row === undefined || result === undefined || row.result === 'complete') return;
   const { message: _message, ...rest } = row;
   const progressing = service.status.conditions.find(({ type }) => type === progressingType);
-  const message =
-    overlay.level >= 2 && result === 'failed' && progressing !== undefined && progressing.message;
-  const isUntried = overlay.level >= 4 && result === 'complete' && indexesOf(service).length === 0;
+  const message = result === 'failed' && progressing !== undefined && progressing.message;
+  const isUntried = result === 'complete' && indexesOf(service).length === 0;
   const after = { ...rest, result, ...(message !== false && { message }), ...(isUntried && { isUntried }) };
   if (result === row.result) return overlay.putRevision(after);
   const withHookRun = settleRevision(overlay, service, after);

@@ -37,17 +37,15 @@ type Keep = Pick<Assignment['spec'], 'keep'>;
 
 export function keepFor(overlay: Overlay, service: Service, node: string): Keep {
   const isTied = (service.spec.volumes ?? service.spec.app) !== undefined;
-  if (!isTied && overlay.level < 5) return {};
   const row = currentOf(overlay, service);
   if (row === undefined) return {};
   const counted = isTied ? keepAtLevel4(overlay, service, row, node) : undefined;
-  const keep = overlay.level < 5 ? counted?.keep : keepWithImages(overlay, { service, row, node }, counted);
+  const keep = keepWithImages(overlay, { service, row, node }, counted);
   return keep === undefined ? {} : { keep };
 }
 
 /** K7. The tasks and retries of a run share one entry. */
 export function keepForAttempt(overlay: Overlay, job: Job, run: Run, node: string): Keep {
-  if (overlay.level < 5) return {};
   const { ranImage, newImageAt } = job.status;
   const row = siblingWithImage(overlay, job.metadata.owner, job.spec) ?? rolloutAlongWith(overlay, job);
   const service = row && overlay.get('service', row.service);
@@ -255,7 +253,6 @@ function volumesNextTo(overlay: Overlay, member: AppMember): RolloutKeep['volume
 }
 
 function runsKnownProgram(overlay: Overlay, current: RevisionRow): boolean {
-  if (overlay.level < 4) return current.repeats !== undefined;
   const rows = overlay.revisionsOf(current.service);
   const known = new Set<number>();
   for (const [at, row] of rows.entries()) {

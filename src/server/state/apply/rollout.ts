@@ -206,7 +206,7 @@ function takeOver(overlay: Overlay, service: Service, target: RevisionRow): void
     if (spec.image !== undefined && row.spec.storedImage?.config.digest !== storedImage?.config.digest)
       continue;
     const hasImage = row.spec.revision === target.revision || runsImageOf(currentOf(overlay, service), row);
-    if (overlay.level >= 4 && !hasImage) continue;
+    if (!hasImage) continue;
     const chain = chainOf(overlay, row);
     const other = chosen.get(index);
     if (other === undefined || (chain.some(isReady) && !other.some(isReady))) chosen.set(index, chain);

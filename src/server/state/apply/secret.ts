@@ -24,7 +24,7 @@ export function putSecret(overlay: Overlay, command: CommandOf<'secret.put'>, fr
   const { security } = overlay;
   const unopened = unopenable(overlay, sealed);
   if (unopened !== undefined) return unopened;
-  if (overlay.level >= 4 && isOwnName(name)) return refused('INVALID', ['secret-name-reserved']);
+  if (isOwnName(name)) return refused('INVALID', ['secret-name-reserved']);
   const existing = overlay.get('secret', name);
   const unmet = unmetPrecondition(command, existing);
   if (unmet !== undefined) return unmet;
@@ -40,7 +40,7 @@ export function putSecret(overlay: Overlay, command: CommandOf<'secret.put'>, fr
   const users = overlay.servicesWithSecret(name);
   const issues = userIssues(overlay, [...users, ...jobsUsing(overlay, name)]); // E1
   if (issues.length > 0) return refused('INVALID', ['value-unusable', 'Secret', name], issues);
-  const isImported = overlay.level >= 4 && existing !== undefined && (staged ?? from) !== undefined;
+  const isImported = existing !== undefined && (staged ?? from) !== undefined;
   const isKept = isImported && keepSecretVersion(overlay, existing);
   if (!isKept) forgetSecretVersions(overlay, name);
   security.put({ kind: 'SealedSecret', ...sealed });
@@ -99,7 +99,7 @@ function refusedDeletion(overlay: Overlay, secret: Secret): ApplyResult | undefi
   const inUse = refusedInUse(secret, owners.length > 0 ? owners : routes);
   if (inUse !== undefined) return inUse;
   const [other] = rows
-    .filter(({ kind }) => kind !== 'Setting' || overlay.level >= 4)
+    .filter(({ kind }) => true)
     .toSorted((a, b) => rankOf(a) - rankOf(b) || (a.metadata.name < b.metadata.name ? -1 : 1));
   if (other === undefined) return undefined;
   return refused('CONFLICT', ['secret-needed', name, other.kind, other.metadata.name]);

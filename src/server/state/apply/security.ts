@@ -87,8 +87,7 @@ export function joinMachines(overlay: Overlay, command: CommandOf<'machine.join'
   if (Date.parse(invite.expires) <= overlay.timeMs) return refused('FORBIDDEN', ['invitation-expired']);
   const keys = machines.map(({ key }) => key);
   const isRepeated = machines.every(
-    ({ role, name, key }) =>
-      invite.usedBy?.includes(key) && (overlay.level < 4 || security.credential(role, name)?.key === key),
+    ({ role, name, key }) => invite.usedBy?.includes(key) && security.credential(role, name)?.key === key,
   );
   if (invite.usedBy !== undefined && !isRepeated) return refused('FORBIDDEN', ['invitation-used']);
   if (invite.role === 'agent' && machines.some(({ role }) => role !== 'agent'))
@@ -109,12 +108,9 @@ export function joinMachines(overlay: Overlay, command: CommandOf<'machine.join'
     if (isReplaced && machine.role === 'peer') revokeMachineTokens(overlay, machine.name);
     if (machine.role === 'peer') dismissFormerPeer(overlay, machine.name);
     const node = overlay.get('node', machine.name);
-    if (isReplaced && machine.role === 'agent' && overlay.level >= 5 && node !== undefined)
+    if (isReplaced && machine.role === 'agent' && node !== undefined)
       overlay.put('node', asReinstalled(node));
-    const isNamesake =
-      overlay.level >= 4 &&
-      invite.role === 'agent' &&
-      security.credential('peer', machine.name) !== undefined;
+    const isNamesake = invite.role === 'agent' && security.credential('peer', machine.name) !== undefined;
     const isWitness = machine.role === 'peer' && (invite.isWitness ?? before?.isWitness) === true;
     security.put({
       ...credentialOf(overlay, machine, before),
@@ -242,8 +238,8 @@ export function replaceCa(overlay: Overlay, command: CommandOf<'security.rotate'
   if (!areSealedWithCurrent(overlay, cluster)) return earlierSecrets();
   const refusal = refusalForOldTokens(overlay, cluster);
   if (refusal !== undefined) return refusal;
-  const secret = { generation, sealed, ...(overlay.level >= 3 && { index: overlay.index }) };
-  const crossesMax = overlay.level >= 3 ? rotationsMax : stateLimits.crossCertificatesMax;
+  const secret = { generation, sealed, index: overlay.index };
+  const crossesMax = rotationsMax;
   security.put({
     ...cluster,
     authorities: [...cluster.authorities, authority],
@@ -270,7 +266,7 @@ export function forgetCas(overlay: Overlay): ApplyResult {
   if (security.cluster === undefined) return refusedAsInsecure();
   const { formerAuthorities: _former, ...cluster } = security.cluster;
   if (!areSealedWithCurrent(overlay, cluster)) return earlierSecrets();
-  if (overlay.level >= 3 && cluster.secrets.length > 1) {
+  if (cluster.secrets.length > 1) {
     for (const invite of security.invites()) security.delete(invite);
     for (const token of tokensBefore(overlay, cluster.secrets.at(-1))) {
       // The API signs the caller's token again.
@@ -303,7 +299,7 @@ function maybeForget(overlay: Overlay): void {
   overlay.security.put({
     ...cluster,
     authorities: cluster.authorities.slice(-1),
-    ...(overlay.level >= 3 && { formerAuthorities }), // Y7
+    formerAuthorities, // Y7
   });
 }
 

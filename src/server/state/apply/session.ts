@@ -2,7 +2,7 @@
 // link succeeds.
 
 import type { ApplyResult } from '../../../model/command.ts';
-import { oidcLevel, oidcLoginMs, oidcUserPrefix } from '../../../model/security/oidc-options.ts';
+import { oidcLoginMs, oidcUserPrefix } from '../../../model/security/oidc-options.ts';
 import { hasEnded } from '../../../model/security/sessions.ts';
 import { stateLimits } from '../limits.ts';
 import type { Overlay } from '../overlay.ts';
@@ -10,7 +10,7 @@ import { type CommandOf, refused } from './validate.ts';
 
 export function endSession(overlay: Overlay, { token, session }: CommandOf<'session.end'>): ApplyResult {
   const { security, timeMs } = overlay;
-  const isOfProvider = overlay.level >= oidcLevel && token.startsWith(oidcUserPrefix);
+  const isOfProvider = token.startsWith(oidcUserPrefix);
   const hasOwner = isOfProvider || overlay.get('token', token) !== undefined;
   const before = security.endedSessions(token);
   if (!hasOwner || session.endsMs <= timeMs || hasEnded(session, before))

@@ -13,7 +13,7 @@ import type { Overlay } from '../overlay.ts';
 import { neededByHook } from './hook-secrets.ts';
 import { markNodes, refusedIsolation } from './isolation.ts';
 import { awaitsApply, type Import, keepSettings } from './kept-values.ts';
-import { currentOf, repeatRevision, rollOutValue } from './revision.ts';
+import { currentOf, rollOutValue } from './revision.ts';
 import { userIssues } from './uses.ts';
 import { type CommandOf, notFound, refused, refusedInUse, unmetPrecondition } from './validate.ts';
 
@@ -45,7 +45,6 @@ export function putSetting(overlay: Overlay, command: CommandOf<'setting.put'>, 
     const kept = currentOf(overlay, service)?.kept;
     if ((keptSetting(kept, name) ?? existing?.spec.data) === data) continue;
     if (awaitsApply(overlay, service, staged, from)) keepSettings(overlay, service.metadata.name);
-    else if (overlay.level < 4) repeatRevision(overlay, service);
     else rollOutValue(overlay, service, 'settings', name);
   }
   return { kind: 'object', created: existing === undefined, object: setting };

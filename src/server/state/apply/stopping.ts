@@ -5,7 +5,6 @@
 // S3. A service that an update has suspended starts only once its data and its image fit. A stop keeps the update from starting it.
 // S4. The jobs of a stopped app start with its last service, because `orion start FILE` starts one service after the other.
 
-import { appNameOf } from '../../../model/apps.ts';
 import type { ApplyResult } from '../../../model/command.ts';
 import type { Service, ServiceSpec } from '../../../model/objects.ts';
 import { activeUpdate, awaitsUpdate } from '../../../model/services/updates.ts';
@@ -14,7 +13,7 @@ import { withField } from '../with-field.ts';
 import { maybeStartJobs } from './job-stop.ts';
 import { preemptUpdates } from './preemption.ts';
 import { currentOf } from './revision.ts';
-import { type CommandOf, notFound, refused, unmetPrecondition } from './validate.ts';
+import { type CommandOf, notFound, unmetPrecondition } from './validate.ts';
 
 /** S1: `wanted` with the `stopped` flag of `before`. */
 export function keepStopped(wanted: ServiceSpec, before: ServiceSpec | undefined): ServiceSpec {
@@ -26,22 +25,14 @@ export function stopService(overlay: Overlay, command: CommandOf<'service.stop'>
     .flat()
     .filter((one) => activeUpdate(one)?.image !== undefined);
   preemptUpdates(overlay, 'stop', { services, volumes: [] }, `${command.name} was stopped meanwhile`);
-  return change(overlay, command, overlay.level < 5 ? stoppedAtLevel4 : stopped);
+  return change(overlay, command, stopped);
 }
 
 const stopped = (service: Service): Service =>
   withResumes({ ...service, spec: { ...service.spec, stopped: true } }, undefined);
 
-/** An update borrows `spec.stopped`, so only a second stop is the user's. */
-const stoppedAtLevel4 = (service: Service): Service =>
-  service.spec.stopped === true
-    ? withResumes(service, undefined)
-    : { ...service, spec: { ...service.spec, stopped: true } };
-
 export function startService(overlay: Overlay, command: CommandOf<'service.start'>): ApplyResult {
   const held = overlay.get('service', command.name);
-  if (overlay.level < 5 && held !== undefined && awaitsUpdate(held))
-    return refused('CONFLICT', ['update-running', appNameOf(held)]); // S3
   if (held !== undefined) maybeStartJobs(overlay, held); // S4
   return change(overlay, command, (service) => {
     if (service.spec.stopped !== true) return service;

@@ -1,6 +1,5 @@
 // The one way in which a hold (src/model/holds/) stops an app and starts it again.
 // The step of the hold keeps new replicas from starting. Only a user's stop sets `spec.stopped`, so it outlasts any hold.
-// At level 4, an update borrowed that flag; the entry that raises the level returns it.
 
 import { unreachable } from '../../../lib/assert.ts';
 import type { AppMembers } from '../../../model/apps.ts';
@@ -9,7 +8,7 @@ import type { Assignment, Service, Volume } from '../../../model/objects.ts';
 import { pinsOf } from '../../../model/scheduling/app.ts';
 import { isFaultOfNode, isReserving, isTrial } from '../../../model/services/replica.ts';
 import { resumedMembers } from '../../../model/services/resumption.ts';
-import { activeUpdate, awaitsUpdate } from '../../../model/services/updates.ts';
+import { activeUpdate } from '../../../model/services/updates.ts';
 import { mountsVolume } from '../../../model/services/volumes.ts';
 import {
   type OperationIntent,
@@ -22,7 +21,7 @@ import { withField } from '../with-field.ts';
 import { askToStop } from './assignment-stop.ts';
 import { stopping } from './job-run.ts';
 import { letResume } from './maintenance.ts';
-import { startService, stopService, withNewDeadline } from './stopping.ts';
+import { withNewDeadline } from './stopping.ts';
 
 /** An update or undo, which has just recorded its step in the services of the app. */
 interface OfUpdate {
@@ -53,8 +52,7 @@ export function suspendApp(overlay: Overlay, suspension: Suspension): void {
       overlay.put('service', withNodesToResumeOn(overlay, service));
   if (suspension.kind !== 'update') return;
   for (const service of resumedBy(overlay, suspension)) {
-    if (overlay.level < 5) borrowStopAtLevel4(overlay, service);
-    else overlay.put('service', withNodesToResumeOn(overlay, service));
+    overlay.put('service', withNodesToResumeOn(overlay, service));
   }
 }
 
@@ -63,8 +61,7 @@ export function resumeApp(overlay: Overlay, resumption: Resumption): void {
   if (resumption.kind === 'volumes')
     return letResume(overlay, resumption.node, usersOf(resumption.volumes, overlay));
   for (const service of resumedBy(overlay, resumption)) {
-    if (overlay.level < 5) returnStopAtLevel4(overlay, service);
-    else overlay.put('service', withNodesToResumeOn(overlay, withNewDeadline(overlay, service)));
+    overlay.put('service', withNodesToResumeOn(overlay, withNewDeadline(overlay, service)));
   }
 }
 
@@ -104,24 +101,7 @@ const resumedBy = (overlay: Overlay, { app }: OfUpdate): readonly Service[] =>
     .flatMap(({ metadata }) => overlay.get('service', metadata.name) ?? [])
     .filter((one) => activeUpdate(one)?.resumes === true);
 
-function borrowStopAtLevel4(overlay: Overlay, { metadata: { name } }: Service): void {
-  stopService(overlay, { kind: 'service.stop', name });
-}
-
-function returnStopAtLevel4(overlay: Overlay, { metadata: { name } }: Service): void {
-  startService(overlay, { kind: 'service.start', name });
-}
-
-/** In the entry that activates level 5: the updates in progress return the stops that they have borrowed. */
-export function beginHolds(overlay: Overlay): void {
-  for (const service of overlay.services()) {
-    if (!awaitsUpdate(service) || activeUpdate(service)?.resumes !== true) continue;
-    const spec = withField(service.spec, 'stopped', undefined);
-    overlay.put('service', withNodesToResumeOn(overlay, { ...service, spec }));
-  }
-}
-
-function withNodesToResumeOn(overlay: Overlay, service: Service): Service {
+export function withNodesToResumeOn(overlay: Overlay, service: Service): Service {
   const { metadata, status } = service;
   const replicas = overlay.assignmentsOfService(metadata.name).filter((one) => !isTrial(one));
   const nodes = new Set([

@@ -19,7 +19,7 @@ export function createToken(
   if (overlay.get('token', name) !== undefined) return refused('CONFLICT', ['token-exists', name]);
   if (overlay.sizeBefore('token') >= stateLimits.tokensMax)
     return refused('CONFLICT', ['too-many-tokens', stateLimits.tokensMax]);
-  const labels = overlay.level >= 3 && machine !== undefined ? { [machineLabel]: machine } : given;
+  const labels = machine !== undefined ? { [machineLabel]: machine } : given;
   const token: Token = {
     kind: 'Token',
     metadata: overlay.metadata({ name, labels }),
@@ -77,35 +77,4 @@ export function revokeTokensOfRemoved(
   for (const name of [...before.voters, ...before.learners]) {
     if (!remaining.has(name)) revokeMachineTokens(overlay, name);
   }
-}
-
-/**
- * Runs when level 3 is activated: labels the machine tokens of earlier levels, which did not record their
- * machine.
- */
-export function labelMachineTokens(overlay: Overlay): void {
-  const peers = overlay.security
-    .credentials()
-    .flatMap(({ role, name }) => (role === 'peer' ? [name] : []))
-    .toSorted((a, b) => b.length - a.length); // root-pi-1 belongs to pi-1, not to 1
-  for (const token of overlay.tokens()) {
-    const { metadata, spec } = token;
-    // A machine creates its token with that token's name as the actor. If the audit record has expired, the
-    // name alone decides.
-    const creator = overlay.operationAt(Number(metadata.resourceVersion))?.actor ?? metadata.name;
-    if (spec.role !== 'admin' || spec.expiresAt !== undefined || creator !== metadata.name) continue;
-    const machine = peers.find((peer) => isNamedAfter(metadata.name, peer));
-    if (machine === undefined) continue;
-    overlay.put('token', { ...token, metadata: { ...metadata, labels: { [machineLabel]: machine } } });
-  }
-}
-
-/** Machines named their tokens USER-MACHINE, cut to 58 characters, plus four hex digits if that name was taken. */
-function isNamedAfter(token: string, machine: string): boolean {
-  const parts = token.split('-');
-  const users = parts.slice(1).map((_, count) => parts.slice(0, count + 1).join('-'));
-  return users.some((user) => {
-    const name = `${user}-${machine}`.slice(0, 58);
-    return token === name.replace(/-$/, '') || token.replace(/-[0-9a-f]{4}$/, '') === name;
-  });
 }

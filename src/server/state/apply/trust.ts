@@ -11,7 +11,7 @@ export function defaultTrustOf(
   name: string,
   isInherited = false,
 ): Node['status']['defaultTrust'] {
-  if (overlay.levelAfter < 4 || overlay.security.cluster?.mode !== 'locked') return undefined;
+  if (overlay.security.cluster?.mode !== 'locked') return undefined;
   const peer = overlay.security.credential('peer', name);
   const isNamesake = overlay.security.credential('agent', name)?.isNamesake === true;
   if (peer !== undefined && peer.joins === undefined && !isNamesake) return 'voter';
@@ -20,7 +20,7 @@ export function defaultTrustOf(
 
 /** After a change of the credentials under `name`. `hasNewKey`: of its agent (T1). */
 export function reviewTrust(overlay: Overlay, name: string, { hasNewKey = false } = {}): void {
-  const node = overlay.level >= 4 ? overlay.get('node', name) : undefined;
+  const node = overlay.get('node', name);
   if (node === undefined) return;
   const spec =
     hasNewKey && node.spec.trusted === true ? withField(node.spec, 'trusted', undefined) : node.spec;
@@ -29,7 +29,7 @@ export function reviewTrust(overlay: Overlay, name: string, { hasNewKey = false 
 
 /** When trust begins to count, so that every node goes on with its work. */
 export function inheritTrust(overlay: Overlay): void {
-  if (overlay.levelAfter < 4 || overlay.security.cluster?.mode !== 'locked') return;
+  if (overlay.security.cluster?.mode !== 'locked') return;
   for (const node of overlay.nodes()) putDefault(overlay, node, true);
 }
 

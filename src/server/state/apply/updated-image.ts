@@ -19,7 +19,6 @@ import {
   type ReplacedImages,
   replacedImagesOf,
 } from '../../../model/services/replaced-images.ts';
-import { versionLevel } from '../../../model/services/same-image.ts';
 import type { Overlay } from '../overlay.ts';
 import { withField } from '../with-field.ts';
 import { pullsAlways } from './image-pin.ts';
@@ -30,7 +29,7 @@ import { findPushed } from './stored-images.ts';
 /** The revision of the service `name` whose updated image a manifest may stand for. */
 function updatedRowOf(overlay: Overlay, name: string): RevisionRow | undefined {
   const rows = overlay.revisionsOf(name);
-  return lastUpdatedRow(overlay.level < versionLevel ? rows.slice(-1) : rows);
+  return lastUpdatedRow(rows);
 }
 
 /** Whether the image `name` stands for the updated image of `row`. */
@@ -85,7 +84,7 @@ type Named = Pick<ServiceSpec, 'image' | 'container'>;
 
 /** Whether a service or job gets the image of its app even if no update has chosen that. */
 const sharesImage = (overlay: Overlay, spec: Named): boolean =>
-  overlay.level >= versionLevel && !pullsAlways({ spec }) && findPushed(overlay, spec.image) === undefined;
+  !pullsAlways({ spec }) && findPushed(overlay, spec.image) === undefined;
 
 /** U3. A revision of a service of `owner` that runs the image of `spec`, or that an update has taken from it. */
 export function siblingWithImage(
@@ -94,7 +93,7 @@ export function siblingWithImage(
   spec: Named,
 ): RevisionRow | undefined {
   const { image } = spec;
-  if (image === undefined || owner === undefined || overlay.level < 4) return undefined;
+  if (image === undefined || owner === undefined) return undefined;
   const names = overlay.services().flatMap(({ metadata }) => (metadata.owner === owner ? metadata.name : []));
   const updated = names.map((name) => updatedRowOf(overlay, name)).find((row) => standsFor(image, row));
   if (updated !== undefined || !sharesImage(overlay, spec)) return updated;
@@ -124,7 +123,7 @@ export function imageOfNewService(
   spec: ServiceSpec,
 ): FirstImage {
   const { image } = spec;
-  if (image === undefined || overlay.level < 4) return {};
+  if (image === undefined) return {};
   // A member that has run on since then may have been updated again, or have gone back with the data.
   const isOutdated = overlay
     .services()
@@ -156,7 +155,6 @@ function imageOfRecord(
   spec: Named,
 ): FirstImage {
   const image = pin && { ...pin, nodes: {}, ...(tags !== undefined && { tags }) };
-  if (overlay.level < versionLevel) return { name, image, replaced: { updatedFrom: spec.image } };
   const isUpdated = from !== name || via !== undefined;
   const replaced = isUpdated
     ? replacedFor(spec.image, name, { updatedFrom: from, updatedVia: via })

@@ -2,7 +2,7 @@
 
 import type { ObjectChange, Refusal } from '../../../model/command.ts';
 import type { Secret, Setting } from '../../../model/objects.ts';
-import { keptProjectLevel, pastedFormName } from '../../../model/pasted-form.ts';
+import { pastedFormName } from '../../../model/pasted-form.ts';
 import { secretBytesOf } from '../../../protocol/api/secrets.ts';
 import type { SectionApplier } from '../feature.ts';
 import { putSecret } from './secret.ts';
@@ -23,7 +23,7 @@ export const storeValues: SectionApplier = (overlay, { manifests, values }) => {
   }
   for (const { name, data, isGenerated } of values?.settings ?? []) {
     // A pasted file replaces the one that the CLI has kept, which has no owner.
-    const isKept = overlay.level >= keptProjectLevel && owner !== undefined && name === pastedFormName(owner);
+    const isKept = owner !== undefined && name === pastedFormName(owner);
     if (isKept && overlay.get('setting', name)?.metadata.owner === undefined)
       deleteSetting(overlay, { kind: 'setting.delete', name });
     const existing = overlay.get('setting', name);

@@ -12,12 +12,7 @@ import { workersOf } from '../../../model/scheduling/witness.ts';
 import { imageMountsOf } from '../../../model/services/image-volumes.ts';
 import { isHeld, isLive } from '../../../model/services/replica.ts';
 import { writesVolume } from '../../../model/services/volumes.ts';
-import {
-  exclusiveVolumesOf,
-  sharedDirectoryOf,
-  writersLevel,
-  writersOf,
-} from '../../../model/volumes/writers.ts';
+import { exclusiveVolumesOf, sharedDirectoryOf, writersOf } from '../../../model/volumes/writers.ts';
 import type { Overlay } from '../overlay.ts';
 import { rootOf } from './outcome.ts';
 import { refused } from './validate.ts';
@@ -32,7 +27,7 @@ export function refusedWriters(
   overlay: Overlay,
   manifests: readonly Manifest[] = [],
 ): ApplyResult | undefined {
-  if (overlay.level < writersLevel || overlay.volumes().length === 0) return undefined;
+  if (overlay.volumes().length === 0) return undefined;
   for (const owner of [...overlay.services(), ...overlay.jobs()]) {
     const volume = exclusiveVolumesOf(owner.spec, volumesOf(overlay)).find((one) =>
       gainsWriters(overlay, owner, one),
@@ -70,7 +65,6 @@ const pathsOf = ({ kind, metadata }: Service | Job, manifests: readonly Manifest
 
 /** W2. `spec`, with no more replicas than `service` has writers on each of its exclusive volumes. */
 export function withinWriters(overlay: Overlay, service: Service, spec: ServiceSpec): ServiceSpec {
-  if (overlay.level < writersLevel) return spec;
   const replicas = overlay
     .assignmentsOfService(service.metadata.name)
     .filter((one) => isLive(one) && !isHeld(one));
@@ -96,7 +90,7 @@ export function refusedSharing(
 ): ApplyResult | undefined {
   const { metadata, spec } = service;
   const directory = sharedDirectoryOf(spec);
-  if (overlay.level < writersLevel || directory === undefined || spec.replicas > 1) return undefined;
+  if (directory === undefined || spec.replicas > 1) return undefined;
   const usable = workersOf(overlay.nodes()).filter(
     (node) => node.status.state === 'ready' && node.spec.schedulable !== false,
   );

@@ -20,7 +20,6 @@ import type { DataFacts } from '../../../../model/data-facts.ts';
 import type { Node } from '../../../../model/objects.ts';
 import { isWithin } from '../../../../model/security/privileges.ts';
 import type { Leftovers, Survey } from '../../../../model/volumes/conversion-schema.ts';
-import { recognitionLevel } from '../../../../model/volumes/conversion.ts';
 import { localDisk } from '../../../../project/import/compose/local-disk.ts';
 import type { LiveLines } from '../../../output/live-lines.ts';
 import { emptySurvey, nodeWithData, surveyIfPossible, surveyOn } from './survey.ts';
@@ -76,7 +75,7 @@ export async function findHome(planning: Planning, known: string | undefined): P
 
 async function leftoversOn(node: string, { client, draft, level }: Planning): Promise<Leftovers | undefined> {
   const { composeName: name, composeServices, reviewsAll } = draft.data;
-  if (!reviewsAll || level < recognitionLevel) return undefined;
+  if (!reviewsAll) return undefined;
   const services = composeServices.map(({ title, images }) => ({ name: title, images: [...images] }));
   return (
     await surveyIfPossible(client, node, {
