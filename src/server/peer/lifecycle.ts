@@ -117,7 +117,7 @@ export class Lifecycle {
       logger: options.peer.logger,
     });
     this.#bootstrap = new Bootstrap({
-      level: options.supportedLevel,
+      level: options.peer.supportedLevel,
       name: clusterName,
       founders: joins ? [] : founders.map((founder) => founder.peerId),
       self: this.self,

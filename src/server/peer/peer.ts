@@ -12,7 +12,6 @@ import { messageOf, OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import { type Command, type CommandBody, commandSchemaVersion, type Origin } from '../../model/command.ts';
 import { isWitnessNamed } from '../../model/scheduling/witness.ts';
-import { levelOf } from '../../model/spec-level.ts';
 import { gaveWayText, type SignedTakeover } from '../../model/takeover.ts';
 import type { MemberRequest, MembersResponse, TransferResponse } from '../../protocol/api/api.ts';
 import type { LeaderStats } from '../../protocol/api/watch.ts';
@@ -32,7 +31,6 @@ import { changeMembers } from './membership/members.ts';
 import type { PeerOptions } from './peer-options.ts';
 import { statsOf } from './peer-stats.ts';
 import {
-  assertLevel,
   assertReadable,
   assertServing,
   assertWritable,
@@ -196,14 +194,7 @@ export class Peer implements ControlPlane {
     withinMs: number = limits.requestMs,
   ): Promise<Applied> {
     assertWritable(this.#life);
-    const needed = levelOf(body);
-    if (needed <= this.#state.level) return this.#writer.write(this.#encode(body, origin), withinMs);
-    // A peer that is joining or catching up may not have applied the new level yet.
-    const { clock } = this.#options;
-    const deadlineMs = clock.monotonicMs() + withinMs;
-    await this.readBarrier(withinMs);
-    assertLevel(needed, this.cluster());
-    return this.#writer.write(this.#encode(body, origin), deadlineMs - clock.monotonicMs());
+    return this.#writer.write(this.#encode(body, origin), withinMs);
   }
 
   async proposeAsLeader(term: number, body: CommandBody): Promise<Applied> {
