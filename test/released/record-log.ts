@@ -1,15 +1,15 @@
-// Records what a release makes of random logs and those of its tests: entries, and the state's hash after each. In a checkout of
-// that release, follow record-tests.ts, and run `npx tsx test/released/record-log.ts`. It writes level-N.json.gz for apply-log.test.ts,
+// Records what a release makes of random logs and those of its tests: rows, entries, and the state's hash after each. In a checkout of
+// that release, follow record-tests.ts, and run `npx tsx test/released/record-log.ts`. It writes level-N.json.br for apply-log.test.ts,
 // and reasons-N.json for refusals.test.ts.
 
 import * as fc from 'fast-check';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { gunzipSync, gzipSync } from 'node:zlib';
+import { brotliCompressSync, constants } from 'node:zlib';
 import { supportedLevel } from '../../src/model/level.ts';
-import type { Applicable } from '../../src/server/state/state.ts';
-import { newState } from '../state/lab.ts';
+import type { Applicable, State } from '../../src/server/state/state.ts';
 import { life, live } from '../state/lives.ts';
 import { countArguments } from './reasons.ts';
+import { type RecordedLog, startOf, stateAt } from './recorded-log.ts';
 
 /** Leaves out the tests of size limits. */
 const logCharsMax = 100_000;
@@ -48,37 +48,50 @@ const random = Array.from({ length: 40 }, (_, at) => {
   return live([{ kind: 'raiseLevel' }, ...steps.map(withData)]).log;
 });
 const tested = [...new Set(readFileSync('tested-logs.jsonl', 'utf8').trimEnd().split('\n'))]
-  .filter((line) => line.length < logCharsMax && line.includes(`"level":${supportedLevel}`))
+  .filter((line) => line.length < logCharsMax)
   .map((line) => JSON.parse(line) as Applicable[]);
 
-const kindOf = ({ payload }: Applicable): string =>
-  payload.kind === 'command' ? payload.command.kind : payload.kind;
+const empty = { applied: 0, clusterId: '', rows: [] };
 
-function raisedFurther(entry: Applicable): Applicable {
-  const command = entry.payload.kind === 'command' ? entry.payload.command : undefined;
-  if (command?.kind !== 'level.raise' || command.level !== supportedLevel - 1) return entry;
-  return { ...entry, payload: { kind: 'command', command: { ...command, level: supportedLevel } } };
+/** Raises the level between two entries of a log. The next one keeps its index, because the names of replicas depend on it. */
+function raised(state: State, { index, term, time }: Applicable): RecordedLog['start'] {
+  const body = { kind: 'level.raise', fence: { term }, level: supportedLevel } as const;
+  const command = { ...body, schema: 1, requestId: '' } as const;
+  state.apply({ index, term, time, payload: { kind: 'command', command } });
+  const { clusterId, rows } = startOf(state);
+  return { applied: index - 1, clusterId, rows: rows.filter(({ kind }) => kind !== 'Changes') };
 }
 
-/** Many tests stay at the level that brought their commands. The logs of the level below provide those commands. */
-const kinds = new Set([...random, ...tested].flat().map(kindOf));
-const below = gunzipSync(readFileSync(`test/released/level-${supportedLevel - 1}.json.gz`));
-const inherited = (JSON.parse(String(below)) as { entries: Applicable[] }[])
-  .filter(({ entries }) => entries.some((entry) => !kinds.has(kindOf(entry))))
-  .map(({ entries }) => entries.map(raisedFurther));
+const isRaise = ({ payload }: Applicable): boolean =>
+  payload.kind === 'genesis' || (payload.kind === 'command' && payload.command.kind === 'level.raise');
 
-const logs = [...random, ...tested, ...inherited].flatMap((log) => {
-  const entries = JSON.parse(JSON.stringify(log.map(asAsked))) as Applicable[];
-  const state = newState();
+/** Records `log` from its entry at `from` on. The entries before it leave the rows of the lower level at which they ran. */
+function record(log: readonly Applicable[], from: number): readonly RecordedLog[] {
+  const [first, ...rest] = log.slice(from);
+  if (first === undefined) return [];
+  const before = stateAt(empty);
+  for (const entry of log.slice(0, from)) before.apply(entry);
+  const start = JSON.parse(JSON.stringify(raised(before, first))) as RecordedLog['start'];
+  const state = stateAt(start);
+  const entries = [first, ...rest];
+  const hashes = entries.map((entry) => {
+    state.apply(entry);
+    return state.hash().slice(0, 8);
+  });
+  return [{ start, entries, hashes }];
+}
+
+const logs = [...random, ...tested].flatMap((source, at) => {
+  const log = JSON.parse(JSON.stringify(source.map(asAsked))) as Applicable[];
+  const from = log.findLastIndex(isRaise) + 1;
+  // Every third log changes its level halfway, so that this level meets older rows.
+  const middle = Math.ceil((from + log.length) / 2);
   try {
-    const hashes = entries.map((entry) => {
-      state.apply(entry);
-      return state.hash().slice(0, 8);
-    });
-    return [{ entries, hashes }];
+    return record(log, at % 3 === 2 ? middle : from);
   } catch {
     return []; // Of a test that breaks an assertion on purpose.
   }
 });
-writeFileSync(`level-${supportedLevel}.json.gz`, gzipSync(JSON.stringify(logs), { level: 9 }));
+const params = { [constants.BROTLI_PARAM_QUALITY]: 9, [constants.BROTLI_PARAM_LGWIN]: 24 };
+writeFileSync(`level-${supportedLevel}.json.br`, brotliCompressSync(JSON.stringify(logs), { params }));
 writeFileSync(`reasons-${supportedLevel}.json`, `${JSON.stringify(countArguments(), undefined, 2)}\n`);
