@@ -46,8 +46,8 @@ export class AppWorld extends DataWorld {
   readonly created: string[] = [];
   readonly splits: string[] = [];
 
-  constructor(level?: number) {
-    super(level);
+  constructor() {
+    super();
     const validate = this.onChanges;
     this.onChanges = (changes) => {
       validate(changes);

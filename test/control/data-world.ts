@@ -11,9 +11,8 @@ export const mount = { source: '/srv/db', target: '/data' };
 
 /** Images named `volume…` declare a VOLUME, and `missing` cannot be pulled. */
 export class DataWorld extends World {
-  constructor(level = 3) {
+  constructor() {
     super();
-    this.lab.raiseLevel(level);
     this.data = ({ spec: { workload } }) => ({
       mounts: dataMountsOf(workload).filter((source) => !source.endsWith('/socket')),
       imageVolumes: workload.image?.startsWith('volume') === true ? ['/var/db'] : [],

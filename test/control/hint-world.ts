@@ -68,10 +68,9 @@ export class HintWorld {
     };
   }
 
-  /** At level 4, with the backup target `nas` and no app. */
+  /** With the backup target `nas` and no app. */
   static async start(): Promise<HintWorld> {
     const world = await CopyWorld.with({ services: {} });
-    world.lab.raiseLevel(4);
     const authority = { certificate: '', fingerprint: '', expires: '2040-01-01T00:00:00.000Z' };
     const keys = { domain: '', authority, authorityKey: '', secret: {}, recoveryKey: '' };
     world.run({ kind: 'security.found', mode: 'locked', ...keys, machines: [] });

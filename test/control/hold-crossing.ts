@@ -10,6 +10,7 @@ import type { CommandBody, CommandResult } from '../../src/model/command.ts';
 import { type Action, admit, verdictUnder } from '../../src/model/holds/admission.ts';
 import type { Hold, HoldScope } from '../../src/model/holds/hold.ts';
 import { scopeOfAppNamed, scopeOfData } from '../../src/model/holds/scope.ts';
+import { supportedLevel } from '../../src/model/level.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import { rowsOf } from '../../src/server/state/rows.ts';
 import { applyingApp, appText } from './app-world.ts';
@@ -289,7 +290,10 @@ function beginUpgrade(world: UpdateWorld): CommandResult {
   upgrades.start(world.lab.term);
   marks.set(world, { upgrades });
   const machines = [{ name: 'n3', from: 'old', to: 'new' }];
-  return world.run({ kind: 'upgrade.start', spec: { machines, level: 5, undo: false, force: false } });
+  return world.run({
+    kind: 'upgrade.start',
+    spec: { machines, level: supportedLevel, undo: false, force: false },
+  });
 }
 
 export const circumstances = ['alone', 'on a cordoned node', 'with a new leader'] as const;

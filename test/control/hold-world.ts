@@ -1,4 +1,4 @@
-// The world of updates at level 5, whose agents also carry out moves, restores and imports. It brings the app `shop` into any step of
+// The world of updates, whose agents also carry out moves, restores and imports. It brings the app `shop` into any step of
 // any hold.
 
 import { expect } from 'vitest';
@@ -51,10 +51,6 @@ export function prefetched(world: UpdateWorld): UpdateWorld {
       world.run({ kind: 'service.prefetched', fence, name, revision, image: image?.id ?? '', node });
   }
   return world;
-}
-
-export function raiseLevel(world: UpdateWorld): void {
-  expect(world.run({ kind: 'level.raise', fence: world.lab.fence, level: 5 }).kind).toBe('done');
 }
 
 /** Each step of a move or an import succeeds at once. The world itself restores kept data. */

@@ -30,9 +30,8 @@ export class JobWorld {
     onError: (error) => this.#errors.push(error),
   });
 
-  static async with(jobs: Jobs, nodes = ['n1', 'n2'], level = 2): Promise<JobWorld> {
+  static async with(jobs: Jobs, nodes = ['n1', 'n2']): Promise<JobWorld> {
     const world = new JobWorld();
-    world.lab.raiseLevel(level);
     world.#control.start(world.lab.term);
     for (const node of nodes) await world.connect(node);
     expect((await world.submit(applyingJobs(jobs))).kind).toBe('applied');
@@ -74,17 +73,15 @@ export class JobWorld {
     await this.pass(0);
   }
 
-  async connect(
-    node: string,
-    { running = [] as string[], capabilities = ownCapabilities } = {},
-  ): Promise<void> {
+  async connect(node: string, { running = [] as string[] } = {}): Promise<void> {
     const facts = {
       address: '127.0.0.1',
       labels: {},
       capacity: { cpu: 4, memory: 1_000 },
       runtimes: ['command', 'container'],
+      capabilities: ownCapabilities,
     } as const;
-    this.#apply({ kind: 'node.register', fence: this.lab.fence, node, ...facts, capabilities, running });
+    this.#apply({ kind: 'node.register', fence: this.lab.fence, node, ...facts, running });
     this.#control.sessionOpened(node);
     await this.pass(0);
   }

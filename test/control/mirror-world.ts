@@ -15,7 +15,6 @@ export function addMirrors(
 ): { phase?: DeviceReport['phase']; usedPercent?: number; capacityBytes?: number } {
   const { lab, states, control } = world;
   const overrides = {};
-  lab.raiseLevel(4);
   for (const node of nodes) {
     const sync = able.includes(node) ? {} : { problem: 'install the package drbd-utils' };
     world.connect(node, {

@@ -57,7 +57,6 @@ export class ModelWorld extends World {
     super();
     vi.setSystemTime(this.lab.time);
     onTestFinished(() => void vi.useRealTimers());
-    this.lab.raiseLevel(3);
     this.control.start(1);
     this.#sleeper.start(1);
     this.demand.onUsed((service) => this.#sleeper.onUsed(service));

@@ -40,12 +40,8 @@ export class OperationWorld extends DataWorld {
   });
 
   /** The services are on n1. */
-  static async with(
-    services: Members = { db: mounting('data') },
-    options = {},
-    level = 3,
-  ): Promise<OperationWorld> {
-    const world = new OperationWorld(level);
+  static async with(services: Members = { db: mounting('data') }, options = {}): Promise<OperationWorld> {
+    const world = new OperationWorld();
     const validate = world.onChanges;
     world.onChanges = (changes) => {
       validate(changes);

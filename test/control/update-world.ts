@@ -116,8 +116,8 @@ export class UpdateWorld extends OperationWorld {
     },
   };
 
-  static #started(level: number): UpdateWorld {
-    const world = new UpdateWorld(level);
+  static #started(): UpdateWorld {
+    const world = new UpdateWorld();
     const validate = world.onChanges;
     world.onChanges = (changes) => {
       validate(changes);
@@ -133,8 +133,8 @@ export class UpdateWorld extends OperationWorld {
   }
 
   /** The app `shop` runs on n1. */
-  static async running(services: Members, options = {}, level = 5): Promise<UpdateWorld> {
-    const world = UpdateWorld.#started(level);
+  static async running(services: Members, options = {}): Promise<UpdateWorld> {
+    const world = UpdateWorld.#started();
     expect(world.run(applyingApp(services, options)).kind).toBe('applied');
     await world.pass(10);
     return world;

@@ -17,8 +17,8 @@ export class VersionWorld extends AppWorld {
   /** By assignment. */
   readonly #started = new Map<string, Pick<AssignmentReport, 'image' | 'tagged'>>();
 
-  constructor(level = 5) {
-    super(level);
+  constructor() {
+    super();
     this.nodeFault = (one) => {
       if (one.spec.workload.image?.endsWith('missing') === true)
         return { reason: 'IMAGE_FAILED', message: 'no such image' };
