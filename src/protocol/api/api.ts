@@ -251,9 +251,7 @@ const peerViewSchema = z.strictObject({
     .min(1)
     .nullable()
     .exactOptional()
-    .describe(
-      'highest feature level that its build supports; null while this peer has no connection to it, absent in responses of the first release',
-    ),
+    .describe('highest feature level that its build supports; null while this peer has no connection to it'),
 });
 export type PeerView = z.infer<typeof peerViewSchema>;
 
@@ -293,7 +291,7 @@ export const clusterViewSchema = z.strictObject({
       supported: z.int().min(1).describe('highest level that the build of this peer supports'),
     })
     .exactOptional()
-    .describe('feature levels, for rolling upgrades; absent in responses of the first release'),
+    .describe('feature levels, for rolling upgrades'),
   quorum: z.strictObject({
     need: z.int(),
     have: z

@@ -3,9 +3,8 @@
 //
 // D1. The leader responds by the deadline, if need be with an error. A follower and a client each wait a little longer, so the caller
 //     gets that error. For a stream, the deadline ends when the response begins.
-// D2. A request that changes nothing never fails with OUTCOME_UNKNOWN, but with TIMEOUT. Why not a new code: the CLI of
-//     0.4.0 exits with status 0 after one that it does not know.
-// D3. The leader may be of an earlier release, so a deadline must also outlast the work of those.
+// D2. A request that changes nothing never fails with OUTCOME_UNKNOWN, but with TIMEOUT.
+// D3. The leader may be of the previous release, so a deadline must also outlast the work of that.
 
 import { limits } from '../../lib/limits.ts';
 
@@ -31,7 +30,7 @@ export const deadlines: Readonly<Record<string, Deadline>> = {
   'GET /api/nodes/{name}/loss': survival,
   'GET /api/assignments/{name}/metrics': { ms: 11_000 },
   'POST /api/nodes/{name}/survey': { ms: 50_000, changesNothing: true },
-  // A leader of 0.4.0 takes up to four minutes, and its clients wait 250 s. A longer check is continued by another request.
+  // A longer check is continued by another request.
   'POST /api/updates/check': { ms: 245_000, changesNothing: true },
   'POST /api/repositories/{name}/plan': { ms: 302_000, changesNothing: true },
   'POST /api/channels/{name}/test': { ms: 20_000, changesNothing: true },

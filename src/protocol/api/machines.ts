@@ -84,7 +84,7 @@ export const renewBodySchema = z.strictObject({
       proxyCertificate: pemSchema.optional().describe('the one that its proxy has (PEM)'),
     })
     .optional()
-    .describe('from agents since release 0.4.0'),
+    .describe('sent by agents'),
 });
 export type AgentRenewalBody = NonNullable<z.infer<typeof renewBodySchema>['agent']>;
 
@@ -153,7 +153,7 @@ export const securityResponseSchema = z.strictObject({
       z.strictObject({
         fingerprint: z.string().describe('SHA-256 of its certificate, in hex'),
         expires: timestampSchema,
-        certificate: z.string().exactOptional().describe('PEM; absent before release 0.3.0'),
+        certificate: z.string().exactOptional().describe('PEM'),
       }),
     )
     .readonly()

@@ -23,6 +23,5 @@ function riskOf({ self, peers, quorum, alarms }: ClusterView): string | undefine
   );
   if (absent !== undefined) return `${absent.id} does not follow the leader; ${hint}`;
   if (quorum.have !== quorum.voters) return `only ${quorum.have} of ${quorum.voters} voters answer; ${hint}`;
-  const old = peers.find(({ voter, level }) => voter && (level ?? 1) < 2);
-  return old && `${old.id} runs an older release; finish the upgrade first`;
+  return undefined;
 }

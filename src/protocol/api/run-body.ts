@@ -30,5 +30,5 @@ export const runBodySchema = z.strictObject({
       message: 'not valid base64: encode it, or remove `encoding`',
     })
     .optional()
-    .describe('Its standard input. Needs feature level 3.'),
+    .describe('Its standard input.'),
 });

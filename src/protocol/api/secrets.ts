@@ -40,9 +40,7 @@ const sealedBodySchema = z.strictObject({
 export const stagedSchema = z
   .boolean()
   .optional()
-  .describe(
-    'Services get the value with their next apply, and an undo restores the one before. Needs feature level 4.',
-  );
+  .describe('Services get the value with their next apply, and an undo restores the one before.');
 
 /** `PUT /api/secrets/NAME`: `data` or `sealed`. */
 export const secretBodySchema = z.strictObject({

@@ -41,11 +41,11 @@ export interface NodeStats {
   readonly cpu: number;
   /** Bytes. */
   readonly memory: number;
-  /** Of its agent, as in `0.1.0+3f9a2c1b`; absent for one of the first release. */
+  /** Of its agent, as in `0.1.0+3f9a2c1b`. */
   readonly version?: string;
   /** The highest feature level that its agent supports. */
   readonly level?: number;
-  /** The build of its proxy; null for one of release 0.2.0. Absent: none runs, or the agent is of an earlier release. */
+  /** The build of its proxy; null if the proxy does not report one. Absent: none runs. */
   readonly proxy?: string | null;
   /** When it was heard, in milliseconds since 1970 by the leader's clock. */
   readonly atMs: number;

@@ -34,7 +34,6 @@ import { Drain } from './drain.ts';
 import { asOrionError, problemOf, unknownHere } from './errors.ts';
 import type { Handler } from './handle.ts';
 import { LargeWrites } from './large-writes.ts';
-import { holdWrites } from './level-change.ts';
 import { type ServingLimits, servingLimits } from './limits.ts';
 import { admitLinked, isLinked, createLinkedListener, type ServeLinked } from './linked.ts';
 import { PluginRequests } from './plugin-requests.ts';
@@ -134,7 +133,6 @@ export function buildApi(options: ApiOptions): Api {
   const credentials = new SessionCredentials(access.sessionSeal, controlPlane.view, clock);
   const callers = new Callers(access, { controlPlane, credentials, clock });
   guardAccess(app, callers, plugins, controlPlane);
-  holdWrites(app, controlPlane, clock);
   boundServer(app.server, clients, bounds);
   trackForwarding(app, clients, options);
   const context: ApiContext = {

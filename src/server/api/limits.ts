@@ -20,9 +20,6 @@ export const apiLimits = {
   loginLinkMs: 300_000,
   /** Rejected callers whose response is being delayed; further ones get RATE_LIMITED at once. */
   refusedWaitingMax: 100,
-  /** How long a write waits for a new cluster to reach its level, and how often it checks. */
-  levelWaitMs: 1_000,
-  levelPollMs: 20,
   /** Default page size of the audit log. */
   auditPage: 100,
   /** Largest page size of the audit log. */
@@ -108,7 +105,7 @@ assert(
   servingLimits.requestReadMs + servingLimits.slowLookMs < servingLimits.responseStallMs,
   'a stalled request gets 408 before its connection times out',
 );
-assert(apiLimits.levelWaitMs + limits.requestMs < limits.responseMs, 'a client outlasts that wait');
+assert(limits.requestMs < limits.responseMs, 'a client outlasts a request');
 assert(limits.requestMs < servingLimits.drainMs, 'every request ends before a drain does');
 assert(servingLimits.watchTurnBytes < servingLimits.watchQueueBytesMax, 'a queue holds what one turn adds');
 assert(servingLimits.watchQueueBytesMax * 8 <= servingLimits.watchWaitingBytesMax, 'several may read slowly');

@@ -19,7 +19,6 @@ import { callerOf, restrictedRoleOf } from './callers.ts';
 import { clientAddressOf } from './client-address.ts';
 import type { ApiContext } from './context.ts';
 import { commitMsOf } from './deadline.ts';
-import { assertReported } from './level-change.ts';
 import { apiLimits } from './limits.ts';
 import { type BodyText, queryTextOf } from './request.ts';
 
@@ -31,7 +30,6 @@ export async function submit(context: ApiContext, request: Submitted, body: Comm
   const role = restrictedRoleOf(request.raw);
   const timed = withClientTime(context, request, originOf(request));
   const origin = role === undefined ? timed : { ...timed, role };
-  await assertReported(context, body, origin);
   request[operationKey] = origin.operation;
   const sent = request.body as BodyText | undefined | null;
   const propose = (): Promise<Applied> => context.controlPlane.propose(body, origin, commitMsOf(request));
@@ -44,8 +42,7 @@ export async function submit(context: ApiContext, request: Submitted, body: Comm
 function withClientTime({ viewOf }: ApiContext, { headers, raw }: FastifyRequest, origin: Origin): Origin {
   const text = headers['orion-client-ms'];
   if (typeof text !== 'string' || !/^\d{1,7}$/.test(text)) return origin;
-  const { level, settings } = viewOf(raw);
-  return settings.get(otelSetting) !== undefined ? { ...origin, clientMs: Number(text) } : origin;
+  return viewOf(raw).settings.get(otelSetting) === undefined ? origin : { ...origin, clientMs: Number(text) };
 }
 
 /** The operation that `request` was submitted as; undefined when it never came so far. */

@@ -10,7 +10,7 @@ import { apiLimits } from './limits.ts';
 export interface TokenSubject {
   readonly name: string;
   readonly uid: string;
-  /** Of the cluster secret that signed it. Absent in sessions of earlier releases. */
+  /** Of the cluster secret that signed it. Absent in cookies that browsers have kept from early releases. */
   readonly generation?: number;
   /** The session of the dashboard that acts for the token. */
   readonly session?: Session;

@@ -6,7 +6,7 @@
 
 import Fastify, { type FastifyInstance } from 'fastify';
 import { OrionError } from '../../lib/errors.ts';
-import { firstLevel, supportedLevel } from '../../model/level.ts';
+import { oldestLevel, supportedLevel } from '../../model/level.ts';
 import type { ClusterView, ReadyResponse } from '../../protocol/api/api.ts';
 import { hostGuard } from '../../protocol/api/hosts.ts';
 import { sendJson } from './context.ts';
@@ -84,7 +84,7 @@ function viewOf({ clusterName, self, peers, version, reason, sinceMs }: WaitingA
       version: id === self ? version : null,
       level: id === self ? supportedLevel : null,
     })),
-    level: { active: firstLevel, supported: supportedLevel },
+    level: { active: oldestLevel, supported: supportedLevel },
     quorum: { need: Math.floor(peers.length / 2) + 1, have: null, voters: peers.length },
     log: { base: 0, lastIndex: 0, bytes: 0 },
     alarms: [{ peer: self, kind: 'disk-full', message: reason, sinceMs }],

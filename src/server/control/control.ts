@@ -468,7 +468,7 @@ export class Control {
       commands.filter((command) => command.kind === 'assignment.create' || command.kind === 'run.place'),
     );
     run.commandsInFlight += commands.length;
-    const proposed = batched(commands, this.#options.view.level);
+    const proposed = batched(commands);
     const settled = await Promise.all(proposed.map((command) => this.#propose(run, command)));
     if (this.#run !== run) return; // K1
     run.inFlight.delete(name);

@@ -1,6 +1,6 @@
 // Controller commands without their fence, which Control adds when it proposes them.
 
-import { type CommandBody, type NewReplica, type PlannedOn } from '../../model/command.ts';
+import type { CommandBody, NewReplica, PlannedOn } from '../../model/command.ts';
 import type { JobControlCommand } from '../../model/jobs/job-commands.ts';
 import type { Assignment, Service } from '../../model/objects.ts';
 import type { StopCause } from '../../model/services/stop-cause.ts';
@@ -45,8 +45,8 @@ export function creation(service: Service, index: number, node: string): CreateC
   return { kind: 'assignment.create', ...rolloutKey(service), index, node };
 }
 
-/** The plan of one service as it is proposed at `level`: consecutive creations share a log entry. */
-export function batched(commands: readonly ControlCommand[], level: number): readonly ControlCommand[] {
+/** The plan of one service as it is proposed: consecutive creations share a log entry. */
+export function batched(commands: readonly ControlCommand[]): readonly ControlCommand[] {
   const result: ControlCommand[] = [];
   let replicas: NewReplica[] | undefined;
   for (const command of commands) {

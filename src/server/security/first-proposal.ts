@@ -12,14 +12,14 @@ function isApplied(command: FirstCommand, { security }: Pick<View, 'security'>):
 }
 
 export interface FirstProposalOptions {
-  readonly view: Pick<View, 'level' | 'security'>;
+  readonly view: Pick<View, 'security'>;
   /** Data directory of this peer. */
   readonly directory: string;
   readonly propose: (term: number, body: CommandBody) => Promise<unknown>;
   readonly onError: (error: unknown) => void;
 }
 
-/** Proposes the command on the leader, once the feature level supports it. */
+/** Proposes the command on the leader. */
 export class FirstProposal extends LeaderLoop {
   readonly #options: FirstProposalOptions;
   #command: FirstCommand | undefined;

@@ -1,8 +1,6 @@
 // The machines that still use plain text while a cluster is being locked, and would be cut off if it finished
 // now.
 
-import { agentSupports } from '../../model/capabilities.ts';
-import type { Node } from '../../model/objects.ts';
 import type { MachineRole } from '../../model/security/security.ts';
 import type { SecurityResponse } from '../../protocol/api/machines.ts';
 import type { ControlPlane, PeerView } from '../peer/control-plane.ts';
@@ -12,7 +10,6 @@ type Plain = Pick<SecurityResponse['plain'][number], 'reason' | 'isComing'>;
 
 const soon: Plain = { reason: 'gets its certificate within seconds', isComing: true };
 const isOff: Plain = { reason: 'is off', isComing: false };
-const isOld: Plain = { reason: 'runs an earlier release: upgrade it', isComing: false };
 
 /** It has no credentials, or does not use them yet. */
 export function speaksPlain({ security }: Pick<View, 'security'>, role: MachineRole, name: string): boolean {
@@ -40,13 +37,8 @@ export function plainMachines(
   }
   for (const node of view.nodes.values()) {
     const { name } = node.metadata;
-    if (speaksPlain(view, 'agent', name)) plain.push({ role: 'agent', name, ...outlookOf(node) });
+    if (speaksPlain(view, 'agent', name))
+      plain.push({ role: 'agent', name, ...(node.status.state === 'down' ? isOff : soon) });
   }
   return plain;
-}
-
-function outlookOf(node: Node): Plain {
-  if (node.status.state === 'down') return isOff;
-  // Without capabilities, it has yet to register at a level that stores them.
-  return node.status.capabilities === undefined || agentSupports(node, 'level2') ? soon : isOld;
 }

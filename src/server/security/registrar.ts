@@ -7,7 +7,6 @@
 // M4. The keys of service secrets are sealed again after the cluster secret is replaced. The old secret is
 //     kept until then.
 // M5. An agent gets its proxy's certificate with its own, because the old CA is dropped as soon as the last machine has renewed.
-//     Peers before level 4 would not take forwarded requests from it.
 // M6. Only the cluster that an agent ran in tells it that it was removed, which stops its replicas. A restored or recovered
 //     cluster may just not know it.
 

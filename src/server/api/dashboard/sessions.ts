@@ -45,7 +45,6 @@ export const sessionSpec = {
     summary: 'Make a single-use login link for the token of the caller',
     description: 'The link of a session starts one that ends with it, and that cannot make links.',
     responses: { 200: jsonResponse('LoginLink', 'the link') },
-    errors: ['LEVEL_TOO_LOW'],
   },
   grantDownload: {
     ...common,
@@ -91,7 +90,7 @@ export function sessionRoutes(credentials: SessionCredentials, logins: Logins): 
       return reply.code(204).send();
     }),
 
-    handle(sessionSpec.createLink, async ({ request, reply, view }) => {
+    handle(sessionSpec.createLink, async ({ request, reply }) => {
       const token = tokenOf(request.raw);
       if (token === undefined) return sendJson(reply, 200, { path: '/' } satisfies LoginLink);
       const { session: parent } = token;
@@ -101,7 +100,6 @@ export function sessionRoutes(credentials: SessionCredentials, logins: Logins): 
           'Another session logged this one in. Make the link there, or with `orion ui`.',
         );
       }
-      // Earlier releases would let the new session outlive its parent.
       const code = credentials.issue('link', {
         ...token,
         ...(parent && { parent }),

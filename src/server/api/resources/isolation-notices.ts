@@ -2,7 +2,6 @@
 // warnings of an apply, and `orion why`.
 
 import { groupBy } from '../../../lib/group-by.ts';
-import { agentSupports } from '../../../model/capabilities.ts';
 import type { Manifest } from '../../../model/command.ts';
 import { asService, serviceNameOf } from '../../../model/jobs/jobs.ts';
 import { importLabel } from '../../../model/metadata.ts';
@@ -85,7 +84,7 @@ function restartsOf(view: View, segments: readonly AppSegment[]): readonly Notic
   );
 }
 
-/** An earlier release has imported it. */
+/** Its stored spec is from an import by a release that set no `reachable`. */
 const isLeftOpen = ({ metadata, spec }: Service): boolean =>
   canShare(spec) && spec.reachable === undefined && importLabel in metadata.labels;
 
@@ -111,10 +110,7 @@ function unpublishedPorts(service: Service): Notice | readonly [] {
 function unableNode(node: Node): Notice | readonly [] {
   const obstacle = obstacleToIsolation(node);
   if (obstacle === undefined) return [];
-  const lacks = agentSupports(node, 'level5')
-    ? ''
-    : ', and serves no routes and ports of those on other nodes';
-  return notice('node', [], `node/${node.metadata.name} gets no isolated app${lacks}, because ${obstacle}`);
+  return notice('node', [], `node/${node.metadata.name} gets no isolated app, because ${obstacle}`);
 }
 
 function privateRoutes(view: View): readonly Notice[] {

@@ -16,7 +16,10 @@ export const networkWarnings = (view: View, manifests: readonly Manifest[]): rea
         : lostNames(view, name),
     );
 
-/** A follower may not have applied the entry yet, so a missing service or field alone proves nothing. */
+/**
+ * Whether the stored revision is from a level that dropped `networks`. A follower may not have applied the entry yet, so a missing
+ * service or field alone proves nothing.
+ */
 function isWithoutNetworks(view: View, name: string): boolean {
   const revision = view.revisionsOf(name).at(-1);
   return (

@@ -5,11 +5,9 @@
 import { OrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
 import { namePattern, nameRule } from '../../../model/names.ts';
-import { isolationSetting, isStrictText } from '../../../model/network/segments.ts';
 import { checkSetting } from '../../../model/reserved-settings.ts';
-import { oidcLevel, oidcSetting, parseOidcOptions } from '../../../model/security/oidc-options.ts';
+import { oidcSetting, parseOidcOptions } from '../../../model/security/oidc-options.ts';
 import { inheritedAnnotation } from '../../../model/security/privileges.ts';
-import { assertLevel } from '../../peer/refusals.ts';
 import { oidcOptionsIn } from '../../state/provider-protection.ts';
 import { rowsOf } from '../../state/rows.ts';
 import { sharersOfSecrets } from '../../state/secret-users.ts';
@@ -27,15 +25,13 @@ export const settingRoutes: readonly Handler[] = [
     if (typeof staged !== 'boolean') throw invalid([{ path: 'staged', message: 'must be true or false' }]);
     if (!namePattern.test(name)) throw invalid([{ path: 'metadata.name', message: nameRule }]);
     checkSetting(name, data);
-    if (name === isolationSetting && isStrictText(data)) assertLevel(5, context.controlPlane.cluster());
     if (name === oidcSetting) await checkProvider(context, data);
     const preconditions = readPreconditions();
     return write({ data, ...(staged && { staged }), ...preconditions, kind: 'setting.put', name });
   }),
 
-  handle(settingSpec.isolation, async ({ context, reply, readView }) => {
+  handle(settingSpec.isolation, async ({ reply, readView }) => {
     const view = await readView();
-    assertLevel(5, context.controlPlane.cluster());
     return sendJson(reply, 200, { isStrict: isStrict(view), notices: isolationNotices(view) });
   }),
 ];
@@ -46,7 +42,6 @@ async function checkProvider(
   text: string,
 ): Promise<void> {
   await controlPlane.readBarrier();
-  assertLevel(oidcLevel, controlPlane.cluster());
   if (inheritedAnnotation in (view.settings.get(oidcSetting)?.metadata.annotations ?? {}))
     throw new OrionError(
       'CONFLICT',

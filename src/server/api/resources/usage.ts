@@ -8,7 +8,6 @@ import type { Query } from '../request.ts';
 import { jsonResponse, type Parameter, type Spec, unavailable } from '../spec/route.ts';
 import { findObject } from './reading.ts';
 
-/** A leader of an earlier version also responds with NOT_FOUND. */
 const common = {
   method: 'get',
   access: 'readonly',
@@ -70,7 +69,7 @@ export const usageRoutes: readonly Handler[] = [
     findObject(view, 'Node', name);
     const history = await context.usage.ofNode(name, range);
     if (history !== undefined) return sendJson(reply, 200, history);
-    const message = `Node ${name} has no usage history: it is not connected, or its agent is too old.`;
+    const message = `Node ${name} has no usage history: it is not connected.`;
     throw new OrionError('NOT_FOUND', message);
   }),
 ];

@@ -34,7 +34,7 @@ const logs = (collection: 'jobs' | 'runs', summary: string, follow: string): Nam
     ...selectingLines,
   ],
   responses: logResponses,
-  errors: ['NOT_FOUND', 'LEVEL_TOO_LOW', ...unavailable],
+  errors: ['NOT_FOUND', ...unavailable],
 });
 
 export const jobSpec = {

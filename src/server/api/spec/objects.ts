@@ -193,7 +193,7 @@ export const serviceSpec = {
       ...selectingLines,
     ],
     responses: logResponses,
-    errors: ['NOT_FOUND', 'LEVEL_TOO_LOW', ...unavailable],
+    errors: ['NOT_FOUND', ...unavailable],
   },
   appLogs: {
     method: 'get',
@@ -210,7 +210,7 @@ export const serviceSpec = {
       ...selectingLines,
     ],
     responses: logResponses,
-    errors: ['NOT_FOUND', 'LEVEL_TOO_LOW', ...unavailable],
+    errors: ['NOT_FOUND', ...unavailable],
   },
 } as const satisfies Spec;
 
@@ -258,7 +258,7 @@ export const settingSpec = {
     description: 'It also works before the setting `orion-isolation` is `strict`. Nothing is changed.',
     query: [consistency],
     responses: { 200: fresh(jsonResponse('Isolation', 'the effects')) },
-    errors: ['LEVEL_TOO_LOW', ...unavailable],
+    errors: [...unavailable],
   },
 } as const satisfies Spec;
 

@@ -223,13 +223,9 @@ export const idempotencyKey: Parameter = {
 export const unavailable = ['NO_LEADER', 'NO_QUORUM', 'BUSY'] as const satisfies readonly ErrorCode[];
 
 /** A write may fail with these. */
-export const writing = [
-  ...unavailable,
-  'OUTCOME_UNKNOWN',
-  'LEVEL_TOO_LOW',
-] as const satisfies readonly ErrorCode[];
+export const writing = [...unavailable, 'OUTCOME_UNKNOWN'] as const satisfies readonly ErrorCode[];
 
-/** A submitted command may fail with these; with CONFLICT also if a leader of an older version does not know it. */
+/** A submitted command may fail with these. */
 export const submitting = [
   ...writing,
   'CONFLICT',

@@ -3,13 +3,12 @@
 // F1. A late heartbeat only starts the probes. The verdict rests on the machine's kernel, so an agent that is busy, paused or
 //     restarting moves nothing. A new leader has no heartbeats yet, and starts at once.
 // F2. The probes fail for longer than 2 s, so a brief freeze of the whole machine moves nothing either.
-// F3. Every other node that is not down confirms the silence, and there is at least one. A node that is disconnected, late or too
-//     old to probe confirms nothing.
+// F3. Every other node that is not down confirms the silence, and there is at least one. A node that is disconnected or late
+//     confirms nothing.
 // F4. Any response or heartbeat ends the suspicion.
 
 import { isOrionError, passingCodes } from '../../../lib/errors.ts';
-import { agentSupports } from '../../../model/capabilities.ts';
-import { type CommandBody } from '../../../model/command.ts';
+import type { CommandBody } from '../../../model/command.ts';
 import type { MachineProbe, ProbeOutcome } from '../../../model/network/machine-probe.ts';
 import { failsOverEarly } from '../../../model/services/early-failover.ts';
 import { probeNode } from '../../../protocol/agent/checks.ts';
@@ -106,7 +105,7 @@ export class FailureDetector implements Controller {
     const { view, callsOf } = this.#options;
     const agents = [...view.nodes.values()]
       .filter(({ metadata, status }) => metadata.name !== suspect && status.state !== 'down')
-      .map((node) => (agentSupports(node, 'level3') ? callsOf(node.metadata.name) : undefined));
+      .map((node) => callsOf(node.metadata.name));
     if (!agents.every((agent) => agent !== undefined)) return [];
     const responses = await Promise.all(agents.map((agent) => agent.ask(probeNode, { probe })));
     return responses.map((response) => response?.outcome ?? 'failed');

@@ -8,7 +8,6 @@
 
 import { backoffMs } from '../../../lib/backoff.ts';
 import { jobLimits, limits } from '../../../lib/limits.ts';
-import { agentSupports } from '../../../model/capabilities.ts';
 import { blockagesOf } from '../../../model/jobs/blocked.ts';
 import type { Attempt } from '../../../model/jobs/job-schema.ts';
 import {
@@ -113,23 +112,13 @@ export class JobReconciler {
         requeueAtMs = pass.wallMs; // B4
         continue;
       }
-      const plan = placeTasks(service, run, due, pass, this.#nodesWithoutOutputs(job));
+      const plan = placeTasks(service, run, due, pass);
       commands.push(...plan.commands);
       unplaced ||= plan.unplaced;
     }
     // The tick goes last, so that a run that expires now does not count as an overlap.
     if (tick !== undefined) commands.push(tick);
     return { commands, unplaced, requeueAtMs: requeueAtMs === Infinity ? undefined : requeueAtMs };
-  }
-
-  /** Older agents set no $ORION_OUTPUT. A job with followers goes to them only if it fits nowhere else, as it may write none. */
-  #nodesWithoutOutputs({ metadata: { name } }: Job): readonly string[] {
-    const view = this.#view;
-    const hasFollowers = [...view.table('job').values()].some(({ spec }) => spec.after?.includes(name));
-    if (!hasFollowers) return [];
-    return [...view.nodes.values()]
-      .filter((node) => !agentSupports(node, 'level3'))
-      .map(({ metadata }) => metadata.name);
   }
 
   #planTicks(job: Job, wallMs: number): ReturnType<typeof planTicks> {
@@ -162,18 +151,12 @@ interface Task {
   readonly revision: number;
 }
 
-function placeTasks(
-  service: Service,
-  run: Run,
-  tasks: readonly Task[],
-  pass: SchedulingPass,
-  lastResort: readonly string[],
-): ServicePlan {
+function placeTasks(service: Service, run: Run, tasks: readonly Task[], pass: SchedulingPass): ServicePlan {
   const { name, uid } = run.metadata;
   const commands: ControlCommand[] = [];
   let first: Extract<Placement, { kind: 'unplaced' }> | undefined;
   for (const task of tasks) {
-    const placement = place(service, run, task.index, pass, lastResort);
+    const placement = place(service, run, task.index, pass);
     if (placement.kind === 'unplaced') {
       first ??= placement;
       if (service.status.bindings === undefined) break; // Only bound tasks differ in where they fit.
@@ -194,13 +177,7 @@ function placeTasks(
 }
 
 /** Places a task, preferably on a node that has not made it fail (B2). */
-function place(
-  job: Service,
-  { metadata, spec, status }: Run,
-  task: number,
-  pass: SchedulingPass,
-  lastResort: readonly string[],
-): Placement {
+function place(job: Service, { metadata, spec, status }: Run, task: number, pass: SchedulingPass): Placement {
   if (bindingOf(job, task) !== undefined) return pass.place(job, task);
   const turn = spec.number - 1 + task; // `roundRobin` continues from run to run.
   // Hide the bindings, or the scheduler would use the binding of the task with that number.
@@ -209,7 +186,6 @@ function place(
   const avoided = status.history
     .filter((one) => one.task === task && isReasonOfNode(one.reason))
     .map(({ node }) => node)
-    .concat(lastResort)
     .map((node) => ({ node, untilMs: pass.wallMs + limits.nodeAvoidMs, failure: '' }));
   if (avoided.length === 0) return pass.place(service, turn);
   const conditions = [{ ...nodesUsable(service, avoided), lastTransitionTime: metadata.updatedAt }];

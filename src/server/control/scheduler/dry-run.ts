@@ -74,7 +74,7 @@ export function* planDryRun(
         yield; // Y3
       }
       placement.push(...planned);
-      warnings.push(...warningsOf(after, slots, { planned, level: view.level }));
+      warnings.push(...warningsOf(after, slots, planned));
     } else if (before?.kind === 'Service') {
       warnings.push(deletion(before, view));
     } else if (after?.kind === 'Job') {
@@ -134,11 +134,7 @@ function nodeOf(placement: Placement): Pick<PlannedReplica, 'node' | 'reason'> {
     : { node: null, reason: placement.explanation };
 }
 
-function warningsOf(
-  service: Service,
-  slots: readonly Slot[],
-  { planned, level }: { readonly planned: readonly PlannedReplica[]; readonly level: number },
-): string[] {
+function warningsOf(service: Service, slots: readonly Slot[], planned: readonly PlannedReplica[]): string[] {
   const { name } = service.metadata;
   const warnings: string[] = [];
   const unplaced = planned.filter(({ node }) => node === null);

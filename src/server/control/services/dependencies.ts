@@ -6,7 +6,7 @@
 // W3. A dependency in the app that has failed makes its dependents fail, until it recovers or is replaced.
 // W4. A new service or job waits for the replicas of a deleted one that write to the same data.
 // W5. Nothing starts while an operation of its volume suspends it.
-// W6. From level 4 on, a revision that has completed does not wait for the failed rollouts of others: any revision of a dependency
+// W6. A revision that has completed does not wait for the failed rollouts of others: any revision of a dependency
 //     will do, and a later revision of a step may have failed.
 // W7. A new revision waits for a rollout that will restart a service of its `restartWith`. It would otherwise start twice.
 // W8. A job waits while an update has stopped its app, and until that has ended.

@@ -1,4 +1,4 @@
-// Keeps the last good version (src/server/state/last-good.ts) running while a rollout has failed or is paused. From level 4 on.
+// Keeps the last good version (src/server/state/last-good.ts) running while a rollout has failed or is paused.
 // F1. `status.fallback` records the state, before anything acts on it. So a failure outlives its replica, a stop and a new leader.
 // F2. A recorded failure ends when its replica recovers or is tried on another node, and with a new revision. Until then
 //     the rollout replaces nothing.

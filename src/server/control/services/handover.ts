@@ -8,7 +8,6 @@
 // H5. A replica that has nothing to prepare, or whose agent cannot hold it, is placed after the old one has stopped.
 // Apps and replicas of the last good version have no held successor when they move. Trials prepare their target (trials.ts).
 
-import { agentSupports } from '../../../model/capabilities.ts';
 import { hasOwnFiles } from '../../../model/manifest/workload-rules.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
 import { misfitWhileHeld, freeCapacityOf } from '../../../model/scheduling/fit.ts';
@@ -35,7 +34,6 @@ export function heldCreation(
   const needsPreparation =
     hasOwnFiles(service.spec) || (service.spec.volumes ?? service.spec.namedFiles) !== undefined;
   if (!needsPreparation || !old.some(isReserving) || node === undefined) return undefined;
-  if (!agentSupports(node, 'level3')) return undefined;
   if (misfitWhileHeld(service, node, freeCapacityOf(node, view.assignmentsOfNode(name))) !== undefined)
     return undefined;
   return { ...creation(service, index, name), held: true };

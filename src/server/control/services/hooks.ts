@@ -1,8 +1,7 @@
 // Chooses the replica that runs a hook of its service: a ready one of the current revision first, then any
-// whose agent is connected and supports hooks. That agent reports the result. If its node is down, the run is
+// whose agent is connected. That agent reports the result. If its node is down, the run is
 // abandoned, and never started a second time.
 
-import { agentSupports } from '../../../model/capabilities.ts';
 import type { ConditionUpdate } from '../../../model/conditions.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
 import type { HookRun } from '../../../model/services/hooks.ts';
@@ -47,13 +46,8 @@ function runnerOf({ metadata, status }: Service, view: View): Assignment | strin
     .filter(({ spec }) => view.nodes.get(spec.node)?.status.state === 'ready');
   const rank = (one: Assignment): number =>
     (isReady(one) ? 0 : 2) + (one.spec.revision === status.revision ? 0 : 1);
-  const capable = candidates.filter(({ spec }) => agentSupports(view.nodes.get(spec.node), 'level2'));
-  const [first] = capable.toSorted((a, b) => rank(a) - rank(b) || a.spec.index - b.spec.index);
-  if (first !== undefined) return first;
-  const nodes = [...new Set(candidates.map(({ spec }) => spec.node))];
-  return nodes.length === 0
-    ? 'no replica is there to run it'
-    : `upgrade the agent of ${nodes.join(' or ')}: it does not support hooks`;
+  const [first] = candidates.toSorted((a, b) => rank(a) - rank(b) || a.spec.index - b.spec.index);
+  return first ?? 'no replica is there to run it';
 }
 
 function startedOf({ status }: Service, waiting: string | undefined): HookSteps['started'] {

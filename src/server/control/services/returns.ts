@@ -14,7 +14,7 @@ import { isMisplaced } from './relocation.ts';
 import { isStuck } from './slots.ts';
 
 /** Whether a returned replica has yet to report whether it serves (N1). */
-export const awaitsReport = (assignments: readonly Assignment[], { level, nodes }: View): boolean =>
+export const awaitsReport = (assignments: readonly Assignment[], { nodes }: View): boolean =>
   assignments.some(
     (one) =>
       one.status.state === 'starting' &&

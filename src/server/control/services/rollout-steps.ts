@@ -120,10 +120,7 @@ export function stepsFor(planning: Planning): Steps {
   return { commands, obstacles, isWaiting, isSteady };
 }
 
-/**
- * The new replica started on another node before the old one was bound, such as when level 3 is activated
- * during a rollout.
- */
+/** The new replica started on another node before the old one was bound. */
 const isOnWrongNode = ({ current, old }: Slot, service: Service): boolean =>
   current !== undefined &&
   isBoundElsewhere(service, current.spec) &&
