@@ -12,6 +12,7 @@ import {
 } from '../raft/types.ts';
 import { hash128 } from '../src/lib/hash.ts';
 import { limits } from '../src/lib/limits.ts';
+import { supportedLevel } from '../src/model/level.ts';
 import { peerLimits } from '../src/server/peer/limits.ts';
 import type { CommandCodec } from '../src/server/peer/ports.ts';
 import { emptyStateHash } from '../src/server/state/state-hash.ts';
@@ -45,7 +46,12 @@ export async function writeHistory(directory: string, { entries, unflushed, isCu
   const { log, state: store, codec } = storage;
   const member = { ...historyPeer, storeId: log.identity.storeId };
   const { clusterName: name, ...founder } = member;
-  const genesis: Genesis = { clusterId: asClusterId(hash128('bench')), name, founders: [founder] };
+  const genesis: Genesis = {
+    clusterId: asClusterId(hash128('bench')),
+    name,
+    founders: [founder],
+    level: supportedLevel,
+  };
   const configuration: Configuration = {
     index: asIndex(1),
     voters: [founder],
@@ -104,5 +110,5 @@ function entryAt(index: number, genesis: Genesis, codec: CommandCodec): Entry {
 function applicable({ payload, ...entry }: Entry, codec: CommandCodec): Parameters<State['apply']>[0] {
   return payload.kind === 'command'
     ? { ...entry, payload: { kind: 'command', command: codec.decode(payload.data) } }
-    : { ...entry, payload: { kind: 'genesis', clusterId: 'bench' } };
+    : { ...entry, payload: { kind: 'genesis', clusterId: 'bench', level: supportedLevel } };
 }

@@ -4,6 +4,7 @@
 
 import { volumePlanner } from '../src/features/volumes/control/planner.ts';
 import { present } from '../src/lib/assert.ts';
+import { announcedCapabilities } from '../src/model/capabilities.ts';
 import type { CommandBody, CommandResult, ManifestService } from '../src/model/command.ts';
 import { supportedLevel } from '../src/model/level.ts';
 import type { Placement } from '../src/model/scheduling/placement-schema.ts';
@@ -95,8 +96,7 @@ class Cluster {
         throw error;
       },
     });
-    this.#apply({ kind: 'genesis', clusterId: '0123456789abcdef0123456789abcdef' });
-    this.run({ kind: 'level.raise', fence: { term }, level: supportedLevel });
+    this.#apply({ kind: 'genesis', clusterId: '0123456789abcdef0123456789abcdef', level: supportedLevel });
     this.#control.start(term);
     for (let i = 0; i < nodes; i += 1)
       this.#connect(`node-${i}`, { arch: 'arm64', disk: 'ssd', zone: `z${i % 3}` });
@@ -111,7 +111,7 @@ class Cluster {
       labels,
       capacity: { cpu: 64, memory: 64 * 1024 ** 3 },
       runtimes: ['node'],
-      capabilities: [],
+      capabilities: announcedCapabilities.split(','),
       running: [],
     });
     this.#control.sessionOpened(node);

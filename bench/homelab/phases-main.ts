@@ -6,7 +6,7 @@
 //   slow   holds orion and Docker to a quarter of a core, and fails unless 25 containers start once when deployed, and once after a boot
 //
 // Without a phase, the first three run, in about ten minutes. They need root, and `.ci/install compose docker podman`.
-// `--release 0.4.0` adds a third side, which runs that release.
+// `--release 0.5.0` adds a third side, which runs that release.
 
 import assert from 'node:assert/strict';
 import { join } from 'node:path';

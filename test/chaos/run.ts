@@ -162,10 +162,6 @@ class Run {
     this.#closers.push(() => fleet.close());
     await fleet.start({ isLocked: setup === 'locked' });
     await fleet.untilHealthy();
-    await fleet.until('the highest level is active', async () => {
-      const views = await Promise.all(fleet.peers.map((peer) => fleet.view(peer)));
-      return views.every(({ level }) => level?.active === level?.supported);
-    });
     return fleet;
   }
 

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { hash128 } from '../../src/lib/hash.ts';
 import type { Command, Origin } from '../../src/model/command.ts';
+import { supportedLevel } from '../../src/model/level.ts';
 import { type BackupChunk, backupFormatAt, writeBackup } from '../../src/protocol/backup.ts';
 import { encodeRow } from '../../src/server/state/row-codec.ts';
 import { keyOf } from '../../src/server/state/row.ts';
@@ -54,7 +55,7 @@ function agedState(): State {
   const state = new State({ applied: 0, clusterId: '', rows: new Map(), hash: emptyStateHash });
   const members = { before: { learners: [], voters: [] }, after: { learners: [], voters: [] } };
   const outcome = { code: 'OK', status: 200, members } as const;
-  state.apply({ index: 1, term: 1, time: 1, payload: { kind: 'genesis', clusterId: clusterId } });
+  state.apply({ index: 1, term: 1, time: 1, payload: { kind: 'genesis', clusterId, level: supportedLevel } });
   while (!hasForgotten(state)) {
     for (let i = 0; i < lookEvery; i += 1) {
       const index = state.appliedIndex + 1;
@@ -106,10 +107,10 @@ const originOf = (index: number): Origin => ({
 
 async function backupOf(state: State): Promise<Buffer> {
   const header = {
-    format: backupFormatAt(1),
+    format: backupFormatAt(state.level),
     clusterId,
     name: 'aged',
-    version: '0.1.0',
+    version: '0.0.0',
     takenAt: 0,
     index: state.appliedIndex,
     term: 1,

@@ -30,7 +30,6 @@ const missedMs = 2_000;
 const putSetting = 'put /api/settings/{name}';
 const follow = 'put /api/repositories/{name}';
 const deploy = 'post /api/deploy';
-const usage = 'get /api/usage';
 /** It reads before it writes, so it submits nothing without a quorum. */
 const undoApp = 'post /api/apps/{name}/undo';
 const upload = 'put /api/archives/{digest}/content';
@@ -133,7 +132,7 @@ journey('a cluster gives every response of its document', (step) => {
     expect(contract.note(await send(api, { method: 'GET', target: '/nowhere' })).status).toBe(404);
     expect(contract.note(await send(api, { method: 'PATCH', target: '/api/cluster' })).status).toBe(405);
     for (const name of contract.answering(404)) {
-      if (name === putSetting || name === usage) continue; // it makes what is not there, or names nothing
+      if (name === putSetting) continue; // it makes what is not there
       const ask = { ...sound[name], path: { name: 'absent', id: 'absent', digest: archive.digest } };
       const body = name.endsWith('/transfer') ? { to: 'absent' } : ask.body;
       await contract.expect(api, name, '404 NOT_FOUND', { ...ask, body });
@@ -480,20 +479,12 @@ journey('a cluster gives every response of its document', (step) => {
 
   step('every answer was one of the document, and everything in it was answered', () => {
     expect(contract.failures).toEqual([]);
-    // A bug (test/api/errors.test.ts), a cluster of several builds (test/peer/refusals.test.ts), a locked one (locked.test.ts), and one
+    // A bug (test/api/errors.test.ts), a locked cluster (locked.test.ts), and one
     // without room for files (test/archives).
-    const elsewhere = [
-      'INTERNAL',
-      'LEVEL_TOO_LOW',
-      'LOCKED',
-      'CLUSTER_UNREACHABLE',
-      'STORE_FULL',
-      'UNAUTHENTICATED',
-    ] as const;
-    // The first needs a leader of an earlier version, the second a quorum that is lost between a read and a write.
-    // The third needs a secret that the peer cannot decrypt, and the fourth a second node.
+    const elsewhere = ['INTERNAL', 'LOCKED', 'CLUSTER_UNREACHABLE', 'STORE_FULL', 'UNAUTHENTICATED'] as const;
+    // The first needs a quorum that is lost between a read and a write.
+    // The second needs a secret that the peer cannot decrypt, and the third a second node.
     const rare = new Set([
-      `${usage} 404`,
       `${undoApp} 504`,
       'get /api/apps/{name}/ejection 409',
       'post /api/nodes/{name}/witness 200',

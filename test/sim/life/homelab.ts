@@ -65,7 +65,7 @@ class SimulatedHomelab implements Homelab {
       index: 1,
       term: 1,
       time: 0,
-      payload: { kind: 'genesis', clusterId: 'a'.repeat(32) },
+      payload: { kind: 'genesis', clusterId: 'a'.repeat(32), level: supportedLevel },
     });
     this.#buyMachines();
     const term = await this.#elect();
@@ -78,7 +78,6 @@ class SimulatedHomelab implements Homelab {
       metadata: { name: 'nas' },
       spec: { backupTargets },
     });
-    term.apply({ kind: 'level.raise', fence: { term: this.#term }, level: supportedLevel });
     const certificate = { key: '', box: '', authority: '', expires: authority.expires };
     const machines = this.#voters.map((name) => Object.assign({ role: 'peer', name } as const, certificate));
     term.apply({ kind: 'security.found', mode: 'locked', ...keys, machines });

@@ -9,7 +9,7 @@ import { agentLimits } from '../../../agent/limits.ts';
 import { createSequence } from '../../../agent/replicas/status.ts';
 import { DesiredSet } from '../../../agent/session/desired.ts';
 import type { Prng } from '../../../src/lib/prng.ts';
-import { parseCapabilities } from '../../../src/model/capabilities.ts';
+import { announcedCapabilities, parseCapabilities } from '../../../src/model/capabilities.ts';
 import type { MachineProbe, ProbeOutcome } from '../../../src/model/network/machine-probe.ts';
 import type { MachineFacts } from '../../../src/model/scheduling/machine-facts.ts';
 import type { Takeover } from '../../../src/model/takeover.ts';
@@ -22,7 +22,6 @@ import {
 } from '../../../src/protocol/agent/agent.ts';
 import type { Dispatcher } from '../../../src/server/dispatcher/dispatcher.ts';
 import type { ControlPlane } from '../../../src/server/peer/control-plane.ts';
-import { announced, type Release } from '../../releases.ts';
 import type { VirtualTime } from '../virtual-time.ts';
 import { AgentSession, type Dial, nowhere } from './agent-session.ts';
 import type { Program, SimBox } from './box.ts';
@@ -80,8 +79,6 @@ interface Running {
 }
 
 export class SimAgent {
-  /** Its next session announces the capabilities of this release. */
-  release: Release = 5;
   readonly box: SimBox;
   readonly #options: SimAgentOptions;
   /** In memory, as if its disk had it: this agent never loses what it accepted. */
@@ -141,7 +138,7 @@ export class SimAgent {
         wallTime: () => new Date(wallStartMs + Math.floor(time.now)).toISOString(),
       },
       this.#records,
-      this.#set,
+      this.#desired.unsaved,
     );
     const session = new AgentSession({
       time,
@@ -165,7 +162,7 @@ export class SimAgent {
       },
       onAssignments: (message) => {
         const refusal = this.#desired.accept(message);
-        if (refusal === undefined && !this.#isLeaving) supervisor.apply(this.#set ?? []);
+        if (refusal === undefined && !this.#isLeaving) supervisor.apply(this.#desired.unsaved ?? []);
         return refusal;
       },
       onShutdown: () => (this.#hasHashAt = true),
@@ -236,12 +233,6 @@ export class SimAgent {
     run.session.stop(how);
   }
 
-  /** An agent before 0.5.0 ignores long leases. */
-  get #set(): readonly Assigned[] | undefined {
-    const set = this.#desired.unsaved;
-    return this.release >= 5 ? set : set?.map(({ leaseSeconds: _leaseSeconds, ...known }) => known);
-  }
-
   #hello(): AgentUp {
     const statuses = this.#run?.supervisor.statuses ?? [];
     return {
@@ -282,7 +273,7 @@ export class SimAgent {
           if (gateway === undefined || process === undefined) return onRefused();
           const wire = new Wire({ time, process, isCut, agent });
           gateway.accept(wire.socket, {
-            capabilities: parseCapabilities(announced[this.release]),
+            capabilities: parseCapabilities(announcedCapabilities),
             build: {},
             address: this.box.name,
             node: undefined,

@@ -5,7 +5,6 @@ import { AlertController, type AlertControllerOptions } from '../../../src/featu
 import { assert, present } from '../../../src/lib/assert.ts';
 import { Prng } from '../../../src/lib/prng.ts';
 import type { CommandBody, CommandResult } from '../../../src/model/command.ts';
-import { supportedLevel } from '../../../src/model/level.ts';
 import type { Sections } from '../../../src/model/manifest/sections.ts';
 import { Transcript } from '../../alerts/transcript.ts';
 import { Trace } from '../trace.ts';
@@ -119,7 +118,7 @@ export class AlertRun {
 
   deploy(asked: Omit<Asked, 'number'>): Promise<void> {
     const rollout = { healthySeconds: 1, deadlineSeconds: 5, ...asked.rollout };
-    return this.#ask(applying([{ ...asked, rollout, number: this.#requests }], supportedLevel));
+    return this.#ask(applying([{ ...asked, rollout, number: this.#requests }]));
   }
 
   configure(owner: string, sections: Sections): Promise<void> {

@@ -33,7 +33,7 @@ export class Decisions {
     const service = row && this.#view.services.get(row.spec.service);
     const isJudged =
       service?.metadata.generation === generation && !isRecreated(service) && service.spec.stopped !== true;
-    if (isJudged && this.#view.level >= 2) {
+    if (isJudged) {
       const unavailable = this.#allowedToLack(service);
       const [needed] = stopsBelowLimit(service, this.#stopping, { view: this.#view, unavailable });
       if (needed !== undefined) {

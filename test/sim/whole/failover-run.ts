@@ -3,7 +3,6 @@
 import './bounds.ts';
 import { present } from '../../../src/lib/assert.ts';
 import { Prng } from '../../../src/lib/prng.ts';
-import { supportedLevel } from '../../../src/model/level.ts';
 import { Trace } from '../trace.ts';
 import type { SimAgent } from './agent.ts';
 import { machineOf } from './alert-run.ts';
@@ -51,13 +50,10 @@ export class FailoverRun {
     for (const agent of this.cluster.agents) agent.restartWith(this.cluster.peers);
     await this.pass(4_000);
     const common = { version: 'good', number: 1, replicas: 3 } as const;
-    const body = applying(
-      [
-        { ...common, name: 'web' },
-        { ...common, name: 'db', onIsolation: 'stop' },
-      ],
-      supportedLevel,
-    );
+    const body = applying([
+      { ...common, name: 'web' },
+      { ...common, name: 'db', onIsolation: 'stop' },
+    ]);
     const { leader } = this;
     leader.enter(() => void leader.peer?.propose(body, originOf('deploy')).catch(this.cluster.onBroken));
     await this.pass(5_000);

@@ -74,29 +74,12 @@ const doubts: Readonly<Record<string, (run: FailoverRun) => unknown>> = {
     run.agent('node-3').kill();
     run.cut('node-2');
   },
-  'another agent is too old to probe': async (run) => {
-    await downgrade(run, 'node-3');
-    run.cut('node-2');
-  },
 };
-
-async function downgrade(run: FailoverRun, node: string): Promise<void> {
-  run.agent(node).release = 2;
-  run.agent(node).restartWith(run.cluster.peers);
-  await run.pass(2_000);
-}
 
 test.each(Object.entries(doubts))('replicas stay until their node is down if %s', async (_, strike) => {
   const run = await new FailoverRun().start();
   await strike(run);
   expect((await run.pass(12_000))['web']).toBeGreaterThan(downMs);
-});
-
-test('the lost node itself may have an older agent', async () => {
-  const run = await new FailoverRun().start();
-  await downgrade(run, 'node-2');
-  run.cut('node-2');
-  expect(await run.pass(4_000)).toHaveProperty('web');
 });
 
 test('an agent that restarts behind a firewall moves nothing', async () => {

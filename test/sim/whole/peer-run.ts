@@ -7,7 +7,6 @@ import type { VolumeStates } from '../../../src/features/volumes/control/states.
 import { VolumeFeed } from '../../../src/features/volumes/feed.ts';
 import { hash128 } from '../../../src/lib/hash.ts';
 import type { Log } from '../../../src/lib/log.ts';
-import { firstLevel } from '../../../src/model/level.ts';
 import type { Control } from '../../../src/server/control/control.ts';
 import { Dispatcher } from '../../../src/server/dispatcher/dispatcher.ts';
 import type { SeenRuns } from '../../../src/server/peer/membership/seen-runs.ts';
@@ -165,7 +164,7 @@ export class Run {
         const command = codec.decode(data);
         if (command.kind !== 'level.raise') return command;
         situations.add('levels raised');
-        if (level === firstLevel) {
+        if (level < command.level) {
           onBroken(new Error(`${self.peerId} runs an older build, and applies ${command.kind}`));
         }
         return command;

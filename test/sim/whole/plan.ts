@@ -27,7 +27,7 @@ export interface WholePlan extends FaultPlan {
   readonly wipeEveryMs: number | undefined;
   /** Within so long the operations of one client's burst begin. */
   readonly spreadMs: number;
-  /** `mixed`: some peers run the older build, and are upgraded when they are started again. */
+  /** `old`: peers support only the level of the previous release. `mixed`: the founders begin so, and may be upgraded at a restart. */
   readonly builds: 'old' | 'mixed' | 'new';
   /** Peers are mostly left alone, so that users, nodes and rollouts are busy for longer. */
   readonly forServices: boolean;

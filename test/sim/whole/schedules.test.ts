@@ -5,7 +5,6 @@ import './bounds.ts';
 import { expect, test } from 'vitest';
 import { present } from '../../../src/lib/assert.ts';
 import { Prng } from '../../../src/lib/prng.ts';
-import { supportedLevel } from '../../../src/model/level.ts';
 import { TickLedger } from '../../control/tick-ledger.ts';
 import { applyingJobs } from '../../protocol/job-manifests.ts';
 import { Trace } from '../trace.ts';
@@ -47,7 +46,7 @@ test.each(seeds)('seed %i: every tick fires once, or is reported as missed', asy
 
   cluster.user.stop();
   for (const peer of cluster.peers) peer.start();
-  await reach(() => leader()?.peer?.view.level === supportedLevel);
+  await reach(() => leader() !== undefined);
   const jobs = Object.fromEntries(
     names.map((overlap) => [overlap, { schedule: '* * * * * *', overlap, startWithinSeconds: 5, keep: 2 }]),
   );

@@ -3,7 +3,6 @@
 import { afterEach, expect, test, vi } from 'vitest';
 import { findTakeovers } from '../../../src/features/alerts/find-takeovers.ts';
 import { present } from '../../../src/lib/assert.ts';
-import { supportedLevel } from '../../../src/model/level.ts';
 import type { Volume } from '../../../src/model/objects.ts';
 import { wallStartMs } from './process.ts';
 import { type SimMachine, TakeoverRun } from './takeover-run.ts';
@@ -26,7 +25,7 @@ async function formed(seed: number): Promise<TakeoverRun> {
   const run = new TakeoverRun(seed);
   await run.reach('a cluster', () => {
     const view = run.facts(run.machines)?.view;
-    return view?.level === supportedLevel && view.nodes.size === 3;
+    return view?.nodes.size === 3;
   });
   await run.pass(2_000);
   return run;

@@ -26,7 +26,7 @@ const thinkMaxMs = { from: 300, to: 6_000 };
 /** Between two looks at what is left to be asked for, once all faults are over. */
 const lookMs = 500;
 const replicasMax: Readonly<Record<ServiceName, number>> = { web: 5, db: 2, shard: 3 };
-const refusals = ['NO_LEADER', 'NO_QUORUM', 'BUSY', 'OUTCOME_UNKNOWN', 'LEVEL_TOO_LOW'] as const;
+const refusals = ['NO_LEADER', 'NO_QUORUM', 'BUSY', 'OUTCOME_UNKNOWN'] as const;
 
 export interface UserOptions {
   readonly time: VirtualTime;
@@ -77,10 +77,10 @@ export class User {
 
   #draw(view: View): CommandBody {
     const { prng, nodes } = this.#options;
-    const name = view.level < 2 ? 'web' : present(this.#drawFrom(serviceNames), 'there are services');
+    const name = present(this.#drawFrom(serviceNames), 'there are services');
     const node = present(this.#drawFrom(nodes), 'there are nodes');
     const dice = prng.fraction();
-    if (view.services.get(name) === undefined || dice < 0.3) return this.#apply(name, view);
+    if (view.services.get(name) === undefined || dice < 0.3) return this.#apply(name);
     if (dice < 0.45) return { kind: 'service.scale', name, replicas: this.#replicas(name) };
     if (dice < 0.52) return { kind: 'service.restart', name };
     if (dice < 0.57) return { kind: 'service.undo', name };
@@ -96,12 +96,12 @@ export class User {
     return { kind: 'node.schedule', name: node, schedulable: prng.chance(0.9) };
   }
 
-  #apply(name: ServiceName, { level }: View): CommandBody {
+  #apply(name: ServiceName): CommandBody {
     const { prng } = this.#options;
     const version: Version = prng.chance(0.75) ? 'good' : prng.chance(0.5) ? 'deaf' : 'crashing';
     this.#asked += 1;
     const asked = { name, version, number: this.#asked, replicas: this.#replicas(name) };
-    return applying([{ ...asked, rollout: this.#rollout(name), ...this.#isolation(name) }], level);
+    return applying([{ ...asked, rollout: this.#rollout(name), ...this.#isolation(name) }]);
   }
 
   #isolation(name: ServiceName): Pick<Asked, 'onIsolation'> {
@@ -144,17 +144,16 @@ export class User {
     const paused = [...view.services.values()]
       .filter(({ status }) => status.rollout?.paused === true)
       .map(({ metadata: { name } }) => ({ kind: 'service.rollout', name, action: 'resume' }) as const);
-    const names = view.level < 2 ? (['web'] as const) : serviceNames;
-    const hopeless = names.filter((name) =>
+    const hopeless = serviceNames.filter((name) =>
       isHopeless(view.services.get(name), view, this.#options.lostReplicas),
     );
-    return [...nodes, ...paused, ...hopeless.map((name) => this.#sound(name, view))];
+    return [...nodes, ...paused, ...hopeless.map((name) => this.#sound(name))];
   }
 
-  #sound(name: ServiceName, { level }: View): CommandBody {
+  #sound(name: ServiceName): CommandBody {
     this.#asked += 1;
     const asked = { name, version: 'good', number: this.#asked, replicas: replicasMax[name] } as const;
-    return applying([{ ...asked, rollout: this.#rollout(name), ...this.#isolation(name) }], level);
+    return applying([{ ...asked, rollout: this.#rollout(name), ...this.#isolation(name) }]);
   }
 
   #ask(target: WholePeer, body: CommandBody): void {
@@ -187,6 +186,6 @@ function isHopeless(service: Service | undefined, view: View, lostReplicas: Read
   const wasUnlucky = failure?.reason === 'DeadlineExceeded' && lostReplicas.has(failure.replica);
   if (versionOf(spec) === 'good' && !wasUnlucky) return false;
   const revision = view.revisionsOf(metadata.name).find((row) => row.revision === status.revision);
-  const goesBack = view.level >= 2 && spec.rollout?.onFailure === 'revert' && revision?.result === undefined;
+  const goesBack = spec.rollout?.onFailure === 'revert' && revision?.result === undefined;
   return !goesBack || !view.revisionsOf(metadata.name).some(({ result }) => result === 'complete');
 }

@@ -9,7 +9,7 @@
 import type { StoreId } from '../../../raft/types.ts';
 import { assert } from '../../../src/lib/assert.ts';
 import { isOrionError, messageOf } from '../../../src/lib/errors.ts';
-import { firstLevel, supportedLevel } from '../../../src/model/level.ts';
+import { oldestLevel, supportedLevel } from '../../../src/model/level.ts';
 import type { Control } from '../../../src/server/control/control.ts';
 import type { SeenRun } from '../../../src/server/peer/membership/seen-runs.ts';
 import type { Peer } from '../../../src/server/peer/peer.ts';
@@ -38,19 +38,21 @@ export class WholePeer {
   #wallOffsetMs = 0;
   /** The highest level that the build on this machine supports. */
   #level: number;
+  /** The founders of a cluster must have the same level, so none is upgraded before it has applied an entry. */
+  #hasApplied = false;
   #runs = 0;
   #run: Run | undefined;
 
   constructor(options: WholePeerOptions) {
-    const { self, founders, plan, prng } = options;
+    const { self, founders, plan } = options;
     this.#options = options;
     this.name = self.peerId;
     this.api = self.api;
     this.raft = self.raft;
     this.isFounder = founders.some(({ peerId }) => peerId === self.peerId);
     this.#joins = !this.isFounder;
-    const isNew = plan.builds === 'mixed' ? !this.isFounder || prng.chance(0.5) : plan.builds === 'new';
-    this.#level = isNew ? supportedLevel : firstLevel;
+    const isNew = plan.builds === 'mixed' ? !this.isFounder : plan.builds === 'new';
+    this.#level = isNew ? supportedLevel : oldestLevel;
     this.#drive = this.#makeDrive();
     this.#diskFaults = plan.disk;
     this.#syncErrorChance = plan.syncErrorChance;
@@ -111,7 +113,8 @@ export class WholePeer {
       isHeld: (path) => this.#drive.holds('slow', path),
     };
     this.#runs += 1;
-    if (plan.builds === 'mixed' && this.#level < supportedLevel && prng.chance(0.3)) this.#upgrade();
+    const isUpgradable = plan.builds === 'mixed' && this.#level < supportedLevel && this.#hasApplied;
+    if (isUpgradable && prng.chance(0.6)) this.#upgrade();
     const run = new Run({
       ...this.#options,
       process,
@@ -121,6 +124,10 @@ export class WholePeer {
       founders: this.isFounder ? founders : [...founders, self],
       number: this.#runs,
       level: this.#level,
+      onChanges: (...applied) => {
+        this.#hasApplied = true;
+        this.#options.onChanges(...applied);
+      },
       note: (what, ...fields) => this.#note(what, ...fields),
       onFatal: (error) => this.#onFatal(run, error),
     });

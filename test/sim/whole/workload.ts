@@ -2,7 +2,7 @@
 //
 // W1. A slot (service uid, revision, index) is held by at most one assignment, after every entry, on every peer.
 //
-// `web` is rolled out step by step, `db` is recreated, and `shard` has its replicas apart. At feature level 1 there is `web` alone.
+// `web` is rolled out step by step, `db` is recreated, and `shard` has its replicas apart.
 
 import type { CommandBody, Origin } from '../../../src/model/command.ts';
 import type { Assignment, Service, ServiceSpec, Workload } from '../../../src/model/objects.ts';
@@ -32,19 +32,16 @@ export interface Asked {
 export const versionOf = ({ args }: Pick<Workload, 'args'>): Version =>
   versions.find((version) => version === args[0]) ?? 'good';
 
-export const applying = (services: readonly Asked[], level: number): CommandBody => ({
+export const applying = (services: readonly Asked[]): CommandBody => ({
   kind: 'manifest.apply',
   prune: false,
   manifests: services.map((asked) => ({
     owner: asked.name,
-    services: [{ name: asked.name, labels: {}, spec: specOf(asked, level) }],
+    services: [{ name: asked.name, labels: {}, spec: specOf(asked) }],
   })),
 });
 
-function specOf(
-  { name, version, number, replicas, rollout, onIsolation }: Asked,
-  level: number,
-): ServiceSpec {
+function specOf({ name, version, number, replicas, rollout, onIsolation }: Asked): ServiceSpec {
   return {
     path: '/srv',
     runtime: 'command',
@@ -57,11 +54,9 @@ function specOf(
     stop: { signal: 'SIGTERM', graceSeconds: 1 },
     replicas,
     placement: { labels: {}, strategy: 'spread', ...(name === 'shard' && { apart: true }) },
-    ...(level >= 2 && {
-      health: { ready: { http: '/' } },
-      ...(rollout !== undefined && { rollout }),
-      ...(onIsolation !== undefined && { onIsolation }),
-    }),
+    health: { ready: { http: '/' } },
+    ...(rollout !== undefined && { rollout }),
+    ...(onIsolation !== undefined && { onIsolation }),
   };
 }
 

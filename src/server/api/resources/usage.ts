@@ -25,6 +25,7 @@ export const usageSpec = {
   now: {
     ...common,
     path: '/api/usage',
+    errors: unavailable,
     linked: true,
     summary: 'Get the current resource usage of replicas and nodes',
     description: 'Agents report it every 5 seconds.',

@@ -4,7 +4,6 @@
 import '../bounds.ts';
 import { messageOf } from '../../../../src/lib/errors.ts';
 import { Prng } from '../../../../src/lib/prng.ts';
-import { supportedLevel } from '../../../../src/model/level.ts';
 import type { RowChange, View } from '../../../../src/server/state/view.ts';
 import { drawFrom } from '../../faults.ts';
 import { Violation } from '../../observation.ts';
@@ -111,9 +110,7 @@ class AppRun {
     cluster.user.leave();
     for (const peer of cluster.peers) peer.start();
     await this.#reach('a cluster', (view) =>
-      view.level === supportedLevel && view.nodes.size === cluster.agents.length
-        ? undefined
-        : 'it is starting',
+      view.nodes.size === cluster.agents.length ? undefined : 'it is starting',
     );
     user.deploy();
     await this.#reach('the first deployment', (view) => this.#undeployed(view));

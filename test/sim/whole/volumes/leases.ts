@@ -79,11 +79,6 @@ export async function playLeases(seed: number, stage: Stage): Promise<void> {
   if (pids() !== before) throw new Violation('needless stop: a brief outage has stopped the app');
 
   owner.box.ignoresSignals = prng.chance(0.75);
-  if (prng.chance(0.15)) {
-    owner.release = 4;
-    owner.kill();
-    owner.start();
-  }
   await pass(3_000);
   const action = present(actions[(seed - 1) % actions.length], 'seeds begin at 1');
   const endOutage = isolate(owner, stage);

@@ -9,7 +9,6 @@ import { isOrionError, messageOf, passingCodes } from '../../../../src/lib/error
 import { limits } from '../../../../src/lib/limits.ts';
 import { Prng } from '../../../../src/lib/prng.ts';
 import type { CommandBody } from '../../../../src/model/command.ts';
-import { supportedLevel } from '../../../../src/model/level.ts';
 import type { Volume } from '../../../../src/model/objects.ts';
 import { compareGenerations } from '../../../../src/model/volumes/generations.ts';
 import { drawFrom } from '../../faults.ts';
@@ -122,7 +121,7 @@ class VolumeRun {
     for (const peer of cluster.peers) peer.start();
     await this.#reach('a cluster', () => {
       const view = this.#leader()?.peer?.view;
-      return view?.level === supportedLevel && view.nodes.size === cluster.agents.length;
+      return view?.nodes.size === cluster.agents.length;
     });
   }
 
