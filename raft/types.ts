@@ -74,7 +74,7 @@ export interface Genesis {
   readonly name: string;
   /** Sorted by store id. */
   readonly founders: readonly Member[];
-  /** The feature level at which the state machine begins. Clusters of releases up to 0.5.0 have none. */
+  /** The feature level at which the state machine begins. A cluster that was restored, or founded before 0.6.0, has none. */
   readonly level?: number | undefined;
 }
 

@@ -30,6 +30,8 @@ export async function main(mainFile: string): Promise<void> {
       checkBackup: async (files) => (await import('./server/offline/restore.ts')).checkBackup(files),
       restore: async (options) => (await import('./server/offline/restore.ts')).restoreBackup(options),
       recover: async (options) => (await import('./server/offline/recover.ts')).recover(options),
+      assertRecentData: async (dataDir) =>
+        (await import('./server/storage/older-data.ts')).refuseOlderDirectory(dataDir),
       readLastState: async (peer) => (await import('./server/offline/last-state.ts')).readLastState(peer),
       startAgent: (options) =>
         withWatchdog('agent', async () => {

@@ -79,6 +79,8 @@ export interface Programs {
   restore(options: RestoreOptions): Promise<Restored>;
   /** Inspects the directory of a stopped peer; with `apply`, makes the peer the only voter. */
   recover(options: RecoverOptions): Promise<Recovery>;
+  /** Throws FORMAT_TOO_OLD if this build would refuse the directory of a peer, which may be running. */
+  assertRecentData(dataDir: string): Promise<void>;
   /** Reads the state with which that recovery would begin. */
   readLastState(peer: StoppedPeer): Promise<LastState>;
   /**

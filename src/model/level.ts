@@ -33,3 +33,7 @@ export const upgradeName = 'cluster';
 /** Until an upgrade is complete, machines may have to return to a release that cannot open a higher level. */
 export const holdsLevel = (upgrade: { readonly status: { readonly state: string } } | undefined): boolean =>
   upgrade !== undefined && upgrade.status.state !== 'complete';
+
+/** Whether the log of a cluster begins with entries that this build cannot apply. */
+export const beginsTooOld = (genesis: { readonly level?: number | undefined }): boolean =>
+  (genesis.level ?? firstLevel) < oldestLevel;

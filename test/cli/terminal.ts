@@ -18,6 +18,7 @@ const noPrograms: Programs = {
   restore: () => Promise.reject(new Error('no test here restores')),
   recover: () => Promise.reject(new Error('no test here recovers')),
   startAgent: () => Promise.reject(new Error('no test here starts an agent')),
+  assertRecentData: () => Promise.resolve(),
   readLastState: () => Promise.reject(new Error('no test here reads a peer')),
   checkBackup: () => Promise.reject(new Error('no test here checks a backup')),
   stopAgent: () => Promise.reject(new Error('no test here stops an agent')),

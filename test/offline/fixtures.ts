@@ -15,6 +15,7 @@ import {
 } from '../../raft/types.ts';
 import { hash128 } from '../../src/lib/hash.ts';
 import type { Origin } from '../../src/model/command.ts';
+import { supportedLevel } from '../../src/model/level.ts';
 import { type BackupHeader, writeBackup } from '../../src/protocol/backup.ts';
 import { chunksOf } from '../../src/server/peer/snapshots/ports.ts';
 import type { Row } from '../../src/server/state/row.ts';
@@ -46,7 +47,10 @@ export async function makeDirectory(directory: string, settings: readonly string
   const storage = await openStorage({ directory, peerId: asPeerId('pi-1') });
   try {
     const self = member('pi-1', storage.log.identity.storeId, 1);
-    const genesis = makeGenesis({ name: 'home', founders: [self, ...others] }, hash128);
+    const genesis = {
+      ...makeGenesis({ name: 'home', founders: [self, ...others] }, hash128),
+      level: supportedLevel,
+    };
     await storage.log.joinCluster(genesis.clusterId);
     const { log } = storage;
     const first = {

@@ -21,14 +21,13 @@ let peer: StoppedPeer;
 const onStorage = (work: (storage: Storage) => Promise<void>): Promise<void> =>
   withStorage({ directory: peer.dataDir, peerId: asPeerId('pi-1') }, work);
 
-/** Its log raises the level, and registers two nodes. None of that was applied. */
+/** Its log registers two nodes. None of that was applied. */
 beforeEach(async () => {
   const directory = await tempDirectory();
   peer = { configFile: writeConfig(directory), id: 'pi-1', dataDir: join(directory, 'peer') };
   await makeDirectory(peer.dataDir, []);
   const lab = new Lab();
   lab.term = 6;
-  lab.raiseLevel(5);
   for (const node of ['pi-1', 'pi-2']) lab.register(node);
   const commands = lab.log.flatMap(({ payload }) => (payload.kind === 'command' ? [payload.command] : []));
   const end = { index: asIndex(1), term: asTerm(6), time: startMs };
@@ -42,7 +41,7 @@ async function outcome(): Promise<unknown> {
 
 test('the preview sees the whole log, and applies none of it', async () => {
   const state = await readLastState(peer);
-  expect([state.level, state.nodes.length, state.peers.length]).toEqual([5, 2, 3]);
+  expect([state.nodes.length, state.peers.length]).toEqual([2, 3]);
   expect(await look(peer.dataDir)).toMatchObject({ rows: [], identity: { epoch: 0 } });
 });
 

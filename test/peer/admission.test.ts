@@ -34,7 +34,8 @@ const facts: AdmissionFacts = {
   seenRuns: {
     last: (storeId) => (storeId === asStoreId('again') ? { epoch: 1, incarnation: 5, id: 'r5' } : undefined),
   },
-  level: 1,
+  level: 5,
+  supportedLevel: 6,
   configuration: undefined,
   linked: () => undefined,
 };
@@ -48,7 +49,7 @@ const identity: PeerIdentity = {
   settled: true,
   epoch: 1,
   version: '0.0.0',
-  level: 1,
+  level: 5,
 };
 
 test('a peer of the same cluster in a lower epoch is refused, and one in a higher epoch ends this one', () => {
@@ -183,8 +184,22 @@ test('a second process under the name of a peer does not end the links of the fi
 });
 
 test('a build that does not know the active level of the cluster is refused, also before it belongs to one', () => {
-  const refusal = /LEVEL: orion 0\.0\.0 on d .*up to 1\b.* level 2\b/;
-  expect(refusalOf({ ...facts, level: 2 }, identity)).toMatch(refusal);
-  expect(refusalOf({ ...facts, level: 2 }, { ...identity, genesis: undefined })).toMatch(refusal);
-  expect(refusalOf({ ...facts, level: 2 }, { ...identity, level: 3 })).toBeUndefined();
+  const refusal = /LEVEL: orion 0\.0\.0 on d .*up to 5\b.* level 6\b/;
+  expect(refusalOf({ ...facts, level: 6 }, identity)).toMatch(refusal);
+  expect(refusalOf({ ...facts, level: 6 }, { ...identity, genesis: undefined })).toMatch(refusal);
+  expect(refusalOf({ ...facts, level: 6 }, { ...identity, level: 7 })).toBeUndefined();
+});
+
+test('a build before the previous release is refused, also by a peer without a state', () => {
+  const old = { ...identity, version: '0.4.0', level: 4 };
+  expect(refusalOf({ ...facts, level: 1 }, old)).toMatch(
+    /d runs orion 0\.4\.0.*upgrade every peer to 0\.5\.0/,
+  );
+});
+
+test('the previous release founds no cluster with this one, but may bring it into its own', () => {
+  const empty = { ...facts, clusterId: undefined, level: 1 };
+  expect(refusalOf(empty, { ...identity, genesis: undefined })).toMatch(/LEVEL: .*up to 5\b/);
+  expect(refusalOf(empty, { ...identity, genesis: undefined, level: 6 })).toBeUndefined();
+  expect(refusalOf(empty, identity)).toBeUndefined();
 });

@@ -1,8 +1,10 @@
 // An applier over a store whose flushes end when a test says so.
 
 import { asIndex, asTerm, type Entry, type Snapshot } from '../../raft/types.ts';
+import { supportedLevel } from '../../src/model/level.ts';
 import { Applier } from '../../src/server/peer/applier.ts';
 import type { StateFlush } from '../../src/server/peer/ports.ts';
+import { levelKey } from '../../src/server/state/row.ts';
 import { emptyStateHash } from '../../src/server/state/state-hash.ts';
 import { State } from '../../src/server/state/state.ts';
 import { createCommandCodec } from '../../src/server/storage/codec.ts';
@@ -10,6 +12,8 @@ import { FakeClock } from '../lib/fake-clock.ts';
 import { emptyStateImage, MemoryStateStore } from '../storage/memory-state-store.ts';
 
 export const codec = createCommandCodec();
+
+export const levelRow = [levelKey, { kind: 'Level', level: supportedLevel }] as const;
 
 export const snapshot: Snapshot = {
   index: asIndex(1),
@@ -48,7 +52,7 @@ export function setUp({ unflushedRowsMax }: { readonly unflushedRowsMax?: number
   const flushed: number[] = [];
   const store = new SlowStore(flushes);
   const applier = new Applier({
-    state: new State({ applied: 1, clusterId: 'a-cluster', rows: new Map(), hash: emptyStateHash }),
+    state: new State({ applied: 1, clusterId: 'a-cluster', rows: new Map([levelRow]), hash: emptyStateHash }),
     store,
     codec,
     clock,

@@ -3,13 +3,12 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { asStoreId } from '../../raft/types.ts';
 import { systemClock } from '../../src/lib/clock.ts';
+import { supportedLevel } from '../../src/model/level.ts';
 import type { PeerOptions } from '../../src/server/peer/peer-options.ts';
 import type { Peer } from '../../src/server/peer/peer.ts';
 import { Overlay } from '../../src/server/state/overlay.ts';
 import { emptyImage, MemoryLogStore } from '../storage/memory-log-store.ts';
 import { LoneTransport, openPeer, peerId } from './lone-peer.ts';
-
-const needsLevel2 = { kind: 'queue.batch', steps: [] } as const;
 
 async function start(options: Partial<PeerOptions>): Promise<Peer> {
   const log = new MemoryLogStore(emptyImage(peerId, asStoreId('s1')));
@@ -19,15 +18,17 @@ async function start(options: Partial<PeerOptions>): Promise<Peer> {
   return peer;
 }
 
-test('a joining peer lets the client try another peer, instead of demanding an upgrade', async () => {
+test('a joining peer lets the client try another peer', async () => {
   const peer = await start({ joins: true });
-  await expect(peer.propose(needsLevel2, undefined, 10)).rejects.toMatchObject({ code: 'NO_LEADER' });
+  await expect(peer.propose({ kind: 'queue.batch', steps: [] }, undefined, 10)).rejects.toMatchObject({
+    code: 'NO_LEADER',
+  });
 });
 
-test('a peer that is up to date refuses a write above the level of the cluster', async () => {
+test('a new cluster begins at the level of its build', async () => {
   const peer = await start({ joins: false });
   await vi.waitFor(() => peer.readBarrier(), 60_000);
-  await expect(peer.propose(needsLevel2, undefined, 60_000)).rejects.toMatchObject({ code: 'LEVEL_TOO_LOW' });
+  expect(peer.view.level).toBe(supportedLevel);
 });
 
 test('a bug in the state machine is logged, as its answer promises', async () => {

@@ -2,10 +2,8 @@
 
 import { expect, test } from 'vitest';
 import { OrionError } from '../../src/lib/errors.ts';
-import type { PeerView } from '../../src/server/peer/control-plane.ts';
 import type { Lifecycle } from '../../src/server/peer/lifecycle.ts';
 import {
-  assertLevel,
   assertServing,
   assertWritable,
   noLeader,
@@ -109,12 +107,4 @@ test('a peer that takes over a state says how far that is', () => {
     like('… receiving a snapshot: 7 chunks …'),
   ]);
   expect(notReady(lifeWith({ caughtUp: false }), true)).toEqual([like('… still applying … restarted')]);
-});
-
-test('what needs a higher level names the peers that hold it back', () => {
-  const peers = [2, 1, null].map((level, i) => ({ id: `pi-${i + 1}`, level }) as PeerView);
-  const level = { active: 1, supported: 2 };
-  expect(() => assertLevel(1, { level, peers })).not.toThrow();
-  expect(() => assertLevel(2, { level, peers })).toThrow(/level 2.*at 1: upgrade orion on pi-2, pi-3/u);
-  expect(() => assertLevel(2, { level, peers: peers.slice(0, 1) })).toThrow(/try again/u);
 });

@@ -14,6 +14,7 @@ import {
   type Snapshot,
 } from '../../raft/types.ts';
 import { present } from '../../src/lib/assert.ts';
+import { supportedLevel } from '../../src/model/level.ts';
 import type { LogStore } from '../../src/server/peer/ports.ts';
 
 export const peerId = asPeerId('pi-1');
@@ -24,6 +25,7 @@ export const genesis: Genesis = {
   clusterId: 'c'.repeat(32) as Genesis['clusterId'],
   name: 'home',
   founders: [{ storeId: someStore, peerId, api: 'http://127.0.0.1:6060', raft: '127.0.0.1:7060' }],
+  level: supportedLevel,
 };
 
 export const genesisEntry: Entry = {

@@ -4,10 +4,12 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { expect, onTestFinished, test } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
+import { supportedLevel } from '../../src/model/level.ts';
+import { levelKey } from '../../src/server/state/row.ts';
 import { openStorage } from '../../src/server/storage/open.ts';
 import { builtFile } from '../lib/built.ts';
 import { commands, peerId, persistOf, readAll } from './log-fixtures.ts';
-import { pointAt, setting, settingKey } from './state-store-suite.ts';
+import { pointAt } from './state-store-suite.ts';
 import { tempDirectory } from './temp-directory.ts';
 
 test('a data directory is made for its owner alone, with everything that a peer keeps', async () => {
@@ -23,7 +25,10 @@ test('log and state come back together', async () => {
   const first = await openStorage({ directory, peerId });
   await first.state.load();
   await first.log.persist(persistOf({ entries: commands(1, 4) }));
-  await first.state.flush({ snapshot: pointAt(3), rows: new Map([[settingKey('a'), setting('a', 'x')]]) });
+  await first.state.flush({
+    snapshot: pointAt(3),
+    rows: new Map([[levelKey, { kind: 'Level', level: supportedLevel }]]),
+  });
   await first.close();
   const second = await openStorage({ directory, peerId });
   expect(second.log.identity).toMatchObject({ storeId: first.log.identity.storeId, incarnation: 2 });

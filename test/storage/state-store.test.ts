@@ -35,7 +35,7 @@ test('both kinds of store name and cut equal states alike', async () => {
   await level.close();
 });
 
-test('the format on disk is that of the first release until the level rises', async () => {
+test('the format on disk follows the level', async () => {
   const directory = join(await tempDirectory(), 'state');
   const store = await openStateStore({ directory });
   await store.load();

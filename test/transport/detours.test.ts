@@ -5,7 +5,6 @@ import { expect, test, vi } from 'vitest';
 import type { PeerMessage } from '../../src/server/peer/ports.ts';
 import type { Connection, ConnectionHandlers } from '../../src/server/transport/connection.ts';
 import { encodeFrame, FrameDecoder } from '../../src/server/transport/frames.ts';
-import { protocol } from '../../src/server/transport/handshake.ts';
 import { transportLimits } from '../../src/server/transport/limits.ts';
 import { Link } from '../../src/server/transport/link.ts';
 import { ManualClock } from './manual-clock.ts';
@@ -66,7 +65,7 @@ class Pair {
   readonly clock = new ManualClock();
   readonly #links: readonly Link[];
 
-  constructor(version: number = protocol.max) {
+  constructor() {
     const sides = [
       [a, b, this.forth, this.back],
       [b, a, this.back, this.forth],
@@ -78,7 +77,6 @@ class Pair {
           self: self.storeId,
           identity: other.identity,
           attempt: 1,
-          protocol: version,
           connections: {
             control: connectionOf(out.control, back.control),
             data: connectionOf(out.data, back.data),
@@ -220,20 +218,9 @@ test('a slow connection that advances causes no copies (D3)', () => {
   expect(pair.forth.control.copies).toBe(0);
 });
 
-test('a peer of the first release gets no copies', () => {
-  const pair = new Pair(protocol.min);
-  stall(pair.forth.data);
-  pair.append(1);
-  pair.raiseAlert();
-  pair.pass(1_000);
-  expect(pair.forth.control.copies).toBe(0);
-});
-
-test.each([
-  [protocol.min, transportLimits.linkSilentPingsMax],
-  [protocol.max, transportLimits.detourSilentPingsMax],
-])('in protocol %i, one silent connection ends the link after %i pings', (version, pings) => {
-  const pair = new Pair(version);
+test('one silent connection ends the link after its pings', () => {
+  const pings = transportLimits.detourSilentPingsMax;
+  const pair = new Pair();
   stall(pair.forth.data);
   pair.pass((pings - 1) * transportLimits.linkPingMs);
   expect(pair.ends).toEqual([]);

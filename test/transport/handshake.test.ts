@@ -77,7 +77,7 @@ async function greet(
 ): Promise<Wire> {
   const wire = new Wire(b);
   const identity = { ...a.identity, incarnation: incarnation ?? 1 };
-  wire.send({ kind: 'hello', protocol, purpose, attempt: attempt ?? 1, identity });
+  wire.send({ kind: 'hello', protocol, purpose, attempt: attempt ?? 1, canEncrypt: false, identity });
   expect(await wire.next()).toMatchObject({ kind: 'hello', purpose, identity: { peerId: 'b' } });
   return wire;
 }
@@ -199,6 +199,7 @@ test('a dialler with the larger id is refused, by a peer that says who it is: of
     protocol,
     purpose: 'data',
     attempt: 1,
+    canEncrypt: false,
     identity: b.identity,
   });
   const reason = 'a dials b, not the reverse';

@@ -5,6 +5,7 @@ import { connect, createServer, type LookupFunction, type Socket } from 'node:ne
 import { onTestFinished } from 'vitest';
 import { asIndex, asPeerId, asStoreId, asTerm, type Message, type StoreId } from '../../raft/types.ts';
 import { systemClock, type Clock } from '../../src/lib/clock.ts';
+import { supportedLevel } from '../../src/model/level.ts';
 import type { PortSecurity } from '../../src/platform/pki/tls-listener.ts';
 import type { PeerIdentity, PeerMessage } from '../../src/server/peer/ports.ts';
 import { createTcpTransport, type TcpTransport } from '../../src/server/transport/tcp-transport.ts';
@@ -65,7 +66,7 @@ export class TestPeer {
       settled: false,
       epoch: 0,
       version: '0.0.0',
-      level: 1,
+      level: supportedLevel,
       ...options.identity,
     };
     this.storeId = this.identity.storeId;

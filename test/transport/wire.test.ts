@@ -16,7 +16,7 @@ import {
 import { limits } from '../../src/lib/limits.ts';
 import type { PeerMessage } from '../../src/server/peer/ports.ts';
 import { parseHandshake } from '../../src/server/transport/handshake.ts';
-import { inProtocol, parsePeerMessage } from '../../src/server/transport/wire.ts';
+import { parsePeerMessage } from '../../src/server/transport/wire.ts';
 
 const addressed = { from: asStoreId('a'), to: asStoreId('b'), term: asTerm(3) };
 const genesis = {
@@ -128,8 +128,8 @@ const messages: readonly PeerMessage[] = [
   { kind: 'snapshotCancelled', transfer: 1, reason: 'stopping' },
   { kind: 'call', requestId: 1, term: asTerm(3), request: { kind: 'stats' } },
   { kind: 'stateHash', index: asIndex(1_000), hash: 'ab' },
-  { kind: 'figures', figures: { fsyncP99Ms: 1.5, logBytes: 7, appliedIndex: 3 }, asks: true },
-  { kind: 'figures', figures: { fsyncP99Ms: null, logBytes: 7, appliedIndex: 3 }, asks: false },
+  { kind: 'figures', figures: { fsyncP99Ms: 1.5, logBytes: 7, appliedIndex: 3 }, asks: true, wallMs: 1 },
+  { kind: 'figures', figures: { fsyncP99Ms: null, logBytes: 7, appliedIndex: 3 }, asks: false, wallMs: 1 },
   {
     kind: 'alarms',
     alarms: [{ peer: asPeerId('pi-1'), kind: 'disk-full', message: 'full', sinceMs: 1_700_000_000_000 }],
@@ -153,7 +153,7 @@ const identity = {
 };
 const hello = {
   kind: 'hello',
-  protocol: { min: 4, max: 4 },
+  protocol: { min: 4, max: 7 },
   purpose: 'data',
   attempt: 4,
   canEncrypt: true,
@@ -263,9 +263,8 @@ test('nothing that can be sent makes the checks throw', () => {
   );
 });
 
-test('a peer that announces no level is one of the first release', () => {
-  const { level: _level, ...first } = identity;
-  expect(parseHandshake({ ...hello, identity: first })).toMatchObject({ identity: { level: 1 } });
+test('a hello of the first releases is refused in words', () => {
+  expect(parseHandshake({ ...hello, protocol: { min: 4, max: 5 } })).toMatchObject({ kind: 'incompatible' });
 });
 
 test('messages and alarms of a later version are passed over, and what is no message is not', () => {
@@ -274,12 +273,4 @@ test('messages and alarms of a later version are passed over, and what is no mes
   const known = { peer: 'pi-1', kind: 'disk-full', message: 'full', sinceMs: 1 };
   const alarms = [{ ...known, kind: 'fromTheFuture' }, known];
   expect(parsePeerMessage({ kind: 'alarms', alarms })).toEqual({ kind: 'alarms', alarms: [known] });
-});
-
-test('a peer of the first release hears only of alarms that it knows', () => {
-  const about = { peer: asPeerId('pi-1'), message: '', sinceMs: 1 };
-  const known = { ...about, kind: 'disk-full' } as const;
-  const alarms = [{ ...about, kind: 'outdated' } as const, known];
-  expect(inProtocol({ kind: 'alarms', alarms }, 4)).toEqual({ kind: 'alarms', alarms: [known] });
-  expect(inProtocol({ kind: 'alarms', alarms }, 5)).toEqual({ kind: 'alarms', alarms });
 });

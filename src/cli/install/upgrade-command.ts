@@ -24,7 +24,7 @@ export class UpgradeCommand extends MachineCommand {
       ['After a new build was installed', '$0 upgrade'],
       [
         'Upgrade all machines',
-        '$0 upgrade --cluster orion-0.5.0-linux-x64.tar.gz orion-0.5.0-linux-arm64.tar.gz',
+        '$0 upgrade --cluster orion-0.6.0-linux-x64.tar.gz orion-0.6.0-linux-arm64.tar.gz',
       ],
     ] as [string, string][],
   };
@@ -77,6 +77,7 @@ export class UpgradeCommand extends MachineCommand {
         `the units of this machine do not use ${this.directory}: omit --data-dir`,
       );
     }
+    if (daemons.peer !== undefined) await this.context.programs.assertRecentData(daemons.peer.dataDir);
     const wereKeysShared = daemons.peer !== undefined && accountOf(peerUser, system) === undefined;
     const runner = new Services({ directory, mainFile: this.context.programs.mainFile, system });
     this.say(`switching ${units.join(' and ')} to orion ${buildOf(version)}`);

@@ -4,18 +4,28 @@
 // Y3. The whole log counts as committed: it contains every acknowledged write that reached this disk, and
 //     possibly unacknowledged ones.
 // Y4. A crash leaves a peer of either the old or the new cluster; running the same command again resumes.
+// Y5. Data below `oldestLevel` is migrated on the way (migrate.ts). The state on disk stays as it is until the new one replaces it
+//     in one step, and a copy of the old directory is kept.
 
 import { membersOf, removedMax } from '../../../raft/membership.ts';
-import { asPeerId, type Genesis, type StoreId } from '../../../raft/types.ts';
+import { asIndex, asPeerId, type Genesis, type StoreId } from '../../../raft/types.ts';
 import { present } from '../../lib/assert.ts';
 import { OrionError } from '../../lib/errors.ts';
+import { oldestLevel, supportedLevel } from '../../model/level.ts';
 import { loadCluster } from '../../platform/config/cluster.ts';
 import type { RecoverOptions, Recovery } from '../../protocol/recovery.ts';
+import { toApplicable } from '../peer/applicable.ts';
 import { namesOf } from '../peer/membership/member-note.ts';
 import type { RestoredLog } from '../peer/ports.ts';
 import { chunksOf } from '../peer/snapshots/ports.ts';
+import { levelKey, type Row, type RowKey } from '../state/row.ts';
+import type { Applicable } from '../state/state.ts';
+import { peekAtLevel } from '../storage/older-data.ts';
 import { type Storage, withStorage } from '../storage/open.ts';
 import { bootstrapFrom } from './begin.ts';
+import { type Inherited, inheritRows } from './carry-over.ts';
+import { keepDirectory } from './keep-directory.ts';
+import { migrate, type Migrated } from './migrate.ts';
 import { keepingOwner } from './owner.ts';
 import { replay } from './replay.ts';
 import { inspectSurvivor, newestConfiguration } from './survivor.ts';
@@ -37,10 +47,21 @@ async function recoverDirectory(options: RecoverOptions): Promise<Recovery> {
   }
   const peerId = asPeerId(listed.id);
   const found = await inspectSurvivor(options.dataDir, listed.id);
-  if (!options.apply) return { found, begun: undefined }; // Y1
-  const open: OpenStorage = (work) => withStorage({ directory: options.dataDir, peerId }, work);
+  const { dataDir: directory } = options;
+  const level = await peekAtLevel(directory);
+  const isMigration = typeof level === 'number' && level < oldestLevel && options.lost === undefined;
+  if (!options.apply) return { found, begun: undefined, ...(isMigration && { migration: { level } }) }; // Y1
+  const open: OpenStorage = (work) => withStorage({ directory, peerId, isMigration }, work);
   const facts = { ...options, epoch: found.epoch + 1, self: listed, listed: config.peers };
-  return { found, begun: await recoverStorage(open, facts) };
+  if (!isMigration) return { found, begun: await recoverStorage(open, facts) };
+  const kept = await keepDirectory(directory, found.lastIndex);
+  return open(async (storage) => {
+    const { rows, stopped, time } = await migrateStorage(storage);
+    await storage.log.raiseEpoch(facts.epoch); // Y2
+    const inherited = { ...inheritRows(rows), hasFiles: true };
+    const begun = await beginAlone(storage, facts, { inherited, time, stopped });
+    return { found, begun, migration: { level, kept, stopped } };
+  });
 }
 
 type OpenStorage = <Result>(work: (storage: Storage) => Promise<Result>) => Promise<Result>;
@@ -53,50 +74,84 @@ interface RecoveryFacts extends Pick<RecoverOptions, 'dataDir' | 'lost'> {
 
 type ListedPeer = Readonly<Record<'id' | 'api' | 'raft', string>>;
 
-/** The changes of {@link recover}, on any disk. */
+/** The changes of {@link recover} to current data, on any disk. */
 export async function recoverStorage(open: OpenStorage, facts: RecoveryFacts): Promise<Recovery['begun']> {
   const { dataDir, lost, epoch, self, listed } = facts;
-  const peerId = asPeerId(self.id);
   await open(async (storage) => {
     await storage.log.raiseEpoch(epoch); // Y2
     if (lost === undefined) return;
     await recordTakeover(storage, { dataDir, api: self.api, listed, lost });
   });
   return open(async (storage) => {
-    const { identity, restored } = storage.log;
-    const genesis = present(restored.genesis, 'who has a cluster has its genesis');
     const time = await replay(storage); // Y3
-    if (storage.state.snapshot === undefined) await flushNothing(storage, genesis);
+    if (storage.state.snapshot === undefined) await flushNothing(storage);
     const source = await storage.state.openSnapshot();
     try {
-      const { index } = await bootstrapFrom(storage, {
-        genesis,
-        voter: { storeId: identity.storeId, peerId, api: self.api, raft: self.raft },
-        removed: removedBy(restored, genesis, identity.storeId),
-        found: { index: restored.lastIndex, term: restored.hardState.term, time },
-        inherited: { hash: source.snapshot.hash, chunks: () => chunksOf(source) },
-        audit: {
-          path: lost === undefined ? 'orion cluster recover' : 'orion cluster takeover',
-          message: `${peerId} began anew behind index ${restored.lastIndex}, in epoch ${epoch}.`,
-          members: {
-            before: namesOf(newestConfiguration(restored, genesis)),
-            after: { learners: [], voters: [peerId] },
-          },
-        },
-      });
-      return { index, epoch };
+      const inherited = { hash: source.snapshot.hash, chunks: () => chunksOf(source) };
+      return await beginAlone(storage, facts, { inherited, time, stopped: [] });
     } finally {
       await source.close();
     }
   });
 }
 
-/** A state that never held an object was never flushed; this writes an empty one. */
-function flushNothing({ log, state }: Storage, genesis: Genesis): Promise<void> {
-  const { lastIndex: index, termRuns } = log.restored;
-  const configuration = newestConfiguration(log.restored, genesis);
+/** Reads the state and the rest of the log, and migrates them in memory (Y3, Y5). `time`: of the last entry. */
+async function migrateStorage({ log, state, codec }: Storage): Promise<Migrated & { readonly time: number }> {
+  const { snapshot, rows } = await state.load();
+  if (snapshot === undefined)
+    throw new OrionError('LOG_CORRUPT', 'The state of this peer is damaged: recover from another one.');
+  const { lastIndex, genesis } = log.restored;
+  const [from, to] = [asIndex(snapshot.index + 1), asIndex(lastIndex + 1)];
+  const tail: Applicable[] = [];
+  let { configuration } = snapshot;
+  for (const entry of from < to ? await log.read({ from, to, bytesMax: Infinity }) : []) {
+    tail.push(toApplicable(entry, configuration, codec));
+    if (entry.payload.kind === 'configuration')
+      configuration = { ...entry.payload.membership, index: entry.index };
+  }
+  const { clusterId } = present(genesis, 'a state belongs to a cluster');
+  return { ...migrate({ ...snapshot, clusterId, rows }, tail), time: (tail.at(-1) ?? snapshot).time };
+}
+
+/** `stopped`: the services that a migration has stopped. The audit record names them, in case the command's output is lost. */
+async function beginAlone(
+  storage: Storage,
+  { lost, epoch, self }: RecoveryFacts,
+  {
+    inherited,
+    time,
+    stopped,
+  }: { readonly inherited: Inherited; readonly time: number; readonly stopped: readonly string[] },
+): Promise<Recovery['begun']> {
+  const peerId = asPeerId(self.id);
+  const { identity, restored } = storage.log;
+  const genesis = present(restored.genesis, 'a survivor has a genesis');
+  const stops = stopped.length === 0 ? '' : ` The migration stopped ${stopped.join(', ')}.`;
+  const { index } = await bootstrapFrom(storage, {
+    genesis,
+    voter: { storeId: identity.storeId, peerId, api: self.api, raft: self.raft },
+    removed: removedBy(restored, genesis, identity.storeId),
+    found: { index: restored.lastIndex, term: restored.hardState.term, time },
+    inherited,
+    audit: {
+      path: lost === undefined ? 'orion cluster recover' : 'orion cluster takeover',
+      message: `${peerId} began anew behind index ${restored.lastIndex}, in epoch ${epoch}.${stops}`,
+      members: {
+        before: namesOf(newestConfiguration(restored, genesis)),
+        after: { learners: [], voters: [peerId] },
+      },
+    },
+  });
+  return { index, epoch };
+}
+
+/** A peer that has lost its state, and has only a genesis without a level, begins with an empty state. */
+function flushNothing({ log, state }: Storage): Promise<void> {
+  const { lastIndex: index, termRuns, genesis } = log.restored;
+  const configuration = newestConfiguration(log.restored, present(genesis, 'a survivor has a genesis'));
   const { term } = present(termRuns.at(-1), 'a log that holds genesis has a term');
-  return state.flush({ snapshot: { index, term, time: 0, configuration }, rows: new Map() });
+  const rows = new Map<RowKey, Row>([[levelKey, { kind: 'Level', level: supportedLevel }]]);
+  return state.flush({ snapshot: { index, term, time: 0, configuration }, rows });
 }
 
 /** Every store that was ever a member, except this one. */

@@ -1,4 +1,4 @@
-// `orion restore`: creates the first peer of a new cluster from a backup.
+// `orion restore`: creates the first peer of a new cluster from a backup of any release.
 // V1. Nothing is created until the whole backup is verified, and a non-empty directory is never touched.
 // V2. The directory is built under another name and renamed at the end, so a partial restore never starts as
 //     a peer.
@@ -18,6 +18,7 @@ import { hash128 } from '../../lib/hash.ts';
 import { decodeText } from '../../lib/text-encoding.ts';
 import { type AppMember, appNameOf } from '../../model/apps.ts';
 import type { CommandBody } from '../../model/command.ts';
+import { oldestLevel } from '../../model/level.ts';
 import type { Node } from '../../model/objects.ts';
 import type { SecurityRow } from '../../model/security/security.ts';
 import { uidOf } from '../../model/uid.ts';
@@ -42,11 +43,12 @@ import {
   openWithRecoveryKey,
   signAdminToken,
 } from '../security/restoring.ts';
-import { decodeRow } from '../state/row-codec.ts';
-import { rowKey, securityKey } from '../state/row.ts';
+import { contentsOf } from '../state/contents.ts';
+import { levelIn } from '../state/row.ts';
 import { openStorage } from '../storage/open.ts';
-import { readChunk } from '../storage/snapshot-chunk.ts';
 import { appendCommands, bootstrapFrom } from './begin.ts';
+import { type Inherited, inheritRows, readInherited } from './carry-over.ts';
+import { migrate } from './migrate.ts';
 import { keepingOwner } from './owner.ts';
 
 /**
@@ -76,7 +78,7 @@ async function restoreDirectory(options: RestoreOptions, issue?: Issue): Promise
   }
   const directory = resolve(options.dataDir);
   await assertEmpty(directory);
-  const { header, nodes, members, secure } = await openBackup(options); // V1
+  const { header, inherited, nodes, members, secure } = await openBackup(options); // V1
   makeParent(directory);
   const partial = `${directory}.partial`;
   await removeTree(partial);
@@ -96,7 +98,7 @@ async function restoreDirectory(options: RestoreOptions, issue?: Issue): Promise
         voter,
         removed: [],
         found: header,
-        inherited: { hash: header.hash, chunks: () => chunksOf(options.backupFile) },
+        inherited,
         audit: {
           path: 'orion restore',
           message: `${peerId} began a new cluster with index ${header.index} of ${header.clusterId}.`,
@@ -186,6 +188,8 @@ async function verify(file: string): Promise<BackupHeader> {
 
 interface OpenBackup {
   readonly header: BackupHeader;
+  /** At `oldestLevel` or above, like the objects below. */
+  readonly inherited: Inherited;
   readonly nodes: readonly Node[];
   readonly members: readonly AppMember[];
   /** Undefined for an insecure cluster. */
@@ -194,20 +198,20 @@ interface OpenBackup {
 
 async function openBackup({ backupFile, keyFile, recoveryKey }: BackupFiles): Promise<OpenBackup> {
   const header = await verify(backupFile);
-  const nodes: Node[] = [];
-  const members: AppMember[] = [];
-  let cluster: SecurityRow | undefined;
-  for await (const chunk of chunksOf(backupFile)) {
-    for (const { key, text } of readChunk(chunk)) {
-      if (key === securityKey) cluster = decodeRow(text.toString()) as SecurityRow;
-      else if (key.startsWith(rowKey('node', ''))) nodes.push(decodeRow(text.toString()) as Node);
-      else if (key.startsWith(rowKey('service', '')) || key.startsWith(rowKey('job', '')))
-        members.push(decodeRow(text.toString()) as AppMember);
-    }
-  }
+  const stored: Inherited = { hash: header.hash, chunks: () => chunksOf(backupFile) };
+  const found = await readInherited(stored);
+  const rows = levelIn(found) < oldestLevel ? migrate({ ...header, rows: found }).rows : found;
+  const { tables, security } = contentsOf(rows.values());
+  const { cluster } = security;
   const secure = cluster && { cluster, recoveryKey: recoveryKey ?? readKey(keyFile) };
   if (secure !== undefined) openWithRecoveryKey(secure.cluster, secure.recoveryKey);
-  return { header, nodes, members, secure };
+  return {
+    header,
+    inherited: rows === found ? stored : inheritRows(rows),
+    nodes: tables.node.values(),
+    members: [...tables.job.values(), ...tables.service.values()],
+    secure,
+  };
 }
 
 /** Throws USAGE without one. */

@@ -11,20 +11,21 @@
 //     or wait too long.
 // W5. A snapshot replaces the state between two flushes, and nothing is applied meanwhile.
 // W6. An entry that this build cannot read is never skipped: apply stops there (`onUnreadable`). A newer
-//     build resumes at the same entry.
+//     build resumes at the same entry. The same holds for a command of a level below `oldestLevel`.
 
 import { firstConfiguration } from '../../../raft/configurations.ts';
 import type { Entry, LogIndex, Snapshot } from '../../../raft/types.ts';
-import { assert, present, unreachable } from '../../lib/assert.ts';
+import { assert, present } from '../../lib/assert.ts';
 import type { Clock } from '../../lib/clock.ts';
-import { isOrionError, type OrionError } from '../../lib/errors.ts';
+import { isOrionError, OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import type { EntryResult } from '../../model/command.ts';
+import { oldestLevel, oldestRelease } from '../../model/level.ts';
 import type { Row, RowKey } from '../state/row.ts';
 import type { Applicable, State } from '../state/state.ts';
 import type { RowChange } from '../state/view.ts';
+import { toApplicable } from './applicable.ts';
 import { peerLimits } from './limits.ts';
-import { decodeNote, namesOf } from './membership/member-note.ts';
 import type { CommandCodec, FlushPoint, StateStore } from './ports.ts';
 
 export interface ApplierEvents {
@@ -120,9 +121,11 @@ export class Applier {
   /** Returns undefined, and stops apply, for an entry that this build cannot read (W6). */
   #readable(entry: Entry): Applicable | undefined {
     try {
-      return this.#applicable(entry);
+      if (entry.payload.kind === 'command' && this.state.level < oldestLevel)
+        throw belowOldestLevel(this.state.level);
+      return toApplicable(entry, this.#point?.configuration, this.#codec);
     } catch (error) {
-      if (!isOrionError(error, 'FORMAT_TOO_NEW')) throw error;
+      if (!isOrionError(error, 'FORMAT_TOO_NEW') && !isOrionError(error, 'FORMAT_TOO_OLD')) throw error;
       this.#isBlocked = true;
       this.#events.onUnreadable(error);
       return undefined;
@@ -177,36 +180,6 @@ export class Applier {
 
   get #dirtyCount(): number {
     return this.state.dirtyCount + this.#unflushed.size;
-  }
-
-  #applicable(entry: Entry): Applicable {
-    const { index, term, time, payload } = entry;
-    switch (payload.kind) {
-      case 'noop':
-        return { index, term, time, payload };
-      case 'configuration':
-        return { index, term, time, payload: this.#changeOf(payload) };
-      case 'genesis': {
-        const { clusterId, level } = payload.genesis;
-        return { index, term, time, payload: { kind: 'genesis', clusterId, level } };
-      }
-      case 'command':
-        return { index, term, time, payload: { kind: 'command', command: this.#codec.decode(payload.data) } };
-      default:
-        return unreachable(payload);
-    }
-  }
-
-  /** Membership lives only in the log: the state counts the entry, and records its requester. */
-  #changeOf({
-    membership,
-    note,
-  }: Extract<Entry['payload'], { kind: 'configuration' }>): Applicable['payload'] {
-    const asked = note === undefined ? undefined : decodeNote(note);
-    if (asked === undefined) return { kind: 'noop' };
-    const { configuration } = present(this.#point, 'genesis comes first');
-    const members = { after: namesOf(membership), before: namesOf(configuration) };
-    return { kind: 'members', origin: asked.origin, outcome: { code: 'OK', status: asked.status, members } };
   }
 
   #maybeFlush(): void {
@@ -282,3 +255,9 @@ function pointAfter(point: FlushPoint | undefined, { index, term, time, payload 
       return unreachable(payload);
   }
 }
+
+const belowOldestLevel = (level: number): OrionError =>
+  new OrionError(
+    'FORMAT_TOO_OLD',
+    `The cluster is at feature level ${level}, and this version runs only from level ${oldestLevel} on. Upgrade all its peers to orion ${oldestRelease} first.`,
+  );

@@ -4,10 +4,11 @@
 import { membersOf } from '../../../raft/membership.ts';
 import type { Raft } from '../../../raft/raft.ts';
 import type { RaftStatus } from '../../../raft/status.ts';
-import type { ClusterId, Member, Snapshot, StoreId, Term } from '../../../raft/types.ts';
+import type { Genesis, Member, Message, Snapshot, StoreId, Term } from '../../../raft/types.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { OrionError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
+import { beginsTooOld, oldestRelease } from '../../model/level.ts';
 import type { LeaderRequest } from '../../protocol/api/api.ts';
 import type { State } from '../state/state.ts';
 import type { RowChange } from '../state/view.ts';
@@ -42,7 +43,7 @@ import type { Route, WriteParts } from './writer.ts';
 export interface CoreOptions {
   readonly raft: Raft;
   readonly self: Member;
-  readonly clusterId: ClusterId;
+  readonly genesis: Genesis;
   readonly log: LogStore;
   readonly state: State;
   readonly stateStore: StateStore;
@@ -69,6 +70,10 @@ export interface CoreOptions {
   readonly logger: Log;
   readonly onFatal: (error: unknown) => void;
 }
+
+const awaitsSnapshot =
+  `It has no state, and cannot rebuild one from the log of a leader that runs orion ${oldestRelease}. ` +
+  'Upgrade the leader, or make an upgraded peer the leader (orion cluster transfer).';
 
 export class Core implements WriteParts {
   readonly proposals: Proposals;
@@ -261,7 +266,7 @@ export class Core implements WriteParts {
   onMessage(from: StoreId, message: PeerMessage): void {
     switch (message.kind) {
       case 'raft':
-        if (message.message.from === from)
+        if (message.message.from === from && !this.#refusesOlderHead(message.message))
           this.#driver.tryPush({ kind: 'receive', message: message.message });
         return;
       case 'forward':
@@ -302,6 +307,18 @@ export class Core implements WriteParts {
     this.peerStats.onLinkDown(storeId);
   }
 
+  /**
+   * A leader of the previous release may still have the first entries of its cluster, which this build cannot apply. To Raft they
+   * are lost messages. A leader of this build has cut them off, and sends a snapshot.
+   */
+  #refusesOlderHead(message: Message): boolean {
+    const { alarms, self, genesis } = this.#options;
+    if (message.kind !== 'appendRequest' || message.previousIndex > 1) return false;
+    if (this.#status.base > 0 || !beginsTooOld(genesis)) return false;
+    alarms.set('outdated', self.peerId, awaitsSnapshot);
+    return true;
+  }
+
   #onStatus(status: RaftStatus): void {
     const { leader, term } = this.#status;
     this.#status = status;
@@ -316,8 +333,9 @@ export class Core implements WriteParts {
 
   /** In the order of R10: the state first, then the log, which the driver writes when this has resolved. */
   async #install(snapshot: Snapshot): Promise<void> {
-    const { clusterId, onReset, logger } = this.#options;
-    await this.applier.install(snapshot, clusterId);
+    const { genesis, alarms, self, onReset, logger } = this.#options;
+    await this.applier.install(snapshot, genesis.clusterId);
+    if (this.#outdated === undefined) alarms.set('outdated', self.peerId, undefined);
     logger({ index: snapshot.index }, 'snapshot installed');
     this.proposals.onJump(snapshot);
     this.members.onJump(snapshot);

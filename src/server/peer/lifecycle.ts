@@ -242,7 +242,7 @@ export class Lifecycle {
     const core: Core = new Core({
       raft,
       self: this.self,
-      clusterId: genesis.clusterId,
+      genesis,
       log,
       state: this.#state,
       stateStore,

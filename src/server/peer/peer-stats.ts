@@ -63,7 +63,7 @@ export class PeerStatsExchange {
   }
 
   onMessage(from: StoreId, { figures, asks, wallMs }: PeerStatsMessage): void {
-    if (wallMs !== undefined) this.#clockBases.set(from, wallMs - this.#options.clock.monotonicMs());
+    this.#clockBases.set(from, wallMs - this.#options.clock.monotonicMs());
     this.#received.set(from, figures);
     if (asks) this.#send(from, false);
   }

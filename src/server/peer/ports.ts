@@ -229,8 +229,8 @@ export interface PeerStatsMessage {
   readonly kind: 'figures';
   readonly figures: PeerStats;
   readonly asks: boolean;
-  /** The sender's time. Absent before 0.4.0. */
-  readonly wallMs?: number;
+  /** The sender's time. */
+  readonly wallMs: number;
 }
 
 /** A problem that needs an operator, or that a peer eventually recovers from by itself. */

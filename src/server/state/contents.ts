@@ -4,7 +4,6 @@
 
 import { present } from '../../lib/assert.ts';
 import { tableNames } from '../../model/kinds.ts';
-import { firstLevel } from '../../model/level.ts';
 import type { LevelRow, RevisionRow } from '../../model/records.ts';
 import type { SecurityRecord } from '../../model/security/security.ts';
 import { Operations } from './operations.ts';
@@ -33,7 +32,7 @@ export interface Contents {
 export function* rowsOf(contents: Contents): Generator<Row> {
   const { tables, window, operations, revisions, level, security } = contents;
   for (const table of tableNames) {
-    for (const object of tables[table].values()) yield* rowsOfObject(object, level?.level ?? firstLevel);
+    for (const object of tables[table].values()) yield* rowsOfObject(object);
   }
   yield* window.bundles.rows();
   yield* operations.bundles.rows();

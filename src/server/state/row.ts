@@ -6,6 +6,7 @@
 import type { Brand } from '../../lib/brand.ts';
 import type { MessageKey, MessageRow } from '../../model/jobs/queue-records.ts';
 import { type TableName, tableOf } from '../../model/kinds.ts';
+import { firstLevel } from '../../model/level.ts';
 import type { Assignment, OrionObject, Service } from '../../model/objects.ts';
 import type { LevelRow, RevisionRow } from '../../model/records.ts';
 import type { SecurityRecord } from '../../model/security/security.ts';
@@ -75,6 +76,11 @@ export const specKey = (kind: SpecRow['of'], name: string): RowKey =>
 
 /** The key of the active level. The row does not exist at level 1. */
 export const levelKey = rowKey('level', 'active');
+
+export function levelIn(rows: ReadonlyMap<RowKey, Row>): number {
+  const row = rows.get(levelKey);
+  return row?.kind === 'Level' ? row.level : firstLevel;
+}
 
 /** The key of the cluster's security row. The row does not exist in an insecure cluster. */
 export const securityKey = rowKey('security', 'cluster');

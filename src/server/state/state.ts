@@ -37,7 +37,7 @@ import { atOnce, type Contents, contentsInSteps, contentsOf, rowsOf } from './co
 import { Overlay, type Sealed } from './overlay.ts';
 import { byCodeUnits, levelKey, type ObjectRow, type Row, type RowKey, type RowWrite } from './row.ts';
 import { emptyStateHash, IncrementalHash } from './state-hash.ts';
-import { writesOf, writesOfRaise } from './stored.ts';
+import { writesOf } from './stored.ts';
 import { putRow, type Tables } from './table.ts';
 import { timestamp } from './timestamp.ts';
 import type { Change, QueuesView, RowChange, SecurityView, TableView, View } from './view.ts';
@@ -195,7 +195,8 @@ export class State implements View {
     return this.#contents.revisions.of(service);
   }
 
-  apply(entry: Applicable): ApplyOutcome {
+  /** Only a migration passes another `run` (offline/migrate.ts). */
+  apply(entry: Applicable, run = runCommand): ApplyOutcome {
     assert(entry.index === this.#appliedIndex + 1, 'entries are applied in order, each once'); // S1
     this.#appliedIndex = entry.index;
     const { payload } = entry;
@@ -209,7 +210,7 @@ export class State implements View {
       case 'members':
         return this.#applyMembers(payload, entry);
       case 'command':
-        return this.#applyCommand(payload.command, entry);
+        return this.#applyCommand(payload.command, entry, run);
       default:
         return unreachable(payload);
     }
@@ -264,13 +265,13 @@ export class State implements View {
   }
 
   /** Applies a command, unless its operation is known (S5). */
-  #applyCommand(command: Command, entry: Applicable): ApplyOutcome {
+  #applyCommand(command: Command, entry: Applicable, run: typeof runCommand): ApplyOutcome {
     const { origin } = command;
     const { operations } = this.#contents;
     const answer =
       origin && replyWithoutRun(operations, origin, (kind, name, index) => this.#found(kind, name, index));
     if (answer !== undefined) return { result: answer, changes: [] };
-    const { result, sealed } = this.#execute(command, entry, origin?.role);
+    const { result, sealed } = this.#execute(command, entry, origin?.role, run);
     this.#store(entry, sealed);
     if (origin !== undefined) remember(operations, origin, entry, outcomeOf(command, result, this.level));
     return { result: withMessage(result), changes: sealed.changes };
@@ -286,11 +287,12 @@ export class State implements View {
     command: Command,
     entry: { readonly index: number; readonly term: number; readonly time: number },
     role: Origin['role'],
+    run = runCommand,
   ): { result: ApplyResult; sealed: Sealed } {
     try {
       const actor = command.origin?.actor ?? 'anonymous';
       const overlay = new Overlay(this.#contents, entry, { clusterId: this.#clusterId, actor, role });
-      const result = runCommand(overlay, command, entry.term);
+      const result = run(overlay, command, entry.term);
       if (result.kind === 'refused') return { result, sealed: nothing }; // S4
       afterCommand(overlay, this);
       const sealed = overlay.seal();
@@ -339,18 +341,13 @@ export class State implements View {
     const after: LevelRow = { kind: 'Level', level };
     this.#contents.level = after;
     this.#markDirty({ key: levelKey, before, after });
-    const raise = { from: before?.level ?? firstLevel, to: level };
-    for (const table of [this.#tables.service, this.#tables.assignment]) {
-      for (const object of table.values())
-        for (const write of writesOfRaise(object, raise)) this.#markDirty(write);
-    }
   }
 
   #write({ before, after }: RowChange): void {
     const row = present(after ?? before, 'a change has an object');
     if (after !== undefined) putRow(this.#tables, after);
     else this.#tables[tableOf(row)].delete(row.metadata.name);
-    for (const write of writesOf({ before, after }, this.level)) this.#markDirty(write);
+    for (const write of writesOf({ before, after })) this.#markDirty(write);
   }
 
   #markDirty({ key, before, after }: RowWrite): void {

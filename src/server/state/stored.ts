@@ -1,7 +1,6 @@
-// How an object is stored in rows. At level 1 it is one row. From level 2 on, an object with a large spec is
-// two: the spec, which seldom changes, and a head with the rest. So a status report serialises, digests and
-// writes only the head, however large the spec is.
-// B1. Which objects are split depends only on their specs and the level, so it is the same on every peer.
+// How an object is stored in rows. An object with a large spec is two: the spec, which seldom changes, and a head with the rest. So a
+// status report serialises, digests and writes only the head, however large the spec is.
+// B1. Which objects are split depends only on their specs, so it is the same on every peer. Level 1 split none.
 // B2. The head is stored under the object's key, and the spec under a separate key.
 
 import { recordLimits } from '../../lib/limits.ts';
@@ -9,35 +8,24 @@ import type { Assignment, Service } from '../../model/objects.ts';
 import { specBytesOf } from '../../model/services/references.ts';
 import { keyOf, type HeadRow, type ObjectRow, type Row, type RowWrite, type SpecRow } from './row.ts';
 
-/** The level from which large specs have a separate row. */
-const splitLevel = 2;
+export const rowsOfObject = (object: ObjectRow): readonly Row[] =>
+  isLarge(object) ? [headOf(object), specOf(object)] : [object];
 
-/** The rows of `object` at `level`. */
-export function rowsOfObject(object: ObjectRow, level: number): readonly Row[] {
-  return isLarge(object) ? [headOf(object), specOf(object)] : [object];
-}
-
-/** The row writes for an object change at `level`. An unchanged spec row is not written. */
-export function writesOf(
-  { before, after }: { readonly before: ObjectRow | undefined; readonly after: ObjectRow | undefined },
-  level: number,
-): readonly RowWrite[] {
+/** The row writes for an object change. An unchanged spec row is not written. */
+export function writesOf({
+  before,
+  after,
+}: {
+  readonly before: ObjectRow | undefined;
+  readonly after: ObjectRow | undefined;
+}): readonly RowWrite[] {
   const object = after ?? before;
   const isOneRow = object !== undefined && object.kind !== 'Service' && object.kind !== 'Assignment';
   if (isOneRow) return [{ key: keyOf(object), before, after }];
   return writesBetween(
-    before === undefined ? [] : rowsOfObject(before, level),
-    after === undefined ? [] : rowsOfObject(after, level),
+    before === undefined ? [] : rowsOfObject(before),
+    after === undefined ? [] : rowsOfObject(after),
   );
-}
-
-/** The row writes that convert `object` to the layout of a higher level. */
-export function writesOfRaise(
-  object: ObjectRow,
-  { from, to }: { readonly from: number; readonly to: number },
-): readonly RowWrite[] {
-  if (from >= splitLevel || to < splitLevel || !isLarge(object)) return [];
-  return writesBetween(rowsOfObject(object, from), rowsOfObject(object, to));
 }
 
 /** Reassembles an object from its `head` and `spec` rows. */

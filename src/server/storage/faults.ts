@@ -70,11 +70,11 @@ export function formatTooNew(path: string, found: unknown, known: number): Orion
   );
 }
 
-/** A state is never migrated in place: its log holds commands with the semantics of an older version. */
+/** Of a state from before the first release. */
 export function stateTooOld(path: string, found: number, known: number): OrionError {
   return new OrionError(
     'FORMAT_TOO_OLD',
-    `${path} has format ${found}, and this version of orion reads only format ${known}. Start the version that wrote it on ` +
+    `${path} has format ${found}, and this version of orion reads formats from ${known} on. Start the version that wrote it on ` +
       `every peer, take a backup (orion backup FILE), and restore it with this version (orion restore FILE).`,
   );
 }

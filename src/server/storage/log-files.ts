@@ -114,6 +114,19 @@ export class LogFiles {
     });
   }
 
+  /**
+   * Removes exactly the entries up to `upTo`. Later ones first move to a new segment, in one batch, so that a crash loses
+   * none of them.
+   */
+  async cutAt(upTo: LogIndex): Promise<void> {
+    const [from, to] = [asIndex(upTo + 1), asIndex(this.index.lastIndex + 1)];
+    const entries = from < to ? await this.reader.read({ from, to, bytesMax: Infinity }) : [];
+    assert(entries.length === to - from, 'every later entry moves');
+    await this.writer.close();
+    await this.append({ hardState: this.#hardState, truncateFrom: entries[0]?.index, entries });
+    await this.compact(upTo);
+  }
+
   /** Writes the base again, if there is one. */
   async rewriteBase(): Promise<void> {
     if (this.#baseFile.record !== undefined) await this.#rewriteBase();

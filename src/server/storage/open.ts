@@ -6,15 +6,18 @@ import { type Clock, systemClock } from '../../lib/clock.ts';
 import { messageOf } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
+import { oldestLevel } from '../../model/level.ts';
 import type { SavedPlaces } from '../peer/membership/saved-places.ts';
 import type { SeenRuns } from '../peer/membership/seen-runs.ts';
 import type { CommandCodec, LogStore, StateStore } from '../peer/ports.ts';
+import { levelIn } from '../state/row.ts';
 import { createCommandCodec } from './codec.ts';
 import { diskFull, isOutOfSpace, onDisk } from './faults.ts';
 import { storageLimits } from './limits.ts';
 import { lockDirectory } from './lock.ts';
 import { openMismatchFlag, type OpenMismatchFlag } from './mismatch-flag.ts';
 import { nodeDisk } from './node-disk.ts';
+import { refuseOlderDirectory, refuseOlderLog, refuseOlderState } from './older-data.ts';
 import { openSavedPlaces } from './saved-places.ts';
 import { openSeenRuns } from './seen-runs.ts';
 import { openSegmentLog } from './segment-log.ts';
@@ -37,6 +40,8 @@ interface StorageOptions {
   readonly peerId: PeerId;
   /** Logs what this disk has lost. */
   readonly logger?: Log;
+  /** Accepts a state below `oldestLevel`, and leaves its log whole. */
+  readonly isMigration?: boolean;
 }
 
 /**
@@ -93,11 +98,12 @@ async function waitForFreeSpace(options: {
 
 /**
  * Opens the data directory of a peer, creating it and its parents (for the owner only) if necessary. Throws
- * `DIRECTORY_LOCKED`, `FORMAT_TOO_NEW`, `LOG_CORRUPT`, `CONFIG_INVALID` or `DISK_FAILED`.
+ * `DIRECTORY_LOCKED`, `FORMAT_TOO_NEW`, `FORMAT_TOO_OLD`, `LOG_CORRUPT`, `CONFIG_INVALID` or `DISK_FAILED`.
  */
 export async function openStorage(options: StorageOptions): Promise<Storage> {
-  const { directory, peerId, logger } = options;
+  const { directory, peerId, logger, isMigration = false } = options;
   await onDisk(`creating ${directory}`, () => nodeDisk.makeDirectory(directory));
+  if (!isMigration) await refuseOlderDirectory(directory);
   const lock = await lockDirectory(directory);
   const opened: { close(): Promise<void> }[] = [{ close: () => lock.release() }];
   const close = async (): Promise<void> => {
@@ -107,6 +113,8 @@ export async function openStorage(options: StorageOptions): Promise<Storage> {
     const logging = logger === undefined ? {} : { logger };
     const state = await openStateStore({ directory: join(directory, 'state'), ...logging });
     opened.push(state);
+    const loaded = await state.load();
+    if (!isMigration && loaded.snapshot !== undefined) refuseOlderState(directory, levelIn(loaded.rows));
     const log = await openSegmentLog({
       directory,
       disk: nodeDisk,
@@ -114,10 +122,12 @@ export async function openStorage(options: StorageOptions): Promise<Storage> {
       random: (bytes) => crypto.getRandomValues(new Uint8Array(bytes)),
       tailBytes: limits.logTailBytesMax,
       clock: systemClock,
-      state: await state.load(),
+      state: loaded,
+      floor: isMigration ? undefined : oldestLevel,
       ...logging,
     });
     opened.push(log);
+    if (loaded.snapshot === undefined) refuseOlderLog(directory, { ...log.restored, baseIndex: log.base });
     const seenRuns = await openSeenRuns({ directory, disk: nodeDisk, ...logging });
     opened.push(seenRuns);
     const savedPlaces = await openSavedPlaces({ directory, disk: nodeDisk, ...logging });

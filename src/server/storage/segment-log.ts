@@ -7,12 +7,15 @@
 // L4. A loss of entries is recorded durably in the superblock before the remaining log is used.
 // L5. A log that does not match the state is reset, to start after the state or with only genesis
 //     (log-state-match.ts). That counts as a loss, unless a snapshot was being installed (R10).
+// L6. A log that still has its first entries, of levels below the `floor`, is cut at the state. So no peer applies them again
+//     under other rules: one that lacks them gets a snapshot.
 
 import { join } from 'node:path';
 import type { HardState, PeerId, Term } from '../../../raft/types.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { limits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
+import { firstLevel } from '../../model/level.ts';
 import type { LogStore, RestoredLog } from '../peer/ports.ts';
 import { BaseFile, isBase } from './base-file.ts';
 import type { Disk } from './disk.ts';
@@ -41,6 +44,8 @@ export interface SegmentLogOptions {
   readonly clock: Pick<Clock, 'monotonicMs' | 'after'>;
   /** The state that the log must match; undefined if there is none to compare with. */
   readonly state?: StatePosition | undefined;
+  /** The lowest feature level whose entries can be applied (L6). By default, no entries are cut. */
+  readonly floor?: number | undefined;
   /** Logs lost entries. */
   readonly logger?: Log;
   /** Default {@link limits.segmentBytesMax}. */
@@ -52,7 +57,7 @@ export interface SegmentLogOptions {
  * unreadable), `FORMAT_TOO_NEW`, `CONFIG_INVALID` (the directory of another peer) or `DISK_FAILED`.
  */
 export async function openSegmentLog(options: SegmentLogOptions): Promise<LogStore> {
-  const { peerId, random, clock, logger } = options;
+  const { peerId, random, clock, floor, logger } = options;
   const disk = new Meter(options.disk);
   const directory = join(options.directory, 'log');
   const names = await onDisk(`opening ${directory}`, async () => {
@@ -60,7 +65,14 @@ export async function openSegmentLog(options: SegmentLogOptions): Promise<LogSto
     return disk.list(directory);
   });
   const hasLog = findSegments(directory, names).length > 0 || names.some(isBase);
-  const superblock = await Superblock.open({ disk, directory: options.directory, peerId, hasLog, random });
+  const superblock = await Superblock.open({
+    disk,
+    directory: options.directory,
+    peerId,
+    hasLog,
+    random,
+    floor,
+  });
   const baseFile = await BaseFile.open({ disk, directory, names });
   const record = baseFile.record ?? firstRecord(superblock.identity.storeId);
   const onLoss: OnLoss = async (fields) => {
@@ -86,6 +98,9 @@ export async function openSegmentLog(options: SegmentLogOptions): Promise<LogSto
   const { start } = record;
   const files = new LogFiles({ disk, directory, baseFile, segments, index, writer, start, hardState });
   await settle({ files, intact, state: options.state, onLoss });
+  const applied = options.state?.snapshot?.index;
+  const hasOlderHead = index.base.index === 0 && (index.genesis?.level ?? firstLevel) < (floor ?? firstLevel);
+  if (hasOlderHead && applied !== undefined) await files.cutAt(applied); // L6
   const restored: RestoredLog = {
     hardState: files.hardState,
     base: index.base,

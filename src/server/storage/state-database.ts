@@ -22,7 +22,7 @@ import { Level } from 'level';
 import { crc32, deflateRawSync, inflateRawSync } from 'node:zlib';
 import type { Snapshot } from '../../../raft/types.ts';
 import { assert } from '../../lib/assert.ts';
-import { formatAt, supportedLevel } from '../../model/level.ts';
+import { firstLevel, formatAt, supportedLevel } from '../../model/level.ts';
 import { decodeRow } from '../state/row-codec.ts';
 import { levelKey, type RowKey } from '../state/row.ts';
 import { addDigests, hashOf, rowDigest } from '../state/state-hash.ts';
@@ -166,6 +166,11 @@ export class StateDatabase {
     if (record.format < firstFormat) throw stateTooOld(this.path, record.format, firstFormat);
     this.#format = record.format;
     return { snapshot: whole(record.snapshot), staged: record.staged };
+  }
+
+  /** The active level of the state, once its record has been read. */
+  get activeLevel(): number {
+    return this.#format - firstFormat + firstLevel;
   }
 
   /**

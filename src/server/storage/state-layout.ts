@@ -207,6 +207,13 @@ export class StateLayout {
   }
 }
 
+/** The directory of the state in use, if the pointer is intact. It writes nothing. Throws `FORMAT_TOO_NEW`. */
+export async function findCurrentState(disk: Disk, directory: string): Promise<string | undefined> {
+  const path = join(directory, pointerName);
+  const number = parsePointer(path, String((await readWhole(disk, path)) ?? ''));
+  return number === undefined ? undefined : join(directory, nameOf(number));
+}
+
 const nameOf = (number: number): string => String(number).padStart(10, '0');
 const checksumOf = (text: string): string => crc32(text).toString(16).padStart(8, '0');
 

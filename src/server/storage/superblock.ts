@@ -48,6 +48,8 @@ interface Content {
   readonly impaired: boolean;
   /** An old copy of the disk: later runs of this store are known. */
   readonly retired: boolean;
+  /** The `oldestLevel` of the last build that has accepted this directory (older-data.ts). Release 0.5.0 drops the field. */
+  readonly floor?: number | undefined;
 }
 
 type Copy =
@@ -86,8 +88,9 @@ export class Superblock {
     /** Whether the directory holds a log. */
     readonly hasLog: boolean;
     readonly random: (bytes: number) => Uint8Array;
+    readonly floor?: number | undefined;
   }): Promise<Superblock> {
-    const { disk, directory, peerId } = options;
+    const { disk, directory, peerId, floor } = options;
     const [a, b] = await readSuperblock(disk, directory);
     assert(a !== undefined && b !== undefined, 'there are two copies');
     const [older, newer] = sequenceOf(a) <= sequenceOf(b) ? [a, b] : [b, a];
@@ -111,6 +114,7 @@ export class Superblock {
         epoch: 0,
         impaired: false,
         retired: false,
+        floor,
       };
       const made = new Superblock({ disk, directory, paths: [a.path, b.path], content });
       await made.#write({});
@@ -121,6 +125,7 @@ export class Superblock {
     await opened.#write({
       incarnation: newer.content.incarnation + 1,
       runs: [runId, ...newer.content.runs].slice(0, storageLimits.diskRunsMax), // S5
+      floor,
     });
     return opened;
   }
@@ -217,6 +222,7 @@ async function readCopy(disk: Disk, path: string): Promise<Copy> {
       epoch: parsed.format === 1 ? 0 : parsed.epoch,
       impaired: parsed.format === 1 ? false : parsed.impaired,
       retired: parsed.format < 3 ? false : parsed.retired,
+      floor: parsed.floor,
     },
   };
 }

@@ -1,4 +1,4 @@
-// The Raft messages of every write and read in a fixed layout, from protocol version 7 on. As msgpack, each is several maps with the
+// The Raft messages of every write and read in a fixed layout. As msgpack, each is several maps with the
 // ids of both peers, and the leader would encode an append again for each follower.
 //
 // Payload: the mark of raw bytes (frames.ts), u8 kind, then its numbers as f64. An append continues with its commands, each as u32 bytes of

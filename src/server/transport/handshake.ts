@@ -7,21 +7,8 @@ import type { PeerIdentity } from '../peer/ports.ts';
 import { transportLimits } from './limits.ts';
 import { asFields, isCount, isFlag, isText, parseIdentity } from './shapes.ts';
 
-/**
- * The protocol versions that this build supports. Each side announces its range; a link uses the highest
- * common one.
- * - 4: the first release, which closes a link on an unknown message.
- * - 5: alarms of the kinds `outdated` and `archives`; unknown kinds of messages and alarms are ignored.
- * - 6: detours.
- * - 7: compact Raft messages.
- */
-export const protocol = { min: 4, max: 7 } as const;
-
-export const hasDetours = (version: number): boolean => version >= 6;
-export const hasCompactMessages = (version: number): boolean => version >= 7;
-
-/** The version that a link speaks with the side that sent `hello`. */
-export const commonProtocol = ({ protocol: theirs }: Hello): number => Math.min(theirs.max, protocol.max);
+/** The protocol versions that this build supports. Each side announces its range, and the two must overlap. */
+export const protocol = { min: 7, max: 7 } as const;
 
 /**
  * `control` is for messages that must never wait behind entries, `data` for everything that may be large, and
@@ -77,10 +64,10 @@ function parseHello(it: Readonly<Record<string, unknown>>): ParsedHandshake | un
   const { min, max } = asFields(it['protocol']) ?? {};
   if (!isCount(min) || !isCount(max)) return undefined;
   if (min > protocol.max || max < protocol.min) {
-    const reason = `protocols ${min} to ${max} and ${protocol.min} to ${protocol.max} have none in common: upgrade the older peer`;
+    const reason = `protocols ${min} to ${max} and ${protocol.min} to ${protocol.max} have none in common: upgrade the older peer, through each release in turn`;
     return { kind: 'incompatible', reason };
   }
-  const { attempt, canEncrypt = false } = it; // the first release omits `canEncrypt`
+  const { attempt, canEncrypt } = it;
   const purpose = purposes.find((known) => known === it['purpose']);
   const identity = parseIdentity(it['identity']);
   if (purpose === undefined || !isCount(attempt) || !isFlag(canEncrypt) || identity === undefined)

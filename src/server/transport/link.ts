@@ -15,10 +15,10 @@ import { compactFrame, parseCompact } from './compact.ts';
 import type { Connection, EndedBy } from './connection.ts';
 import { Detours } from './detours.ts';
 import { encodeFrame } from './frames.ts';
-import { hasCompactMessages, hasDetours, purposes, queueBytesMax, type Purpose } from './handshake.ts';
+import { purposes, queueBytesMax, type Purpose } from './handshake.ts';
 import { transportLimits } from './limits.ts';
 import { asFields } from './shapes.ts';
-import { inProtocol, parsePeerMessage } from './wire.ts';
+import { parsePeerMessage } from './wire.ts';
 
 export interface LinkOptions {
   readonly clock: Clock;
@@ -27,14 +27,10 @@ export interface LinkOptions {
   /** The identity from the other side's handshake. */
   readonly identity: PeerIdentity;
   readonly attempt: number;
-  /** The version that both sides speak. */
-  readonly protocol: number;
   readonly connections: Readonly<Record<Purpose, Connection>>;
   readonly onMessage: (message: PeerMessage) => void;
   readonly onEnd: (reason: string, by: EndedBy) => void;
 }
-
-const ping = encodeFrame({ kind: 'ping' });
 
 export class Link {
   readonly identity: PeerIdentity;
@@ -43,8 +39,7 @@ export class Link {
   readonly sinceMs: number;
   readonly #options: LinkOptions;
   readonly #silentPings: Record<Purpose, number> = { control: 0, data: 0, snapshot: 0 };
-  /** Undefined with an older peer. */
-  readonly #detours: Detours | undefined;
+  readonly #detours: Detours;
   #cancelPing: () => void = () => {};
   #ended = false;
 
@@ -53,7 +48,6 @@ export class Link {
     this.attempt = options.attempt;
     this.sinceMs = options.clock.monotonicMs();
     this.#options = options;
-    if (!hasDetours(options.protocol)) return;
     this.#detours = new Detours({
       clock: options.clock,
       send: (via, frame) => void options.connections[via].send(frame, transportLimits.detourKeptBytesMax),
@@ -73,8 +67,7 @@ export class Link {
     this.#pingLater();
     for (const purpose of purposes) {
       connections[purpose].establish({
-        onFrame: (value) =>
-          this.#detours === undefined ? this.#onFrame(value) : this.#detours.onFrame(purpose, value),
+        onFrame: (value) => this.#detours.onFrame(purpose, value),
         onEnd: (reason, by) => this.#close(reason, by),
       });
     }
@@ -83,10 +76,10 @@ export class Link {
   /** Queued, or dropped and false. */
   send(message: PeerMessage): boolean {
     const purpose = purposeOf(message);
-    const frame = this.#compact(message) ?? encodeFrame(inProtocol(message, this.#options.protocol));
+    const frame = this.#compact(message) ?? encodeFrame(message);
     const isUrgent = message.kind === 'raft'; // the core makes batches of its own, and applies entries next
     const isQueued = this.#options.connections[purpose].send(frame, queueBytesMax[purpose], isUrgent);
-    if (isQueued) this.#detours?.onSent(purpose, frame);
+    if (isQueued) this.#detours.onSent(purpose, frame);
     return isQueued;
   }
 
@@ -95,7 +88,7 @@ export class Link {
   }
 
   #compact(message: PeerMessage): Uint8Array | undefined {
-    if (message.kind !== 'raft' || !hasCompactMessages(this.#options.protocol)) return undefined;
+    if (message.kind !== 'raft') return undefined;
     const { from, to } = message.message;
     return from === this.#options.self && to === this.identity.storeId
       ? compactFrame(message.message)
@@ -106,7 +99,7 @@ export class Link {
     if (this.#ended) return;
     this.#ended = true;
     this.#cancelPing();
-    this.#detours?.stop();
+    this.#detours.stop();
     for (const purpose of purposes) this.#options.connections[purpose].close(reason);
     this.#options.onEnd(reason, by);
   }
@@ -140,7 +133,7 @@ export class Link {
       this.#silentPings[purpose] = connection.takeHeard() ? 0 : this.#silentPings[purpose] + 1;
     }
     if (this.#isSilent()) return this.close('silent for too long');
-    const frame = this.#detours?.ping() ?? ping;
+    const frame = this.#detours.ping();
     for (const purpose of purposes) this.#options.connections[purpose].send(frame, queueBytesMax[purpose]);
     this.#pingLater();
   }
@@ -148,7 +141,7 @@ export class Link {
   /** Under packet loss a new link takes many tries, so a link that still has a detour is kept for longer. */
   #isSilent(): boolean {
     const counts = Object.values(this.#silentPings);
-    const hasDetour = this.#detours !== undefined && Math.min(...counts) < transportLimits.linkSilentPingsMax;
+    const hasDetour = Math.min(...counts) < transportLimits.linkSilentPingsMax;
     return (
       Math.max(...counts) >=
       (hasDetour ? transportLimits.detourSilentPingsMax : transportLimits.linkSilentPingsMax)

@@ -12,14 +12,7 @@ import type { Clock } from '../../lib/clock.ts';
 import type { PeerIdentity } from '../peer/ports.ts';
 import { Connection } from './connection.ts';
 import { encodeFrame } from './frames.ts';
-import {
-  commonProtocol,
-  parseHandshake,
-  protocol,
-  type HandshakeFrame,
-  type Hello,
-  type Purpose,
-} from './handshake.ts';
+import { parseHandshake, protocol, type HandshakeFrame, type Hello, type Purpose } from './handshake.ts';
 import { transportLimits } from './limits.ts';
 
 /** A connection that both sides accepted, with the other side's identity. */
@@ -27,8 +20,6 @@ export interface Joined {
   readonly connection: Connection;
   readonly purpose: Purpose;
   readonly attempt: number;
-  /** The version that both sides speak. */
-  readonly protocol: number;
   readonly identity: PeerIdentity;
 }
 
@@ -126,7 +117,6 @@ export class Opening {
       connection: this.connection,
       purpose,
       attempt,
-      protocol: commonProtocol(hello),
       identity,
     });
   }

@@ -187,7 +187,7 @@ export class Remote {
       parts.find((part) => part.purpose === purpose)?.connection;
     const [control, data, snapshot] = purposes.map(connectionOf);
     if (control === undefined || data === undefined || snapshot === undefined) return;
-    const { identity, attempt, protocol } = present(parts[0], 'there is one of each purpose');
+    const { identity, attempt } = present(parts[0], 'there is one of each purpose');
     const { clock, self, onUp, onMessage } = this.#options;
     this.#parts = [];
     const link: Link = new Link({
@@ -195,7 +195,6 @@ export class Remote {
       self: self().storeId,
       identity,
       attempt,
-      protocol,
       connections: { control, data, snapshot },
       onMessage: (message) => onMessage(identity.storeId, message),
       onEnd: (reason, by) => this.#down(link, reason, by),

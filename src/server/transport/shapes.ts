@@ -2,7 +2,6 @@
 
 import type { Configuration, Genesis, Learner, Member, Membership, Snapshot } from '../../../raft/types.ts';
 import { limits } from '../../lib/limits.ts';
-import { firstLevel } from '../../model/level.ts';
 import type { PeerIdentity } from '../peer/ports.ts';
 import { transportLimits } from './limits.ts';
 
@@ -92,7 +91,7 @@ export function parseIdentity(value: unknown): PeerIdentity | undefined {
     isFlag(it['settled']) &&
     isSmallList(it['runs'], isText) &&
     isSmallList(it['founders'], isText) &&
-    (it['level'] === undefined || isCount(it['level'])) &&
+    isCount(it['level']) &&
     (it['genesis'] === undefined || isGenesis(it['genesis']));
-  return isIdentity ? ({ ...it, level: it['level'] ?? firstLevel } as unknown as PeerIdentity) : undefined;
+  return isIdentity ? (it as unknown as PeerIdentity) : undefined;
 }

@@ -15,14 +15,13 @@ import {
   isText,
 } from './shapes.ts';
 
-/** By kind, the protocol version (handshake.ts) from which on it may be sent. */
-const alarmKinds: Readonly<Record<Alarm['kind'], number>> = {
-  corruption: 4,
-  'disk-full': 4,
-  'state-differs': 4,
-  'disk-stalled': 4,
-  outdated: 5,
-  archives: 5,
+const alarmKinds: Readonly<Record<Alarm['kind'], true>> = {
+  corruption: true,
+  'disk-full': true,
+  'state-differs': true,
+  'disk-stalled': true,
+  outdated: true,
+  archives: true,
 };
 
 /**
@@ -37,12 +36,6 @@ export function parsePeerMessage(value: unknown): PeerMessage | 'unknown' | unde
   const message = value as PeerMessage;
   if (message.kind !== 'alarms') return message;
   return { kind: 'alarms', alarms: message.alarms.filter(({ kind }) => Object.hasOwn(alarmKinds, kind)) };
-}
-
-/** The message as a peer of that protocol version understands it. */
-export function inProtocol(message: PeerMessage, protocol: number): PeerMessage {
-  if (message.kind !== 'alarms') return message;
-  return { kind: 'alarms', alarms: message.alarms.filter(({ kind }) => alarmKinds[kind] <= protocol) };
 }
 
 function isPeerMessage(it: Fields): boolean | 'unknown' {
@@ -62,11 +55,7 @@ function isPeerMessage(it: Fields): boolean | 'unknown' {
     case 'alarms':
       return isSmallList(it['alarms'], isAlarm);
     case 'figures':
-      return (
-        isFlag(it['asks']) &&
-        (it['wallMs'] === undefined || isCount(it['wallMs'])) &&
-        isStats(asFields(it['figures']))
-      );
+      return isFlag(it['asks']) && isCount(it['wallMs']) && isStats(asFields(it['figures']));
     case 'snapshotOffer':
       return isCount(it['transfer']) && isCount(it['term']) && isSnapshot(it['snapshot']);
     case 'snapshotAccept':

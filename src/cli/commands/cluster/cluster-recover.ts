@@ -1,4 +1,4 @@
-// `orion cluster recover`: rebuilds the cluster from one peer after a permanent loss of quorum.
+// `orion cluster recover`: rebuilds the cluster from one peer after a permanent loss of quorum, or to migrate older data.
 
 import { Option } from 'clipanion';
 import { OrionError } from '../../../lib/errors.ts';
@@ -8,6 +8,7 @@ import { stoppedPeerOf } from '../../install/machine.ts';
 import { assertQuorumLost } from '../../install/neighbours.ts';
 import { startedRunner, withPeerPaused } from '../../install/peer-pause.ts';
 import { printRecoverySteps } from '../../install/recovery-steps.ts';
+import { directoryOfServices, Services } from '../../install/services.ts';
 
 export class ClusterRecoverCommand extends MachineCommand {
   static override paths = [['cluster', 'recover']];
@@ -15,7 +16,7 @@ export class ClusterRecoverCommand extends MachineCommand {
     category: 'Cluster',
     description: 'Recover the cluster from one peer after most disks were lost.',
     details:
-      'On an installed machine, the command needs no options, stops and starts the peer, and refuses while the cluster has a quorum. It fails no app over: `orion cluster takeover` does both. Stop a peer that was set up by hand first. Without --yes the command only describes the directory. Run it on every remaining machine, then with --yes on the one whose last entry has the highest term, and then the highest index. Writes that only the lost disks had are lost, even if they were acknowledged.',
+      'On an installed machine, the command needs no options, stops and starts the peer, and refuses while the cluster has a quorum. It fails no app over: `orion cluster takeover` does both. Stop a peer that was set up by hand first. Without --yes the command only describes the directory. Run it on every remaining machine, then with --yes on the one whose last entry has the highest term, and then the highest index. Writes that only the lost disks had are lost, even if they were acknowledged. The data of a release before the previous one is migrated, and a copy of it is kept.',
     examples: [
       ['Inspect this machine', '$0 cluster recover'],
       ['Recover from this machine', '$0 cluster recover --yes'],
@@ -61,9 +62,12 @@ export class ClusterRecoverCommand extends MachineCommand {
       'run this on a machine with a peer, or give --config, --id and --data-dir',
     );
     await assertQuorumLost(machine, directory);
-    const { isSupervised } = await withPeerPaused({ directory, system, starts: this.yes }, () =>
-      this.#recover(stoppedPeerOf(machine, directory)),
-    );
+    const { isSupervised } = await withPeerPaused({ directory, system, starts: this.yes }, async () => {
+      const { migration } = await this.#recover(stoppedPeerOf(machine, directory));
+      if (migration?.kept === undefined || directoryOfServices(system) !== directory) return;
+      // The installed release cannot open the migrated data.
+      await new Services({ directory, mainFile: this.context.programs.mainFile, system }).start(machine);
+    });
     if (!this.yes) return;
     if (!isSupervised)
       return this.print(
@@ -74,7 +78,7 @@ export class ClusterRecoverCommand extends MachineCommand {
 
   async #recover(peer: StoppedPeer): Promise<Recovery> {
     const recovery = await this.context.programs.recover({ ...peer, apply: this.yes });
-    this.print(`${describe(recovery.found)}\n${outcomeOf(recovery)}\n`);
+    this.print(`${describe(recovery.found)}\n${describeMigration(recovery)}${outcomeOf(recovery)}\n`);
     return recovery;
   }
 }
@@ -86,6 +90,19 @@ function outcomeOf({ found, begun }: Recovery): string {
     'Nothing was changed. Inspect the other remaining machines. Choose the one whose last entry has the highest term and, among',
     'those, the highest index. Run the command there with --yes. Writes that only the lost disks held are lost.',
   ].join('\n');
+}
+
+function describeMigration({ migration }: Recovery): string {
+  if (migration === undefined) return '';
+  const { level, kept, stopped = [] } = migration;
+  if (kept === undefined) return `level       ${level}: --yes migrates this data\n`;
+  return [
+    `The data of feature level ${level} is migrated. ${kept} has it as it was: delete that once all is well.\n`,
+    ...stopped.map(
+      (name) =>
+        `service/${name} is stopped, because its last change may have given it several writers on one volume or directory. Check its replicas, then run: orion start service/${name}\n`,
+    ),
+  ].join('');
 }
 
 const notTheirs = 'its state diverged from that of the other peers: choose another one if you can';

@@ -10,10 +10,13 @@
 //     role: voter, then learner, then non-member. Otherwise a second process with that name would keep
 //     closing the links of the first.
 // A6. A build that does not support the cluster's active level is refused: it could not apply the log
-//     (src/model/level.ts).
+//     (src/model/level.ts). So is one below `oldestLevel`.
+// A7. The founders of a new cluster must have the same level, since it begins at that level.
 
 import type { RaftStatus } from '../../../../raft/status.ts';
 import type { ClusterId, Configuration, Genesis, PeerId, StoreId } from '../../../../raft/types.ts';
+import { oldestLevel, oldestRelease } from '../../../model/level.ts';
+import { version } from '../../../model/version.ts';
 import type { Core } from '../core.ts';
 import type { Links } from '../links.ts';
 import type { PeerOptions } from '../peer-options.ts';
@@ -32,8 +35,9 @@ export interface AdmissionFacts {
   /** The epoch of this peer's disk. */
   readonly epoch: number;
   readonly seenRuns: Pick<SeenRuns, 'last'>;
-  /** The active level of this peer's state. */
+  /** The active level, as far as this peer's state or genesis tells. */
   readonly level: number;
+  readonly supportedLevel: number;
   /** The newest; undefined before genesis. */
   readonly configuration: Configuration | undefined;
   /** The store that is linked under a name. */
@@ -42,7 +46,12 @@ export interface AdmissionFacts {
 
 /** The facts about this peer that decide which others it admits. */
 export function factsOf(
-  { clusterName, log, seenRuns }: Pick<PeerOptions, 'clusterName' | 'log' | 'seenRuns'>,
+  {
+    clusterName,
+    log,
+    seenRuns,
+    supportedLevel,
+  }: Pick<PeerOptions, 'clusterName' | 'log' | 'seenRuns' | 'supportedLevel'>,
   now: {
     readonly level: number;
     readonly genesis: Genesis | undefined;
@@ -58,7 +67,8 @@ export function factsOf(
     removed: committedRemovals(core?.status),
     epoch: log.identity.epoch,
     seenRuns,
-    level,
+    level: Math.max(level, genesis?.level ?? level),
+    supportedLevel,
     configuration: core?.status.configuration,
     linked: (peerId) => links.identities().find((one) => one.peerId === peerId)?.storeId,
   };
@@ -97,8 +107,13 @@ export function refusalOf(facts: AdmissionFacts, identity: PeerIdentity): string
   if (isForeign && !facts.pristine && identity.settled) {
     return `it belongs to another cluster of that name (${theirs}, here ${facts.clusterId})`;
   }
-  return identity.level < facts.level ? levelReason(facts.level, identity) : undefined;
+  if (identity.level < oldestLevel) return tooOldReason(identity);
+  const level = (facts.clusterId ?? theirs) === undefined ? facts.supportedLevel : facts.level; // A7
+  return identity.level < level ? levelReason(level, identity) : undefined;
 }
+
+const tooOldReason = ({ peerId, version: theirs }: PeerIdentity): string =>
+  `LEVEL: ${peerId} runs orion ${theirs}, and orion ${version} runs only beside ${oldestRelease} or later: upgrade every peer to ${oldestRelease} first`;
 
 /** Explains why a build that lacks the cluster's level is refused (A6). */
 const levelReason = (level: number, { peerId, version, level: supported }: PeerIdentity): string =>

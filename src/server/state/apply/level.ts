@@ -10,7 +10,6 @@ import { type CommandOf, stale } from './validate.ts';
 export function raiseLevel(overlay: Overlay, { level }: CommandOf<'level.raise'>): ApplyResult {
   if (level <= overlay.level) return stale(`level ${overlay.level} is active already`);
   if (holdsLevel(overlay.get('upgrade', upgradeName))) return stale('an upgrade holds the level');
-  overlay.raiseLevel(level);
   migrateRows(overlay, level);
   return { kind: 'done' };
 }

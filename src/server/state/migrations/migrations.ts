@@ -15,7 +15,8 @@ const migrations: Readonly<Record<number, (overlay: Overlay) => void>> = {
   5: migrateToLevel5,
 };
 
-/** Runs the migration of each level above the active one, up to `level`. */
+/** Activates `level`, and runs the migration of each level above the active one. */
 export function migrateRows(overlay: Overlay, level: number): void {
+  overlay.raiseLevel(level);
   for (let next = overlay.level + 1; next <= level; next += 1) migrations[next]?.(overlay);
 }
