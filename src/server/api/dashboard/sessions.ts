@@ -45,6 +45,7 @@ export const sessionSpec = {
     summary: 'Make a single-use login link for the token of the caller',
     description: 'The link of a session starts one that ends with it, and that cannot make links.',
     responses: { 200: jsonResponse('LoginLink', 'the link') },
+    errors: [],
   },
   grantDownload: {
     ...common,
