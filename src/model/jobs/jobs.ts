@@ -29,7 +29,7 @@ export const isolationOf = (spec: Policy, level: number): NonNullable<JobSpec['o
 /** `spec` without an `onIsolation` that is the default of level 2, which did not store it. */
 export function withoutFormerIsolation(spec: JobSpec): JobSpec {
   const { onIsolation, ...rest } = spec;
-  return onIsolation === isolationOf(rest, 2) ? rest : spec;
+  return onIsolation === (overlapOf(rest) === 'allow' ? 'keep' : 'stop') ? rest : spec;
 }
 
 const prefix = 'job/';
