@@ -31,7 +31,6 @@ async function started(together = true, more: readonly string[] = [], cache?: bo
     services,
     volumes: [{ name: 'cache', copies: 0 }],
   });
-  world.lab.raiseLevel(cache === undefined ? 4 : 5);
   if (cache !== undefined)
     world.applyApp({ together, services, volumes: [{ name: 'cache', copies: 0, cache }] });
   return { world, ask: await followerOf(world, { backups: { list } }) };
@@ -151,7 +150,6 @@ test('an app of a new cluster is restored before it has services', async () => {
 
 test('the backups of an app begin together or not at all', async () => {
   const backups = await BackupWorld.with({ data: {}, files: {}, cache: { backup: undefined } });
-  backups.world.lab.raiseLevel(4);
   const ask = await followerOf(backups.world);
   const backup = 'post /api/apps/{name}/volumes/backup';
   backups.request('backup', 'files');

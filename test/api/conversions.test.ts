@@ -32,7 +32,6 @@ test("a survey has the findings of the node's agent", async () => {
 
 test('a conversion begins, and fills no volume that has data', async () => {
   const world = await CopyWorld.with();
-  world.lab.raiseLevel(4);
   const ask = await followerOf(world);
   const into = (...names: string[]) => ({
     path: { name: 'new' },

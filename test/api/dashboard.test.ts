@@ -76,7 +76,6 @@ const linkCode = async (headers: Headers = bearer): Promise<string> =>
   (await post('/api/session/links', headers)).json<LoginLink>().path.replace(`/${loginFragment}`, '');
 
 async function logInPhone(session: Headers): Promise<Headers> {
-  peer.view.level = 4;
   peer.answer = () => ({ kind: 'done' });
   return (await logIn({ authorization: `Link ${await linkCode(session)}` })).ticket;
 }
@@ -213,12 +212,6 @@ describe('sessions', () => {
     peer.answer = () => ({ kind: 'done' });
     const { ticket } = await logIn({ authorization: `Link ${code}` });
     expect(await statusFor(ticket)).toBe(200);
-  });
-
-  test('a session makes no links while a peer may be of an earlier release', async () => {
-    peer.view.level = 3;
-    const { ticket } = await logIn();
-    expect((await post('/api/session/links', ticket)).json()).toMatchObject({ code: 'LEVEL_TOO_LOW' });
   });
 
   test('a phone has the role of the session that logged it in, makes no links, and ends with the token', async () => {

@@ -46,8 +46,7 @@ function setUp() {
     peer.view.security = contentsOf(rowsOf(lab.state).values()).security;
     return result;
   };
-  lab.raiseLevel(5);
-  Object.assign(peer.view, { level: 5, clusterId: lab.state.clusterId });
+  Object.assign(peer.view, { clusterId: lab.state.clusterId });
   peer.answer = run;
   run({ kind: 'token.create', name: 'root', role: 'admin' });
   run({ kind: 'token.create', name: 'ann', role: 'developer', ttlSeconds: (100 * dayMs) / 1_000 });
@@ -238,12 +237,6 @@ test('a session says whether its user has no token to log in with', async () => 
   const later = await logIn(deviceCookieOf(first));
   const all = [first, later, await phoneOf(ticketOf(later)), await logIn(bearer('ann'))];
   expect(all.map((one) => one.json<SessionResponse>().invited)).toEqual([true, true, undefined, undefined]);
-});
-
-test('below level 5, a session is not offered to be remembered', async () => {
-  const { peer, logIn } = setUp();
-  peer.view.level = 4;
-  expect((await logIn(bearer('ann'))).json()).not.toHaveProperty('rememberable');
 });
 
 test.each([

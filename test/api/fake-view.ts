@@ -1,6 +1,7 @@
 // A view over rows in maps, which a test fills. Its window holds what the fake control plane writes.
 
 import { type RowOf, type TableName, tableNames } from '../../src/model/kinds.ts';
+import { supportedLevel } from '../../src/model/level.ts';
 import type { Assignment, OrionObject } from '../../src/model/objects.ts';
 import type { OperationRow, RevisionRow } from '../../src/model/records.ts';
 import { Queues } from '../../src/server/state/queues.ts';
@@ -26,7 +27,7 @@ type Tables = { readonly [Name in TableName]: FakeTable<RowOf[Name]> };
 
 export class FakeView implements View {
   appliedIndex = 1;
-  level = 1;
+  level = supportedLevel;
   readonly clusterId = 'c1';
   security = new SecurityRecords([]);
   readonly queues = new Queues();

@@ -196,23 +196,20 @@ test('a refusal has its stored message, or a generic one if its reason is unknow
   expect(items.map(({ message }) => message)).toEqual([expect.stringContaining('does not know'), 'stored']);
 });
 
-test.each([3, 4])(
-  'at level %i, the audit has the full message of a refusal after a restart',
-  async (level) => {
-    const lab = secure(level);
-    lab.run(applying('ops', { web: { runtime: 'container', mounts: [{ source: '/etc', target: '/etc' }] } }));
-    const origin = { actor: 'dev', agent: '', from: '', method: 'DELETE', path: '/', operation: 'id-1' };
-    const { result } = lab.entry({ kind: 'service.delete', name: 'web' }, { ...origin, role: 'developer' });
-    assert(result?.kind === 'refused', 'the service is privileged');
-    expect(result.message).toContain('The service "web" mounts /etc, which can lead to root');
-    const { appliedIndex: applied, clusterId } = lab.state;
-    const restarted = new State({ applied, clusterId, rows: rowsOf(lab.state), hash: lab.state.hash() });
-    peer.view.operationRows.set('id-1', present(restarted.operation('id-1'), 'the refusal is recorded'));
-    const { items } = auditResponseSchema.parse((await app.inject({ url: '/api/audit' })).json());
-    expect(items).toMatchObject([{ state: 'refused', code: 'FORBIDDEN', message: result.message }]);
-    expect((await app.inject({ url: '/api/operations/id-1' })).json()).toEqual(items[0]);
-  },
-);
+test('the audit has the full message of a refusal after a restart', async () => {
+  const lab = secure();
+  lab.run(applying('ops', { web: { runtime: 'container', mounts: [{ source: '/etc', target: '/etc' }] } }));
+  const origin = { actor: 'dev', agent: '', from: '', method: 'DELETE', path: '/', operation: 'id-1' };
+  const { result } = lab.entry({ kind: 'service.delete', name: 'web' }, { ...origin, role: 'developer' });
+  assert(result?.kind === 'refused', 'the service is privileged');
+  expect(result.message).toContain('The service "web" mounts /etc, which can lead to root');
+  const { appliedIndex: applied, clusterId } = lab.state;
+  const restarted = new State({ applied, clusterId, rows: rowsOf(lab.state), hash: lab.state.hash() });
+  peer.view.operationRows.set('id-1', present(restarted.operation('id-1'), 'the refusal is recorded'));
+  const { items } = auditResponseSchema.parse((await app.inject({ url: '/api/audit' })).json());
+  expect(items).toMatchObject([{ state: 'refused', code: 'FORBIDDEN', message: result.message }]);
+  expect((await app.inject({ url: '/api/operations/id-1' })).json()).toEqual(items[0]);
+});
 
 test('a page of large operations is written in pieces', async () => {
   const changes = Array.from({ length: 500 }, (_, i) => ({

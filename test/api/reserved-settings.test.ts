@@ -4,11 +4,6 @@ import { peer, problemIn, put, useApi } from './harness.ts';
 
 useApi();
 
-test('strict isolation is refused below feature level 5', async () => {
-  expect(problemIn(await put('orion-isolation', { data: 'strict' }))[1]).toBe('LEVEL_TOO_LOW');
-  expect(peer.proposed).toEqual([]);
-});
-
 test('a setting that the cluster reads itself is checked before it is written', async () => {
   const refused = await put(dnsSetting, { data: '- zone: example.org\n  provider: nobody\n' });
   expect(problemIn(refused)).toEqual([422, 'INVALID']);

@@ -20,7 +20,6 @@ const outputs = { list: '{"path":"","files":[]}', download: '2\n42', send: 'parc
 /** A volume on n1. n2 has the kept data `part`, and `earlier` of another volume with that name. */
 async function started(parts: Partial<TestApiOptions> = {}) {
   const world = await CopyWorld.with();
-  world.lab.raiseLevel(4);
   const { name, uid } = world.row().metadata;
   const entry = { name, uid, reason: 'replaced', time: '2001-01-01T00:00:00Z', path: '/kept' } as const;
   const kept = [

@@ -41,7 +41,6 @@ const agentsWith = (text: string): Pick<Agents, 'call' | 'supports'> => ({
 /** Version 2 runs. The newer backup of each volume is of version 1, and the older one of an earlier release. */
 async function updated(services: Members) {
   const world = await CopyWorld.with({ services: inVersion(services, 1) });
-  world.lab.raiseLevel(5);
   const text = recordOf(world);
   world.applyApp({ services: inVersion(services, 2) });
   await world.pass(5);

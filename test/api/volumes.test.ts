@@ -45,7 +45,6 @@ test('a verification is ordered from the owner, and runs once at a time', async 
   const world = await CopyWorld.with();
   const ask = await followerOf(world);
   const verify = 'post /api/volumes/{name}/verify';
-  world.lab.raiseLevel(4);
   const { id } = await ask<{ id: string }>(verify, '202');
   expect(ordersByNode(world.facts).get('n1')?.groups).toMatchObject([{ verifyTasks: [id] }]);
   await ask(verify, '409 CONFLICT');

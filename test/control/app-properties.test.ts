@@ -31,8 +31,8 @@ class Story {
   readonly #past: CommandBody[] = [];
   readonly #hasData: boolean;
 
-  constructor(hasData: boolean, level: number) {
-    this.world = new AppWorld(level);
+  constructor(hasData: boolean) {
+    this.world = new AppWorld();
     this.#hasData = hasData;
   }
 
@@ -162,11 +162,10 @@ class Story {
 test('an app is never split, and runs in the end, under node losses, drains, rollouts and outdated commands', async () => {
   const property = fc.asyncProperty(
     fc.boolean(),
-    fc.constantFrom(3, 4),
     fc.nat(12),
     fc.array(stepArbitrary, { maxLength: 80, size: 'max' }),
-    async (hasData, level, headStart, steps) => {
-      const story = new Story(hasData, level);
+    async (hasData, headStart, steps) => {
+      const story = new Story(hasData);
       const { world } = story;
       story.apply(0);
       for (let round = 0; round < headStart; round += 1) await story.advance();

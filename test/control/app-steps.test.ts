@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { rolloutOf } from '../../src/model/services/rollout.ts';
 import { rolloutKey } from '../../src/server/control/plan.ts';
 import { applyingApp, AppWorld, type Members } from './app-world.ts';
-import { DataWorld, mount } from './data-world.ts';
+import { mount } from './data-world.ts';
 import { drained } from './world.ts';
 
 const shop = (version = '1'): Members => ({
@@ -181,14 +181,9 @@ test.each([
   expect(world.where()).toEqual(['shop-db@n1']);
 });
 
-test('sharing a directory is no rename if both are listed, one only reads, or the level is 2', async () => {
+test('sharing a directory is no rename if both are listed, or one only reads', async () => {
   const world = new AppWorld();
   await world.deployApp({ db: { mounts: [mount] } });
   await world.deployApp({ reader: { mounts: [{ ...mount, readOnly: true }] } });
   await world.deployApp({ db: { mounts: [mount] }, second: { mounts: [mount] } });
-  const released = new DataWorld(2);
-  for (const name of ['db', 'shop-db'])
-    expect(released.run(applyingApp({ [name]: { mounts: [mount] } }, { together: false })).kind).toBe(
-      'applied',
-    );
 });

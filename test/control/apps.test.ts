@@ -181,7 +181,7 @@ test('a volume pins its app, and one on another node cannot be mounted', async (
     code: 'CONFLICT',
     issues: [{ path: 'spec.together' }],
   });
-  expect(world.lab.refusal({ kind: 'service.unbind', name: 'web', node: 'n3' })).toBe('CONFLICT');
+  expect(world.lab.refusal({ kind: 'service.unbind', name: 'notes', node: 'n3' })).toBe('CONFLICT');
   await world.submit({ kind: 'node.drain', name: 'n1' });
   expect(world.where()).toEqual(['db@n1', 'web@n1']);
 });
@@ -246,8 +246,9 @@ test('a move does not push a paused rollout through', async () => {
   world.run({ kind: 'service.restart', name: 'web' });
   await world.submit({ kind: 'service.rollout', name: 'web', action: 'pause' });
   await world.submit({ kind: 'node.drain', name: 'n1' });
-  expect(world.processList('web')).toEqual(['0@n1:1', '1@n1:1']);
+  expect(world.processList('web')).toEqual(['0@n2:1', '1@n2:1']);
   await world.submit({ kind: 'service.rollout', name: 'web', action: 'resume' });
+  expect(world.processList('web')).toEqual(['0@n2:2', '1@n2:2']);
   expect(world.where()).toEqual(shopOn('n2'));
 });
 
@@ -260,7 +261,7 @@ test('a move does not replace a serving revision by one that missed its deadline
   await world.settle();
   expect(world.condition('web', 'Progressing')).toMatch(/^False DeadlineExceeded/);
   await world.submit({ kind: 'node.drain', name: 'n1' });
-  expect(world.processList('web')).toContain('0@n1:1');
+  expect(world.processList('web')).toEqual(['0@n2:1']);
 });
 
 test('a stopped member needs no capacity, but its data still pins the app', async () => {

@@ -12,7 +12,6 @@ import { World } from './world.ts';
 
 async function scaled(scale: Scale, cpu = 1) {
   const world = new World();
-  world.lab.raiseLevel(2);
   world.control.start(1);
   for (const node of ['n1', 'n2', 'n3', 'n4']) world.connect(node, { cpu: 100 });
   const apply = (replicas: number) =>

@@ -14,8 +14,9 @@ import { drained } from './world.ts';
 
 const withMount = { mounts: [mount] };
 
-async function running(spec: Partial<ServiceSpec> = withMount, level = 3): Promise<DataWorld> {
-  const world = new DataWorld(level);
+async function running(spec: Partial<ServiceSpec> = withMount): Promise<DataWorld> {
+  const world = new DataWorld();
+  world.providePaths(spec);
   await world.deploy(spec);
   expect(world.processList()).toContain('0@n1:1');
   return world;
@@ -66,10 +67,9 @@ test.each([
 test('a shared mount at the path of an image volume releases the replica', async () => {
   const world = await running({ image: 'volume:1' });
   world.data = () => ({ mounts: [], imageVolumes: [] });
-  await world.deploy({
-    image: 'volume:1',
-    mounts: [{ source: '/mnt/nfs', target: '/var/db/', shared: true }],
-  });
+  const mounts = [{ source: '/mnt/nfs', target: '/var/db/', shared: true }] as const;
+  world.providePaths({ mounts });
+  await world.deploy({ image: 'volume:1', mounts });
   await world.pullPlug('n1');
   expect(world.processList()).toEqual(['0@n2:2']);
 });
@@ -231,22 +231,6 @@ test('a preempted replica waits for its own node', async () => {
   expect([world.processList('urgent'), world.processList()]).toEqual([['0@n1:1'], []]);
 });
 
-test('the rise to level 3 binds services where they run, and restarts nothing', async () => {
-  const world = await running(withMount, 2);
-  await world.deploy({ image: 'volume:1' }, 'cache');
-  const ids = [...world.lab.state.assignments.values()].map(({ metadata }) => metadata.name);
-  world.run({ kind: 'level.raise', fence: world.lab.fence, level: 3 });
-  expect(world.lab.service('db').status.bindings).toMatchObject([{ node: 'n1' }]);
-  const [cache] = world.rows('cache');
-  // The agent repeats its report with the same sequence.
-  world.run(world.lab.reporting(cache!.metadata.name, 'running', { sequence: 1, data: world.data(cache!) }));
-  await world.settle();
-  expect(world.lab.service('cache').status.bindings).toMatchObject([
-    { node: 'n2', imageVolumes: ['/var/db'] },
-  ]);
-  expect([...world.lab.state.assignments.values()].map(({ metadata }) => metadata.name)).toEqual(ids);
-});
-
 test('a replica that waits for its node keeps no other from starting, and holds back a rollout', async () => {
   const spec = { ...withMount, replicas: 3 };
   const world = await running(spec);
@@ -301,19 +285,6 @@ test('a renamed service stays with its directory, however the path is spelled', 
   };
   world.run(applying('db', { postgres: renamed }, { prune: true }));
   expect(world.lab.service('postgres').status.bindings).toMatchObject([{ node: 'n1' }]);
-});
-
-test('if level 3 begins during a rollout, the replica with the data runs until its successor is prepared there', async () => {
-  const world = await running(withMount, 2);
-  await world.deploy({ ...withMount, image: 'db:2', rollout: { healthySeconds: 600 } });
-  expect(world.processList()).toEqual(['0@n1:1', '0@n2:2']);
-  world.isPrepared = () => false;
-  world.run({ kind: 'level.raise', fence: world.lab.fence, level: 3 });
-  await world.settle();
-  expect(world.processList()).toEqual(['0@n1:1']);
-  world.isPrepared = () => true;
-  await world.settle();
-  expect(world.processList()).toEqual(['0@n1:2']);
 });
 
 const node = fc.constantFrom(...nodes);

@@ -6,7 +6,6 @@ import { BuildController } from '../../src/features/builds/controller.ts';
 import { OrionError } from '../../src/lib/errors.ts';
 import type { CommandBody } from '../../src/model/command.ts';
 import { parseManifests, renderManifests } from '../../src/model/manifest/manifest.ts';
-import { levelOf } from '../../src/model/spec-level.ts';
 import { type BuildReport, type BuildState, orderBuild } from '../../src/protocol/agent/builds.ts';
 import { fakeAgents, serving } from '../dispatcher/fake-agents.ts';
 import { applying as applyingApp } from '../git/follow-rig.ts';
@@ -44,7 +43,6 @@ function cluster(
   obstacles: (string | undefined)[];
   settle: () => Promise<string[]>;
 } {
-  lab.raiseLevel(3);
   for (const [node, arch] of Object.entries({ a: 'x64', cached: 'x64', pi: 'arm64' })) {
     lab.run({
       kind: 'node.register',
@@ -197,7 +195,6 @@ test('a build stays within the placement, and ends with its last replica', async
 
 function secureCluster(): ReturnType<typeof cluster> {
   const lab = lockedLab();
-  lab.raiseLevel(4);
   return cluster(undefined, lab);
 }
 
@@ -227,8 +224,6 @@ test('the image of a privileged service waits for a trusted node, and is not tak
   lab.run({ kind: 'node.trust', name: 'cached', trusted: false });
   expect([await settle(), lab.assignment(id).spec.storedImage]).toEqual([[], undefined]);
 });
-
-test('the field needs level 3', () => expect(levelOf(applying())).toBe(3));
 
 test.each([
   [{ image: 'nginx' }, 'remove one of them'],

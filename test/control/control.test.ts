@@ -58,18 +58,18 @@ test('a deposed leader’s commands change nothing, whoever lets them through', 
   const world = await worldWithService(2);
   world.lab.term = 2;
   const refusals = world.proposals.map(({ body }) => world.lab.refusal(body));
-  expect(refusals).toEqual(['STALE', 'STALE', 'STALE']);
+  expect(refusals).toEqual(['STALE', 'STALE']);
   expect(world.lab.state.assignments.size).toBe(0);
 });
 
 test('a service is not planned again until the commands of its last plan have settled', async () => {
   const world = await worldWithService(2);
-  expect(kinds(world)).toEqual(['assignment.create', 'assignment.create', 'service.conditions']);
+  expect(kinds(world)).toEqual(['assignment.createSome', 'service.conditions']);
   for (let ms = 0; ms < 3 * controlLimits.controlResyncMs; ms += 100) await world.tick();
-  expect(world.proposals).toHaveLength(3);
+  expect(world.proposals).toHaveLength(2);
   await world.commit();
   await world.tick();
-  expect(world.proposals).toHaveLength(2);
+  expect(world.proposals).toHaveLength(1);
   await world.settle();
   expect(world.replicas('web')).toEqual(['0@node1', '1@node1']);
 });
@@ -84,21 +84,25 @@ test('two services planned at once share what is free, though neither is applied
   await drained();
   world.run(applying('blog', { posts: greedy }));
   await drained();
-  const created = world.proposals.filter(({ body }) => body.kind === 'assignment.create');
+  const created = world.proposals.filter(({ body }) => body.kind === 'assignment.createSome');
   expect(created).toHaveLength(1);
 });
 
 test('commands in flight are bounded, and the rest follows', async () => {
-  const world = await worldWithService(controlLimits.controlCommandsMax + 50);
+  const world = new World();
+  world.control.start(1);
+  world.connect('node1');
+  const names = Array.from({ length: controlLimits.controlCommandsMax }, (_, i) => `web-${i}`);
+  world.run(applying('shop', Object.fromEntries(names.map((name) => [name, {}]))));
+  await drained();
   expect(world.proposals).toHaveLength(controlLimits.controlCommandsMax);
   await world.settle();
-  expect(world.replicas('web')).toHaveLength(controlLimits.controlCommandsMax + 50);
+  expect(names.flatMap((name) => world.replicas(name))).toHaveLength(names.length);
   expect(world.errors).toEqual([]);
 });
 
-test('from level 2 on, new replicas share entries of a bounded size', async () => {
+test('new replicas share entries of a bounded size', async () => {
   const world = new World();
-  world.lab.raiseLevel(2);
   world.control.start(1);
   world.connect('node1');
   world.run(applying('shop', { web: { replicas: controlLimits.controlBatchMax + 3 } }));
@@ -115,7 +119,7 @@ test('a creation never overtakes another command of its plan', async () => {
   const service = (await worldWithService(2)).lab.service('web');
   const between = { kind: 'rollout.promote', ...rolloutKey(service) } as const;
   const plan = [creation(service, 0, 'a'), between, { ...creation(service, 1, 'b'), replaces: 'old' }];
-  expect(batched(plan, 2)).toMatchObject([
+  expect(batched(plan)).toMatchObject([
     { replicas: [{ index: 0, node: 'a' }] },
     between,
     { replicas: [{ index: 1, node: 'b', replaces: 'old' }] },
@@ -154,7 +158,7 @@ test('waits grow with refusals in a row alone', async () => {
   await refuseAll();
   expect(world.proposals).toEqual([]);
   await world.tick(controlLimits.controlRetryMs);
-  expect(kinds(world)).toContain('assignment.create');
+  expect(kinds(world)).toContain('assignment.createSome');
 });
 
 test('a full or leaderless cluster is weather; a bug is told', async () => {
@@ -244,7 +248,7 @@ test('planning that takes long lets everything else have its turn between two se
   }
   const steps = planned.map((count, turn) => count - (planned[turn - 1] ?? 0));
   expect(Math.max(...steps)).toBeLessThanOrEqual(2); // one service, with a replica and its conditions
-  expect(kinds(world).filter((kind) => kind === 'assignment.create')).toHaveLength(5);
+  expect(kinds(world).filter((kind) => kind === 'assignment.createSome')).toHaveLength(5);
 });
 
 test('a new leader without sessions leaves what was said of a replica that fits nowhere', async () => {

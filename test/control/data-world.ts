@@ -2,6 +2,7 @@
 
 import type { CommandResult } from '../../src/model/command.ts';
 import { type Assignment, objectSchemas, type ServiceSpec } from '../../src/model/objects.ts';
+import { askedPaths } from '../../src/model/scheduling/paths.ts';
 import { dataMountsOf } from '../../src/model/services/binding.ts';
 import { applying } from '../state/lab.ts';
 import { World } from './world.ts';
@@ -37,6 +38,13 @@ export class DataWorld extends World {
   async deploy(spec: Partial<ServiceSpec>, name = 'db'): Promise<void> {
     this.apply(spec, name);
     await this.settle();
+  }
+
+  /** Every node reports that it has the paths that `spec` mounts. */
+  providePaths({ mounts = [] }: Partial<ServiceSpec>): void {
+    const paths = askedPaths({ runtime: 'container', mounts });
+    const reports = nodes.map((node) => ({ node, states: paths.map(() => 'present' as const) }));
+    this.run({ kind: 'node.paths', fence: this.lab.fence, paths, reports });
   }
 
   /** The node stays off until `connect`. */

@@ -8,7 +8,6 @@ import { World } from './world.ts';
 
 async function worldWith(services: Record<string, Partial<ServiceSpec>>): Promise<World> {
   const world = new World();
-  world.lab.raiseLevel(2);
   world.control.start(1);
   world.connect('a');
   world.run(applying('shop', services));
@@ -18,7 +17,6 @@ async function worldWith(services: Record<string, Partial<ServiceSpec>>): Promis
 
 test('the first replicas wait until the dependency is ready, and later nothing does', async () => {
   const world = new World();
-  world.lab.raiseLevel(2);
   let isReady = false;
   world.readiness = ({ spec }) => (spec.service === 'db' ? isReady : undefined);
   world.control.start(1);
@@ -39,7 +37,6 @@ test('the first replicas wait until the dependency is ready, and later nothing d
 
 test('a job that completed is available to those that wait for it', async () => {
   const world = new World();
-  world.lab.raiseLevel(2);
   world.control.start(1);
   world.connect('a');
   world.run(applying('shop', { web: { dependsOn: ['import'] }, import: { restart: 'never' } }));

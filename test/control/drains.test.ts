@@ -10,7 +10,6 @@ type Services = Record<string, Partial<ServiceSpec>>;
 
 async function worldWith(services: Services, nodes: readonly string[]): Promise<World> {
   const world = new World();
-  world.lab.raiseLevel(2);
   world.control.start(1);
   for (const node of nodes) world.connect(node);
   world.run(applying('shop', services));
@@ -109,7 +108,6 @@ test('a new leader continues a drain', async () => {
 test('a drain names what blocks it, writes nothing while it waits, and goes on once it can', async () => {
   const onSsd = { placement: { labels: { disk: 'ssd' }, strategy: 'spread' } } as const;
   const world = new World();
-  world.lab.raiseLevel(2);
   world.control.start(1);
   world.connect('a', { labels: { disk: 'ssd' } });
   world.connect('b', { cpu: 1 });
@@ -134,18 +132,18 @@ test('a drain names what blocks it, writes nothing while it waits, and goes on o
   expect(drained(world, 'a')).toMatch(/^False Blocked: 2 replicas are left; big 0: .*; job 0: /);
 });
 
-test('a replica of the revision before waits for a rollout that is paused, and the drain says so', async () => {
+test('a replica of the revision before leaves with that revision while the rollout is paused', async () => {
   const world = await worldWith({ web: { replicas: 2 } }, ['a', 'b']);
   world.run(applying('shop', { web: { replicas: 2, args: ['new'] } }));
   world.run({ kind: 'service.rollout', name: 'web', action: 'pause' });
   drain(world, 'a');
   await world.settle();
-  expect(drained(world, 'a')).toMatch(
-    /^False Blocked: 1 replica is left; web \d: revision 2 is paused: `orion rollout resume web`/,
-  );
+  const revisions = (): number[] => world.running('web').map(({ spec }) => spec.revision);
+  expect(drained(world, 'a')).toMatch(/^True/);
+  expect(revisions()).toEqual([1, 1]);
   world.run({ kind: 'service.rollout', name: 'web', action: 'resume' });
   await world.settle();
-  expect(drained(world, 'a')).toMatch(/^True/);
+  expect(revisions()).toEqual([2, 2]);
   expect(nodesOf(world, 'web')).toEqual(['b', 'b']);
 });
 

@@ -7,7 +7,6 @@ import { World } from './world.ts';
 
 function worldOf(...nodes: readonly string[]): World {
   const world = new World();
-  world.lab.raiseLevel(2);
   world.control.start(1);
   for (const node of nodes) world.connect(node, { labels: { disk: node === 'b' ? 'hdd' : 'ssd' } });
   return world;

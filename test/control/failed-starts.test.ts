@@ -3,15 +3,14 @@
 import { expect, test } from 'vitest';
 import { DiskController } from '../../src/features/disk-space/controller.ts';
 import type { Disk } from '../../src/protocol/agent/usage.ts';
-import { namesAt } from '../releases.ts';
 import { like } from '../wording.ts';
 import { JobWorld } from './job-world.ts';
 
 const MiB = 1_024 * 1_024;
 const size = 10_000 * MiB;
 
-async function started(nodes: string[], fields: object = {}, level = 3): Promise<JobWorld> {
-  const world = await JobWorld.with({ a: fields }, nodes, level);
+async function started(nodes: string[], fields: object = {}): Promise<JobWorld> {
+  const world = await JobWorld.with({ a: fields }, nodes);
   await world.start('a');
   return world;
 }
@@ -78,20 +77,8 @@ test('attempts that do not count back off, and are bounded', async () => {
 });
 
 test('an attempt that may run after all is not repeated', async () => {
-  const older = await started(['n1', 'n2']);
-  await older.connect('n1', { capabilities: namesAt(2) });
-  await failStart(older, 'SET_NOT_SAVED');
-  expect(older.status('a-1').state).toBe('failed');
-
   const running = await started(['n1', 'n2']);
   await running.report('a-1', { state: 'running' });
   await failStart(running, 'SPAWN_FAILED');
   expect(running.status('a-1').state).toBe('failed');
-});
-
-test('at level 2, every attempt counts, and no disk is recorded', async () => {
-  const world = await started(['n1', 'n2'], {}, 2);
-  await failStart(world, 'SET_NOT_SAVED');
-  expect(world.status('a-1').state).toBe('failed');
-  expect(await reportDisk(world, { size, used: size })).toBe(0);
 });

@@ -3,7 +3,6 @@
 import { describe, expect, test } from 'vitest';
 import type { ServiceSpec } from '../../src/model/objects.ts';
 import { isHeld, isReady } from '../../src/model/services/replica.ts';
-import { namesAt } from '../releases.ts';
 import { DataWorld, mount, nodes } from './data-world.ts';
 
 const stopFirst: Readonly<Record<string, Partial<ServiceSpec>>> = {
@@ -20,10 +19,9 @@ const revision = (number: number): string[] => nodes.map((node, index) => `${ind
 
 describe.each(Object.entries(stopFirst))('with %s', (_, own) => {
   const spec = { ...own, replicas: 3 };
-  const level = own.container === undefined ? 3 : 4;
 
   test('old replicas run until their successors are prepared', async () => {
-    const world = new DataWorld(level);
+    const world = new DataWorld();
     await world.deploy(spec);
     world.isPrepared = () => false;
     await world.deploy({ ...spec, image: 'db:2' });
@@ -39,7 +37,7 @@ describe.each(Object.entries(stopFirst))('with %s', (_, own) => {
   test.each(['stop', 'revert'] as const)(
     'a missing image leaves them running (onFailure: %s)',
     async (onFailure) => {
-      const world = new DataWorld(level);
+      const world = new DataWorld();
       const rollout = { ...own.rollout, onFailure };
       await world.deploy({ ...spec, rollout });
       const ids = (): string[] => world.running('db').map(({ metadata }) => metadata.name);
@@ -82,7 +80,7 @@ test.each([0, 86_400_000])(
 );
 
 test("a replica on the host's network leaves a drained node", async () => {
-  const world = new DataWorld(4);
+  const world = new DataWorld();
   await world.deploy({ container: { network: 'host' } });
   world.run({ kind: 'node.drain', name: 'n1' });
   await world.settle();
@@ -91,7 +89,7 @@ test("a replica on the host's network leaves a drained node", async () => {
 });
 
 test('a serving replica stays when a new revision follows one whose image is missing', async () => {
-  const world = new DataWorld(4);
+  const world = new DataWorld();
   const spec = { rollout: { onFailure: 'stop' } } as const;
   await world.deploy(spec);
   await world.deploy({ ...spec, image: 'missing' });
@@ -171,15 +169,6 @@ test('a held replica gets its GPU when it is released', async () => {
   await world.deploy(spec);
   await world.deploy({ ...spec, image: 'db:2' });
   expect(world.running('db')).toMatchObject([{ spec: { revision: 2, gpus: ['gpu-0'] } }]);
-});
-
-test('an agent that cannot hold a replica gets it after the old one has stopped', async () => {
-  const world = new DataWorld();
-  for (const node of nodes) world.connect(node, { capabilities: namesAt(2) });
-  await world.deploy(recreate);
-  world.isPrepared = () => false;
-  await world.deploy({ ...recreate, image: 'db:2' });
-  expect(world.running('db')).toMatchObject([{ spec: { revision: 2 } }]);
 });
 
 test('the deadline does not run while a preparation advances, and counts from when it stalls', async () => {

@@ -3,7 +3,6 @@
 import { expect, test } from 'vitest';
 import type { ServiceSpec } from '../../src/model/objects.ts';
 import type { HookEnd, HookRun } from '../../src/model/services/hooks.ts';
-import { namesAt, type Release } from '../releases.ts';
 import { applying } from '../state/lab.ts';
 import { World } from './world.ts';
 
@@ -12,11 +11,10 @@ const hooks = {
   onFailure: [{ command: ['tell'] }],
 } satisfies ServiceSpec['hooks'];
 
-async function worldWith(service: Partial<ServiceSpec>, release: Release = 4): Promise<World> {
+async function worldWith(service: Partial<ServiceSpec>): Promise<World> {
   const world = new World();
-  world.lab.raiseLevel(2);
   world.control.start(1);
-  for (const node of ['node1', 'node2']) world.connect(node, { capabilities: namesAt(release) });
+  for (const node of ['node1', 'node2']) world.connect(node);
   await apply(world, service);
   return world;
 }
@@ -115,21 +113,4 @@ test('a run that its agent never started goes to another replica', async () => {
   await end(world, { kind: 'notStarted' }, first);
   expect(named(world)).toEqual(['afterDeploy 1 node2']);
   expect(told(world)).toEqual([]);
-});
-
-test('a hook waits for an agent that supports it, and the service says which one to upgrade', async () => {
-  const world = await worldWith({}, 1);
-  world.readiness = ({ spec }) => spec.revision === 1;
-  await apply(world, { args: ['new'] });
-  await apply(world, { args: ['new'], hooks });
-  world.readiness = () => true;
-  await world.settle();
-  const node = world.running('web')[0]?.spec.node ?? '';
-  expect(world.condition('web', 'HooksStarted')).toBe(
-    `False Waiting: afterDeploy of revision 2 waits: upgrade the agent of ${node}: it does not support hooks`,
-  );
-  world.connect(node);
-  await world.settle();
-  expect(named(world)).toEqual([`afterDeploy 2 ${node}`]);
-  expect(world.condition('web', 'HooksStarted')).toBe('True NoneWaits: no hook waits');
 });

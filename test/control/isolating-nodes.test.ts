@@ -5,10 +5,9 @@ import { canRun } from '../../src/features/volumes/control/copies.ts';
 import { groupsIn } from '../../src/features/volumes/control/groups.ts';
 import type { CommandBody } from '../../src/model/command.ts';
 import { isolationFailurePrefix } from '../../src/model/scheduling/isolation.ts';
-import { factsAt, type MachineFacts } from '../../src/model/scheduling/machine-facts.ts';
+import type { MachineFacts } from '../../src/model/scheduling/machine-facts.ts';
 import { planLoss } from '../../src/server/control/scheduler/loss.ts';
 import { checkNodes } from '../../src/views/explain/why.ts';
-import { namesAt } from '../releases.ts';
 import { like } from '../wording.ts';
 import { applyingApp, AppWorld } from './app-world.ts';
 import { mounting } from './copy-world.ts';
@@ -29,7 +28,7 @@ const failRules = (world: AppWorld, node: string, hasFailed = true): Promise<unk
   });
 
 async function strictWorld(): Promise<AppWorld> {
-  const world = new AppWorld(5);
+  const world = new AppWorld();
   await world.submit(setting('strict'));
   return world;
 }
@@ -37,7 +36,7 @@ async function strictWorld(): Promise<AppWorld> {
 test('an isolated app waits for a node that can enforce it, and each node names its reason', async () => {
   const world = await strictWorld();
   world.connect('n1', { facts });
-  world.connect('n2', { capabilities: namesAt(4) });
+  world.connect('n2', { facts });
   await failRules(world, 'n3');
   await world.deployApp({ db: closed, web: {} });
   await world.deployApp({ blog: {} }, { name: 'open' });
@@ -48,7 +47,7 @@ test('an isolated app waits for a node that can enforce it, and each node names 
   const verdicts = checkNodes(world.lab.service('db'), [...world.lab.state.nodes.values()], []);
   expect(verdicts.flatMap(({ filters }) => filters.flatMap(({ remedy }) => remedy ?? []))).toEqual([
     like('on n1 … install the package nftables'),
-    like('on n2 … upgrade it'),
+    like('on n2 … install the package nftables'),
     like('on n3 … nft failed'),
   ]);
 
@@ -89,7 +88,7 @@ test('only a lasting problem keeps copies from a node', async () => {
 });
 
 test('neither the setting nor a manifest isolates an app that runs on such a node', async () => {
-  const world = new AppWorld(5);
+  const world = new AppWorld();
   world.connect('n1', { facts });
   await world.deployApp({ db: closed });
   const refusal = { code: 'CONFLICT', message: like('… "shop" runs on n1 … nft is missing …') };
@@ -115,17 +114,3 @@ test.each<CommandBody>([setting('off'), { kind: 'setting.delete', name }])(
     expect(world.where()).toEqual(['db@n1']);
   },
 );
-
-test('below level 5, neither the fact nor the setting reaches a node', async () => {
-  expect(factsAt(4, facts)).toEqual(capable);
-  const world = new AppWorld(4);
-  await world.submit(setting('strict'));
-  world.connect('n1', { facts });
-  expect(JSON.stringify(world.lab.node('n1'))).not.toMatch(/isStrict|isolationProblem/);
-  world.run({ kind: 'level.raise', fence: world.lab.fence, level: 5 });
-  world.connect('n1', { facts });
-  expect(world.lab.node('n1').status).toMatchObject({
-    isStrict: true,
-    isolationProblem: facts.isolationProblem,
-  });
-});

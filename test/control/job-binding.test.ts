@@ -14,25 +14,14 @@ async function run(world: JobWorld): Promise<string | undefined> {
   return node;
 }
 
-const raise = (world: JobWorld): Promise<unknown> =>
-  world.submit({ kind: 'level.raise', fence: world.lab.fence, level: 3 });
-
 const roundRobin = { ...job, placement: { strategy: 'roundRobin' } };
 
 test('runs stay on the node of the first one, and wait for it until the job is unbound', async () => {
   const world = await JobWorld.with({ sync: roundRobin });
-  await raise(world);
   expect([await run(world), await run(world)]).toEqual(['n1', 'n1']);
   await world.lose('n1');
   expect(await run(world)).toBeUndefined();
   expect(world.state.table('run').get('sync-3')?.status.message).toContain('orion unbind job/sync');
   await world.submit({ kind: 'service.unbind', name: 'job/sync' });
   expect(world.attempts('sync-3')).toMatchObject([{ spec: { node: 'n2' } }]);
-});
-
-test('the rise to level 3 binds a job where it last succeeded', async () => {
-  const world = await JobWorld.with({ sync: roundRobin });
-  expect([await run(world), await run(world)]).toEqual(['n1', 'n2']);
-  await raise(world);
-  expect(await run(world)).toBe('n2');
 });

@@ -1,17 +1,14 @@
 // Scheduled runs on a node that loses contact.
 
 import { expect, test } from 'vitest';
-import { assert } from '../../src/lib/assert.ts';
-import { releasedManifest } from '../../src/model/manifest/released-form.ts';
 import { jobAlarms } from '../../src/server/peer/job-alarms.ts';
-import { applyingJobs } from '../protocol/job-manifests.ts';
 import { JobWorld } from './job-world.ts';
 
 const schedule = '* * * * *';
 
 /** Run `a-1` was running on `n1`, which has been down for two ticks. */
 async function afterLoss(fields: object = {}): Promise<JobWorld> {
-  const world = await JobWorld.with({ a: { schedule, ...fields } }, ['n1', 'n2'], 3);
+  const world = await JobWorld.with({ a: { schedule, ...fields } }, ['n1', 'n2']);
   await world.pass(30);
   await world.report('a-1', { state: 'running' });
   await world.lose('n1');
@@ -48,19 +45,4 @@ test.each([{ onIsolation: 'stop' }, { overlap: 'allow' }])('with %o, nothing wai
   const world = await afterLoss(fields);
   expect(world.attempts('a-2')).toHaveLength(1);
   expect([...jobAlarms(world.state)]).toEqual([]);
-});
-
-test.each([
-  [{}, undefined],
-  [{ onIsolation: 'keep' }, undefined],
-  [{ onIsolation: 'stop' }, 'stop'],
-])('a job of level 2 with %o is unchanged at level 3', async (fields, onIsolation) => {
-  const world = await JobWorld.with({});
-  const command = applyingJobs({ a: { schedule, ...fields } });
-  assert(command.kind === 'manifest.apply', 'jobs come in a manifest');
-  await world.submit({ ...command, manifests: command.manifests.map(releasedManifest) });
-  world.lab.raiseLevel(3);
-  expect(await world.submit(command)).toMatchObject({ changes: [{ action: 'unchanged' }] });
-  await world.start('a');
-  expect(world.attempts('a-1').map(({ spec }) => spec.onIsolation)).toEqual([onIsolation]);
 });

@@ -3,7 +3,6 @@
 import { expect, test } from 'vitest';
 import { jobLimits } from '../../src/lib/limits.ts';
 import { applyingJobs } from '../protocol/job-manifests.ts';
-import { like } from '../wording.ts';
 import { JobWorld } from './job-world.ts';
 
 const stopped = { state: 'exited', reason: 'STOPPED' } as const;
@@ -65,16 +64,6 @@ test('tasks take turns where room is short, and one failure fails the run', asyn
   expect(world.attempts('a-1').map(({ spec }) => spec.node)).toEqual(['n1', 'n2']);
   for (const code of [7, 0, 0]) await world.exit('a-1', code);
   expect(world.status('a-1')).toMatchObject({ state: 'failed', exitCode: 7, lastLines: ['result 7'] });
-});
-
-test('a run waits for an agent that supports jobs, and says so', async () => {
-  const world = await JobWorld.with({ a: {} }, []);
-  await world.connect('n1', { capabilities: [] });
-  await world.start('a');
-  expect(world.why('a').summary).toEqual(like('run a-1 … no node: 1 … agent too old …'));
-  expect(JSON.stringify(world.why('a').nodes)).toContain('upgrade the agent of n1');
-  await world.connect('n1');
-  expect(world.attempts('a-1')).toHaveLength(1);
 });
 
 test('why says what an attempt waits for on its node', async () => {
@@ -154,7 +143,7 @@ test.each([
   ['forbid', 'running'],
   ['replace', 'stopped'],
 ])('with overlap %s, a run starts only after the one before has ended', async (overlap, desired) => {
-  const world = await running({ overlap });
+  const world = await running({ overlap, onIsolation: 'stop' });
   await world.start('a');
   expect(world.attempts('a-1')[0]?.spec).toMatchObject({ desired, onIsolation: 'stop' });
   expect(world.status('a-2')).toMatchObject({ reason: 'OVERLAP', attempts: 0 });

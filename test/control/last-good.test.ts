@@ -37,7 +37,7 @@ function slowDown(world: DataWorld): void {
 const namesOf = (rows: readonly Assignment[]): string[] => rows.map(({ metadata }) => metadata.name).sort();
 
 async function running(spec: Partial<ServiceSpec> = {}): Promise<DataWorld> {
-  const world = new DataWorld(4);
+  const world = new DataWorld();
   world.nodeFault = ({ spec: { workload, held } }) => {
     if (workload.image === 'missing') return { reason: 'IMAGE_FAILED', message: 'no such image' };
     const crashes = workload.image?.startsWith('broken') === true && held !== true;
@@ -48,7 +48,7 @@ async function running(spec: Partial<ServiceSpec> = {}): Promise<DataWorld> {
 }
 
 async function runningApp(members: Members): Promise<AppWorld> {
-  const world = new AppWorld(4);
+  const world = new AppWorld();
   await world.deployApp(members);
   return world;
 }
@@ -353,7 +353,11 @@ describe('while a rollout has failed', () => {
         events: [],
         wallMs: world.lab.time,
       });
-      expect(next).toMatch(/orion restart db.*orion rollout undo db --to-revision 1/);
+      expect(next).toMatch(
+        'mounts' in data
+          ? /orion restart db.*orion rollout undo db --to-revision 1/
+          : /Deploy a fix.*orion rollout undo app\/db --with-data --to-revision \d/,
+      );
       world.run({ kind: 'service.undo', name: 'db', revision: 1 });
       await world.settle();
       expect(revisions(world)).toEqual([5]);

@@ -9,7 +9,6 @@ import { World } from './world.ts';
 
 async function worldOf(services: Readonly<Record<string, Partial<ServiceSpec>>>): Promise<World> {
   const world = new World();
-  world.lab.raiseLevel(2);
   world.control.start(1);
   for (const node of ['a', 'b']) world.connect(node);
   for (const [name, spec] of Object.entries(services)) {

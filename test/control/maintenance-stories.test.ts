@@ -89,7 +89,6 @@ test.each<[string, Partial<ServiceSpec>]>([
     await fc.assert(
       fc.asyncProperty(fc.array(event, { minLength: 10, maxLength: 50 }), async (events) => {
         const world = new World();
-        world.lab.raiseLevel(2);
         world.crashes = (row) => row.spec.workload.args[0] === 'crashing';
         world.control.start(1);
         for (const name of nodes) world.connect(name);

@@ -16,7 +16,6 @@ async function homelab(sizes: readonly number[] = [], together = true) {
   const cluster = await HintWorld.start();
   onTestFinished(() => cluster.close());
   const { world } = cluster;
-  world.lab.raiseLevel(5);
   for (const [at, memory] of sizes.entries()) world.connect(`n${at + 1}`, { memory });
   const openOnly = (...open: readonly string[]): void => {
     for (const name of nodes) world.run({ kind: 'node.schedule', name, schedulable: open.includes(name) });

@@ -32,7 +32,7 @@ describe('an app with a volume', () => {
   }
 
   async function started(proxyNode = 'n1'): Promise<OperationWorld> {
-    const world = await OperationWorld.with({ db: mounting('data') }, { together: true }, 5);
+    const world = await OperationWorld.with({ db: mounting('data') }, { together: true });
     world.run(proxyOn(proxyNode));
     return world;
   }
@@ -123,7 +123,7 @@ describe('an app with a volume', () => {
 
 describe('an app without data', () => {
   async function moved(): Promise<AppWorld> {
-    const world = new AppWorld(5);
+    const world = new AppWorld();
     world.run(proxyOn('n3'));
     await world.deployApp({ api: {}, web: {} });
     expect(world.where()).toEqual(['api@n3', 'web@n3']);
@@ -158,7 +158,7 @@ describe('an app without data', () => {
   ] as const)(
     'adopted on %s, it has the proxy and the port that n3 has for that name: %s',
     async ([node, isOwn]) => {
-      const world = new AppWorld(5);
+      const world = new AppWorld();
       const host = { proxies: [{ app: 'traefik', serves: ['shop'] }], ports: [{ app: 'shop', port: 8080 }] };
       world.run({ kind: 'setting.put', name: hostsSetting, data: JSON.stringify({ n3: host }) });
       const ports = [{ name: 'tcp', target: 80, publish: 8080 }];
@@ -173,7 +173,7 @@ describe('an app without data', () => {
   );
 
   test('is not rebalanced away', async () => {
-    const world = new AppWorld(5);
+    const world = new AppWorld();
     for (const name of ['n2', 'n3']) world.run({ kind: 'node.schedule', name, schedulable: false });
     await world.deployApp({ api: {}, web: {} });
     await world.deployApp({ notes: { mounts: [mount] } }, { name: 'notes' });

@@ -8,7 +8,6 @@ import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import { unmetPaths } from '../../src/model/scheduling/paths.ts';
 import { planLoss } from '../../src/server/control/scheduler/loss.ts';
 import { checkNodes } from '../../src/views/explain/why.ts';
-import { namesAt } from '../releases.ts';
 import { like } from '../wording.ts';
 import { appText, applyingApp, AppWorld, type Members } from './app-world.ts';
 import { nodes } from './data-world.ts';
@@ -33,10 +32,9 @@ class PathWorld extends AppWorld {
   });
   #skippedMs = 0;
 
-  constructor({ level = 4, ...has }: { level?: number; n1?: string[]; n2?: string[]; n3?: string[] } = {}) {
+  constructor(has: { n1?: string[]; n2?: string[]; n3?: string[] } = {}) {
     super();
     for (const [node, paths] of Object.entries(has)) this.has.set(node, paths);
-    if (level > 3) this.lab.raiseLevel(level);
     const { onChanges } = this;
     this.onChanges = (changes) => {
       onChanges(changes);
@@ -128,18 +126,16 @@ test('a member may read a directory that another one creates', async () => {
   expect(world.where()).toEqual(['db@n1', 'web@n1']);
 });
 
-test('supplied paths, level 3 and older agents restrict nothing, and the upgrade moves nothing', async () => {
+test('supplied paths restrict nothing, and a path that disappears moves nothing', async () => {
   const supplied = ['/etc/timezone', '/etc/localtime', '/var/run/docker.sock'];
-  const world = new PathWorld({ level: 3, n3: [certificates.source] });
+  const world = new PathWorld({ n1: [certificates.source] });
   await world.deployApp({ web: { mounts: [certificates] } });
-  world.run({ kind: 'level.raise', fence: world.lab.fence, level: 4 });
+  world.has.set('n1', []).set('n3', [certificates.source]);
   await world.poll();
   expect(world.lab.node('n1').status.paths).toEqual([{ path: certificates.source, state: 'missing' }]);
   const mounts = supplied.map((source) => ({ source, target: source, readOnly: true }));
   await world.deployApp({ web: { mounts: [certificates] }, clock: { mounts } });
   expect(world.created).toEqual(['web@n1', 'clock@n1']);
-  world.connect('n2', { capabilities: namesAt(3) });
-  expect(unmetPaths(world.lab.service('web').spec, world.lab.node('n2'))).toEqual([]);
 });
 
 test('remote needs shared', () => {

@@ -5,15 +5,13 @@ import { present } from '../../src/lib/assert.ts';
 import { jobLimits } from '../../src/lib/limits.ts';
 import { payloadBytes } from '../../src/model/jobs/payload.ts';
 import type { Run } from '../../src/model/objects.ts';
-import { levelOf } from '../../src/model/spec-level.ts';
 import type { Jobs } from '../protocol/job-manifests.ts';
-import { namesAt } from '../releases.ts';
 import { JobWorld } from './job-world.ts';
 
 const full = 'x'.repeat(jobLimits.outputBytesMax);
 const diamond = { a: {}, b: { after: 'a' }, c: { after: 'a' }, d: { after: ['b', 'c'] } };
 
-const worldWith = (jobs: Jobs): Promise<JobWorld> => JobWorld.with(jobs, ['n1', 'n2'], 3);
+const worldWith = (jobs: Jobs): Promise<JobWorld> => JobWorld.with(jobs, ['n1', 'n2']);
 
 const succeed = (world: JobWorld, run: string, output: string | Buffer = run): Promise<void> =>
   world.report(run, { state: 'exited', reason: 'COMPLETED', output: Buffer.from(output).toString('base64') });
@@ -119,31 +117,4 @@ test('outputs that are too large together give a failed run', async () => {
   expect(world.status('e-1')).toMatchObject({ state: 'failed', reason: 'INPUT_TOO_LARGE' });
   expect(world.job('e').status).toMatchObject({ active: 0, lastRun: { state: 'failed' } });
   expect(world.events).toContain('RunFailed');
-});
-
-test('a job with followers runs on an older agent only as a last resort', async () => {
-  const world = await JobWorld.with({ a: {}, b: { after: 'a' } }, [], 3);
-  await world.connect('old', { capabilities: namesAt(2) });
-  await world.start('a');
-  await world.connect('new');
-  for (let runs = 0; runs < 3; runs += 1) await world.start('a');
-  expect(world.state.runsOf('a').map(({ status }) => status.history[0]?.node)).toEqual([
-    'old',
-    'new',
-    'new',
-    'new',
-  ]);
-});
-
-test('level 2 stores nothing new, and its jobs keep an empty input until there is an output', async () => {
-  expect(levelOf({ kind: 'job.run', name: 'a', input: { data: '' } })).toBe(3);
-  const world = await JobWorld.with({ a: {}, b: {}, c: { after: ['a', 'b'] } });
-  for (const job of ['a', 'b']) await runOnce(world, job);
-  expect(JSON.stringify([...world.state.table('run').values()])).not.toMatch(/input|output|origin|upstream/);
-  world.lab.raiseLevel(3);
-  for (const output of ['', 'x']) for (const job of ['a', 'b']) await runOnce(world, job, output);
-  expect(['c-2', 'c-3'].map((run) => specOf(world, run).input?.data)).toEqual([
-    undefined,
-    '{"a":"x","b":"x"}\n',
-  ]);
 });

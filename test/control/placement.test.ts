@@ -15,7 +15,6 @@ const placement = (fields: Partial<Placement>): { placement: Placement } => ({
 /** Nodes in their zones, connected. */
 function worldOf(zones: Readonly<Record<string, string>>): World {
   const world = new World();
-  world.lab.raiseLevel(2);
   world.control.start(1);
   for (const [node, zone] of Object.entries(zones)) world.connect(node, { labels: { zone } });
   return world;

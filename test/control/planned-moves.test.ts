@@ -26,7 +26,7 @@ function provide(world: DataWorld, ...having: string[]): void {
 const trialsIn = ({ lab }: DataWorld): number => [...lab.state.assignments.values()].filter(isTrial).length;
 
 async function runningApp(...having: string[]): Promise<AppWorld> {
-  const world = new AppWorld(4);
+  const world = new AppWorld();
   provide(world, 'n1', ...having);
   await world.deployApp({ db: {}, web: { ...local, dependsOn: ['db'] } });
   return world;
@@ -133,7 +133,7 @@ describe('the last good version', () => {
   const rollout = { strategy: 'recreate', onFailure: 'stop' } as const;
 
   test('of a stop-first service leaves only for a node that has its image', async () => {
-    const world = new AppWorld(4);
+    const world = new AppWorld();
     provide(world, 'n1');
     await world.deploy({ ...local, rollout });
     await world.deploy({ image: 'missing', rollout });
@@ -147,7 +147,7 @@ describe('the last good version', () => {
 
   test('is what the move of its volume prepares', async () => {
     const db = { ...mounting('data'), rollout };
-    const world = await OperationWorld.with({ db: { ...db, ...local } }, {}, 4);
+    const world = await OperationWorld.with({ db: { ...db, ...local } });
     provide(world, 'n1', 'n3');
     await world.deployApp({ db: { ...db, image: 'missing' } });
     await world.move('n2');

@@ -18,7 +18,6 @@ async function pass(world: World, ticks = 3): Promise<void> {
 async function worldWith(ask: World['askPlugin'], web: Partial<ServiceSpec> = {}): Promise<World> {
   const world = new World();
   world.askPlugin = ask;
-  world.lab.raiseLevel(2);
   world.control.start(world.lab.term);
   for (const node of ['a', 'b', 'c']) world.connect(node, { labels: { zone: node === 'a' ? 'x' : 'y' } });
   world.run(

@@ -7,7 +7,6 @@ import type { PortOutcome } from '../../src/model/network/machine-probe.ts';
 import { blockedPorts } from '../../src/model/scheduling/node.ts';
 import type { PeerView } from '../../src/protocol/api/api.ts';
 import { diagnose } from '../../src/views/explain/diagnosis.ts';
-import { namesAt } from '../releases.ts';
 import { applying, Lab, ownCapabilities } from '../state/lab.ts';
 
 const peerAt = (id: string, lastContactMs: number | null = 0): PeerView =>
@@ -35,15 +34,14 @@ class Fleet {
     onError: (error) => expect.unreachable(String(error)),
   });
 
-  constructor(count: number, level = 4) {
-    this.lab.raiseLevel(level);
+  constructor(count: number) {
     for (let number = 1; number <= count; number += 1) this.add(`n${number}`);
     this.controller.start(this.lab.term);
   }
 
-  add(node: string, capabilities: readonly string[] = ownCapabilities): void {
+  add(node: string): void {
     const { fence } = this.lab;
-    const facts = { labels: {}, capacity: { cpu: 1, memory: 1 }, capabilities, running: [] };
+    const facts = { labels: {}, capacity: { cpu: 1, memory: 1 }, capabilities: ownCapabilities, running: [] };
     this.lab.run({
       kind: 'node.register',
       fence,
@@ -74,21 +72,19 @@ class Fleet {
 
 test('each node probes the ports that it needs, and a healthy cluster writes nothing', async () => {
   const fleet = new Fleet(2);
-  fleet.add('old', namesAt(3));
   fleet.peers = [peerAt('n1'), peerAt('p')];
   expect(await fleet.rounds(3)).toBe(0);
   expect(fleet.asked).toEqual({
-    n1: ['n2.lan:8060', 'n2.lan:9061', 'old.lan:8060', 'p.lan:6060', 'p.lan:7060'],
-    n2: ['n1.lan:8060', 'old.lan:8060', 'n1.lan:6060', 'p.lan:6060'],
+    n1: ['n2.lan:8060', 'n2.lan:9061', 'p.lan:6060', 'p.lan:7060'],
+    n2: ['n1.lan:8060', 'n1.lan:6060', 'p.lan:6060'],
   });
 });
 
 test.each([
-  [1, 4, 0],
-  [3, 3, 0],
-  [40, 4, 9],
-])('of %i nodes at level %i, none probes more than %i ports', async (count, level, most) => {
-  const fleet = new Fleet(count, level);
+  [1, 0],
+  [40, 9],
+])('of %i nodes, none probes more than %i ports', async (count, most) => {
+  const fleet = new Fleet(count);
   await fleet.rounds(1);
   expect(Math.max(0, ...Object.values(fleet.asked).map(({ length }) => length))).toBe(most);
 });

@@ -10,7 +10,6 @@ import { World } from './world.ts';
 
 function worldOf(...nodes: readonly string[]): World {
   const world = new World();
-  world.lab.raiseLevel(2);
   world.control.start(1);
   for (const node of nodes) world.connect(node);
   return world;

@@ -18,7 +18,6 @@ function connect(world: World, node: string): void {
 /** All replicas start on the first node; the others join later. */
 async function lopsided(services: Readonly<Record<string, Partial<ServiceSpec>>>): Promise<World> {
   const world = new World();
-  world.lab.raiseLevel(2);
   world.control.start(1);
   connect(world, 'a');
   for (const [name, spec] of Object.entries(services)) world.run(applying(name, { [name]: spec }));

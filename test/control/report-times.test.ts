@@ -123,7 +123,6 @@ test.each(offsets)('kept data that a clock %d ms off has dated takes its place i
 
 test("a reader with another clock counts the ages from the leader's time", async () => {
   const world = await CopyWorld.with();
-  world.lab.raiseLevel(4);
   const { asOf } = world.status();
   const nowMs = world.lab.time;
   expect([yearMs, 5_000].map((off) => nowForAgesMs(asOf, nowMs + off) - nowMs)).toEqual([0, 5_000]);
@@ -135,6 +134,7 @@ test('a copy from the future is not taken for a fresh one', async () => {
   const world = await CopyWorld.with(automatic);
   const [holder = ''] = world.copies();
   world.lagging.add(holder);
+  await world.pass(200); // A short lag that the leader has measured would bound the loss.
   for (const { generation } of world.disk(holder).copies.values())
     generation.time = '2099-01-01T00:00:00.000Z';
   world.kill('n1');

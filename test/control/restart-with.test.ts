@@ -15,7 +15,6 @@ const shop = (changes: Members = {}): Members => ({
 /** `starts` returns the services of the replicas that were created since the app was complete. */
 async function running(members = shop()): Promise<{ world: AppWorld; starts: () => string[] }> {
   const world = new AppWorld();
-  world.lab.raiseLevel(4);
   await world.deployApp(members);
   const count = world.created.length;
   return { world, starts: () => world.created.slice(count).map((one) => one.replace(/@.*/, '')) };

@@ -69,7 +69,6 @@ class Story {
   constructor(rollout: Rollout) {
     this.#rollout = rollout;
     const { world } = this;
-    world.lab.raiseLevel(2);
     world.crashes = (row) => versionOf(row) === 'crashing';
     world.readiness = (row) => versionOf(row) !== 'deaf' && !this.#unready.has(row.metadata.name);
     world.control.start(1);

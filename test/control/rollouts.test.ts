@@ -16,7 +16,6 @@ const checked = {
 
 async function worldWith(service: Partial<ServiceSpec>): Promise<World> {
   const world = new World();
-  world.lab.raiseLevel(2);
   world.control.start(1);
   for (const node of nodes) world.connect(node);
   apply(world, service);
@@ -296,9 +295,8 @@ test.each([
   expect(results(world)).toEqual(['1 complete', '2 failed']);
 });
 
-test('a changed setting with which replicas fail stops the rollout: the old text is gone', async () => {
+test('a changed setting with which replicas fail is reverted to the text that the revision has kept', async () => {
   const world = new World();
-  world.lab.raiseLevel(2);
   world.control.start(1);
   for (const node of nodes) world.connect(node);
   world.run({ kind: 'setting.put', name: 'mode', data: 'good' });
@@ -307,12 +305,8 @@ test('a changed setting with which replicas fail stops the rollout: the old text
   world.crashes = ({ spec }) => spec.workload.env['MODE'] === 'bad';
   world.run({ kind: 'setting.put', name: 'mode', data: 'bad' });
   await pass(world, 30);
-  expect(results(world)).toEqual(['1 complete', '2 failed']);
-  expect(revisions(world)).toEqual([1]);
-  expect(ask(world, 'abort')).toMatchObject({
-    code: 'CONFLICT',
-    message: 'The service "web" cannot go back: the setting "mode" has changed since revision 1.',
-  });
+  expect(results(world)).toEqual(['1 complete', '2 failed', '3 complete']);
+  expect(world.running('web').map(({ spec }) => spec.workload.env['MODE'])).toEqual(['good']);
 });
 
 test('a canary is tried for `seconds`, then the others follow', async () => {
@@ -365,7 +359,7 @@ test('a paused rollout replaces nothing, but missing replicas start; the next re
   expect(said(world)).toMatch(/^True Paused: .*`orion rollout resume web` continues it$/);
   world.run({ kind: 'service.scale', name: 'web', replicas: 4 });
   await pass(world, 10);
-  expect(revisions(world)).toEqual([1, 1, 1, 2]);
+  expect(revisions(world)).toEqual([1, 1, 1, 1]);
   ask(world, 'resume');
   await pass(world, 60);
   expect(revisions(world)).toEqual([2, 2, 2, 2]);

@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 import type { ServiceSpec } from '../../src/model/objects.ts';
 import { type Reservation, SchedulingPass } from '../../src/server/control/scheduler/scheduler.ts';
-import { namesAt } from '../releases.ts';
 import { applying, Lab } from '../state/lab.ts';
 
 function labWith(overrides: Partial<ServiceSpec>, nodes: readonly string[] = ['a', 'b']): Lab {
@@ -141,9 +140,8 @@ test.each([
 ] as const)('%s prefers the node that has the named file', (strategy, nodes) => {
   const lab = labWith({});
   const sha256 = 'a'.repeat(64);
-  lab.raiseLevel(3);
   lab.run({ kind: 'node.files', fence: lab.fence, node: 'b', files: [sha256] });
-  for (const node of ['a', 'b']) lab.register(node, { capabilities: namesAt(3) });
+  for (const node of ['a', 'b']) lab.register(node);
   const web = { namedFiles: [{ name: 'weights', sha256 }], placement: { labels: {}, strategy } };
   lab.run(applying('shop', { web }));
   expect(placeAll(lab, 2)).toEqual(nodes);

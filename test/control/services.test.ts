@@ -199,7 +199,7 @@ test('a replica that fits nowhere is placed as soon as another makes room', asyn
   world.run({ kind: 'service.delete', name: 'web' });
   world.agent('node1');
   await drained();
-  expect(world.proposals.map(({ body }) => body.kind)).toContain('assignment.create');
+  expect(world.proposals.map(({ body }) => body.kind)).toContain('assignment.createSome');
 });
 
 test('a replica that fits nowhere is placed as soon as a session opens', async () => {
@@ -212,7 +212,7 @@ test('a replica that fits nowhere is placed as soon as a session opens', async (
   while (await world.commit());
   world.control.sessionOpened('node1');
   await drained();
-  expect(world.proposals.map(({ body }) => body.kind)).toContain('assignment.create');
+  expect(world.proposals.map(({ body }) => body.kind)).toContain('assignment.createSome');
 });
 
 test('a change that asks for nothing is observed all the same', async () => {
@@ -292,9 +292,8 @@ test('an unknown outcome does not stop a restart of the service', async () => {
   expect(world.lab.state.assignments.size).toBe(1);
 });
 
-test('from level 2 on, a program that must run once is not run again for the deletion of its dead node', async () => {
+test('a program that must run once is not run again for the deletion of its dead node', async () => {
   const world = await worldWith({ restart: 'never', replicas: 1 }, ['node1']);
-  world.lab.raiseLevel(2);
   world.control.sessionClosed('node1');
   for (let ms = 0; ms < 11_000; ms += 100) await world.tick();
   await world.settle();

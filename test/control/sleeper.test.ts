@@ -20,7 +20,6 @@ const ports = [{ name: 'http' }];
 async function onDemand(spec: Partial<ServiceSpec> = { scale, ports }) {
   const world = new World();
   const { lab } = world;
-  lab.raiseLevel(2);
   world.control.start(1);
   const demand = new FleetDemand(lab.state);
   const report = (one: Demand): void => nodes.forEach((node) => demand.onReport(node, one));

@@ -51,7 +51,6 @@ async function worldOf(
   }: { service?: object; volume?: object; without?: string[] } = {},
 ): Promise<CopyWorld> {
   const { world } = await HintWorld.start();
-  world.lab.raiseLevel(5);
   await remove(world, ...without);
   world.connect('n1', { labels: { home: 'yes' } });
   world.applyApp({ services: { db: { ...mounting('data'), ...service } }, volumes: [volume] });

@@ -14,9 +14,8 @@ class Fleet extends World {
   readonly moves: string[] = [];
 
   /** Only `up` have booted, and run all replicas. From then on, `web` must stay available, with at most one extra replica. */
-  static async afterPowerCut(web: Partial<ServiceSpec> = {}, { level = 3, up = ['a'] } = {}): Promise<Fleet> {
+  static async afterPowerCut(web: Partial<ServiceSpec> = {}, { up = ['a'] } = {}): Promise<Fleet> {
     const fleet = new Fleet();
-    fleet.lab.raiseLevel(level);
     fleet.control.start(1);
     fleet.boot('a', 'b', 'c');
     fleet.newTerm(up);
@@ -177,14 +176,13 @@ test.each<[Partial<ServiceSpec>, string]>([
   expect(fleet.spread).toContain(command);
 });
 
-test.each<[Partial<ServiceSpec>, number]>([
-  [{ restart: 'never' }, 3],
-  [{ app: 'web' }, 3],
-  [{ mounts: [{ source: '/srv/web', target: '/data' }] }, 3],
-  [{ placement: { ...placement, strategy: 'binpack' } }, 3],
-  [{}, 2],
-])('replicas stay without a warning: %j at level %i', async (web, level) => {
-  const fleet = await Fleet.afterPowerCut(web, { level });
+test.each<Partial<ServiceSpec>>([
+  { restart: 'never' },
+  { app: 'web' },
+  { mounts: [{ source: '/srv/web', target: '/data' }] },
+  { placement: { ...placement, strategy: 'binpack' } },
+])('replicas stay without a warning: %j', async (web) => {
+  const fleet = await Fleet.afterPowerCut(web);
   fleet.boot('b');
   await fleet.pass(200);
   expect([fleet.layout, fleet.spread]).toEqual(['aaa', undefined]);

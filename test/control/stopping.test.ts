@@ -13,7 +13,6 @@ const start = (name = 'web') => ({ kind: 'service.start' as const, name });
 
 async function worldWith(services: Record<string, Partial<ServiceSpec>>): Promise<World> {
   const world = new World();
-  world.lab.raiseLevel(2);
   world.control.start(1);
   for (const node of ['a', 'b']) world.connect(node);
   world.run(applying('shop', services));
@@ -67,7 +66,6 @@ test('a service does not wait for dependents that keep running', async () => {
 test('agents get the indirect dependencies of a replica, and again when they change', async () => {
   const services = { db: {}, api: {}, web: { dependsOn: ['api'] } };
   const world = await worldWith(services);
-  world.lab.raiseLevel(4);
   const { state } = world.lab;
   const resent: Assignment[] = [];
   world.onChanges = (changes) => resent.push(...reorderedBy(changes, state));

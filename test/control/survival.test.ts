@@ -174,7 +174,7 @@ test.each<[string, Setup, App, string]>([
 test.each([
   [['n1'], 'no: quorum'],
   [['n2'], 'yes:'],
-  [['n1', 'n2'], 'no: quorum'],
+  [['n1', 'n2'], 'manual: quorum'], // The other voter can take over.
   [['n2', 'n3'], 'no: quorum'],
 ])('with voters on %j: %s', async (voters, summary) => {
   expect(summaryOf(shopIn(await worldWith({ volumes: [automatic] }), { voters }))).toBe(summary);
@@ -228,7 +228,6 @@ test('with data and `pull: never`, the other node must have the same image of a 
   const [image, digest] = ['app:latest', 'app@sha256:1'];
   const services = { db: { ...db, image, container: { pull: 'never' } } };
   const world = await worldWith({ services, volumes: [automatic] });
-  world.lab.raiseLevel(5);
   const id = world.rows('db')[0]?.metadata.name ?? '';
   world.run(world.lab.reporting(id, 'running', { image: { id: 'id', digests: [digest] } }));
   async function verdictWith(...stored: string[]): Promise<string> {
@@ -268,7 +267,6 @@ async function withRegistry(
   readonly pass: (seconds: number) => Promise<void>;
 }> {
   const world = await worldWith(app);
-  world.lab.raiseLevel(5);
   const id = world.rows('db')[0]?.metadata.name ?? '';
   world.run(world.lab.reporting(id, 'running', { image: { id: 'id', digests: ['app@sha256:1'] } }));
   const records: object[] = [];
@@ -631,7 +629,6 @@ test.each([
 ])('only current mirrors and a quorum lose nothing, next to %s', async (_, other, isLossless) => {
   const world = await CopyWorld.with({ services: {} });
   const devices = addMirrors(world);
-  world.lab.raiseLevel(5);
   devices.phase = 'syncing';
   world.applyApp({
     services: { db: mounting('data', 'other') },
@@ -654,7 +651,6 @@ test.each([
   [{ copies: 0, cache: false }, 'no: no-copy', undefined],
 ])('the verdict for a volume with %j is %s, and names the loss of %j', async (settings, summary, lost) => {
   const world = await CopyWorld.with({ services: {} });
-  world.lab.raiseLevel(5);
   world.applyApp({
     services: { db: mounting('data', 'library') },
     volumes: [automatic, { ...settings, name: 'library' }],

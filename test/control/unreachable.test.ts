@@ -13,6 +13,7 @@ function declare(world: DataWorld, { resourceVersion } = world.lab.node('n1').me
 
 async function running(spec: Partial<ServiceSpec> = {}): Promise<DataWorld> {
   const world = new DataWorld();
+  world.providePaths(spec);
   await world.deploy(spec);
   return world;
 }

@@ -5,7 +5,6 @@ import { openNodes } from '../../src/features/apps/control/misfits.ts';
 import { handOverLimits, WitnessHandOver } from '../../src/features/witnesses/hand-over.ts';
 import type { CommandBody } from '../../src/model/command.ts';
 import { isWitness, isWitnessNamed, storingPeers } from '../../src/model/scheduling/witness.ts';
-import { levelOf } from '../../src/model/spec-level.ts';
 import type { ClusterView, PeerView } from '../../src/protocol/api/api.ts';
 import { applying, type Lab } from '../state/lab.ts';
 import { joinMachine, lockedLab } from '../state/locked-lab.ts';
@@ -18,7 +17,6 @@ const witness = (name: string, isOn = true): CommandBody => ({ kind: 'node.witne
 
 function cluster(): Lab {
   const lab = lockedLab();
-  lab.raiseLevel(5);
   joinMachine(lab, 'a', 'peer');
   lab.register('a');
   return lab;
@@ -41,9 +39,7 @@ test('an invited witness is one from its join, and stays one after a reinstall u
   expect(isWitness(lab.node('w'))).toBe(true);
 });
 
-test('witnesses need level 5, a peer, and another node', () => {
-  const invite = { id: 'i', role: 'peer', seconds: 60, isWitness: true } as const;
-  expect([levelOf({ kind: 'invite.create', invite }), levelOf(witness('a'))]).toEqual([5, 5]);
+test('witnesses need a peer and another node', () => {
   const lab = cluster();
   expect(lab.run(witness('a'))).toMatchObject({ message: expect.stringContaining('the last node') });
   joinMachine(lab, 'b');
@@ -54,7 +50,7 @@ test('witnesses need level 5, a peer, and another node', () => {
 });
 
 test('a member gives up its replicas, also those for every node, and takes some again afterwards', async () => {
-  const world = new DataWorld(5);
+  const world = new DataWorld();
   const nodesOf = (service: string): string[] =>
     [...new Set(world.running(service).map(({ spec }) => spec.node))].sort();
   world.run(applying('app', { web: { replicas: 3 }, exporter: { everyNode: true } }));
@@ -73,7 +69,7 @@ test('a member gives up its replicas, also those for every node, and takes some 
 });
 
 test('a member with data outside volumes is refused', async () => {
-  const world = new DataWorld(5);
+  const world = new DataWorld();
   world.run(applying('app', { db: { runtime: 'container', image: 'db', mounts: [mount] } }));
   await world.settle();
   const result = world.run(witness(world.running('db')[0]?.spec.node ?? ''));
@@ -81,7 +77,7 @@ test('a member with data outside volumes is refused', async () => {
 });
 
 test('an owner moves its volume away first, and never to a witness', async () => {
-  const world = await OperationWorld.with({ db: mounting('data') }, {}, 5);
+  const world = await OperationWorld.with({ db: mounting('data') });
   world.run(witness('n2'));
   expect(world.begin({ operation: 'move', name: 'data', to: 'n2' })).toMatchObject({
     message: expect.stringContaining('n2 is a witness'),
@@ -98,7 +94,6 @@ test('an owner moves its volume away first, and never to a witness', async () =>
 
 test('a holder keeps its copy until its successor has one, even past a deadline, and never gets one again', async () => {
   const world = await CopyWorld.with();
-  world.lab.raiseLevel(5);
   world.lagging.add('n3');
   world.run(witness('n2'));
   world.run({ kind: 'node.drain', name: 'n2', deadlineSeconds: 1 });

@@ -38,8 +38,8 @@ export const lifeMutations: readonly LifeMutation[] = [
     file: 'src/server/state/apply/inherited-image.ts',
     edits: [
       {
-        find: 'if (overlay.level < versionLevel) return imageForEditAtLevel4',
-        replace: 'return imageForEditAtLevel4',
+        find: 'return { image: withKnownTags(known), followsTag: true };',
+        replace: 'return known.updatedFrom === undefined ? {} : { image: known.image };',
       },
     ],
   },
@@ -48,9 +48,7 @@ export const lifeMutations: readonly LifeMutation[] = [
     source,
     story: '1 numbered: new-tag crashes',
     file: 'src/server/state/later-images.ts',
-    edits: [
-      { find: "rows.level < versionLevel || service.spec.rollout?.onFailure === 'revert'", replace: 'true' },
-    ],
+    edits: [{ find: "service.spec.rollout?.onFailure === 'revert'", replace: 'true' }],
   },
   {
     name: 'the hint of a refused undo drops --with-data',
@@ -64,7 +62,12 @@ export const lifeMutations: readonly LifeMutation[] = [
     source,
     story: '1 numbered db: update-app crashes no-trial',
     file: 'src/features/updates/state/exposure.ts',
-    edits: [{ find: 'rows.level < versionLevel ?', replace: 'true ?' }],
+    edits: [
+      {
+        find: 'isReachable(service, rows)',
+        replace: '(spec.ports.length > 0 || isReachable(service, rows))',
+      },
+    ],
   },
   {
     name: 'an edit removes the data from before an update',
@@ -78,7 +81,7 @@ export const lifeMutations: readonly LifeMutation[] = [
     source,
     story: '3 numbered: update good no-trial; pull-plug own',
     file: 'src/features/volumes/control/kept-transfers.ts',
-    edits: [{ find: 'facts.view.level < 5 ?', replace: 'true ?' }],
+    edits: [{ find: 'recent === undefined || recent.size === 0', replace: 'true' }],
   },
   {
     name: 'a recovery starts the version of an old backup of the state on newer data',
