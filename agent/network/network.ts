@@ -5,7 +5,7 @@
 // N2. The agent knows its own replicas sooner than the leader's rows do, so it sends their changes to the proxy at once.
 // N3. Each cluster has its own proxy. An agent that moves to another cluster leaves the old proxy, which would otherwise keep its
 //     ports.
-// N4. From feature level 4 on, a proxy waits for a certificate of its own. Only one that served before that level borrows the agent's
+// N4. A proxy waits for a certificate of its own. Only one that served before that level borrows the agent's
 //     until then, so that an upgrade interrupts no traffic.
 
 import type { Socket } from 'node:net';

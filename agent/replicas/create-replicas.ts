@@ -18,7 +18,7 @@ export interface Replicas {
 
 /** `start` counts the starts of this agent, so that its reports are newer than those of the last one. */
 export function createReplicas(host: ModuleHost, modules: Modules, start: number): Replicas {
-  const { on, send, session, directory, masking, log } = host;
+  const { on, send, directory, masking, log } = host;
   const { lifecycles, pausing, network, reconciler, maskedLogs } = modules;
   const nextSequence = createSequence(start);
   const onStatus = (status: Status): void => {

@@ -18,7 +18,7 @@ import type { ReplicaStep } from './step.ts';
 
 const { O_NOFOLLOW, O_NONBLOCK, O_RDONLY } = fs.constants;
 
-/** Peers take outputs from level 3 on. Earlier releases let a job set the variable itself, and such a job keeps its value. */
+/** Peers take outputs. Earlier releases let a job set the variable itself, and such a job keeps its value. */
 export const hasOutput = ({ run, level, env }: Workload): boolean =>
   run !== undefined && level !== undefined && env['ORION_OUTPUT'] === undefined;
 

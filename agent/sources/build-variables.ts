@@ -16,7 +16,7 @@ const ofOneReplica = new Set([
   'ORION_TICK',
 ]);
 
-/** Whether the build of a revision from level 3 on gets this variable. */
+/** Whether the build of a revision gets this variable. */
 export const isShared = (name: string): boolean =>
   !ofOneReplica.has(name) && !name.startsWith(volumeVariablePrefix);
 

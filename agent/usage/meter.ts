@@ -160,7 +160,7 @@ export class UsageMeter implements Lifecycle {
 
   /** Reads in the background for the next sample, so a hanging disk blocks nothing. */
   #readDisk(): void {
-    const { directory, session, reconciler, runtimes, assigned } = this.#options;
+    const { directory, reconciler, runtimes, assigned } = this.#options;
     const readOwn = async (): Promise<void> => {
       const { usedBytes, sizeBytes, freeBytes, inodes, freeInodes } = await readDiskSpace(directory);
       const hasInodes = freeInodes > 0 || inodes === 0;
@@ -182,7 +182,7 @@ export class UsageMeter implements Lifecycle {
 
   /** Also reads for the next sample, since a driver may be slow. */
   async #readGpus(): Promise<void> {
-    const { session, machine } = this.#options;
+    const { machine } = this.#options;
     this.#gpus = await machine.measureGpus();
   }
 

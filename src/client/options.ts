@@ -39,7 +39,7 @@ export interface PutOptions extends WriteOptions {
 }
 
 export interface ValueOptions extends PutOptions {
-  /** Services get the value with their next apply, and an undo restores the one before. Needs feature level 4. */
+  /** Services get the value with their next apply, and an undo restores the one before. */
   readonly staged?: true | undefined;
 }
 
@@ -49,7 +49,7 @@ export interface ApplyOptions extends WriteOptions {
   readonly dryRun?: boolean;
   /** Deletes what the same owner applied before and no longer lists. Default false. */
   readonly prune?: boolean;
-  /** Binds the services and jobs whose writable directories are on no node yet to this one. Needs feature level 4. */
+  /** Binds the services and jobs whose writable directories are on no node yet to this one. */
   readonly bindTo?: string | undefined;
 }
 

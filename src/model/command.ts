@@ -13,7 +13,7 @@ import type { Commit } from './commit.ts';
 import type { ConditionUpdate } from './conditions.ts';
 import type { CommandsOf } from './feature.ts';
 import * as features from './features.ts';
-import { jobCommandLevels, type JobControlCommand, type JobUserCommand } from './jobs/job-commands.ts';
+import { jobCommandKinds, type JobControlCommand, type JobUserCommand } from './jobs/job-commands.ts';
 import type { StepOutcome } from './jobs/queue-records.ts';
 import type { manifestKinds, Sections } from './manifest/sections.ts';
 import type { NodeProxy } from './network/network-rows.ts';
@@ -56,13 +56,13 @@ export interface NewReplica {
   readonly index: number;
   readonly node: string;
   readonly replaces?: string | undefined;
-  /** From level 3 on: it is prepared, and starts with `assignment.release`. */
+  /** It is prepared, and starts with `assignment.release`. */
   readonly held?: true | undefined;
-  /** From level 4 on, with `held`: it takes no slot, and only prepares its node for a move. */
+  /** With `held`: it takes no slot, and only prepares its node for a move. */
   readonly trial?: 'planned' | 'requested' | undefined;
-  /** From level 3 on: the move is recorded in `spreadAttempts` of the replica that it replaces. */
+  /** The move is recorded in `spreadAttempts` of the replica that it replaces. */
   readonly spreads?: true | undefined;
-  /** From level 4 on: it runs this revision, the last complete one, instead of the current one. */
+  /** It runs this revision, the last complete one, instead of the current one. */
   readonly fallback?: number | undefined;
 }
 
@@ -106,7 +106,7 @@ export interface Manifest {
   readonly routes?: readonly ManifestRoute[];
   readonly jobs?: readonly ManifestJob[];
   readonly sections?: Sections;
-  /** `metadata.commit`. From level 3 on. */
+  /** `metadata.commit`. */
   readonly commit?: Commit;
 }
 
@@ -123,7 +123,7 @@ export type AssignmentReport = ReplicaReport & {
 export type SeenEvent = Event['spec'] & Event['status'];
 
 interface Staging {
-  /** From level 4 on: the value is part of an import. Services get it with their next apply. */
+  /** The value is part of an import. Services get it with their next apply. */
   readonly staged?: true;
 }
 
@@ -137,7 +137,7 @@ export interface CommitContent {
   readonly secrets: readonly SealedSecret[];
   readonly settings: readonly { readonly name: string; readonly data: string }[];
   readonly notes: readonly string[];
-  /** From level 4 on: the files that define the deployment. */
+  /** The files that define the deployment. */
   readonly files?: readonly string[];
 }
 
@@ -158,11 +158,11 @@ export type CommandBody =
       readonly kind: 'manifest.apply';
       readonly manifests: readonly Manifest[];
       readonly prune: boolean;
-      /** From level 3 on: a random value for each of `spec.secrets`, used if that secret does not exist. */
+      /** A random value for each of `spec.secrets`, used if that secret does not exist. */
       readonly candidates?: readonly SealedSecret[];
-      /** From level 4 on: the new keys of mounted files. */
+      /** The new keys of mounted files. */
       readonly fileKeys?: readonly SealedSecret[];
-      /** From level 3 on: secrets and settings to store first. They belong to the owner of the first manifest. */
+      /** Secrets and settings to store first. They belong to the owner of the first manifest. */
       readonly values?: {
         readonly secrets: readonly SealedSecret[];
         readonly settings: readonly {
@@ -173,9 +173,9 @@ export type CommandBody =
       };
       /** With `values`: refuses owners that exist. */
       readonly isNew?: boolean;
-      /** From level 4 on: binds the services and jobs whose data mounts are on no node yet to this one. */
+      /** Binds the services and jobs whose data mounts are on no node yet to this one. */
       readonly bindTo?: string;
-      /** With one service alone, or from level 3 on one job, and without `prune`. */
+      /** With one service alone, or one job, and without `prune`. */
     } & Preconditions)
   /** Records a completed leadership transfer in the audit. */
   | { readonly kind: 'leadership.moved'; readonly before: string; readonly after: string }
@@ -241,7 +241,7 @@ export type CommandBody =
   /** Refused if this session of the dashboard has ended already. */
   | { readonly kind: 'session.end'; readonly token: string; readonly session: Session }
   | LoginCommand
-  /** Its lost assignments go with it. A node that has volumes needs `force`, and from level 4 on, so does one that is not down. */
+  /** Its lost assignments go with it. A node that has volumes needs `force`, and so does one that is not down. */
   | ({ readonly kind: 'node.delete'; readonly name: string; readonly force?: true } & Preconditions)
   /** Whether the node takes new replicas; true also ends a drain. */
   | ({ readonly kind: 'node.schedule'; readonly name: string; readonly schedulable: boolean } & Preconditions)
@@ -477,9 +477,8 @@ export type CommandBody =
       readonly labels: Readonly<Record<string, string>>;
       readonly capacity: Resources;
       readonly runtimes: readonly Runtime[];
-      /** From level 2 on. */
       readonly capabilities?: readonly string[];
-      /** Agents with `level2` report them, and they are stored from level 2 on. */
+      /** Agents with `level2` report them, and they are stored. */
       readonly facts?: MachineFacts;
       readonly running: readonly string[];
     })
@@ -492,7 +491,7 @@ export type CommandBody =
       readonly node: string;
       readonly reports: readonly AssignmentReport[];
     })
-  /** Where the proxy of a node listens, and what it cannot serve. From level 4 on, also the networks of its engine. */
+  /** Where the proxy of a node listens, and what it cannot serve. Also the networks of its engine. */
   | (Fenced & {
       readonly kind: 'node.proxy';
       readonly node: string;
@@ -539,77 +538,77 @@ export type Command = CommandBody & {
   readonly origin?: Origin | undefined;
 };
 
-/** The feature level (level.ts) from which each command may be in the log. `level.raise` is proposed below the level it names. */
-export const commandLevels: Readonly<Record<CommandBody['kind'], number>> = {
-  'manifest.apply': 1,
-  'leadership.moved': 1,
-  'service.scale': 1,
-  'service.undo': 1,
-  'service.restart': 1,
-  'service.rollout': 2,
-  'service.stop': 2,
-  'service.start': 2,
-  'service.delete': 1,
-  'route.delete': 2,
-  'setting.put': 1,
-  'setting.delete': 1,
-  'secret.put': 2,
-  'secret.delete': 2,
-  'secret.reseal': 2,
-  'secret.keep': 2,
-  'session.end': 2,
-  'token.create': 2,
-  'token.delete': 2,
-  'device.add': 5,
-  'device.use': 5,
-  'device.revoke': 5,
-  'invitation.create': 5,
-  'invitation.use': 5,
-  'node.delete': 1,
-  'node.schedule': 2,
-  'node.drain': 2,
-  'service.move': 2,
-  'service.unbind': 3,
-  'node.label': 2,
-  'node.trust': 4,
-  'node.witness': 5,
-  'node.evict': 2,
-  'node.drained': 2,
-  'node.proxy': 2,
-  'assignment.create': 1,
-  'assignment.createSome': 2,
-  'assignment.stop': 1,
-  'assignment.preempt': 2,
-  'assignment.release': 3,
-  'app.place': 3,
-  'service.conditions': 1,
-  'service.autoscale': 2,
-  'rollout.promote': 2,
-  'rollout.revert': 2,
-  'rollout.fallback': 4,
-  'node.state': 1,
-  'node.unreachable': 3,
-  'node.endLeases': 5,
-  'event.record': 1,
-  'level.raise': 1,
-  'node.register': 1,
-  'assignment.report': 1,
-  'security.found': 2,
-  'security.lock': 2,
-  'security.rotate': 2,
-  'security.forget': 2,
-  'invite.create': 2,
-  'machine.join': 2,
-  'machine.admit': 2,
-  'machine.restore': 2,
-  'machine.renew': 2,
-  'machine.progress': 2,
-  'machine.remove': 2,
-  'hook.give': 2,
-  'hook.lose': 2,
-  'hook.end': 2,
-  'deployment.start': 3,
-  ...jobCommandLevels,
+/** The kinds of commands that this build can apply. */
+export const commandKinds: Readonly<Record<CommandBody['kind'], true>> = {
+  'manifest.apply': true,
+  'leadership.moved': true,
+  'service.scale': true,
+  'service.undo': true,
+  'service.restart': true,
+  'service.rollout': true,
+  'service.stop': true,
+  'service.start': true,
+  'service.delete': true,
+  'route.delete': true,
+  'setting.put': true,
+  'setting.delete': true,
+  'secret.put': true,
+  'secret.delete': true,
+  'secret.reseal': true,
+  'secret.keep': true,
+  'session.end': true,
+  'token.create': true,
+  'token.delete': true,
+  'device.add': true,
+  'device.use': true,
+  'device.revoke': true,
+  'invitation.create': true,
+  'invitation.use': true,
+  'node.delete': true,
+  'node.schedule': true,
+  'node.drain': true,
+  'service.move': true,
+  'service.unbind': true,
+  'node.label': true,
+  'node.trust': true,
+  'node.witness': true,
+  'node.evict': true,
+  'node.drained': true,
+  'node.proxy': true,
+  'assignment.create': true,
+  'assignment.createSome': true,
+  'assignment.stop': true,
+  'assignment.preempt': true,
+  'assignment.release': true,
+  'app.place': true,
+  'service.conditions': true,
+  'service.autoscale': true,
+  'rollout.promote': true,
+  'rollout.revert': true,
+  'rollout.fallback': true,
+  'node.state': true,
+  'node.unreachable': true,
+  'node.endLeases': true,
+  'event.record': true,
+  'level.raise': true,
+  'node.register': true,
+  'assignment.report': true,
+  'security.found': true,
+  'security.lock': true,
+  'security.rotate': true,
+  'security.forget': true,
+  'invite.create': true,
+  'machine.join': true,
+  'machine.admit': true,
+  'machine.restore': true,
+  'machine.renew': true,
+  'machine.progress': true,
+  'machine.remove': true,
+  'hook.give': true,
+  'hook.lose': true,
+  'hook.end': true,
+  'deployment.start': true,
+  ...jobCommandKinds,
   ...mergeParts(features, 'commands'),
 };
 

@@ -22,24 +22,22 @@ export interface FeatureModel {
 export interface ManifestSection {
   /** The kind of the objects that it creates. Write it `as const`. */
   readonly kind: string;
-  /** The feature level from which a manifest may have it. */
-  readonly level: number;
   /** The CLI parses a manifest and the peer parses the result, so the schema must accept its own output. */
   readonly schema: z.ZodType;
 }
 
 /**
- * By kind, the feature level from which a command may be in the log. `commandType` exists only for the compiler. It is a function,
+ * The kinds of a feature's commands. `commandType` exists only for the compiler. It is a function,
  * because the intersection of the unions of all features would have too many members.
  */
-export type CommandSet<Body extends { readonly kind: string }> = Readonly<Record<Body['kind'], number>> & {
+export type CommandSet<Body extends { readonly kind: string }> = Readonly<Record<Body['kind'], true>> & {
   readonly commandType?: () => Body;
 };
 
 export function commandSet<Body extends { readonly kind: string }>(
-  levels: Readonly<Record<Body['kind'], number>>,
+  kinds: Readonly<Record<Body['kind'], true>>,
 ): CommandSet<Body> {
-  return levels;
+  return kinds;
 }
 
 export type CommandsOf<Model> = Model extends {

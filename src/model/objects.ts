@@ -144,7 +144,6 @@ const workloadShape = {
       graceSeconds: z.int().min(0).max(3_600).describe('Seconds until the replica is killed.'),
     })
     .describe('How a replica is stopped.'),
-  // These need feature level 2 (spec-level.ts).
   source: sourceSchema
     .optional()
     .describe('Files that the cluster distributes. Absent: they must exist on each node.'),

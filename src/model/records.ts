@@ -28,7 +28,7 @@ export interface OperationRow {
   /** Their User-Agent. */
   readonly agent: string;
   readonly bodyDigest?: string;
-  /** How long the client had been working before this request. Only while traces are exported; from level 3 on. */
+  /** How long the client had been working before this request. Only while traces are exported. */
   readonly clientMs?: number;
   /** `OK`, or why it was refused. */
   readonly code: 'OK' | ErrorCode;
@@ -36,7 +36,7 @@ export interface OperationRow {
   readonly status: number;
   /** Describes the change if no other field does. Below level 4, a refusal has its text here. */
   readonly message?: string;
-  /** Why it was refused. From level 4 on. */
+  /** Why it was refused. */
   readonly reason?: StoredReason;
   readonly object?: Pick<Metadata, 'name' | 'uid' | 'resourceVersion'> & {
     readonly kind: OrionObject['kind'];
@@ -83,39 +83,38 @@ export interface RevisionRow {
   readonly result: 'progressing' | 'complete' | 'failed' | 'superseded';
   /** The revision that first asked for this workload, where this one runs it again: an undo, a restart, a secret that a user set. */
   readonly repeats?: number;
-  /** Why it failed, with the last log lines of a replica. From level 2 on. */
+  /** Why it failed, with the last log lines of a replica. */
   readonly message?: string;
-  /** The revision whose rollout failed, where this one goes back to what ran before. From level 2 on. */
+  /** The revision whose rollout failed, where this one goes back to what ran before. */
   readonly reverts?: number;
-  /** Its `onFailure` hook was started. From level 2 on. */
+  /** Its `onFailure` hook was started. */
   readonly isFailureTold?: true;
-  /** The feature level whose defaults its replicas get: the active one at its creation, or that of a revert's target. From level 3 on. */
+  /** The feature level whose defaults its replicas get: the active one at its creation, or that of a revert's target. */
   readonly level?: number;
-  /** The commit that it was deployed from. From level 3 on. */
+  /** The commit that it was deployed from. */
   readonly commit?: Commit;
-  /** The image that its replicas have reported. From level 3 on. */
+  /** The image that its replicas have reported. */
   readonly image?: RevisionPin;
-  /** The pushed image that `spec.image` stands for in this revision. From level 3 on. */
+  /** The pushed image that `spec.image` stands for in this revision. */
   readonly pushed?: readonly ImageVariant[];
-  /** Its first replicas pull the tag: `orion restart --pull`. From level 3 on. */
+  /** Its first replicas pull the tag: `orion restart --pull`. */
   readonly pullsImage?: true;
-  /** Until its first replica reports: a tag that a user has moved on its node replaces `image`. From level 5 on. */
+  /** Until its first replica reports: a tag that a user has moved on its node replaces `image`. */
   readonly followsTag?: true;
-  /** Of one without `level`, whose spec has no such mark (stop-signal.ts): its manifest names SIGTERM. From level 3 on. */
+  /** Of one without `level`, whose spec has no such mark (stop-signal.ts): its manifest names SIGTERM. */
   readonly overridesImageSignal?: true;
-  /** From level 4 on. */
   readonly kept?: KeptValues;
-  /** The values that differ from those of the revision before, such as `setting/mode`. From level 4 on. */
+  /** The values that differ from those of the revision before, such as `setting/mode`. */
   readonly changedValues?: readonly string[];
-  /** The indexes on whose data a later revision has run while this one was the last complete one. From level 4 on. */
+  /** The indexes on whose data a later revision has run while this one was the last complete one. */
   readonly laterWriters?: readonly number[];
-  /** Another image has run on its data while it was the last complete one. From level 5 on. */
+  /** Another image has run on its data while it was the last complete one. */
   readonly hasLaterImage?: true;
-  /** A replica with `restart: on-failure` has run to its end. From level 4 on. */
+  /** A replica with `restart: on-failure` has run to its end. */
   readonly hasEnded?: true;
-  /** The images of the updates between `updatedFrom` and its own. From level 5 on. */
+  /** The images of the updates between `updatedFrom` and its own. */
   readonly updatedVia?: readonly string[];
-  /** An update has chosen its image, in place of this one of its manifest. From level 4 on, as the next three. */
+  /** An update has chosen its image, in place of this one of its manifest. As the next three. */
   readonly updatedFrom?: string;
   /** An update has begun it, and had kept the data of the app under this time. */
   readonly keptAt?: string;
@@ -123,9 +122,9 @@ export interface RevisionRow {
   readonly keptOn?: readonly string[];
   /** Its update has failed, although its own rollout may be complete. */
   readonly hasFailedUpdate?: true;
-  /** A restore has since replaced the data together with the version, so only a user returns to it. From level 5 on. */
+  /** A restore has since replaced the data together with the version, so only a user returns to it. */
   readonly hasOtherData?: true;
-  /** It has completed with zero replicas, and none has been ready since. From level 4 on. */
+  /** It has completed with zero replicas, and none has been ready since. */
   readonly isUntried?: true;
 }
 

@@ -12,7 +12,7 @@ export const newestFirst = (backups: Iterable<Backup>): readonly Backup[] =>
  * The names of those that no place may remove yet. Their ages count from the newest one, so all peers agree. Those that follow the
  * backups of volumes may be frequent, and are never young.
  */
-export function youngBackups(backups: Iterable<Backup>, level: number): ReadonlySet<string> {
+export function youngBackups(backups: Iterable<Backup>): ReadonlySet<string> {
   const dated = newestFirst(backups).map(({ metadata: { name, createdAt }, spec }) => ({
     name,
     time: createdAt,

@@ -75,7 +75,7 @@ test.each([
     [2, inVariable],
     [3, inVariable],
   ] as const) {
-    const { env, files } = workloadWith(using, () => data, level);
+    const { env, files } = workloadWith(using, () => data);
     expect([env['A'], files?.[0]?.data]).toEqual([`app:${expected}@db`, data]);
   }
 });

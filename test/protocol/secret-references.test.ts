@@ -39,7 +39,6 @@ test('a replica is told where its secrets stand; a setting never becomes a secre
   const { usedSecrets } = workloadWith(
     spec,
     () => '${secrets.other}',
-    2,
     () => ({ version: 'v', bytes: 3 }),
   );
   expect(usedSecrets).toMatchObject({

@@ -15,6 +15,7 @@ export const releasedCommits = {
   '0.2.0': 'a25ab301adbbd37448a1ea687ad8678ec36a779f',
   '0.3.0': '82f5cb9c675746c7a33eb86afadb5c0e4c89c8da',
   '0.4.0': '4ca145cc3fd77a1dfa23409f7b094a0b294a5e1d',
+  '0.5.0': '4737de9546f413a4e4a352e4632ec435200addcf',
 } as const;
 
 export type Release = keyof typeof releasedCommits;
@@ -25,12 +26,13 @@ export const releasedLevels: Readonly<Record<Release, number>> = {
   '0.2.0': 2,
   '0.3.0': 3,
   '0.4.0': 4,
+  '0.5.0': 5,
 };
 
 export const isRelease = (version: string): version is Release => Object.hasOwn(releasedCommits, version);
 
 /** The newest release. */
-export const previousRelease: Release = '0.4.0';
+export const previousRelease: Release = '0.5.0';
 
 /** The first release. */
 export const releasedCommit = releasedCommits['0.1.0'];

@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest';
 import { dnsZonesOf } from '../../src/features/dns-records/feature.ts';
 import { GitCalls } from '../../src/features/git/calls.ts';
-import { type CommandBody, commandLevels } from '../../src/model/command.ts';
+import { type CommandBody, commandKinds } from '../../src/model/command.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import { localCasSecret } from '../../src/model/security/own-secrets.ts';
 import { certificateUse, repositoryUse, zoneUse } from '../../src/model/security/secret-uses.ts';
@@ -178,7 +178,7 @@ test('no name from a user reaches a key of the cluster', () => {
 
 test('a command is closed to developers unless its roles open it', () => {
   const lab = secure(4);
-  const open = Object.keys(commandLevels).filter(
+  const open = Object.keys(commandKinds).filter(
     (kind) => refusalForDeveloper(lab.state, { kind } as CommandBody, []) === undefined,
   );
   const subjects = new Set(open.map((kind) => kind.split('.')[0] ?? ''));

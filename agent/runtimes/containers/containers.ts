@@ -600,7 +600,7 @@ export class Containers {
     );
     const mounted = [...files.mounted, ...(await this.#unpackFiles(assigned, place, base, files.mounted))];
     const ulimits = await this.#ulimitsOf(place);
-    // From level 3 on, the agent runs the checks. Podman 4.3 would keep a timer even for a check that is disabled.
+    // The agent runs the checks. Podman 4.3 would keep a timer even for a check that is disabled.
     const hasCheck = (facts.Config?.Healthcheck?.Test?.length ?? 0) > 1;
     const disablesCheck = hasCheck && workload.level !== undefined && !(await this.#engine.isPodman());
     const engine = await this.#engine.kind();

@@ -19,7 +19,7 @@ import type { VolumeParts } from './parts.ts';
 /**
  * Whether the peer of the last session records places. Faults, notices and causes came with the same release.
  */
-export const recordsPlaces = ({ session }: ModuleHost): boolean => true;
+export const recordsPlaces = (): boolean => true;
 
 /** `work` has the states of the tasks and of the extensions. */
 export function buildNodeState(
@@ -29,7 +29,7 @@ export function buildNodeState(
   host: ModuleHost,
 ): VolumeState {
   const state = currentState(parts, contents, work, host);
-  return recordsPlaces(host) ? state : stateAtLevel3(state);
+  return recordsPlaces() ? state : stateAtLevel3(state);
 }
 
 function currentState(

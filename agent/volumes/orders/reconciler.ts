@@ -125,8 +125,7 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
       name: defaultPlace,
       root: volumesDirectoryOf(directory),
       agentDirectory: directory,
-      awaitsOrders: () =>
-        this.#phase === 'running' && this.#ordersSource === 'disk' && recordsPlaces(options),
+      awaitsOrders: () => this.#phase === 'running' && this.#ordersSource === 'disk' && recordsPlaces(),
     }));
     const disks = (this.namedDisks = new NamedDisks({ ...options, orders: () => this.orders() }));
     this.layout = new VolumeLayout(directory, place, disks);
@@ -453,7 +452,7 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
       return `the device of its volume ${name}`;
     const mayGetOrders = performance.now() - this.#assignmentsMs < this.#options.timing.volumeOrdersMs;
     // The first orders of a session may name a copy that is ahead.
-    const needsOrders = group?.fence !== undefined || (mayGetOrders && recordsPlaces(this.#options));
+    const needsOrders = group?.fence !== undefined || (mayGetOrders && recordsPlaces());
     const isInDoubt = ownership.has(claim)
       ? ownership.isHandedOver(name) ||
         (needsOrders && this.#ordersSource !== 'session' && !this.#leasedUids.includes(uid))

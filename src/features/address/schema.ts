@@ -29,7 +29,11 @@ export type AddressCommand =
     });
 
 export const addressModel = {
-  commands: commandSet<AddressCommand>({ 'address.put': 3, 'address.delete': 3, 'address.report': 3 }),
+  commands: commandSet<AddressCommand>({
+    'address.put': true,
+    'address.delete': true,
+    'address.report': true,
+  }),
   objects: { Address: addressSchema },
   bodies: { AddressBody: addressSpecSchema },
 } satisfies FeatureModel;

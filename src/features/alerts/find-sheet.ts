@@ -5,7 +5,7 @@ import type { Facts, Finding } from './finding.ts';
 import { builtInDelayMs } from './limits.ts';
 
 export function findSheet({ view }: Pick<Facts, 'view'>): readonly Finding[] {
-  const { clusterId, level } = view;
+  const { clusterId } = view;
   const targets = [...view.table('backupTarget').values()];
   if (targets.length === 0) return [];
   const problem = sheetProblem({ clusterId, targets, secrets: view.table('secret').values() });

@@ -128,17 +128,17 @@ export type AlertCommand =
 
 export const alertModel = {
   commands: commandSet<AlertCommand>({
-    'alert.delete': 3,
-    'alert.update': 3,
-    'alert.sent': 3,
-    'alert.explain': 3,
-    'alert.expire': 3,
-    'silence.put': 3,
-    'silence.delete': 3,
+    'alert.delete': true,
+    'alert.update': true,
+    'alert.sent': true,
+    'alert.explain': true,
+    'alert.expire': true,
+    'silence.put': true,
+    'silence.delete': true,
   }),
   objects: { Alert: alertSchema, Silence: silenceSchema },
   bodies: { SilenceBody: silenceBodySchema },
-  sections: { alerts: { kind: 'Alert' as const, level: 3, schema: rulesSchema } },
+  sections: { alerts: { kind: 'Alert' as const, schema: rulesSchema } },
   refusals: {
     'alert-name-taken': () => 'The name of an alert is taken: rename it.',
     'alert-built-in': (name: string) =>

@@ -78,11 +78,9 @@ const isStopped = ({ spec }: Service): boolean => spec.stopped === true;
 function stopApp(overlay: Overlay, app: AppMembers): ApplyResult {
   stopJobs(overlay, app.name);
   // Below level 5, an update suspends a service with the same flag.
-  const mayBeBorrowed = (service: Service): boolean => false;
+  const mayBeBorrowed = (): boolean => false;
   return changeServices(app, (name, service) =>
-    isStopped(service) && !mayBeBorrowed(service)
-      ? undefined
-      : stopService(overlay, { kind: 'service.stop', name }),
+    isStopped(service) && !mayBeBorrowed() ? undefined : stopService(overlay, { kind: 'service.stop', name }),
   );
 }
 

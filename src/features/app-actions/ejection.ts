@@ -106,7 +106,6 @@ function workloadOf(service: Service, view: View): Workload {
   return workloadWith(
     service.spec,
     (name) => keptSetting(kept, name) ?? view.settings.get(name)?.spec.data,
-    view.level,
     (name) => keptSecret(kept, name) ?? view.table('secret').get(name)?.spec,
   );
 }
@@ -121,7 +120,7 @@ function contentsOf(service: Service, view: View, registrar: Registrar): Contain
   const { path, files = [], mountedFiles = [], usedSecrets, container = {} } = workload;
   const read = (name: string): Buffer => open(workloadUses(workload).find(({ secret }) => secret === name));
   const secrets: Record<string, string> = {};
-  const readLine = (name: string): string => (secrets[name] = lineOf(read(name).toString(), view.level));
+  const readLine = (name: string): string => (secrets[name] = lineOf(read(name).toString()));
   const plain = { ...workload.env, ...commitVariables(service.status.commit) };
   const env = { ...plain };
   for (const [name, parts] of Object.entries(usedSecrets?.env ?? {}))

@@ -13,12 +13,12 @@ export type AppCommand =
 
 export const appActionModel = {
   commands: commandSet<AppCommand>({
-    'app.stop': 4,
-    'app.start': 4,
-    'app.restart': 4,
-    'app.undo': 4,
-    'app.protect': 4,
-    'app.delete': 4,
+    'app.stop': true,
+    'app.start': true,
+    'app.restart': true,
+    'app.undo': true,
+    'app.protect': true,
+    'app.delete': true,
   }),
   refusals: {
     'no-such-app': (name: string) => `There is no app "${name}": \`orion get apps\` lists them.`,

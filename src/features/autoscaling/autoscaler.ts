@@ -90,8 +90,7 @@ export class Autoscaler extends LeaderLoop {
     if (lowest !== undefined && lowest.replicas > current) {
       if (started < current) return undefined; // A4
       const { view } = this.#options;
-      if (current >= autoscalingLimitOf(service, view.level, (one) => view.table('volume').get(one)))
-        return undefined;
+      if (current >= autoscalingLimitOf(service, (one) => view.table('volume').get(one))) return undefined;
       return { ...lowest, replicas: Math.min(lowest.replicas, current * 2) }; // A1
     }
     const highest = windowOf(downSeconds)?.reduce((a, b) => (a.replicas > b.replicas ? a : b));

@@ -17,7 +17,7 @@ export type BuildCommand = Fenced &
     | (OfBuild & {
         readonly kind: 'build.complete';
         readonly stored: StoredImage;
-        /** From level 4 on: it may contain images or cached layers of developers. */
+        /** It may contain images or cached layers of developers. */
         readonly byDeveloper?: true;
       })
     | (OfBuild & { readonly kind: 'build.fail'; readonly message: string })
@@ -29,9 +29,9 @@ export type BuildCommand = Fenced &
 
 export const buildModel = {
   commands: commandSet<BuildCommand>({
-    'build.assign': 4,
-    'build.complete': 3,
-    'build.fail': 3,
-    'build.prune': 3,
+    'build.assign': true,
+    'build.complete': true,
+    'build.fail': true,
+    'build.prune': true,
   }),
 } satisfies FeatureModel;

@@ -38,7 +38,7 @@ export class RenewalChecks {
   }
 
   isDue({ metadata, spec, status }: Certificate): boolean {
-    const { view, wallMs } = this.#options;
+    const { wallMs } = this.#options;
     const isSettled = status.chain !== undefined && status.attempts === undefined;
     if (spec.issuer !== 'acme' || !isSettled) return false;
     const leftMs = (this.#nextMs.get(metadata.name) ?? 0) - wallMs();

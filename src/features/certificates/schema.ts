@@ -106,12 +106,12 @@ export type CertificateCommand =
 
 export const certificateModel = {
   commands: commandSet<CertificateCommand>({
-    'certificate.put': 2,
-    'certificate.delete': 2,
-    'certificate.dropLocalCas': 4,
-    'certificate.want': 2,
-    'certificate.report': 2,
-    'certificate.forget': 2,
+    'certificate.put': true,
+    'certificate.delete': true,
+    'certificate.dropLocalCas': true,
+    'certificate.want': true,
+    'certificate.report': true,
+    'certificate.forget': true,
   }),
   objects: { Certificate: certificateSchema },
   bodies: { CertificateBody: certificateBodySchema },

@@ -75,7 +75,7 @@ export class QuorumWatch {
   }
 
   #onProblem(problem: string): void {
-    const { id, peer, view, clock } = this.#options;
+    const { id, peer, clock } = this.#options;
     this.#upMs = 0;
     const { peers } = peer.cluster();
     const voters = peers.filter(({ voter }) => voter);

@@ -130,9 +130,9 @@ export type ChannelCommand =
     });
 
 export const channelModel = {
-  commands: commandSet<ChannelCommand>({ 'channel.delete': 3, 'channel.report': 3 }),
+  commands: commandSet<ChannelCommand>({ 'channel.delete': true, 'channel.report': true }),
   objects: { Channel: channelSchema },
-  sections: { channels: { kind: 'Channel' as const, level: 3, schema: channelsSchema } },
+  sections: { channels: { kind: 'Channel' as const, schema: channelsSchema } },
   refusals: {
     'channel-invalid': () => 'A channel is not valid: fix the listed errors.',
   },

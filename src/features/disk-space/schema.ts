@@ -11,5 +11,5 @@ export type DiskCommand = Fenced & {
 };
 
 export const diskSpaceModel = {
-  commands: commandSet<DiskCommand>({ 'node.disk': 3 }),
+  commands: commandSet<DiskCommand>({ 'node.disk': true }),
 } satisfies FeatureModel;

@@ -133,7 +133,7 @@ async function readSecurity(
   getSecret: GetSecret,
 ): Promise<OpenSecret & { readonly ca: string }> {
   await context.controlPlane.readBarrier();
-  const { level, security } = view;
+  const { security } = view;
   if (security.cluster?.mode !== 'locked')
     throw new OrionError('CONFLICT', 'Federation needs a secure cluster. Run `orion cluster lock` first.');
   const secret = getSecret();

@@ -129,13 +129,13 @@ export type FederationCommand =
 
 export const federationModel = {
   commands: commandSet<FederationCommand>({
-    'cluster.invite': 3,
-    'cluster.enrol': 3,
-    'cluster.report': 3,
-    'cluster.delete': 3,
-    'hub.join': 3,
-    'hub.report': 3,
-    'hub.delete': 3,
+    'cluster.invite': true,
+    'cluster.enrol': true,
+    'cluster.report': true,
+    'cluster.delete': true,
+    'hub.join': true,
+    'hub.report': true,
+    'hub.delete': true,
   }),
   objects: { Cluster: clusterSchema, Hub: hubSchema },
   bodies: {

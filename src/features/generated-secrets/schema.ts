@@ -17,5 +17,5 @@ const secretsSchema = namedList(
 
 export const generatedSecretModel = {
   commands: commandSet<never>({}),
-  sections: { secrets: { kind: 'Secret' as const, level: 3, schema: secretsSchema } },
+  sections: { secrets: { kind: 'Secret' as const, schema: secretsSchema } },
 } satisfies FeatureModel;

@@ -65,7 +65,7 @@ export function startDeployment(
   return result;
 }
 
-/** From level 5 on, they begin with the images in `manifests` that an update overrides. */
+/** They begin with the images in `manifests` that an update overrides. */
 function notesOf(
   overlay: Overlay,
   manifests: readonly Manifest[],

@@ -126,8 +126,7 @@ function putRepository(overlay: Overlay, command: CommandOf<'repository.put'>): 
     kind: 'Repository',
     metadata: existing?.metadata ?? overlay.metadata({ name, labels: {} }),
     spec,
-    status:
-      existing === undefined ? { deployments: [], unreported: [] } : statusFor(existing, spec, overlay.level),
+    status: existing === undefined ? { deployments: [], unreported: [] } : statusFor(existing, spec),
   });
 }
 
@@ -148,7 +147,7 @@ function refusedCredentials(overlay: Overlay, { credentials }: Spec): ApplyResul
 }
 
 /** Another source is always deployed. A failed commit gets another try if `spec` may have fixed it. */
-function statusFor({ spec: before, status }: Repository, spec: Spec, level: number): Repository['status'] {
+function statusFor({ spec: before, status }: Repository, spec: Spec): Repository['status'] {
   const isNewSource = !sameIn(['url', 'branch', 'path', 'files', 'variables'], before, spec);
   const mayFix = !sameIn([...grantFields, 'role'], before, spec);
   const choosesFiles =

@@ -49,7 +49,7 @@ export type ImageCommand =
   | ({ readonly kind: 'image.delete'; readonly name: string } & Preconditions);
 
 export const imageModel = {
-  commands: commandSet<ImageCommand>({ 'image.push': 3, 'image.delete': 3 }),
+  commands: commandSet<ImageCommand>({ 'image.push': true, 'image.delete': true }),
   objects: { Image: imageSchema },
   bodies: { ImagePush: imagePushSchema },
   refusals: {

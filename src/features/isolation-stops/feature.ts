@@ -4,7 +4,7 @@ import { isOrionError, passingCodes } from '../../lib/errors.ts';
 import type { Feature } from '../../server/feature.ts';
 
 export const isolationStopFeature = {
-  start: ({ agents, peer, propose, logError }) => {
+  start: ({ agents, propose, logError }) => {
     const recording = new Set<string>();
     agents.onReport('isolation', (node, { id, services }, session) => {
       if (recording.has(node)) return;

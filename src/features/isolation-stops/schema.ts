@@ -12,5 +12,5 @@ export type IsolationCommand = Fenced & {
 };
 
 export const isolationStopModel = {
-  commands: commandSet<IsolationCommand>({ 'node.isolated': 5 }),
+  commands: commandSet<IsolationCommand>({ 'node.isolated': true }),
 } satisfies FeatureModel;

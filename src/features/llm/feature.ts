@@ -21,7 +21,7 @@ export const llmFeature = {
 } satisfies Feature;
 
 /** A report may be dropped, because the proxy repeats it until it is in the state. */
-function recordUsage({ peer, propose, agents, logError }: FeatureHost): void {
+function recordUsage({ propose, agents, logError }: FeatureHost): void {
   const recording = new WeakSet<AgentSession>();
   agents.onReport('model.usage', (_node, { report }, session) => {
     if (recording.has(session)) return;

@@ -32,7 +32,7 @@ export const llmRoutes = (
   files: Pick<FleetFiles, 'chooseReceiver'>,
   tunnels: Pick<Tunnels, 'assertReachable' | 'attach'>,
 ): readonly Handler[] =>
-  handleTunnel(llmSpec.upload, ({ unredactedView: view, log }, request, name) => {
+  handleTunnel(llmSpec.upload, ({ log }, request, name) => {
     const bytes = count(queryOf(request, ['bytes']), 'bytes', Number.MAX_SAFE_INTEGER, undefined);
     const sha256 = sha256Schema.safeParse(name).data;
     if (sha256 === undefined || bytes === undefined)

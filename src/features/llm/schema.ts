@@ -58,6 +58,6 @@ export type LlmCommand =
   | (Fenced & { readonly kind: 'node.files'; readonly node: string; readonly files: readonly string[] });
 
 export const llmModel = {
-  commands: commandSet<LlmCommand>({ 'model.usage': 3, 'node.files': 3 }),
+  commands: commandSet<LlmCommand>({ 'model.usage': true, 'node.files': true }),
   objects: { ModelUsage: modelUsageSchema },
 } satisfies FeatureModel;

@@ -11,5 +11,5 @@ export type OriginalCommand = Fenced & {
 };
 
 export const originalModel = {
-  commands: commandSet<OriginalCommand>({ 'node.originals': 5 }),
+  commands: commandSet<OriginalCommand>({ 'node.originals': true }),
 } satisfies FeatureModel;

@@ -12,5 +12,5 @@ export type PathCommand = Fenced & {
 };
 
 export const pathModel = {
-  commands: commandSet<PathCommand>({ 'node.paths': 4 }),
+  commands: commandSet<PathCommand>({ 'node.paths': true }),
 } satisfies FeatureModel;

@@ -35,10 +35,10 @@ export type PlaceCommand =
 
 export const placeModel = {
   commands: commandSet<PlaceCommand>({
-    'node.places': 4,
-    'node.addDisk': 4,
-    'node.removeDisk': 4,
-    'node.acceptDisk': 4,
+    'node.places': true,
+    'node.addDisk': true,
+    'node.removeDisk': true,
+    'node.acceptDisk': true,
   }),
   bodies: {
     AddDiskBody: addDiskBodySchema,

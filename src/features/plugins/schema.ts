@@ -37,6 +37,6 @@ export type PluginCommand =
   | ({ readonly kind: 'plugin.delete'; readonly name: string } & Preconditions);
 
 export const pluginModel = {
-  commands: commandSet<PluginCommand>({ 'plugin.report': 2, 'plugin.delete': 2 }),
+  commands: commandSet<PluginCommand>({ 'plugin.report': true, 'plugin.delete': true }),
   objects: { Plugin: pluginSchema },
 } satisfies FeatureModel;

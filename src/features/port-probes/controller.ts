@@ -44,7 +44,7 @@ export class PortController extends LeaderLoop {
   }
 
   protected next(term: number): (() => Promise<void>) | undefined {
-    const { view, nowMs } = this.#options;
+    const { nowMs } = this.#options;
     return nowMs() < this.#dueMs ? undefined : () => this.#round(term);
   }
 

@@ -17,5 +17,5 @@ export type PortCommand = Fenced & {
 };
 
 export const portProbeModel = {
-  commands: commandSet<PortCommand>({ 'node.ports': 4 }),
+  commands: commandSet<PortCommand>({ 'node.ports': true }),
 } satisfies FeatureModel;

@@ -119,7 +119,7 @@ export type QueueCommand =
   | (Fenced & { readonly kind: 'job.consume'; readonly job: string });
 
 export const queueModel = {
-  commands: commandSet<QueueCommand>({ 'queue.batch': 2, 'job.consume': 2 }),
+  commands: commandSet<QueueCommand>({ 'queue.batch': true, 'job.consume': true }),
   bodies: queueBodies,
   responses: queueResponses,
 } satisfies FeatureModel;

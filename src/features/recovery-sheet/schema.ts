@@ -31,6 +31,6 @@ export interface SheetCommand {
 }
 
 export const recoverySheetModel = {
-  commands: commandSet<SheetCommand>({ 'recoverySheet.print': 5 }),
+  commands: commandSet<SheetCommand>({ 'recoverySheet.print': true }),
   responses: { RecoverySheet: recoverySheetSchema },
 } satisfies FeatureModel;

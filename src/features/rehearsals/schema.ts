@@ -30,9 +30,9 @@ const startedSchema = z.strictObject({
 
 export const rehearsalModel = {
   commands: commandSet<RehearsalCommand>({
-    'rehearsal.start': rehearsalLevel,
-    'rehearsal.note': rehearsalLevel,
-    'rehearsal.end': rehearsalLevel,
+    'rehearsal.start': true,
+    'rehearsal.note': true,
+    'rehearsal.end': true,
   }),
   responses: { RehearsalStarted: startedSchema },
   refusals: {

@@ -32,7 +32,7 @@ export type ReleaseCommand =
   | ({ readonly kind: 'release.delete'; readonly name: string } & Preconditions);
 
 export const releaseModel = {
-  commands: commandSet<ReleaseCommand>({ 'release.put': 3, 'release.delete': 3 }),
+  commands: commandSet<ReleaseCommand>({ 'release.put': true, 'release.delete': true }),
   objects: { Release: releaseSchema },
   bodies: { ReleaseSpec: releaseSpecSchema },
 } satisfies FeatureModel;

@@ -70,7 +70,7 @@ const superseded = (copy: BackupCopy): BackupCopy =>
 function prune(overlay: Overlay, reason: Backup['spec']['reason']): void {
   const backups = newestFirst(overlay.backups()).filter(({ spec }) => spec.reason === reason);
   const usable = backups.find((one) => storedCopies(one).length > 0);
-  const young = youngBackups(overlay.backups(), overlay.level);
+  const young = youngBackups(overlay.backups());
   for (const old of backups.slice(stateBackupLimits.keep[reason]))
     if (old !== usable && !young.has(old.metadata.name)) overlay.delete(old);
 }
@@ -104,7 +104,7 @@ function forgetLargeCopies(overlay: Overlay, reason: Backup['spec']['reason'], p
   const stored = newestFirst(overlay.backups()).filter(
     (one) => one.spec.reason === reason && copyIn(one) !== undefined,
   );
-  const young = youngBackups(overlay.backups(), overlay.level);
+  const young = youngBackups(overlay.backups());
   for (const old of overSizeLimit(stored, (one) => copyIn(one)?.bytes ?? 0)) {
     if (young.has(old.metadata.name)) continue;
     const copies = old.status.copies.filter((one) => placeOf(one) !== place);

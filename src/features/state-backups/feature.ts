@@ -28,7 +28,7 @@ export const stateBackupFeature = {
           return files.store(
             backup,
             currentState(host, signal),
-            youngBackups(peer.view.table('backup').values(), peer.view.level),
+            youngBackups(peer.view.table('backup').values()),
           );
         // The targets get their copies even if the leader's disk has no room for its own.
         const read = (): AsyncIterable<Uint8Array> => files.read(backup) ?? currentState(host, signal);

@@ -55,7 +55,7 @@ export type StateBackupCommand =
   | { readonly kind: 'stateBackup.report'; readonly name: string; readonly copy: z.infer<typeof copySchema> };
 
 export const stateBackupModel = {
-  commands: commandSet<StateBackupCommand>({ 'stateBackup.begin': 3, 'stateBackup.report': 3 }),
+  commands: commandSet<StateBackupCommand>({ 'stateBackup.begin': true, 'stateBackup.report': true }),
   objects: { Backup: backupSchema },
   refusals: {
     'too-many-backups': (max: number) =>

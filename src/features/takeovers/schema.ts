@@ -27,10 +27,10 @@ export type TakeoverCommand =
 
 export const takeoverModel = {
   commands: commandSet<TakeoverCommand>({
-    'takeover.record': 5,
-    'takeover.rival': 5,
-    'takeover.return': 5,
-    'takeover.remove': 5,
+    'takeover.record': true,
+    'takeover.rival': true,
+    'takeover.return': true,
+    'takeover.remove': true,
   }),
   bodies: { TakeoverOffer: takeoverOfferSchema },
   responses: { TakeoverReply: takeoverReplySchema, SignedTakeover: signedTakeoverSchema },

@@ -1,4 +1,4 @@
-// Preserves the edits that users make to an app during its update, from level 5 on. A rollback returns the
+// Preserves the edits that users make to an app during its update. A rollback returns the
 // services to earlier revisions, which would drop those edits. So `recordEdits` notes after each command
 // which fields have changed, and the rollback calls `repeatEdits` to apply them to the earlier revisions.
 

@@ -1,4 +1,4 @@
-// Forgets a failed update once its app has recovered, from level 5 on. Otherwise the failure of any later rollout would be shown with
+// Forgets a failed update once its app has recovered. Otherwise the failure of any later rollout would be shown with
 // the undo of that update, which takes back all data since then.
 
 import { appNameOf } from '../../model/apps.ts';

@@ -137,7 +137,7 @@ function startUndo(
     const own = { revision: status.revision, ...(returnsTo !== undefined && { returnsTo }) };
     patchUpdateStatus(overlay, metadata.name, { result: undefined, run: { ...shared, keptAt, ...own } });
   }
-  // From level 5 on, the app runs until the earlier images have been fetched.
+  // The app runs until the earlier images have been fetched.
   return validateRollback(overlay, app) ?? { kind: 'done' };
 }
 
@@ -160,7 +160,7 @@ function recordServing(overlay: Overlay): void {
   const mayHaveChanged = (): boolean =>
     overlay.changes('assignment', (one) => servingService(one)?.metadata.name) ||
     overlay.changes('service', (one) => activeUpdate(one) && whenExposed(one, overlay));
-  // From level 5 on, a route or another app may bring a client.
+  // A route or another app may bring a client.
   const mayHaveClient = (): boolean =>
     (['route', 'service', 'job'] as const).some((table) => overlay.changes(table, ({ spec }) => spec)) &&
     overlay.services().some(activeUpdate);

@@ -129,7 +129,7 @@ export type UpdateCommand =
       readonly name: string;
       /** As in `app.undo`. */
       readonly revision: number;
-      /** Restores the data from before this log index, instead of that before the first change. From level 5 on. */
+      /** Restores the data from before this log index, instead of that before the first change. */
       readonly dataSince?: number;
     }
   /** The step is done. */
@@ -144,11 +144,11 @@ export type UpdateCommand =
 
 export const updateModel = {
   commands: commandSet<UpdateCommand>({
-    'update.found': 4,
-    'update.start': 4,
-    'update.undo': 4,
-    'update.advance': 4,
-    'update.fail': 4,
+    'update.found': true,
+    'update.start': true,
+    'update.undo': true,
+    'update.advance': true,
+    'update.fail': true,
   }),
   bodies: { CheckUpdatesBody: checkBodySchema, UpdateAppBody: updateBodySchema },
   responses: { CheckedUpdates: checkedSchema, UpdateStarted: startedSchema, DataUndoPlan: undoPlanSchema },

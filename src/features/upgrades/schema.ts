@@ -78,7 +78,11 @@ export type UpgradeCommand =
     });
 
 export const upgradeModel = {
-  commands: commandSet<UpgradeCommand>({ 'upgrade.start': 3, 'upgrade.delete': 3, 'upgrade.report': 3 }),
+  commands: commandSet<UpgradeCommand>({
+    'upgrade.start': true,
+    'upgrade.delete': true,
+    'upgrade.report': true,
+  }),
   objects: { Upgrade: upgradeSchema },
   bodies: { UpgradeBody: upgradeBodySchema },
   refusals: {

@@ -204,7 +204,6 @@ export class BackupController extends LeaderLoop {
    * scope (C4).
    */
   #search({ id }: VolumeTask, volume: Volume, scope: SearchScope): Search {
-    const { view } = this.#options;
     const { spec } = volume;
     const [first = ''] = scope.nodes;
     if (spec.backup === undefined) return { node: first };

@@ -3,7 +3,7 @@
 //
 // An order omits `keep`, and so removes no backup, in three cases:
 // - A restore, a test or a check reads the repository. They take no lock.
-// - From level 4 on, the agent is of 0.3.0. It would remove young backups.
+// - The agent is of 0.3.0. It would remove young backups.
 // - The group has recorded losses, and the agent does not know about losses. The backups before them must
 //   stay as a set.
 

@@ -167,13 +167,13 @@ export type BackupCommand =
 
 export const backupModel = {
   commands: commandSet<BackupCommand>({
-    'backupTarget.delete': 3,
-    'backupTarget.report': 4,
-    'backupTarget.accept': 4,
-    'backupTarget.check': 4,
-    'backupTarget.default': 5,
-    'backup.place': 3,
-    'backup.schedule': 3,
+    'backupTarget.delete': true,
+    'backupTarget.report': true,
+    'backupTarget.accept': true,
+    'backupTarget.check': true,
+    'backupTarget.default': true,
+    'backup.place': true,
+    'backup.schedule': true,
   }),
   bodies: {
     AcceptTargetBody: acceptTargetBodySchema,
@@ -182,7 +182,7 @@ export const backupModel = {
   },
   responses: { TargetTest: targetTestSchema },
   objects: { BackupTarget: targetSchema },
-  sections: { backupTargets: { kind: 'BackupTarget' as const, level: 3, schema: targetsSchema } },
+  sections: { backupTargets: { kind: 'BackupTarget' as const, schema: targetsSchema } },
   refusals: {
     'backups-unusable': () => 'Backups could not run: fix the listed errors.',
     'target-of-image-volumes': (name: string, service: string) =>

@@ -183,7 +183,7 @@ export const trialDeadline = (
   node: string,
 ): Pick<TrialService, 'deadlineSeconds'> =>
   agentSupports(view.nodes.get(node), 'level5')
-    ? { deadlineSeconds: rolloutRules(spec, view.level).deadlineSeconds }
+    ? { deadlineSeconds: rolloutRules(spec).deadlineSeconds }
     : {};
 
 /** The value of ORION_URL_<SERVICE> on the isolated network. */
@@ -208,7 +208,6 @@ export function replicaOf(view: View, service: Service, node: string): Assigned 
   const workload = workloadWith(
     spec,
     (setting) => keptSetting(kept, setting) ?? view.settings.get(setting)?.spec.data,
-    view.level,
     (secret) => keptSecret(kept, secret) ?? view.table('secret').get(secret)?.spec,
   );
   const env = { ...workload.env, ...commitVariables(status.commit) };

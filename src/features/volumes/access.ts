@@ -37,7 +37,6 @@ export function assertOwnEntry(
 
 /** The part of a restore that keeps the data of an earlier volume from developers (K1 of apply-protection.ts). */
 export const earlierVolumeField = (
-  { level }: View,
   restored: readonly { readonly volume: Volume; readonly entry: { readonly uid: string } }[],
 ): { readonly isOfEarlier?: true } =>
   restored.some(({ volume, entry }) => entry.uid !== volume.metadata.uid) ? { isOfEarlier: true } : {};

@@ -124,8 +124,8 @@ export const appVolumeRoutes = (parts: HistoryParts): readonly Handler[] => [
       sources: Object.fromEntries(restored.map(({ volume, entry }) => [volume.metadata.name, entry.source])),
       ...((site?.isOwnerOutdated === true || leavesCaches) && { isOwnerOutdated: true }),
       ...(emptied.length > 0 && { emptied }),
-      ...earlierVolumeField(view, restored),
-      ...(version || otherVersionField(view, lead)),
+      ...earlierVolumeField(restored),
+      ...(version || otherVersionField(lead)),
     });
     const work = namesOf(volumes).map((volume) => ({ volume, id }));
     return sendJson(reply, 202, { work, skipped: moment.lacks, moment });

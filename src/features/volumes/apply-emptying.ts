@@ -50,9 +50,9 @@ export function startEmpty(overlay: Overlay, volume: Volume, cause: string): voi
 }
 
 /** A restored cluster does not know of the backups that followed its state. */
-function lossesOf({ level, clusterId, time }: Overlay, volume: Volume): Loss[] {
+function lossesOf({ clusterId, time }: Overlay, volume: Volume): Loss[] {
   const { losses = [], backup } = volume.status;
-  if (!recordsLosses(volume, level)) return losses;
+  if (!recordsLosses(volume)) return losses;
   if (isUnconfirmed(volume, clusterId) && backupTargetsOf(volume).length > 0)
     return afterEmptying(losses, { sizeBytes: backup?.sizeBytes ?? 0 }, time);
   return backup === undefined ? losses : afterEmptying(losses, backup, time);

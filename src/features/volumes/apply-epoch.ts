@@ -33,7 +33,7 @@ export function commitEpoch(overlay: Overlay, volume: Volume, change: NewEpoch):
   const isFirstAfterRestore = isUnconfirmed(volume, overlay.clusterId); // V7
   const next = latest + (isFirstAfterRestore ? volumeLimits.epochsSkippedAfterRestore : 1);
   const { lagSeconds: _lagSeconds, ...rest } = withoutWork(overlay, volume.status, error);
-  const idle = withField(rest, 'displacedFrom', displacedFrom(overlay, volume, change));
+  const idle = withField(rest, 'displacedFrom', displacedFrom(volume, change));
   const status: Volume['status'] = {
     ...withVersionCheck(overlay, volume, withField(idle, 'holders', swapped), origin),
     ...(isFirstAfterRestore && { confirmedIn: overlay.clusterId }),
@@ -58,7 +58,6 @@ export function commitEpoch(overlay: Overlay, volume: Volume, change: NewEpoch):
 
 /** Of several failovers and drains, the first counts. Any other move is a user's choice of a node, or the return. */
 function displacedFrom(
-  { level }: Overlay,
   { status: { node: former, displacedFrom: earlier, operation } }: Volume,
   { node, error }: NewEpoch,
 ): string | undefined {
@@ -70,7 +69,7 @@ function displacedFrom(
 
 /** A restore decides the version itself. Other data that turns up after a restore of the cluster is checked again. */
 function withVersionCheck(
-  { level, clusterId }: Overlay,
+  { clusterId }: Overlay,
   volume: Volume,
   status: Volume['status'],
   origin: Origin,

@@ -50,9 +50,7 @@ export function fenceGroups(overlay: Overlay): void {
 function fenceGroup(overlay: Overlay, group: VolumeGroup): readonly Assignment[] {
   const isMirrored = losslessTargetOf(group.volumes) !== undefined; // F4
   const isAutomatic =
-    automaticFailoverOf(group.volumes, overlay.levelAfter) !== undefined &&
-    !isMirrored &&
-    !isFailoverSuspended(group.volumes); // F6
+    automaticFailoverOf(group.volumes) !== undefined && !isMirrored && !isFailoverSuspended(group.volumes); // F6
   // A failover to the mirror must not wait for a lease, so all replicas lose theirs, also the attempts of jobs.
   for (const replica of isMirrored ? replicasToFence(overlay, group) : [])
     setIsolation(overlay, replica, { onIsolation: replica.spec.onIsolation });
@@ -126,7 +124,7 @@ function replicasToFence(overlay: Overlay, { node, volumes, users }: VolumeGroup
 
 /** Gives the replicas their leases, and returns the fence of their group (F1, F5). */
 function fenceReplicas(overlay: Overlay, group: VolumeGroup, replicas: readonly Assignment[]): Fence {
-  const ofGroup = leaseSecondsOf(group.volumes, overlay.levelAfter);
+  const ofGroup = leaseSecondsOf(group.volumes);
   const secondsOf = (user: string): number | undefined => {
     const row = overlay.get('service', user) ?? overlay.get('job', jobNameOf(user) ?? '');
     return row?.spec.onIsolation === 'stop' ? undefined : ofGroup;

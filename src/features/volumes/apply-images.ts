@@ -184,7 +184,7 @@ export function recordImageOrigins(overlay: Overlay): void {
       overlay.put('volume', {
         ...volume,
         spec: same(settingsOf(volume.spec), {})
-          ? specFromSettings(spec.imageVolumes ?? {}, volume, overlay.level)
+          ? specFromSettings(spec.imageVolumes ?? {}, volume)
           : volume.spec,
         status: { ...volume.status, fromImage: { service: metadata.name, path } },
       });

@@ -122,17 +122,14 @@ function settingsIn(
 function lacksOnlyOff(overlay: Overlay, name: string, settings: VolumeSettings): boolean {
   const volume = overlay.get('volume', name);
   if (volume === undefined || settings.backup !== 'off') return false;
-  return same(
-    { ...settingsOf(volume.spec), noBackup: true },
-    specFromSettings(settings, volume, overlay.level),
-  );
+  return same({ ...settingsOf(volume.spec), noBackup: true }, specFromSettings(settings, volume));
 }
 
 /** Returns the names of the volumes that it has changed. */
 function updateSpecs(overlay: Overlay, specs: ReadonlyMap<string, VolumeSettings>): readonly string[] {
   return [...specs].flatMap(([name, listed]) => {
     const volume = overlay.get('volume', name);
-    const spec = specFromSettings(listed, volume, overlay.level);
+    const spec = specFromSettings(listed, volume);
     if (volume === undefined || same(volume.spec, spec)) return [];
     overlay.put('volume', { ...volume, spec });
     // To record a `backup: off` of an earlier level is no change.
@@ -141,11 +138,7 @@ function updateSpecs(overlay: Overlay, specs: ReadonlyMap<string, VolumeSettings
 }
 
 /** Only `off` ends backups: the file does not know of those that were turned on in the dashboard. */
-export function specFromSettings(
-  settings: VolumeSettings,
-  volume: Volume | undefined,
-  level: number,
-): VolumeSpec {
+export function specFromSettings(settings: VolumeSettings, volume: Volume | undefined): VolumeSpec {
   const { backup = volume?.spec.backup, ...written } = settings;
   const rest = written.cache === true ? { ...written, copies: 0 } : written;
   if (backup === 'off') return { ...rest, noBackup: true };

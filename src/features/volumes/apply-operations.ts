@@ -62,8 +62,7 @@ type ActiveOperation = OperationIntent & VolumeOperation;
 type Begin = CommandOf<'volume.begin'>;
 
 export const operationAppliers = {
-  'volume.begin': (overlay: Overlay, command: Begin) =>
-    beginOperation(overlay, requestAt(overlay.level, command)),
+  'volume.begin': (overlay: Overlay, command: Begin) => beginOperation(overlay, requestAt(command)),
   'volume.convert': beginConversion,
   'volume.evacuate': evacuate,
   'volume.stop': inStep(['preparing'], stopUsers),
@@ -78,7 +77,7 @@ export const operationAppliers = {
 const participles = { move: 'moved', restore: 'restored', import: 'imported' } as const;
 
 /** The command without the fields that `level` ignores. */
-function requestAt(level: number, command: Begin): Begin {
+function requestAt(command: Begin): Begin {
   return command;
 }
 

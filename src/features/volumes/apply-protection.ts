@@ -1,5 +1,5 @@
 // Keeps the data of a privileged service or job (src/server/state/privileged.ts) from developers after that
-// service is gone, by marking its volume with `needsAdmin`. From level 5 on.
+// service is gone, by marking its volume with `needsAdmin`.
 //
 // K1. A volume gets `needsAdmin` when its last privileged user leaves it, and so does a volume that is
 //     restored from a protected one, or from an earlier one, whose users are unknown. This also happens in an

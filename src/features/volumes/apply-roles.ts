@@ -1,7 +1,7 @@
 // The roles of the commands of volumes: only an admin acts on the data of a privileged service or job.
 
 import type { Reason } from '../../model/refusals/reason.ts';
-import { type CommandRoles, fromLevel4, type Rule } from '../../server/state/command-roles.ts';
+import { type CommandRoles, type Rule } from '../../server/state/command-roles.ts';
 import { firstOf, type Privileges } from '../../server/state/privileged.ts';
 import { reasonForVersion } from './apply-version.ts';
 import type { VolumeCommand } from './schema.ts';
@@ -25,9 +25,8 @@ export const volumeRoles: CommandRoles<VolumeCommand> = {
     name: volume,
     sources: (command, privileges) =>
       'sources' in command ? privileges.protectionOfVolumes(Object.keys(command.sources)) : undefined,
-    operation: fromLevel4(({ name, operation }, privileges) =>
+    operation: ({ name, operation }, privileges) =>
       operation === 'import' ? ['import-needs-admin'] : apps([{ name }], privileges),
-    ),
     id: 'developer',
     to: 'developer',
     isOwnerOutdated: 'developer',
@@ -47,7 +46,7 @@ export const volumeRoles: CommandRoles<VolumeCommand> = {
   'volume.failover': {
     volumes: ({ volumes }, privileges) => each(volumes, privileges),
     emptied: ({ emptied = [] }, privileges) => each(emptied, privileges),
-    to: fromLevel4(({ volumes }, privileges) => apps(volumes, privileges)),
+    to: ({ volumes }, privileges) => apps(volumes, privileges),
     isOwnerOutdated: 'developer',
     newerOn: 'developer',
     isForced: 'developer',
@@ -73,5 +72,5 @@ export const volumeRoles: CommandRoles<VolumeCommand> = {
     id: 'developer',
   },
   'volume.verify': { name: volume, id: 'developer' },
-  'volume.delete': { name: fromLevel4(volume) },
+  'volume.delete': { name: volume },
 };

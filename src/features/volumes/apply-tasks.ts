@@ -117,7 +117,7 @@ function recordSuccess(
   const { schedules } = volume.status;
   const state = schedules?.[kind];
   const losses =
-    backup === undefined || !recordsLosses(volume, overlay.level)
+    backup === undefined || !recordsLosses(volume)
       ? volume.status.losses
       : afterBackup(volume.status, backup);
   const status = {

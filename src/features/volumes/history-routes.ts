@@ -127,8 +127,8 @@ export const historyRoutes = (parts: HistoryParts): readonly Handler[] => [
       to,
       sources: { [name]: entry.source },
       ...(site?.isOwnerOutdated && { isOwnerOutdated: true }),
-      ...earlierVolumeField(view, [{ volume, entry }]),
-      ...(version || (as === undefined && otherVersionField(view, shown))),
+      ...earlierVolumeField([{ volume, entry }]),
+      ...(version || (as === undefined && otherVersionField(shown))),
     });
     return sendJson(reply, 202, { id, volume: name, entry: withoutSource(shown) });
   }),

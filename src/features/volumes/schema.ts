@@ -24,11 +24,7 @@ import type { Phrase } from '../../model/refusals/template.ts';
 import type { VolumeEpoch, VolumeId } from '../../model/services/volume-schema.ts';
 import { convertBodySchema, surveyBodySchema, surveySchema } from '../../model/volumes/conversion-schema.ts';
 import { usesOriginalLabel } from '../../model/volumes/conversion.ts';
-import {
-  type CopyCommand,
-  copyCommandLevels,
-  failoverBodySchema,
-} from '../../model/volumes/copy-commands.ts';
+import { type CopyCommand, copyCommandKinds, failoverBodySchema } from '../../model/volumes/copy-commands.ts';
 import {
   downloadLinkSchema,
   pathRestoreSchema,
@@ -49,7 +45,7 @@ import { listedVolumeSchema, withoutStoredFields } from '../../model/volumes/man
 import {
   moveBodySchema,
   type OperationCommand,
-  operationCommandLevels,
+  operationCommandKinds,
 } from '../../model/volumes/operation-commands.ts';
 import { volumeSpecSchema } from '../../model/volumes/spec-schema.ts';
 import { liveStatusShape, storedStatusShape } from '../../model/volumes/status-schema.ts';
@@ -106,13 +102,13 @@ export type VolumeCommand =
 
 export const volumeModel = {
   commands: commandSet<VolumeCommand>({
-    ...operationCommandLevels,
-    ...copyCommandLevels,
-    'volume.accept': 4,
-    'volume.acceptLosses': 5,
-    'volume.delete': 3,
-    'volume.provide': 4,
-    'volume.report': 3,
+    ...operationCommandKinds,
+    ...copyCommandKinds,
+    'volume.accept': true,
+    'volume.acceptLosses': true,
+    'volume.delete': true,
+    'volume.provide': true,
+    'volume.report': true,
   }),
   bodies: {
     MoveVolumeBody: moveBodySchema,
@@ -137,7 +133,7 @@ export const volumeModel = {
     AppRestoreStarted: appRestoreStartedSchema,
   },
   objects: { Volume: volumeSchema },
-  sections: { volumes: { kind: 'Volume' as const, level: 3, schema: volumesSchema } },
+  sections: { volumes: { kind: 'Volume' as const, schema: volumesSchema } },
   refusals: {
     'too-many-volumes': (max: number) =>
       `A cluster has at most ${max} volumes: delete those that nothing mounts.`,

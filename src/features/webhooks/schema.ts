@@ -14,7 +14,7 @@ export type WebhookCommand = {
 };
 
 export const webhookModel = {
-  commands: commandSet<WebhookCommand>({ 'job.hook': 2 }),
+  commands: commandSet<WebhookCommand>({ 'job.hook': true }),
   refusals: {
     'hook-changed': (hook: string) => `The hook "${hook}" has just changed: send the request again.`,
   },

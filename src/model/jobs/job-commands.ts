@@ -46,12 +46,12 @@ export type JobControlCommand =
   /** Fails a run that was not placed within `startWithinSeconds`. */
   | (OfRun & { readonly kind: 'run.expire' });
 
-export const jobCommandLevels = {
-  'job.run': 2,
-  'job.delete': 2,
-  'job.tick': 2,
-  'run.cancel': 2,
-  'run.place': 2,
-  'run.wait': 2,
-  'run.expire': 2,
+export const jobCommandKinds = {
+  'job.run': true,
+  'job.delete': true,
+  'job.tick': true,
+  'run.cancel': true,
+  'run.place': true,
+  'run.wait': true,
+  'run.expire': true,
 } as const;

@@ -119,9 +119,7 @@ export const jobStatusSchema = z.strictObject({
   lastImage: lastImageSchema,
   ranImage: imageIdSchema
     .optional()
-    .describe(
-      "The image of its last attempt. Before another one runs, the app's data is kept. From feature level 5 on.",
-    ),
+    .describe("The image of its last attempt. Before another one runs, the app's data is kept."),
   newImageAt: timestamp
     .optional()
     .describe('When it was given another image or other files, until an attempt has started with them.'),
@@ -133,7 +131,7 @@ export const jobStatusSchema = z.strictObject({
   stopped: z
     .strictObject({ afterRun: z.int().min(0).describe('The number of its last run before that.') })
     .optional()
-    .describe('Present while its app is stopped: only a user starts runs. From feature level 5 on.'),
+    .describe('Present while its app is stopped: only a user starts runs.'),
   nextTick: timestamp.optional().describe('When the schedule is due next.'),
   missed: z.array(missedTickSchema).describe('The latest ticks that created no run, oldest report first.'),
   missedCount: z.int().min(0).describe('Entries that `missed` has had so far.'),

@@ -23,8 +23,7 @@ export const overlapOf = ({ overlap, schedule }: Policy): NonNullable<JobSpec['o
   overlap ?? (schedule === undefined ? 'allow' : 'forbid');
 
 /** Below level 3, runs that must not overlap end with the lease of their node by default. */
-export const isolationOf = (spec: Policy, level: number): NonNullable<JobSpec['onIsolation']> =>
-  spec.onIsolation ?? 'keep';
+export const isolationOf = (spec: Policy): NonNullable<JobSpec['onIsolation']> => spec.onIsolation ?? 'keep';
 
 /** `spec` without an `onIsolation` that is the default of level 2, which did not store it. */
 export function withoutFormerIsolation(spec: JobSpec): JobSpec {

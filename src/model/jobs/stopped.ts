@@ -1,4 +1,4 @@
-// The jobs of an app that a user has stopped, from level 5 on. Their schedules pause, and their runs wait. Loads without zod.
+// The jobs of an app that a user has stopped. Their schedules pause, and their runs wait. Loads without zod.
 
 import { appNameOf } from '../apps.ts';
 import type { Job, Run, Service } from '../objects.ts';

@@ -28,13 +28,8 @@ export const manifestKinds = [
   ...entries.map(([, { kind }]) => kind as Declared[SectionName]['kind']),
 ] as const;
 
-/** Undefined if `spec` has none, so that such a command is the same as in earlier releases. */
+/** Undefined if `spec` has none. */
 export function sectionsIn(spec: object): Sections | undefined {
   const found = Object.entries(spec).filter(([name]) => Object.hasOwn(declared, name));
   return found.length === 0 ? undefined : Object.fromEntries(found);
-}
-
-/** The feature level that `sections` need; 0 for none. */
-export function sectionsLevel(sections: Sections = {}): number {
-  return Math.max(0, ...entries.filter(([name]) => name in sections).map(([, { level }]) => level));
 }

@@ -57,7 +57,7 @@ const installedPeer = { api: ':6060', raft: ':7060' };
 
 /** Undefined below level 4, which has no shared networks. */
 export function stackFactsOf(
-  { level = 1, isAdmin, routes, peers = [installedPeer] }: StackSource,
+  { isAdmin, routes, peers = [installedPeer] }: StackSource,
   services: readonly Service[],
   nodes: readonly Node[],
   settings: readonly Setting[] = [],

@@ -2,7 +2,7 @@
 
 import { keepsNoSecrets } from '../security/security.ts';
 import { manyWritersHint, volumeInUse } from '../services/volumes.ts';
-import { type Phrase, reworded, toNoun } from './template.ts';
+import { type Phrase, toNoun } from './template.ts';
 
 const inviteHint = 'make another one with `orion cluster invite`';
 const needsAdmin = 'This needs the role admin.';
@@ -13,16 +13,13 @@ const listSome = (count: number, items: readonly string[]): string =>
   items.join(', ') + (count > items.length ? ` and ${count - items.length} more` : '');
 
 export const coreRefusals = {
-  /** A text that apply shares with conditions, events or explanations, or that is only logged. From level 4 on, it is not stored. */
+  /** A text that apply shares with conditions, events or explanations, or that is only logged. It is not stored. */
   detail: (text: string) => text,
   'detail-omitted': () => 'the details were only in the first response',
   stale: (cause: Phrase) => `${cause}: plan again`,
   'other-term': (planned: number, term: number) => `it was decided in term ${planned}, and this is ${term}`,
-  'internal-error': reworded(
-    (index: number, command: string, error: Phrase) =>
-      `internal error applying entry ${index} (${command}); state unchanged: ${error}`,
-    (index, command, error) => `entry ${index} (${command}) met a bug and changed nothing: ${error}`,
-  ),
+  'internal-error': (index: number, command: string, error: Phrase) =>
+    `internal error applying entry ${index} (${command}); state unchanged: ${error}`,
   'not-found': (kind: string, name: string) => `There is no ${kind} "${name}".`,
   'limit-reached': (kind: string, max: number) => `A cluster has at most ${max} ${toNoun(kind)}s.`,
   'too-many-file-keys': (max: number) =>
@@ -34,12 +31,8 @@ export const coreRefusals = {
   'file-key-missing': () => 'The manifest mounts encrypted files that this cluster cannot open.',
   'other-owner': (kind: string) =>
     `A ${toNoun(kind)} belongs to another owner: rename it, or delete that one.`,
-  'in-use': reworded(
-    (kind: string, name: string, ...users: Phrase[]) =>
-      `The ${toNoun(kind)} "${name}" is used by ${users.join(', and ')}: remove it there first.`,
-    (kind, name, ...users) =>
-      `The ${toNoun(kind)} "${name}" is used by ${users.join(', and ')}: take it out of there first.`,
-  ),
+  'in-use': (kind: string, name: string, ...users: Phrase[]) =>
+    `The ${toNoun(kind)} "${name}" is used by ${users.join(', and ')}: remove it there first.`,
   objects: (kind: string, count: number, ...names: string[]) =>
     `the ${toNoun(kind)}${count === 1 ? '' : 's'} ${listSome(count, names.map(quote))}`,
   'exists-already': () => 'It exists already, and If-None-Match asks that it does not.',
@@ -49,32 +42,18 @@ export const coreRefusals = {
 
   // Manifests.
   'service-listed-twice': () => 'A service is listed twice: give each a name of its own.',
-  'settings-unusable': reworded(
-    () => 'A service could not run with the current settings and secrets: fix the listed errors.',
-    () => 'A service could not run with the settings that there are: mend what is listed.',
-  ),
-  'service-never-starts': reworded(
-    () => 'A service would wait forever: fix the listed errors.',
-    () => 'A service would wait for ever: mend what is listed.',
-  ),
-  'port-taken': reworded(
-    () => 'A port is taken on every node: fix the listed errors.',
-    () => 'A port is taken on every node: mend what is listed.',
-  ),
+  'settings-unusable': () =>
+    'A service could not run with the current settings and secrets: fix the listed errors.',
+  'service-never-starts': () => 'A service would wait forever: fix the listed errors.',
+  'port-taken': () => 'A port is taken on every node: fix the listed errors.',
   'app-exists': (name: string) => `There is already an app "${name}": edit it, or choose another name.`,
-  'precondition-needs-one': (level: number) =>
+  'precondition-needs-one': () =>
     `If-Match and If-None-Match go with one service${' or job'}, and without prune.`,
   'model-name-taken': () => 'A model name is taken: choose another one.',
   'rename-needs-prune': () => 'A new service would write to the data of one that is no longer listed.',
   'route-taken': () => 'Another route has this name, or this host and path: change or delete one of them.',
-  'too-many-routes': reworded(
-    (max: number) => `A cluster has at most ${max} routes: delete unused ones.`,
-    (max) => `There can be ${max} routes: delete those that nobody needs.`,
-  ),
-  'route-unusable': reworded(
-    () => 'A route could not be served: fix the listed errors.',
-    () => 'A route could not be served: mend what is listed.',
-  ),
+  'too-many-routes': (max: number) => `A cluster has at most ${max} routes: delete unused ones.`,
+  'route-unusable': () => 'A route could not be served: fix the listed errors.',
 
   // Services and their rollouts.
   'service-autoscales': (name: string) =>
@@ -84,38 +63,21 @@ export const coreRefusals = {
   'model-external': (name: string) => `The model "${name}" runs outside the cluster, and has no replicas.`,
   'revision-current': (name: string, revision: number) =>
     `The service "${name}" is at revision ${revision}: restart it instead.`,
-  'revision-unusable': reworded(
-    (revision: number) => `Revision ${revision} could not run with the current settings and secrets.`,
-    (revision) => `Revision ${revision} could not run with the settings that there are now.`,
-  ),
-  'revision-port-taken': reworded(
-    (revision: number) => `Revision ${revision} has a port that is taken on every node.`,
-    (revision) => `Revision ${revision} has a port on which every node listens by now.`,
-  ),
+  'revision-unusable': (revision: number) =>
+    `Revision ${revision} could not run with the current settings and secrets.`,
+  'revision-port-taken': (revision: number) => `Revision ${revision} has a port that is taken on every node.`,
   'no-earlier-revision': (name: string) => `No earlier revision of the service "${name}" is kept.`,
   'service-stopped': (name: string) => `The service "${name}" is stopped: start it instead.`,
   'no-image-to-pull': (name: string) =>
     `The service "${name}" has no image to pull: restart it without --pull.`,
   'image-not-pulled': (name: string) =>
     `The image of "${name}" is built, not pulled: to build it on a newer base image, set container.pull to always and change one of dockerfile.args.`,
-  'revision-not-kept': reworded(
-    (name: string, revision: number, ...kept: number[]) =>
-      `There is no revision ${revision} of the service "${name}". Kept revisions: ${kept.join(', ') || 'none'}.`,
-    (name, revision, ...kept) =>
-      `There is no revision ${revision} of the service "${name}": kept is ${kept.join(', ') || 'none'}.`,
-  ),
-  'no-rollout': reworded(
-    (name: string) => `The service "${name}" has no rollout in progress.`,
-    (name) => `The service "${name}" has no rollout under way.`,
-  ),
-  'no-canary': reworded(
-    (name: string) => `The service "${name}" has no canary: its rollout continues automatically.`,
-    (name) => `The service "${name}" has no canary: its rollout goes on by itself.`,
-  ),
-  'already-reverting': reworded(
-    (name: string, revision: number) => `The service "${name}" is already reverting to revision ${revision}.`,
-    (name, revision) => `The service "${name}" goes back to revision ${revision} already.`,
-  ),
+  'revision-not-kept': (name: string, revision: number, ...kept: number[]) =>
+    `There is no revision ${revision} of the service "${name}". Kept revisions: ${kept.join(', ') || 'none'}.`,
+  'no-rollout': (name: string) => `The service "${name}" has no rollout in progress.`,
+  'no-canary': (name: string) => `The service "${name}" has no canary: its rollout continues automatically.`,
+  'already-reverting': (name: string, revision: number) =>
+    `The service "${name}" is already reverting to revision ${revision}.`,
   'cannot-revert': (name: string, cause: Phrase) => `The service "${name}" cannot go back: ${cause}.`,
   'no-complete-revision': () => 'no earlier revision was complete',
   'value-changed': (table: string, name: string, revision: number) =>
@@ -169,10 +131,7 @@ export const coreRefusals = {
     `Several replicas of the service "${name}" would write to the volume "${volume}" at once, which corrupts the data of most programs, such as databases. Allow only one. To give each replica an empty ${path} of its own, run \`orion delete service ${name}\`, and apply its file with several replicas; the volume keeps its data.`,
 
   // Jobs.
-  'job-unusable': reworded(
-    () => 'A job could not run: fix the listed errors.',
-    () => 'A job could not run: mend what is listed.',
-  ),
+  'job-unusable': () => 'A job could not run: fix the listed errors.',
   'too-many-runs': (name: string, max: number) =>
     `The job "${name}" has ${max} active runs: wait for them, or cancel some.`,
   'run-too-large': (bytes: number, max: number) =>
@@ -186,7 +145,7 @@ export const coreRefusals = {
   'node-being-removed': (name: string) => `node "${name}" is being removed`,
   'node-has-volumes': (name: string, ...volumes: string[]) =>
     `The node "${name}" has the volume${volumes.length > 1 ? 's' : ''} ${volumes.join(', ')}: run \`orion volume failover\`, \`orion volume restore\` or \`orion delete volume\` first, or \`orion node remove ${name} --force\`.`,
-  'node-not-down': (name: string, state: string, level: number) => {
+  'node-not-down': (name: string, state: string) => {
     const drain = `run \`orion node drain ${name} --wait\`, then `;
     const force = ` \`orion node remove ${name} --force\` throws it out now.`;
     return `The node "${name}" is ${state}, and only one that is down can be deleted: ${drain}stop its agent.${force}`;
@@ -231,14 +190,9 @@ export const coreRefusals = {
   'token-expired': (name: string) => `The token "${name}" has expired: revoke it first.`,
   'token-exists': (name: string) =>
     `There is a token "${name}": choose another name, or revoke that one first.`,
-  'too-many-tokens': reworded(
-    (max: number) => `A cluster has at most ${max} tokens: revoke unused ones with \`orion token revoke\`.`,
-    (max) => `There are ${max} tokens: revoke those that nobody needs (orion token revoke).`,
-  ),
-  'ca-exists': reworded(
-    () => 'This cluster already has a CA: `orion cert status` shows it.',
-    () => 'This cluster has an authority already: `orion cert status` shows it.',
-  ),
+  'too-many-tokens': (max: number) =>
+    `A cluster has at most ${max} tokens: revoke unused ones with \`orion token revoke\`.`,
+  'ca-exists': () => 'This cluster already has a CA: `orion cert status` shows it.',
   'too-many-invitations': (max: number) =>
     `${max} invitations are open: use them, or wait until they expire.`,
   'invitation-unknown': () =>
@@ -254,10 +208,8 @@ export const coreRefusals = {
   'machine-key-unknown': (role: string, name: string) =>
     `The ${role} "${name}" with this key does not belong to the cluster: let it join again with \`orion cluster join\`.`,
   'no-credentials': (role: string, name: string) => `No ${role} "${name}" has credentials.`,
-  'cluster-insecure': reworded(
-    () => 'This cluster is insecure, and has no certificates: `orion cluster lock` protects it.',
-    () => 'This cluster is open, and has no certificates: `orion cluster lock` protects it.',
-  ),
+  'cluster-insecure': () =>
+    'This cluster is insecure, and has no certificates: `orion cluster lock` protects it.',
   'tokens-too-old': (max: number, count: number, ...names: string[]) =>
     `A token outlives at most ${max} rotations. Replace and revoke these first, or end all earlier tokens with \`orion cert rotate --finish\`: ${listSome(count, names)}.`,
   'cluster-secret-changed': () => 'the cluster has another secret',

@@ -1,5 +1,5 @@
 // Reasons: why apply refuses a command, as data. A reason is the name of a template (template.ts) followed by its arguments, such as
-// `['not-found', 'Service', 'web']`. From level 4 on, the state has reasons instead of sentences.
+// `['not-found', 'Service', 'web']`. The state has reasons instead of sentences.
 
 import { type Merged, mergeParts } from '../../lib/merge-parts.ts';
 import * as features from '../features.ts';
@@ -28,17 +28,17 @@ const templatesByName = new Map<string, Template>(Object.entries(templates));
 const isNested = (argument: StoredReason[number]): argument is StoredReason => Array.isArray(argument);
 
 /** Returns the text of `reason`. A row from a later release may have a reason that has no template here. */
-export function renderReason(reason: StoredReason | undefined, wording?: 'released'): string {
-  const text = reason && maybeRender(reason, wording);
+export function renderReason(reason: StoredReason | undefined): string {
+  const text = reason && maybeRender(reason);
   return text ?? 'The request was refused for a reason that this version of orion does not know.';
 }
 
-function maybeRender([name, ...args]: StoredReason, wording: 'released' | undefined): string | undefined {
+function maybeRender([name, ...args]: StoredReason): string | undefined {
   const template = templatesByName.get(name);
-  const params = args.map((one) => (isNested(one) ? maybeRender(one, wording) : one));
+  const params = args.map((one) => (isNested(one) ? maybeRender(one) : one));
   if (template === undefined || params.includes(undefined)) return undefined;
   // The type `Reason` has matched these arguments with the parameters.
-  return ((wording && template.released) ?? template)(...(params as never));
+  return template(...(params as never));
 }
 
 /**

@@ -6,15 +6,7 @@
 export type Phrase = string & { readonly __brand: 'Phrase' };
 
 /** The parameters are strings, numbers and phrases. None is optional, and a list is a rest parameter. */
-export type Template<Params extends unknown[] = never> = ((...params: Params) => string) & {
-  /** The wording of 0.3.0 and earlier, if it differs. Rows below level 4 have it, so it never changes. */
-  readonly released?: (...params: Params) => string;
-};
-
-export const reworded = <Params extends unknown[]>(
-  current: (...params: Params) => string,
-  released: NoInfer<(...params: Params) => string>,
-): Template<Params> => Object.assign(current, { released });
+export type Template = (...params: never) => string;
 
 /** Turns a kind such as `BackupTarget` into `backup target`. */
 export const toNoun = (kind: string): string => kind.replaceAll(/\B[A-Z]/g, ' $&').toLowerCase();

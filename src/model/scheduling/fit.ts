@@ -14,10 +14,10 @@ import { hasVersion, installText, runtimeText } from '../services/runtime-versio
 import { obstacleToSync } from '../volumes/mirrors.ts';
 import { obstacleInDisks, placeProblem } from '../volumes/places.ts';
 import { missingDevices } from './devices.ts';
-import { demandingFields, unsupportedFields } from './field-capabilities.ts';
 import { type FreeGpu, gpusBeside, gpusOf, gpusWith, gpusWithout, isUnused, missingGpus } from './gpus.ts';
 import { isolationProblemOf, obstacleToIsolation } from './isolation.ts';
 import { diskProblem, isSchedulable } from './node.ts';
+import { demandingFields, unsupportedFields } from './older-agents.ts';
 import { isUnreported, requiredPaths, unmetPaths, unmetPathText } from './paths.ts';
 import { hasAllLabels, missingLabels, unmetTerms } from './placement.ts';
 import { isWitness } from './witness.ts';
@@ -169,13 +169,13 @@ const hasRuntime: FitFilter = {
 const hasCapableAgent: FitFilter = {
   name: 'agent',
   concerns: ({ spec }) => demandingFields(spec).length > 0,
-  check: ({ spec }, { status }) => unsupportedFields(spec, status.capabilities).length === 0,
+  check: ({ spec }, node) => unsupportedFields(spec, node).length === 0,
   explain: (count, { spec }) =>
     `${count} node(s) have an agent too old for ${demandingFields(spec).join(', ')}`,
-  detail: ({ spec }, { metadata, status }) => {
-    const unsupported = unsupportedFields(spec, status.capabilities);
+  detail: ({ spec }, node) => {
+    const unsupported = unsupportedFields(spec, node);
     if (unsupported.length === 0) return `supports ${demandingFields(spec).join(', ')}`;
-    return `upgrade the agent of ${metadata.name}: it does not support ${unsupported.join(', ')}`;
+    return `upgrade the agent of ${node.metadata.name}: it does not support ${unsupported.join(', ')}`;
   },
 };
 const architecturesOf = ({ status }: Asking): readonly string[] | undefined =>

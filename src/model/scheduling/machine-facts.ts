@@ -42,7 +42,7 @@ export const syncSupportSchema = z.strictObject({
     .string()
     .max(1_024)
     .optional()
-    .describe("From level 5 on: why those in its agent's directory would have the weaker promise."),
+    .describe("Why those in its agent's directory would have the weaker promise."),
 });
 
 export const machineFactsSchema = z.strictObject({
@@ -70,6 +70,6 @@ export type MachineFacts = z.infer<typeof machineFactsSchema>;
 export type RuntimeVersion = z.infer<typeof runtimeVersionSchema>;
 
 /** Omits what the peers of a lower level do not know. They would store it as they get it. */
-export function factsAt(level: number, facts: MachineFacts): MachineFacts {
+export function factsAt(facts: MachineFacts): MachineFacts {
   return facts;
 }

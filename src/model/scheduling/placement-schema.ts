@@ -15,7 +15,6 @@ export const placementSchema = z.strictObject({
     .describe(
       'spread: nodes with few replicas of the service first; binpack: full nodes first; roundRobin: in turn.',
     ),
-  // These need feature level 2 (spec-level.ts).
   where: z
     .string()
     .optional()
@@ -35,7 +34,6 @@ export const placementSchema = z.strictObject({
     ),
   apart: z.boolean().optional().describe('Never two replicas of the service on one node.'),
   gpus: z.int().min(1).max(64).optional().describe('GPUs reserved for each replica. Absent: none.'),
-  // This needs feature level 3.
   rebalance: z
     .boolean()
     .optional()

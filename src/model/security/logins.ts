@@ -1,4 +1,4 @@
-// The remembered devices and the open invitation of a token, from level 5 on. The browser and the link hold sealed credentials
+// The remembered devices and the open invitation of a token. The browser and the link hold sealed credentials
 // (sessions.ts), which are valid only while this record lists them.
 //
 // D1. Only the command that adds a device creates its entry, so a use that races with a revocation cannot bring it back.

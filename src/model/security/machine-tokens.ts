@@ -2,7 +2,7 @@
 
 import type { Token } from '../objects.ts';
 
-/** From level 3 on, this label of a token names its machine. */
+/** This label of a token names its machine. */
 export const machineLabel = 'machine';
 
 export const machineOfToken = ({ metadata }: Token): string | undefined => metadata.labels[machineLabel];

@@ -1,4 +1,4 @@
-// What a secure cluster entrusts to its nodes, from feature level 4 on.
+// What a secure cluster entrusts to its nodes.
 //
 // The result of some work is applied with more rights than a node has: the plan of an admin's repository, and the image of a privileged
 // service. Other work needs credentials that no replica on the node has. Only trusted nodes get either.

@@ -48,7 +48,7 @@ type Check = (program: Program, permitted: Permitted) => Reason | undefined;
 
 const checks: Readonly<Record<(typeof checkedRoles)[number], Check>> = {
   devices: ({ devices }) => devices && ['has-devices'],
-  options: ({ container = {} }, { level }) => {
+  options: ({ container = {} }) => {
     for (const [option, role] of Object.entries(optionRoles)) {
       if (container[option as keyof ContainerOptions] === undefined || role === 'developer') continue;
       if (role === 'admin') return ['sets-option', option];
@@ -66,7 +66,7 @@ const checks: Readonly<Record<(typeof checkedRoles)[number], Check>> = {
     return special && ['mounts-with-options', special.source];
   },
   // It reaches every port of containers that orion does not run, and can answer under their names.
-  networks: ({ networks = [] }, { level }) => {
+  networks: ({ networks = [] }) => {
     const joined = networks.find(({ engine }) => engine !== undefined);
     return joined && ['joins-engine-network', joined.name];
   },

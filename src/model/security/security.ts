@@ -30,7 +30,7 @@ export interface SecretRecord {
   readonly generation: number;
   /** The secret, sealed for each recipient: `recovery` and `peer/NAME`. */
   readonly sealed: Readonly<Record<string, Sealed>>;
-  /** Log index of the rotation that made it, from level 3 on: later tokens are signed with it. */
+  /** Log index of the rotation that made it: later tokens are signed with it. */
   readonly index?: number;
 }
 
@@ -44,7 +44,7 @@ export interface SecurityRow {
   /** The trusted CAs, the current one last. */
   readonly authorities: readonly CaRecord[];
   /**
-   * PEM of the CAs before these, oldest first, from level 3 on. The cluster no longer trusts them, but peers still present them: a token
+   * PEM of the CAs before these, oldest first. The cluster no longer trusts them, but peers still present them: a token
    * names its CA by hash alone, so a client needs the certificate to follow `crosses`.
    */
   readonly formerAuthorities?: readonly string[];

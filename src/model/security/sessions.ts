@@ -11,7 +11,7 @@ export interface Session {
   readonly endsMs: number;
 }
 
-/** The sessions of one token that were logged out, and its login links that were used. From level 2 on. */
+/** The sessions of one token that were logged out, and its login links that were used. */
 export interface EndedSessionsRow {
   readonly kind: 'EndedSessions';
   readonly token: string;

@@ -1,4 +1,4 @@
-// From level 4 on, an import gives services Compose's lifecycle. A service that an earlier release imported keeps its lifecycle until
+// An import gives services Compose's lifecycle. A service that an earlier release imported keeps its lifecycle until
 // its next revision, so that an unchanged project stays unchanged.
 
 import { importLabel } from '../metadata.ts';

@@ -26,6 +26,6 @@ export const fallbackSchema = z
       .optional()
       .describe('The replica that failed the rollout. No further replica of its revision starts.'),
   })
-  .describe('Present while its rollout has failed or is paused. From feature level 4 on.');
+  .describe('Present while its rollout has failed or is paused.');
 
 export type Fallback = z.infer<typeof fallbackSchema>;

@@ -80,7 +80,7 @@ export type ReplicaPin = z.infer<typeof replicaPinSchema>;
 export interface RevisionPin extends ImageId {
   /** The id that each node has run, by node. Local builds differ between nodes, and so do architectures. */
   readonly nodes: Readonly<Record<string, string>>;
-  /** By node: the id that had the tag when the service arrived there, or an empty string. From level 5 on. */
+  /** By node: the id that had the tag when the service arrived there, or an empty string. */
   readonly tags?: Readonly<Record<string, string>>;
   /** It was taken over from an earlier revision, or from the record of a revision that was not pinned. */
   readonly isInherited?: true;

@@ -24,15 +24,14 @@ export function mustEndFirst(
   service: Service,
   index: number,
   siblings: readonly Assignment[],
-  level: number,
 ): readonly Assignment[] {
   const { metadata, spec, status } = service;
   if (!isRecreated(service)) {
     if ((spec.mounts ?? spec.volumes ?? spec.image ?? spec.dockerfile) === undefined) return [];
     const isPredecessor = (row: Assignment): boolean =>
-      row.spec.index === index && (sharesData(service, row) || holdsPorts(service, row, level));
+      row.spec.index === index && (sharesData(service, row) || holdsPorts(service, row));
     return siblings.filter(
-      (row) => isReserving(row) && (isPredecessor(row) || isSurplusWriter(service, row, level)),
+      (row) => isReserving(row) && (isPredecessor(row) || isSurplusWriter(service, row)),
     );
   }
   return siblings.filter(
@@ -45,14 +44,14 @@ export function mustEndFirst(
 }
 
 /** A running replica of the current revision does not count: its successor is on another node. */
-const holdsPorts = ({ spec, status }: Service, row: Assignment, level: number): boolean =>
+const holdsPorts = ({ spec, status }: Service, row: Assignment): boolean =>
   sharesPorts(spec) &&
   sharesPorts(row.spec.workload) &&
   !isHeld(row) &&
   (row.spec.revision !== status.revision || row.spec.desired === 'stopped');
 
 /** The only replica of a service starts after all others that write to its volumes, such as those of a revision that had several. */
-const isSurplusWriter = ({ spec }: Service, row: Assignment, level: number): boolean =>
+const isSurplusWriter = ({ spec }: Service, row: Assignment): boolean =>
   spec.replicas === 1 &&
   row.spec.index > 0 &&
   !isHeld(row) &&
@@ -63,15 +62,12 @@ export function predecessorsOf(
   service: Service,
   held: Assignment,
   siblings: readonly Assignment[],
-  level: number,
 ): readonly Assignment[] {
   const { index } = held.spec;
   const others = siblings.filter((row) => !isHeld(row));
   return isRecreated(service)
-    ? mustEndFirst(service, index, others, level)
-    : others.filter(
-        (row) => isReserving(row) && (row.spec.index === index || isSurplusWriter(service, row, level)),
-      );
+    ? mustEndFirst(service, index, others)
+    : others.filter((row) => isReserving(row) && (row.spec.index === index || isSurplusWriter(service, row)));
 }
 
 /** Among `replicas`, one of a deleted service or job that may still write to the data of `service`, as after a rename. */

@@ -4,7 +4,7 @@
 // workload when it creates an assignment.
 //
 // F1. reference-parts.ts defines the syntax.
-// F2. From level 2 on, a one-line setting used in a variable loses the trailing newline that editors and
+// F2. A one-line setting used in a variable loses the trailing newline that editors and
 //     `echo` add. Files get it as stored.
 // F3. Sizes are checked without expanding the references, so a small manifest that names a large setting ten
 //     thousand times is refused cheaply.
@@ -13,7 +13,6 @@ import { present } from '../../lib/assert.ts';
 import type { Issue } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import { utf8Bytes } from '../../lib/utf8.ts';
-import { firstLevel } from '../level.ts';
 import { modelLimits } from '../limits.ts';
 import type { ServiceSpec, Workload } from '../objects.ts';
 import { type SecretFacts, secretsOf, usedSecrets } from '../security/secret-references.ts';
@@ -92,8 +91,8 @@ export function settingIssues(
   return issues.slice(0, limits.issuesMax);
 }
 
-/** Removes the trailing newline of a one-line setting, from level 2 on (F2). */
-export function lineOf(data: string, level: number): string {
+/** Removes the trailing newline of a one-line setting (F2). */
+export function lineOf(data: string): string {
   return data.indexOf('\n') === data.length - 1 ? data.replace(/\r?\n$/, '') : data;
 }
 
@@ -111,7 +110,6 @@ const fixed = new WeakMap<ServiceSpec, Workload>();
 export function workloadWith(
   spec: ServiceSpec,
   dataOf: (setting: string) => string | undefined,
-  level: number = firstLevel,
   secretOf: SecretFacts = () => undefined,
 ): Workload {
   const known = fixed.get(spec);
@@ -121,7 +119,7 @@ export function workloadWith(
   const usesSecrets = secretsOf(spec).size > 0;
   const filled = (value: string): string =>
     partsOf(value)
-      .map((part) => (part.kind === 'text' ? part.text : lineOf(data(part.name), level)))
+      .map((part) => (part.kind === 'text' ? part.text : lineOf(data(part.name))))
       .join('');
   const filledIn: Workload = {
     ...workload,
@@ -130,7 +128,7 @@ export function workloadWith(
       files: files.map(({ setting, path }) => ({ setting, path, data: data(setting) })),
     }),
     ...(usesSecrets && {
-      usedSecrets: usedSecrets(spec, (setting) => lineOf(data(setting), level), secretOf),
+      usedSecrets: usedSecrets(spec, (setting) => lineOf(data(setting)), secretOf),
     }),
   };
   if (files === undefined && !usesSecrets && settingsOf(spec).size === 0) fixed.set(spec, filledIn);

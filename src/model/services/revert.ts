@@ -12,13 +12,12 @@ import { settingsOf } from './references.ts';
  * or else the reason why it cannot. `revisions`: the service's, oldest first. `changedAt`: log index
  * of the last change of a setting or secret, or undefined if it does not exist.
  *
- * From level 4 on, it runs the values that it has kept. It gets a secret that a user has set since, unless that is all that
+ * It runs the values that it has kept. It gets a secret that a user has set since, unless that is all that
  * has changed.
  */
 export function revertTarget(
   { metadata, status }: Service,
   revisions: readonly RevisionRow[],
-  level: number,
   changedAt: (kind: 'setting' | 'secret', name: string) => number | undefined,
 ): RevisionRow | Reason {
   const target = revisions.findLast(

@@ -30,7 +30,6 @@ export interface RolloutRules {
  */
 export function rolloutRules(
   spec: Partial<Pick<ServiceSpec, 'rollout' | 'health' | 'app' | 'restart'>>,
-  level: number,
   {
     hasImageCheck = false,
     isFromGit = false,

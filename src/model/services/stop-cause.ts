@@ -1,4 +1,4 @@
-// The rules by which the cluster stops a replica. From level 4 on, a stopping assignment names one in `spec.stopCause`.
+// The rules by which the cluster stops a replica. A stopping assignment names one in `spec.stopCause`.
 
 import { z } from 'zod';
 
@@ -25,6 +25,6 @@ export const stopCauseSchema = z
     /** Its machine shuts down, or the deadline of a drain has passed. */
     'evicted',
   ])
-  .describe('The rule by which it was asked to stop. From feature level 4 on.');
+  .describe('The rule by which it was asked to stop.');
 
 export type StopCause = z.infer<typeof stopCauseSchema>;

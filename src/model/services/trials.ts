@@ -1,4 +1,4 @@
-// Trial replicas, from level 4 on. Before a planned move stops a service, a held replica on the target node
+// Trial replicas. Before a planned move stops a service, a held replica on the target node
 // fetches its image and files, which shows that it could start there. They are unrelated to the trials of
 // updates (agent/trials/), which run services in isolation.
 //

@@ -58,24 +58,19 @@ const runSchema = z.strictObject({
   revision: z.int().describe('The revision of this service. Any other ends the update.'),
   image: exactImageSchema.optional().describe('The image that this service gets.'),
   returnsTo: z.int().optional().describe('The revision of this service that goes with the kept data.'),
-  served: z
-    .int()
-    .optional()
-    .describe('An earlier revision that still served when the app was stopped. From level 5 on.'),
+  served: z.int().optional().describe('An earlier revision that still served when the app was stopped.'),
   resumes: z.literal(true).optional().describe('The update has stopped this service, and starts it again.'),
   edited: z
     .enum(['settings', 'image', 'new'])
     .optional()
-    .describe(
-      'A user has changed or added this service meanwhile, which stays if the app goes back. From level 5 on.',
-    ),
+    .describe('A user has changed or added this service meanwhile, which stays if the app goes back.'),
   editedFields: z
     .array(z.string())
     .optional()
     .describe('What has changed: fields of the spec, `env.NAME`, `labels` or `values`.'),
   isEditedByDeveloper: z.literal(true).optional().describe('A developer has made one of those changes.'),
-  droppedEdit: z.string().optional().describe('Why they did not stay. From level 5 on.'),
-  interruption: z.string().optional().describe('Why it is about to end. From level 5 on.'),
+  droppedEdit: z.string().optional().describe('Why they did not stay.'),
+  interruption: z.string().optional().describe('Why it is about to end.'),
   skipsTrial: z.literal(true).optional().describe('The images are not tried first.'),
   keptAt: timestampSchema.optional().describe('Identifies the data from before the update.'),
   noReturn: z.string().optional().describe('Why orion does not restore images and data after a failure.'),
@@ -111,12 +106,9 @@ export const updateStatusSchema = z.strictObject({
       since: timestampSchema.describe('When it was found.'),
     })
     .optional()
-    .describe('A higher version that only an update to its tag applies. From level 5 on.'),
+    .describe('A higher version that only an update to its tag applies.'),
   problem: z.string().optional().describe('Why its registry could not be asked.'),
-  failedChecks: z
-    .int()
-    .optional()
-    .describe('How many checks in a row have failed, counted up to 3. From level 5 on.'),
+  failedChecks: z.int().optional().describe('How many checks in a row have failed, counted up to 3.'),
   rejected: exactImageSchema.optional().describe('The last image that failed its trial.'),
   run: runSchema.optional().describe('The update of its app that is in progress.'),
   result: resultSchema.optional().describe('Of the last update of its app.'),

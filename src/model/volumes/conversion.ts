@@ -21,7 +21,7 @@ export const recognitionLevel = 5;
 /** On the services of an app that `orion start` protects. */
 export const protectLabel = 'orion/protect';
 
-/** From level 5 on, on the services of an app whose `failover: auto` comes from its protection, and not from its file. */
+/** On the services of an app whose `failover: auto` comes from its protection, and not from its file. */
 export const impliedFailoverLabel = 'orion/implied-failover';
 
 /** On the services of an app that `orion adopt` has taken over: the node that has its original containers. */

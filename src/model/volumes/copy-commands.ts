@@ -56,7 +56,7 @@ export interface Failover {
   })[];
   /** The owner has lost the data, or another node has later data. So the owner need not be down. */
   readonly isOwnerOutdated: boolean;
-  /** From level 4 on: the volumes of the group that have no copies, and start empty. */
+  /** The volumes of the group that have no copies, and start empty. */
   readonly emptied?: readonly VolumeEpoch[];
   /** A node with a newer copy than `to`. */
   readonly newerOn?: string;
@@ -68,7 +68,7 @@ export type MirrorChange =
   | { readonly kind: 'state'; readonly state: Mirror['state'] }
   /** The owner's disk has failed, so only the mirror has all writes (M6 of mirrors.ts). */
   | { readonly kind: 'spoil' }
-  /** From level 5 on: a new device, so that the mirror sets its image aside (M7 of mirrors.ts). */
+  /** A new device, so that the mirror sets its image aside (M7 of mirrors.ts). */
   | { readonly kind: 'renew' }
   /** Both begin a new link: the owner continues without its mirror, or gets another one. */
   | { readonly kind: 'release' }
@@ -81,7 +81,6 @@ export type CopyCommand =
       readonly name: string;
       readonly id: string;
       readonly task: VolumeTask['kind'];
-      /** From level 4. */
       readonly isScheduled?: true;
       readonly node?: string;
     }
@@ -168,23 +167,23 @@ export type CopyCommand =
       readonly waiting: readonly string[];
     });
 
-export const copyCommandLevels = {
-  'volume.startTask': 3,
-  'volume.startTasks': 4,
-  'volume.verify': 4,
-  'volume.moveCopy': 5,
-  'volume.announce': 4,
-  'volume.endTask': 3,
-  'volume.holders': 3,
-  'volume.lag': 5,
-  'volume.suspendFailover': 5,
-  'volume.acknowledge': 3,
-  'volume.switch': 4,
-  'volume.mirror': 4,
-  'volume.failover': 3,
-  'volume.autoFailover': 3,
-  'volume.recover': 3,
-  'volume.adopt': 3,
-  'volume.confirm': 3,
-  'volume.checkVersion': 5,
+export const copyCommandKinds = {
+  'volume.startTask': true,
+  'volume.startTasks': true,
+  'volume.verify': true,
+  'volume.moveCopy': true,
+  'volume.announce': true,
+  'volume.endTask': true,
+  'volume.holders': true,
+  'volume.lag': true,
+  'volume.suspendFailover': true,
+  'volume.acknowledge': true,
+  'volume.switch': true,
+  'volume.mirror': true,
+  'volume.failover': true,
+  'volume.autoFailover': true,
+  'volume.recover': true,
+  'volume.adopt': true,
+  'volume.confirm': true,
+  'volume.checkVersion': true,
 } as const;

@@ -15,9 +15,9 @@ export const isInherited = (uid: string, clusterId: string): boolean =>
 export const isUnconfirmed = ({ metadata, status }: Volume, clusterId: string): boolean =>
   isInherited(metadata.uid, clusterId) && status.confirmedIn !== clusterId;
 
-/** From level 5 on: another version than that of the restored state may have run on its data. */
+/** Another version than that of the restored state may have run on its data. */
 export const awaitsVersionCheck = (
   { metadata, status }: Volume,
-  { level, clusterId }: { readonly level: number; readonly clusterId: string },
+  { clusterId }: { readonly level: number; readonly clusterId: string },
 ): boolean =>
   status.phase === 'ready' && isInherited(metadata.uid, clusterId) && status.versionCheckedIn !== clusterId;

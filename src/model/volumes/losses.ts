@@ -28,7 +28,7 @@ export type Loss = NonNullable<Status['losses']>[number];
 const lossesMax = 4;
 
 /** Whether losses of this volume are recorded (G6). */
-export const recordsLosses = (volume: Volume, level: number): boolean => !isCache(volume);
+export const recordsLosses = (volume: Volume): boolean => !isCache(volume);
 
 /** Whether a backup is so much smaller than an earlier one that data may have been lost. Small volumes vary widely. */
 export const hasCollapsed = (beforeBytes: number, afterBytes: number): boolean =>

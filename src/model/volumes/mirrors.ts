@@ -68,7 +68,7 @@ export const mayWriteUnseen = ({ status: { device, fence } }: Volume): boolean =
  * Whether an image in the agent's directory would be write-through (M7). Nodes have no `weakness` below level
  * 5.
  */
-export const canWriteThrough = (node: Node, level: number): boolean =>
+export const canWriteThrough = (node: Node): boolean =>
   agentSupports(node, 'level5') &&
   obstacleToSync(node) === undefined &&
   node.status.sync?.weakness === undefined;

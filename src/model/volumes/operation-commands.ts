@@ -33,11 +33,11 @@ export type OperationRequest = {
       readonly sources: Readonly<Record<string, DataSource>>;
       readonly isOwnerOutdated?: true;
       readonly emptied?: readonly string[];
-      /** Level 5. The data is of an earlier volume of the same name. */
+      /** The data is of an earlier volume of the same name. */
       readonly isOfEarlier?: true;
-      /** Level 5. The services and jobs that get the version of the data. */
+      /** The services and jobs that get the version of the data. */
       readonly version?: readonly VersionChange[];
-      /** Level 5. Instead of `version`. */
+      /** Instead of `version`. */
       readonly otherVersion?: OtherVersionRequest;
     }
 );
@@ -51,7 +51,6 @@ export type OperationStep = { readonly name: string; readonly id: string } & (
       readonly kind: 'volume.commit';
       readonly generations: Readonly<Record<string, Pick<Generation, 'epoch' | 'number'>>>;
       readonly readAt?: Readonly<Record<string, string>>;
-      /** From level 5 on. */
       readonly marks?: Readonly<Record<string, OriginalMarks>>;
     }
   | { readonly kind: 'volume.abort'; readonly error: string }
@@ -76,12 +75,12 @@ export type OperationCommand =
     }
   | (Fenced & (OperationStep | Evacuation));
 
-export const operationCommandLevels = {
-  'volume.begin': 3,
-  'volume.convert': 4,
-  'volume.evacuate': 3,
-  'volume.stop': 3,
-  'volume.finish': 3,
-  'volume.commit': 3,
-  'volume.abort': 3,
+export const operationCommandKinds = {
+  'volume.begin': true,
+  'volume.convert': true,
+  'volume.evacuate': true,
+  'volume.stop': true,
+  'volume.finish': true,
+  'volume.commit': true,
+  'volume.abort': true,
 } as const;

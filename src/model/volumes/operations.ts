@@ -197,13 +197,13 @@ export function obstacleToOperation(intent: OperationIntent, rows: OperationRows
     intent.kind === 'move' ? obstacleInMirrors(intent, rows) : obstacleInLostOwner(intent, rows);
   if (unmirrored !== undefined) return unmirrored;
   if (convertedAppOf(intent.volumes) !== undefined) return obstacleToConversion(intent, app, rows);
-  const ignoresCordon = isRestoreOfUndo(intent, app, rows);
+  const ignoresCordon = isRestoreOfUndo(intent, app);
   // The target comes first: a user should not follow the hint about a tie only to learn that the target is too small.
   return obstacleAtTarget(app, intent.to, rows, { ignoresCordon }) ?? obstacleInTies(intent, app, rows);
 }
 
-/** An undo has stopped the app already, so from level 5 on it gets the node with the kept data even if that is cordoned. */
-const isRestoreOfUndo = ({ kind }: OperationIntent, { members }: App, { level }: OperationRows): boolean =>
+/** An undo has stopped the app already, so it gets the node with the kept data even if that is cordoned. */
+const isRestoreOfUndo = ({ kind }: OperationIntent, { members }: App): boolean =>
   kind === 'restore' && members.some((one) => activeUpdate(one)?.step === 'restoring');
 
 /** A failover or a restore may end on a node without synchronous volumes, but a move does not give them up. */
@@ -292,7 +292,7 @@ export function directoryLeftBehind({ members }: App, to: string): string | unde
   return undefined;
 }
 
-/** The volumes of the users that are neither part of the operation nor on its target. From level 4 on, one without data follows them. */
+/** The volumes of the users that are neither part of the operation nor on its target. One without data follows them. */
 export function volumesLeftBehind({ to, volumes }: OperationIntent, rows: OperationRows): readonly Volume[] {
   const names = new Set(volumes.map(({ metadata }) => metadata.name));
   return [...new Set(usersOf(volumes, rows).flatMap((member) => volumesOf(member, rows)))]

@@ -75,11 +75,8 @@ interface GroupVolume {
 export const followsGroup = ({ spec, status }: GroupVolume): boolean =>
   status?.fromImage !== undefined && spec.failover === undefined && spec.sync !== true;
 
-/** The volumes of a group whose `failover` counts. From level 4 on, expendable ones follow the others. */
-export function decidingVolumes<One extends GroupVolume>(
-  volumes: readonly One[],
-  level: number,
-): readonly One[] {
+/** The volumes of a group whose `failover` counts. Expendable ones follow the others. */
+export function decidingVolumes<One extends GroupVolume>(volumes: readonly One[]): readonly One[] {
   if (volumes.every(isExpendable)) return volumes;
   const kept = volumes.filter((one) => !isExpendable(one));
   return kept.every(followsGroup) ? kept : kept.filter((one) => !followsGroup(one));
@@ -88,9 +85,8 @@ export function decidingVolumes<One extends GroupVolume>(
 /** Volumes fail over together, so each must allow it, and the most cautious values apply. */
 export function automaticFailoverOf(
   group: readonly GroupVolume[],
-  level: number,
 ): Exclude<VolumePolicy['failover'], 'manual'> | undefined {
-  const volumes = decidingVolumes(group, level);
+  const volumes = decidingVolumes(group);
   const policies = volumes.map(({ spec }) => policyOf(spec).failover).filter((one) => one !== 'manual');
   if (policies.length < volumes.length) return undefined;
   return {
@@ -116,8 +112,8 @@ export const reliesOnCopy = ({ spec }: GroupVolume): boolean =>
  * lost, so it takes at most half of what `maxAgeSeconds` leaves after one interval between copies. Synchronous volumes have it only
  * while they lack a current mirror.
  */
-export function leaseSecondsOf(group: readonly GroupVolume[], level: number): number | undefined {
-  const failover = automaticFailoverOf(group, level);
+export function leaseSecondsOf(group: readonly GroupVolume[]): number | undefined {
+  const failover = automaticFailoverOf(group);
   const copied = group.some(reliesOnCopy)
     ? group.filter(reliesOnCopy)
     : group.filter(({ spec }) => spec.sync);

@@ -44,7 +44,7 @@ export function writersOf({ kind, spec }: Service | Job): Writers {
 }
 
 /** The most replicas that autoscaling may give `service`. Only one from an earlier release can have a higher `scale.max`. */
-export const autoscalingLimitOf = ({ spec }: Service, level: number, volumeOf: VolumeOf): number =>
+export const autoscalingLimitOf = ({ spec }: Service, volumeOf: VolumeOf): number =>
   exclusiveVolumesOf(spec, volumeOf).length > 0 ? Math.max(1, spec.replicas) : Infinity;
 
 /** An attempt that must end before `job` gets another one. A job that an earlier release has applied keeps its overlapping runs. */

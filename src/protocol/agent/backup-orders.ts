@@ -152,11 +152,11 @@ const snapshotSchema = z.strictObject({
   uid: z.string().max(64),
   /** Of a young volume, while the repository had backups of an earlier volume of its name. */
   isSuccessor: z.boolean(),
-  /** Level 5. The id of the version that has run on its data. Absent: it is unknown. */
+  /** The id of the version that has run on its data. Absent: it is unknown. */
   version: versionIdSchema.optional(),
-  /** Level 5. That of its order. */
+  /** That of its order. */
   lossTime: z.iso.datetime().optional(),
-  /** Level 5. Another side has made it (src/model/volumes/sides.ts). */
+  /** Another side has made it (src/model/volumes/sides.ts). */
   isOfOtherSide: z.literal(true).optional(),
 });
 
@@ -179,7 +179,7 @@ export const listBackups = agentCall({
   body: { repository: repositorySchema },
   result: {
     snapshots: z.array(snapshotSchema).max(snapshotsMax),
-    /** Level 5. Of the newest snapshots. */
+    /** Of the newest snapshots. */
     versions: versionSummariesSchema.optional(),
     error: errorSchema,
   },

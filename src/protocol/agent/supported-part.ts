@@ -14,7 +14,5 @@ export function supportedPart(known: ReadonlySet<Capability>, assigned: Assigned
 }
 
 /** False for a replica that an agent with the `known` capabilities must not run at all: it would lack its secrets, run another program, or start too early. */
-export const mayReceive = (
-  known: ReadonlySet<Capability>,
-  { workload, held, storedImage }: Assigned,
-): boolean => essentialIn(workload).every((field) => known.has(capabilities[field]));
+export const mayReceive = (known: ReadonlySet<Capability>, { workload }: Assigned): boolean =>
+  essentialIn(workload).every((field) => known.has(capabilities[field]));

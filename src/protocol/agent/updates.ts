@@ -36,7 +36,7 @@ const questionSchema = z.strictObject({
   seen: z.string().optional(),
   /** As nodes report them. The image must have all. */
   architectures: z.array(z.string()),
-  /** Those of the last response. From level 5 on. Only with it does the response have the fields of that level. */
+  /** Those of the last response. Only with it does the response have the fields of that level. */
   dates: datesSchema.optional(),
 });
 

@@ -27,10 +27,10 @@ import { deviceOrderSchema, deviceReportSchema } from './device-orders.ts';
 
 const listMax = 4_096;
 
-/** Level 4. The named disk that has the data. Absent: the default place. */
+/** The named disk that has the data. Absent: the default place. */
 const foundOn = z.string().max(63).optional();
 
-/** Level 5. The id of the version that has run on the data (versions.ts). Absent: it is unknown. */
+/** The id of the version that has run on the data (versions.ts). Absent: it is unknown. */
 const ranOnIt = versionIdSchema.optional();
 
 /** Sent to the owner, to each holder, and to the target of an operation. */
@@ -44,7 +44,7 @@ const groupOrderSchema = z.strictObject({
       keepBeforeRollout: z.int(),
       /** Its spec has `keepBeforeRollout`, so a rollout fails unless its data is kept. */
       isKeepRequired: z.literal(true).optional(),
-      /** Level 4. The named disk for data that the node creates. Existing data is used on whichever disk it is. */
+      /** The named disk for data that the node creates. Existing data is used on whichever disk it is. */
       disk: z.string().optional(),
       origin: originSchema.optional(),
       operation: operationSchema.optional(),
@@ -60,7 +60,7 @@ const groupOrderSchema = z.strictObject({
   fence: z.string().optional(),
   /** Ids of requested copies. Each ends when all holders have a generation that began after the request. */
   copyTasks: z.array(z.string()),
-  /** Level 4. Ids of requested verifications. Each is a copy before which the owner and all holders read their files. */
+  /** Ids of requested verifications. Each is a copy before which the owner and all holders read their files. */
   verifyTasks: z.array(z.string()).optional(),
   /** The holders that can keep a generation before a rollout. Always present at level 4, which permits its formats on the disk. */
   keepers: z.array(z.string()).optional(),
@@ -103,22 +103,22 @@ export const volumeOrdersShape = {
     .optional(),
   witnesses: z.array(witnessSchema).optional(),
   devices: z.array(deviceOrderSchema).optional(),
-  /** Level 4. The node's named disks. Absent: none. */
+  /** The node's named disks. Absent: none. */
   disks: z.array(z.strictObject({ name: z.string(), path: z.string() })).optional(),
   groups: z.array(groupOrderSchema),
   /** Copies that are no longer needed, unless they are newer than `epoch`. A directory of an earlier epoch is set aside. */
   discard: z.array(
     volumeEpochSchema.extend({
       origin: originSchema.optional(),
-      /** Level 4. `remove`: a holder has the same generation. `keep`: the volume has damage. Absent: the copy stays for a while. */
+      /** `remove`: a holder has the same generation. `keep`: the volume has damage. Absent: the copy stays for a while. */
       fate: z.enum(['remove', 'keep']).optional(),
     }),
   ),
-  /** Level 4. The uids of volumes that are unavailable or damaged. Their kept data may be all that is left, and does not expire. */
+  /** The uids of volumes that are unavailable or damaged. Their kept data may be all that is left, and does not expire. */
   endangered: z.array(z.string()).optional(),
-  /** Level 5. The kept data that another node must have, too. Not saved with the orders. Absent: none. */
+  /** The kept data that another node must have, too. Not saved with the orders. Absent: none. */
   keptTransfers: z.array(keptTransferSchema).optional(),
-  /** Level 5. After a restore of the cluster, no node starts these services and jobs until the leader has checked their version. */
+  /** After a restore of the cluster, no node starts these services and jobs until the leader has checked their version. */
   awaitingVersion: z.array(z.string()).optional(),
   /** Absent: none. */
   restic: backupOrdersSchema.optional(),
@@ -147,7 +147,7 @@ const volumeStateShape = {
   faults: z.array(faultSchema).max(listMax).optional(),
   /** Absent: an agent before 0.4.0. The directories, copies and kept data of a place that is missing are not reported. */
   places: z.array(placeSchema).max(placesMax).optional(),
-  /** Level 4. Of each named disk that is there. It never enters the log. */
+  /** Of each named disk that is there. It never enters the log. */
   space: z.array(diskSpaceSchema).max(placesMax).optional(),
   /** The node's clocks when it sent the report. */
   clock: z.strictObject({ wallMs: z.number(), uptimeMs: z.number() }).optional(),
@@ -168,15 +168,15 @@ const volumeStateShape = {
         ...volumeIdSchema.shape,
         disk: foundOn,
         version: ranOnIt,
-        /** Level 4. A new copy of the volume on this node starts from these files, and needs no space of its own. */
+        /** A new copy of the volume on this node starts from these files, and needs no space of its own. */
         isReusable: z.literal(true).optional(),
-        /** Level 4. The `rollout` of the order to keep it. */
+        /** The `rollout` of the order to keep it. */
         rollout: z.iso.datetime().optional(),
-        /** Level 5. It is from before a change of images, and stays only for a week. */
+        /** It is from before a change of images, and stays only for a week. */
         isExpiring: z.literal(true).optional(),
-        /** Level 5. It shares files with the live volume, and may lose them. */
+        /** It shares files with the live volume, and may lose them. */
         isShared: z.literal(true).optional(),
-        /** Level 5. It would share files with the volume after a failover to this node. */
+        /** It would share files with the volume after a failover to this node. */
         lacksPrecopy: z.literal(true).optional(),
       }),
     )

@@ -472,7 +472,7 @@ export class Session implements AgentSession {
         runtimes: isPlain ? runtimes.filter(isFirstRuntime) : runtimes,
         ...(!isPlain && {
           capabilities: listNames(this.capabilities),
-          ...(facts !== undefined && { facts: factsAt(this.#level, facts) }),
+          ...(facts !== undefined && { facts: factsAt(facts) }),
         }),
         running: hello.running.map(({ assignmentId }) => assignmentId),
       });

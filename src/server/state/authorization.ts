@@ -1,4 +1,4 @@
-// Denies the role `developer` what leads to root (privileged.ts), in a secure cluster from level 3 on.
+// Denies the role `developer` what leads to root (privileged.ts), in a secure cluster.
 // The check is in apply because the state may change between a check in the API and the entry. It examines the command
 // (command-roles.ts) and what that changed (change-roles.ts), so that it covers every way to write.
 

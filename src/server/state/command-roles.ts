@@ -24,12 +24,6 @@ type Roles<Body extends CommandBody> = {
 export type CommandRoles<Body extends CommandBody> = Roles<Exclude<Body, Fenced>> &
   Partial<Roles<Extract<Body, Fenced>>>;
 
-/** Apply at lower levels never changes (src/model/level.ts). */
-export const fromLevel4 =
-  <Command>(rule: Rule<Command>): Rule<Command> =>
-  (command, privileges) =>
-    rule(command, privileges);
-
 /** A command without an entry needs `admin`. */
 export function reasonForCommand(
   roles: CommandRoles<CommandBody>,

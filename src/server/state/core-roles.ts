@@ -6,7 +6,7 @@ import type { Reason } from '../../model/refusals/reason.ts';
 import { isAdminSetting } from '../../model/security/privileges.ts';
 import { namesWithData } from './apply/bind-to.ts';
 import { reasonForValue } from './change-roles.ts';
-import { type CommandRoles, fromLevel4, type Rule } from './command-roles.ts';
+import { type CommandRoles, type Rule } from './command-roles.ts';
 import { firstOf, type Privileges } from './privileged.ts';
 
 type Named = { readonly name: string };
@@ -60,17 +60,15 @@ export const coreRoles: CommandRoles<Exclude<CommandBody, FeatureCommand>> = {
   'service.delete': { name: service },
   // A developer may run a privileged job as it is, unless that cancels a run.
   'job.run': {
-    name: fromLevel4(replacesRun),
+    name: replacesRun,
     env: ({ name, env = {} }, privileges) =>
       Object.keys(env).length > 0 ? job(name, privileges) : undefined,
     args: ({ name, args = [] }, privileges) => (args.length > 0 ? job(name, privileges) : undefined),
-    input: fromLevel4(({ name, input }, privileges) =>
-      input?.data === '' ? undefined : job(name, privileges),
-    ),
+    input: ({ name, input }, privileges) => (input?.data === '' ? undefined : job(name, privileges)),
   },
   'job.delete': { name: 'developer' },
   'run.cancel': {
-    name: fromLevel4(({ name }, privileges) => job(privileges.rows.get('run', name)?.spec.job, privileges)),
+    name: ({ name }, privileges) => job(privileges.rows.get('run', name)?.spec.job, privileges),
   },
   'route.delete': { name: 'developer' },
   'setting.put': { name: setting, data: 'developer', staged: 'developer' },

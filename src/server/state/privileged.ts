@@ -1,5 +1,5 @@
 // The one definition of a privileged service or job: one through which a developer could reach root, or a secret of admins.
-// It holds in a secure cluster from level 3 on.
+// It holds in a secure cluster.
 //
 // P1. A program is privileged by its own fields (src/model/security/privileges.ts), or because it uses a reserved secret, or
 //     mounts data that a privileged one has left (src/features/volumes/apply-protection.ts), or belongs to the provider
@@ -196,7 +196,6 @@ export class Privileges {
   };
 
   #reasonFor(start: Member): Reason | undefined {
-    const { level } = this.rows;
     const expanded = new Set<Group>();
     const reached = [...this.#influencedBy(start, expanded)];
     const byFields = firstOf(reached, ([member, path]) => {

@@ -97,7 +97,7 @@ export const secretUsersIn = (
   objectKinds
     .flatMap((kind): readonly ObjectRow[] => (usesByKind[kind] === 'none' ? [] : rows.all(kinds[kind].table)))
     .flatMap((row) => secretUsesOf(row).flatMap((use) => (isWanted(use, row) ? { row, use } : [])))
-    .filter(({ use }) => true)
+    .filter(() => true)
     .sort((a, b) => purposes.indexOf(a.use.purpose) - purposes.indexOf(b.use.purpose));
 
 /** Looks up the object that reserves a secret for admins. */

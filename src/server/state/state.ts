@@ -273,7 +273,7 @@ export class State implements View {
     if (answer !== undefined) return { result: answer, changes: [] };
     const { result, sealed } = this.#execute(command, entry, origin?.role, run);
     this.#store(entry, sealed);
-    if (origin !== undefined) remember(operations, origin, entry, outcomeOf(command, result, this.level));
+    if (origin !== undefined) remember(operations, origin, entry, outcomeOf(command, result));
     return { result: withMessage(result), changes: sealed.changes };
   }
 

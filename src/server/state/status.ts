@@ -69,7 +69,7 @@ interface Tally extends Readonly<Record<'serving' | 'completed' | 'unready', Rea
 }
 
 /** Counts in a single pass, because every change of a replica recounts its whole service. */
-function tally({ metadata, status }: Service, { assignments, isNodeReady, level }: StatusOptions): Tally {
+function tally({ metadata, status }: Service, { assignments, isNodeReady }: StatusOptions): Tally {
   const serving = new Set<number>();
   const current = new Set<number>();
   const completed = new Set<number>();

@@ -7,7 +7,7 @@
 // N2. Its records depend only on the entries, so they are the same on a peer that applied all of them and on
 //     one that loaded a snapshot. A record has only the previous object; the new one is derived from later
 //     records.
-// N3. Every change with an index above `start` is present. From level 2 on, a record omits a spec that did
+// N3. Every change with an index above `start` is present. A record omits a spec that did
 //     not change, which is also derived from later records.
 // N4. An entry that changes more than `changeBytesMax` bytes is not recorded: the window restarts after it.
 

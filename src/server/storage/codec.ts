@@ -5,7 +5,7 @@
 import { Packr } from 'msgpackr';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { pack } from '../../lib/packing.ts';
-import { type Command, commandLevels, commandSchemaVersion } from '../../model/command.ts';
+import { type Command, commandKinds, commandSchemaVersion } from '../../model/command.ts';
 import type { CommandCodec } from '../peer/ports.ts';
 import { isInOrder } from '../state/row-codec.ts';
 
@@ -45,7 +45,7 @@ function unpack(packr: Packr, data: Uint8Array): unknown {
 function isKnown(value: unknown): value is Command {
   if (typeof value !== 'object' || value === null) return false;
   if (!('schema' in value) || value.schema !== commandSchemaVersion) return false;
-  return 'kind' in value && typeof value.kind === 'string' && Object.hasOwn(commandLevels, value.kind);
+  return 'kind' in value && typeof value.kind === 'string' && Object.hasOwn(commandKinds, value.kind);
 }
 
 /** A peer never skips a committed command: its state would differ from that of the others. */

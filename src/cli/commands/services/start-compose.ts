@@ -149,8 +149,8 @@ export class ComposeStart {
     const { draft } = this;
     const plan = this.#plan;
     await this.#confirmLosses(manifests);
-    const { nodes, level } = this.#state;
-    const suggestion = this.#protection.isAsked ? suggestSync(draft, nodes, level) : undefined;
+    const { nodes } = this.#state;
+    const suggestion = this.#protection.isAsked ? suggestSync(draft, nodes) : undefined;
     if (suggestion !== undefined) say(printable(suggestion));
     if (plan !== undefined && plan.rows.length > 0) {
       say(renderPlan(plan, { isRunning: !draft.data.isNew, isSecure: this.#state.cluster.isSecure }, style));
@@ -314,7 +314,7 @@ export class ComposeStart {
 
   /** Throws CONFLICT for an outdated original. */
   async #recogniseOriginals(node: string | undefined): Promise<ComposeDraft['notes']> {
-    const { level, volumes } = this.#state;
+    const { volumes } = this.#state;
     if (node === undefined) return [];
     const commandFor = (name: string): string =>
       protectCommandOf({ ...this.#request, options: { ...this.#request.options, name } });

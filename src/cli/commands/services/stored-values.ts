@@ -4,7 +4,7 @@
 //     configuration directory keeps a digest of each value with its version, and an unchanged secret is not set again.
 //     A digest in the cluster would let every viewer guess passwords.
 // S2. For the same reason, existing values are replaced only after a dry run, which needs the missing ones.
-// S3. From level 4 on, they are staged: the apply that follows rolls them out together with the manifest, as one revision.
+// S3. They are staged: the apply that follows rolls them out together with the manifest, as one revision.
 
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';

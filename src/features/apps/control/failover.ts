@@ -113,7 +113,7 @@ function forecastNow(group: VolumeGroup, facts: SurvivalFacts): Forecast {
   const target = chooseTarget(planFailover(group, nameOf(group), facts, true));
   if (typeof target === 'string') return { to: undefined, obstacles: [], refusal: target };
   const to = target.node;
-  if (automaticFailoverOf(group.volumes, facts.view.level) === undefined) return { to, obstacles: [] };
+  if (automaticFailoverOf(group.volumes) === undefined) return { to, obstacles: [] };
   if (isDown(group.node, facts.view)) return { to, obstacles: [nodeDown(group, choice.reason)] };
   if (mirrorObstacles(group, facts).length > 0) return { to, obstacles: [] };
   const copy = chooseCopy(group, lastWriteMs, facts);
@@ -159,9 +159,7 @@ function settingObstacles(
   if (volumes.every(isDisposable))
     return [{ kind: 'cache', message: `${volumesHave(volumes)} \`copies: 0\`, and would start empty`, hint }];
   const uncopied = volumes.filter((one) => !isCopied(one) && !isDisposable(one));
-  const manual = decidingVolumes(volumes, view.level).filter(
-    (one) => isCopied(one) && !failsOverByItself(one.spec),
-  );
+  const manual = decidingVolumes(volumes).filter((one) => isCopied(one) && !failsOverByItself(one.spec));
   const obstacles: Obstacle[] = [];
   if (uncopied.length > 0)
     obstacles.push({ kind: 'no-copy', message: `${volumesHave(uncopied)} \`copies: 0\``, hint });

@@ -49,16 +49,16 @@ export function quorumObstacles(name: string, facts: SurvivalFacts): readonly Ob
   const hasSurvivor = cluster.peers.some(
     (peer) => !peer.witness && !runsOn(peer, node) && absenceOf(peer) === undefined,
   );
-  return [hasSurvivor ? takeover : fewVoters(message, facts)];
+  return [hasSurvivor ? takeover : fewVoters(message)];
 }
 
 /** Two voters fail twice as often as one, so they are never enough, wherever they run. */
 export const twoVoters = (facts: SurvivalFacts): readonly Obstacle[] =>
   facts.cluster.quorum.voters === 2
-    ? [fewVoters('the cluster has no quorum without either of its two voters', facts)]
+    ? [fewVoters('the cluster has no quorum without either of its two voters')]
     : [];
 
-const fewVoters = (message: string, { view }: SurvivalFacts): Obstacle => ({
+const fewVoters = (message: string): Obstacle => ({
   kind: 'quorum',
   message,
   hint: `${addMachineHint}, until there are three voters`,

@@ -73,7 +73,7 @@ function startTimeout(
   const { name } = service.metadata;
   const progressing = conditionOf(service, progressingType);
   if (progressing?.reason === 'DeadlineExceeded') return `${name}: ${progressing.message}`; // V1
-  const { deadlineSeconds } = rolloutRules(service.spec, view.level);
+  const { deadlineSeconds } = rolloutRules(service.spec);
   const hasDeadline =
     (isRolledOut || progressing?.status === 'False') && awaited(service, view) === undefined;
   const limitMs = hasDeadline ? deadlineSeconds * 1_000 : updateDeadlines.startingMs; // V3

@@ -41,7 +41,7 @@ export const volumeEpoch = ({ metadata: { name, uid }, status: { epoch } }: Volu
 export const isCopied = ({ spec }: Volume): boolean => policyOf(spec).copies > 0;
 
 /** On a single machine the default of one copy cannot be met. That is no fault, except below level 5 after the loss of a holder. */
-export const expectsHolder = ({ spec, status }: Volume, view: View): boolean =>
+export const expectsHolder = ({ spec }: Volume, view: View): boolean =>
   workersOf(view.nodes.values()).length > 1 || spec.copies !== undefined;
 
 export const copiesWanted = ({ volumes }: VolumeGroup): number =>

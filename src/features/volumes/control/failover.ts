@@ -5,7 +5,7 @@
 // `isFailoverDue`, and so do the warnings and forecasts, at any time. Both take their targets from
 // failover-plan.ts.
 //
-// A1. The target has a whole copy of each volume of the group that has copies. From level 4 on, the others
+// A1. The target has a whole copy of each volume of the group that has copies. The others
 //     start empty, which needs the user's consent unless they are expendable. If the owner is up and still
 //     has such a volume, it stays there, unless it is a cache.
 // A2. No choice is made while a holder that is not down has yet to report, or has lost contact: it may have
@@ -150,7 +150,7 @@ export function chooseCopy(group: VolumeGroup, lastSignMs: number, facts: Volume
   const lostSeconds = lostSecondsOf(group, candidate, lastSignMs, facts);
   if (lostSeconds === Infinity)
     return refusal(`the copy on ${candidate.to} has a date in the future, so its age is unknown`);
-  const { maxAgeSeconds = 0 } = automaticFailoverOf(group.volumes, facts.view.level) ?? {};
+  const { maxAgeSeconds = 0 } = automaticFailoverOf(group.volumes) ?? {};
   if (lostSeconds <= maxAgeSeconds)
     return {
       kind: 'chosen',
@@ -195,7 +195,7 @@ function obstacleToAutomatic(group: VolumeGroup, facts: VolumeFacts): string | u
   const { node, volumes, users } = group;
   const { view } = facts;
   const manual =
-    decidingVolumes(volumes, view.level).find(({ spec }) => !failsOverByItself(spec)) ??
+    decidingVolumes(volumes).find(({ spec }) => !failsOverByItself(spec)) ??
     volumes.find((one) => !isCopied(one) && !isExpendable(one));
   if (manual !== undefined)
     return `the volume ${manual.metadata.name} has \`${isCopied(manual) ? 'failover: manual' : 'copies: 0'}\``;
@@ -245,7 +245,7 @@ export function failureTimeMs(group: VolumeGroup, facts: VolumeFacts): number {
 export function isFailoverDue(group: VolumeGroup, facts: VolumeFacts): boolean {
   const { node, volumes } = group;
   const { view, states } = facts;
-  const policy = automaticFailoverOf(volumes, view.level);
+  const policy = automaticFailoverOf(volumes);
   if (policy === undefined) return false;
   const target = losslessTargetOf(volumes);
   if (target !== undefined) return isPromotionDue(group, target, facts);

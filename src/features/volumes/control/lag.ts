@@ -47,13 +47,13 @@ export class LagBounds {
   }
 
   stepsOf(group: VolumeGroup): readonly VolumeStep[] {
-    const { view, states } = this.#facts;
+    const { states } = this.#facts;
     const isRenewing = states.hadContact(group.node) && states.silentMs(group.node) < limits.nodeUnknownMs;
     const volumes = group.volumes.filter(reliesOnCopy);
     if (!isRenewing || volumes[0]?.status.fence?.acknowledged !== true) return [];
     for (const [key, { untilMs }] of this.#grants)
       if (untilMs + limits.nodeUnknownMs <= this.#nowMs()) this.#grants.delete(key);
-    const scale = lagScaleOf(group, view.level);
+    const scale = lagScaleOf(group);
     const bounds = holdersOf(group)
       .map((holder) => [holder, this.#boundOf(volumes, holder, scale)] as const)
       .filter(([, seconds]) => seconds <= scale.secondsMax);
@@ -86,8 +86,8 @@ export class LagBounds {
 }
 
 /** A step is longer than the interval between copies, even if it then exceeds the maximum. */
-function lagScaleOf({ volumes }: VolumeGroup, level: number): LagScale {
-  const { maxAgeSeconds = 0 } = automaticFailoverOf(volumes, level) ?? {};
+function lagScaleOf({ volumes }: VolumeGroup): LagScale {
+  const { maxAgeSeconds = 0 } = automaticFailoverOf(volumes) ?? {};
   const { leaseSeconds = 0 } = volumes[0]?.status.fence ?? {};
   const secondsMax = maxAgeSeconds - leaseSeconds;
   const interval = Math.min(...volumes.filter(reliesOnCopy).map(({ spec }) => policyOf(spec).everySeconds));

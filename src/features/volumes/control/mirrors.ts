@@ -82,7 +82,7 @@ function nextMirrorChange(
     // Without a report on its image, only the agent's own directory is known.
     const isUnsure =
       isSilent || other === 'failed'
-        ? row !== undefined && (volume.spec.disk !== undefined || !canWriteThrough(row, view.level))
+        ? row !== undefined && (volume.spec.disk !== undefined || !canWriteThrough(row))
         : mayLackWrites(volume, facts);
     const hasCrashed = row !== undefined && deviceReportOn(group.node, volume, facts)?.isSuspect === true;
     return { kind: isUnsure || hasCrashed ? 'renew' : 'release' }; // M7, M8
@@ -163,7 +163,7 @@ function chooseMirror(
       canRun(group, name, view) || (name === present && isSettling),
       isHolder || !isMixed(group),
       name === present,
-      canWriteThrough(node, view.level),
+      canWriteThrough(node),
       status.arch === view.nodes.get(group.node)?.status.arch,
       !isHolder,
       isTrustedWith(group, name, view),

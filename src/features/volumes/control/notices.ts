@@ -16,7 +16,7 @@ const noticesOf = ({ metadata }: Volume, states: VolumeStates): readonly VolumeN
 export const damageOf = (volume: Volume, states: VolumeStates): VolumeNotice | undefined =>
   noticesOf(volume, states).find(({ kind }) => kind === 'damage');
 
-export function noticeSteps({ volumes }: VolumeGroup, { view, states }: VolumeFacts): readonly VolumeStep[] {
+export function noticeSteps({ volumes }: VolumeGroup, { states }: VolumeFacts): readonly VolumeStep[] {
   return volumes.flatMap((volume) =>
     noticesOf(volume, states)
       .slice(0, copyLimits.noticesMax)

@@ -207,7 +207,7 @@ function fateOfDiscardedCopy(
   volume: Volume,
   node: string,
   group: VolumeGroup,
-  { view, states }: VolumeFacts,
+  { states }: VolumeFacts,
 ): CopyOrders['discard'][number]['fate'] {
   const copy = copyIn(states.current.get(node), volume.metadata);
   if (copy === undefined) return undefined;

@@ -28,7 +28,7 @@ export function suspensionSteps(group: VolumeGroup, peers: Peers, facts: VolumeF
   const { node, volumes } = group;
   if (!states.current.has(node)) return [];
   const isSuspended =
-    automaticFailoverOf(volumes, view.level) !== undefined &&
+    automaticFailoverOf(volumes) !== undefined &&
     (lacksVoters(group, peers, view) ||
       (isFailoverSuspended(volumes) && !wouldFailOverIfFenced(group, facts)));
   if (volumes.every(({ status }) => (status.failoverSuspended === true) === isSuspended)) return [];
@@ -36,7 +36,7 @@ export function suspensionSteps(group: VolumeGroup, peers: Peers, facts: VolumeF
 }
 
 /** Whether the cluster has too few voters for an automatic failover of this group. */
-export function lacksVoters({ node, users }: VolumeGroup, peers: Peers, { level, nodes }: View): boolean {
+export function lacksVoters({ node, users }: VolumeGroup, peers: Peers, { nodes }: View): boolean {
   const voters = peers.filter(({ voter }) => voter);
   const owner = nodes.get(node);
   if (voters.length >= tolerantVoters || owner === undefined) return false;

@@ -74,10 +74,9 @@ export async function withVersions(
 }
 
 /** The field of a restore that leaves the version as it is, if that of `entry` differs. `entry` is from {@link withVersions}. */
-export function otherVersionField(
-  { level }: View,
-  { id, kind, version }: Pick<Restorable, 'id' | 'kind' | 'version'>,
-): { readonly otherVersion?: OtherVersionRequest } {
+export function otherVersionField({ id, kind, version }: Pick<Restorable, 'id' | 'kind' | 'version'>): {
+  readonly otherVersion?: OtherVersionRequest;
+} {
   const services = (version?.differences ?? [])
     .filter(({ name, stays }) => stays !== true && jobNameOf(name) === undefined)
     .map(({ name }) => name);

@@ -40,7 +40,7 @@ export function excessOf({ service, slots, view, pass }: Omit<Situation, 'rollou
       !old.some(serves) && (current === undefined || !(serves(current) || isEnded(current))),
   );
   const blocks = (one: Assignment, { index, current }: Slot): boolean =>
-    mustEndFirst(service, index, [one], view.level).length > 0 ||
+    mustEndFirst(service, index, [one]).length > 0 ||
     (current === undefined &&
       pass.wouldPlace(service, index, []).kind === 'unplaced' &&
       pass.wouldPlace(service, index, [one]).kind === 'placed');

@@ -159,7 +159,7 @@ function start(
   const { revision } = earlier.status;
   const successors = liveIn(slot).filter(({ spec }) => spec.revision > revision);
   const blockers = new Set([
-    ...mustEndFirst(earlier, index, view.assignmentsOfService(service.metadata.name), view.level),
+    ...mustEndFirst(earlier, index, view.assignmentsOfService(service.metadata.name)),
     ...(runsAlone(service) ? successors : []),
   ]);
   if (blockers.size === 0 && !slot.isVacating) {

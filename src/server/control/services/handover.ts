@@ -63,7 +63,7 @@ export function handOver(handover: Handover): readonly ControlCommand[] {
   const releases = held.flatMap(({ current }) => {
     if (current === undefined) return [];
     if (isBoundElsewhere(service, current.spec)) return stopping(current, service, 'data-elsewhere');
-    if (predecessorsOf(service, current, siblings, view.level).length > 0) return [];
+    if (predecessorsOf(service, current, siblings).length > 0) return [];
     const node = view.nodes.get(current.spec.node);
     const fits =
       node !== undefined && !lacksCapacity(service, node, view.assignmentsOfNode(current.spec.node));

@@ -85,7 +85,7 @@ export function relocate({ service, misplaced, view, pass }: Relocating): {
   readonly commands: readonly ControlCommand[];
   readonly obstacle: Obstacle | undefined;
 } {
-  const { strategy, surge, unavailable } = rolloutRules(service.spec, view.level);
+  const { strategy, surge, unavailable } = rolloutRules(service.spec);
   const hasData = misplaced.some((one) => sharesData(service, one));
   const startsFirst = strategy === 'rolling' && surge > 0 && !hasData; // M2
   const stopsSome = strategy === 'rolling' && !startsFirst;

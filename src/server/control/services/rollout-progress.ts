@@ -71,7 +71,7 @@ export function progressOf(input: ProgressInput): RolloutProgress {
   const { service, slots, view, wallMs, ledSinceMs } = input;
   const { metadata, spec, status } = service;
   const current = currentOf(slots);
-  const rules = rolloutRules(spec, view.level, {
+  const rules = rolloutRules(spec, {
     hasImageCheck: current.some(hasImageCheck),
     isFromGit: service.status.commit !== undefined,
   });

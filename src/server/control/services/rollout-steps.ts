@@ -134,7 +134,7 @@ const isHeldCreation = (command: ControlCommand): boolean =>
   command.kind === 'assignment.create' && command.held === true;
 
 const blockersOf = (index: number, { service, view }: Planning): readonly Assignment[] =>
-  mustEndFirst(service, index, view.assignmentsOfService(service.metadata.name), view.level);
+  mustEndFirst(service, index, view.assignmentsOfService(service.metadata.name));
 
 /** Whether replica `index` stops first whatever its image declares (S5, S8). */
 const mustStopFirst = (service: Service, index: number): boolean =>

@@ -37,7 +37,7 @@ export function turnOf({ service, rollout, failed, view }: Turning): RolloutComm
   if (isOver || rules.onFailure === 'stop') return undefined;
   if (hold === 'paused' || revision?.reverts !== undefined) return undefined; // T2
   const revisions = view.revisionsOf(service.metadata.name);
-  const target = revertTarget(service, revisions, view.level, (table, name) => {
+  const target = revertTarget(service, revisions, (table, name) => {
     const version = view.table(table).get(name)?.metadata.resourceVersion;
     return version === undefined ? undefined : Number(version);
   });

@@ -1,4 +1,4 @@
-// The node of an app (src/model/scheduling/app.ts), from level 3 on.
+// The node of an app (src/model/scheduling/app.ts).
 // Y1. The entry that gives an app another node asks its replicas on all other nodes to stop.
 // Y2. A member that joins an app takes over its node, and one that leaves it forgets the node.
 // Y3. A request that would pin the members of an app to different nodes is refused.

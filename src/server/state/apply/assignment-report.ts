@@ -39,8 +39,7 @@ export function reportAssignments(overlay: Overlay, command: CommandOf<'assignme
     const isOver = report.state === 'exited' || report.state === 'failed';
     // A3: the report of a crash may be in flight when the replica is asked to stop.
     const isStopped =
-      assignment.spec.desired === 'stopped' &&
-      (report.reason === 'STOPPED' || !mayRunAgain(overlay, reported));
+      assignment.spec.desired === 'stopped' && (report.reason === 'STOPPED' || !mayRunAgain(reported));
     if (isOver && (isStopped || hasNeverRun(assignment, report))) overlay.delete(assignment);
     else overlay.put('assignment', reported);
   }
@@ -74,7 +73,7 @@ function maybeRecordTried(overlay: Overlay, replica: Assignment): void {
 const hasNeverRun = ({ spec }: Assignment, { reason, message }: AssignmentReport): boolean =>
   spec.evicted === true && reason === 'STOPPED' && message === undefined;
 
-function withReport(assignment: Assignment, report: AssignmentReport, { level, time }: Overlay): Assignment {
+function withReport(assignment: Assignment, report: AssignmentReport, { time }: Overlay): Assignment {
   const added = sinceLevel3(assignment, report, time);
   // The ports stay open while a container or its agent restarts.
   const exposed = report.exposed ?? assignment.status.exposed;

@@ -12,7 +12,7 @@ export function askToStop(overlay: Overlay, assignment: Assignment, cause: StopC
   const { state } = assignment.status;
   const alone = withdrawn(overlay, assignment);
   const hasStopped = state === 'lost' || state === 'exited' || state === 'failed';
-  if (hasStopped && !mayRunAgain(overlay, assignment)) overlay.delete(assignment);
+  if (hasStopped && !mayRunAgain(assignment)) overlay.delete(assignment);
   else {
     const { readySince: _readySince, ...status } = assignment.status;
     const stopCause = alone.spec.stopCause ?? cause;
@@ -25,4 +25,4 @@ export function askToStop(overlay: Overlay, assignment: Assignment, cause: StopC
 }
 
 /** A3. Whether the agent may have started the replica since its last report. */
-export const mayRunAgain = (overlay: Overlay, assignment: Assignment): boolean => isReserving(assignment);
+export const mayRunAgain = (assignment: Assignment): boolean => isReserving(assignment);

@@ -3,21 +3,21 @@
 //     may run next to it (succession.ts).
 // A2. The observed status comes only from an agent's reports; a report older than the last is ignored.
 // A3. An assignment that was asked to stop stays, with its ports and capacity, until its end is reported.
-//     From level 2 on, a crash does not count as that end: its agent may have restarted it before it received
+//     A crash does not count as that end: its agent may have restarted it before it received
 //     the stop.
 // A4. A lost assignment returns only when its node registers (node.ts); until then its reports are ignored.
 // A5. Changed health checks and a changed `onIsolation` apply to the replicas of the current revision,
 //     without a restart.
-// A6. From level 2 on, an assignment records whether it is ready, and since when by the leader's clock.
+// A6. An assignment records whether it is ready, and since when by the leader's clock.
 // A7. A replica is preempted only by a service of higher priority.
 // A8. No replica of a service with `recreate` starts while another one still stands in for it, or one of
 //     another revision remains.
-// A9. From level 3 on, a bound replica is placed only on its node, and starts only after the last one with
+// A9. A bound replica is placed only on its node, and starts only after the last one with
 //     its data has exited. A held replica may be placed before that: A8 and A9 then apply to its release.
 // A10. A replica of an app is placed only on the node of the app, and is moved and preempted only with all others
 //      (app.ts).
 // A11. No replica starts while an operation of its volume suspends it (src/model/volumes/operations.ts).
-// A12. A replica runs the current revision, or from level 4 on the last good one (../last-good.ts).
+// A12. A replica runs the current revision, or the last good one (../last-good.ts).
 // A13. A trial never starts, so it needs no slot, and A8 to A10 do not apply to it (src/model/services/trials.ts).
 // A14. No replica starts while a predecessor on another node may still run on its lease (src/model/services/leases.ts).
 
@@ -188,12 +188,7 @@ export function releaseAssignment(overlay: Overlay, command: CommandOf<'assignme
     return stale(`assignment "${command.assignmentId}" has changed`);
   }
   const { held: _held, ...spec } = assignment.spec;
-  const [first] = predecessorsOf(
-    service,
-    assignment,
-    overlay.assignmentsOfService(spec.service),
-    overlay.level,
-  );
+  const [first] = predecessorsOf(service, assignment, overlay.assignmentsOfService(spec.service));
   if (first !== undefined) return stale(['must-end-first', first.metadata.name]);
   const node = overlay.get('node', spec.node);
   if (node === undefined || lacksCapacity(service, node, overlay.assignmentsOfNode(spec.node))) {
@@ -276,7 +271,7 @@ function obstacleToSlot(overlay: Overlay, service: Service, replica: NewReplica)
   }
   if (isBoundElsewhere(service, replica)) return ['bound-elsewhere', boundNode(service, index) ?? '']; // A9
   if (replica.held === true) return undefined;
-  const [first] = mustEndFirst(service, index, overlay.assignmentsOfService(name), overlay.level); // A8, A9
+  const [first] = mustEndFirst(service, index, overlay.assignmentsOfService(name)); // A8, A9
   return first && ['must-end-first', first.metadata.name];
 }
 

@@ -1,4 +1,4 @@
-// `bindTo` of an apply, from level 4 on: the writable directories of new services and jobs are on that node.
+// `bindTo` of an apply: the writable directories of new services and jobs are on that node.
 //
 // T1. It binds only a service or job that has no binding, and has not run with its directories. So it never moves data away, and
 //     repeating it changes nothing.

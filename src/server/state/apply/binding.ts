@@ -1,4 +1,4 @@
-// Creates and releases the bindings of services and jobs (src/model/services/binding.ts), from level 3 on.
+// Creates and releases the bindings of services and jobs (src/model/services/binding.ts).
 //
 // D1. A replica binds when its agent reports a start, or when its node goes down and it may have started.
 // D2. A report never moves a binding that is in use: only `orion unbind` does.
@@ -7,12 +7,12 @@
 //     same name and image volumes.
 // D5. If some replicas are stranded, `orion unbind` applies only to those: the others keep their bindings.
 // D6. For a member of an app, `orion unbind` applies to all members.
-// D7. `orion unbind` never releases a `ready` volume. Any other has no data yet, and follows the bindings. From level 4 on, the
+// D7. `orion unbind` never releases a `ready` volume. Any other has no data yet, and follows the bindings. The
 //     directories of a service with a volume go first, and the volume follows by a move, a failover or a restore.
 
 import { limits } from '../../../lib/limits.ts';
 import type { ApplyResult } from '../../../model/command.ts';
-import { asService, isAttempt, jobNameOf, serviceNameOf } from '../../../model/jobs/jobs.ts';
+import { asService, isAttempt, jobNameOf } from '../../../model/jobs/jobs.ts';
 import type { Assignment, Job, Node, Service } from '../../../model/objects.ts';
 import { indexesOf } from '../../../model/scheduling/every-node.ts';
 import {

@@ -1,4 +1,4 @@
-// Decides whether an attempt that its node could not start is placed again without using a retry, from level 3 on. Its run then
+// Decides whether an attempt that its node could not start is placed again without using a retry. Its run then
 // stays active, so a message of a queue keeps its delivery, too.
 // F1. It must be certain that the program did not run, and never will.
 // F2. Another attempt must have a chance: an untried node could take it, or the cause is the disk, for which the run can wait. So a

@@ -1,10 +1,10 @@
-// Pins revisions to images, from level 3 on.
+// Pins revisions to images.
 // I1. The first image that a replica reports becomes the pin of its revision, and later replicas use it.
 // I2. A later revision may inherit the pin (inherited-image.ts).
-// I3. A revision from below level 3 only records its latest image, for an undo or a revert. From level 4 on,
-//     so does one with `pull: always`, and both are pinned to that image when the next revision begins.
+// I3. A revision from below level 3 only records its latest image, for an undo or a revert.
+//     So does one with `pull: always`, and both are pinned to that image when the next revision begins.
 // I4. So is a replica of theirs that fails over to a node which has fetched the image. That node lacks the tag.
-//     Any other gets it as a fallback. From level 5 on, the record keeps only the nodes of the latest replicas, which tells the two apart.
+//     Any other gets it as a fallback. The record keeps only the nodes of the latest replicas, which tells the two apart.
 
 import type { Assignment, Service, ServiceSpec } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
@@ -23,8 +23,8 @@ export function recordImage(overlay: Overlay, replica: Assignment, { id, digests
   const row = overlay
     .revisionsOf(spec.service)
     .find(({ serviceUid, revision }) => serviceUid === spec.serviceUid && revision === spec.revision);
-  if (row === undefined || (hasFallback(overlay, row) && !isActiveReplica(replica))) return;
-  const forgetsNodes = status.image === undefined && hasFallback(overlay, row); // I4
+  if (row === undefined || (hasFallback(row) && !isActiveReplica(replica))) return;
+  const forgetsNodes = status.image === undefined && hasFallback(row); // I4
   if (!forgetsNodes && row.image?.nodes[spec.node] === id) return;
   const pinned = isPinned(row) ? row.image : undefined;
   const nodes = { ...(forgetsNodes ? activeNodesOf(overlay, row) : row.image?.nodes), [spec.node]: id };
@@ -33,8 +33,7 @@ export function recordImage(overlay: Overlay, replica: Assignment, { id, digests
 }
 
 /** Whether replicas of an unpinned revision can fall back to its recorded image (I4). */
-const hasFallback = ({ level }: Overlay, row: RevisionRow): boolean =>
-  !isPinned(row) && (row.image?.digests.length ?? 0) > 0;
+const hasFallback = (row: RevisionRow): boolean => !isPinned(row) && (row.image?.digests.length ?? 0) > 0;
 
 function activeNodesOf(overlay: Overlay, { service, image }: RevisionRow): RevisionPin['nodes'] {
   const active = new Set(
@@ -92,7 +91,7 @@ function imageFieldsOf(overlay: Overlay, service: Service, row: RevisionRow, nod
   const plain = pinFor(row, node);
   if (plain.pin !== undefined) return pinOrTag(overlay, row, { node, pin: plain.pin });
   if (row.image === undefined) return { ...plain, ...fallbackTo(imageBeforePull(overlay, row)) };
-  if (!hasFallback(overlay, row)) return plain;
+  if (!hasFallback(row)) return plain;
   const { id, digests, nodes } = row.image;
   const isAway = (name: string): boolean => {
     const status = overlay.get('node', name)?.status;

@@ -1,4 +1,4 @@
-// Strict isolation in apply, from level 5 on (src/model/scheduling/isolation.ts).
+// Strict isolation in apply (src/model/scheduling/isolation.ts).
 //
 // I1. Each node records whether isolation is strict, because the filters of the scheduler read no settings.
 // I2. Neither the setting nor a manifest isolates an app that runs on a node that cannot enforce it. The app would look closed, stay

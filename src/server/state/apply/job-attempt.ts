@@ -115,7 +115,7 @@ export function placeAttempt(overlay: Overlay, command: CommandOf<'run.place'>):
       ),
       ...mountRulesFor(overlay, job),
       ...keepForAttempt(overlay, job, run, command.node),
-      ...(isolationOf(job.spec, overlay.level) === 'stop' && { onIsolation: 'stop' }),
+      ...(isolationOf(job.spec) === 'stop' && { onIsolation: 'stop' }),
       ...assignGpus(free.gpus, job.spec),
     }),
     status: { state: 'pending', sequence: 0, ports: {}, restarts: 0 },
@@ -181,7 +181,7 @@ export function reportAttempt(overlay: Overlay, reported: Assignment, report: As
   }
 }
 
-/** Only the stop of an app, from level 5 on, gives an attempt this cause. */
+/** Only the stop of an app, gives an attempt this cause. */
 const isInterrupted = ({ run, attempt }: Found, { spec }: Assignment): boolean =>
   spec.stopCause === 'unwanted' && isActiveState(attempt.state) && run.spec.cancelledBy === undefined;
 

@@ -25,7 +25,7 @@ function withPin(overlay: Overlay, job: Job, spec: Assignment['spec']): Assignme
     const pin = pinFor(withRecordAsPin(row), spec.node);
     return { ...spec, workload: { ...spec.workload, image: row.spec.image }, ...pin };
   }
-  if (!keepsImage(overlay, job) || pullsAlways(job) || spec.storedImage !== undefined) return spec;
+  if (!keepsImage(job) || pullsAlways(job) || spec.storedImage !== undefined) return spec;
   const { lastImage } = job.status;
   if (lastImage === undefined) {
     const left = leftUpdatesOf(overlay, job.metadata.owner ?? '').findLast(
@@ -49,7 +49,7 @@ export function recordJobImage(
   const run = overlay.get('run', spec.workload.run?.name ?? '');
   const job = run && overlay.get('job', run.spec.job);
   const name = spec.workload.image;
-  if (job === undefined || name === undefined || name !== job.spec.image || !keepsImage(overlay, job)) return;
+  if (job === undefined || name === undefined || name !== job.spec.image || !keepsImage(job)) return;
   const lastImage = { name, id: image.id, digests: image.digests, node: spec.node, tagged };
   if (!same(job.status.lastImage, lastImage))
     overlay.put('job', { ...job, status: { ...job.status, lastImage } });
@@ -59,5 +59,4 @@ export function recordJobImage(
 const withRecordAsPin = (row: RevisionRow): RevisionRow =>
   row.image === undefined ? row : { ...row, image: { ...row.image, isInherited: true } };
 
-const keepsImage = ({ level }: Overlay, { spec }: Job): boolean =>
-  spec.image !== undefined && isTiedToNode(spec);
+const keepsImage = ({ spec }: Job): boolean => spec.image !== undefined && isTiedToNode(spec);

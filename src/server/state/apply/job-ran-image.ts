@@ -1,4 +1,4 @@
-// Records which image a job has run, from level 5 on, so that the data of its app is kept before another one starts (rollout-keep.ts).
+// Records which image a job has run, so that the data of its app is kept before another one starts (rollout-keep.ts).
 
 import type { AssignmentReport } from '../../../model/command.ts';
 import { jobNameOf } from '../../../model/jobs/jobs.ts';

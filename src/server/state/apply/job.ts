@@ -4,7 +4,7 @@
 // J2. A tick is settled in the entry that creates its run or reports it as missed. A duplicate command, from
 //     any leader, was planned against other settled periods and is refused.
 // J3. Changing a job does not affect its existing attempts; later ones run the new spec.
-// J4. From level 3 on, the first tick of a blocked job (src/model/jobs/blocked.ts) creates a run that waits, so that the job catches up.
+// J4. The first tick of a blocked job (src/model/jobs/blocked.ts) creates a run that waits, so that the job catches up.
 
 import { present } from '../../../lib/assert.ts';
 import type { Issue } from '../../../lib/errors.ts';

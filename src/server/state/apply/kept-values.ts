@@ -1,4 +1,4 @@
-// Keeps the settings and imported secrets that revisions ran with, from level 4 on.
+// Keeps the settings and imported secrets that revisions ran with.
 //
 // K1. A revision runs its copy of a value if it has one, and otherwise the current value.
 // K2. A revision copies its settings when the next one begins, or when one of them is staged for the next apply.
@@ -25,7 +25,6 @@ export interface Import {
 
 /** Whether `service` gets a new value with its manifest, so that both are one revision. */
 export const awaitsApply = (
-  { level }: Overlay,
   { metadata }: Service,
   staged: true | undefined,
   from: Import | undefined,

@@ -1,5 +1,5 @@
 // Records in the last complete revision of a service that a later version has run on its data (G2 of last-good.ts): a later revision
-// of the service, or a member of its app that is part of the same update and writes to the same data. From level 5 on, it
+// of the service, or a member of its app that is part of the same update and writes to the same data. It
 // also records whether that version had another image (../later-images.ts).
 
 import type { Assignment, Service } from '../../../model/objects.ts';

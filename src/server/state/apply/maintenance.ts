@@ -1,4 +1,4 @@
-// Node maintenance, from level 2 on: operators' requests for a node, and the result of its drain.
+// Node maintenance: operators' requests for a node, and the result of its drain.
 // M1. The whole state of a drain is in the node's row, so the next leader continues it.
 // M2. An operator's label takes precedence over the agent's. The agent's labels are removed where the agent
 //     is started.
@@ -189,7 +189,7 @@ export function letResume(overlay: Overlay, name: string, users: readonly Servic
   const { deadline } = node.spec.drain ?? {};
   if (deadline !== undefined && Date.parse(deadline) <= overlay.timeMs) return;
   const names = new Set([...(node.status.resumable ?? []), ...users.map(({ metadata }) => metadata.name)]);
-  // An app starts only on a node that all its members may use, so from level 4 on its jobs count.
+  // An app starts only on a node that all its members may use, so its jobs count.
   const isJob = (one: string): boolean => overlay.get('job', jobNameOf(one) ?? '') !== undefined;
   const resumable = [...names].filter((one) => overlay.get('service', one) !== undefined || isJob(one));
   overlay.put('node', { ...node, status: withField(node.status, 'resumable', resumable) });

@@ -4,9 +4,9 @@
 //     failed rollout (R6 of revision.ts).
 // M3. Only owners named in the request are pruned.
 // M4. Every setting and secret that a service uses exists, and is within the limits.
-// M5. From level 4 on, a manifest asks for the current settings and secrets, also after an undo. An edit, which has a
+// M5. A manifest asks for the current settings and secrets, also after an undo. An edit, which has a
 //     precondition, changes what runs, and keeps its values.
-// M6. From level 4 on, a possible fix of a failed service begins a revision, so that the earlier failure no longer counts.
+// M6. A possible fix of a failed service begins a revision, so that the earlier failure no longer counts.
 
 import type { Issue } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
@@ -174,7 +174,7 @@ function unmetForOne(overlay: Overlay, command: CommandOf<'manifest.apply'>): Ap
     ...jobs.map(({ name }) => ({ table: 'job' as const, name })),
   ]);
   const hasMore = command.manifests.some(
-    ({ routes, jobs, sections }) => (routes ?? sections ?? undefined) !== undefined,
+    ({ routes, sections }) => (routes ?? sections ?? undefined) !== undefined,
   );
   if (only === undefined || others.length > 0 || hasMore || command.prune)
     return refused('INVALID', ['precondition-needs-one', overlay.level]);

@@ -1,4 +1,4 @@
-// The shared networks of a service in an apply, from level 4 on (src/model/network/shared-networks.ts).
+// The shared networks of a service in an apply (src/model/network/shared-networks.ts).
 
 import { MiB } from '../../../lib/limits.ts';
 import type { ApplyResult, ManifestService } from '../../../model/command.ts';

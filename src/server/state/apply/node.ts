@@ -4,13 +4,13 @@
 // N2. A replica that has exited permanently stays as reported, whatever happens to its node: it is not run a
 //     second time.
 // N3. A lost replica that still runs returns by the rules of returning.ts; otherwise it is dropped, and its agent stops it.
-// N4. From level 2 on, a lost replica that runs at most once outlives its node's row, and stays when its node
+// N4. A lost replica that runs at most once outlives its node's row, and stays when its node
 //     returns without it, because a replacement would run it again. Its agent is asked to stop it, and
 //     reports how it ended.
 // N5. A node's cordon, drain and labels (maintenance.ts) survive a new registration, and a witness stays one.
 // N6. A node's architecture is its label `arch`, unless its agent or an operator sets another value.
 // N7. A replica that should stop is removed if the node registers without it. But its agent may be starting
-//     it, so from level 2 on it stays until the agent reports (A3 of assignment.ts).
+//     it, so it stays until the agent reports (A3 of assignment.ts).
 // N8. A lost replica never returns on a node that its app has left.
 // N9. An unreachable node loses only the replicas that may run twice. Like a node that is down, it returns by registering.
 // N10. A node that is removed while it is not down loses its credentials and its session at once. If it has replicas or volumes, its
@@ -121,7 +121,7 @@ export function registerNode(overlay: Overlay, command: CommandOf<'node.register
         overlay.put('assignment', { ...rest, spec: { ...spec, evicted: true } }); // N4
       } else overlay.delete(assignment);
     } else if (assignment.spec.desired === 'stopped' && !stillRuns) {
-      if (mayRunAgain(overlay, assignment)) overlay.put('assignment', withSequenceReset(assignment)); // N7
+      if (mayRunAgain(assignment)) overlay.put('assignment', withSequenceReset(assignment)); // N7
       else overlay.delete(assignment);
     }
   }

@@ -6,7 +6,7 @@
 //     peers of different versions may respond differently.
 // N3. A key whose earliest possible use predates the retained operations is refused, because there is no way
 //     to know whether it was used.
-// N4. From level 4 on, the record of a refusal has its reason, and no text. Below, it has the text in the
+// N4. The record of a refusal has its reason, and no text. Below, it has the text in the
 //     wording of the releases, because their peers compare state hashes with this one.
 
 import { unreachable } from '../../../lib/assert.ts';
@@ -128,7 +128,7 @@ type Outcome = Pick<
   'code' | 'status' | 'message' | 'reason' | 'object' | 'changes' | 'members' | 'leader'
 >;
 
-export function outcomeOf(command: CommandBody, result: ApplyResult, level: number): Outcome {
+export function outcomeOf(command: CommandBody, result: ApplyResult): Outcome {
   if (command.kind === 'leadership.moved') {
     return { code: 'OK', status: 200, leader: { after: command.after, before: command.before } };
   }

@@ -1,4 +1,4 @@
-// Pipelines, from level 3 on: the outputs of runs, and the input that they become along `after`.
+// Pipelines: the outputs of runs, and the input that they become along `after`.
 // P1. An output is stored in the entry that records its attempt's success, and copied into the next run in the entry that creates
 //     that run. So retries, new leaders and pruning do not change an input.
 // P2. Where branches join, runs that descend from different runs of one job are not combined. Otherwise one failure in a branch

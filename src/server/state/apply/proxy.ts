@@ -1,4 +1,4 @@
-// The proxies of nodes, from level 2 on, as their agents report them.
+// The proxies of nodes, as their agents report them.
 
 import type { ApplyResult } from '../../../model/command.ts';
 import { proxyType } from '../../../model/scheduling/node.ts';

@@ -1,4 +1,4 @@
-// From level 3 on, refuses a new service that would write to the data of one that its owner no longer lists. That is a
+// Refuses a new service that would write to the data of one that its owner no longer lists. That is a
 // rename, and without `prune` both would run. With it, the new one waits for the end of the old one (assignment.ts).
 
 import type { Issue } from '../../../lib/errors.ts';

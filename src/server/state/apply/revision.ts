@@ -6,12 +6,12 @@
 //     that another revision overtook is superseded.
 // R4. The row of the current revision has the spec that was last requested in it, including labels, placement
 //     and replicas.
-// R5. From level 2 on, the last good revision is also kept, however many have failed since: a failed
-//     rollout reverts to it. From level 5 on, so are those that the undo of a recent change of the image needs.
+// R5. The last good revision is also kept, however many have failed since: a failed
+//     rollout reverts to it. So are those that the undo of a recent change of the image needs.
 // R6. A revision that a failed rollout restored is marked as such until a user applies the same spec, or
 //     changes it.
 // R7. A later revision wakes a sleeping service: only a replica can show whether the revision works.
-// R8. From level 4 on, a revision includes its settings and imported secrets (kept-values.ts). Other values are another
+// R8. A revision includes its settings and imported secrets (kept-values.ts). Other values are another
 //     version, which an undo takes back.
 
 import { limits } from '../../../lib/limits.ts';
@@ -124,7 +124,7 @@ export function beginRevision(
     result: 'progressing',
     ...(repeats !== undefined && { repeats }),
     ...(reverts !== undefined && { reverts }),
-    level,
+    ...(level >= 3 && { level }), // A revert repeats the level of its target, and rows below level 3 name none.
     ...(commit !== undefined && { commit }),
     ...(image !== undefined && { image: { ...image, isInherited: true } }),
     ...(pushed !== undefined && { pushed }),

@@ -3,13 +3,13 @@
 // K1. They are the replicas of a rollout in progress, or of one that has completed with zero replicas. That includes members of an app
 //     that mount nothing: a migration may reach its database over the network.
 // K2. A revert, an undo, a restart and a change of values run a known program, and keep nothing. A restart that pulls the image does.
-//     From level 4 on, so do the others if their program has never completed a rollout: it may be about to run for the first time.
+//     So do the others if their program has never completed a rollout: it may be about to run for the first time.
 // K3. A retry keeps its data too, which an earlier attempt may have migrated. So `since` names when the last good program was first
 //     rolled out, and the agent spares the first generation after that.
 // K4. The first replicas of an app that `orion start --protect` has just converted keep nothing. They run the program that wrote the
 //     data, and a kept generation would be a third copy of it, after the original and the volume.
 // K5. An update has kept the data itself, while the whole app was stopped. After a failover, that may be lost with its node.
-// K6. From level 5 on, the order lists the earlier edits, so that the agent spares the data from before any other rollout for a week.
+// K6. The order lists the earlier edits, so that the agent spares the data from before any other rollout for a week.
 //     Replicas that may start another image without such a rollout, as in an undo or with `pull: always`, let the agent compare images.
 // K7. A new image may reach any volume of its app over the network. So a service also has those of other groups kept, and so does a job.
 

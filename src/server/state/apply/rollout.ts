@@ -1,6 +1,6 @@
 // Rollouts in progress: users' requests for them, and the revert of a failed one.
 // L1. A revert is a new revision, made in one entry. It adopts the replicas that still run exactly its spec,
-//     without stopping or starting them. From level 4 on, they must also run its image.
+//     without stopping or starting them. They must also run its image.
 // L2. Of several such replicas with one index it adopts one, preferably a ready one (A1 of assignment.ts).
 // L3. A pause and a promotion end with their rollout: the next revision starts without them.
 
@@ -57,7 +57,7 @@ function hold(overlay: Overlay, service: Service, action: Exclude<RolloutAction,
       return updateRollout(overlay, service, others);
     }
     case 'promote': {
-      if (rolloutRules(service.spec, overlay.level).canary === undefined) {
+      if (rolloutRules(service.spec).canary === undefined) {
         const { name } = service.metadata;
         return refused('CONFLICT', ['no-canary', name]);
       }
@@ -142,7 +142,7 @@ function plannedFor(
 }
 
 function targetOf(overlay: Overlay, service: Service): RevisionRow | Reason {
-  return revertTarget(service, overlay.revisionsOf(service.metadata.name), overlay.level, (table, name) => {
+  return revertTarget(service, overlay.revisionsOf(service.metadata.name), (table, name) => {
     const version = overlay.get(table, name)?.metadata.resourceVersion;
     return version === undefined ? undefined : Number(version);
   });

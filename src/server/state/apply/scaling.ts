@@ -27,7 +27,7 @@ export function autoscaleService(overlay: Overlay, command: CommandOf<'service.a
   ) {
     return stale(`service "${command.service}" has changed`);
   }
-  const limit = autoscalingLimitOf(service, overlay.level, (name) => overlay.get('volume', name));
+  const limit = autoscalingLimitOf(service, (name) => overlay.get('volume', name));
   const replicas = Math.min(withinScale(scale, command.replicas), limit);
   if (replicas === service.spec.replicas) return { kind: 'done' };
   const scaled: Service = { ...service, spec: { ...service.spec, replicas } };

@@ -2,7 +2,7 @@
 // holds its content.
 // E1. A secret that is in use cannot be deleted, or made so large that a service could not run.
 // E2. Setting a secret again creates, in the same entry, a new revision of every service that uses it: apply
-//     cannot tell whether the content has changed. From level 4 on, an imported secret waits for the service's manifest.
+//     cannot tell whether the content has changed. An imported secret waits for the service's manifest.
 
 import type { ApplyResult, Refusal } from '../../../model/command.ts';
 import type { Job, Secret } from '../../../model/objects.ts';
@@ -47,7 +47,7 @@ export function putSecret(overlay: Overlay, command: CommandOf<'secret.put'>, fr
   // E2
   for (const service of users) {
     if (!isKept) repeatRevision(overlay, service);
-    else if (!awaitsApply(overlay, service, staged, from)) rollOutValue(overlay, service, 'secrets', name);
+    else if (!awaitsApply(service, staged, from)) rollOutValue(overlay, service, 'secrets', name);
   }
   return { kind: 'object', created: existing === undefined, object: secret };
 }
@@ -99,7 +99,7 @@ function refusedDeletion(overlay: Overlay, secret: Secret): ApplyResult | undefi
   const inUse = refusedInUse(secret, owners.length > 0 ? owners : routes);
   if (inUse !== undefined) return inUse;
   const [other] = rows
-    .filter(({ kind }) => true)
+    .filter(() => true)
     .toSorted((a, b) => rankOf(a) - rankOf(b) || (a.metadata.name < b.metadata.name ? -1 : 1));
   if (other === undefined) return undefined;
   return refused('CONFLICT', ['secret-needed', name, other.kind, other.metadata.name]);

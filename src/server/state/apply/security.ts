@@ -7,7 +7,7 @@
 // Y5. It is kept as long as a service secret is sealed with it.
 // Y6. An invitation leads to one other, however often its machines retry: the one that they did not receive
 //     is dropped. So there are never more open invitations than were created.
-// Y7. From level 3 on, an ordinary rotation revokes no token. Dropping the old keys on request revokes
+// Y7. An ordinary rotation revokes no token. Dropping the old keys on request revokes
 //     everything that they could vouch for.
 
 import { limits } from '../../../lib/limits.ts';

@@ -1,7 +1,7 @@
 // Settings: named texts that users put and delete, and that services use.
 // T1. A setting that a service or job uses cannot be deleted, or changed so that its user could not run.
 // T2. A changed text creates, in the same entry, a new revision of every service that uses it, which replaces
-//     its replicas. From level 4 on, so does a text that differs from the one that a service has kept, and an imported text
+//     its replicas. So does a text that differs from the one that a service has kept, and an imported text
 //     waits for the service's manifest.
 
 import type { ApplyResult } from '../../../model/command.ts';
@@ -44,7 +44,7 @@ export function putSetting(overlay: Overlay, command: CommandOf<'setting.put'>, 
   for (const service of users) {
     const kept = currentOf(overlay, service)?.kept;
     if ((keptSetting(kept, name) ?? existing?.spec.data) === data) continue;
-    if (awaitsApply(overlay, service, staged, from)) keepSettings(overlay, service.metadata.name);
+    if (awaitsApply(service, staged, from)) keepSettings(overlay, service.metadata.name);
     else rollOutValue(overlay, service, 'settings', name);
   }
   return { kind: 'object', created: existing === undefined, object: setting };

@@ -8,7 +8,7 @@
 // U3. A job or a new service of the app that names the same image runs the updated one, too.
 // U4. So does a service that is created again after its deletion, as long as the app has data (left-updates.ts).
 //
-// From level 5 on, the last two also hold for an image that no update has chosen.
+// The last two also hold for an image that no update has chosen.
 
 import type { Service, ServiceSpec } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';

@@ -61,7 +61,6 @@ export const workloadNow = (overlay: Overlay, spec: ServiceSpec, kept?: KeptValu
     workloadWith(
       spec,
       (name) => keptSetting(kept, name) ?? overlay.get('setting', name)?.spec.data,
-      overlay.level,
       (name) => keptSecret(kept, name) ?? secretFacts(overlay)(name),
     ),
   );

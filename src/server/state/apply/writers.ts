@@ -1,4 +1,4 @@
-// Keeps each service and job at one writer on an exclusive volume (src/model/volumes/writers.ts), from level 4 on.
+// Keeps each service and job at one writer on an exclusive volume (src/model/volumes/writers.ts).
 //
 // W1. A request is refused if it gives a service or job more such writers than one, and more than it had.
 // W2. A revert cannot be refused, so it lowers the number of replicas instead.

@@ -73,7 +73,7 @@ export async function findHome(planning: Planning, known: string | undefined): P
   };
 }
 
-async function leftoversOn(node: string, { client, draft, level }: Planning): Promise<Leftovers | undefined> {
+async function leftoversOn(node: string, { client, draft }: Planning): Promise<Leftovers | undefined> {
   const { composeName: name, composeServices, reviewsAll } = draft.data;
   if (!reviewsAll) return undefined;
   const services = composeServices.map(({ title, images }) => ({ name: title, images: [...images] }));

@@ -14,9 +14,8 @@ const databases =
 export function suggestSync(
   { services, data, directory }: ComposeDraft,
   nodes: readonly Node[],
-  level: number,
 ): string | undefined {
-  if (nodes.filter((node) => canWriteThrough(node, level)).length < 2) return undefined;
+  if (nodes.filter((node) => canWriteThrough(node)).length < 2) return undefined;
   const volumes = new Set(
     services
       .filter((service) => databases.test(shortNameOf(String(service.get('image')))))
