@@ -25,6 +25,7 @@ import { revisionWithData } from '../../state/later-images.ts';
 import { rowsOf } from '../../state/rows.ts';
 import { same } from '../../state/same.ts';
 import { type ControlCommand, creation, rolloutKey, stopping } from '../plan.ts';
+import { preempt } from '../scheduler/preemption.ts';
 import { awaited } from './dependencies.ts';
 import { isMisplaced } from './relocation.ts';
 import type { Situation } from './rollout-steps.ts';
@@ -140,11 +141,13 @@ function isMissing(slot: Slot, { revision, failure }: Fallback): boolean {
 
 /** F3: the slot is empty, and only the last good version fits a node. */
 function fitsNoNode(slot: Slot, good: LastGood, situation: Situation): boolean {
-  const { service, pass } = situation;
+  const { service, view, pass } = situation;
   if (liveIn(slot).length > 0 || slot.isVacating) return false;
   const placement = pass.wouldPlace(service, slot.index, []);
   if (placement.kind === 'placed' || placement.isProvisional) return false;
   if (placement.lacksCapacity && outlook(service, slot, situation) !== 'never') return false;
+  // The rollout has emptied the slot in order to preempt, and would stop the last good version again.
+  if (preempt(service, { index: slot.index, own: [] }, { view, pass }) !== undefined) return false;
   return pass.wouldPlace(good.service, slot.index, []).kind === 'placed';
 }
 
