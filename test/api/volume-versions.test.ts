@@ -33,9 +33,9 @@ function recordOf(world: CopyWorld): string {
   return present(recordTextOf(members.map(({ member }) => member)), 'it has a record');
 }
 
-const agentsWith = (text: string): Pick<Agents, 'call' | 'supports'> => ({
+const agentsWith = (text: string): Pick<Agents, 'call' | 'isConnected'> => ({
   call: (async () => ({ text })) as Agents['call'],
-  supports: () => true,
+  isConnected: () => true,
 });
 
 /** Version 2 runs. The newer backup of each volume is of version 1, and the older one of an earlier release. */

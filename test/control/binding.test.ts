@@ -67,7 +67,7 @@ test.each([
 test('a shared mount at the path of an image volume releases the replica', async () => {
   const world = await running({ image: 'volume:1' });
   world.data = () => ({ mounts: [], imageVolumes: [] });
-  const mounts = [{ source: '/mnt/nfs', target: '/var/db/', shared: true }] as const;
+  const mounts = [{ source: '/mnt/nfs', target: '/var/db/', shared: true as const }];
   world.providePaths({ mounts });
   await world.deploy({ image: 'volume:1', mounts });
   await world.pullPlug('n1');

@@ -61,7 +61,7 @@ export class UpdateWorld extends OperationWorld {
     view: this.lab.state,
     states: this.states,
     agents: {
-      supports: (node: string) => this.control.liveNodes.has(node),
+      isConnected: (node: string) => this.control.liveNodes.has(node),
       call: async (node: string, { request }: { request: string }, body: never, options?: CallOptions) => {
         this.calls.push(request);
         if (!this.control.liveNodes.has(node)) return undefined;
