@@ -172,7 +172,7 @@ function reportEverything({ reportAll, departure, modules }: Components): undefi
 
 function buildHello(
   options: AgentOptions,
-  { agentId, supervisor, desired, inventory, session, modules }: Components,
+  { agentId, supervisor, desired, inventory, modules }: Components,
   localAddress: string | undefined,
 ): AgentUp {
   const digest = modules.network.digest;
@@ -190,7 +190,7 @@ function buildHello(
       pid === undefined || startedAt === undefined ? [] : [{ assignmentId, pid, startedAt }],
     ),
     ...(desired.version === undefined ? {} : { lastVersion: desired.version }),
-    ...inventory.helloFor(session.capabilities),
+    ...inventory.hello(),
     ...(digest !== undefined && { network: digest }),
   };
 }

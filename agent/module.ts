@@ -9,9 +9,9 @@ import type { SharedParts } from './shared-parts.ts';
 
 /** What every module gets. */
 export interface ModuleHost extends SharedParts, Pick<MessageHandlers, 'serve' | 'on'> {
-  /** Returns false without a session, or if the leader lacks the capability of the message. */
+  /** Returns false without a session. */
   readonly send: (message: AgentUp) => boolean;
-  readonly session: Pick<Session, 'capabilities' | 'canSend' | 'findNewLeader'>;
+  readonly session: Pick<Session, 'hasMetPeer' | 'canSend' | 'findNewLeader'>;
   /** The supervisor needs the steps of the modules, so this must not be called while they are created. */
   readonly supervisor: () => Supervisor;
   /** All replicas on this node, running or not. The same restriction applies. */

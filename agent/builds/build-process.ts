@@ -13,7 +13,6 @@ export interface BuildRequest extends Pick<EngineBuild, 'recipe' | 'mark' | 'uli
   /** Path of the source archive. */
   readonly archive: string;
   readonly dockerfile: Dockerfile;
-  /** A released agent, which may start this build's process during an upgrade, passes none of these three. */
   readonly bases?: EngineBuild['bases'];
   readonly cacheScope?: string;
   readonly memoryBytes?: number;

@@ -2,7 +2,6 @@
 // without a restart.
 
 import { isDeepStrictEqual } from 'node:util';
-import type { Capability } from '../../src/model/capabilities.ts';
 import type { Runtime as RuntimeName } from '../../src/model/objects.ts';
 import { engineProblemCharsMax, type MachineFacts } from '../../src/model/scheduling/machine-facts.ts';
 import type { AgentUp } from '../../src/protocol/agent/agent.ts';
@@ -47,17 +46,14 @@ export class Inventory {
     clearTimeout(this.#timer);
   }
 
-  /** `known`: capabilities of the peer. */
-  helloFor(known: ReadonlySet<Capability>): Pick<Extract<AgentUp, { type: 'hello' }>, 'runtimes' | 'facts'> {
+  hello(): Pick<Extract<AgentUp, { type: 'hello' }>, 'runtimes' | 'facts'> {
     this.#reported = this.#current;
-    const { devices = [], git: _git, ...older } = this.#facts;
-    this.#reportedDevices = devices;
-    const sync = { sync: this.#sync };
+    this.#reportedDevices = this.#facts.devices ?? [];
     const isolationProblem = this.#isolationProblem;
     const isolation = isolationProblem !== undefined && { isolationProblem };
     return {
       runtimes: [...this.#installed],
-      facts: { ...this.#facts, ...sync, ...isolation },
+      facts: { ...this.#facts, sync: this.#sync, ...isolation },
     };
   }
 

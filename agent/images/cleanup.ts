@@ -73,7 +73,7 @@ export class ImageCleanup implements Lifecycle {
     await this.#disk.makeSpaceFor(spareReserve);
   }
 
-  /** Resolves with whether any image is gone. Without a leader of level 5, none is. */
+  /** Resolves with whether any image is gone. Without a leader, none is. */
   async #removeSpare(): Promise<boolean> {
     const results = await Promise.all(
       (await this.#batches()).map((images) => this.#removeSpareAmong(images)),

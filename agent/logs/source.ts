@@ -23,8 +23,6 @@ export interface OneLogOptions {
   readonly reader: LogReader;
   /** The log may still grow, and the reader follows it. */
   readonly isFollowed: () => boolean;
-  /** Whether the peer accepts unknown fields. */
-  readonly isTolerant: () => boolean;
 }
 
 export class OneLog implements LogSource {
@@ -39,7 +37,7 @@ export class OneLog implements LogSource {
   }
 
   next(linesMax: number): NextLines {
-    const { index, reader, isTolerant } = this.#options;
+    const { index, reader } = this.#options;
     const isFollowed = this.#options.isFollowed(); // Checked before reading, so that the last lines are included.
     const read = reader.next({ linesMax: linesMax - (reader.isBehind ? 1 : 0), withRest: !isFollowed });
     const lines = read.lines.map(({ text, timeMs }) => ({
@@ -53,7 +51,7 @@ export class OneLog implements LogSource {
       const time = new Date((read.lines[0]?.timeMs ?? Date.now()) - 1).toISOString();
       const about = skipped < 10_000 ? '' : 'about '; // C4 of cut.ts
       const line = `[orion] ${about}${skipped} ${skipped === 1 ? 'line' : 'lines'} of replica ${index} skipped: they were written faster than they could be sent`;
-      return { lines: [{ index, time, line, ...(isTolerant() && { skipped }) }, ...lines], state: 'more' };
+      return { lines: [{ index, time, line, skipped }, ...lines], state: 'more' };
     }
     if (!read.isAtEnd) return { lines, state: 'more' };
     return { lines, state: isFollowed ? 'waiting' : 'ended' };

@@ -188,8 +188,7 @@ export class LogStreams implements Lifecycle {
   }
 
   #logOf(index: number, reader: LogReader, isFollowed: () => boolean): LogSource {
-    const isTolerant = (): boolean => true;
-    return new OneLog({ index, reader, isFollowed, isTolerant });
+    return new OneLog({ index, reader, isFollowed });
   }
 
   #pump(stream: Stream, endMs: number): void {

@@ -309,7 +309,7 @@ export class Network implements Lifecycle {
     }
   }
 
-  /** N4. The list of members shows that the cluster is secure and at level 4. */
+  /** N4. The list of members shows that the cluster is secure. */
   get #lacksCertificate(): boolean {
     if (this.#rows.version === undefined || this.#members === undefined) return false;
     return this.#options.proxyCredentials.current === undefined && !this.#mayBorrow && !this.#link.isOpen;

@@ -101,17 +101,6 @@ export function withWarnings(status: Status, warnings: readonly string[] = []): 
   return { ...status, ...shortened([status.message ?? [], lines].flat().join('\n')) };
 }
 
-/** For a peer of the first release, which rejects unknown fields. */
-export function forFirstRelease({
-  data: _data,
-  image: _image,
-  tagged: _tagged,
-  preparation: _preparation,
-  ...status
-}: Status): Status {
-  return withoutReadiness(status);
-}
-
 const withoutReadiness = ({ ready: _ready, ...status }: Status): Status => status;
 
 function withReadiness(status: Status, health: HealthReport | undefined): Status {

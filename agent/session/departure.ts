@@ -7,11 +7,11 @@ import { agentLimits } from '../limits.ts';
 import type { Session } from './session.ts';
 
 export class Departure {
-  readonly #session: Pick<Session, 'send' | 'capabilities'>;
+  readonly #session: Pick<Session, 'send' | 'hasMetPeer'>;
   #isLeaving = false;
   #settle: () => void = () => {};
 
-  constructor(session: Pick<Session, 'send' | 'capabilities'>) {
+  constructor(session: Pick<Session, 'send' | 'hasMetPeer'>) {
     this.#session = session;
   }
 
@@ -37,8 +37,8 @@ export class Departure {
     this.#settle();
   }
 
-  /** A peer of an earlier version would not understand it. */
   #announce(): void {
-    this.#session.send({ type: 'shutdown' });
+    if (this.#session.hasMetPeer) this.#session.send({ type: 'shutdown' });
+    else this.#settle();
   }
 }

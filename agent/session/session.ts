@@ -20,22 +20,17 @@ import {
   announcedCapabilities,
   buildHeaders,
   capabilitiesHeader,
-  type Capability,
+  isTooOld,
   parseCapabilities,
   parseTolerant,
   relayHeader,
 } from '../../src/model/capabilities.ts';
-import { supportedLevel } from '../../src/model/level.ts';
+import { oldestRelease, supportedLevel } from '../../src/model/level.ts';
 import type { SignedTakeover } from '../../src/model/takeover.ts';
 import { version } from '../../src/model/version.ts';
 import { buildOf } from '../../src/platform/build.ts';
 import { openWebSocket } from '../../src/platform/net/peer-sockets.ts';
-import {
-  type AgentDown,
-  agentDownSchema,
-  type AgentUp,
-  reportCapabilities,
-} from '../../src/protocol/agent/agent.ts';
+import { type AgentDown, agentDownSchema, type AgentUp } from '../../src/protocol/agent/agent.ts';
 import { problemSchema } from '../../src/protocol/api/problem-schema.ts';
 import { agentLimits } from '../limits.ts';
 import { bootSeconds } from '../replicas/lease.ts';
@@ -91,13 +86,15 @@ type State =
     }
   | { readonly kind: 'stopped' };
 
+const peerTooOld = `this peer runs a release before ${oldestRelease}, beside which orion ${version} does not run: upgrade the peers`;
+
 export class Session {
   /** They get the messages that follow the welcome. */
   readonly handlers: MessageHandlers;
   readonly #options: SessionOptions;
   #state: State = { kind: 'stopped' };
   readonly #build = buildOf(version);
-  #capabilities: ReadonlySet<Capability> = new Set();
+  #hasMetPeer = false;
   readonly #search = new LeaderSearch((url) => this.#open(url, false));
   readonly #ownEnd = new OwnEnd();
   #receivedMs = 0;
@@ -118,11 +115,9 @@ export class Session {
     this.#connect();
   }
 
-  /** False if there is no session (E4), or if the leader does not know the message. */
+  /** False if there is no session (E4). */
   send(message: AgentUp): boolean {
     if (this.#state.kind !== 'live') return false;
-    const capability = reportCapabilities.get(message.type);
-    if (capability !== undefined && !this.#capabilities.has(capability)) return false;
     const { socket } = this.#state;
     if (socket.bufferedAmount > limits.agentQueueBytesMax) {
       this.#leave('the leader is not reading; the send buffer is full', 0);
@@ -132,9 +127,9 @@ export class Session {
     return true;
   }
 
-  /** The capabilities that the peer announced. Newer fields are sent only if it supports them. */
-  get capabilities(): ReadonlySet<Capability> {
-    return this.#capabilities;
+  /** Whether any peer has accepted a connection since the agent started. */
+  get hasMetPeer(): boolean {
+    return this.#hasMetPeer;
   }
 
   /** False while the send buffer is full. */
@@ -211,7 +206,9 @@ export class Session {
     socket.on('upgrade', (response) => {
       if (!isCurrent()) return;
       this.#ownEnd.onConnected(response.socket);
-      this.#capabilities = parseCapabilities(response.headers[capabilitiesHeader]);
+      if (isTooOld(parseCapabilities(response.headers[capabilitiesHeader])))
+        return this.#leave(peerTooOld, this.#options.peers.refused());
+      this.#hasMetPeer = true;
     });
     socket.on('open', () => isCurrent() && this.#greet(socket, url));
     socket.on('pong', (data) => {

@@ -1,4 +1,4 @@
-// The variables of a replica that its build gets. From feature level 3 they are part of the key of the build (versions.ts), so they leave out
+// The variables of a replica that its build gets. They are part of the key of the build (versions.ts), so they leave out
 // what differs between replicas of one service, or between runs of one job. A build never gets secrets or ports, nor the
 // paths of volumes: it runs before they are verified.
 

@@ -347,7 +347,7 @@ export class TrialRun {
    */
   #needsInternet(member: Member, problem: string): boolean {
     const { purpose, baseline } = this.#options;
-    // A leader of 0.4.0 does not say which images are new, so any service may be what the trial is about.
+    // Without the images that run now, any service may be what the trial is about.
     if (purpose === 'update' && this.#services.every(({ running }) => running === undefined)) return false;
     const isLenient =
       purpose === 'update' ? baseline === undefined : purpose === 'restore' && member.after.length === 0;

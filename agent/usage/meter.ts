@@ -44,7 +44,6 @@ interface Saved {
   readonly at: number;
   readonly node: Series<NodeName>;
   readonly replicas: Readonly<Record<string, Series<ReplicaName>>>;
-  /** Older agents neither write nor read it. */
   readonly trends?: SavedTrends;
 }
 

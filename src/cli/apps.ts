@@ -7,7 +7,7 @@ import { collectionOf, type ObjectKind } from '../model/kinds.ts';
 import { namePattern } from '../model/names.ts';
 import { nearest } from '../views/nearest.ts';
 import { findObject } from './commands/inspect/observe.ts';
-import { listIfKnown } from './connection/endpoints.ts';
+import { listItems } from './connection/endpoints.ts';
 import { parseName } from './kinds.ts';
 
 type Kinds = readonly [ObjectKind, ...ObjectKind[]];
@@ -17,7 +17,7 @@ export const appNameIn = (text: string): string | undefined => /^apps?\/([^/]+)$
 
 /** The members of all apps. */
 export async function readMembers(client: OrionClient): Promise<readonly AppMember[]> {
-  return [...(await listIfKnown(client, 'services')), ...(await listIfKnown(client, 'jobs'))];
+  return [...(await listItems(client, 'services')), ...(await listItems(client, 'jobs'))];
 }
 
 /** The app of the member called `name`, or else the one with a similar name. */

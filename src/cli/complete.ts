@@ -139,11 +139,7 @@ export class CompleteCommand extends OrionCommand {
       case 'run':
         return asCandidates(await this.#names('Run', line));
       case 'workload': {
-        // Peers of the first release do not support jobs.
-        const [services, jobs] = await Promise.all([
-          this.#names('Service', line),
-          this.#names('Job', line).catch(() => []),
-        ]);
+        const [services, jobs] = await Promise.all([this.#names('Service', line), this.#names('Job', line)]);
         return asCandidates([...services, ...jobs.map((name) => `job/${name}`)]);
       }
       case 'node':

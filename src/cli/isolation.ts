@@ -1,12 +1,10 @@
 // Strict isolation in commands: the list of what it changes, the offer to turn it on, and its part of `orion why`.
 
 import type { OrionClient } from '../client/client.ts';
-import { isOrionError, OrionError } from '../lib/errors.ts';
 import { isolationSetting, isRefusal, isStrictText } from '../model/network/segments.ts';
 import type { Service } from '../model/objects.ts';
 import type { Isolation, IsolationNotice } from '../protocol/api/isolation.ts';
 import { printable } from '../views/text.ts';
-import { awaitLevel } from './commands/services/rising-level.ts';
 import { agrees, confirm } from './confirm.ts';
 import type { Context } from './context.ts';
 import { isTerminal } from './is-terminal.ts';
@@ -22,16 +20,6 @@ export const isolationCommand = `orion setting set ${isolationSetting} strict`;
 
 const hasUser = ({ context }: Terminal): boolean => isTerminal(context.stdin) && isTerminal(context.stderr);
 
-/** Undefined if the cluster, or the hub in front of it, does not have the feature yet. */
-export async function readIsolation(client: OrionClient): Promise<Isolation | undefined> {
-  try {
-    return await client.isolation();
-  } catch (error) {
-    if (isOrionError(error, 'NOT_FOUND', 'FORBIDDEN', 'LEVEL_TOO_LOW')) return undefined;
-    throw error;
-  }
-}
-
 /** Returns whether there was anything to list. */
 function listEffects({ isStrict, notices }: Isolation, willBeStrict: boolean, { say }: Terminal): boolean {
   const kinds = new Set<Kind>([
@@ -43,23 +31,14 @@ function listEffects({ isStrict, notices }: Isolation, willBeStrict: boolean, { 
   return lines.length > 0;
 }
 
-/** Call it before the setting gets `text`. It asks only on a terminal. Throws `USAGE` or LEVEL_TOO_LOW. */
+/** Call it before the setting gets `text`. It asks only on a terminal. Throws `USAGE`. */
 export async function reviewIsolation(
   client: OrionClient,
   text: string,
   terminal: Terminal & { readonly yes: boolean },
 ): Promise<void> {
   const willBeStrict = isStrictText(text);
-  if (willBeStrict) await awaitLevel(client, 5);
-  const isolation = await readIsolation(client);
-  if (isolation === undefined) {
-    if (!willBeStrict) return;
-    // A peer of release 0.4.0 would store the setting, and ignore it.
-    throw new OrionError(
-      'LEVEL_TOO_LOW',
-      'strict isolation needs feature level 5: upgrade all peers, which `orion cluster status` lists',
-    );
-  }
+  const isolation = await client.isolation();
   const hasEffects = listEffects(isolation, willBeStrict, terminal);
   if (hasEffects && isolation.isStrict !== willBeStrict && !terminal.yes && hasUser(terminal))
     await confirm(terminal.context, `this turns strict isolation ${willBeStrict ? 'on' : 'off'}`);
@@ -68,11 +47,9 @@ export async function reviewIsolation(
 /** Asks only on a terminal, and only while the setting is absent. */
 export async function offerIsolation(client: OrionClient, terminal: Terminal): Promise<void> {
   if (!hasUser(terminal)) return;
-  await awaitLevel(client, 5);
-  const isolation = await readIsolation(client);
+  const isolation = await client.isolation();
   const fieldSelector = `metadata.name=${isolationSetting}`;
-  if (isolation === undefined || (await client.listAll('settings', { fieldSelector })).items.length > 0)
-    return;
+  if ((await client.listAll('settings', { fieldSelector })).items.length > 0) return;
   listEffects(isolation, true, terminal);
   const question =
     'Turn on strict isolation? Containers then reach each other only as their Compose networks say. [y/N] ';
@@ -97,8 +74,8 @@ export async function explainIsolation(
   services: readonly Service[],
 ): Promise<readonly string[]> {
   if (services.every(({ spec }) => spec.app === undefined)) return [];
-  const isolation = await readIsolation(client);
-  if (isolation?.isStrict !== true) return [];
+  const isolation = await client.isolation();
+  if (!isolation.isStrict) return [];
   return isolation.notices
     .filter((one) => explaining.has(one.kind) && one.services.some((name) => names.includes(name)))
     .map(({ message }) => message);

@@ -3,12 +3,13 @@
 
 import { Command, Option } from 'clipanion';
 import type { OrionClient } from '../client/index.ts';
-import { messageOf, OrionError } from '../lib/errors.ts';
+import { isOrionError, messageOf, OrionError } from '../lib/errors.ts';
 import { collectionOf, type ObjectKind } from '../model/kinds.ts';
 import { ProblemError } from '../protocol/api/problem.ts';
 import type { NamedCluster } from '../views/federation/clusters.ts';
 import type { VolumeNames } from '../views/volumes/volume-names.ts';
 import { ClusterAccess } from './connection/cluster-access.ts';
+import { olderClusterError } from './connection/older-cluster.ts';
 import type { Context } from './context.ts';
 import { exitCodeOf, exitOk } from './exit.ts';
 import { isTerminal } from './is-terminal.ts';
@@ -34,8 +35,8 @@ export abstract class OrionCommand extends Command<Context> {
       await this.run();
       this.finish();
       return this.exitCode;
-    } catch (error) {
-      await this.beforeError(error);
+    } catch (caught) {
+      const error = await this.explainFailure(caught);
       this.reportError(error);
       return this.codeOf(error);
     }
@@ -62,8 +63,10 @@ export abstract class OrionCommand extends Command<Context> {
   /** Runs before `run`. */
   protected async prepare(): Promise<void> {}
 
-  /** Runs before a failure is printed. Never rejects. */
-  protected async beforeError(_error: unknown): Promise<void> {}
+  /** Returns the error to print for a failure. Never rejects. */
+  protected async explainFailure(error: unknown): Promise<unknown> {
+    return error;
+  }
 
   /** Runs after `run` has resolved. */
   protected finish(): void {}
@@ -155,8 +158,8 @@ export abstract class ClientCommand extends OrionCommand {
     const { stdout, stderr } = this.context;
     if (this.volumeNames !== undefined || !(isTerminal(stdout) || isTerminal(stderr))) return;
     const { VolumeNames } = await import('../views/volumes/volume-names.ts');
-    const { listIfKnown } = await import('./connection/endpoints.ts');
-    this.volumeNames = new VolumeNames(await listIfKnown(this.client(), 'volumes', { consistency: 'stale' }));
+    const { listItems } = await import('./connection/endpoints.ts');
+    this.volumeNames = new VolumeNames(await listItems(this.client(), 'volumes', { consistency: 'stale' }));
   }
 
   /** Reads the names if `text` may need them. It is the result of the command, so a failure only leaves the stored names. */
@@ -164,8 +167,16 @@ export abstract class ClientCommand extends OrionCommand {
     if (/volume/i.test(text)) await this.readVolumeNames().catch(() => undefined);
   }
 
-  protected override async beforeError(error: unknown): Promise<void> {
-    if (error instanceof ProblemError) await this.readNamesFor(error.detail);
+  protected override async explainFailure(error: unknown): Promise<unknown> {
+    if (!(error instanceof ProblemError)) return error;
+    await this.readNamesFor(error.detail);
+    // An older cluster lacks routes and fields, and does not say that its release is the cause.
+    if (!isOrionError(error, 'NOT_FOUND', 'INVALID', 'MALFORMED', 'LEVEL_TOO_LOW')) return error;
+    return (
+      (await this.client()
+        .cluster()
+        .then(olderClusterError, () => undefined)) ?? error
+    );
   }
 
   protected noteSuggestions(text: string): void {

@@ -9,7 +9,7 @@ import { OrionError } from '../lib/errors.ts';
 import type { Volume } from '../model/objects.ts';
 import { formatBytes } from '../views/text.ts';
 import { VolumeNames } from '../views/volumes/volume-names.ts';
-import { listIfKnown } from './connection/endpoints.ts';
+import { listItems } from './connection/endpoints.ts';
 import { nameOfKind } from './kinds.ts';
 
 const candidatesMax = 20;
@@ -27,7 +27,7 @@ export async function findVolume(client: OrionClient, word: string): Promise<str
   const given = givenNameIn(word);
   if (given === undefined) return nameOfKind('Volume', word) ?? word;
   const { app, title } = given;
-  const volumes = await listIfKnown(client, 'volumes');
+  const volumes = await listItems(client, 'volumes');
   const names = new VolumeNames(volumes);
   const listed = (found: readonly string[]): string =>
     volumes
@@ -76,7 +76,7 @@ export async function splitPath(
   const nameAt = (count: number): string => parts.slice(0, count).join(':');
   let count = 1;
   if (parts.length > 1 && givenNameIn(nameAt(1)) !== undefined) {
-    const names = new VolumeNames(await listIfKnown(client, 'volumes'));
+    const names = new VolumeNames(await listItems(client, 'volumes'));
     const prefixes = parts.map((_, at) => givenNameIn(nameAt(at + 1)));
     count = Math.max(
       1,

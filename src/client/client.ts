@@ -235,7 +235,7 @@ export class OrionClient {
     return this.#write('PUT', objectPath('settings', name), { data, staged: options.staged }, options);
   }
 
-  /** What strict isolation does, or would do. Throws LEVEL_TOO_LOW below feature level 5. */
+  /** What strict isolation does, or would do. */
   async isolation(): Promise<Isolation> {
     return this.#read('/api/isolation');
   }
@@ -307,7 +307,7 @@ export class OrionClient {
     return new VolumeClient(this.#connection, name);
   }
 
-  /** Asks the registries for newer images now, and waits for as long as they respond. This and the next method need feature level 4. */
+  /** Asks the registries for newer images now, and waits for as long as they respond. */
   async checkUpdates(body: CheckBody = {}): Promise<Checked> {
     const request = { method: 'POST', path: '/api/updates/check', ...jsonBody(body) } as const;
     const checked: Checked = await this.#connection.json(request);
@@ -371,7 +371,7 @@ export class OrionClient {
     return this.#act('services', name, 'undo', revision === undefined ? {} : { revision }, options);
   }
 
-  /** Stops all services of an app in one write. This and the next five methods need feature level 4. */
+  /** Stops all services of an app in one write. */
   async stopApp(name: string, options: WriteOptions = {}): Promise<ApplyResponse> {
     return this.#write('POST', `${appPath(name)}/stop`, {}, options);
   }
@@ -408,7 +408,7 @@ export class OrionClient {
     return this.#read(`${objectPath('nodes', node)}/loss${queryText({ ...options })}`);
   }
 
-  /** All apps, with whether each survives the loss of its machine. Peers before 0.4.0 respond with NOT_FOUND. */
+  /** All apps, with whether each survives the loss of its machine. */
   async apps(): Promise<readonly AppView[]> {
     return (await this.#read<{ items: readonly AppView[] }>('/api/apps')).items;
   }
@@ -529,11 +529,8 @@ export class OrionClient {
   async #snapshot(options: WatchOptions, request: SnapshotRequest): Promise<Snapshot> {
     const { kinds = firstKinds, labelSelector, fieldSelector } = options;
     const { consistency, onTry } = request;
-    // A few kinds are listed one by one, which peers of every release support.
-    if (kinds.length > firstKinds.length && labelSelector === undefined && fieldSelector === undefined) {
-      const snapshot = await readSnapshot(this.#connection, kinds, request);
-      if (snapshot !== undefined) return snapshot;
-    }
+    if (kinds.length > firstKinds.length && labelSelector === undefined && fieldSelector === undefined)
+      return readSnapshot(this.#connection, kinds, request);
     const items: OrionObject[] = [];
     const versions = new Map<string, string>();
     for (const kind of kinds) {
@@ -648,12 +645,12 @@ export class OrionClient {
     return this.#connection.view();
   }
 
-  /** The leader's stats for peers and nodes: disks, lag, load, builds. A peer of the first release throws NOT_FOUND. */
+  /** The leader's stats for peers and nodes: disks, lag, load, builds. */
   async stats(signal?: AbortSignal): Promise<LeaderStats> {
     return this.#connection.json({ method: 'GET', path: '/api/cluster/stats', stop: signal });
   }
 
-  /** Current usage of replicas and nodes. This and the next two methods throw NOT_FOUND if the leader is too old. */
+  /** Current usage of replicas and nodes. */
   async usage(): Promise<Usage> {
     return this.#read('/api/usage');
   }

@@ -425,7 +425,7 @@ export class Connection {
   }
 }
 
-/** T3, unless the request changes nothing. A peer or a hub of 0.4.0 reports an unknown outcome for such a request, too. */
+/** T3, unless the request changes nothing. */
 function failureOfWrite(
   cause: unknown,
   peer: string,

@@ -1,6 +1,5 @@
 // Reads the objects of many kinds in one request, for the start of a watch.
 
-import { isOrionError } from '../lib/errors.ts';
 import { textOf } from '../lib/http.ts';
 import type { ObjectKind } from '../model/kinds.ts';
 import type { OrionObject } from '../model/objects.ts';
@@ -13,29 +12,23 @@ import type { Snapshot, SnapshotRequest } from './watch.ts';
 /** The response may be large and the link slow, so only a pause of this length ends it. */
 const silenceMs = 10_000;
 
-/** Undefined if the peer, or the hub in between, is of a release before 0.4.0. */
 export async function readSnapshot(
   connection: Connection,
   kinds: readonly ObjectKind[],
   { consistency, stop, onTry }: SnapshotRequest,
-): Promise<Snapshot | undefined> {
+): Promise<Snapshot> {
   const silence = new AbortController();
   const guard = {
     afterMs: silenceMs,
     check: () => Promise.reject(new Error(`no data received for ${silenceMs} ms`)),
     abort: () => silence.abort(),
   };
-  try {
-    const { body } = await connection.stream({
-      path: `/api/objects${queryText({ kind: kinds.join(','), consistency })}`,
-      stop: AbortSignal.any([stop, silence.signal]),
-      onTry,
-      isEager: true,
-    });
-    const { items, resourceVersion } = JSON.parse(await textOf(guarded(body, guard))) as List<OrionObject>;
-    return { items, versions: new Map(kinds.map((kind) => [kind, resourceVersion])) };
-  } catch (error) {
-    if (isOrionError(error, 'NOT_FOUND', 'FORBIDDEN')) return undefined;
-    throw error;
-  }
+  const { body } = await connection.stream({
+    path: `/api/objects${queryText({ kind: kinds.join(','), consistency })}`,
+    stop: AbortSignal.any([stop, silence.signal]),
+    onTry,
+    isEager: true,
+  });
+  const { items, resourceVersion } = JSON.parse(await textOf(guarded(body, guard))) as List<OrionObject>;
+  return { items, versions: new Map(kinds.map((kind) => [kind, resourceVersion])) };
 }

@@ -19,7 +19,7 @@ import { pause } from './pause.ts';
 import { SilenceTimer } from './silence.ts';
 
 export interface WatchOptions {
-  /** Default: the kinds of the first release, which every peer knows. */
+  /** Default: Service, Node, Assignment, Setting and Event. */
   readonly kinds?: readonly ObjectKind[] | undefined;
   /** Yields changes after this resourceVersion. Default: a RESET with the current objects, then changes. */
   readonly from?: string | undefined;

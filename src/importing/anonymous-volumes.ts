@@ -40,7 +40,7 @@ function pathsOf(service: ComposeService, found: Leftovers['services'][number] |
 /** Why a path starts empty if no volume of the engine is known for it. */
 export const whyNoSource = (leftovers: Leftovers | undefined): string =>
   leftovers === undefined
-    ? 'the containers of Compose were not searched, which needs the role admin, feature level 5 and an agent of 0.5.0'
+    ? 'the containers of Compose were not searched, which needs the role admin and a node that is up'
     : 'no container of Compose was found that has its data';
 
 /** `leftovers`: undefined if no node was asked. */

@@ -31,8 +31,7 @@ export async function planProtectionOf(
     services: [...services.values(), ...Array.from(objects.Job.values(), asService)],
     volumes: [...objects.Volume.values()],
   });
-  const node = facts?.services.find((one) => one.app === name && one.node !== undefined)?.node;
-  if (facts === undefined) throw new Error('This needs feature level 4: finish the upgrade first.');
+  const node = facts.services.find((one) => one.app === name && one.node !== undefined)?.node;
   if (node === undefined) throw new Error('The app has not started on a machine yet.');
   const project = runningProject(
     name,
@@ -42,10 +41,7 @@ export async function planProtectionOf(
   const candidates = candidatesOf(project, facts);
   while (candidates.length > 0) {
     signal.throwIfAborted();
-    const survey = await client.survey(
-      node,
-      surveyBodyOf(candidates, { facts, node, level: clusterSizeOf(cluster).level }),
-    );
+    const survey = await client.survey(node, surveyBodyOf(candidates, { facts, node }));
     if (!survey.isMeasuring)
       return planProtection(candidates, {
         project,

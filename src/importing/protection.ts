@@ -137,7 +137,7 @@ export const mayBeCopied = ({ path, isVolumeTaken }: Candidate): boolean =>
 /** What a survey must find out. */
 export function surveyBodyOf(
   candidates: readonly Candidate[],
-  { level, ...situation }: Pick<Situation, 'facts' | 'node'> & { readonly level: number },
+  situation: Pick<Situation, 'facts' | 'node'>,
 ): SurveyBody {
   const originals = candidates.map((one) => ({
     source: one.source,

@@ -1,16 +1,16 @@
-// Capabilities: how agents and peers of different builds negotiate their messages.
+// How agents and peers of different builds recognise each other.
 //
-// C1. Each side lists its capabilities in the `capabilitiesHeader` of the request and the response that open `/ws`. The first
-//     release lists none, and closes the session on an unknown field or message.
-// C2. Each release has one capability. A new field or message is sent only to a side that listed it. From `level2` on, a side
-//     ignores unknown fields and messages, so a field that may be ignored needs only `level2`.
-// C3. The releases of levels 2 and 3 have a name for each feature, and look for these names in the header and in the rows of nodes.
-//     So both keep all of them, in their order.
+// C1. Each side lists its capabilities in the `capabilitiesHeader` of the request and the response that open `/ws`. Each release
+//     adds one, named after its feature level. A side that lacks the one of `oldestLevel` is refused.
+// C2. Each side ignores unknown fields and messages, so a new one that may be ignored needs no check.
+// C3. Release 0.5.0 looks for the capabilities of all earlier releases, in the header and in the rows of nodes. It also accepts older
+//     agents. So apply still checks these rows with `agentSupports`, and nothing else does.
 
 import type { z } from 'zod';
+import { oldestLevel } from './level.ts';
 
 export const capabilitiesHeader = 'orion-capabilities';
-/** Sent by an agent that cannot reach the leader, to request a relay (src/server/dispatcher/relay.ts). The first release ignores it. */
+/** Sent by an agent that cannot reach the leader, to request a relay (src/server/dispatcher/relay.ts). */
 export const relayHeader = 'orion-relay';
 /** Sent by a relaying peer: the address of the agent. */
 export const relayedForHeader = 'orion-relayed-for';
@@ -21,77 +21,21 @@ export const tunnelHeader = 'orion-tunnel';
 /** Sent by an agent, for display: its build, and the highest feature level that it supports (level.ts). */
 export const buildHeaders = { version: 'orion-version', level: 'orion-level' } as const;
 
-const ownCapabilities = ['level2', 'level3', 'level4', 'level5'] as const;
+/** The names under which they are announced and stored. */
+const capabilityNames = {
+  level2: 'network',
+  level3: 'copies',
+  level4: 'level4',
+  level5: 'level5',
+  level6: 'level6',
+} as const;
 
-/** What a release has added to the protocol, named after its feature level (level.ts). */
-export type Capability = (typeof ownCapabilities)[number];
+export type Capability = keyof typeof capabilityNames;
 
-interface ReleasedNames {
-  readonly all: readonly string[];
-  /** A build lists all or none, so this one stands for them. It is one that the release's own apply looks for. */
-  readonly marker: string;
-}
-
-/** These capabilities are announced and stored under other names than their own (C3). */
-const releasedNames: Readonly<Partial<Record<Capability, ReleasedNames>>> = {
-  level2: {
-    marker: 'network',
-    all: [
-      'tolerant',
-      'previousLogs',
-      'health',
-      'shutdown',
-      'isolation',
-      'usage',
-      'hooks',
-      'credentials',
-      'secrets',
-      'network',
-      'sources',
-      'runtimes',
-      'hardware',
-      'tunnels',
-      'logQueries',
-      'jobs',
-    ],
-  },
-  level3: {
-    marker: 'copies',
-    all: [
-      'data',
-      'images',
-      'storedImages',
-      'holding',
-      'finalFailures',
-      'mountRules',
-      'apps',
-      'volumes',
-      'copies',
-      'builds',
-      'trends',
-      'flows',
-      'git',
-      'outsideChecks',
-      'assistant',
-      'otel',
-      'upgrades',
-      'address',
-      'components',
-      'files',
-      'outputs',
-      'models',
-      'probes',
-    ],
-  },
-};
-
-export const listNames = (capabilities: Iterable<Capability>): string[] =>
-  [...capabilities].flatMap((capability) => releasedNames[capability]?.all ?? capability);
-
-export const announcedCapabilities = listNames(ownCapabilities).join(',');
+export const announcedCapabilities = Object.values(capabilityNames).join(',');
 
 export const listsCapability = (names: readonly string[] | undefined, capability: Capability): boolean =>
-  names?.includes(releasedNames[capability]?.marker ?? capability) === true;
+  names?.includes(capabilityNames[capability]) === true;
 
 /** Whether the agent of `node` had the capability when it last registered. False for an unknown node. */
 export const agentSupports = (
@@ -99,11 +43,14 @@ export const agentSupports = (
   capability: Capability,
 ): boolean => listsCapability(node?.status.capabilities, capability);
 
-/** Parses the value of the header, and ignores the capabilities of later releases. */
-export function parseCapabilities(header: string | readonly string[] | undefined): ReadonlySet<Capability> {
+/** The names in the value of the header that this build knows. */
+export function parseCapabilities(header: string | readonly string[] | undefined): readonly string[] {
   const names = String(header ?? '').split(',');
-  return new Set(ownCapabilities.filter((capability) => listsCapability(names, capability)));
+  return Object.values(capabilityNames).filter((name) => names.includes(name));
 }
+
+/** C1. */
+export const isTooOld = (names: readonly string[]): boolean => !listsCapability(names, `level${oldestLevel}`);
 
 /** Parses the headers of an agent's request; omits missing and invalid values. */
 export function parseBuild(headers: Readonly<Record<string, string | readonly string[] | undefined>>): {

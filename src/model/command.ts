@@ -102,7 +102,7 @@ export interface Manifest {
   /** `metadata.name`. */
   readonly owner: string;
   readonly services: readonly ManifestService[];
-  /** From level 2 on. Absent: none. */
+  /** Absent: none. */
   readonly routes?: readonly ManifestRoute[];
   readonly jobs?: readonly ManifestJob[];
   readonly sections?: Sections;
@@ -326,7 +326,7 @@ export type CommandBody =
   /**
    * Places replica `index` of a service's `revision` on a node. Refused when the service's generation has moved, when
    * the slot (service uid, revision, index) is held by an assignment neither stopped nor lost, or when the replica no
-   * longer fits the node. From level 2 on it can name the holder of the slot in `replaces`: it takes the slot over, and the
+   * longer fits the node. It can name the holder of the slot in `replaces`: it takes the slot over, and the
    * holder runs until the new replica is ready.
    */
   | (Fenced & { readonly kind: 'assignment.create' } & PlannedOn & NewReplica)
@@ -478,7 +478,6 @@ export type CommandBody =
       readonly capacity: Resources;
       readonly runtimes: readonly Runtime[];
       readonly capabilities?: readonly string[];
-      /** Agents with `level2` report them, and they are stored. */
       readonly facts?: MachineFacts;
       readonly running: readonly string[];
     })

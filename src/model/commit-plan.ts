@@ -89,7 +89,7 @@ export const commitPlanSchema = z.strictObject({
   notes: z.array(z.string().max(planLimits.noteCharsMax)).max(planLimits.notesMax),
   /** What the plan was made from. Absent for an orion.yaml, a Procfile or a PM2 file. */
   basis: z.enum(['compose', 'detected']).optional(),
-  /** Both only if the request has `files`, because earlier releases refuse them. */
+  /** Both only if the request has `files`. */
   files: definingFilesSchema.optional(),
   unset: z.array(unsetUseSchema).max(planLimits.unsetMax).optional(),
 });

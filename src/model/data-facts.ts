@@ -3,6 +3,7 @@
 
 import { z } from 'zod';
 import { appNameOf } from './apps.ts';
+import { oldestLevel } from './level.ts';
 import { importLabel } from './metadata.ts';
 import type { Node, Service, Volume } from './objects.ts';
 import { activeBindings, keptVolumesOf } from './services/binding.ts';
@@ -15,9 +16,6 @@ import { failsOverByItself } from './volumes/policy.ts';
 
 /** The label with which `orion start` of 0.3.0 kept an app on the node that has its files. Its value is the name of that node. */
 export const nodeLabel = 'orion/node';
-
-/** The feature level of {@link DataFacts}. Below it, an import translates as release 0.3.0 does. */
-export const dataLevel = 4;
 
 const serviceFactsSchema = z.object({
   name: z.string(),
@@ -50,7 +48,7 @@ const serviceFactsSchema = z.object({
   optionalDevices: z.array(z.string()).optional(),
   sharesGpu: z.literal(true).optional(),
   everyNode: z.literal(true).optional(),
-  /** `no` with `container.retry: false`. Release 0.4.0 sends none. */
+  /** `no` with `container.retry: false`. */
   restart: z.string().optional(),
   hasReachable: z.literal(true).optional(),
   imageVolumes: z.object({ isAutomatic: z.boolean() }).optional(),
@@ -81,7 +79,7 @@ export const dataFactsSchema = z.object({
   keepsQuorum: z.boolean(),
   /** It has yet to reach three voters, and suspends automatic failover until then. */
   isSmall: z.literal(true).optional(),
-  /** Release 0.4.0 sends none. */
+  /** Agents of 0.5.0 plan a commit as for an older cluster unless it is at least 5. */
   level: z.int().optional(),
   services: z.array(serviceFactsSchema),
   volumes: z.array(volumeFactsSchema),
@@ -92,7 +90,6 @@ export type ServiceFacts = z.infer<typeof serviceFactsSchema>;
 export type VolumeFacts = z.infer<typeof volumeFactsSchema>;
 
 export interface DataSources {
-  readonly level: number;
   readonly voters: number;
   readonly peers?: number;
   readonly nodes?: readonly Node[];
@@ -102,26 +99,23 @@ export interface DataSources {
 
 /** From the response of `GET /api/cluster`. */
 export const clusterSizeOf = (
-  cluster:
-    | { readonly level?: { readonly active: number }; readonly peers: readonly { readonly voter: boolean }[] }
-    | undefined,
-): Pick<DataSources, 'level' | 'voters' | 'peers'> => ({
-  level: cluster?.level?.active ?? 1,
+  cluster: { readonly peers: readonly { readonly voter: boolean }[] } | undefined,
+): Pick<DataSources, 'voters' | 'peers'> => ({
   voters: cluster?.peers.filter(({ voter }) => voter).length ?? 0,
   peers: cluster?.peers.length ?? 0,
 });
 
 /** `app`: only the services of this one are listed. */
 export function dataFactsOf(
-  { level, voters, peers = voters, nodes = [], services, volumes }: DataSources,
+  { voters, peers = voters, nodes = [], services, volumes }: DataSources,
   app?: string,
-): DataFacts | undefined {
+): DataFacts {
   const imported = new Set(services.filter(({ metadata }) => importLabel in metadata.labels).map(appNameOf));
   const size = { voters, peers, nodes: nodes.filter((node) => !isTakenOver(node)).length };
   return {
     keepsQuorum: voters >= tolerantVoters,
     ...(isSmallCluster(size) && { isSmall: true }),
-    level,
+    level: oldestLevel,
     services: services.filter((one) => app === undefined || appNameOf(one) === app).map(serviceFactsOf),
     volumes: volumes.map((one) => volumeFactsOf(one, imported)),
   };

@@ -57,26 +57,8 @@ export type Collections = { readonly [Kind in ObjectKind as (typeof kinds)[Kind]
 
 export const objectKinds = Object.keys(kinds) as readonly ObjectKind[];
 
-/** The kinds of a watch without `kind`: clients of the first release fail on any other, and its peers have no others. */
+/** The kinds of a watch without `kind`. */
 export const firstKinds: readonly ObjectKind[] = ['Service', 'Node', 'Assignment', 'Setting', 'Event'];
-
-/** Peers of the second release know all kinds but these. */
-export const thirdLevelKinds: readonly ObjectKind[] = [
-  'Volume',
-  'BackupTarget',
-  'Address',
-  'Channel',
-  'Image',
-  'Release',
-  'Upgrade',
-  'Backup',
-  'Alert',
-  'Silence',
-  'Repository',
-  'ModelUsage',
-  'Cluster',
-  'Hub',
-];
 
 export const tableNames: readonly TableName[] = objectKinds.map((kind) => kinds[kind].table);
 

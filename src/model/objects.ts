@@ -239,7 +239,7 @@ export const serviceSpecSchema = z.strictObject({
     .describe("Settings to write to files. Relative paths start at the service's `path`."),
   replicas: z.int().min(0).describe('Number of replicas. 0 with `everyNode`.'),
   placement: placementSchema.describe('The nodes that may run its replicas.'),
-  // These need feature level 2 (spec-level.ts). Absent, the defaults apply.
+  // Absent, the defaults apply.
   secrets: z
     .strictObject({
       env: z
@@ -389,11 +389,7 @@ const nodeSchema = z.strictObject({
   ...objectHead('Node'),
   spec: z
     .strictObject({
-      // At feature level 1 it is empty.
-      schedulable: z
-        .boolean()
-        .optional()
-        .describe('Whether it takes new replicas. Absent at feature level 1: true.'),
+      schedulable: z.boolean().optional().describe('Whether it takes new replicas. Absent: true.'),
       labels: z
         .record(z.string(), z.string())
         .optional()
@@ -434,9 +430,7 @@ const nodeSchema = z.strictObject({
         .optional()
         .describe('Features that its agent cannot offer, because it is not root.'),
       git: z.boolean().optional().describe('Whether git is installed, for followed repositories.'),
-      sync: syncSupportSchema
-        .optional()
-        .describe('Whether it can have synchronous volumes. Absent: an agent before 0.4.0.'),
+      sync: syncSupportSchema.optional().describe('Whether it can have synchronous volumes.'),
       isolationProblem: z
         .string()
         .optional()
@@ -451,27 +445,16 @@ const nodeSchema = z.strictObject({
         .string()
         .optional()
         .describe('Why its agent cannot use the container engine that is installed.'),
-      runtimeVersions: z
-        .array(runtimeVersionSchema)
-        .optional()
-        .describe('The versions of these runtimes. Absent at feature level 1.'),
-      arch: z
-        .string()
-        .optional()
-        .describe('CPU architecture, such as x64 or arm64. Absent at feature level 1.'),
+      runtimeVersions: z.array(runtimeVersionSchema).optional().describe('The versions of these runtimes.'),
+      arch: z.string().optional().describe('CPU architecture, such as x64 or arm64.'),
       disks: z.array(diskFactsSchema).min(1).optional().describe('Its disks, if its agent detected any.'),
       devices: z.array(z.string()).optional().describe('Its device files, and links to them.'),
       paths: nodePathsSchema,
-      capabilities: z
-        .array(z.string())
-        .optional()
-        .describe('Capabilities of its agent. Absent at feature level 1.'),
+      capabilities: z.array(z.string()).optional().describe('Capabilities of its agent.'),
       labels: z
         .record(z.string(), z.string())
         .optional()
-        .describe(
-          'Labels from its agent: its architecture, and those with which it was started. Absent at feature level 1.',
-        ),
+        .describe('Labels from its agent: its architecture, and those with which it was started.'),
       leaving: z
         .literal(true)
         .optional()
@@ -665,7 +648,7 @@ const assignmentSchema = z.strictObject({
         .min(1)
         .optional()
         .describe(
-          'Increases with each placement; the variable ORION_FENCE. Absent: placed at feature level 1.',
+          'Increases with each placement; the variable ORION_FENCE. Absent: placed by release 0.1.0.',
         ),
     })
     .describe('The desired state.'),
@@ -693,10 +676,8 @@ const assignmentSchema = z.strictObject({
           }),
         )
         .optional()
-        .describe('Its last restarts, up to 3, oldest first. Absent: none, or below feature level 4.'),
-      readySince: timestampSchema
-        .optional()
-        .describe('When it became ready. Absent while it is not, and at feature level 1.'),
+        .describe('Its last restarts, up to 3, oldest first. Absent: none.'),
+      readySince: timestampSchema.optional().describe('When it became ready. Absent while it is not.'),
     })
     .describe('The last report of its agent.'),
 });

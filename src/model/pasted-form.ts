@@ -6,9 +6,6 @@ import { namePattern } from './names.ts';
 
 export const pastedFormPrefix = 'pasted-compose-';
 
-/** From this level on, the CLI keeps its files, too. Its setting has no owner. */
-export const keptProjectLevel = 5;
-
 export function pastedFormName(app: string): string {
   const name = pastedFormPrefix + app;
   return namePattern.test(name) ? name : `${name.slice(0, 55)}-${fnv1a(app).toString(36)}`;

@@ -128,7 +128,7 @@ export interface RevisionRow {
   readonly isUntried?: true;
 }
 
-/** The active level (level.ts), from 2 on. */
+/** The active level (level.ts). */
 export interface LevelRow {
   readonly kind: 'Level';
   readonly level: number;

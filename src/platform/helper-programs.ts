@@ -4,7 +4,7 @@
 import { extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-/** Relative to dist/. When one moves, add its old path to `releasedPaths`. */
+/** Relative to dist/. The previous release starts them by these paths, so one that moves must stay at its old path for a release. */
 export const helperPrograms = {
   acmeOrder: 'src/features/certificates/ordering-main.js',
   bodyWorker: 'src/server/api/body-worker.js',
@@ -47,25 +47,6 @@ export const helperPrograms = {
 } as const;
 
 export type HelperProgram = keyof typeof helperPrograms;
-
-/** Paths of earlier releases, at which the build keeps a working file (src/tooling/released-paths.ts). */
-export const releasedPaths: Readonly<Record<string, HelperProgram>> = {
-  'agent/containers/secret-call-main.js': 'containerSecrets',
-  'agent/lag-recorder.cjs': 'lagRecorder',
-  'agent/sent-recorder.cjs': 'sentRecorder',
-  'agent/static/main.js': 'staticSite',
-  'agent/typescript/loader.js': 'typescriptLoader',
-  'agent/volumes/backups/probe-main.js': 'portProbe',
-  'agent/volumes/backups/restic-main.js': 'restic',
-  'agent/wasm/main.js': 'wasm',
-  'src/acme/ordering-main.js': 'acmeOrder',
-  'src/api/body-worker.js': 'bodyWorker',
-  'src/cli/deploy/plan-main.js': 'commitPlanner',
-  'src/dns/lookup-main.js': 'nameLookup',
-  'src/plugins/notify/main.js': 'notifier',
-  'src/security/issuing-main.js': 'certificateIssuer',
-  'src/storage/crash-probe-main.js': 'crashProbe',
-};
 
 /** The commands of the package, and their files in dist/src. */
 export const binaries = { orion: 'main.js', 'git-remote-orion': 'git-remote-orion.js' } as const;

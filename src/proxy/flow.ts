@@ -34,7 +34,7 @@ function isHopTo(service: string, { localAddress = '', remoteAddress = '' }: End
   return destination === addressOfService(service) && isLoopback(plainAddress(remoteAddress));
 }
 
-/** Reads the flow that another machine's proxy has sent. Those of release 0.2.0 send none. */
+/** Reads the flow that another machine's proxy has sent. */
 export function relayedFlow(sent: unknown): Flow {
   const { kind, origin, ends } = (sent ?? {}) as Partial<Flow>;
   return {

@@ -17,7 +17,7 @@ export interface Preamble {
   readonly key?: string | undefined;
 }
 
-/** In place of a port's name: the connection claims slots of models (llm/slot-link.ts). Older proxies refuse it. */
+/** In place of a port's name: the connection claims slots of models (llm/slot-link.ts). */
 export const slotsPort = ':slots';
 
 const newline = 0x0a;

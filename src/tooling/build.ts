@@ -1,7 +1,6 @@
 // The steps of `npm run build` that follow the compiler, in order.
 
 await import('./prune.ts');
-await import('./released-paths.ts');
 await import('./executables.ts');
 await import('./copy-transpiler.ts');
 await import('./bundle-web.ts');

@@ -474,25 +474,20 @@ describe('x-orion', () => {
         status: { sync: {}, capabilities: ['level5'], ...status },
       }) as Node;
     const node = nodeWith({});
-    const suggestion = (
-      image: string,
-      nodes: readonly Node[],
-      extension = {},
-      level = 5,
-    ): string | undefined => {
+    const suggestion = (image: string, nodes: readonly Node[], extension = {}): string | undefined => {
       const file = {
         services: { db: { image, volumes: ['db:/data'] } },
         volumes: { db: {} },
         'x-orion': extension,
       };
-      return suggestSync(started(projectOf({}, file)).draft, nodes, level);
+      return suggestSync(started(projectOf({}, file)).draft, nodes);
     };
     expect(suggestion('postgres:17', [node, node])).toContain('"db": { sync: true');
     expect(suggestion('postgres:17', [node])).toBeUndefined();
     expect(suggestion('postgres:17', [node, node], { sync: false })).toBeUndefined();
     for (const weaker of [{ sync: { weakness: 'its file system is zfs' } }, { capabilities: ['level4'] }])
       expect(suggestion('postgres:17', [node, nodeWith(weaker)])).toBeUndefined();
-    expect(suggestion('postgres:17', [node, node], {}, 4)).toBeUndefined();
+    expect(suggestion('postgres:17', [node, node], {})).toBeUndefined();
     expect(suggestion('mongo-express', [node, node])).toBeUndefined();
   });
 

@@ -140,7 +140,6 @@ async function propose(form: AppForm, isSecure: boolean): Promise<Proposal> {
         volumes: [...objects.Volume.values()],
         nodes: [...objects.Node.values()],
         stacks: {
-          level: cluster.level?.active,
           isAdmin: may('admin'),
           routes: [...objects.Route.values()],
           peers: cluster.peers,

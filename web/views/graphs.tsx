@@ -83,7 +83,6 @@ async function ofReplicas(subject: Ref, range: UsageRange | undefined): Promise<
 export function Graphs({ subject }: About): VNode | null {
   const [choice, setChoice] = useParam('range');
   const hasRanges = subject.kind !== 'Assignment';
-  // The default range is not sent, because older leaders reject the parameter.
   const range = hasRanges && choice === '24h' ? choice : undefined;
   const response = useResponse(() => (subject.kind === 'Node' ? ofNode : ofReplicas)(subject, range), range);
   if (response === undefined) return null;

@@ -285,7 +285,7 @@ export class Containers {
     return { facts, volumes: await this.#volumes.provide(assigned, facts, use?.volumes) };
   }
 
-  /** The leader stops a bound replica before its successor starts, but binds none below level 3. */
+  /** The leader stops a bound replica before its successor starts, but may not have bound this one yet. */
   async #refuseSecondWriter({ assignmentId }: Assigned, volumes: VolumeNames): Promise<void> {
     const names = Object.values(volumes);
     if (names.length === 0) return;

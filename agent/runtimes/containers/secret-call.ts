@@ -16,7 +16,7 @@ interface CallBase {
   readonly opening: string;
   /** A path of the engine's API. */
   readonly path: string;
-  /** The time until the engine's response must begin. A released agent passes none. */
+  /** The time until the engine's response must begin. */
   readonly timeoutMs?: number;
 }
 

@@ -27,14 +27,14 @@ import { keySchema } from './records.ts';
 const offerSchema = volumeEpochSchema.extend({
   key: keySchema,
   digest: z.string().optional(),
-  /** The newest generation on this holder that the owner's data descends from (lineage.ts). Absent before 0.4.0. */
+  /** The newest generation on this holder that the owner's data descends from (lineage.ts). */
   follows: z.int().optional(),
 });
 
 /** See `Doubt` in succession.ts. */
 export const doubtSchema = z.object({ epoch: z.int(), number: z.int(), cause: z.enum(['damage', 'spare']) });
 
-/** `verify`: the holder first reads its copies. `last`: the owner shuts down. Release 0.3.0 ignores this, as all optional fields. */
+/** `verify`: the holder first reads its copies. `last`: the owner shuts down. */
 const purposeSchema = z.enum(['verify', 'last']);
 
 /** Asks the holder to keep the generation. The fields are those of history/retention.ts, and `time` is by the leader's clock. */
@@ -81,7 +81,7 @@ const messageSchema = z.discriminatedUnion('kind', [
     ),
     /** The records of those versions that the holder may lack. */
     versions: z.array(z.string()).max(copierLimits.volumesMax).optional(),
-    /** How long ago the owner captured them. Absent from an owner of 0.3.0. */
+    /** How long ago the owner captured them. */
     ageMs: z.number().optional(),
   }),
   z.object({

@@ -30,8 +30,6 @@ export interface Transfer {
   readonly directory: string;
   readonly journal: Journal;
   readonly work: Work;
-  /** Whether the cluster may still return to release 0.3.0, which knows no moves, patches, backlogs or thin data. */
-  readonly isLegacy?: () => boolean;
 }
 
 /** Passes on the changes of a pass, and returns the digest that they must lead to. */
@@ -159,7 +157,7 @@ export class Incoming {
     const { journal, work } = this.#transfer;
     const file = journal.indexFile(this.offer.uid);
     const isOnDisk = this.passes === 1 && this.backlog === undefined;
-    const trims = this.whole !== undefined && this.#transfer.isLegacy?.() !== true;
+    const trims = this.whole !== undefined;
     let expected = '';
     const { digest } = await Tree.with(this.#data, (tree) =>
       writeIndex(`${file}.next`, work, async (add) => {

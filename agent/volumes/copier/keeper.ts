@@ -53,8 +53,6 @@ export interface CopyUpdate extends VolumeId {
   readonly deferredFrom?: KeyedIndex | undefined;
   /** `current` is kept already, as thin data. */
   readonly isOnlyBase?: boolean;
-  /** The cluster may still return to a release without thin data. */
-  readonly isLegacy?: boolean;
   /** What applying the transfer takes. */
   readonly spaceBytes: number;
   /** Why `current` is kept in any case. */
@@ -206,8 +204,7 @@ export class Keeper {
       keeps.push(planEntry(peak, undefined, await measure(peak.file, step.exclude, work)));
     if (keepsCurrent && opened !== undefined) {
       const why = cause === 'spare' && verdict.isSudden ? undefined : cause;
-      const mustBeWhole =
-        verdict.isSudden || heirs.length > 0 || step.isLegacy === true || opened.key !== step.next.key;
+      const mustBeWhole = verdict.isSudden || heirs.length > 0 || opened.key !== step.next.key;
       const isThin = !mustBeWhole && !(await isIndexWithin('small', opened.file, work)); // K3
       keeps.push({ ...planEntry(opened, why, verdict.isSudden ? current : undefined), isThin, heirs });
     }

@@ -8,8 +8,7 @@
 // N1. An offer is durable before a holder may commit it. If the disk accepts no write, the offer is kept in
 //     memory until the next boot. After that, the holder counts as ahead, which may be true: the last writes
 //     to a failing disk may not have reached it.
-// N2. The owner and the holder both check, so that one side of 0.4.0 is enough where the other keeps no
-//     lineage.
+// N2. The owner and the holder both check, so that one side is enough where the data of the other has no lineage yet.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';

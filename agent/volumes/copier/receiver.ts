@@ -47,7 +47,7 @@ import { findDamage } from './verify.ts';
 import { Damage } from './work.ts';
 
 /** Callbacks through which a transfer reads the holder's orders, and reports to it. */
-export interface HolderHooks extends Pick<Transfer, 'isLegacy'> {
+export interface HolderHooks {
   readonly termsOf?: (
     uid: string,
   ) => { readonly origin?: Origin | undefined; readonly exclude: readonly string[] } | undefined;
@@ -115,12 +115,12 @@ export async function receiveGroup(offers: readonly Offer[], context: ReceiveCon
 async function sendBase(
   volume: Incoming,
   verified: MessageOf<'base'>['verified'],
-  { channel, store, isLegacy, versions }: ReceiveContext,
+  { channel, store, versions }: ReceiveContext,
 ): Promise<void> {
   await volume.prepare();
   const { file, digest } = volume.after;
   const generation = store.generationOf(volume.offer.uid);
-  const takesMoves = volume.before !== undefined && isLegacy?.() !== true;
+  const takesMoves = volume.before !== undefined;
   const takesPatches = takesMoves && volume.backlog === undefined;
   const labelled = volume.whole?.version;
   const version = versions?.read(labelled) === undefined ? undefined : labelled;
@@ -217,7 +217,7 @@ async function prepare(offer: Offer, context: ReceiveContext): Promise<Incoming>
   const { name, uid, epoch } = offer;
   const directory = store.directoryOf(uid);
   const { home, data, index } = copyPaths(directory, uid);
-  if (!isDirectory(data) && context.isLegacy?.() !== true) await reuseKept(offer, store, context.work);
+  if (!isDirectory(data)) await reuseKept(offer, store, context.work);
   const record = isDirectory(data) ? store.records.get(uid) : undefined;
   if (record?.whole !== undefined && record.epoch > epoch)
     throw new OrionError('CONFLICT', `its copy of ${name} is of the later epoch ${record.epoch}`);
@@ -239,12 +239,11 @@ async function prepare(offer: Offer, context: ReceiveContext): Promise<Incoming>
 /** Throws BUSY for a pinned copy, unless its passes can go to a backlog. */
 function refuseIfPinned(
   { offer: { name, uid, key }, whole }: Incoming,
-  { access, journal, isLegacy }: ReceiveContext,
+  { access, journal }: ReceiveContext,
 ): void {
   if (!access.isPinned(uid)) return;
   const hasKept = fs.existsSync(journal.keptDirectory(uid));
-  if (access.isPinnedExclusively(uid) || whole?.key !== key || hasKept || isLegacy?.() === true)
-    throw beingReadError(name);
+  if (access.isPinnedExclusively(uid) || whole?.key !== key || hasKept) throw beingReadError(name);
 }
 
 /** Returns the place of the passes in the backlog, which it creates for a pinned copy. Undefined if they are applied now. */
@@ -357,7 +356,7 @@ async function keepWhatItReplaces(
     ancestors = [],
     spaceBytes,
   }: Partial<MessageOf<'commit'>['volumes'][number]> & { spaceBytes: number },
-  { store, access, journal, work, termsOf, isLegacy }: ReceiveContext,
+  { store, access, journal, work, termsOf }: ReceiveContext,
 ): Promise<() => Promise<void>> {
   const { before, after: next, passes, offer, backlog, touched } = volume;
   const { name, uid, epoch } = offer;
@@ -385,7 +384,6 @@ async function keepWhatItReplaces(
     exclude,
     deferredFrom: backlog !== undefined || (passes > 0 && access.isPinned(uid)) ? before : undefined,
     isOnlyBase: store.records.get(uid)?.reused !== undefined,
-    isLegacy: isLegacy?.() === true,
   };
   try {
     return await store.keeper.prepare(step, journal, work);

@@ -16,23 +16,8 @@ import type { Contents } from './contents.ts';
 import type { ExtensionState } from './extension.ts';
 import type { VolumeParts } from './parts.ts';
 
-/**
- * Whether the peer of the last session records places. Faults, notices and causes came with the same release.
- */
-export const recordsPlaces = (): boolean => true;
-
 /** `work` has the states of the tasks and of the extensions. */
 export function buildNodeState(
-  parts: VolumeParts,
-  contents: Contents,
-  work: readonly ExtensionState[],
-  host: ModuleHost,
-): VolumeState {
-  const state = currentState(parts, contents, work, host);
-  return recordsPlaces() ? state : stateAtLevel3(state);
-}
-
-function currentState(
   parts: VolumeParts,
   contents: Contents,
   work: readonly ExtensionState[],
@@ -80,36 +65,21 @@ function currentState(
   };
 }
 
-/**
- * The report for a leader before 0.4.0, which refuses unknown fields. It would take a faulty volume for a served one, and the part of
- * a volume for a whole entry, so those are left out, too.
- */
-function stateAtLevel3(state: VolumeState): VolumeState {
-  const {
-    places: _places,
-    space: _space,
-    notices: _notices,
-    devices: _devices,
-    faults = [],
-    ...known
-  } = state;
-  return {
-    ...known,
-    directories: state.directories
-      .filter(({ uid }) => faults.every((one) => one.uid !== uid))
-      .map(({ disk: _disk, lineage: _lineage, ...directory }) => directory),
-    copies: state.copies.map(({ disk: _disk, ...copy }) => copy),
-    kept: state.kept.filter(isWhole).map(describeKeptAtLevel3),
-  };
-}
-
 type KeptOnDisk = Contents['kept'][number];
 type KeptReport = VolumeState['kept'][number];
 
 function describeKept(entry: KeptOnDisk): KeptReport {
-  const { cause, rollout, disk, isReusable, isExpiring, isShared, lacksPrecopy } = entry;
+  const { name, uid, id, reason, time, path, only, version, cause, rollout, disk } = entry;
+  const { isReusable, isExpiring, isShared, lacksPrecopy } = entry;
   return {
-    ...describeKeptAtLevel3(entry),
+    name,
+    uid,
+    id,
+    reason,
+    time,
+    path,
+    only,
+    version,
     cause,
     rollout,
     disk,
@@ -118,19 +88,6 @@ function describeKept(entry: KeptOnDisk): KeptReport {
     isShared: isShared || undefined,
     lacksPrecopy: lacksPrecopy || undefined,
   };
-}
-
-function describeKeptAtLevel3({
-  name,
-  uid,
-  id,
-  reason,
-  time,
-  path,
-  only,
-  version,
-}: KeptReport | KeptOnDisk): KeptReport {
-  return { name, uid, id, reason, time, path, only, version };
 }
 
 function describeDirectory(

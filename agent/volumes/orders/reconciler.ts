@@ -49,7 +49,7 @@ import { type Contents, readContents, refreshLineages } from './contents.ts';
 import { CopierClient } from './copier-client.ts';
 import { configureCopier } from './copier-settings.ts';
 import type { VolumeExtension, VolumeHost } from './extension.ts';
-import { buildNodeState, recordsPlaces } from './node-state.ts';
+import { buildNodeState } from './node-state.ts';
 import { type TaskContext, orderedTasks } from './ordered-tasks.ts';
 import { Ownership } from './ownership.ts';
 import type { VolumeParts } from './parts.ts';
@@ -125,7 +125,8 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
       name: defaultPlace,
       root: volumesDirectoryOf(directory),
       agentDirectory: directory,
-      awaitsOrders: () => this.#phase === 'running' && this.#ordersSource === 'disk' && recordsPlaces(),
+      awaitsOrders: () =>
+        this.#phase === 'running' && this.#ordersSource === 'disk' && options.session.hasMetPeer,
     }));
     const disks = (this.namedDisks = new NamedDisks({ ...options, orders: () => this.orders() }));
     this.layout = new VolumeLayout(directory, place, disks);
@@ -452,7 +453,7 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
       return `the device of its volume ${name}`;
     const mayGetOrders = performance.now() - this.#assignmentsMs < this.#options.timing.volumeOrdersMs;
     // The first orders of a session may name a copy that is ahead.
-    const needsOrders = group?.fence !== undefined || (mayGetOrders && recordsPlaces());
+    const needsOrders = group?.fence !== undefined || (mayGetOrders && this.#options.session.hasMetPeer);
     const isInDoubt = ownership.has(claim)
       ? ownership.isHandedOver(name) ||
         (needsOrders && this.#ordersSource !== 'session' && !this.#leasedUids.includes(uid))

@@ -72,7 +72,7 @@ export function createIdentity(root: string): void {
 }
 
 /**
- * For the copier, whose memory describes the directory that it was started on. `stamp`: see `Found`; an agent before 0.4.0 passes none.
+ * For the copier, whose memory describes the directory that it was started on. `stamp`: see `Found`.
  * `onChanged` must end the process.
  */
 export function guardOfCopier(root: string, stamp: string | undefined, onChanged: () => never): PlaceGuard {

@@ -87,7 +87,7 @@ export function observeDirectories(directory: string, mountPoints: ReadonlySet<s
 }
 
 /**
- * Equal for the same directories. An agent of 0.4.0 may start a newer copier, which compares its own stamp
+ * Equal for the same directories. An agent of the previous release may start this copier, which compares its own stamp
  * with the agent's.
  */
 export const stampOf = (sights: readonly Sight[]): string =>

@@ -21,22 +21,21 @@ export interface CopierConfig {
   readonly owned: readonly GroupOrder[];
   /** The groups of other nodes that this node receives. */
   readonly held: readonly GroupOrder[];
-  /** The uids in `held` whose former directories may become their copies. An agent before 0.4.0 sends none. */
+  /** The uids in `held` whose former directories may become their copies. */
   readonly unready?: readonly string[];
   readonly discard: VolumeOrders['discard'];
-  /** Of all volumes in the orders. An agent before 0.4.0 sends none. */
+  /** Of all volumes in the orders. */
   readonly placements?: readonly Placement[];
   /** The uids of the volumes in the orders, other than those of `owned`. */
   readonly awaited: readonly string[];
-  /** By uid, for `owned`: the directories that the agent has seen (places/sights.ts). An agent before 0.4.0 sends none. */
+  /** By uid, for `owned`: the directories that the agent has seen (places/sights.ts). */
   readonly stamps?: Readonly<Record<string, string>>;
   /** The uids of volumes whose indexes stay: they have left for a move and can become copies, or have a fault. */
   readonly handedOver: readonly string[];
-  /** Those from and to this node. An agent before 0.5.0 sends none. */
+  /** Those from and to this node. */
   readonly keptTransfers?: VolumeOrders['keptTransfers'];
   /** Undefined in an insecure cluster. */
   readonly credentials: Credentials | undefined;
-  /** An agent before 0.4.0 sends none. */
   readonly members?: Members | undefined;
   /** Without credentials: whether plain text may leave this machine. */
   readonly insecure: boolean;

@@ -176,7 +176,6 @@ export class Holding {
         },
         {
           onEntry,
-          isLegacy: () => this.#isLegacy,
           isArriving: (uid) => this.#incomingMoveId(uid) !== undefined,
           interruptReaders: (uid) => this.#endLoans(uid, 'a rollout has needed the copy', 'STALE'),
           ancestry: this.#options.ancestry,
@@ -201,8 +200,8 @@ export class Holding {
         for (const copy of reused) void this.verify(copy);
       })
       .catch((error: unknown) => {
-        // Without backlogs, each reader holds up all copies, and a long backup could never finish.
-        if (isOrionError(error, 'BUSY') && !this.#isLegacy) this.#endBlockingReaders(reading.uids, 'copy');
+        // A reader that no backlog can pass holds up all copies.
+        if (isOrionError(error, 'BUSY')) this.#endBlockingReaders(reading.uids, 'copy');
         onError(error);
       })
       .finally(end);
@@ -387,11 +386,6 @@ export class Holding {
       for (const uid of lent) this.#readerEndedMs[reader].set(uid, nowMs);
       controller.abort(new OrionError('CONFLICT', reason));
     }
-  }
-
-  /** The cluster may still return to a release without backlogs and thin data. */
-  get #isLegacy(): boolean {
-    return this.#held.some(({ keepers }) => keepers === undefined);
   }
 
   /** Removes a copy, or keeps its data if it may be the last of its generation (L4). */

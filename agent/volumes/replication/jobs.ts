@@ -80,7 +80,7 @@ export const jobs = {
       onProgress: (doneBytes, totalBytes) => onProgress({ activity: 'copying', doneBytes, totalBytes }),
     }),
   /**
-   * A resumable copy, which has nothing to do with the mirror of a volume: agents of 0.4.0 call it by this name. One runs at a time,
+   * A resumable copy, which has nothing to do with the mirror of a volume. One runs at a time,
    * since an aborted one may still write.
    */
   mirrorTree: (

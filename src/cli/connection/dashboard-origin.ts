@@ -28,7 +28,7 @@ async function readRouteOrigins(client: OrionClient): Promise<readonly string[]>
     const certificates = await client.listAll('certificates', { consistency: 'stale' });
     return routeOrigins(routes.items, certificates.items);
   } catch (error) {
-    if (isOrionError(error)) return []; // Peers of earlier releases lack the field.
+    if (isOrionError(error)) return []; // The link then uses a peer's own address.
     throw error;
   }
 }

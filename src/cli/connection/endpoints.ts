@@ -3,31 +3,24 @@
 import { networkInterfaces } from 'node:os';
 import type { OrionClient } from '../../client/index.ts';
 import type { ListOptions } from '../../client/options.ts';
-import { isOrionError } from '../../lib/errors.ts';
 import type { Collection, Collections } from '../../model/kinds.ts';
 import { Endpoints } from '../../views/apps/endpoints.ts';
 
 export const isLocalAddress = (address: string): boolean =>
   Object.values(networkInterfaces()).some((all) => all?.some((one) => one.address === address));
 
-/** Empty if the peers are of a release that lacks the kind. */
-export async function listIfKnown<Name extends Collection>(
+export async function listItems<Name extends Collection>(
   client: OrionClient,
   collection: Name,
   options: Pick<ListOptions, 'consistency'> = {},
 ): Promise<readonly Collections[Name][]> {
-  try {
-    return (await client.listAll(collection, options)).items;
-  } catch (error) {
-    if (isOrionError(error, 'NOT_FOUND')) return [];
-    throw error;
-  }
+  return (await client.listAll(collection, options)).items;
 }
 
 /** One request at a time, because each parallel one would need its own TLS handshake. */
 export async function readEndpoints(client: OrionClient): Promise<Endpoints> {
-  const routes = await listIfKnown(client, 'routes');
-  const nodes = await listIfKnown(client, 'nodes');
-  const addresses = await listIfKnown(client, 'addresses');
+  const routes = await listItems(client, 'routes');
+  const nodes = await listItems(client, 'nodes');
+  const addresses = await listItems(client, 'addresses');
   return new Endpoints({ routes, nodes, addresses }, isLocalAddress);
 }

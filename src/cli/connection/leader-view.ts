@@ -7,7 +7,7 @@ import type { LeaderStats } from '../../protocol/api/watch.ts';
 /** How long to wait for a leader that may just have failed. */
 const leaderWaitMs = 2_000;
 
-/** Undefined if the peer of `local` knows no leader, or the leader is silent, or either is of the first release. */
+/** Undefined if the peer of `local` knows no leader, or the leader is silent. */
 export async function leaderStats(client: OrionClient, local: ClusterView): Promise<LeaderStats | undefined> {
   if (local.leader === null) return undefined;
   return client.stats(AbortSignal.timeout(leaderWaitMs)).catch(() => undefined);

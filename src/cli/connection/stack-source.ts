@@ -2,13 +2,13 @@
 
 import type { OrionClient } from '../../client/index.ts';
 import type { StackSource } from '../../model/network/stack-facts.ts';
-import { listIfKnown } from './endpoints.ts';
+import { listItems } from './endpoints.ts';
 
 export async function readStackSource(client: OrionClient, isSecure: boolean): Promise<StackSource> {
-  const [{ level, peers }, routes, caller] = await Promise.all([
+  const [{ peers }, routes, caller] = await Promise.all([
     client.cluster(),
-    listIfKnown(client, 'routes'),
+    listItems(client, 'routes'),
     isSecure ? client.whoami() : { role: 'admin' },
   ]);
-  return { level: level?.active, isAdmin: caller.role === 'admin', routes, peers };
+  return { isAdmin: caller.role === 'admin', routes, peers };
 }

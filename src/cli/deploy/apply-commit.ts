@@ -16,17 +16,17 @@ import { applyFiles } from '../commands/services/apply.ts';
 import { readLosses } from '../commands/services/read-losses.ts';
 import { ownerOf, programsIn } from '../commands/services/start-owner.ts';
 import { type Reporting, storeValues } from '../commands/services/stored-values.ts';
-import { listIfKnown } from '../connection/endpoints.ts';
+import { listItems } from '../connection/endpoints.ts';
 import { readStackSource } from '../connection/stack-source.ts';
 import { objectName } from '../kinds.ts';
 
 export async function readClusterFacts(client: OrionClient, app: string): Promise<ClusterFacts> {
   const [{ mode }, services, settings, volumes, nodes, cluster] = await Promise.all([
     client.security(),
-    listIfKnown(client, 'services'),
-    listIfKnown(client, 'settings'),
-    listIfKnown(client, 'volumes'),
-    listIfKnown(client, 'nodes'),
+    listItems(client, 'services'),
+    listItems(client, 'settings'),
+    listItems(client, 'volumes'),
+    listItems(client, 'nodes'),
     client.cluster(),
   ]);
   const isSecure = mode === 'locked';

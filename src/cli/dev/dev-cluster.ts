@@ -89,11 +89,6 @@ export class DevCluster {
         return node.status.state === 'ready';
       });
     }
-    // A service that is applied earlier would keep the defaults of the first level.
-    await this.#until('the feature level has risen', async () => {
-      const { level } = await this.client.cluster();
-      return level !== undefined && level.active >= level.supported;
-    });
   }
 
   async #until(what: string, probe: () => Promise<boolean>): Promise<void> {

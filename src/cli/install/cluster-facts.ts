@@ -61,7 +61,7 @@ export async function askCluster(
       client.listAll('jobs'),
       client.listAll('routes'),
       client.listAll('settings', { fieldSelector: 'metadata.name=orion-mounts' }),
-      client.listAll('backuptargets').catch(() => undefined), // Peers of earlier releases lack the kind.
+      client.listAll('backuptargets').catch(() => undefined),
       client.listAll('repositories').catch(() => undefined),
       client.get('addresses', addressName).catch(() => undefined),
       client.listAll('volumes').catch(() => undefined),

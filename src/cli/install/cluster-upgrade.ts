@@ -8,6 +8,7 @@ import type { ObjectOf } from '../../model/objects.ts';
 import { releasesDirectory } from '../../platform/fs/installed-releases.ts';
 import { saveBackup } from '../commands/cluster/save-backup.ts';
 import { observe } from '../commands/inspect/observe.ts';
+import { olderClusterError } from '../connection/older-cluster.ts';
 import { exitFailed, exitInterrupted, exitOk } from '../exit.ts';
 import { interruptible } from '../interruptible.ts';
 import { readReleaseFile, uploadRelease } from './release-files.ts';
@@ -33,10 +34,8 @@ export async function upgradeCluster(
   if (undo && files.length > 0) throw new OrionError('USAGE', '--undo takes no files');
   const digests: string[] = [];
   for (const file of files) digests.push((await readReleaseFile(file)).digest);
-  if (((await client.cluster()).level?.active ?? 1) < 3) {
-    const hint = 'this once, run `orion upgrade` from the new release on each machine, the leader last';
-    throw new OrionError('LEVEL_TOO_LOW', `some peers are older than 0.3.0: ${hint}`);
-  }
+  const tooOld = olderClusterError(await client.cluster());
+  if (tooOld !== undefined) throw tooOld;
   if (files.length > 0) {
     const time = new Date().toISOString().replaceAll(/[-:]|\..*/g, '');
     const backup = resolve(request.backup ?? `orion-${time}.backup`);

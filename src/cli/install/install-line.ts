@@ -7,9 +7,8 @@
 import { createHash } from 'node:crypto';
 import type { OrionClient } from '../../client/index.ts';
 import { present } from '../../lib/assert.ts';
-import { isOrionError, OrionError } from '../../lib/errors.ts';
+import { OrionError } from '../../lib/errors.ts';
 import { releaseInfoIn } from '../../platform/fs/installed-releases.ts';
-import { onceLevelRises } from '../commands/services/rising-level.ts';
 import { packageDirectory } from './program.ts';
 import { uploadUnpacked } from './release-files.ts';
 
@@ -27,10 +26,7 @@ export interface Installer {
  * of its build.
  */
 export async function prepareInstaller(client: OrionClient, mainFile: string): Promise<Installer> {
-  const { items } = await client.listAll('releases').catch((error: unknown) => {
-    if (!isOrionError(error, 'NOT_FOUND')) throw error;
-    throw new OrionError('NOT_FOUND', 'the peers are too old to keep releases: upgrade them first');
-  });
+  const { items } = await client.listAll('releases');
   const { self, peers } = await client.cluster();
   const { api, version: build } = present(
     peers.find(({ id }) => id === self),
@@ -40,7 +36,7 @@ export async function prepareInstaller(client: OrionClient, mainFile: string): P
   const directory = packageDirectory(mainFile);
   const own = releaseInfoIn(directory);
   if (own?.build === build && !architectures.includes(own.arch)) {
-    await onceLevelRises(client, () => uploadUnpacked(client, directory, own));
+    await uploadUnpacked(client, directory, own);
     await client.listAll('releases'); // A follower applies the upload before it responds.
     architectures.push(own.arch);
   }

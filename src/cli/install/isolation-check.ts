@@ -3,7 +3,7 @@
 import type { OrionClient } from '../../client/client.ts';
 import { isOrionError } from '../../lib/errors.ts';
 import type { Isolation } from '../../protocol/api/isolation.ts';
-import { isolationCommand, readIsolation } from '../isolation.ts';
+import { isolationCommand } from '../isolation.ts';
 import { type Finding, good, type Result, warning } from './finding.ts';
 import { examineTunnels } from './tunnels.ts';
 
@@ -11,15 +11,15 @@ import { examineTunnels } from './tunnels.ts';
 export async function examineIsolation(clientOf: () => OrionClient): Promise<readonly Finding[]> {
   try {
     const client = clientOf();
-    const [{ mode }, isolation] = await Promise.all([client.security(), readIsolation(client)]);
+    const [{ mode }, isolation] = await Promise.all([client.security(), client.isolation()]);
     const open = warning(
       'the cluster is insecure, so every container can use its API, also with strict isolation',
       'run `orion cluster lock`',
     );
     return [
       ...(mode === 'open' ? [{ check: 'api', ...open }] : []),
-      ...(isolation === undefined ? [] : [{ check: 'isolation', ...checkIsolation(isolation) }]),
-      ...(isolation?.isStrict === true ? await examineTunnels(client) : []),
+      { check: 'isolation', ...checkIsolation(isolation) },
+      ...(isolation.isStrict ? await examineTunnels(client) : []),
     ];
   } catch (error) {
     if (isOrionError(error)) return [];

@@ -7,7 +7,7 @@ import { mayHaveEngine } from '../../model/scheduling/node.ts';
 import { pushedImageName } from '../../model/services/image-name.ts';
 import { chooseProgram } from '../../project/detect/dockerfile.ts';
 import { isContainer, type Program } from '../../project/detect/program.ts';
-import { listIfKnown } from '../connection/endpoints.ts';
+import { listItems } from '../connection/endpoints.ts';
 
 export const hasEngine = async (client: OrionClient): Promise<boolean> =>
   mayHaveEngine((await client.listAll('nodes')).items);
@@ -36,6 +36,6 @@ export async function adaptProgram(
 }
 
 async function pushedPort(client: OrionClient, image: string): Promise<number | undefined> {
-  const images = await listIfKnown(client, 'images');
+  const images = await listItems(client, 'images');
   return images.find(({ spec }) => spec.reference === pushedImageName(image))?.spec.variants[0]?.port;
 }

@@ -29,7 +29,6 @@ export async function uploadArchive(
   stderr: Writable,
 ): Promise<void> {
   const { digest, bytes } = source;
-  await assertKeepsArchives(client, digest);
   const lines = isTerminal(stderr) ? new LiveLines(stderr) : undefined;
   const onProgress = (received: number): void => {
     const percent = Math.floor((received / bytes) * 100);
@@ -48,18 +47,6 @@ export async function uploadArchive(
   };
   await client.uploadArchive({ digest, bytes, read: reading, onProgress, signal: changed.signal });
   lines?.show([]);
-}
-
-/** Throws `LEVEL_TOO_LOW` if the peers run a release that keeps no archives. */
-async function assertKeepsArchives(client: OrionClient, digest: string): Promise<void> {
-  try {
-    await client.archiveStatus(digest);
-  } catch (error) {
-    if (!isOrionError(error, 'NOT_FOUND')) throw error;
-    const message =
-      'The peers of this cluster cannot keep the files of a service yet: upgrade them, or write path instead of source.';
-    throw new OrionError('LEVEL_TOO_LOW', message, { cause: error });
-  }
 }
 
 async function uploadNamedFile(
@@ -83,8 +70,7 @@ async function uploadNamedFile(
     await client.uploadFile({ ...file, read });
   } catch (error) {
     if (!isOrionError(error)) throw error;
-    const reason = error.code === 'NOT_FOUND' ? 'the peers are too old; upgrade them' : error.message;
-    throw new OrionError(error.code, `cannot upload ${path}: ${reason}`, { cause: error });
+    throw new OrionError(error.code, `cannot upload ${path}: ${error.message}`, { cause: error });
   } finally {
     lines.show([]);
   }

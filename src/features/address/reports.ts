@@ -47,9 +47,7 @@ export class AddressReports {
   /** Asks `node` which device replies to ARP for the address within `waitMs`. */
   async probe(node: string, spec: AddressSpec, waitMs: number): Promise<ProbeResult> {
     const agents = this.#agents;
-    if (agents.sessionOf(node) === undefined) return { problem: 'the agent is not connected' };
-    if (!agents.supports(node, probeAddress.capability))
-      return { problem: 'the agent is too old: upgrade it' };
+    if (!agents.isConnected(node)) return { problem: 'the agent is not connected' };
     const response = await agents.call(node, probeAddress, { spec, waitMs }, { extraMs: waitMs });
     return response?.result ?? { problem: noResponse };
   }

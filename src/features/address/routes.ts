@@ -38,7 +38,7 @@ export const addressRoutes = (agents: Pick<AddressReports, 'probe'>): readonly H
       ]);
     const preconditions = call.readPreconditions();
     if (!call.isLeader()) return call.forward();
-    // Apply responds to a repeated request, and reports a level that is too low.
+    // Apply responds to a repeated request.
     const isNew = view.operation(originOf(request).operation) === undefined;
     if (isNew) await assertUsable(agents, view, spec);
     return call.write({ kind: 'address.put', spec, ...preconditions });

@@ -2,7 +2,6 @@
 // Owns: the last verdict of each rule, in memory only. A new leader starts with `unknown`.
 
 import type { Clock } from '../../lib/clock.ts';
-import { agentSupports } from '../../model/capabilities.ts';
 import { type CheckResult, type CheckTarget, outsideCheckLimits } from '../../model/outside-check.ts';
 import { runChecks } from '../../protocol/agent/checks.ts';
 import type { Agents } from '../../server/dispatcher/agents.ts';
@@ -96,7 +95,7 @@ export class OutsideChecks {
   /** Chosen from the state, not from the sessions: the first agent that reaches a new leader must not decide alone. */
   #voters(): readonly string[] {
     return [...this.#options.view.nodes.values()]
-      .filter((node) => node.status.state === 'ready' && agentSupports(node, 'level3'))
+      .filter((node) => node.status.state === 'ready')
       .map(({ metadata }) => metadata.name)
       .toSorted()
       .slice(0, outsideCheckLimits.nodesMax);

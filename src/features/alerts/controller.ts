@@ -85,7 +85,6 @@ export class AlertController extends LeaderLoop {
     const facts = { view, cluster: cluster(), nowMs: clock.wallMs() };
     const isWatched = rules.length + view.table('channel').size > 0;
     const always = isWatched ? [] : findInCluster(facts);
-    // A leader of an earlier release would resolve the other incidents.
     const evaluation = evaluate({
       ...facts,
       states,

@@ -63,10 +63,12 @@ const finders: readonly ((facts: Facts) => Iterable<Finding>)[] = [
   findMembers,
   findRehearsals,
   (facts) => builtInRules.flatMap((rule) => evaluateRule(facts, rule).findings),
+  findStuckJobs,
+  findVolumeWarnings,
+  findStateRetention,
+  findUpdates,
+  ...statusFinders,
 ];
-
-/** A leader of an earlier release would resolve their incidents. */
-const sinceLevel4 = [findStuckJobs, findVolumeWarnings, findStateRetention, findUpdates, ...statusFinders];
 
 /** An exception in one finder or rule does not stop the others. */
 export function evaluate(facts: Facts): Evaluation {
@@ -81,7 +83,7 @@ export function evaluate(facts: Facts): Evaluation {
   };
   const alerts = [...facts.view.table('alert').values()];
   const ruleNames = new Set(alerts.filter(hasRule).map(({ metadata }) => metadata.name));
-  const builtIn = [...finders, ...sinceLevel4]
+  const builtIn = finders
     .flatMap((find) => attempt(() => find(facts)))
     .filter(({ alert }) => !ruleNames.has(alert));
   const noData = new Map<string, string>();

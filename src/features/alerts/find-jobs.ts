@@ -44,7 +44,7 @@ export function overdueText(
   const { name, createdAt } = job.metadata;
   // A job that has stayed stopped while its app runs is overdue like any other.
   if (job.status.stopped !== undefined && !isLeftStopped(job, view.services.values())) return undefined;
-  // Before level 3, only the run recorded a success.
+  // Before 0.3.0, only the run recorded a success.
   const last =
     job.status.lastSuccess ??
     view.runsOf(name).findLast(({ status }) => status.state === 'succeeded')?.metadata.updatedAt;

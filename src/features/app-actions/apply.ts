@@ -77,10 +77,8 @@ const isStopped = ({ spec }: Service): boolean => spec.stopped === true;
 
 function stopApp(overlay: Overlay, app: AppMembers): ApplyResult {
   stopJobs(overlay, app.name);
-  // Below level 5, an update suspends a service with the same flag.
-  const mayBeBorrowed = (): boolean => false;
   return changeServices(app, (name, service) =>
-    isStopped(service) && !mayBeBorrowed() ? undefined : stopService(overlay, { kind: 'service.stop', name }),
+    isStopped(service) ? undefined : stopService(overlay, { kind: 'service.stop', name }),
   );
 }
 

@@ -81,7 +81,7 @@ export const ejectionRoutes = ({ tunnels, onEvent }: EjectionParts): readonly Ha
       .find((one) => one !== undefined && view.nodes.get(one)?.status.state === 'ready');
     if (pin === undefined || node === undefined)
       throw new OrionError('CONFLICT', `No ready node has run the image of ${name}: start its app once.`);
-    tunnels.assertReachable(node, 'level5');
+    tunnels.assertReachable(node);
     const served =
       spec?.image === undefined || pushed !== undefined ? undefined : pinnedNameOf(spec.image, pin);
     const stored =

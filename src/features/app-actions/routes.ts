@@ -43,8 +43,7 @@ const action = <Body extends BodyName>(
 export const appActionSpec = {
   stop: action('stop', 'StopBody', {
     summary: 'Stop all services and jobs of an app',
-    description:
-      'Until it is started, its jobs run only on request. Below feature level 5, they keep their schedules and triggers.',
+    description: 'Until it is started, its jobs run only on request.',
   }),
   start: action('start', 'StartBody', { summary: 'Start the stopped services and jobs of an app' }),
   restart: action('restart', 'RestartBody', {

@@ -56,7 +56,7 @@ function ofBuilds(view: View, node: string): readonly ArchiveName[] {
 const ofRestoreTests = (view: View, node: string): readonly ArchiveName[] =>
   [...view.table('volume').values()]
     .filter(({ status }) => status.tasks?.some((task) => task.kind === 'test' && task.node === node))
-    .flatMap((volume) => testedServices(view, volume, node))
+    .flatMap((volume) => testedServices(view, volume))
     .flatMap((service) => ofReplica(replicaOf(view, service, node)));
 
 /** Any trusted node may get the trial of an update, or a rehearsal. */

@@ -36,7 +36,6 @@ export interface Assistant {
 export function createAssistant(host: FeatureHost): Assistant {
   const { peer, agents, clock } = host;
   const { view } = peer;
-  // Below level 3, a developer can write the setting.
   const options = (): AiOptions | undefined => aiOptionsOf(view.settings.get(aiSetting));
   // The text is for a model, which sees no more of the state than `readonly`. The caller's role only decides on logs.
   const sources = (viewer: Viewer): Sources => ({

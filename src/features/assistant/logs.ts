@@ -38,10 +38,9 @@ export async function logSections(
   const sections = await Promise.all(
     nodes.slice(0, assistantLimits.logNodesMax).map(async (node) => {
       const request = { service, lines, ...(withoutSecrets && { withoutSecrets }) };
-      const mayAsk = !withoutSecrets || agents.supports(node, 'level4');
-      const logs = mayAsk ? (await agents.call(node, maskLogs, request))?.logs : undefined;
+      const logs = (await agents.call(node, maskLogs, request))?.logs;
       if (logs === undefined && hosts.includes(node))
-        notes.push(`Withheld: the agent of ${node} does not respond, or is too old to mask secrets.`);
+        notes.push(`Withheld: the agent of ${node} does not respond.`);
       return (logs ?? []).map(({ index, revision, reportedAt, text }): Section => {
         const source = reportedAt === undefined ? 'Log' : `Report from ${reportedAt}`;
         const title = `${source} of ${service}, replica ${index}, revision ${revision}, on ${node}`;

@@ -21,7 +21,7 @@ import { scalingLimits } from './limits.ts';
 import { type Load, type Need, needOf } from './replica-need.ts';
 
 export interface AutoscalerOptions {
-  readonly view: Pick<View, 'services' | 'level' | 'nodes' | 'assignmentsOfService' | 'table'>;
+  readonly view: Pick<View, 'services' | 'nodes' | 'assignmentsOfService' | 'table'>;
   readonly loadOf: (service: string, scale: Scale) => Load;
   readonly propose: Propose;
   readonly nowMs: () => number;

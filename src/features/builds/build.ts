@@ -11,7 +11,6 @@
 // B6. A node runs one build for previews next to one for everything else, so a preview never delays production.
 
 import { isOrionError } from '../../lib/errors.ts';
-import { agentSupports } from '../../model/capabilities.ts';
 import { asService, jobNameOf } from '../../model/jobs/jobs.ts';
 import type { Assignment, Node } from '../../model/objects.ts';
 import { isOfPreview } from '../../model/preview-mark.ts';
@@ -126,7 +125,7 @@ export class Build {
       candidates.map(async (node) => ({ node, state: await this.#poll(node, waiting) })),
     );
     this.#builder = polled.find(({ state }) => state !== undefined && state.kind !== 'absent')?.node; // B1
-    if (this.#builder !== undefined) this.#isPreview = this.#runsAsPreview(this.#builder, waiting);
+    if (this.#builder !== undefined) this.#isPreview = this.#runsAsPreview(waiting);
     const absent = polled.flatMap(({ node, state }) =>
       state?.kind === 'absent' ? [{ node, ...state }] : [],
     );
@@ -144,9 +143,9 @@ export class Build {
   }
 
   async #start(node: string, waiting: Waiting, isPrivileged: boolean): Promise<void> {
-    const { view, withSecrets } = this.#host;
+    const { withSecrets } = this.#host;
     this.#builder = node;
-    this.#isPreview = this.#runsAsPreview(node, waiting);
+    this.#isPreview = this.#runsAsPreview(waiting);
     await this.#record(node, waiting).catch((error: unknown) => {
       this.#builder = undefined;
       throw error;
@@ -154,31 +153,27 @@ export class Build {
     this.#starts.push(node);
     const assigned = withSecrets(node, forBuilder(waiting[0]));
     this.#privilegedOn = isPrivileged ? node : undefined;
-    const isUnderstood = agentSupports(view.nodes.get(node), 'level4');
     const report = await this.#order(node, {
       kind: 'start',
       assigned,
       pushed: this.#pushedBases(isPrivileged),
-      ...(isPrivileged && isUnderstood && { isPrivileged }),
+      ...(isPrivileged && { isPrivileged }),
       ...(this.#isPreview && { isPreview: true }),
     });
     this.#relay(waiting, report?.output ?? '');
   }
 
-  /** B6. Older agents run one build at a time. */
-  #runsAsPreview(node: string, waiting: Waiting): boolean {
+  /** B6. */
+  #runsAsPreview(waiting: Waiting): boolean {
     const { view } = this.#host;
-    return (
-      agentSupports(view.nodes.get(node), 'level4') &&
-      waiting.every(({ spec }) => {
-        const owner = view.services.get(spec.service) ?? view.table('job').get(jobNameOf(spec.service) ?? '');
-        return owner !== undefined && isOfPreview(owner);
-      })
-    );
+    return waiting.every(({ spec }) => {
+      const owner = view.services.get(spec.service) ?? view.table('job').get(jobNameOf(spec.service) ?? '');
+      return owner !== undefined && isOfPreview(owner);
+    });
   }
 
   #isTaken(node: string, waiting: Waiting): boolean {
-    const isPreview = this.#runsAsPreview(node, waiting);
+    const isPreview = this.#runsAsPreview(waiting);
     return [...this.#all()].some((other) => other.#builder === node && other.#isPreview === isPreview);
   }
 
@@ -227,7 +222,7 @@ export class Build {
     const { metadata, status } = node;
     if (status.state !== 'ready' || status.arch !== this.#target.arch || this.#faults.has(metadata.name))
       return false;
-    if (!agentSupports(node, 'level3') || !status.runtimes.includes('container')) return false;
+    if (!status.runtimes.includes('container')) return false;
     return waiting.some(({ spec }) => {
       if (spec.node === metadata.name) return true;
       const job = view.table('job').get(jobNameOf(spec.service) ?? '');
@@ -249,7 +244,7 @@ export class Build {
     const report = await this.#order(node, {
       kind: 'poll',
       service: waiting[0].spec.service,
-      ...(this.#runsAsPreview(node, waiting) && { isPreview: true }),
+      ...(this.#runsAsPreview(waiting) && { isPreview: true }),
     });
     if (report !== undefined && report.state.kind !== 'absent') this.#relay(waiting, report.output);
     return report?.state;

@@ -27,7 +27,7 @@ import { Signer, type SignerOptions } from './signer.ts';
 
 type Status = Omit<Certificate['status'], 'conditions'>;
 export interface CertificateControllerOptions extends SignerOptions, RenewalChecksOptions {
-  readonly view: Pick<View, 'settings' | 'table' | 'level'>;
+  readonly view: Pick<View, 'settings' | 'table'>;
   readonly texts: Pick<KeptTexts, 'isReady' | 'open' | 'seal'>;
   readonly propose: Propose;
 }

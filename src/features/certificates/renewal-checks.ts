@@ -15,7 +15,7 @@ import { certificateLimits } from './limits.ts';
 import type { ReadRenewalInfo, RenewalInfo } from './renewal-info.ts';
 
 export interface RenewalChecksOptions {
-  readonly view: Pick<View, 'settings' | 'level'>;
+  readonly view: Pick<View, 'settings'>;
   readonly renewalInfoReader: (options: AcmeOptions) => ReadRenewalInfo;
   readonly wallMs: () => number;
   /** In `[0, 1)`. */

@@ -28,7 +28,7 @@ export interface SendFailure {
 
 export interface DeliveryOptions {
   readonly cluster: string;
-  readonly view: Pick<View, 'table' | 'level'>;
+  readonly view: Pick<View, 'table'>;
   readonly clock: Pick<Clock, 'monotonicMs' | 'wallMs'>;
   readonly random: () => number;
   /** A heartbeat has no messages. */

@@ -11,7 +11,7 @@ import { diskLimits } from './limits.ts';
 import type { DiskCommand } from './schema.ts';
 
 interface DiskControllerOptions {
-  readonly view: Pick<View, 'level' | 'nodes'>;
+  readonly view: Pick<View, 'nodes'>;
   readonly diskOf: (node: string) => Disk | undefined;
   readonly propose: (term: number, command: DiskCommand) => Promise<unknown>;
   readonly onError: (error: unknown) => void;

@@ -59,7 +59,7 @@ export class GitCalls {
   /** Whether the node is connected, and has git. */
   canUse(node: string): boolean {
     const { view, agents } = this.#options;
-    return agents.supports(node, 'level3') && view.nodes.get(node)?.status.git !== false;
+    return agents.isConnected(node) && view.nodes.get(node)?.status.git !== false;
   }
 
   list(node: string, remote: Remote, signal: AbortSignal): Promise<ListResult> {
@@ -74,18 +74,8 @@ export class GitCalls {
     preparation: Preparation,
     signal: AbortSignal,
   ): Promise<PrepareResult> {
-    const { files, ...released } = preparation;
-    const isCurrent = this.#options.agents.supports(node, 'level4');
-    const isOld = !isCurrent && this.#options.agents.sessionOf(node) !== undefined;
-    if (isOld && files !== undefined && files.length > 0)
-      return Promise.resolve({ kind: 'failed', message: 'the agent is older than 0.4.0: upgrade it' });
     return this.#call(node, remote, (agents, access) =>
-      agents.call(
-        node,
-        prepareGitCommit,
-        { ...access, preparation: isCurrent ? preparation : released },
-        { signal },
-      ),
+      agents.call(node, prepareGitCommit, { ...access, preparation }, { signal }),
     );
   }
 
@@ -112,7 +102,7 @@ export class GitCalls {
     const { view, agents, deliver } = this.#options;
     const isBarred = (): boolean => needsTrust({ credentials, role }) && !mayEntrust(view, node);
     if (isBarred()) return untrusted;
-    if (!agents.supports(node, 'level3')) return { kind: 'failed', message: noResponse };
+    if (!agents.isConnected(node)) return { kind: 'failed', message: noResponse };
     const use = repositoryUse({ credentials });
     const user = byDeveloper && use && reservationsIn(rowsOf(view))(use.secret);
     if (user !== undefined) {

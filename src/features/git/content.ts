@@ -45,7 +45,6 @@ export const stackSourceIn = (
   { peer }: GitHost,
   role: Repository['spec']['role'] | undefined,
 ): StackSource => ({
-  level: peer.view.level,
   isAdmin: role === 'admin' || peer.view.security.cluster?.mode !== 'locked',
   routes: [...peer.view.table('route').values()],
   peers: peer.cluster().peers,

@@ -15,7 +15,7 @@ export async function keptFiles(
   const main = deploymentOf(repository, name);
   const recorded = repository.spec.files ?? main?.files ?? deploymentOf(repository, owner)?.files;
   if (recorded !== undefined) return recorded;
-  // The app was started by hand or by a push, or deployed before feature level 4.
+  // The app was started by hand or by a push, or deployed before 0.4.0.
   const services = [...host.peer.view.services.values()].filter(({ metadata }) => metadata.owner === name);
   const deployed = main?.state === 'failed' ? undefined : main?.commit?.id;
   const pushed =

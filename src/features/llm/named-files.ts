@@ -7,7 +7,6 @@
 
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
-import { agentSupports } from '../../model/capabilities.ts';
 import { restrictsNodes } from '../../model/security/node-trust.ts';
 import type { NamedFile } from '../../model/services/named-file-schema.ts';
 import { namedFileLimits } from '../../model/services/named-files.ts';
@@ -131,8 +130,7 @@ export class FleetFiles {
       return { kind: 'node', node, address, port };
     }
     const silent = [...nodes.values()].filter(({ metadata }) => !this.#nodes.has(metadata.name));
-    if (silent.some((node) => node.status.state === 'ready' && agentSupports(node, 'level3')))
-      return { kind: 'wait' };
+    if (silent.some((node) => node.status.state === 'ready')) return { kind: 'wait' };
     if (origin === 'none') {
       const offline = silent.filter(({ status }) => status.files?.includes(sha256));
       return { kind: 'missing', offline: offline.map(({ metadata }) => metadata.name) };

@@ -24,7 +24,7 @@ export const llmSpec = {
       'A WebSocket; `name` is the SHA-256 of the file. The first byte of each binary message gives its type. The node sends 1 with the number of bytes that it has, as text, and an empty 1. The client sends the rest as 0, and an empty 0. Last comes 5 if a node has the file, which may be at once, or 6 with the reason.',
     query: [countParameter('bytes', 'the size of the file; required', Number.MAX_SAFE_INTEGER)],
     responses: upgradeResponses,
-    errors: ['LEVEL_TOO_LOW', ...unavailable],
+    errors: unavailable,
   },
 } as const satisfies Spec;
 
@@ -44,7 +44,7 @@ export const llmRoutes = (
         client.send(encodeFrame('exit', '0'));
         client.close();
       };
-    tunnels.assertReachable(node, 'level3');
+    tunnels.assertReachable(node);
     log({ caller: callerOf(request).name, node, sha256, bytes }, 'client uploads a file');
     return (client) => tunnels.attach(client, node, (id) => ({ type: 'files.upload', id, sha256, bytes }));
   });

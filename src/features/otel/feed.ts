@@ -49,7 +49,7 @@ export class OtelFeed {
     for (const { metadata } of view.nodes.values()) {
       const node = metadata.name;
       const inputs = shared + (view.security.credential('agent', node)?.box ?? '');
-      if (!agents.supports(node, 'level3') || this.#sent.get(node) === inputs) continue;
+      if (!agents.isConnected(node) || this.#sent.get(node) === inputs) continue;
       this.#sent.set(node, inputs);
       const secret = name === undefined ? undefined : { name, sealed: deliver(node, otelUse(name)) };
       agents.send(node, { type: 'otel.config', config: config && { ...config, secret } });

@@ -12,7 +12,7 @@ export const pathState = { appliers: { 'node.paths': recordPaths } } satisfies F
 function recordPaths(overlay: Overlay, { paths, reports }: CommandOf<'node.paths'>): ApplyResult {
   for (const { node: name, states } of reports) {
     const node = overlay.get('node', name);
-    if (node?.status.paths === undefined) continue; // It is gone, or has an older agent now.
+    if (node?.status.paths === undefined) continue; // It is gone, or a leader of 0.5.0 has accepted an older agent for it.
     overlay.put('node', { ...node, status: { ...node.status, paths: reportedPaths(paths, states) } });
   }
   return { kind: 'done' };

@@ -8,7 +8,7 @@ export const pathFeature = {
   start: ({ peer, propose, agents, clock, logError }) => {
     const controller = new PathController({
       view: peer.view,
-      isConnected: (node) => agents.supports(node, checkPaths.capability),
+      isConnected: (node) => agents.isConnected(node),
       ask: async (node, request) => (await agents.call(node, checkPaths, request))?.states,
       propose,
       nowMs: () => clock.monotonicMs(),

@@ -2,9 +2,7 @@
 
 import { type Address, apiAddress, isLoopback, parseAddress } from '../../lib/address.ts';
 import { groupBy } from '../../lib/group-by.ts';
-import { agentSupports } from '../../model/capabilities.ts';
 import type { Node } from '../../model/objects.ts';
-import { probePorts } from '../../protocol/agent/checks.ts';
 import type { PeerView } from '../../protocol/api/api.ts';
 import { isPeerDown, nodeOfPeer } from '../alerts/find-machines.ts';
 import type { Facts } from '../alerts/finding.ts';
@@ -49,7 +47,6 @@ export function planProbes(facts: PortFacts): readonly Probe[] {
   const nodes = [...view.nodes.values()]
     .filter(({ status }) => status.state !== 'down')
     .sort((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1));
-  const probers = nodes.filter((node) => agentSupports(node, probePorts.capability));
   const nodesOfPeers = new Set(cluster.peers.map((peer) => nodeOfPeer(facts, peer)));
   const targets = [
     ...nodes.flatMap((node) => targetsOfNode(node, agentPorts.get(nameOf(node)))),
@@ -59,7 +56,7 @@ export function planProbes(facts: PortFacts): readonly Probe[] {
     .filter(({ address }) => !isLoopback(address.host))
     .flatMap((target) => {
       const { machine, use, address } = target;
-      const others = probers
+      const others = nodes
         .filter((node) => node.status.address !== address.host && (use !== 'raft' || nodesOfPeers.has(node)))
         .map(nameOf);
       // Those that follow the machine in the ring of names, which spreads the work evenly.

@@ -41,7 +41,6 @@ export class PrefetchController extends LeaderLoop {
   /** Undefined since the state has changed, so that no node is asked after it has lost its trust. */
   #plan: readonly Prefetch[] | undefined;
   #planAtMs = 0;
-  #level = 0;
 
   constructor(options: PrefetchOptions) {
     super(options.onError);
@@ -72,10 +71,8 @@ export class PrefetchController extends LeaderLoop {
   }
 
   protected next(term: number): undefined {
-    const { view, isConnected, nowMs } = this.#options;
+    const { isConnected, nowMs } = this.#options;
     if (this.#plan === undefined && nowMs() < this.#planAtMs) return;
-    if (view.level !== this.#level) this.#attempts.clear(); // The earlier level may have recorded no results.
-    this.#level = view.level;
     for (const one of (this.#plan ??= this.#replan())) {
       const { key, node } = one;
       const isDue = (this.#attempts.get(key)?.dueMs ?? 0) <= nowMs();

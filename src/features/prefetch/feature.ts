@@ -20,7 +20,7 @@ export const prefetchFeature = {
     const controller = new PrefetchController({
       view,
       propose,
-      isConnected: (node) => agents.supports(node, prefetchImage.capability),
+      isConnected: (node) => agents.isConnected(node),
       ask: ({ node, replica }) => agents.call(node, prefetchImage, { replica: withSecrets(node, replica) }),
       onFailure: ({ node, replica: { service: name } }, error) => {
         const uid = view.services.get(name)?.metadata.uid;

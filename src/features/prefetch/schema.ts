@@ -2,7 +2,6 @@
 
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
 import type { Fenced } from '../../model/preconditions.ts';
-import { prefetchedLevel } from '../../model/services/prefetched.ts';
 
 export interface PrefetchCommand extends Fenced {
   readonly kind: 'service.prefetched';
@@ -15,5 +14,5 @@ export interface PrefetchCommand extends Fenced {
 }
 
 export const prefetchModel = {
-  commands: commandSet<PrefetchCommand>({ 'service.prefetched': prefetchedLevel }),
+  commands: commandSet<PrefetchCommand>({ 'service.prefetched': true }),
 } satisfies FeatureModel;

@@ -4,7 +4,6 @@
 // the services of the others are its **guests**: the node need not have their images or paths.
 
 import type { AppMembers } from '../../model/apps.ts';
-import { agentSupports } from '../../model/capabilities.ts';
 import type { Service } from '../../model/objects.ts';
 import { workersOf } from '../../model/scheduling/witness.ts';
 import { holdersOf, type VolumeGroup } from '../../model/volumes/groups.ts';
@@ -76,7 +75,7 @@ export function planRehearsal(facts: VolumeFacts, app: AppMembers): Plan {
   const moving = units.filter((unit) => successors.get(unit) === node);
   const [obstacle] = [
     ...moving.flatMap((unit) => misfitOn(unit, node, facts) ?? []),
-    ...(agentSupports(view.nodes.get(node), 'level5') ? [] : [`its agent is too old: upgrade ${node}`]),
+
     obstacleInTrust(view, services, node),
   ];
   if (obstacle !== undefined) return impossible(obstacle, node);

@@ -10,8 +10,6 @@ import { commandSet, type FeatureModel } from '../../model/feature.ts';
 import type { Fenced } from '../../model/preconditions.ts';
 import type { Rehearsal } from '../../model/services/rehearsal-schema.ts';
 
-export const rehearsalLevel = 5;
-
 export type Verdict = Omit<Rehearsal, 'at'>;
 
 /** Refused unless the app still has the request `id`. */

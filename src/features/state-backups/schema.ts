@@ -1,8 +1,8 @@
 // The kind Backup: a backup of the cluster's state, with a copy on each voter and at each backup target.
 //
 // S1. A copy has at least the state at `spec.index`. Each voter writes its own, so they may differ by later entries.
-// S2. A place removes an old backup only after it has stored a new one, and only one of the same cluster id and reason. From
-//     level 4, young ones stay.
+// S2. A place removes an old backup only after it has stored a new one, and only one of the same cluster id and reason.
+//     Young ones stay.
 // S3. A copy that fails again writes no entry, and a stored one never becomes failed.
 
 import { z } from 'zod';

@@ -15,7 +15,7 @@ import { noResponse } from '../../server/dispatcher/agent-calls.ts';
 import type { Agents } from '../../server/dispatcher/agents.ts';
 import type { FeatureHost } from '../../server/feature.ts';
 import { backupListsOf } from '../volume-backups/lists.ts';
-import { sealedRepository, verifiesTargets } from '../volume-backups/repositories.ts';
+import { sealedRepository } from '../volume-backups/repositories.ts';
 import { stateBackupLimits } from './limits.ts';
 
 interface Upload {
@@ -30,10 +30,7 @@ type Uploaded = Pick<BackupCopy, 'location' | 'retentionError'>;
 /** Nodes that see the target are tried in the order of `connected`. */
 export async function uploadBackup(host: FeatureHost, upload: Upload): Promise<Uploaded> {
   const { targets } = backupListsOf(host);
-  const connected = targets.connected();
-  // An agent of 0.3.0 would write to a share that is not mounted.
-  const verifying = connected.filter((node) => verifiesTargets(host.peer.view, node));
-  let nodes = verifying.length > 0 ? verifying : connected;
+  let nodes = targets.connected();
   let failure: string | undefined;
   for (let tries = 0; tries < stateBackupLimits.nodesMax; tries += 1) {
     const node = await targets.reach(upload.target, nodes).catch((error: unknown) => {
@@ -68,9 +65,7 @@ async function uploadThrough(
   const keepsAll =
     [...view.table('volume').values()].some(
       ({ spec: { backup } }) => backup?.to === target && backup.keep === 'off',
-    ) ||
-    targets.isChecked(repository.location) ||
-    !verifiesTargets(view, node); // An agent of 0.3.0 would remove young backups.
+    ) || targets.isChecked(repository.location);
   const order = {
     repository,
     clusterId: view.clusterId,

@@ -92,7 +92,7 @@ export const fail = inStep<CommandOf<'update.fail'>>((overlay, app, run, command
   return stopApp(overlay, app);
 });
 
-/** Why the update must not stop the app. Up to level 4, it does so even if the app could not start again. */
+/** Why the update must not stop the app. */
 const obstacleToStop = (overlay: Overlay, app: AppMembers): string | undefined =>
   obstacleInVolumes(overlay, app) ?? obstacleToResume(overlay, app);
 
@@ -125,10 +125,7 @@ function startApp(overlay: Overlay, app: AppMembers): void {
   resumeApp(overlay, { kind: 'update', app });
 }
 
-/**
- * After a partial restore, the data may match neither version, so only a user starts the app again. Below
- * level 5, the update has already set `spec.stopped`.
- */
+/** After a partial restore, the data may match neither version, so only a user starts the app again. */
 function leaveStopped(overlay: Overlay, app: AppMembers): void {
   stopJobs(overlay, app.name);
   for (const { metadata } of app.services)

@@ -27,7 +27,7 @@ import { effectiveTagRange, versionGroupOf } from './state/shared-versions.ts';
 
 export interface CheckParts {
   readonly view: View;
-  readonly agents: Pick<Agents, 'call' | 'supports'>;
+  readonly agents: Pick<Agents, 'call' | 'isConnected'>;
   readonly withSecrets: WithSecrets;
   readonly propose: Propose;
   readonly clock: Pick<Clock, 'monotonicMs' | 'wallMs'>;
@@ -119,7 +119,7 @@ export class RegistryChecks {
       current: (row.image?.digests ?? []).map((one) => parseImageName(one).version),
       seen: seen?.digest,
       architectures: [...new Set(nodes.flatMap((one) => view.nodes.get(one)?.status.arch ?? []))],
-      ...(agents.supports(node, 'level5') && { dates: seen?.dates ?? {} }),
+      dates: seen?.dates ?? {},
     };
     const replica = withSecrets(node, imageReplicaOf(view, row, metadata.uid));
     const { found: response, error = `${node} does not respond` } =
@@ -144,7 +144,7 @@ export class RegistryChecks {
       .filter(({ status }) => status.runtimes.includes('container'))
       .map((one) => one.metadata.name)
       .filter((node) => spec.container?.credentials === undefined || mayEntrust(view, node));
-    return [...own, ...others].find((node) => agents.supports(node, 'level4'));
+    return [...own, ...others].find((node) => agents.isConnected(node));
   }
 }
 

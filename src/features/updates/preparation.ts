@@ -4,7 +4,6 @@
 
 import type { Clock } from '../../lib/clock.ts';
 import type { AppMembers } from '../../model/apps.ts';
-import { agentSupports } from '../../model/capabilities.ts';
 import type { Service, Volume } from '../../model/objects.ts';
 import { isLive } from '../../model/services/replica.ts';
 import { isGood } from '../../model/services/revert.ts';
@@ -31,7 +30,7 @@ import { pinOfUpdate } from './state/replicas.ts';
 import { obstacleToTrial, trialNodes, trialWithNewImages, triedGroups } from './trial-plan.ts';
 
 export interface PreparationParts extends VolumeFacts {
-  readonly agents: Pick<Agents, 'call' | 'supports'>;
+  readonly agents: Pick<Agents, 'call' | 'isConnected'>;
   readonly withSecrets: WithSecrets;
   readonly propose: Propose;
   readonly clock: Pick<Clock, 'after' | 'monotonicMs'>;
@@ -76,7 +75,7 @@ export class Preparation {
     const { view, agents } = this.#parts;
     for (const { node, volumes: all } of groupsOfApp(view, this.#app)) {
       const volumes = all.filter(keepsBeforeRollout).map(({ metadata: { name, uid } }) => ({ name, uid }));
-      if (volumes.length === 0 || !agentSupports(view.nodes.get(node), 'level5')) continue;
+      if (volumes.length === 0) continue;
       const { error } = await this.#callAgent(node, (signal) =>
         agents.call(node, draftForUpdate, { volumes }, { signal }),
       );
@@ -122,7 +121,7 @@ export class Preparation {
         .filter(isLive)
         .map(({ spec }) => spec.node),
     );
-    return [...nodes].filter((node) => agents.supports(node, 'level4'));
+    return [...nodes].filter((node) => agents.isConnected(node));
   }
 
   /** Keeps the data of the stopped app, before any new image starts (U3). */
@@ -212,7 +211,7 @@ export class Preparation {
       const at = node;
       const hasReconnected = (): Promise<boolean> =>
         this.#until(
-          () => this.#parts.agents.supports(at, 'level4') && candidates().includes(at),
+          () => this.#parts.agents.isConnected(at) && candidates().includes(at),
           updateLimits.reconnectMs,
         );
       const result =
@@ -293,7 +292,7 @@ export class Preparation {
     node: string,
     call: (signal: AbortSignal) => Promise<{ readonly error?: string | undefined } | undefined>,
   ): Promise<{ readonly error?: string | undefined }> {
-    const isConnected = (): boolean => this.#parts.agents.supports(node, 'level4');
+    const isConnected = (): boolean => this.#parts.agents.isConnected(node);
     for (
       let attempts = 0;
       attempts < 2 && (await this.#until(isConnected, updateLimits.reconnectMs));
@@ -302,7 +301,7 @@ export class Preparation {
       const result = await call(this.#signal);
       if (result !== undefined) return result;
     }
-    return { error: `the agent of ${node} does not respond, or is older than 0.4.0` };
+    return { error: `the agent of ${node} does not respond` };
   }
 
   /** Polls until `holds` is true. Resolves with false after `timeoutMs`. */

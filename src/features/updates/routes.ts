@@ -48,7 +48,7 @@ export const updateSpec = {
     description: 'Without a name, it checks all services that do not have `update: off`. Nothing is pulled.',
     body: { schema: 'CheckUpdatesBody', required: false },
     responses: { 200: jsonResponse('CheckedUpdates', 'what was found') },
-    errors: ['NOT_FOUND', 'INVALID', 'CONFLICT', 'LEVEL_TOO_LOW', ...unavailable],
+    errors: ['NOT_FOUND', 'INVALID', 'CONFLICT', ...unavailable],
   },
   update: {
     ...starting,

@@ -2,7 +2,6 @@
 // what the agent is sent. Rehearsals use the same plan with the running images. Pure.
 
 import type { AppMembers } from '../../model/apps.ts';
-import { agentSupports } from '../../model/capabilities.ts';
 import type { Service } from '../../model/objects.ts';
 import { workersOf } from '../../model/scheduling/witness.ts';
 import { activeBindings } from '../../model/services/binding.ts';
@@ -16,7 +15,6 @@ import { pinFor } from '../../server/state/apply/image-pin.ts';
 import type { View } from '../../server/state/view.ts';
 import { backupLimits } from '../volume-backups/limits.ts';
 import {
-  type AgentRelease,
   inStartOrder,
   obstacleInTrust,
   needsDevice,
@@ -36,12 +34,9 @@ const isEnabled = ({ spec }: Service): boolean =>
  * The services that a trial starts, in the order of their dependencies: the containers of the app, except
  * those that cannot work in isolation (../volume-backups/tested.ts).
  */
-export function triedServices(
-  { services }: AppMembers,
-  agents: AgentRelease = 'current',
-): readonly Service[] {
+export function triedServices({ services }: AppMembers): readonly Service[] {
   const members = services.filter((one) => one.spec.runtime === 'container' && isEnabled(one));
-  return inStartOrder(isolatableServices(members, { agents }));
+  return inStartOrder(isolatableServices(members));
 }
 
 /**
@@ -84,9 +79,8 @@ export function trialNodes(facts: VolumeFacts, app: AppMembers): readonly string
     groups.length > 0
       ? groups.filter((group) => group.node === node).length
       : Number(running.every(({ spec }) => spec.node !== node));
-  const capability = triedServices(app, 'older').length === services.length ? 'level4' : 'level5';
   return workersOf(view.nodes.values())
-    .filter((node) => agentSupports(node, capability) && node.status.runtimes.includes('container'))
+    .filter((node) => node.status.runtimes.includes('container'))
     .filter(({ status }) => status.state === 'ready')
     .map(({ metadata }) => metadata.name)
     .filter((node) => groups.every((group) => hasData(group, node)))
@@ -119,7 +113,7 @@ function runningImagePin(
   const row = view.revisionsOf(service).at(-1);
   if (row?.image === undefined) return {};
   const { pin = { id: row.image.id, digests: row.image.digests } } = pinFor(row, node);
-  const isExact = workload.volumes !== undefined && agentSupports(view.nodes.get(node), 'level5');
+  const isExact = workload.volumes !== undefined;
   return { pin, ...(isExact && { needsExactImage: true }) };
 }
 
@@ -134,6 +128,6 @@ export const trialWithNewImages = (view: View, app: AppMembers, node: string): r
     const workload = { ...running.workload, image: `${repository}:${tag}` };
     return Object.assign(one, {
       service: { ...running, workload, pin: pinOfUpdate(exact) },
-      ...(agentSupports(view.nodes.get(node), 'level5') && { running }),
+      running,
     });
   });

@@ -64,6 +64,10 @@ function forwards(digests: readonly string[], names: readonly string[], facts: R
     throw conflict(`The files have two builds, ${to} and ${other.build}: name those of one.`);
   if (first.level < level)
     throw conflict(`orion ${to} cannot open feature level ${level}: use a later release.`);
+  if (first.level > level + 1)
+    throw conflict(
+      `orion ${to} does not run beside feature level ${level}: upgrade to each release in turn.`,
+    );
   const machines = names.map((name): MachineUpgrade => {
     const { build = '', arch } = reports.get(name) ?? {};
     const release = releases.find((one) => one.arch === arch);
@@ -93,7 +97,7 @@ function obstacleOf(
   const report = facts.reports.get(name);
   if (!facts.reports.has(name) && peerOf(facts, name) !== undefined)
     return 'its peer has no agent of the same name';
-  if (report === undefined) return 'its agent is not connected, or is older than 0.3.0';
+  if (report === undefined) return 'its agent is not connected';
   if (report.state === 'switching') return 'it is still switching';
   return (
     report.problem ?? (archive === undefined && !undo ? `add the tarball for ${report.arch}` : undefined)

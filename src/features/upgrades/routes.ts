@@ -36,7 +36,7 @@ export const upgradeSpec = {
   }),
 } as const satisfies Spec;
 
-/** For a request that is not applied: a repeated one, or one below its level. */
+/** For a repeated request, which is not applied. */
 const unusedSpec: UpgradeRequest = { machines: [], level: 1, undo: false, force: false };
 
 export const upgradeRoutes = (agents: Agents): readonly Handler[] => [
@@ -48,8 +48,7 @@ export const upgradeRoutes = (agents: Agents): readonly Handler[] => [
       throw invalid([{ path: 'digests', message: 'give either the digests of releases, or undo' }]);
     if (!isLeader()) return forward();
     const isNew = view.operation(originOf(request).operation) === undefined;
-    const isApplied = isNew;
-    const spec = isApplied ? specOf(body, await collectFacts(context, agents, view)) : unusedSpec;
+    const spec = isNew ? specOf(body, await collectFacts(context, agents, view)) : unusedSpec;
     return write({ kind: 'upgrade.start', spec });
   }),
 ];

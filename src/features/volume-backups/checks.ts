@@ -14,7 +14,7 @@ import { newestFirst } from '../../model/state-backups.ts';
 import { hasBackupAt, type RepositoryCheck } from '../../model/volumes/targets.ts';
 import { LeaderLoop } from '../../server/control/leader-loop.ts';
 import { backupLimits } from './limits.ts';
-import { type RepositoryFacts, sealedRepository, verifiesTargets } from './repositories.ts';
+import { type RepositoryFacts, sealedRepository } from './repositories.ts';
 import type { BackupTargets } from './targets.ts';
 
 export interface ChecksOptions extends RepositoryFacts {
@@ -122,12 +122,9 @@ export class RepositoryChecks extends LeaderLoop {
     volume: string,
     subset: Parameters<BackupTargets['check']>[2],
   ): Promise<{ readonly error?: string | undefined } | 'busy' | undefined> {
-    const { view, targets } = this.#options;
+    const { targets } = this.#options;
     const { name } = target.metadata;
-    const node = await targets.reach(
-      name,
-      targets.connected().filter((one) => verifiesTargets(view, one)),
-    );
+    const node = await targets.reach(name, targets.connected());
     if (this.#isBeingWritten(target, volume)) return 'busy';
     const repository = sealedRepository(this.#options, { node, target: name, volume });
     if (repository === undefined) return { error: `its secrets cannot be sent to ${node}` };

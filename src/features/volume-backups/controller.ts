@@ -291,7 +291,7 @@ function backupRecord(
   nowMs: number,
 ): NonNullable<Volume['status']['backup']> {
   const { snapshot, sizeBytes, isSuccessor, retentionError } = outcome;
-  // The data is from after the request (C1), but an agent of 0.3.0 reports the date of the owner's clock.
+  // The data is from after the request (C1), but a date by the owner's clock may say otherwise.
   const time = new Date(Math.min(Math.max(Date.parse(outcome.time), Date.parse(since)), nowMs)).toISOString();
   const collapse = activeCollapse(volume, since) ?? {
     fromBytes: volume.status.backup?.sizeBytes ?? 0,

@@ -1,13 +1,8 @@
 // Derives each node's backup orders from the tasks and operations of volumes. The orders include the secrets
 // of a target, so a node has those only while it has work there.
 //
-// An order omits `keep`, and so removes no backup, in three cases:
-// - A restore, a test or a check reads the repository. They take no lock.
-// - The agent is of 0.3.0. It would remove young backups.
-// - The group has recorded losses, and the agent does not know about losses. The backups before them must
-//   stay as a set.
+// An order omits `keep`, and so removes no backup, while a restore, a test or a check reads the repository. They take no lock.
 
-import { agentSupports } from '../../model/capabilities.ts';
 import type { Volume } from '../../model/objects.ts';
 import { mountsVolume } from '../../model/services/volumes.ts';
 import { wasFilled } from '../../model/volumes/backups.ts';
@@ -20,7 +15,7 @@ import { sealedFor } from '../../server/security/own-secret.ts';
 import type { View } from '../../server/state/view.ts';
 import { groupIn } from '../volumes/control/groups.ts';
 import { backupLimits } from './limits.ts';
-import { sealedRepository, verifiesTargets } from './repositories.ts';
+import { sealedRepository } from './repositories.ts';
 import type { BackupTargets } from './targets.ts';
 import {
   trialDeadline,
@@ -72,18 +67,12 @@ export function buildBackupOrder(
   const repository = sealedRepository(facts, { node, target: spec.backup.to, volume: name });
   if (repository === undefined) return secretsProblem(spec.backup.to, node);
   const { keep = defaultKeep } = spec.backup;
-  const isCurrent = verifiesTargets(facts.view, node);
   const group = groupIn(facts.view, volume).volumes;
   const losses = group
     .flatMap((one) => one.status.losses ?? [])
     .map(({ time, snapshot }) => ({ time, snapshot }));
-  const knowsLosses = agentSupports(facts.view.nodes.get(node), 'level5');
   const lossTime = openLossOf(status)?.time;
-  const mayRemove =
-    (knowsLosses || losses.length === 0) &&
-    isCurrent &&
-    !isBeingRead(facts.view, name) &&
-    !facts.targets.isChecked(repository.location);
+  const mayRemove = !isBeingRead(facts.view, name) && !facts.targets.isChecked(repository.location);
   const groupedWith = group
     .filter((one) => one.metadata.name !== name && one.spec.backup !== undefined)
     .map((one) => one.metadata.name);
@@ -91,9 +80,9 @@ export function buildBackupOrder(
     id,
     volume: { name, uid },
     repository,
-    ...(isCurrent && { reason: isScheduled === true ? 'scheduled' : 'manual' }),
-    ...(isCurrent && groupedWith.length > 0 && { groupedWith }),
-    ...(knowsLosses && losses.length > 0 && { losses, lossTime }),
+    reason: isScheduled === true ? 'scheduled' : 'manual',
+    ...(groupedWith.length > 0 && { groupedWith }),
+    ...(losses.length > 0 && { losses, lossTime }),
     ...(mayRemove &&
       keep !== 'off' && {
         keep: { daily: keep.daily ?? 0, weekly: keep.weekly ?? 0, monthly: keep.monthly ?? 0 },
@@ -121,10 +110,7 @@ function isBeingRead(view: View, name: string): boolean {
     const { operation, tasks = [] } = volume.status;
     if (operation?.source?.kind === 'backup' && operation.source.volume === name) return true;
     const test = tasks.find(({ kind }) => kind === 'test');
-    return (
-      test !== undefined &&
-      testedServices(view, volume, test.node).some(({ spec }) => mountsVolume(spec, name))
-    );
+    return test !== undefined && testedServices(view, volume).some(({ spec }) => mountsVolume(spec, name));
   });
 }
 
@@ -140,7 +126,7 @@ export function buildTestOrder(
   if (backup === undefined) return 'its manifest has no `backup`';
   if (volume.status.backup?.target !== backup.to)
     return `it has no backup yet: run \`orion volume backup ${name}\``;
-  const services = testedServices(view, volume, node);
+  const services = testedServices(view, volume);
   const service = services.find(({ spec }) => mountsVolume(spec, name));
   if (service === undefined) return 'no service mounts it, so there is nothing to start';
   const isApp = services.length > 1;
@@ -159,8 +145,7 @@ export function buildTestOrder(
   const withSecrets = (replica: Assigned): Assigned => secretDelivery(deliver)(node, replica);
   const order = { id, volume: { name, uid }, service: withSecrets(replicaOf(view, service, node)), sources };
   const command = backup.test?.command;
-  if (!isApp)
-    return { ...order, ...trialDeadline(view, service, node), ...(command !== undefined && { command }) };
+  if (!isApp) return { ...order, ...trialDeadline(service), ...(command !== undefined && { command }) };
   const app = describeTrial(view, services, node).map((one) =>
     Object.assign(one, { service: withSecrets(one.service) }),
   );

@@ -1,6 +1,5 @@
 // Describes the repositories of a backup target to an agent, with secrets that only that agent can open.
 
-import { agentSupports } from '../../model/capabilities.ts';
 import type { BackupTarget, Volume } from '../../model/objects.ts';
 import { mayEntrust } from '../../model/security/node-trust.ts';
 import { backupUse } from '../../model/security/secret-uses.ts';
@@ -17,10 +16,6 @@ export interface RepositoryFacts {
   readonly view: View;
   readonly deliver: Deliver;
 }
-
-/** Whether the agent of `node` verifies targets, and keeps young backups. */
-export const verifiesTargets = (view: View, node: string): boolean =>
-  agentSupports(view.nodes.get(node), 'level4');
 
 /** Whether a user has sent the backups of the volume to this target, and so allows its nodes to have the secrets. */
 const namesTarget = ({ spec: { backup } }: Volume, target: string): boolean =>
@@ -70,16 +65,14 @@ export function sealedRepository(
     password,
     ...(credentials && { credentials }),
   };
-  if (!verifiesTargets(view, node)) return repository;
   const id = identityOf(target, view);
   const row = view.table('volume').get(volume);
   const isKnown = row === undefined ? status.stateRepository === volume : hasBackupAt(row, name);
-  const knowsSides = agentSupports(view.nodes.get(node), 'level5');
   const lineage = lineageOf(view.security.takeover?.own?.takeover);
   return {
     ...repository,
-    ...(knowsSides && { clusterId: view.clusterId }),
-    ...(knowsSides && lineage.length > 0 && { lineage: [...lineage] }),
+    clusterId: view.clusterId,
+    ...(lineage.length > 0 && { lineage: [...lineage] }),
     ...(id !== undefined && { identity: { id, location: repositoryOf(target, identityRepository) } }),
     ...(isKnown && { isKnown }),
   };

@@ -13,8 +13,8 @@ interface TestOptions {
   readonly nodes: readonly string[];
   /** It was just added, so its password has never been used. */
   readonly isNew: boolean;
-  /** Looks at the repository of the password. Undefined if the agent is too old. */
-  readonly tryPassword: (node: string, create: boolean) => Promise<Sighting | undefined>;
+  /** Looks at the repository of the password. */
+  readonly tryPassword: (node: string, create: boolean) => Promise<Sighting>;
   /** Those that may have a repository there. */
   readonly volumes: readonly string[];
   /** Resolves to the identity of the target, or rejects with the reason. */
@@ -32,10 +32,7 @@ export async function testTarget(tested: TestOptions): Promise<TargetTest> {
   const { target, nodes, volumes, isNew, identify, sight, open } = tested;
   const look = (): Promise<readonly NodeSighting[]> =>
     Promise.all(nodes.map(async (node) => ({ node, ...(await sight(node)) })));
-  if (nodes.length === 0)
-    return failed(
-      'no node that can use it is connected, or the cluster is older than 0.4.0: see `orion get nodes`',
-    );
+  if (nodes.length === 0) return failed('no node that can use it is connected: see `orion get nodes`');
   let seen = await look();
   const isBlank = seen.every(({ id }) => id === undefined);
   if (isBlank && !seen.some(({ mayBeMissing }) => mayBeMissing)) return failed(...problemsIn(target, seen));
@@ -75,7 +72,7 @@ async function claimPassword(
   isUnused: boolean,
 ): Promise<{ readonly error?: string; readonly warnings: string[] }> {
   const sighting = await tryPassword(node, isUnused);
-  if (sighting?.error === undefined) return { warnings: [] };
+  if (sighting.error === undefined) return { warnings: [] };
   if (isUnused || hasFailed(sighting)) return { error: sighting.error, warnings: [] };
   const { repository } = target.spec;
   return {

@@ -4,7 +4,6 @@
 // Owns: the order of the surveys of each target, and which repositories are being checked.
 
 import { OrionError } from '../../lib/errors.ts';
-import { agentSupports } from '../../model/capabilities.ts';
 import type { CommandBody } from '../../model/command.ts';
 import type { BackupTarget, Volume } from '../../model/objects.ts';
 import { workersOf } from '../../model/scheduling/witness.ts';
@@ -39,7 +38,6 @@ import {
   type RepositoryFacts,
   sealedRepository,
   stateRepositoryName,
-  verifiesTargets,
 } from './repositories.ts';
 import type { TargetReport, TargetTest, TestTargetBody } from './schema.ts';
 import { type Found, hasFailed, survey, type Survey } from './target-survey.ts';
@@ -74,29 +72,23 @@ export class BackupTargets {
   connected(): readonly string[] {
     const { view, agents } = this.#options;
     return namesOfNodes(view)
-      .filter((node) => agents.supports(node, 'level3'))
+      .filter((node) => agents.isConnected(node))
       .toSorted()
       .toSorted((a, b) => Number(mayEntrust(view, b)) - Number(mayEntrust(view, a)));
   }
 
-  /**
-   * The first of `nodes` that sees the target, which gets its identity if it has none. Agents of 0.3.0 cannot tell, so one is chosen
-   * only if there are no others. Rejects with the reason.
-   */
+  /** The first of `nodes` that sees the target, which gets its identity if it has none. Rejects with the reason. */
   async reach(name: string, nodes: readonly string[]): Promise<string> {
-    const { view } = this.#options;
-    const capable = nodes.filter((node) => verifiesTargets(view, node));
-    if (nodes[0] === undefined) throw new Error('no node is connected to run restic');
-    if (capable.length === 0) return nodes[0];
-    await this.#inTurn(name, () => this.#identify(this.#target(name), capable));
+    if (nodes.length === 0) throw new Error('no node is connected to run restic');
+    await this.#inTurn(name, () => this.#identify(this.#target(name), nodes));
     const target = this.#target(name);
     const { node: only } = target.status.identity ?? {};
-    if (only !== undefined && !capable.includes(only))
+    if (only !== undefined && !nodes.includes(only))
       throw new Error(
         `only ${only} sees the backup target "${name}", and that node is not connected or lacks the data`,
       );
     const reasons = new Map<string, Miss | undefined>();
-    for (const node of only === undefined ? this.#nodesToAsk(target, capable) : [only]) {
+    for (const node of only === undefined ? this.#nodesToAsk(target, nodes) : [only]) {
       reasons.set(node, await this.#whyMissing(target, node));
       if (reasons.get(node) === undefined) break;
     }
@@ -112,7 +104,7 @@ export class BackupTargets {
   /** Probes a target that has a problem again, and updates its status. */
   async review(name: string): Promise<void> {
     const { view } = this.#options;
-    const connected = this.connected().filter((node) => verifiesTargets(view, node));
+    const connected = this.connected().filter(() => true);
     if (connected.length === 0) return;
     await this.#inTurn(name, () => this.#identify(this.#target(name), connected)).catch(() => {}); // Its status has the reason.
     const target = this.#target(name);
@@ -132,10 +124,7 @@ export class BackupTargets {
     const { name } = target.metadata;
     const usual = this.#surveyOptions(target, only === undefined ? [] : [only]);
     if (only !== undefined && !usual.nodes.includes(only))
-      throw new OrionError(
-        'CONFLICT',
-        `The node "${only}" is not connected, or its agent is too old: see \`orion get nodes\`.`,
-      );
+      throw new OrionError('CONFLICT', `The node "${only}" is not connected: see \`orion get nodes\`.`);
     const fresh = { ...usual, inherited: undefined, evidence: [] };
     const found = await this.#inTurn(name, () =>
       survey(only === undefined ? fresh : { ...fresh, nodes: [only], quorum: 1 }),
@@ -162,9 +151,7 @@ export class BackupTargets {
       nodes,
       isNew,
       tryPassword: async (node, create) =>
-        agentSupports(view.nodes.get(node), 'level5')
-          ? this.#sight(target, node, { create, isTest: true }, passwordRepository)
-          : undefined,
+        this.#sight(target, node, { create, isTest: true }, passwordRepository),
       volumes: [...view.table('volume').values()]
         .sort((a, b) => isUser(b) - isUser(a))
         .slice(0, backupLimits.testedRepositoriesMax)
@@ -175,7 +162,7 @@ export class BackupTargets {
         else await this.#inTurn(name, () => this.#identify(this.#target(name), nodes, true));
         return this.#target(name).status.identity?.id;
       },
-      sight: (node) => this.#sight(target, node, { ...this.#probeOptions(target, node), isTest: true }),
+      sight: (node) => this.#sight(target, node, { ...this.#probeOptions(target), isTest: true }),
       open: async (node, volume) => {
         const repository = sealedRepository(this.#options, { node, target: name, volume });
         const listed = repository && (await agents.call(node, listBackups, { repository }, slotWait.query));
@@ -226,7 +213,7 @@ export class BackupTargets {
     const found = await survey(this.#surveyOptions(target, preferred, isTest));
     if (typeof found === 'string' || 'failure' in found) {
       const reason = typeof found === 'string' ? found : found.failure;
-      const field = typeof found === 'string' || !this.#recordsFailures ? 'problem' : 'failure';
+      const field = typeof found === 'string' ? 'problem' : 'failure';
       // Reasons may have parts that differ each time, such as a port. So only a new hint is written.
       const isSame = target.status[field]?.split(/[(:]/, 1)[0] === reason.split(/[(:]/, 1)[0];
       if (!isSame) await this.report(target, { [field]: reason });
@@ -240,11 +227,6 @@ export class BackupTargets {
     });
   }
 
-  /** Peers of earlier levels would call each failure a missing target. */
-  get #recordsFailures(): boolean {
-    return true;
-  }
-
   #identityOf({ id, seenBy }: Found): NonNullable<TargetReport['identity']> {
     return { id, seenBy: [...seenBy], clusterId: this.#options.view.clusterId };
   }
@@ -252,14 +234,11 @@ export class BackupTargets {
   #surveyOptions(target: BackupTarget, preferred: readonly string[], isTest = false): Survey {
     const { view } = this.#options;
     const connected = this.connected();
-    const nodes = [...new Set([...preferred, ...connected])].filter(
-      (node) => connected.includes(node) && verifiesTargets(view, node),
-    );
-    const capable = namesOfNodes(view).filter((node) => verifiesTargets(view, node));
+    const nodes = [...new Set([...preferred, ...connected])].filter((node) => connected.includes(node));
     return {
       target: target.metadata.name,
       nodes: this.#nodesToAsk(target, nodes),
-      quorum: isPath(target.spec.repository) && capable.length >= 2 ? 2 : 1,
+      quorum: isPath(target.spec.repository) && namesOfNodes(view).length >= 2 ? 2 : 1,
       inherited: target.status.identity?.id,
       evidence: this.#earlierBackups(target).map((one) => (node) => this.#findsBackup(node, target, one)),
       sight: (node, create) => this.#sight(target, node, { create, isTest }),
@@ -327,9 +306,8 @@ export class BackupTargets {
     return response?.sighting ?? { error: noResponse, mountDepth: 0 };
   }
 
-  #probeOptions({ status }: BackupTarget, node: string): SightManner {
-    const isKnown =
-      status.identity !== undefined && agentSupports(this.#options.view.nodes.get(node), 'level5');
+  #probeOptions({ status }: BackupTarget): SightManner {
+    const isKnown = status.identity !== undefined;
     return { create: false, ...(isKnown && { isKnown }) };
   }
 
@@ -337,9 +315,7 @@ export class BackupTargets {
     const key = `${node} ${target.metadata.name} ${target.metadata.resourceVersion}`;
     const look =
       this.#pendingProbes.get(key) ??
-      this.#sight(target, node, this.#probeOptions(target, node)).finally(() =>
-        this.#pendingProbes.delete(key),
-      );
+      this.#sight(target, node, this.#probeOptions(target)).finally(() => this.#pendingProbes.delete(key));
     this.#pendingProbes.set(key, look);
     const sighting = await look;
     const { id, error = noResponse } = sighting;
@@ -358,8 +334,7 @@ export class BackupTargets {
     const target = this.#target(seen.metadata.name);
     const { identity, missingOn: before = [] } = target.status;
     if (identity === undefined || identity.id !== seen.status.identity?.id) return;
-    const isRecorded = (miss: Miss): boolean =>
-      miss.reason !== noResponse && (miss.isFailure !== true || this.#recordsFailures);
+    const isRecorded = (miss: Miss): boolean => miss.reason !== noResponse;
     const staying = before.filter(({ node, isFailure }) => {
       const miss = reasons.get(node);
       return miss === undefined ? !reasons.has(node) : !isRecorded(miss) || miss.isFailure === isFailure;

@@ -2,7 +2,6 @@
 // of updates and rehearsals use the same functions.
 
 import { appNameOf } from '../../model/apps.ts';
-import { agentSupports } from '../../model/capabilities.ts';
 import { commitVariables } from '../../model/commit.ts';
 import type { Service, Volume } from '../../model/objects.ts';
 import { mayEntrust, trustHint } from '../../model/security/node-trust.ts';
@@ -22,7 +21,6 @@ import { mountRulesFor } from '../../server/state/apply/privileges.ts';
 import { rowsOf } from '../../server/state/rows.ts';
 import type { View } from '../../server/state/view.ts';
 import { wantsNoReplicas } from '../volumes/versions/describe.ts';
-import { verifiesTargets } from './repositories.ts';
 
 /**
  * The services that the restore test of a volume starts, dependencies first. Empty if no service mounts the
@@ -30,45 +28,28 @@ import { verifiesTargets } from './repositories.ts';
  * `together`, and otherwise those of its manifest that `dependsOn` or a volume connects with it. Services
  * that a user has stopped or scaled to 0 are left out, unless the volume's own service is stopped, too.
  */
-export function testedServices(view: View, volume: Volume, node: string): readonly Service[] {
+export function testedServices(view: View, volume: Volume): readonly Service[] {
   const users = volume.status.usedBy.flatMap((name) => view.services.get(name) ?? []);
-  if (!verifiesTargets(view, node)) return [primaryUser(volume, users) ?? []].flat();
   const lasting = users.filter(({ spec }) => !isStep(spec));
   const own = primaryUser(volume, lasting) ?? primaryUser(volume, users);
   if (own?.spec.runtime !== 'container') return [own ?? []].flat();
   const members = [...view.services.values()]
     .filter((one) => one.spec.runtime === 'container' && appNameOf(one) === appNameOf(own))
     .filter((one) => one === own || !wantsNoReplicas(one) || wantsNoReplicas(own));
-  const agents = agentSupports(view.nodes.get(node), 'level5') ? 'current' : 'older';
-  const candidates = isolatableServices(members, { own, agents });
-  const isMissing = (name: string): boolean => candidates.every(({ metadata }) => metadata.name !== name);
-  const lacksNamespace = dependenciesOf(own.spec).some(({ name, isJoined }) => isJoined && isMissing(name));
-  if (lacksNamespace && agents === 'older') return [own];
+  const candidates = isolatableServices(members, own);
   const tested = new Set([own]);
   for (const member of tested) for (const other of candidates) if (areTied(member, other)) tested.add(other);
   return inStartOrder([...tested]);
 }
 
 /**
- * `older` is an agent of 0.4.0. In isolation, it provides no /dev/net/tun, and no substitute for the
- * namespace of an absent container.
- */
-export type AgentRelease = 'current' | 'older';
-
-/**
  * Leaves out the services that cannot work in isolation, and those that depend on them: they have the
  * engine's socket, or a required device other than /dev/net/tun. One with `skipTestLabel` is left out alone,
- * and a service that would join its namespace gets its own. For an `older` agent, any device or that label
- * excludes the dependents, too. `own` always stays.
+ * and a service that would join its namespace gets its own. `own` always stays.
  */
-export function isolatableServices(
-  members: readonly Service[],
-  { own, agents }: { readonly own?: Service; readonly agents: AgentRelease },
-): readonly Service[] {
+export function isolatableServices(members: readonly Service[], own?: Service): readonly Service[] {
   const others = members.filter((one) => one !== own);
-  const cannotBeIsolated = (one: Service): boolean =>
-    needsNode(one) || (agents === 'older' && (one.spec.devices !== undefined || isSkipped(one)));
-  const excluded = new Set(others.filter(cannotBeIsolated));
+  const excluded = new Set(others.filter(needsNode));
   for (const one of excluded) for (const other of others) if (dependsOn(other, one)) excluded.add(other);
   return members.filter((one) => one === own || !(excluded.has(one) || isSkipped(one)));
 }
@@ -120,7 +101,7 @@ export function withTestIds(
   const ids = new Map<string, string>();
   return volumes.map((volume) => {
     const { name } = volume.metadata;
-    const services = testedServices(view, volume, volume.status.node ?? '');
+    const services = testedServices(view, volume);
     const key = services.length > 1 ? services.map(({ metadata }) => metadata.name).join() : `volume/${name}`;
     const id = ids.get(key) ?? newId();
     ids.set(key, id);
@@ -165,7 +146,7 @@ export function describeTrial(
     );
     return {
       service: { ...replicaOf(view, service, node), urls: Object.fromEntries(after.flatMap(isolatedUrl)) },
-      ...trialDeadline(view, service, node),
+      ...trialDeadline(service),
       after: after.map(({ metadata }) => metadata.name),
       ...(isStep(spec) && { isStep: true }),
       commands: volumes
@@ -177,14 +158,9 @@ export function describeTrial(
   });
 }
 
-export const trialDeadline = (
-  view: View,
-  { spec }: Service,
-  node: string,
-): Pick<TrialService, 'deadlineSeconds'> =>
-  agentSupports(view.nodes.get(node), 'level5')
-    ? { deadlineSeconds: rolloutRules(spec).deadlineSeconds }
-    : {};
+export const trialDeadline = ({ spec }: Service): Pick<TrialService, 'deadlineSeconds'> => ({
+  deadlineSeconds: rolloutRules(spec).deadlineSeconds,
+});
 
 /** The value of ORION_URL_<SERVICE> on the isolated network. */
 function isolatedUrl({ metadata: { name }, spec }: Service): readonly (readonly [string, string])[] {

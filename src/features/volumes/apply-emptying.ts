@@ -67,7 +67,6 @@ export function volumesToEmpty(overlay: Overlay, intent: OperationIntent): reado
   const left = volumesLeftBehind(intent, overlay);
   const stranded = left.filter((one) => isStranded(one, intent, overlay));
   const isGivenUp = ({ metadata }: Volume): boolean => intent.emptied?.includes(metadata.name) === true;
-  // Up to level 4, nothing tells a cache from a library.
   const isLost = (one: Volume): boolean =>
     !isAlive(one.status.node, overlay) || hasFailedPlace(overlay.get('node', one.status.node ?? ''), [one]);
   // After a restore of the cluster, its backup is restored next.

@@ -62,7 +62,7 @@ type ActiveOperation = OperationIntent & VolumeOperation;
 type Begin = CommandOf<'volume.begin'>;
 
 export const operationAppliers = {
-  'volume.begin': (overlay: Overlay, command: Begin) => beginOperation(overlay, requestAt(command)),
+  'volume.begin': beginOperation,
   'volume.convert': beginConversion,
   'volume.evacuate': evacuate,
   'volume.stop': inStep(['preparing'], stopUsers),
@@ -75,11 +75,6 @@ export const operationAppliers = {
 };
 
 const participles = { move: 'moved', restore: 'restored', import: 'imported' } as const;
-
-/** The command without the fields that `level` ignores. */
-function requestAt(command: Begin): Begin {
-  return command;
-}
 
 function beginOperation(overlay: Overlay, command: Begin): ApplyResult {
   const { id, name, to, operation: kind } = command;

@@ -67,7 +67,6 @@ export function placeVolumes(overlay: Overlay): void {
     const next = {
       ...(status.phase === 'ready' ? status : withNode(status, placements.get(metadata.name)?.node)),
       usedBy,
-      ...(hasLostHoldersAtLevel4(overlay, volume) && { hadHolder: true as const }),
     };
     if (!same(status, next)) overlay.put('volume', { ...volume, status: next });
   }
@@ -77,12 +76,6 @@ export function placeVolumes(overlay: Overlay): void {
       updateReplica(overlay, replica);
   }
 }
-
-/** Only level 4 records `hadHolder`, for `expectsHolder` of control/copies.ts. */
-const hasLostHoldersAtLevel4 = (overlay: Overlay, { metadata, status }: Volume): boolean =>
-  overlay.level === 4 &&
-  status.holders === undefined &&
-  overlay.before('volume', metadata.name)?.status.holders !== undefined;
 
 /** Whether the command has changed an input of the placement (P4). Most reports of a replica change none. */
 function concernsVolumes(overlay: Overlay): boolean {

@@ -1,17 +1,12 @@
 // The routes with which `orion start --protect` inspects the data of a node, and turns it into volumes.
 
 import { OrionError } from '../../lib/errors.ts';
-import { agentSupports } from '../../model/capabilities.ts';
-import { dataLevel } from '../../model/data-facts.ts';
-import { firstLevel } from '../../model/level.ts';
 import { nameSchema } from '../../model/name-schema.ts';
 import { workersOf } from '../../model/scheduling/witness.ts';
 import type { Former } from '../../model/volumes/conversion-schema.ts';
-import { recognitionLevel } from '../../model/volumes/conversion.ts';
 import { surveyOriginals } from '../../protocol/agent/survey.ts';
 import { sendJson } from '../../server/api/context.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
-import { isUnreported, unreportedError } from '../../server/api/level-change.ts';
 import { findObject } from '../../server/api/resources/reading.ts';
 import { action } from '../../server/api/spec/object-writes.ts';
 import {
@@ -23,7 +18,6 @@ import {
 } from '../../server/api/spec/route.ts';
 import { originOf } from '../../server/api/submit.ts';
 import type { Agents } from '../../server/dispatcher/agents.ts';
-import { assertLevel } from '../../server/peer/refusals.ts';
 import type { View } from '../../server/state/view.ts';
 import { spareBytesOn } from './control/space.ts';
 import type { VolumeStates } from './control/states.ts';
@@ -38,7 +32,7 @@ export const conversionSpec = {
     headers: [],
     body: { schema: 'SurveyBody', required: true },
     responses: { 200: jsonResponse('Survey', 'what the node has') },
-    errors: ['NOT_FOUND', 'INVALID', 'CONFLICT', 'LEVEL_TOO_LOW', ...unavailable],
+    errors: ['NOT_FOUND', 'INVALID', 'CONFLICT', ...unavailable],
   }),
   convert: {
     method: 'post',
@@ -69,52 +63,43 @@ const formersIn = (view: View): Former[] =>
   });
 
 export const conversionRoutes = ({ agents, states, spareBytesOf }: ConversionParts): readonly Handler[] => [
-  handle(
-    conversionSpec.survey,
-    async ({ context, reply, params: { name }, view, readBody, isLeader, forward }) => {
-      if (!isLeader()) return forward();
-      const body = await readBody();
-      const node = findObject(view, 'Node', name);
-      if (view.level === firstLevel) assertLevel(dataLevel, context.controlPlane.cluster()); // No row has capabilities.
-      if (isUnreported(view, node)) throw unreportedError(node);
-      if (node.status.state === 'down' || !agentSupports(node, 'level4')) {
-        const reason = node.status.state === 'down' ? 'is down' : 'has an agent older than 0.4.0';
-        throw new OrionError('CONFLICT', `${name} ${reason}: see \`orion describe node ${name}\`.`);
-      }
-      const found = await agents.call(name, surveyOriginals, {
-        ...body,
-        ...(body.recognise && { formers: formersIn(view) }),
-      });
-      // An agent reconnects after each election.
-      if (found === undefined) throw new OrionError('BUSY', `The agent of ${name} has not responded.`);
-      const { findings, isMeasuring, spareBytes, leftovers, recognised } = found;
-      const otherNodes = workersOf(view.nodes.values()).flatMap(({ metadata }) =>
-        metadata.name === name ? [] : metadata.name,
-      );
-      const others = otherNodes.flatMap((other) => spareBytesOf(other) ?? []);
-      const holder = others.length > 0 && { holderBytes: Math.max(...others) };
-      const disks = states.current.get(name)?.space?.map(({ disk, spareBytes: own }) => {
-        const spare = otherNodes.flatMap((other) => spareBytesOn(disk, other, states) ?? []);
-        return { disk, spareBytes: own, holderBytes: spare.length > 0 ? Math.max(...spare) : undefined };
-      });
-      return sendJson(reply, 200, {
-        findings,
-        isMeasuring,
-        spareBytes,
-        ...holder,
-        disks,
-        leftovers,
-        recognised,
-      });
-    },
-  ),
+  handle(conversionSpec.survey, async ({ reply, params: { name }, view, readBody, isLeader, forward }) => {
+    if (!isLeader()) return forward();
+    const body = await readBody();
+    const node = findObject(view, 'Node', name);
+    if (node.status.state === 'down')
+      throw new OrionError('CONFLICT', `${name} is down: see \`orion describe node ${name}\`.`);
+    const found = await agents.call(name, surveyOriginals, {
+      ...body,
+      ...(body.recognise && { formers: formersIn(view) }),
+    });
+    // An agent reconnects after each election.
+    if (found === undefined) throw new OrionError('BUSY', `The agent of ${name} has not responded.`);
+    const { findings, isMeasuring, spareBytes, leftovers, recognised } = found;
+    const otherNodes = workersOf(view.nodes.values()).flatMap(({ metadata }) =>
+      metadata.name === name ? [] : metadata.name,
+    );
+    const others = otherNodes.flatMap((other) => spareBytesOf(other) ?? []);
+    const holder = others.length > 0 && { holderBytes: Math.max(...others) };
+    const disks = states.current.get(name)?.space?.map(({ disk, spareBytes: own }) => {
+      const spare = otherNodes.flatMap((other) => spareBytesOn(disk, other, states) ?? []);
+      return { disk, spareBytes: own, holderBytes: spare.length > 0 ? Math.max(...spare) : undefined };
+    });
+    return sendJson(reply, 200, {
+      findings,
+      isMeasuring,
+      spareBytes,
+      ...holder,
+      disks,
+      leftovers,
+      recognised,
+    });
+  }),
 
-  handle(conversionSpec.convert, async ({ context, request, reply, params: { name }, readBody, commit }) => {
+  handle(conversionSpec.convert, async ({ request, reply, params: { name }, readBody, commit }) => {
     if (!nameSchema.safeParse(name).success)
       throw new OrionError('INVALID', `"${name}" cannot be the name of an app: see \`orion get apps\`.`);
     const { node, volumes } = await readBody();
-    if (volumes.some(({ keepsDisk, fromImage }) => (keepsDisk ?? fromImage) !== undefined))
-      assertLevel(recognitionLevel, context.controlPlane.cluster());
     const id = originOf(request).operation;
     await commit({ kind: 'volume.convert', id, app: name, to: node, volumes });
     return sendJson(reply, 202, { id });

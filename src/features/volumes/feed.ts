@@ -85,13 +85,12 @@ export class VolumeFeed {
   }
 
   #onStart(node: string, session: AgentSession): void {
-    const { peer, agents, log } = this.#host;
+    const { peer, log } = this.#host;
     const { view } = peer;
     const row = view.nodes.get(node);
     if (row?.status.deletedVolumes !== undefined) this.#sendDeletions(row);
     this.#reports.set(node, new VolumeReports({ node, session, peer, states: this.states, log }));
     this.states.onContact(node);
-    if (!agents.supports(node, 'level3')) return;
     this.#sessions.set(node, { session, sent: undefined });
     this.#schedule();
   }

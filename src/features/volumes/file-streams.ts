@@ -84,7 +84,7 @@ export class FileStreams {
         'CONFLICT',
         `The node ${node} has this data, and is not connected: choose another entry of the history.`,
       );
-    this.#parts.tunnels.assertReachable(node, 'level4');
+    this.#parts.tunnels.assertReachable(node);
     return { node, volume: { name, uid }, data };
   }
 }

@@ -1,7 +1,6 @@
 // Collects the history of a volume on the leader: copies and kept data from the reports of agents, and backups from their target.
 
 import { messageOf } from '../../lib/errors.ts';
-import { agentSupports } from '../../model/capabilities.ts';
 import type { Volume } from '../../model/objects.ts';
 import { doubtAboutNewest } from '../../model/volumes/backups.ts';
 import type { HistoryEntry } from '../../model/volumes/history-schema.ts';
@@ -131,9 +130,5 @@ export const withoutSource = ({
 /** A warning for each node whose entries may be missing. */
 export const silentNodeWarnings = (states: VolumeStates, view: View): readonly string[] =>
   [...view.nodes.values()]
-    .filter(
-      (node) =>
-        !states.current.has(node.metadata.name) &&
-        (node.status.state !== 'ready' || agentSupports(node, 'level3')),
-    )
+    .filter((node) => !states.current.has(node.metadata.name))
     .map(({ metadata }) => `${metadata.name} is not connected: its entries may be missing or outdated`);

@@ -4,7 +4,6 @@
 // Owns: the calls in flight. A new leader learns of them because the agents repeat their requests.
 
 import { appNamed, appNameOf, volumesOfApp } from '../../model/apps.ts';
-import { agentSupports } from '../../model/capabilities.ts';
 import { jobNameOf } from '../../model/jobs/jobs.ts';
 import type { Assignment } from '../../model/objects.ts';
 import { mayEntrust } from '../../model/security/node-trust.ts';
@@ -95,7 +94,6 @@ function otherGroupsOf({ spec }: Assignment, rollout: string, view: View): reado
   const own = spec.keep?.volumes.map(({ name }) => name) ?? [];
   return groupsIn(view)
     .filter((group) => hasAny(group, names) && !hasAny(group, own))
-    .filter(({ node }) => agentSupports(view.nodes.get(node), 'level5'))
     .flatMap((group) => {
       const kept = group.volumes.filter(
         (one) => one.metadata.createdAt < rollout && policyOf(one.spec).keepBeforeRollout > 0,

@@ -100,7 +100,7 @@ export const volumeRoutes = ({ tunnels, onEvent, ...parts }: VolumeParts): reado
       const hint = `restore an entry of \`orion volume history ${name}\` with --as, and export that`;
       throw new OrionError('CONFLICT', `The node ${node} of the volume "${name}" is down: ${hint}.`);
     }
-    tunnels.assertReachable(node, withExcluded ? 'level5' : 'level3');
+    tunnels.assertReachable(node);
     const serve = async (client: WebSocket): Promise<void> => {
       noticeEnd(client);
       const isOpen = (): boolean => client.readyState === client.OPEN;

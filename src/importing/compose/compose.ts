@@ -123,7 +123,7 @@ const dataReportOf = ({ project, storage }: App, listed: VolumeOptions['listed']
   isNew: storage.services.length === 0,
   isProtected: storage.isProtected,
   reviewsAll: storage.reviewsAll,
-  isOpen: storage.hasLevel4 && !storage.isProtected && storage.extension.protect === undefined,
+  isOpen: !storage.isProtected && storage.extension.protect === undefined,
   paths: storage.paths,
   volumes: new Set([...storage.volumeByKey.values()].filter((volume) => volume !== undefined)),
   converted: storage.volumeByKey,

@@ -30,7 +30,7 @@ export const scopeOfUser = (user: Service, rows: Pick<OperationRows, 'all'>): Ho
   volumes: [],
 });
 
-/** The volumes, the other volumes of their users, and the apps of those. Below level 5, work on volumes ignores updates. */
+/** The volumes, the other volumes of their users, and the apps of those. */
 export function scopeOfVolumes(volumes: readonly Volume[], rows: OperationRows): HoldScope {
   const users = usersOf(volumes, rows);
   return {

@@ -1,5 +1,5 @@
 // The ids of the restores that an undo begins: UNDO_ID.ATTEMPT. Each attempt needs an id of its own, and this
-// form has been in the log since level 4.
+// form is stored, so it never changes.
 
 export const restoreIdOf = (undoId: string, attempt: number): string => `${undoId}.${attempt}`;
 

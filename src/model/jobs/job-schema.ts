@@ -109,7 +109,7 @@ export const jobStatusSchema = z.strictObject({
     })
     .optional()
     .describe('The newest run.'),
-  lastSuccess: timestamp.optional().describe('When a run last succeeded. Absent below feature level 3.'),
+  lastSuccess: timestamp.optional().describe('When a run last succeeded.'),
   bindings: bindingsSchema,
   volumes: placedVolumesSchema,
   disks: neededDisksSchema,

@@ -22,7 +22,6 @@ type Policy = Pick<JobSpec, 'schedule' | 'overlap' | 'onIsolation'>;
 export const overlapOf = ({ overlap, schedule }: Policy): NonNullable<JobSpec['overlap']> =>
   overlap ?? (schedule === undefined ? 'allow' : 'forbid');
 
-/** Below level 3, runs that must not overlap end with the lease of their node by default. */
 export const isolationOf = (spec: Policy): NonNullable<JobSpec['onIsolation']> => spec.onIsolation ?? 'keep';
 
 /** `spec` without an `onIsolation` that is the default of level 2, which did not store it. */

@@ -182,7 +182,7 @@ function targetIssues(service: Raw): readonly RuleIssue[] {
   );
 }
 
-/** Without options that say the same as their absence, so that `privileged: false` needs neither a role nor a level. */
+/** Without options that say the same as their absence, so that `privileged: false` needs no role. */
 export const storedContainer = (options: ContainerOptions): ContainerOptions =>
   Object.fromEntries(
     Object.entries(options).filter(

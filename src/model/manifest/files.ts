@@ -1,5 +1,5 @@
 // `files` of a service or job. A manifest lists settings, secrets and named files together. Named files are stored apart, because
-// released clients expect a `setting` in each of `files`.
+// clients expect a `setting` in each of `files`.
 
 import { z } from 'zod';
 import { present } from '../../lib/assert.ts';

@@ -87,7 +87,7 @@ export function storedJobFields(job: OwnFields): OwnFields {
     // Without `retries`, each message's own limit applies.
     ...(triggers.some((trigger) => 'queue' in trigger) && { retries: undefined }),
     overlap: overlapOf({ schedule }),
-    // Otherwise its default depends on the feature level.
+    // Stored jobs have the field in this case, so their manifests must give it, too.
     ...(overlapOf({ schedule, overlap }) === 'allow' && { onIsolation: 'keep' }),
   };
   const isStored = ([key, value]: [string, unknown]): boolean =>

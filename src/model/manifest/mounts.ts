@@ -1,5 +1,5 @@
 // `mounts` of a service or job. A manifest lists directories of the node, volumes and local files together. They are stored apart,
-// because released clients expect a `source` in each of `mounts`.
+// because clients expect a `source` in each of `mounts`.
 
 import { z } from 'zod';
 import { present } from '../../lib/assert.ts';

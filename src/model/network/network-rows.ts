@@ -29,7 +29,7 @@ export const networkRowSchemas = {
         port: z.int(),
         /** On every node. */
         publish: z.int().optional(),
-        /** Published at one address. It replaces `publish`, which older proxies would open at all addresses. */
+        /** Published at one address. It replaces `publish`. */
         only: z.strictObject({ address: z.string(), port: z.int() }).optional(),
         /** Its other numbers (`target` and the fixed `port`), which lead to `port` on machines that have names. */
         aliases: z.array(z.int()).optional(),
@@ -80,7 +80,7 @@ export const networkRowSchemas = {
   segments: segmentsRowSchema,
   /** The `model` of a service. `created` is in seconds since 1970. */
   model: modelSchema.extend({ wakeSeconds: z.number(), created: z.int() }),
-  /** `level3` replaces the other fields, which are for older proxies. */
+  /** Leaders up to 0.5.0 send some routes in `level3`, which replaces the other fields. Agents have saved such rows. */
   route: routeSpecSchema.extend({ level3: routeSpecSchema.optional() }),
   /** `trust/proxies`: the `trustedProxies` of the setting `orion-proxy`. */
   trust: z.strictObject({ ranges: z.array(z.string()) }),
@@ -108,7 +108,7 @@ export const networkRowSchemas = {
   feature: z.strictObject({}),
   /** The SHA-256 of the key of a node's agent, while the row {@link membersKey} exists. */
   member: z.strictObject({ key: z.string() }),
-  /** See {@link membersKey}. It is no `feature`, because a proxy of 0.3.0 would hand that over without the `member` rows. */
+  /** See {@link membersKey}. */
   members: z.strictObject({}),
   /** A node whose proxy takes connections from other proxies. */
   node: z.strictObject({ address: z.string(), port: z.int() }),

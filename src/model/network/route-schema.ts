@@ -107,9 +107,5 @@ export const routeSpecSchema = z.strictObject({
 
 export type RouteSpec = z.infer<typeof routeSpecSchema>;
 
-/** The feature level that a route needs. */
-export const routeLevel = ({ url, models, dashboard, forwardAuth }: RouteSpec): number =>
-  (url ?? models ?? dashboard ?? forwardAuth) === undefined ? 2 : 3;
-
 /** Default number of seconds for which a service may be silent. */
 export const routeTimeoutSeconds = 60;

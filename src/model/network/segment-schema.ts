@@ -30,7 +30,7 @@ export const segmentsRowSchema = z.strictObject({
       reaches: z.array(z.string()),
     }),
   ),
-  /** A proxy shows it to reach a closed service through another node. Neither a container nor an older proxy has it. */
+  /** A proxy shows it to reach a closed service through another node. No container has it. */
   relayKey: z.string(),
 });
 

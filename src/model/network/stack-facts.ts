@@ -46,7 +46,6 @@ export const stackFactsSchema = z.object({
 export type StackFacts = z.infer<typeof stackFactsSchema>;
 
 export interface StackSource {
-  readonly level: number | undefined;
   readonly isAdmin: boolean;
   readonly routes: readonly Route[];
   /** Default: those of an installed machine. */
@@ -55,13 +54,12 @@ export interface StackSource {
 
 const installedPeer = { api: ':6060', raft: ':7060' };
 
-/** Undefined below level 4, which has no shared networks. */
 export function stackFactsOf(
   { isAdmin, routes, peers = [installedPeer] }: StackSource,
   services: readonly Service[],
   nodes: readonly Node[],
   settings: readonly Setting[] = [],
-): StackFacts | undefined {
+): StackFacts {
   const live = nodes.filter(({ status }) => status.state !== 'down');
   const textOf = (name: string): string | undefined =>
     settings.find(({ metadata }) => metadata.name === name)?.spec.data;

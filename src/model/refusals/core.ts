@@ -47,8 +47,8 @@ export const coreRefusals = {
   'service-never-starts': () => 'A service would wait forever: fix the listed errors.',
   'port-taken': () => 'A port is taken on every node: fix the listed errors.',
   'app-exists': (name: string) => `There is already an app "${name}": edit it, or choose another name.`,
-  'precondition-needs-one': () =>
-    `If-Match and If-None-Match go with one service${' or job'}, and without prune.`,
+  'precondition-needs-one': (_level: number) =>
+    'If-Match and If-None-Match go with one service or job, and without prune.',
   'model-name-taken': () => 'A model name is taken: choose another one.',
   'rename-needs-prune': () => 'A new service would write to the data of one that is no longer listed.',
   'route-taken': () => 'Another route has this name, or this host and path: change or delete one of them.',
@@ -145,11 +145,8 @@ export const coreRefusals = {
   'node-being-removed': (name: string) => `node "${name}" is being removed`,
   'node-has-volumes': (name: string, ...volumes: string[]) =>
     `The node "${name}" has the volume${volumes.length > 1 ? 's' : ''} ${volumes.join(', ')}: run \`orion volume failover\`, \`orion volume restore\` or \`orion delete volume\` first, or \`orion node remove ${name} --force\`.`,
-  'node-not-down': (name: string, state: string) => {
-    const drain = `run \`orion node drain ${name} --wait\`, then `;
-    const force = ` \`orion node remove ${name} --force\` throws it out now.`;
-    return `The node "${name}" is ${state}, and only one that is down can be deleted: ${drain}stop its agent.${force}`;
-  },
+  'node-not-down': (name: string, state: string, _level: number) =>
+    `The node "${name}" is ${state}, and only one that is down can be deleted: run \`orion node drain ${name} --wait\`, then stop its agent. \`orion node remove ${name} --force\` throws it out now.`,
   'node-is-witness': (name: string) => `"${name}" is a witness, and only votes: choose another node.`,
   'witness-without-peer': (name: string) =>
     `"${name}" has no peer, so it cannot vote: uninstall it, and join it with \`orion cluster invite --witness\`.`,

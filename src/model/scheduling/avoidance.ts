@@ -2,7 +2,7 @@
 // missing directory or a port in use.
 //
 // They are recorded in a condition of the service, one line per node, so that the next leader and `orion why` see them.
-// Why not a field: conditions are text written by the leader, which every released build applies identically.
+// Why not a field: conditions are text written by the leader, which every build applies identically.
 //
 // A1. A record applies only to its revision: a new revision tries every node again.
 // A2. A record expires after `limits.nodeAvoidMs`, and at most `limits.nodesAvoidedMax` are kept. A replica that starts

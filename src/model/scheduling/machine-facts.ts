@@ -53,12 +53,9 @@ export const machineFactsSchema = z.strictObject({
     .array(runtimeVersionSchema)
     .max(64)
     .describe('Each version of each runtime; the default version comes first.'),
-  /** Only to peers with `level3`. */
   devices: z.array(z.string().max(256)).max(modelLimits.devicesMax).optional(),
   engineProblem: z.string().max(engineProblemCharsMax).optional(),
-  /** Only to peers with `level4`. */
   sync: syncSupportSchema.optional(),
-  /** Only to peers with `level5`. */
   isolationProblem: z.string().max(256).optional(),
   git: z.boolean().optional(),
   lacks: z.array(z.string().max(256)).max(16).optional(),
@@ -68,8 +65,3 @@ export type Gpu = z.infer<typeof gpuSchema>;
 export type GpuUsage = z.infer<typeof gpuUsageSchema>;
 export type MachineFacts = z.infer<typeof machineFactsSchema>;
 export type RuntimeVersion = z.infer<typeof runtimeVersionSchema>;
-
-/** Omits what the peers of a lower level do not know. They would store it as they get it. */
-export function factsAt(facts: MachineFacts): MachineFacts {
-  return facts;
-}

@@ -1,7 +1,7 @@
 // Which of the paths that a container mounts a node has. The leader asks the agents (src/features/paths).
 //
 // H1. A node takes a replica only after it has reported each path that the replica needs. Replicas that run are not affected.
-// H2. Any path is tried on a node without `status.paths`: its agent is too old, or the level is below 4. So is a path beyond the limits.
+// H2. Any path is tried on a node without `status.paths`. So is a path beyond the limits.
 // H3. Nodes are asked only for the mounts of stored services and jobs, which the role of their author permits. A developer may name
 //     any path for a WebAssembly program, so only its `remote` mounts count.
 

@@ -1,5 +1,5 @@
 // The role that each field of a service or job, and each container option, needs. A new one does not compile until it is listed.
-// Reasons are stored in the audit, so the order of the fields that need `admin` at level 3 never changes.
+// Reasons are stored in the audit, so the order of the fields that need `admin` never changes.
 
 import { MiB } from '../../lib/limits.ts';
 import type { JobSpec, ServiceSpec } from '../objects.ts';

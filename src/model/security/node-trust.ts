@@ -7,7 +7,6 @@ import type { Node } from '../objects.ts';
 import type { SecurityRow } from './security.ts';
 
 interface Cluster {
-  readonly level: number;
   readonly security: { readonly cluster: Pick<SecurityRow, 'mode'> | undefined };
 }
 

@@ -12,7 +12,6 @@ import { inheritedAnnotation } from './privileges.ts';
 import { includes, type Role, roles } from './roles.ts';
 
 export const oidcSetting = 'orion-oidc';
-export const oidcLevel = 5;
 
 const textCharsMax = 256;
 

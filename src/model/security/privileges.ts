@@ -29,8 +29,8 @@ export interface Permitted {
   readonly directories: readonly string[];
   /** An object keeps the mounts that it had before these rules (P3). */
   readonly inherited: readonly InheritedMount[];
-  /** The feature level whose rules apply. */
-  readonly level: number;
+  /** See {@link mayUseLayerCache}. */
+  readonly isForCache?: true;
 }
 
 /** P1. Why only `admin` may control `program`, such as "mounts /etc"; undefined if a developer may. */
@@ -48,11 +48,11 @@ type Check = (program: Program, permitted: Permitted) => Reason | undefined;
 
 const checks: Readonly<Record<(typeof checkedRoles)[number], Check>> = {
   devices: ({ devices }) => devices && ['has-devices'],
-  options: ({ container = {} }) => {
+  options: ({ container = {} }, { isForCache }) => {
     for (const [option, role] of Object.entries(optionRoles)) {
       if (container[option as keyof ContainerOptions] === undefined || role === 'developer') continue;
       if (role === 'admin') return ['sets-option', option];
-      const raised = raisedUlimit(container);
+      const raised = isForCache ? undefined : raisedUlimit(container);
       if (raised !== undefined) return ['raises-ulimit', raised, developerUlimits[raised] ?? 0];
     }
     return undefined;
@@ -66,8 +66,8 @@ const checks: Readonly<Record<(typeof checkedRoles)[number], Check>> = {
     return special && ['mounts-with-options', special.source];
   },
   // It reaches every port of containers that orion does not run, and can answer under their names.
-  networks: ({ networks = [] }) => {
-    const joined = networks.find(({ engine }) => engine !== undefined);
+  networks: ({ networks = [] }, { isForCache }) => {
+    const joined = isForCache ? undefined : networks.find(({ engine }) => engine !== undefined);
     return joined && ['joins-engine-network', joined.name];
   },
 };
@@ -82,10 +82,10 @@ export const raisedUlimit = ({ ulimits = {} }: ContainerOptions): string | undef
 
 /**
  * An engine takes cached layers from any image that it has, so a developer could plant one in the build of a privileged program.
- * The names of built images depend on this, so it keeps the rules of level 3; the leader names further builds that may not.
+ * The names of built images depend on this, so ulimits and networks do not count here. The leader names further builds that may not.
  */
 export const mayUseLayerCache = (program: Program): boolean =>
-  privilegeOf(program, { directories: defaultDirectories, inherited: [], level: 3 }) === undefined;
+  privilegeOf(program, { directories: defaultDirectories, inherited: [], isForCache: true }) === undefined;
 
 /** WebAssembly programs also have mounts, but run without privileges. */
 export const containerMounts = ({ runtime, mounts = [] }: Program): readonly Mount[] =>
@@ -205,8 +205,7 @@ export function openToDevelopers(
       isWithin(source, directories) ? [] : [source],
     );
     const inherited = inheritanceOf(metadata)?.mounts ?? [];
-    const isOpen =
-      sources.length > 0 && privilegeOf(spec, { directories, inherited, level: 4 }) === undefined;
+    const isOpen = sources.length > 0 && privilegeOf(spec, { directories, inherited }) === undefined;
     return isOpen ? [{ kind, name: metadata.name, sources }] : [];
   });
 }

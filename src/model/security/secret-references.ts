@@ -1,7 +1,6 @@
 // Secrets in services: `${secrets.NAME}` in a value of `env`, and files whose content is a secret.
 //
-// S1. A manifest mixes them with other variables and files. A stored service keeps them separately in `secrets`, so
-//     services stored by older builds keep their meaning, and old agents never get a service that uses secrets.
+// S1. A manifest mixes them with other variables and files. A stored service keeps them separately in `secrets`.
 // S2. This code never sees the value of a secret. A helper process substitutes the values
 //     (agent/secrets/opener-main.ts).
 

@@ -1,4 +1,4 @@
-// The security records of a secure cluster (records.ts), from feature level 2.
+// The security records of a secure cluster (records.ts).
 //
 // Private keys are stored only in sealed form (src/platform/pki/sealing.ts). A backup is therefore complete, but can be
 // opened only with the credentials of a peer or the recovery key.

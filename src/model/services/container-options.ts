@@ -23,10 +23,10 @@ export const sharesPorts = ({
   readonly container?: { readonly network?: unknown } | undefined;
 }): boolean => container?.network === 'host' || joinedServiceOf(container?.network) !== undefined;
 
-/** The options that agents have without the capability `level3`. */
+/** The options that need no app. */
 const basicOptions: ReadonlySet<string> = new Set(['pull', 'credentials', 'user', 'healthcheck']);
 
-/** Those of its options that need level 3, in the cluster and in the agent. */
+/** Its other options. */
 export const appOptionsOf = ({ container = {} }: Program): readonly string[] =>
   Object.keys(container).filter((option) => !basicOptions.has(option));
 

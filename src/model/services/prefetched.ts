@@ -3,8 +3,6 @@
 import { z } from 'zod';
 import type { RevisionPin } from './image-pin.ts';
 
-export const prefetchedLevel = 5;
-
 export const prefetchedSchema = z
   .strictObject({
     revision: z.int().describe('The revision that runs the image.'),

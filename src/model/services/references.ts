@@ -104,7 +104,7 @@ export function lineOf(data: string): string {
 const fixed = new WeakMap<ServiceSpec, Workload>();
 
 /**
- * The current workload of `spec` in a cluster at `level`. `dataOf` and `secretOf` must resolve every setting
+ * The current workload of `spec`. `dataOf` and `secretOf` must resolve every setting
  * and secret that it uses, and the settings must fit ({@link settingIssues}).
  */
 export function workloadWith(

@@ -25,7 +25,7 @@ export interface RolloutRules {
 }
 
 /**
- * How the replicas of `spec` are replaced while `level` is active. `hasImageCheck`: their ready check is that of their image.
+ * How the replicas of `spec` are replaced. `hasImageCheck`: their ready check is that of their image.
  * `isFromGit`: their revision has a commit. A rejected commit must not stay the one that a replacement would start.
  */
 export function rolloutRules(

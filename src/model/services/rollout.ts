@@ -7,7 +7,6 @@
 //     it, so all readers see a failure at the same time.
 
 import { appNameOf } from '../apps.ts';
-import { listsCapability } from '../capabilities.ts';
 import type { Assignment, Node, Service } from '../objects.ts';
 import { indexesOf, isAskedFor } from '../scheduling/every-node.ts';
 import { isRevert } from './progress.ts';
@@ -123,8 +122,5 @@ function failureOf(assignment: Assignment): FailedReplica {
 }
 
 /** The first service with ports makes the agents start their proxies. */
-export const isProxyStarting = ({ status: { state, capabilities, proxy } }: Node): boolean =>
-  state === 'ready' &&
-  listsCapability(capabilities, 'level2') &&
-  proxy?.port === undefined &&
-  proxy?.problems === undefined;
+export const isProxyStarting = ({ status: { state, proxy } }: Node): boolean =>
+  state === 'ready' && proxy?.port === undefined && proxy?.problems === undefined;

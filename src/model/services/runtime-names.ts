@@ -1,6 +1,6 @@
 // Names of runtimes. This file does not load zod, because the CLI uses it at startup.
 
-/** The runtimes of the first release, which are the only ones at feature level 1. */
+/** The runtimes of the first release. */
 export const firstRuntimes = ['node', 'bun', 'deno', 'command'] as const;
 
 export const runtimeNames = [...firstRuntimes, 'static', 'container', 'wasm'] as const;

@@ -3,9 +3,6 @@
 import type { RevisionRow } from '../records.ts';
 import type { ImageId, RevisionPin } from './image-pin.ts';
 
-/** From this level on, a revision that names the same image keeps it, and no earlier image starts on the data of a later one. */
-export const versionLevel = 5;
-
 type Known = ImageId & Partial<Pick<RevisionPin, 'nodes'>>;
 
 /** Ids differ between architectures and engines, and the pin of an update has only a digest. So any common id or digest counts. */

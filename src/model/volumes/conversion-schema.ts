@@ -173,13 +173,8 @@ export const nodeSurveyShape = {
     .describe('In the order of the request.'),
   isMeasuring: z.boolean().describe('Some sizes are missing: repeat the request.'),
   spareBytes: z.number().describe('The space for volumes on this node, with that of unfinished conversions.'),
-  leftovers: leftoversSchema
-    .optional()
-    .describe('What the engine has of `project`. Absent for an agent up to 0.4.0.'),
-  recognised: z
-    .array(recognisedSchema)
-    .optional()
-    .describe('For `recognise`. Absent for an agent up to 0.4.0.'),
+  leftovers: leftoversSchema.optional().describe('What the engine has of `project`.'),
+  recognised: z.array(recognisedSchema).optional().describe('For `recognise`.'),
 };
 
 export const surveySchema = z.strictObject({

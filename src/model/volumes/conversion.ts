@@ -7,16 +7,13 @@
 // N2. One log entry gives the volumes their data, and changes the mounts of the app in all its revisions.
 //     Before that entry, only the app changes an original. After it, no undo or revert returns to one.
 // N3. Only a volume without data is filled.
-// N4. A manifest of the app cannot return to an original by accident, as an old file or an older CLI would.
+// N4. A manifest of the app cannot return to an original by accident, as an old file would.
 // N5. An original is also recognised under another path, by marks that the entry of N2 records
 //     (agent/volumes/conversion/marks.ts).
 
 import { fnv1a } from '../../lib/fnv.ts';
 import { basename, relative } from '../../lib/posix-path.ts';
 import type { VolumeMount } from '../services/volume-schema.ts';
-
-/** The feature level of N5, and of the fields `neighbours`, `project`, `recognise`, `keepsDisk` and `fromImage` (conversion-schema.ts). */
-export const recognitionLevel = 5;
 
 /** On the services of an app that `orion start` protects. */
 export const protectLabel = 'orion/protect';

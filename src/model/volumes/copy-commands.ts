@@ -50,7 +50,7 @@ export interface Failover {
     readonly mirror?: {
       readonly link: number;
       readonly isCurrent: boolean;
-      /** From level 5 on (M8 of mirrors.ts). */
+      /** M8 of mirrors.ts. */
       readonly hasCrashed?: true;
     };
   })[];

@@ -18,6 +18,6 @@ export const isUnconfirmed = ({ metadata, status }: Volume, clusterId: string): 
 /** Another version than that of the restored state may have run on its data. */
 export const awaitsVersionCheck = (
   { metadata, status }: Volume,
-  { clusterId }: { readonly level: number; readonly clusterId: string },
+  { clusterId }: { readonly clusterId: string },
 ): boolean =>
   status.phase === 'ready' && isInherited(metadata.uid, clusterId) && status.versionCheckedIn !== clusterId;

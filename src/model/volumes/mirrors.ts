@@ -64,10 +64,7 @@ export function losslessTargetOf(volumes: readonly Volume[]): string | undefined
 export const mayWriteUnseen = ({ status: { device, fence } }: Volume): boolean =>
   device !== undefined && fence?.acknowledged !== true;
 
-/**
- * Whether an image in the agent's directory would be write-through (M7). Nodes have no `weakness` below level
- * 5.
- */
+/** Whether an image in the agent's directory would be write-through (M7). */
 export const canWriteThrough = (node: Node): boolean =>
   agentSupports(node, 'level5') &&
   obstacleToSync(node) === undefined &&

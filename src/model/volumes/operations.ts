@@ -52,8 +52,6 @@ interface Tables {
 }
 
 export interface OperationRows extends AppRows {
-  /** The active feature level. */
-  readonly level: number;
   get<Name extends keyof Tables>(table: Name, name: string): Tables[Name] | undefined;
   all<Name extends keyof Tables>(table: Name): readonly Tables[Name][];
   assignmentsOfNode(name: string): readonly Assignment[];

@@ -5,17 +5,11 @@ import type { BackupTarget, Volume } from '../objects.ts';
 import { isOfPreview } from '../preview-mark.ts';
 import { hasOwnBackup, isCache } from './policy.ts';
 
-/** The feature level from which targets have an identity and checks. */
-export const targetLevel = 4;
-
 /** The repository whose id is the identity of its target. No volume can have this name. */
 export const identityRepository = '_target';
 
 /** The empty repository by which a new target tells whether its password is that of the backups there. */
 export const passwordRepository = '_password';
-
-/** The feature level from which a target can be the default. */
-export const defaultTargetLevel = 5;
 
 export const defaultTargetOf = (targets: Iterable<BackupTarget>): BackupTarget | undefined =>
   [...targets].find(({ status }) => status.isDefault === true);

@@ -10,8 +10,6 @@ import { isReserving } from '../services/replica.ts';
 import { manyWritersHint, volumeNamesOf, writesVolume } from '../services/volumes.ts';
 import type { OperationRows } from './operations.ts';
 
-export const writersLevel = 4;
-
 type VolumeOf = (name: string) => Volume | undefined;
 
 /** The exclusive volumes to which `spec` writes. */
@@ -53,7 +51,7 @@ export function conflictingAttempt(
   attempts: readonly Assignment[],
   volumeOf: VolumeOf,
 ): Assignment | undefined {
-  if ((job.status.level ?? 0) < writersLevel || writersOf(job).limit > 1) return undefined;
+  if ((job.status.level ?? 0) < 4 || writersOf(job).limit > 1) return undefined;
   const names = exclusiveVolumesOf(job.spec, volumeOf);
   return attempts.find(
     (one) => isReserving(one) && names.some((name) => writesVolume(one.spec.workload, name)),

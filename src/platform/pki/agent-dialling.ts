@@ -10,7 +10,7 @@ import { Trust } from './trust.ts';
 
 type NodeRole = 'agent' | 'proxy';
 
-/** Whose certificate a proxy may have. It borrows its agent's below feature level 4, and so do those of 0.3.0. */
+/** Whose certificate a proxy may have. One that a release up to 0.3.0 has started borrows its agent's until it has its own. */
 export const proxyRoles: readonly NodeRole[] = ['proxy', 'agent'];
 
 export interface DiallingSecurity {

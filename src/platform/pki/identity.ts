@@ -36,7 +36,7 @@ export function identityOf(hostName: string, domain: string): Identity | undefin
 
 /**
  * The names in a proxy's certificate. The second marks it as such, and has the hash of the agent's key, in two labels because of their
- * maximum length. Proxies of 0.3.0 read only the first, and accept no other kind.
+ * maximum length.
  */
 export const proxyNamesOf = (node: string, agentKey: string, domain: string): readonly string[] => [
   hostNameOf({ role: 'agent', name: node }, domain),

@@ -12,7 +12,7 @@ export type Members = Readonly<Record<string, string>>;
 
 export type IsMember = (node: string, key: string) => boolean;
 
-/** `members` is undefined while the cluster sends no list: below feature level 4, and until it is locked. */
+/** `members` is undefined while the cluster sends no list: until it is locked. */
 export const isAmong = (members: Members | undefined, node: string, key: string): boolean =>
   members === undefined || members[node] === key;
 

@@ -27,10 +27,7 @@ export async function askForRenewal(
   if (current === undefined) return undefined;
   for (const [at, url] of peers.entries()) {
     try {
-      const response = await post(url, current, { addresses, agent }).catch((error: unknown) => {
-        if (agent === undefined || !isOrionError(error, 'INVALID', 'MALFORMED')) throw error;
-        return post(url, current, { addresses }); // A peer of 0.3.0 refuses the field.
-      });
+      const response = await post(url, current, { addresses, agent });
       const next = withTrust(current, response, response.certificate);
       if (next !== current) file.replace(next);
       return response.proxyCertificate;

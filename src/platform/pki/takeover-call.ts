@@ -17,7 +17,7 @@ export interface TakeoverCall {
   readonly signal?: AbortSignal;
 }
 
-/** Undefined if the peer does not respond, or is of an earlier release. */
+/** Undefined if the peer does not respond. */
 export async function compareTakeovers(
   target: string,
   { security, offered, lookup, signal }: TakeoverCall,

@@ -1,7 +1,7 @@
 // The child's side of a call to a one-shot helper program (call-helper.ts). It imports little, because every call loads it.
 //
-// Released peers and agents start these helpers during an upgrade. So the request may lack its line break, and the format of each
-// helper's result and failure must stay as it is.
+// Peers and agents of the previous release start these helpers during an upgrade, so the format of each helper's result and
+// failure must stay as it is.
 
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';

@@ -11,7 +11,6 @@ import { agentCall, agentMessage } from './declare.ts';
 /** While the rows have a shared address, it is sent on each connection, and after a change. */
 export const addressReport = agentMessage({
   type: 'address',
-  capability: 'level3',
   body: { report: addressReportSchema },
 });
 
@@ -19,7 +18,6 @@ export const addressReport = agentMessage({
 export const probeAddress = agentCall({
   request: 'address.probe',
   response: 'address.probed',
-  capability: 'level3',
   body: { spec: addressSpecSchema, waitMs: z.int().min(1).max(5_000) },
   result: { result: probeResultSchema },
   timeoutMs: 1_500,

@@ -7,7 +7,6 @@
 
 import { z } from 'zod';
 import { present } from '../../lib/assert.ts';
-import type { Capability } from '../../model/capabilities.ts';
 import { addressReport, probeAddress } from './address.ts';
 import type { assignedSchema, deliveredSecretSchema, setVersionSchema } from './assigned-schema.ts';
 import { checkBackups, listBackups, sightBackupTarget, uploadState } from './backup-orders.ts';
@@ -131,15 +130,7 @@ const responseTypes: ReadonlySet<string> = new Set(calls.map(({ response }) => r
 
 export const isResponse = (message: AgentUp): message is CallResponse => responseTypes.has(message.type);
 
-/** What a leader must have announced to be sent a message of this type. */
-export const reportCapabilities: ReadonlyMap<string, Capability | undefined> = new Map(
-  reports.map(({ type, capability }) => [type, capability]),
-);
-
-/** What an agent must have announced to be sent a message of this type. */
-export const orderCapabilities: ReadonlyMap<string, Capability | undefined> = new Map(
-  orders.map(({ type, capability }) => [type, capability]),
-);
+export const reportTypes: readonly string[] = reports.map(({ type }) => type);
 
 export type AgentCall = (typeof calls)[number];
 export type CallResponse = z.infer<AgentCall['responseSchema']>;

@@ -33,54 +33,49 @@ export const assignedSchema = z.strictObject({
   revision: z.int(),
   desired: z.enum(['running', 'stopped']),
   workload: workloadSchema,
-  /** Only to agents with `level2`. It may change while the replica runs. */
+  /** It may change while the replica runs. */
   health: healthSchema.optional(),
-  /** Only to agents with `level2`. */
   onIsolation: z.literal('stop').optional(),
-  /** It may change while the replica runs. Agents without `level5` ignore it, and so stop the replica sooner. */
+  /** It may change while the replica runs. */
   leaseSeconds: z.int().optional(),
   fence: z.int().optional(),
-  /** Only to agents with `level2`. */
   hooks: hooksSchema.optional(),
-  /** Only to agents with `level2`: those that the workload uses, by name. */
+  /** Those that the workload uses, by name. */
   secrets: z.record(z.string(), deliveredSecretSchema).optional(),
-  /** Only to agents with `level2`: ids of the graphics processors that the replica has for itself. */
+  /** Ids of the graphics processors that the replica has for itself. */
   gpus: z.array(z.string()).optional(),
-  /** Only to agents with `level2`: where the services of `dependsOn` are reached, by name. */
+  /** Where the services of `dependsOn` are reached, by name. */
   urls: z.record(z.string(), z.string()).optional(),
-  /** The services that stop after it. Absent if its service is deleted, and below level 4. Older agents ignore it. */
+  /** The services that stop after it. Absent if its service is deleted. */
   dependencies: z.array(z.string()).optional(),
-  /** Containers with a higher one start first. Absent if it is 0, and below level 5. Older agents ignore it. */
+  /** Containers with a higher one start first. Absent if it is 0. */
   priority: z.number().optional(),
-  /** Its service is in the row of shared networks, which may arrive later. Older agents ignore it. */
+  /** Its service is in the row of shared networks, which may arrive later. */
   isShared: z.literal(true).optional(),
-  /** Under strict isolation. It may change while the replica runs, which may restart it. Agents without `level5` ignore it. */
+  /** Under strict isolation. It may change while the replica runs, which may restart it. */
   attachment: attachmentSchema.optional(),
-  /** Only to agents with `level3`. */
   buildFailure: z.string().optional(),
-  /** Only to agents with `level3`. It overrides `pin` and `workload.image`. */
+  /** It overrides `pin` and `workload.image`. */
   storedImage: imageVariantSchema.optional(),
-  /** Only to agents with `level3`: left on this node by earlier replicas. If the workload uses it, it must exist. */
+  /** Left on this node by earlier replicas. If the workload uses it, it must exist. */
   knownData: replicaDataSchema.optional(),
-  /** Only to agents with `level3`. It may change until the replica starts. */
+  /** It may change until the replica starts. */
   volumes: volumeClaimsSchema,
-  /** Only to agents with `level4`. The leader responds with further `workload.volumes`, or removes this field. */
+  /** The leader responds with further `workload.volumes`, or removes this field. */
   asksForVolumes: z.literal(true).optional(),
-  /** Only to agents with `level3`. */
   keep: rolloutKeepSchema.optional(),
-  /** Only to agents with `level3`. */
   mountRules: mountRulesSchema.optional(),
-  /** Only to agents with `level3`: the image of its revision, once a replica has resolved the tag. */
+  /** The image of its revision, once a replica has resolved the tag. */
   pin: replicaPinSchema.optional(),
   pullsImage: z.literal(true).optional(),
-  /** Only to agents with `level5`: it runs if the node cannot pull the tag. */
+  /** It runs if the node cannot pull the tag. */
   fallbackImage: imageIdSchema.optional(),
-  /** Only to agents with `level5`: it has data, which may be newer than the image that has its tag on the node. */
+  /** It has data, which may be newer than the image that has its tag on the node. */
   needsExactImage: z.literal(true).optional(),
-  /** Only to agents with `level5`: if a user has given the tag another image than this one, that runs in place of `pin`. */
+  /** If a user has given the tag another image than this one, that runs in place of `pin`. */
   knownTag: taggedSchema.optional(),
-  /** Only to agents with `level5`: a later image has run on its data. It may be added and removed while the replica runs. */
+  /** A later image has run on its data. It may be added and removed while the replica runs. */
   mustNotRestart: z.literal(true).optional(),
-  /** Only to agents with `level3`: fetch and build, but do not start it. `gpus` comes with the release. */
+  /** Fetch and build, but do not start it. `gpus` comes with the release. */
   held: z.literal(true).optional(),
 });

@@ -1,4 +1,4 @@
-// What the leader tells an agent about backups, and what the agent reports (capability `level3`). Secrets are sealed to the agent.
+// What the leader tells an agent about backups, and what the agent reports. Secrets are sealed to the agent.
 
 import { z } from 'zod';
 import { volumeIdSchema } from '../../model/services/volume-schema.ts';
@@ -14,17 +14,16 @@ export const repositorySchema = z.strictObject({
   location: z.string(),
   password: namedSecretSchema,
   credentials: namedSecretSchema.optional(),
-  /** Only to agents with `level4`, as the next one. The target is missing unless the repository at `location` has this id. */
+  /** The target is missing unless the repository at `location` has this id. */
   identity: z.strictObject({ id: z.string(), location: z.string() }).optional(),
   /** It has had backups, so it must not be created. */
   isKnown: z.literal(true).optional(),
-  /** Only to agents with `level5`, as the next one. */
   clusterId: z.string().optional(),
   /** The takeovers of this side, oldest first. */
   lineage: z.array(z.strictObject({ id: z.string(), time: z.string() })).optional(),
 });
 
-/** The repository that is the identity of a target. Only to agents with `level5`: with `password`, the one that verifies that. */
+/** The repository that is the identity of a target. With `password`, the one that verifies that. */
 const placeSchema = repositorySchema
   .pick({ location: true, credentials: true })
   .extend({ password: namedSecretSchema.optional() });
@@ -44,7 +43,7 @@ const sightMannerSchema = z.strictObject({
   create: z.boolean(),
   /** restic also writes a lock, and retries nothing. */
   isTest: z.boolean().optional(),
-  /** Only to agents with `level5`. It has had an identity, so it is missing only if restic says so, and not if it refuses credentials. */
+  /** It has had an identity, so it is missing only if restic says so, and not if it refuses credentials. */
   isKnown: z.boolean().optional(),
 });
 
@@ -66,7 +65,6 @@ const errorSchema = z.string().max(4_096).optional();
 export const sightBackupTarget = agentCall({
   request: 'backups.sight',
   response: 'backups.sighted',
-  capability: 'level4',
   body: { place: placeSchema, ...sightMannerSchema.shape },
   result: { sighting: sightingSchema },
   timeoutMs: 2 * listMs,
@@ -76,7 +74,6 @@ export const sightBackupTarget = agentCall({
 export const checkBackups = agentCall({
   request: 'backups.check',
   response: 'backups.checked',
-  capability: 'level4',
   body: {
     repository: repositorySchema,
     subset: z.strictObject({ part: z.int().min(1), parts: z.int().min(1) }).optional(),
@@ -90,13 +87,12 @@ const backupOrderSchema = z.strictObject({
   id: z.string(),
   volume: volumeIdSchema,
   repository: repositorySchema,
-  /** Only to agents with `level4`. */
   reason: z.enum(['scheduled', 'manual']).optional(),
-  /** Only to agents with `level4`: the other volumes of its group that have backups. */
+  /** The other volumes of its group that have backups. */
   groupedWith: z.array(z.string()).optional(),
   /** Absent: the agent removes no backup. */
   keep: z.strictObject({ daily: z.int(), weekly: z.int(), monthly: z.int() }).optional(),
-  /** Only to agents with `level5`, as the next one. The last backup before each stays (src/model/volumes/losses.ts). */
+  /** The last backup before each stays (src/model/volumes/losses.ts). */
   losses: z.array(z.strictObject({ time: z.iso.datetime(), snapshot: z.string().optional() })).optional(),
   /** The data of this loss seems to be missing from the volume. */
   lossTime: z.iso.datetime().optional(),
@@ -111,9 +107,9 @@ const backupOrderSchema = z.strictObject({
 export const trialServiceSchema = z.strictObject({
   /** A replica as the leader would assign it. The agent isolates it. */
   service: assignedSchema,
-  /** Only to agents with `level5`: the same with the image that runs now, if `service` has a new one. */
+  /** The same with the image that runs now, if `service` has a new one. */
   running: assignedSchema.optional(),
-  /** Only to agents with `level5`: that of its rollouts. */
+  /** That of its rollouts. */
   deadlineSeconds: z.number().optional(),
   /** The services that must be ready before it starts. */
   after: z.array(z.string()),
@@ -132,7 +128,7 @@ const testOrderSchema = z.strictObject({
   service: assignedSchema,
   command: z.array(z.string()).optional(),
   ...trialServiceSchema.pick({ deadlineSeconds: true }).shape,
-  /** Only to agents with `level4`. It takes the place of `service` and `command`. Each follows those that it starts after. */
+  /** It takes the place of `service` and `command`. Each follows those that it starts after. */
   app: z.array(trialServiceSchema).optional(),
   /** The volumes of the services that have a backup. Their others start like new ones. */
   sources: z.array(z.strictObject({ name: z.string(), repository: repositorySchema, snapshot: z.string() })),
@@ -175,7 +171,6 @@ export const backupOutcomeSchema = z.strictObject({
 export const listBackups = agentCall({
   request: 'backups.list',
   response: 'backups.listed',
-  capability: 'level3',
   body: { repository: repositorySchema },
   result: {
     snapshots: z.array(snapshotSchema).max(snapshotsMax),
@@ -209,7 +204,6 @@ export const stateUploadMs = 2 * 3_600_000;
 export const uploadState = agentCall({
   request: 'state.upload',
   response: 'state.uploaded',
-  capability: 'level3',
   body: { step: stateStepSchema },
   result: {
     /** The backup is stored, but old ones were not removed. */

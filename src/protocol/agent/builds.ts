@@ -1,4 +1,4 @@
-// The messages about Dockerfile builds, for agents with `level3`. The leader polls the builder, and relays its output.
+// The messages about Dockerfile builds. The leader polls the builder, and relays its output.
 
 import { z } from 'zod';
 import { storedImageSchema } from '../../model/services/stored-image.ts';
@@ -7,7 +7,7 @@ import { agentCall, agentMessage, type ResultOf } from './declare.ts';
 
 export const buildFailureCharsMax = 4_000;
 
-/** For agents with `level4`: only previews need the image. Such builds run next to the others, and so never delay them. */
+/** Only previews need the image. Such builds run next to the others, and so never delay them. */
 const isPreview = z.literal(true).optional();
 
 const orderSchema = z.discriminatedUnion('kind', [
@@ -17,7 +17,7 @@ const orderSchema = z.discriminatedUnion('kind', [
     assigned: assignedSchema,
     /** The pushed images that it may build on. */
     pushed: z.array(z.strictObject({ reference: z.string(), image: storedImageSchema })),
-    /** For agents with `level4`: a privileged service or job needs the image, so the build uses no cached layers. */
+    /** A privileged service or job needs the image, so the build uses no cached layers. */
     isPrivileged: z.literal(true).optional(),
     isPreview,
   }),
@@ -44,7 +44,6 @@ const stateSchema = z.discriminatedUnion('kind', [
 export const orderBuild = agentCall({
   request: 'build.order',
   response: 'build.report',
-  capability: 'level3',
   body: { image: z.string(), order: orderSchema },
   result: { state: stateSchema, output: z.string() },
   timeoutMs: 3_000,
@@ -53,11 +52,10 @@ export const orderBuild = agentCall({
 /** To the agent of a waiting replica: the build is alive. `output` goes to the replica's log. */
 export const buildProgress = agentMessage({
   type: 'build.progress',
-  capability: 'level3',
   body: {
     assignmentId: z.string(),
     output: z.string(),
-    /** Instead: why no build can start, for the replica's status. Agents before 0.4.0 ignore it. */
+    /** Instead: why no build can start, for the replica's status. */
     obstacle: z.string().optional(),
   },
 });

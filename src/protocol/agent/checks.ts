@@ -16,7 +16,6 @@ import { agentCall } from './declare.ts';
 export const runChecks = agentCall({
   request: 'checks.run',
   response: 'checks.results',
-  capability: 'level3',
   body: { targets: z.array(checkTargetSchema).max(outsideCheckLimits.targetsMax) },
   result: { results: z.array(checkResultSchema).max(outsideCheckLimits.targetsMax) },
   timeoutMs: outsideCheckLimits.timeoutMs + 3_000,
@@ -26,7 +25,6 @@ export const runChecks = agentCall({
 export const probeNode = agentCall({
   request: 'machine.probe',
   response: 'machine.probed',
-  capability: 'level3',
   body: { probe: machineProbeSchema },
   result: { outcome: probeOutcomeSchema },
   timeoutMs: 1_500,
@@ -36,7 +34,6 @@ export const probeNode = agentCall({
 export const probePorts = agentCall({
   request: 'ports.probe',
   response: 'ports.probed',
-  capability: 'level4',
   body: { addresses: z.array(z.strictObject({ host: z.string(), port: portSchema })).max(probedPortsMax) },
   result: { outcomes: z.array(portOutcomeSchema).max(probedPortsMax) },
   timeoutMs: portProbeMs + 3_000,

@@ -1,15 +1,12 @@
 // How a feature declares its calls to agents, and the messages that have no response. agent.ts lists the declarations.
 
 import { z } from 'zod';
-import type { Capability } from '../../model/capabilities.ts';
 
 interface CallDeclaration<Request, Response, Body, Result> {
   /** The type of the leader's message. */
   readonly request: Request;
   /** The type of the agent's message. */
   readonly response: Response;
-  /** The leader asks no agent that lacks it. */
-  readonly capability: Capability;
   /** The fields of the request. */
   readonly body: Body;
   /** The fields of the response. */
@@ -45,8 +42,6 @@ export type ResultOf<Call extends CallSchemas> = Omit<z.infer<Call['responseSche
 
 interface MessageDeclaration<Type, Body> {
   readonly type: Type;
-  /** It is not sent to a side that lacks it. Absent: the first release knows the message. */
-  readonly capability?: Capability;
   readonly body: Body;
 }
 

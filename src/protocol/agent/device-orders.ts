@@ -1,4 +1,4 @@
-// The part of the orders and reports about volumes that concerns synchronous ones (level 4, src/model/volumes/mirrors.ts).
+// The part of the orders and reports about volumes that concerns synchronous ones (src/model/volumes/mirrors.ts).
 
 import { z } from 'zod';
 import { volumeEpochSchema, volumeIdSchema } from '../../model/services/volume-schema.ts';
@@ -33,7 +33,7 @@ export const deviceOrderSchema = volumeEpochSchema.extend({
       port: z.int().optional(),
       sizeBytes: z.int(),
       isBound: z.boolean(),
-      /** From level 5 on (M7). */
+      /** M7. */
       isWriteThrough: z.literal(true).optional(),
     })
     .optional(),
@@ -60,7 +60,7 @@ export const deviceReportSchema = volumeIdSchema.extend({
   isWriteThrough: z.literal(true).optional(),
   /** Why it cannot be write-through, with a hint. */
   weakness: z.string().max(weaknessCharsMax).optional(),
-  /** Its image was not closed, as after a power cut, so the next resync compares all blocks. Absent: an agent of 0.4.0. */
+  /** Its image was not closed, as after a power cut, so the next resync compares all blocks. */
   isSuspect: z.boolean().optional(),
   /** The node has only just returned from a long time without a leader. */
   wasCutOff: z.literal(true).optional(),

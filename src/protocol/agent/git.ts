@@ -32,14 +32,14 @@ const preparationSchema = z.strictObject({
   app: z.string(),
   cluster: clusterFactsSchema,
   variables: composeVariablesSchema.optional(),
-  /** For agents with `level4`: the files to deploy from. Empty: the agent detects them. */
+  /** The files to deploy from. Empty: the agent detects them. */
   files: definingFilesSchema.optional(),
 });
 
 const commitStatusSchema = z.strictObject({
   commit: commitIdSchema,
   state: z.enum(['pending', 'success', 'failure']),
-  /** Refines `failure` for a forge that has such a state. An agent of level 3 ignores this field and the next. */
+  /** Refines `failure` for a forge that has such a state. */
   isCancelled: z.literal(true).optional(),
   branch: z.string().optional(),
   /** A status replaces the earlier ones with its context, such as `orion/shop`. */
@@ -94,7 +94,6 @@ const graceMs = 10_000;
 export const listGitBranches = agentCall({
   request: 'git.list',
   response: 'git.listed',
-  capability: 'level3',
   body: accessShape,
   result: { result: listResultSchema },
   timeoutMs: gitCallLimits.timeoutMs['git.list'] + graceMs,
@@ -104,7 +103,6 @@ export const listGitBranches = agentCall({
 export const prepareGitCommit = agentCall({
   request: 'git.prepare',
   response: 'git.prepared',
-  capability: 'level3',
   body: { ...accessShape, preparation: preparationSchema },
   result: { result: prepareResultSchema },
   timeoutMs: gitCallLimits.timeoutMs['git.prepare'] + graceMs,
@@ -114,7 +112,6 @@ export const prepareGitCommit = agentCall({
 export const reportGitStatus = agentCall({
   request: 'git.report',
   response: 'git.reported',
-  capability: 'level3',
   body: { ...accessShape, status: commitStatusSchema },
   result: { result: reportResultSchema },
   timeoutMs: gitCallLimits.timeoutMs['git.report'] + graceMs,

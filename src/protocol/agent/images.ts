@@ -13,7 +13,6 @@ const imagesSchema = z.array(z.string()).max(soughtImagesMax);
 export const findImages = agentCall({
   request: 'images.find',
   response: 'images.found',
-  capability: 'level4',
   body: { images: imagesSchema },
   result: { images: imagesSchema },
   timeoutMs: 3_000,
@@ -23,7 +22,6 @@ export const findImages = agentCall({
 export const prefetchImage = agentCall({
   request: 'images.prefetch',
   response: 'images.prefetched',
-  capability: 'level4',
   body: { replica: assignedSchema, isNeeded: z.boolean().optional() },
   // `isInconclusive`: the engine did not respond, so the node may have the image despite the error.
   result: { error: z.string().optional(), isInconclusive: z.boolean().optional() },
@@ -45,6 +43,5 @@ export type ExportedImage = z.infer<typeof exportedImageSchema>;
 /** It works like `tunnel`, for the export of an image. */
 export const exportImageOrder = agentMessage({
   type: 'images.export',
-  capability: 'level5',
   body: { id: z.string().max(64), image: exportedImageSchema },
 });

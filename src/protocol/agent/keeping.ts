@@ -13,7 +13,7 @@ const stageSchema = z.enum(['early', 'final']);
 const requestShape = { assignmentId: z.string().max(128), rollout: z.iso.datetime(), stage: stageSchema };
 
 /** The replica is about to run another image. Its agent repeats this until the data is kept. */
-export const keepRequest = agentMessage({ type: 'keep.request', capability: 'level5', body: requestShape });
+export const keepRequest = agentMessage({ type: 'keep.request', body: requestShape });
 
 /** Why data was not kept although a manifest requires it. */
 const errorSchema = z.string().max(keepErrorCharsMax).optional();
@@ -21,7 +21,6 @@ const errorSchema = z.string().max(keepErrorCharsMax).optional();
 /** The response to each request. `unavailable`: the names of the volumes that cannot be read now. `isAlone`: no other replica of its service runs. */
 export const keepProgress = agentMessage({
   type: 'keep.progress',
-  capability: 'level5',
   body: {
     ...requestShape,
     isDone: z.boolean(),
@@ -35,7 +34,6 @@ export const keepProgress = agentMessage({
 export const keepGroup = agentCall({
   request: 'keep.group',
   response: 'keep.ended',
-  capability: 'level5',
   body: { keep: rolloutKeepSchema, stage: stageSchema },
   result: { error: errorSchema },
   timeoutMs: 24 * 3_600_000,

@@ -32,7 +32,7 @@ export const logOrders = [
     body: {
       streamId: z.int(),
       assignmentId: z.string(),
-      /** Only to agents with `level2`: the assignment is an attempt of this task, and may have ended. */
+      /** The assignment is an attempt of this task, and may have ended. */
       task: z.int().min(0).optional(),
       /** Lines from the end to begin with. */
       tail: z.int().min(0),
@@ -40,14 +40,13 @@ export const logOrders = [
       /** Lines that may be sent before the next credit. */
       credit: z.int().min(1),
       select: logSelectionSchema.optional(),
-      /** Only to agents with `level4`: a note replaces a log that may contain secrets. */
+      /** A note replaces a log that may contain secrets. */
       withoutSecrets: z.literal(true).optional(),
     },
   }),
   /** Asks for what earlier runs and replaced replicas of a service wrote on this node. It is handled like `logs.open`. */
   agentMessage({
     type: 'logs.previous',
-    capability: 'level2',
     body: {
       streamId: z.int(),
       service: z.string(),
@@ -63,7 +62,6 @@ export const logOrders = [
   /** Asks for the access log of a service on this node. It is handled like `logs.open`. */
   agentMessage({
     type: 'logs.access',
-    capability: 'level2',
     body: {
       streamId: z.int(),
       service: nameSchema,
@@ -76,7 +74,7 @@ export const logOrders = [
   agentMessage({ type: 'logs.credit', body: { streamId: z.int(), credit: z.int().min(1) } }),
   agentMessage({ type: 'logs.close', body: { streamId: z.int() } }),
   /** It follows each complete set, and lists the only attempts whose logs stay. */
-  agentMessage({ type: 'logs.keep', capability: 'level2', body: { assignmentIds: z.array(z.string()) } }),
+  agentMessage({ type: 'logs.keep', body: { assignmentIds: z.array(z.string()) } }),
   /** The runs of these attempts are gone. */
-  agentMessage({ type: 'logs.remove', capability: 'level2', body: { assignmentIds: z.array(z.string()) } }),
+  agentMessage({ type: 'logs.remove', body: { assignmentIds: z.array(z.string()) } }),
 ] as const;

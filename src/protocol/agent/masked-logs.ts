@@ -15,13 +15,12 @@ const maskedLogSchema = z.strictObject({
 export const maskLogs = agentCall({
   request: 'logs.mask',
   response: 'logs.masked',
-  capability: 'level3',
   body: {
     /** The name of a service, or `job/NAME`. */
     service: z.string(),
     /** The number of lines of each replica. 0 asks only for the last report. */
     lines: z.int().min(0).max(assistantLimits.logLinesMax),
-    /** Only to agents with `level4`: leave out the logs of replicas with secrets, since masking cannot find a transformed one. */
+    /** Leave out the logs of replicas with secrets, since masking cannot find a transformed one. */
     withoutSecrets: z.literal(true).optional(),
   },
   result: { logs: z.array(maskedLogSchema).max(assistantLimits.logReplicasPerNodeMax + 1) },

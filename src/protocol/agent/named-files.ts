@@ -1,4 +1,4 @@
-// The messages about named files, for sides with the capability `level3`. The leader responds to each report with a plan.
+// The messages about named files. The leader responds to each report with a plan.
 
 import { z } from 'zod';
 import { nameSchema } from '../../model/name-schema.ts';
@@ -19,7 +19,6 @@ const wantedFileSchema = z.strictObject({
 /** Sent on each connection, after a change, and when the agent needs a plan. */
 export const fileReport = agentMessage({
   type: 'files',
-  capability: 'level3',
   body: {
     requestId: z.int(),
     /** Where it serves files to other nodes. */
@@ -41,7 +40,6 @@ const fileSourceSchema = z.discriminatedUnion('kind', [
 
 const filePlan = agentMessage({
   type: 'files.plan',
-  capability: 'level3',
   body: {
     requestId: z.int(),
     /** By the digests of `wanted`. */
@@ -62,11 +60,10 @@ export const fileOrders = [
   /** Like `tunnel`, for an upload (T6 of tunnel.ts). */
   agentMessage({
     type: 'files.upload',
-    capability: 'level3',
     body: { id: z.string().max(64), ...uploadShape },
   }),
   /** Asks for a copy of a file that was just uploaded to another node. */
-  agentMessage({ type: 'files.copy', capability: 'level3', body: { sha256: sha256Schema } }),
+  agentMessage({ type: 'files.copy', body: { sha256: sha256Schema } }),
 ] as const;
 
 export type FileReport = z.infer<typeof fileReport.schema>;

@@ -12,7 +12,6 @@ export const networkReports = [
   /** The listeners of the proxy are sent on each connection, and after a change. */
   agentMessage({
     type: 'proxy',
-    capability: 'level2',
     body: {
       proxy: nodeProxySchema,
       /** The build of the running proxy, for display. Null: it reports none. */
@@ -21,18 +20,17 @@ export const networkReports = [
     },
   }),
   /** Of several agents that share a proxy, only one reports its traffic. */
-  agentMessage({ type: 'traffic', capability: 'level2', body: { traffic: trafficSchema } }),
+  agentMessage({ type: 'traffic', body: { traffic: trafficSchema } }),
   /** The on-demand services that the proxy uses are sent on each connection, and after a change. */
-  agentMessage({ type: 'demand', capability: 'level2', body: { demand: demandSchema } }),
+  agentMessage({ type: 'demand', body: { demand: demandSchema } }),
   /** The model usage of each key at this proxy. */
-  agentMessage({ type: 'model.usage', capability: 'level3', body: { report: usageReportSchema } }),
+  agentMessage({ type: 'model.usage', body: { report: usageReportSchema } }),
 ] as const;
 
 export const networkOrders = [
   /** It has what the proxy of the node needs to know. */
   agentMessage({
     type: 'network',
-    capability: 'level2',
     body: {
       version: setVersionSchema,
       /** True: `rows` are all. False: they alter those that the agent has. */
@@ -43,9 +41,8 @@ export const networkOrders = [
   /** It has all secrets that the proxy may open, by name. */
   agentMessage({
     type: 'network.secrets',
-    capability: 'level2',
     body: { secrets: z.record(z.string(), deliveredSecretSchema) },
   }),
   /** It works like `tunnel`, for HTTP requests to the model gateway of their proxy. */
-  agentMessage({ type: 'models.connect', capability: 'level3', body: { id: z.string().max(64) } }),
+  agentMessage({ type: 'models.connect', body: { id: z.string().max(64) } }),
 ] as const;

@@ -14,7 +14,6 @@ export type RunningOriginal = z.infer<typeof runningOriginalSchema>;
 export const findOriginals = agentCall({
   request: 'originals.find',
   response: 'originals.found',
-  capability: 'level5',
   body: { apps: z.array(z.string()) },
   result: { running: z.array(runningOriginalSchema).max(originalLimits.containersMax) },
   timeoutMs: 10_000,

@@ -39,14 +39,12 @@ const exportStatsSchema = z.strictObject({
 /** It is sent regularly while the agent exports. */
 export const otelReport = agentMessage({
   type: 'otel.stats',
-  capability: 'level3',
   body: { stats: z.array(exportStatsSchema).max(signals.length) },
 });
 
 /** Without `config`, the export ends. */
 export const otelOrder = agentMessage({
   type: 'otel.config',
-  capability: 'level3',
   body: { config: otelConfigSchema.optional() },
 });
 

@@ -8,7 +8,6 @@ import { agentCall } from './declare.ts';
 export const checkPaths = agentCall({
   request: 'paths.check',
   response: 'paths.checked',
-  capability: 'level4',
   body: { paths: z.array(requiredPathSchema).max(pathLimits.pathsMax), directories: z.array(z.string()) },
   result: { states: z.array(pathStateSchema).max(pathLimits.pathsMax) },
   timeoutMs: 30_000,

@@ -48,7 +48,7 @@ export const toProxySchema = z.discriminatedUnion('type', [
     /** The agent's build, as {@link linkVersionOf} gives it, and the path of its proxy program: see L3. */
     version: z.string(),
     program: z.string(),
-    /** L4. Agents of release 0.2.0 do not send it. */
+    /** L4. */
     socket: z.string().optional(),
     /** Present while the agent exports by OTLP. It then accepts `requests`. */
     otel: otelSelectionSchema.optional(),

@@ -31,14 +31,12 @@ export const replicaReports = [
       reason: z.string().max(64).optional(),
       message: z.string().max(4_096).optional(),
       output: z.base64().max(outputCharsMax).optional(),
-      /** From agents with `level5`. */
       tagged: taggedSchema.optional(),
     },
   }),
   /** A hook has ended in the environment of this assignment. */
   agentMessage({
     type: 'hook.end',
-    capability: 'level2',
     body: {
       service: z.string(),
       assignmentId: z.string(),
@@ -50,19 +48,16 @@ export const replicaReports = [
   /** Replicas of these services were stopped because their lease had expired. It is repeated until `isolation.recorded`. */
   agentMessage({
     type: 'isolation',
-    capability: 'level5',
     body: { id: z.string().max(64), services: z.array(z.string().max(128)).max(isolatedServicesMax) },
   }),
   /** The agent has pulled these images, and would remove them. */
   agentMessage({
     type: 'images.ask',
-    capability: 'level3',
     body: { images: z.array(namedImageSchema).max(askedImagesMax) },
   }),
   /** The same while their disk is nearly full, so that images of earlier revisions may go, too. */
   agentMessage({
     type: 'images.askSpare',
-    capability: 'level5',
     body: { id: z.int(), images: z.array(namedImageSchema).max(askedImagesMax) },
   }),
 ] as const;
@@ -93,20 +88,18 @@ export const replicaOrders = [
   /** It is repeated on each connection, until the end of the run is known. */
   agentMessage({
     type: 'hook.run',
-    capability: 'level2',
     body: {
       service: z.string(),
       assignmentId: z.string(),
       run: hookRunSchema.omit({ node: true, assignment: true }),
     },
   }),
-  agentMessage({ type: 'isolation.recorded', capability: 'level5', body: { id: z.string() } }),
+  agentMessage({ type: 'isolation.recorded', body: { id: z.string() } }),
   /** Response to `images.ask`, unless the cluster needs them all. */
   agentMessage({ type: 'images.unused', body: { ids: z.array(z.string()) } }),
   /** Response to each `images.askSpare`, with its `id`. */
   agentMessage({
     type: 'images.spare',
-    capability: 'level5',
     body: { id: z.int(), ids: z.array(z.string()) },
   }),
 ] as const;

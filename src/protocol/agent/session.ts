@@ -25,9 +25,8 @@ export const sessionReports = [
       runtimes: z.array(runtimeSchema),
       running: z.array(z.strictObject({ assignmentId: z.string(), pid: z.int(), startedAt: z.string() })),
       lastVersion: setVersionSchema.optional(),
-      /** Only to peers with `level2`: digest of the rows that the agent has (network-digest.ts). */
+      /** Digest of the rows that the agent has (network-digest.ts). */
       network: z.string().max(64).optional(),
-      /** Only to peers with `level2`. */
       facts: machineFactsSchema.optional(),
     },
   }),
@@ -42,15 +41,14 @@ export const sessionReports = [
   /** The devices differ from those of the hello. If a service is affected, the leader asks for a new hello. */
   agentMessage({
     type: 'devices',
-    capability: 'level3',
     body: { devices: machineFactsSchema.shape.devices.unwrap() },
   }),
   /** The response to `credentials.ask` has the agent's public keys, and the proof that it has the private ones. */
-  agentMessage({ type: 'credentials.offer', capability: 'level2', body: { machine: newMachineSchema } }),
+  agentMessage({ type: 'credentials.offer', body: { machine: newMachineSchema } }),
   /** The agent stops, and its services keep running. */
   agentMessage({ type: 'goodbye', body: {} }),
   /** The machine shuts down, and the agent stops its replicas. */
-  agentMessage({ type: 'shutdown', capability: 'level2', body: {} }),
+  agentMessage({ type: 'shutdown', body: {} }),
 ] as const;
 
 export const sessionOrders = [
@@ -62,7 +60,7 @@ export const sessionOrders = [
       heartbeatMs: z.int(),
       /** URLs of every peer's API, to be kept for the next connection. */
       peers: z.array(z.string()),
-      /** To agents with `level5`, unless it is 0. */
+      /** Absent if it is 0. */
       epoch: z.int().optional(),
       /** The latest takeover of the leader's side. */
       takeover: signedTakeoverSchema.optional(),
@@ -79,11 +77,10 @@ export const sessionOrders = [
     },
   }),
   /** It replaces the URLs of the welcome when a peer was added or has moved. */
-  agentMessage({ type: 'peers', capability: 'level2', body: { peers: z.array(z.string()) } }),
+  agentMessage({ type: 'peers', body: { peers: z.array(z.string()) } }),
   /** The peers whose takeover the agent may follow. It comes after the first assignments, and again when it changes. */
   agentMessage({
     type: 'signers',
-    capability: 'level5',
     body: {
       ...signersSchema.shape,
       /** The id of this side's latest takeover, whose signer may have been removed since. */
@@ -95,20 +92,19 @@ export const sessionOrders = [
     type: 'refused',
     body: {
       reason: z.string(),
-      /** To agents with `level4`: an admin has removed the node, so the agent stops its replicas and does not reconnect. */
+      /** An admin has removed the node, so the agent stops its replicas and does not reconnect. */
       isRemoved: z.literal(true).optional(),
     },
   }),
   /** The agent creates keys, while an insecure cluster is being secured. */
-  agentMessage({ type: 'credentials.ask', capability: 'level2', body: { nonce: nonceSchema } }),
+  agentMessage({ type: 'credentials.ask', body: { nonce: nonceSchema } }),
   /** The certificate for these keys, and what else the agent needs to speak TLS from now on. */
   agentMessage({
     type: 'credentials',
-    capability: 'level2',
     body: { certificate: z.string(), authorities: z.array(z.string()), crosses: z.array(z.string()) },
   }),
   /** The leader no longer waits for the response to this call. */
-  agentMessage({ type: 'call.cancel', capability: 'level5', body: { requestId: z.int() } }),
+  agentMessage({ type: 'call.cancel', body: { requestId: z.int() } }),
   /** Response to the agent's `shutdown`: the cluster has recorded it, and replaces the replicas of the node. */
   agentMessage({ type: 'shutdown', body: {} }),
 ] as const;

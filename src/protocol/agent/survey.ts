@@ -7,7 +7,6 @@ import { agentCall } from './declare.ts';
 export const surveyOriginals = agentCall({
   request: 'volumes.survey',
   response: 'volumes.surveyed',
-  capability: 'level4',
   body: { ...surveyBodySchema.shape, formers: z.array(formerSchema).optional() },
   result: nodeSurveyShape,
   timeoutMs: 25_000,

@@ -37,7 +37,6 @@ export const tunnelRequestSchema = z.discriminatedUnion('kind', [
 /** The agent opens a tunnel with this id (`tunnelHeader`), and does what the client asks for. */
 export const tunnelOrder = agentMessage({
   type: 'tunnel',
-  capability: 'level2',
   body: { id: z.string().max(64), assignmentId: z.string(), request: tunnelRequestSchema },
 });
 

@@ -36,7 +36,7 @@ const questionSchema = z.strictObject({
   seen: z.string().optional(),
   /** As nodes report them. The image must have all. */
   architectures: z.array(z.string()),
-  /** Those of the last response. Only with it does the response have the fields of that level. */
+  /** Those of the last response. */
   dates: datesSchema.optional(),
 });
 
@@ -45,7 +45,7 @@ const foundSchema = z.strictObject({
   digest: digestSchema,
   /** It has the same image for these architectures as the current one. Absent if it was seen. */
   isCurrent: z.boolean().optional(),
-  /** The tag of the latest release, if the question has neither a tag nor a range. This and the next are of level 5. */
+  /** The tag of the latest release, if the question has neither a tag nor a range. */
   higher: tagSchema.optional(),
   /** Why the search for `higher` has failed. */
   unsearched: messageSchema,
@@ -61,7 +61,6 @@ const foundSchema = z.strictObject({
 export const checkRegistry = agentCall({
   request: 'updates.check',
   response: 'updates.checked',
-  capability: 'level4',
   body: { replica: assignedSchema, question: questionSchema },
   result: { found: foundSchema.optional(), error: messageSchema },
   timeoutMs: 3_600_000,
@@ -76,7 +75,6 @@ const trialMs = 4 * 3_600_000;
 export const tryUpdate = agentCall({
   request: 'updates.try',
   response: 'updates.tried',
-  capability: 'level4',
   body: trialBody,
   result: trialResult,
   timeoutMs: trialMs,
@@ -87,7 +85,6 @@ export const tryUpdate = agentCall({
 export const tryRunning = agentCall({
   request: 'updates.tryRunning',
   response: 'updates.triedRunning',
-  capability: 'level5',
   body: trialBody,
   /** `leftOut`: the sidecars that seem to need the internet. */
   result: { ...trialResult, leftOut: z.array(z.string()).optional() },
@@ -102,7 +99,6 @@ export const verifyCopyMs = 5 * 60_000;
 export const verifyCopy = agentCall({
   request: 'updates.verifyCopy',
   response: 'updates.verifiedCopy',
-  capability: 'level5',
   body: { volume: volumeIdSchema },
   /** `isPartial`: the time was over before it had read everything. */
   result: { damage: messageSchema, isPartial: z.literal(true).optional(), error: messageSchema },
@@ -114,7 +110,6 @@ export const verifyCopy = agentCall({
 export const draftForUpdate = agentCall({
   request: 'updates.draft',
   response: 'updates.drafted',
-  capability: 'level5',
   body: { volumes: z.array(volumeIdSchema) },
   result: { error: messageSchema },
   timeoutMs: 24 * 3_600_000,
@@ -124,7 +119,6 @@ export const draftForUpdate = agentCall({
 export const keepForUpdate = agentCall({
   request: 'updates.keep',
   response: 'updates.kept',
-  capability: 'level4',
   body: { keep: rolloutKeepSchema },
   result: { error: messageSchema },
   timeoutMs: 3_600_000,

@@ -7,7 +7,6 @@ import { agentCall } from './declare.ts';
 export const orderUpgrade = agentCall({
   request: 'upgrade.order',
   response: 'upgrade.report',
-  capability: 'level3',
   body: { order: upgradeOrderSchema.optional() },
   result: { report: upgradeReportSchema },
   timeoutMs: 3_000,

@@ -95,7 +95,7 @@ export const volumeDisksMax = 64;
 const diskSchema = z.strictObject({
   used: z.int().min(0),
   size: z.int().min(0),
-  /** What users other than root can still write; 0 without free inodes. Older agents omit it. */
+  /** What users other than root can still write; 0 without free inodes. */
   free: z.int().min(0).optional(),
 });
 export type Disk = z.infer<typeof diskSchema>;
@@ -147,9 +147,7 @@ export const serviceUsageSchema = z.strictObject({
   missing: z
     .array(z.string())
     .readonly()
-    .describe(
-      'nodes with replicas of the service that did not report: not connected, or their agent is too old',
-    ),
+    .describe('nodes with replicas of the service that did not report, because they are not connected'),
 });
 /** `GET /api/services/NAME/usage`. */
 export type ServiceUsage = z.infer<typeof serviceUsageSchema>;
@@ -163,7 +161,7 @@ export const nodeHistorySchema = z.strictObject({
     .array(z.strictObject({ id: z.string(), load: series, memory: series, celsius: series }))
     .readonly()
     .exactOptional()
-    .describe('absent: it has none, or its agent is too old'),
+    .describe('absent: it has none'),
 });
 /** `GET /api/nodes/NAME/usage`. */
 export type NodeHistory = z.infer<typeof nodeHistorySchema>;
@@ -171,24 +169,21 @@ export type NodeHistory = z.infer<typeof nodeHistorySchema>;
 /** What the node and its replicas use at this moment. */
 export const usageReport = agentMessage({
   type: 'usage',
-  capability: 'level2',
   body: {
     disk: diskSchema.optional(),
-    /** What copies of volumes may still take (capability `level3`). Negative: the agent refuses them. */
+    /** What copies of volumes may still take. Negative: the agent refuses them. */
     spareBytes: z.number().optional(),
     /** The disks of its places, and those that are mounted within its volumes. */
     volumeDisks: z.array(diskSchema).max(volumeDisksMax).optional(),
-    /** Only to peers with `level2`. */
     gpus: z.array(gpuUsageSchema).max(64).optional(),
     replicas: z.array(measuredReplicaSchema),
   },
 });
 
-/** Asks for the history of the replicas of `service`, or else of the node. `range` needs `level3`. */
+/** Asks for the history of the replicas of `service`, or else of the node. */
 export const readUsage = agentCall({
   request: 'usage.read',
   response: 'usage.history',
-  capability: 'level2',
   body: { service: z.string().optional(), range: usageRangeSchema.optional() },
   result: {
     replicas: z.array(replicaHistorySchema).optional(),

@@ -28,14 +28,12 @@ const groupVersionShape = {
 /** Describes the current services and jobs of one group to its node. It is sent on each connection, and after a change. */
 export const groupVersionOrder = agentMessage({
   type: 'versions.current',
-  capability: 'level5',
   body: groupVersionShape,
 });
 
 /** Precedes the first assignments of a session, and counts as `awaitingVersion` until the orders about volumes have followed them. */
 export const awaitedVersionsOrder = agentMessage({
   type: 'versions.awaited',
-  capability: 'level5',
   body: { members: z.array(z.string()) },
 });
 
@@ -43,7 +41,6 @@ export const awaitedVersionsOrder = agentMessage({
 export const summarizeVersions = agentCall({
   request: 'versions.summarize',
   response: 'versions.summarized',
-  capability: 'level5',
   body: { ids: z.array(versionIdSchema).max(versionLimits.listedMax) },
   result: { versions: versionSummariesSchema },
   timeoutMs: 10_000,
@@ -59,7 +56,6 @@ const recordResult = {
 export const readVersion = agentCall({
   request: 'versions.read',
   response: 'versions.found',
-  capability: 'level5',
   body: { id: versionIdSchema.optional(), volume: volumeEpochSchema.optional() },
   result: recordResult,
   timeoutMs: 10_000,
@@ -69,7 +65,6 @@ export const readVersion = agentCall({
 export const readBackupVersion = agentCall({
   request: 'backups.readVersion',
   response: 'backups.foundVersion',
-  capability: 'level5',
   body: { repository: repositorySchema, snapshot: z.string().regex(/^[\da-f]{8,64}$/) },
   result: recordResult,
   timeoutMs: 30_000,

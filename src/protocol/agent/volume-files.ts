@@ -29,7 +29,6 @@ const filesRequestSchema = z.strictObject({
 
 export const volumeFilesOrder = agentMessage({
   type: 'volumes.files',
-  capability: 'level4',
   body: { id: z.string().max(64), request: filesRequestSchema },
 });
 

@@ -1,4 +1,4 @@
-// What the leader tells an agent about volumes, and what the agent reports (capability `level3`).
+// What the leader tells an agent about volumes, and what the agent reports.
 //
 // O1. Both messages are complete, so the newest one is enough. Each side repeats its own on every connection.
 // O2. An agent never removes data because orders no longer mention it, only for `discard` or `volumes.remove`. A copy that is
@@ -62,7 +62,7 @@ const groupOrderSchema = z.strictObject({
   copyTasks: z.array(z.string()),
   /** Ids of requested verifications. Each is a copy before which the owner and all holders read their files. */
   verifyTasks: z.array(z.string()).optional(),
-  /** The holders that can keep a generation before a rollout. Always present at level 4, which permits its formats on the disk. */
+  /** The holders that can keep a generation before a rollout. Absent in the saved orders of 0.3.0. */
   keepers: z.array(z.string()).optional(),
 });
 
@@ -145,7 +145,7 @@ const volumeStateShape = {
   /** Volumes that it should own, but has no directory for and cannot make one from their origin. Also those of `faults`. */
   missing: z.array(volumeEpochSchema).max(listMax),
   faults: z.array(faultSchema).max(listMax).optional(),
-  /** Absent: an agent before 0.4.0. The directories, copies and kept data of a place that is missing are not reported. */
+  /** The directories, copies and kept data of a place that is missing are not reported. */
   places: z.array(placeSchema).max(placesMax).optional(),
   /** Of each named disk that is there. It never enters the log. */
   space: z.array(diskSpaceSchema).max(placesMax).optional(),
@@ -186,7 +186,7 @@ const volumeStateShape = {
   fences: z.array(z.string().max(128)).max(listMax),
   progress: z.array(progressSchema.extend({ uid: z.string() })).max(listMax),
   warnings: z.array(z.strictObject({ uid: z.string(), message: z.string().max(4_096) })).max(listMax),
-  /** `level4`. The leader records one event for each id. `repair`: past damage, which raises no alert. */
+  /** The leader records one event for each id. `repair`: past damage, which raises no alert. */
   notices: z
     .array(
       z.strictObject({
@@ -221,7 +221,6 @@ export const volumeReports = [
   /** The directories that the agent has created and removed are sent on each connection, until the cluster has recorded them. */
   agentMessage({
     type: 'volumes',
-    capability: 'level3',
     body: {
       created: z.array(volumeEpochSchema),
       removed: z.array(volumeIdSchema),
@@ -237,25 +236,22 @@ export const volumeReports = [
     },
   }),
   /** It is sent on each connection, and after a change. */
-  agentMessage({ type: 'volumes.state', capability: 'level3', body: volumeStateShape }),
+  agentMessage({ type: 'volumes.state', body: volumeStateShape }),
 ] as const;
 
 export const volumeOrders = [
   /** It lists all deleted volumes whose data the node may still have. */
-  agentMessage({ type: 'volumes.remove', capability: 'level3', body: { volumes: z.array(volumeIdSchema) } }),
+  agentMessage({ type: 'volumes.remove', body: { volumes: z.array(volumeIdSchema) } }),
   /** It follows the assignments of the same change. `wallMs` is the leader's time. */
   agentMessage({
     type: 'volumes.orders',
-    capability: 'level3',
     body: { version: setVersionSchema, wallMs: z.number().min(0).optional(), ...volumeOrdersShape },
   }),
   /** Removes the kept data with this id. */
-  agentMessage({ type: 'volumes.forget', capability: 'level3', body: { name: z.string(), id: z.string() } }),
+  agentMessage({ type: 'volumes.forget', body: { name: z.string(), id: z.string() } }),
   /** It works like `tunnel`, for the export of a volume. */
   agentMessage({
     type: 'volumes.export',
-    capability: 'level3',
-    // `withExcluded` needs the capability `level5`.
     body: { id: z.string().max(64), volume: volumeIdSchema, withExcluded: z.literal(true).optional() },
   }),
 ] as const;

@@ -3,7 +3,6 @@
 
 import { randomInt } from 'node:crypto';
 import type { Clock } from '../../lib/clock.ts';
-import type { Capability } from '../../model/capabilities.ts';
 import type { AgentCall, AgentDown, CallResponse } from '../../protocol/agent/agent.ts';
 import type { BodyOf, ResultOf } from '../../protocol/agent/declare.ts';
 import { dispatcherLimits } from './limits.ts';
@@ -24,26 +23,23 @@ export const noResponse = 'the agent did not respond';
 export class AgentCalls {
   readonly #clock: Clock;
   readonly #send: (message: AgentDown) => void;
-  readonly #capabilities: ReadonlySet<Capability>;
   readonly #pending = new Map<number, PendingCall>();
   /** Starts at random, because an agent may respond to a request of its previous session. */
   #lastId = randomInt(2 ** 30);
   #isClosed = false;
 
-  constructor(clock: Clock, send: (message: AgentDown) => void, capabilities: ReadonlySet<Capability>) {
+  constructor(clock: Clock, send: (message: AgentDown) => void) {
     this.#clock = clock;
     this.#send = send;
-    this.#capabilities = capabilities;
   }
 
-  /** Resolves with undefined if the agent is too old, if too many such calls are pending, or if the call ends without a response. */
+  /** Resolves with undefined if too many such calls are pending, or if the call ends without a response. */
   async ask<Call extends AgentCall>(
     call: Call,
     body: BodyOf<Call>,
     { signal, extraMs = 0 }: CallOptions = {},
   ): Promise<ResultOf<Call> | undefined> {
-    if (this.#isClosed || signal?.aborted === true || !this.#capabilities.has(call.capability))
-      return undefined;
+    if (this.#isClosed || signal?.aborted === true) return undefined;
     const pending = [...this.#pending.values()].filter((one) => one.call === call).length;
     if (pending >= dispatcherLimits.agentCallsMax) return undefined;
     this.#lastId += 1;

@@ -1,13 +1,12 @@
 // The connected agents as features use them: calls, orders, reports, and the events of sessions.
-// Owns: the listeners. Does not own: the sessions (dispatcher.ts), and their checks of term and capability (session.ts).
+// Owns: the listeners. Does not own: the sessions (dispatcher.ts), and their check of the term (session.ts).
 
-import type { Capability } from '../../model/capabilities.ts';
 import {
   type AgentCall,
   type AgentDown,
   type AgentUp,
   type CallResponse,
-  reportCapabilities,
+  reportTypes,
   type SetVersion,
 } from '../../protocol/agent/agent.ts';
 import type { BodyOf, ResultOf } from '../../protocol/agent/declare.ts';
@@ -33,12 +32,10 @@ type ReportListener<Of> = (node: string, report: Of, session: AgentSession) => v
 export interface AgentSession {
   readonly term: number;
   readonly isClosed: boolean;
-  readonly capabilities: ReadonlySet<Capability>;
   /** See `NodeStats.proxy`. */
   readonly proxyBuild: string | null | undefined;
   readonly calls: Pick<AgentCalls, 'ask'>;
-  /** Returns false if the agent lacks the capability of the message. */
-  send(message: AgentDown): boolean;
+  send(message: AgentDown): void;
   /** Sends an order with the version of the assignments that the agent was sent last. Returns false while those are held back. */
   sendAfterAssignments(orderFor: (version: SetVersion) => AgentDown): boolean;
   /** Closes the session. The agent repeats its reports in the next one. */
@@ -69,9 +66,8 @@ export class AgentHub {
     this.sessionOf = sessionOf;
   }
 
-  /** Whether the node has a session, and its agent has the capability. */
-  supports(node: string, capability: Capability): boolean {
-    return this.sessionOf(node)?.capabilities.has(capability) === true;
+  isConnected(node: string): boolean {
+    return this.sessionOf(node) !== undefined;
   }
 
   /** Resolves with undefined if the node has no session, or as {@link AgentCalls.ask} does. */
@@ -84,9 +80,11 @@ export class AgentHub {
     return this.sessionOf(node)?.calls.ask(call, body, options) ?? Promise.resolve(undefined);
   }
 
-  /** Returns false if the node has no session, or its agent lacks the capability of the message. */
+  /** Returns false if the node has no session. */
   send(node: string, message: AgentDown): boolean {
-    return this.sessionOf(node)?.send(message) ?? false;
+    const session = this.sessionOf(node);
+    session?.send(message);
+    return session !== undefined;
   }
 
   /** Listeners are called in the order in which they were added, and only for agents that have registered. */
@@ -105,7 +103,7 @@ export class AgentHub {
   /** The types of reports without a listener. A peer does not start while there are any. */
   get unheardReports(): readonly string[] {
     const heard = new Set([...ownTypes, ...this.#reportListeners.keys()]);
-    return [...reportCapabilities.keys()].filter((type) => !heard.has(type));
+    return reportTypes.filter((type) => !heard.has(type));
   }
 
   dispatch(node: string, report: Report, session: AgentSession): void {

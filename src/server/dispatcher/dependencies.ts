@@ -7,7 +7,6 @@ import type { Assigned } from '../../protocol/agent/agent.ts';
 import { same } from '../state/same.ts';
 import type { RowChange, View } from '../state/view.ts';
 
-/** Below level 4, the files of an agent must stay readable for release 0.3.0. */
 export function withDependencies(assigned: Assigned, view: View): Assigned {
   const { service } = assigned;
   const owner = view.services.get(service) ?? view.table('job').get(jobNameOf(service) ?? '');

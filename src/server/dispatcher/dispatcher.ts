@@ -7,8 +7,7 @@
 // G2. When the control term changes, all sessions of the old term are closed first.
 // G3. Connections beyond `agentSessionsMax` are refused.
 // G4. A node that is declared down or unreachable has no session: its agent registers again, and reports what it still runs.
-// G5. After the level is raised, each agent at once registers and reports again, so that the rows get its
-//     capabilities and data.
+// G5. An agent from before the previous release is refused. It keeps its replicas running.
 // G6. Bursts of connections, messages and disconnections are handled a few at a time (lib/pacer.ts), so that
 //     Raft heartbeats never wait for all of them. The backlog is bounded by the connections and the data read
 //     from each.
@@ -26,6 +25,7 @@ import { Pacer } from '../../lib/pacer.ts';
 import {
   announcedCapabilities,
   capabilitiesHeader,
+  isTooOld,
   parseBuild,
   parseCapabilities,
   relayedForHeader,
@@ -33,8 +33,10 @@ import {
   relayHeader,
   tunnelHeader,
 } from '../../model/capabilities.ts';
+import { oldestRelease } from '../../model/level.ts';
 import type { Event, Node, Resources } from '../../model/objects.ts';
 import { isUnreachable } from '../../model/services/early-failover.ts';
+import { version } from '../../model/version.ts';
 import { noSecurity, type PortSecurity, securityToPeers } from '../../platform/pki/tls-listener.ts';
 import { verdictOf } from '../../platform/pki/tls.ts';
 import type { LogRequest, LogSink, LogSource } from '../../protocol/agent/logs.ts';
@@ -87,6 +89,9 @@ export interface DispatcherOptions {
   readonly log: Log;
 }
 
+const tooOldReason = (theirs = 'before 0.3.0'): string =>
+  `this agent runs orion ${theirs}, and the leader, with ${version}, needs ${oldestRelease} or later: upgrade this machine`;
+
 export class Dispatcher implements LogSource, SessionHost {
   readonly controlPlane: ControlPlane;
   readonly clock: Clock;
@@ -118,7 +123,6 @@ export class Dispatcher implements LogSource, SessionHost {
   readonly #network: readonly [NetworkFeed, ...NetworkSecrets[]];
   readonly #unsubscribe: (() => void)[];
   #term: number | undefined;
-  #level: number;
   #sweptMs: number;
   #cancelSweep: () => void = () => {};
 
@@ -159,7 +163,6 @@ export class Dispatcher implements LogSource, SessionHost {
       (node, { machine }, session) => void this.#enrolment?.onOffer(session, node, machine),
     );
     this.#server.on('headers', (headers) => headers.push(`${capabilitiesHeader}: ${announcedCapabilities}`));
-    this.#level = view.level;
     this.#sweptMs = nowMs();
     this.#unsubscribe = [
       controlPlane.onControlTerm((term) => this.#onTerm(term)),
@@ -216,6 +219,7 @@ export class Dispatcher implements LogSource, SessionHost {
     const term = this.controlPlane.controlTerm();
     const session = new Session(this, socket, { ...agent, term: term ?? 0 });
     if (term === undefined || term !== this.#term) return session.redirect();
+    if (isTooOld(agent.capabilities)) return session.refuse(tooOldReason(agent.build.version)); // G5
     if (this.#sessions.size >= dispatcherLimits.agentSessionsMax) return session.refuse('too many agents'); // G3
     this.#sessions.add(session);
   }
@@ -327,10 +331,6 @@ export class Dispatcher implements LogSource, SessionHost {
       if (after.status.state === 'down') this.#liveSession(name)?.end('its node was given up');
       else if (isUnreachable(after)) this.#byNode.get(name)?.session.end('its node was unreachable');
     }
-    if (this.#level !== this.controlPlane.view.level) {
-      this.#level = this.controlPlane.view.level;
-      for (const session of this.#sessions) if (session.isIncomplete) session.redirect(); // G5
-    }
     for (const listener of this.agents.sessionListeners) listener.onChanges?.(changes);
     if (this.#sessions.size === 0) return;
     const { view } = this.controlPlane;
@@ -368,7 +368,6 @@ export class Dispatcher implements LogSource, SessionHost {
     for (const session of this.#sessions) {
       if (slept) session.resetSilence(nowMs);
       else if (session.isOverdue(nowMs)) session.end('silent for too long');
-      else if (session.isIncomplete) session.redirect(); // G5, if it was registering at the time
       else session.sendPeers(peers);
       session.sendSigners(signers);
     }

@@ -5,7 +5,6 @@
 
 import { OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
-import type { Capability } from '../../model/capabilities.ts';
 import type { AgentDown, AgentUp } from '../../protocol/agent/agent.ts';
 import type { LogSelection } from '../../protocol/agent/log-selection.ts';
 import type { LogSink } from '../../protocol/agent/logs.ts';
@@ -15,7 +14,6 @@ export interface StreamSink extends LogSink {
   readonly onCurrent: () => void;
 }
 
-/** Needs `knowsSecrets`. */
 interface Withholding {
   readonly withoutSecrets?: true;
 }
@@ -61,16 +59,8 @@ export class LogStreams {
   readonly #send: (message: AgentDown) => void;
   #lastId = 0;
 
-  /** The agent accepts `select`, and has previous logs and access logs. */
-  readonly hasQueries: boolean;
-
-  /** The agent knows which of its logs may contain secrets. */
-  readonly knowsSecrets: boolean;
-
-  constructor(send: (message: AgentDown) => void, capabilities: ReadonlySet<Capability>) {
+  constructor(send: (message: AgentDown) => void) {
     this.#send = send;
-    this.hasQueries = true;
-    this.knowsSecrets = true;
   }
 
   get size(): number {
@@ -83,11 +73,11 @@ export class LogStreams {
       type: 'logs.open',
       ...stream,
       ...request,
-      ...this.#selected(select),
+      select: select ?? {},
     }));
   }
 
-  /** What the agent keeps of earlier runs and replaced replicas; as {@link open}. It needs {@link hasQueries}. */
+  /** What the agent keeps of earlier runs and replaced replicas; as {@link open}. */
   openPrevious({ replica, select, ...request }: PreviousRequest, sink: StreamSink): () => void {
     const one = replica === undefined ? {} : { replica };
     return this.#begin(sink, undefined, (stream) => ({
@@ -95,22 +85,18 @@ export class LogStreams {
       ...stream,
       ...request,
       ...one,
-      ...this.#selected(select),
+      select: select ?? {},
     }));
   }
 
-  /** The access log of a service on this node; as {@link open}. It needs {@link hasQueries}. */
+  /** The access log of a service on this node; as {@link open}. */
   openAccess({ index, select, ...request }: AccessRequest, sink: StreamSink): () => void {
     return this.#begin(sink, index, (stream) => ({
       type: 'logs.access',
       ...stream,
       ...request,
-      ...this.#selected(select),
+      select: select ?? {},
     }));
-  }
-
-  #selected(select: LogSelection = {}): { readonly select?: LogSelection } {
-    return this.hasQueries ? { select } : {};
   }
 
   #begin(

@@ -3,7 +3,6 @@
 
 import { jobLimits } from '../../lib/limits.ts';
 import { appNameOf, serviceNameOfMember } from '../../model/apps.ts';
-import { listsCapability } from '../../model/capabilities.ts';
 import { isActive } from '../../model/jobs/jobs.ts';
 import type { Assignment, AssignmentState } from '../../model/objects.ts';
 import { hasSecrets, hasUpstreamInput } from '../../model/security/secret-output.ts';
@@ -61,11 +60,7 @@ export function logTargets(view: View, subject: string): readonly LogTarget[] {
       state: view.assignments.get(id)?.status.state ?? 'exited',
       hasSecrets: hasUpstreamInput(run) || secretsIn(view.assignments.get(id)),
       run: run.metadata.name,
-    }))
-    .filter(({ node }) => {
-      const names = view.nodes.get(node)?.status.capabilities;
-      return names === undefined || listsCapability(names, 'level2'); // Its agent may have been downgraded.
-    });
+    }));
 }
 
 const secretsIn = (attempt: Assignment | undefined): boolean | undefined =>

@@ -50,8 +50,8 @@ export class NetworkFeed {
   /** A broadcast is in progress, a few sessions at a time (G6 of dispatcher.ts). */
   #isSending = false;
   #notBeforeMs = 0;
-  /** The records and the level from which the rows of members were last derived. */
-  #members: { readonly security: SecurityView; readonly level: number } | undefined;
+  /** The records from which the rows of members were last derived. */
+  #security: SecurityView | undefined;
 
   constructor(options: FeedOptions) {
     this.#options = options;
@@ -78,7 +78,7 @@ export class NetworkFeed {
     } else if (this.#touched.size > 0) this.#pumpLater();
   }
 
-  /** Checks the rows that depend on the members, the cluster's keys or the feature level, which change without an object. */
+  /** Checks the rows that depend on the members or the cluster's keys, which change without an object. */
   poll(): void {
     if (this.#rows === undefined) return;
     const { settings } = this.#options.controlPlane.view;
@@ -94,10 +94,9 @@ export class NetworkFeed {
   /** Credentials are no objects, so they are not among the changes. */
   #touchMembers(): void {
     const { view } = this.#options.controlPlane;
-    const { security, level } = view;
-    if (security.cluster === undefined) return;
-    if (this.#members?.security === security && this.#members.level === level) return;
-    this.#members = { security, level };
+    const { security } = view;
+    if (security.cluster === undefined || this.#security === security) return;
+    this.#security = security;
     const sent = [...(this.#rows?.keys() ?? [])].filter((key) => key.startsWith('member/')) as NetworkKey[];
     for (const key of [...sent, ...memberKeys(view), networksKey] as const) this.#touched.add(key);
   }

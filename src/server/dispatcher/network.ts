@@ -18,7 +18,6 @@ import {
 import { isPrivateRoute, privateClients } from '../../model/network/private-hosts.ts';
 import { parseProxyOptions } from '../../model/network/proxy-options.ts';
 import { proxyProtocolPorts, type ServicePort, servicePorts } from '../../model/network/published-ports.ts';
-import { routeLevel } from '../../model/network/route-schema.ts';
 import { isolationSetting, isOnlyInternal } from '../../model/network/segments.ts';
 import { portOnAddress, urlOfService } from '../../model/network/service-address.ts';
 import { hostsSetting, proxySetting } from '../../model/network/setting-names.ts';
@@ -374,21 +373,14 @@ function zoneRow(name: string, view: View): NetworkRowOf['zone'] | undefined {
   return found === undefined ? undefined : { ttl: found.ttl };
 }
 
-/**
- * An older proxy would ignore `forwardAuth` and admit everyone, so it sees a route in maintenance. A private route gets an `allow`,
- * which proxies of every release enforce.
- */
+/** A private route gets an `allow`. */
 function routeRow(name: string, view: View): NetworkRowOf['route'] | undefined {
   const stored = view.table('route').get(name)?.spec;
   if (stored === undefined) return undefined;
-  const spec = isStrict(view) && isPrivateRoute(stored) ? { ...stored, allow: privateClients } : stored;
-  if (routeLevel(spec) < 3) return spec;
-  const { host, path, tls } = spec;
-  return { ...(host !== undefined && { host }), path, tls, maintenance: true, level3: spec };
+  return isStrict(view) && isPrivateRoute(stored) ? { ...stored, allow: privateClients } : stored;
 }
 
-/** Below level 3, developers may write the setting. */
-function trustRow(view: Pick<View, 'settings' | 'level'>): NetworkRowOf['trust'] | undefined {
+function trustRow(view: Pick<View, 'settings'>): NetworkRowOf['trust'] | undefined {
   const setting = view.settings.get(proxySetting);
   if (setting === undefined) return undefined;
   const options = validOrUndefined(parseProxyOptions, setting.spec.data);

@@ -9,7 +9,6 @@ import type { RowChange, View } from '../state/view.ts';
 const startingWith = (service: Service, view: View): readonly Service[] =>
   service.spec.app === undefined ? [service] : view.membersOf(service.spec.app);
 
-/** Below level 5, the files of an agent must stay readable for release 0.4.0. */
 export function withPriority(assigned: Assigned, view: View): Assigned {
   const service = view.services.get(assigned.service);
   if (service === undefined) return assigned;

@@ -29,7 +29,6 @@ export class ProxyReports {
 
   onReport(node: string, proxy: NodeProxy, engineNetworks?: readonly string[]): void {
     this.#engineNetworks = engineNetworks;
-    const { routePorts: _ports, ...ofLevel2 } = proxy;
     this.#waiting = proxy;
     if (!this.#isPaused) void this.#report(node);
   }

@@ -42,7 +42,6 @@ export class ServiceLogs {
     if (this.#readers.size >= limits.logStreamsMax) {
       throw new OrionError('BUSY', 'Too many open log streams: close one.');
     }
-    this.#assertSelectable(request);
     const reader = new Reader(this.#options, request, {
       onLines: (lines) => sink.onLines(lines),
       onEnd: (error) => {
@@ -58,18 +57,6 @@ export class ServiceLogs {
     };
   }
 
-  #assertSelectable({ service, replica, previous, access, select }: LogRequest): void {
-    if (select === undefined) return;
-    const { view, streamsOf } = this.#options;
-    const nodes =
-      previous === true || access === true
-        ? [...view.nodes.values()].map(({ metadata }) => metadata.name)
-        : logTargets(view, service)
-            .filter(({ index }) => replica === undefined || index === replica)
-            .map(({ node }) => node);
-    for (const node of nodes) if (streamsOf(node)?.hasQueries === false) throw cannotSelect(node);
-  }
-
   /** Assignments or sessions have changed. */
   refresh(): void {
     for (const reader of this.#readers) reader.refresh();
@@ -79,12 +66,6 @@ export class ServiceLogs {
     for (const reader of this.#readers) reader.end(error);
   }
 }
-
-const cannotSelect = (node: string): OrionError =>
-  new OrionError(
-    'LEVEL_TOO_LOW',
-    `The agent of node ${node} cannot filter logs: upgrade it, or omit since, until, grep and level.`,
-  );
 
 type Place = Pick<LogTarget, 'node' | 'index' | 'source'>;
 
@@ -179,7 +160,7 @@ class Reader {
     const marks = { ...(run !== undefined && { run }), ...(source !== undefined && { source }) };
     const streams = state === 'lost' ? undefined : this.#options.streamsOf(node);
     if (streams === undefined) return this.#reportMissing(id, target);
-    if (!this.#request.maySeeSecrets && (target.hasSecrets ?? !streams.knowsSecrets)) {
+    if (!this.#request.maySeeSecrets && target.hasSecrets === true) {
       this.#finished.add(id);
       return this.#withhold(`the log of ${id}`, { index, ...marks });
     }
@@ -197,7 +178,6 @@ class Reader {
     this.#begin(
       id,
       target,
-      streams,
       (sink) =>
         streams.open(
           {
@@ -207,7 +187,7 @@ class Reader {
             tail,
             follow,
             select,
-            ...this.#withholding(streams),
+            ...this.#withholding(),
           },
           sink,
         ),
@@ -222,21 +202,17 @@ class Reader {
     const { service, replica, tail, select } = this.#request;
     for (const { metadata } of this.#options.view.nodes.values()) {
       const streams = this.#options.streamsOf(metadata.name);
-      if (streams?.hasQueries !== true) continue;
+      if (streams === undefined) continue;
       const place = { node: metadata.name, index: replica ?? 0 };
-      if (!this.#request.maySeeSecrets && !streams.knowsSecrets) {
-        this.#withhold(`what the older agent of ${place.node} keeps`, { index: place.index });
-        continue;
-      }
-      this.#begin(metadata.name, place, streams, (sink) =>
-        streams.openPrevious({ service, replica, tail, select, ...this.#withholding(streams) }, sink),
+      this.#begin(metadata.name, place, (sink) =>
+        streams.openPrevious({ service, replica, tail, select, ...this.#withholding() }, sink),
       );
     }
   }
 
   // L5
-  #withholding({ knowsSecrets }: LogStreams): { readonly withoutSecrets?: true } {
-    return knowsSecrets && !this.#request.maySeeSecrets ? { withoutSecrets: true } : {};
+  #withholding(): { readonly withoutSecrets?: true } {
+    return this.#request.maySeeSecrets ? {} : { withoutSecrets: true };
   }
 
   // L5
@@ -252,8 +228,8 @@ class Reader {
     for (const [index, { metadata }] of [...this.#options.view.nodes.values()].entries()) {
       const { name } = metadata;
       const streams = this.#options.streamsOf(name);
-      if (streams?.hasQueries !== true || this.#open.has(name) || this.#finished.has(name)) continue;
-      this.#begin(name, { node: name, index }, streams, (sink) =>
+      if (streams === undefined || this.#open.has(name) || this.#finished.has(name)) continue;
+      this.#begin(name, { node: name, index }, (sink) =>
         streams.openAccess({ service, index, tail, follow, select }, sink),
       );
     }
@@ -262,15 +238,11 @@ class Reader {
   #begin(
     id: string,
     place: Place,
-    { hasQueries }: LogStreams,
     open: (sink: StreamSink) => () => void,
     prepare = (lines: readonly LogLine[]): readonly LogLine[] => lines,
   ): void {
     if (this.#state === 'ended') return; // An earlier node ended it.
-    if (this.#request.select !== undefined && !hasQueries) return this.end(cannotSelect(place.node));
     const merged = this.#merge.begin();
-    // Other agents do not report the end of their backlog.
-    if (this.#request.follow && !hasQueries) merged.onCurrent();
     let hasEnded = false; // A session that rejects the request ends the stream within the call.
     const close = open({
       onLines: (lines) => merged.add(prepare(lines)),

@@ -9,7 +9,7 @@
 // S4. An agent that breaks the protocol or stops reading loses its session; it reconnects and gets the
 //     complete set.
 // S5. When an agent's machine shuts down, its replicas are replaced immediately, and the session lasts until
-//     they have exited. At feature level 1 the node is declared down later, like one that went silent.
+//     they have exited.
 // S6. New peer addresses are sent to the agent: those of its welcome may all be gone when it needs the next
 //     leader.
 
@@ -19,12 +19,10 @@ import { messageOf, OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
 import type { Pacer } from '../../lib/pacer.ts';
-import { type Capability, listNames, parseTolerant } from '../../model/capabilities.ts';
+import { parseTolerant } from '../../model/capabilities.ts';
 import type { Event } from '../../model/objects.ts';
 import { devicesMatter } from '../../model/scheduling/devices.ts';
-import { factsAt } from '../../model/scheduling/machine-facts.ts';
 import { restrictsNodes } from '../../model/security/node-trust.ts';
-import { isFirstRuntime } from '../../model/services/runtime-names.ts';
 import {
   type AgentDown,
   agentProtocolVersion,
@@ -32,10 +30,8 @@ import {
   agentUpSchema,
   type Assigned,
   isResponse,
-  orderCapabilities,
   type SetVersion,
 } from '../../protocol/agent/agent.ts';
-import { mayReceive, supportedPart } from '../../protocol/agent/supported-part.ts';
 import type { ControlPlane } from '../peer/control-plane.ts';
 import { unusedImages } from '../state/used-images.ts';
 import { AgentCalls } from './agent-calls.ts';
@@ -103,8 +99,8 @@ type State =
 
 export class Session implements AgentSession {
   readonly term: number;
-  /** The agent's capabilities: newer messages go only to an agent that announced them. */
-  readonly capabilities: ReadonlySet<Capability>;
+  /** Those that the agent has announced, for the row of its node. */
+  readonly capabilities: readonly string[];
   /** The agent's address, without a port. */
   readonly address: string;
   /** The only node that the agent may act for; undefined: any. */
@@ -120,8 +116,6 @@ export class Session implements AgentSession {
   readonly #socket: WebSocket;
   readonly #openedMs: number;
   readonly #proxy: ProxyReports;
-  /** The active level when its agent registered. */
-  #level = 0;
   #lastMessageMs: number;
   #state: State = { kind: 'greeting' };
   /** Hook runs whose result is being written. */
@@ -137,12 +131,12 @@ export class Session implements AgentSession {
   ) {
     this.term = of.term;
     this.capabilities = of.capabilities;
-    this.logs = new LogStreams((message) => this.send(message), of.capabilities);
+    this.logs = new LogStreams((message) => this.send(message));
     this.build = of.build;
     this.address = of.address;
     this.node = of.node;
     this.#host = host;
-    this.calls = new AgentCalls(host.clock, (message) => this.send(message), of.capabilities);
+    this.calls = new AgentCalls(host.clock, (message) => this.send(message));
     this.#proxy = new ProxyReports(this, host);
     this.#socket = socket;
     this.#openedMs = host.clock.monotonicMs();
@@ -195,28 +189,17 @@ export class Session implements AgentSession {
     this.#lastMessageMs = nowMs;
   }
 
-  /** The agent registered and reported at a lower level, at which apply dropped some of its data. */
-  get isIncomplete(): boolean {
-    if (this.#state.kind !== 'live') return false;
-    const { view } = this.#host.controlPlane;
-    const node = view.nodes.get(this.#state.agent.nodeId);
-    if (this.#level < Math.min(view.level, 5)) return true;
-    return node !== undefined && node.status.capabilities === undefined;
-  }
-
   sendChanges(version: number, changes: readonly AssignedChange[]): void {
     const state = this.#state;
     if (state.kind !== 'live' || version <= state.sentVersion || state.cancelCatchUp !== undefined) return;
     if (this.#host.controlPlane.controlTerm() !== this.term) return this.#catchUpLater(state); // S1
     const previous = state.sentVersion;
     state.sentVersion = version;
-    const known = changes.flatMap((change): AssignedChange[] => {
-      if (change.type === 'delete') return [change];
-      return this.#forAgent(state.agent, change.assignment).map((assignment) => ({
-        type: 'put',
-        assignment,
-      }));
-    });
+    const known = changes.map((change) =>
+      change.type === 'put'
+        ? { ...change, assignment: this.#forAgent(state.agent, change.assignment) }
+        : change,
+    );
     this.#sendAssignments({ version, previous, complete: false, changes: known });
   }
 
@@ -232,7 +215,8 @@ export class Session implements AgentSession {
     const { controlPlane } = this.#host;
     if (state.kind !== 'live' || state.cancelCatchUp !== undefined) return false;
     if (controlPlane.controlTerm() !== this.term) return false; // S1
-    return this.send(orderFor({ epoch: controlPlane.epoch, term: this.term, version: state.sentVersion }));
+    this.send(orderFor({ epoch: controlPlane.epoch, term: this.term, version: state.sentVersion }));
+    return true;
   }
 
   #catchUpLater(state: Live): void {
@@ -261,11 +245,8 @@ export class Session implements AgentSession {
     this.sendText(message);
   }
 
-  send(message: AgentDown): boolean {
-    const capability = orderCapabilities.get(message.type);
-    if (capability !== undefined && !this.capabilities.has(capability)) return false;
+  send(message: AgentDown): void {
     this.sendText(JSON.stringify(message));
-    return true;
   }
 
   /** The text of a message; several sessions may share its bytes. */
@@ -303,12 +284,9 @@ export class Session implements AgentSession {
     this.end('refused');
   }
 
-  /** Ends the session of a node that was removed. The empty set also stops the replicas of an agent before 0.4.0. */
+  /** Ends the session of a node that was removed. Its agent stops its replicas. */
   expel(): void {
-    const version = this.#host.controlPlane.view.appliedIndex;
-    if (this.isLive) this.#sendAssignments({ version, previous: 0, complete: true, set: [] });
-    const removal = { isRemoved: true as const };
-    this.send({ type: 'refused', reason: removedReason, ...removal });
+    this.send({ type: 'refused', reason: removedReason, isRemoved: true });
     this.end('its node was removed');
   }
 
@@ -460,8 +438,6 @@ export class Session implements AgentSession {
     if (refusal !== undefined) return this.refuse(refusal);
     try {
       const { nodeId: node, address, labels, capacity, runtimes, facts } = hello;
-      this.#level = this.#host.controlPlane.view.level;
-      const isPlain = this.#level < 2;
       const { result } = await this.#host.controlPlane.proposeAsLeader(this.term, {
         kind: 'node.register',
         fence: { term: this.term },
@@ -469,11 +445,9 @@ export class Session implements AgentSession {
         address,
         labels,
         capacity,
-        runtimes: isPlain ? runtimes.filter(isFirstRuntime) : runtimes,
-        ...(!isPlain && {
-          capabilities: listNames(this.capabilities),
-          ...(facts !== undefined && { facts: factsAt(facts) }),
-        }),
+        runtimes,
+        capabilities: this.capabilities,
+        ...(facts !== undefined && { facts }),
         running: hello.running.map(({ assignmentId }) => assignmentId),
       });
       this.#host.pacer.take(() => {
@@ -544,23 +518,18 @@ export class Session implements AgentSession {
   #sendSet({ agent, sentVersion: version }: Live): void {
     const { view } = this.#host.controlPlane;
     const rows = view.assignmentsOfNode(agent.nodeId);
-    const set = assignedSet(rows).flatMap((one) => this.#forAgent(agent, one));
+    const set = assignedSet(rows).map((one) => this.#forAgent(agent, one));
     this.#sendAssignments({ version, previous: 0, complete: true, set });
     this.send({ type: 'logs.keep', assignmentIds: keptAttempts(view, agent.nodeId) });
     for (const message of hooksOfNode(agent.nodeId, view)) this.send(message);
   }
 
-  /** The assignment as this agent gets it; none if the agent must not run the replica. */
-  #forAgent(agent: AgentIdentity, assigned: Assigned): Assigned[] {
-    if (!mayReceive(this.capabilities, assigned)) return [];
-    const report = supportedPart(this.capabilities, this.#host.withSecrets(agent.nodeId, assigned));
+  #forAgent(agent: AgentIdentity, assigned: Assigned): Assigned {
     const { view } = this.#host.controlPlane;
-    return [
-      [withNetworking, withAttachment, withDependencies, withPriority].reduce(
-        (one, add) => add(one, view),
-        report,
-      ),
-    ];
+    return [withNetworking, withAttachment, withDependencies, withPriority].reduce(
+      (one, add) => add(one, view),
+      this.#host.withSecrets(agent.nodeId, assigned),
+    );
   }
 
   #sendAssignments(

@@ -16,7 +16,6 @@ import type { Clock } from '../../lib/clock.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
-import type { Capability } from '../../model/capabilities.ts';
 import type { Assignment, Event } from '../../model/objects.ts';
 import { noticeEnd, passMessages } from '../../platform/tunnels/joining.ts';
 import { portStream } from '../../platform/tunnels/port-stream.ts';
@@ -76,17 +75,14 @@ export class Tunnels {
       throw new OrionError('CONFLICT', `${who} ${runs} now: run \`orion why ${service}\` for details.`);
     }
     const { node } = best.spec;
-    this.assertReachable(node, 'level2');
+    this.assertReachable(node);
     return { assignment: best.metadata.name, service, index: best.spec.index, node };
   }
 
-  /** Throws CONFLICT or BUSY. */
-  assertReachable(node: string, capability: Capability): void {
-    const session = this.#options.agents.sessionOf(node);
-    if (session === undefined) throw new OrionError('BUSY', `Node ${node} is not connected now.`);
-    if (!session.capabilities.has(capability)) {
-      throw new OrionError('CONFLICT', `The agent of node ${node} is too old for this: upgrade it.`);
-    }
+  /** Throws BUSY. */
+  assertReachable(node: string): void {
+    if (!this.#options.agents.isConnected(node))
+      throw new OrionError('BUSY', `Node ${node} is not connected now.`);
     if (this.#open.size >= limits.tunnelsMax) {
       throw new OrionError('BUSY', `${limits.tunnelsMax} connections to replicas are open: close one.`);
     }
@@ -119,7 +115,7 @@ export class Tunnels {
     port: string,
     signal: AbortSignal,
   ): Promise<Duplex> {
-    this.assertReachable(node, 'level2');
+    this.assertReachable(node);
     const id = newId();
     return new Promise((resolve, reject) => {
       this.#awaited.set(id, { node, join: (agent) => resolve(portStream(agent, signal)) });
@@ -138,12 +134,12 @@ export class Tunnels {
     return [...view.nodes.values()]
       .filter(({ status }) => status.state === 'ready' && status.proxy !== undefined)
       .map(({ metadata }) => metadata.name)
-      .filter((node) => agents.supports(node, 'level3'));
+      .filter((node) => agents.isConnected(node));
   }
 
   /** Like {@link openPort}, for the model gateway in the proxy of `node`. */
   async openGateway(node: string, signal: AbortSignal): Promise<Duplex> {
-    this.assertReachable(node, 'level3');
+    this.assertReachable(node);
     return this.openStream(node, (id) => ({ type: 'models.connect', id }), signal);
   }
 

@@ -111,7 +111,7 @@ export class FleetUsage implements UsageSource {
     const nodes = [...new Set(running.map(({ spec }) => spec.node))];
     // The state does not record where earlier replicas ran.
     const others = [...this.#reports.keys()].filter(
-      (node) => !nodes.includes(node) && agents.supports(node, 'level3'),
+      (node) => !nodes.includes(node) && agents.isConnected(node),
     );
     const responses = await Promise.all(
       [...nodes, ...others].map((node) => this.#read(node, range, { service })),
@@ -143,8 +143,7 @@ export class FleetUsage implements UsageSource {
     subject: { readonly service?: string },
   ): Promise<History | undefined> {
     const { agents } = this.#options;
-    if (range === '15m') return agents.call(node, readUsage, subject);
-    return agents.supports(node, 'level3') ? agents.call(node, readUsage, { ...subject, range }) : undefined;
+    return agents.call(node, readUsage, range === '15m' ? subject : { ...subject, range });
   }
 
   #nodeUsage(node: string, used: Resources): readonly NodeUsage[] {

@@ -15,7 +15,7 @@
 
 import { firstConfiguration } from '../../../raft/configurations.ts';
 import type { Entry, LogIndex, Snapshot } from '../../../raft/types.ts';
-import { assert, present } from '../../lib/assert.ts';
+import { assert, present, unreachable } from '../../lib/assert.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { isOrionError, OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';

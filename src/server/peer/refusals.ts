@@ -4,8 +4,6 @@
 import type { StoreId } from '../../../raft/types.ts';
 import { unreachable } from '../../lib/assert.ts';
 import { OrionError } from '../../lib/errors.ts';
-import { firstLevel } from '../../model/level.ts';
-import type { ClusterView } from '../../protocol/api/api.ts';
 import type { Lifecycle } from './lifecycle.ts';
 import { countQuorum } from './quorum.ts';
 import { busy } from './writer.ts';
@@ -24,21 +22,6 @@ export function assertServing(life: Lifecycle): void {
   // A removed peer never learns of a new leader: it refuses requests at once instead of waiting for one.
   if (life.isRemoved) throw new OrionError('NO_LEADER', removedReason);
   assertReadable(life);
-}
-
-/** Throws LEVEL_TOO_LOW when the cluster is not at `level` yet, and names the peers that hold it back. */
-export function assertLevel(level: number, { level: at, peers }: Pick<ClusterView, 'level' | 'peers'>): void {
-  const active = at?.active ?? firstLevel;
-  if (active >= level) return;
-  const behind = peers.filter((peer) => (peer.level ?? 0) < level);
-  const hint =
-    behind.length === 0
-      ? 'the level is about to be raised: try again'
-      : `upgrade orion on ${behind.map(({ id }) => id).join(', ')}, or remove what will not come back`;
-  throw new OrionError(
-    'LEVEL_TOO_LOW',
-    `This needs feature level ${level}, and the cluster is at ${active}: ${hint}.`,
-  );
 }
 
 /** Throws NO_QUORUM while nothing can be committed, or while the states of the peers differ without a majority for one of them. */

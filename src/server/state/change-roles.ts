@@ -173,7 +173,6 @@ const askedOf = (owner: Owner): object => [
   owner.kind === 'Service' && owner.status.revision,
 ];
 
-/** Below level 4, the services that use the value always get a new revision, so they are among the changes. */
 export function reasonForValue(
   privileges: Privileges,
   kind: 'Setting' | 'Secret',

@@ -20,7 +20,7 @@ export const stateLimits = {
   leftDataMax: 100,
   /** Invitations to join the cluster that are open at once. */
   invitesMax: 100,
-  /** Cross-signed CA certificates that are kept at level 2. There is one for each rotation that a token outlives. */
+  /** Cross-signed CA certificates that are kept: one for each rotation that a token outlives. */
   crossCertificatesMax: 4,
   /** Unfinished hook runs per service. The oldest are dropped. */
   hookRunsMax: 8,

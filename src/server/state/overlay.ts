@@ -89,7 +89,7 @@ export class Overlay {
   readonly timeMs: number;
   /** The actor that requested this entry. */
   readonly actor: string;
-  /** Whether the rows of this entry are to record that a developer wrote them. Never below level 4. */
+  /** Whether the rows of this entry are to record that a developer wrote them. */
   readonly byDeveloper: boolean;
   /**
    * The active level, which determines what this entry may write and how apply behaves (src/model/level.ts,
@@ -417,7 +417,6 @@ export class Overlay {
       nodes: () => this.nodes(),
       isNodeReady: (node) => this.get('node', node)?.status.state === 'ready',
       time: this.time,
-      level: this.level,
     });
     this.#write('service', name, derived);
   }

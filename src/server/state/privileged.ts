@@ -5,9 +5,9 @@
 //     mounts data that a privileged one has left (src/features/volumes/apply-protection.ts), or belongs to the provider
 //     that logs admins in (provider-protection.ts).
 // P2. So is every program that can influence a privileged one: it shares a namespace or a volume with it, its output is that one's input,
-//     or it has the secret of that one's webhook. Level 3 follows one volume and no input, and does not pass on the privilege of a secret.
+//     or it has the secret of that one's webhook.
 // P3. A program includes its replicas of older revisions, which hooks and `exec` reach, and the revision to which a failed rollout reverts.
-// P4. Reasons are stored in the audit, so the order of the checks at a released level never changes.
+// P4. Reasons are stored in the audit, so the order of the checks changes only with a new level.
 // P5. Apply asks for every changed service, and a developer chooses their number. So answers share their indexes, and no walk repeats
 //     a part that an earlier one found harmless.
 //
@@ -208,7 +208,6 @@ export class Privileges {
         const user = firstOf(uses, ({ secret }) => this.#reservationOf(secret));
         return user && reachedBy(path, ['uses-admin-secret', user]);
       });
-    // A walk at level 3 ends after one step, so it proves nothing about the others.
     if (reason === undefined) {
       for (const [member] of reached) this.#harmless.add(member);
       for (const group of expanded) this.#harmless.add(group);
@@ -306,7 +305,7 @@ export class Privileges {
     const directories = (this.#directories ??= permittedDirectories(
       rows.get('setting', mountsSetting)?.spec.data,
     ));
-    const permitted = { directories, inherited, level: rows.level };
+    const permitted = { directories, inherited };
     const volumes = [...new Set(programs.flatMap(volumeNamesOf))];
     const ownPrivilege = (): Reason | undefined => {
       const marked = this.#markedAmong(volumes);

@@ -17,7 +17,7 @@ import {
 import type { Rows } from './rows.ts';
 import type { RowChange } from './view.ts';
 
-export const oidcOptionsIn = (rows: Pick<Rows, 'get' | 'level'>): OidcOptions | undefined =>
+export const oidcOptionsIn = (rows: Pick<Rows, 'get'>): OidcOptions | undefined =>
   oidcOptionsOf(rows.get('setting', oidcSetting));
 
 export const routesOfHost = (rows: Rows, host: string): readonly Route[] =>

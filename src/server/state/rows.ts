@@ -5,7 +5,7 @@ import type { SecurityView, View } from './view.ts';
 
 export interface Rows extends Pick<
   View,
-  'level' | 'assignmentsOfService' | 'assignmentsOfNode' | 'revisionsOf' | 'membersOf'
+  'assignmentsOfService' | 'assignmentsOfNode' | 'revisionsOf' | 'membersOf'
 > {
   readonly security: Pick<SecurityView, 'cluster' | 'secret'>;
   get<Name extends TableName>(table: Name, name: string): RowOf[Name] | undefined;
@@ -14,9 +14,6 @@ export interface Rows extends Pick<
 }
 
 export const rowsOf = (view: View): Rows => ({
-  get level() {
-    return view.level;
-  },
   security: view.security,
   get: (table, name) => view.table(table).get(name),
   all: (table) => [...view.table(table).values()],

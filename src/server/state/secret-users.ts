@@ -91,19 +91,16 @@ const purposes = Object.keys(secretPurposes);
 
 /** In the order of `secretPurposes`, and then by kind and name. */
 export const secretUsersIn = (
-  rows: Pick<Rows, 'all' | 'level'>,
+  rows: Pick<Rows, 'all'>,
   isWanted: (use: SecretUse, row: ObjectRow) => boolean,
 ): SecretUser[] =>
   objectKinds
     .flatMap((kind): readonly ObjectRow[] => (usesByKind[kind] === 'none' ? [] : rows.all(kinds[kind].table)))
     .flatMap((row) => secretUsesOf(row).flatMap((use) => (isWanted(use, row) ? { row, use } : [])))
-    .filter(() => true)
     .sort((a, b) => purposes.indexOf(a.use.purpose) - purposes.indexOf(b.use.purpose));
 
 /** Looks up the object that reserves a secret for admins. */
-export function reservationsIn(
-  rows: Pick<Rows, 'all' | 'get' | 'level'>,
-): (secret: string) => Reason | undefined {
+export function reservationsIn(rows: Pick<Rows, 'all' | 'get'>): (secret: string) => Reason | undefined {
   let users: readonly SecretUser[] | undefined;
   return (secret) => {
     if (isOwnName(secret)) return ['cluster-itself'];
@@ -118,7 +115,7 @@ const isOfApp = (row: ObjectRow, app: string | undefined): boolean =>
   (row.kind === 'Service' || row.kind === 'Job') && appNameOf(row) === app;
 
 /** The objects outside `app` that use one of its secrets. */
-export function sharersOfSecrets(rows: Pick<Rows, 'all' | 'level'>, app: string): readonly SecretUser[] {
+export function sharersOfSecrets(rows: Pick<Rows, 'all'>, app: string): readonly SecretUser[] {
   const own = new Set(secretUsersIn(rows, (_use, row) => isOfApp(row, app)).map(({ use }) => use.secret));
   return secretUsersIn(rows, ({ secret }, row) => own.has(secret) && !isOfApp(row, app));
 }

@@ -15,8 +15,7 @@ import type { Service } from '../../model/objects.ts';
 import { sharingIn } from './shared-networks.ts';
 import type { View } from './view.ts';
 
-/** Below level 5, the setting could have any meaning. */
-export const isStrict = (view: Pick<View, 'settings' | 'level'>): boolean =>
+export const isStrict = (view: Pick<View, 'settings'>): boolean =>
   isStrictText(view.settings.get(isolationSetting)?.spec.data);
 
 export interface AppSegment extends Segment {

@@ -333,7 +333,7 @@ export class State implements View {
     this.#contents.queues.commit(index, messages);
     for (const write of messages) this.#markDirty(write);
     if (changes.length === 0) return;
-    this.#contents.window.push({ index, time: timestamp(time), changes }, this.level);
+    this.#contents.window.push({ index, time: timestamp(time), changes });
   }
 
   #raiseLevel(level: number): void {

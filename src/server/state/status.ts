@@ -21,8 +21,6 @@ interface StatusOptions {
   readonly time: string;
   /** Sorted by name. */
   readonly nodes: () => Iterable<Node>;
-  /** From level 2 on a replica that completed counts as available. */
-  readonly level: number;
 }
 
 /** Updates the numbers of replicas and the condition Available. The controllers set the other conditions and `observedGeneration`. */

@@ -15,7 +15,6 @@ import { assert, present } from '../../lib/assert.ts';
 import { firstWhere } from '../../lib/first-where.ts';
 import { recordLimits } from '../../lib/limits.ts';
 import { type TableName, tableOf } from '../../model/kinds.ts';
-import { firstLevel } from '../../model/level.ts';
 import { type BundleBounds, Bundles } from './bundles.ts';
 import { bundleText, canonicalText, decodeBundle } from './row-codec.ts';
 import { type BundleRow, type ObjectRow, type RowKey, rowKey } from './row.ts';
@@ -114,11 +113,11 @@ export class ChangeWindow {
     return this.#kept[this.#first]?.previous ?? 0;
   }
 
-  /** Records the changes of an entry applied at `level`. */
-  push({ index, time, changes }: Change, level: number = firstLevel): void {
+  /** Records the changes of an entry. */
+  push({ index, time, changes }: Change): void {
     const previous = this.#kept.at(-1)?.index ?? 0;
     assert(index > previous, 'changes come in the order of their entries');
-    const text = changesText(changes, true);
+    const text = changesText(changes);
     if (isLonger(text, this.#bounds.changeBytesMax)) {
       while (this.bundles.length > 0) this.#dropOldest(); // N4
       this.#kept.push({ index, previous: index, time, changes: [] });
@@ -210,11 +209,11 @@ function withSpec(was: Before, after: ObjectRow | undefined): ObjectRow {
   return Object.assign({}, was, { spec }) as ObjectRow;
 }
 
-function changesText(changes: readonly RowChange[], isBrief: boolean): string {
+function changesText(changes: readonly RowChange[]): string {
   return canonicalText(
     changes.map((change) => {
       const object = objectOf(change);
-      return [tableOf(object), object.metadata.name, isBrief ? beforeOf(change) : (change.before ?? null)];
+      return [tableOf(object), object.metadata.name, beforeOf(change)];
     }),
   );
 }

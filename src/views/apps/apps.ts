@@ -23,11 +23,11 @@ export interface App {
   /** That of its first service, or else of its first job. An app that an update has stopped is `updating`. */
   readonly state: State;
   readonly urls: readonly string[];
-  /** The copies and backups that exist, as in the output of 0.3.0. */
+  /** The copies and backups that exist. */
   readonly protection: Span;
   /** Its backups. Without `view`, its `protection`. */
   readonly data: Span;
-  /** Undefined until the leader has responded, and for peers before 0.4.0. */
+  /** Undefined until the leader has responded. */
   readonly view: AppView | undefined;
 }
 

@@ -1,7 +1,6 @@
 // The revisions of an app for the CLI and both UIs: the log entries that began revisions of its services.
 
 import type { OrionClient } from '../../client/client.ts';
-import { OrionError } from '../../lib/errors.ts';
 import { groupBy } from '../../lib/group-by.ts';
 import type { AppMembers } from '../../model/apps.ts';
 import type { RevisionView } from '../../protocol/api/api.ts';
@@ -19,11 +18,6 @@ export async function readAppHistory(
   const all: { readonly name: string; readonly row: RevisionView; readonly change: string }[] = [];
   for (const { name } of services.map(({ metadata }) => metadata)) {
     const { items } = await client.revisions(name);
-    if (items.some((row) => !Object.hasOwn(row, 'index')))
-      throw new OrionError(
-        'LEVEL_TOO_LOW',
-        `The history of an app needs peers of 0.4.0 or later: see orion rollout history ${name}.`,
-      );
     for (const [at, row] of items.entries()) all.push({ name, row, change: changeOf(row, items[at + 1]) });
   }
   return [...groupBy(all, ({ row }) => row.index)]

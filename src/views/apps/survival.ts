@@ -1,7 +1,6 @@
 // Describes whether an app survives the loss of its machine. The leader finds the obstacles (src/features/apps/control/survival.ts).
 
 import type { OrionClient } from '../../client/client.ts';
-import { isOrionError } from '../../lib/errors.ts';
 import type { AppLoss, AppView, Obstacle, Survives } from '../../protocol/api/apps.ts';
 import type { Span, Tone } from '../model/cells.ts';
 import type { World } from '../model/world.ts';
@@ -83,14 +82,9 @@ export function dataLossText({ losesNothing, startsEmpty }: DataLoss): string {
 export const survivalText = ({ status }: AppView): string =>
   [status.survives, dataLossText(status)].filter(Boolean).join(', ');
 
-/** By name. Empty for peers before 0.4.0, which a hub reports as FORBIDDEN. */
+/** By name. */
 export async function readSurvival(client: OrionClient): Promise<ReadonlyMap<string, AppView>> {
-  try {
-    return new Map((await client.apps()).map((app) => [app.metadata.name, app]));
-  } catch (error) {
-    if (isOrionError(error, 'NOT_FOUND', 'FORBIDDEN')) return new Map();
-    throw error;
-  }
+  return new Map((await client.apps()).map((app) => [app.metadata.name, app]));
 }
 
 export const listed = (names: readonly string[], word: string): string =>

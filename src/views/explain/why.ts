@@ -5,7 +5,6 @@
 //     a session at this moment, and which commands are planned but not applied yet.
 
 import { isLoopback } from '../../lib/address.ts';
-import { agentSupports } from '../../model/capabilities.ts';
 import type { Condition } from '../../model/metadata.ts';
 import { sharesLoopback } from '../../model/network/client-source.ts';
 import { servicePorts } from '../../model/network/published-ports.ts';
@@ -106,7 +105,7 @@ export function whyService(service: Service, objects: WhyObjects): Why {
       ...service.status.conditions,
       ...unserved(name, objects.nodes),
       ...unreachable(service, volumes, objects),
-      ...sourceWarnings(service, own, objects.nodes),
+      ...sourceWarnings(service, own),
       ...unnamed(service, own, objects.nodes),
       ...unprepared(service, assignments),
     ],
@@ -329,28 +328,19 @@ export function missingReplicas(service: Service, assignments: readonly Assignme
 }
 
 /** Warns of replicas to which the clients of a published port still look local. */
-function sourceWarnings(
-  { metadata, spec }: Service,
-  own: readonly Assignment[],
-  nodes: readonly Node[],
-): readonly Condition[] {
+function sourceWarnings({ metadata, spec }: Service, own: readonly Assignment[]): readonly Condition[] {
   const isExposed = servicePorts(spec).some(
     ({ publish, address }) => publish !== undefined && (address === undefined || !isLoopback(address)),
   );
   if (!isExposed || spec.runtime === 'static') return [];
   const replicas = own.filter((one) => isLive(one) && sharesLoopback(one.spec.workload));
-  const outdated = nodes.find(
-    (node) => !agentSupports(node, 'level3') && replicas.some((one) => one.spec.node === node.metadata.name),
-  );
-  if (outdated === undefined && replicas.every((one) => one.spec.workload.level !== undefined)) return [];
-  const hint =
-    outdated === undefined ? `run \`orion restart ${metadata.name}\`` : `upgrade ${outdated.metadata.name}`;
+  if (replicas.every((one) => one.spec.workload.level !== undefined)) return [];
   return [
     {
       type: 'ClientSource',
       status: 'False',
       reason: 'LooksLocal',
-      message: `${hint}: clients of other machines come from 127.0.0.1, which may bypass a password`,
+      message: `run \`orion restart ${metadata.name}\`: clients of other machines come from 127.0.0.1, which may bypass a password`,
       lastTransitionTime: metadata.createdAt,
     },
   ];

@@ -2,7 +2,6 @@
 
 import type { OrionClient } from '../../client/client.ts';
 import type { Cluster } from '../../features/federation/schema.ts';
-import { isOrionError } from '../../lib/errors.ts';
 
 export interface NamedCluster {
   readonly name: string;
@@ -14,10 +13,7 @@ export interface NamedCluster {
 /** The hub, then its members. The read is stale, so that it works without a quorum. */
 export async function listClusters(hub: OrionClient): Promise<readonly NamedCluster[]> {
   const { name } = await hub.cluster();
-  const { items } = await hub.listAll('clusters', { consistency: 'stale' }).catch((error: unknown) => {
-    if (isOrionError(error, 'NOT_FOUND')) return { items: [] }; // Peers of earlier releases lack the kind.
-    throw error;
-  });
+  const { items } = await hub.listAll('clusters', { consistency: 'stale' });
   return [
     { name, member: undefined, link: undefined },
     ...items.map((link) => ({ name: link.metadata.name, member: link.metadata.name, link })),

@@ -8,8 +8,7 @@
 import type { OrionClient } from '../../client/client.ts';
 import { pause } from '../../client/pause.ts';
 import { unreachable } from '../../lib/assert.ts';
-import { isOrionError } from '../../lib/errors.ts';
-import { type ObjectKind, thirdLevelKinds } from '../../model/kinds.ts';
+import { type ObjectKind } from '../../model/kinds.ts';
 import type { LogLine } from '../../protocol/agent/logs.ts';
 import type { Stats } from '../../protocol/api/watch.ts';
 import { shownKinds } from '../kinds/list.ts';
@@ -55,7 +54,7 @@ export class Feed {
   #freshMs = performance.now();
   #isPolling = false;
   /** Undefined: the kinds that every release supports. */
-  #kinds: readonly ObjectKind[] | undefined;
+  readonly #kinds: readonly ObjectKind[];
 
   constructor(options: FeedOptions) {
     this.#onInput = options.onInput;
@@ -88,12 +87,6 @@ export class Feed {
       try {
         await this.#follow(AbortSignal.any([this.#stop.signal, this.#watch.signal]));
       } catch (error) {
-        if (this.#kinds !== undefined && isOrionError(error, 'MALFORMED', 'NOT_FOUND')) {
-          // The peer is of an earlier release: try the kinds of the second, then those of the first.
-          const older = this.#kinds.filter((kind) => !thirdLevelKinds.includes(kind));
-          this.#kinds = older.length < this.#kinds.length ? older : undefined;
-          continue;
-        }
         this.#onInput({ kind: 'failed', what: 'watch', error: failureText(error) }); // F3
         this.#version = undefined;
         await pause(1_000, this.#stop.signal);

@@ -44,7 +44,6 @@ interface Effect {
   readonly ref: Ref | undefined;
 }
 
-/** Peers of earlier releases plan only the placement. */
 function answerOf(plan: LossResponse | undefined): readonly Effect[] {
   if (plan?.continuing === undefined) return [];
   const { answer, reason } = verdictOf(plan);

@@ -54,7 +54,7 @@ export class Decisions {
 
   /** Replicas that are apart, or have a volume, may have no place beside the old ones. Those that have no place at all hold up no other. */
   #allowedToLack({ metadata, spec }: Service): number {
-    const { unavailable } = rolloutRules(spec, this.#view.level);
+    const { unavailable } = rolloutRules(spec);
     if (spec.placement.apart !== true && spec.volumes === undefined) return unavailable;
     const live = this.#view.assignmentsOfService(metadata.name).filter(isLive);
     const placed = new Set(live.map((row) => row.spec.index));

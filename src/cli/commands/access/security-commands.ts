@@ -8,7 +8,6 @@ import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
 import { type Column, renderTable, type TableStyle } from '../../output/table.ts';
 import { listViews } from '../inspect/kind-command.ts';
-import { onceLevelRises } from '../services/rising-level.ts';
 
 type Machine = SecurityResponse['machines'][number];
 
@@ -111,7 +110,7 @@ export class ClusterInviteCommand extends OutputCommand {
       );
     const client = this.client();
     const response = this.witness
-      ? await onceLevelRises(client, () => client.invite({ role: 'peer', witness: true }))
+      ? await client.invite({ role: 'peer', witness: true })
       : await client.invite({ role: this.isForAgent ? 'agent' : 'peer' });
     if (this.install) {
       const { command, architectures } = await prepareInstaller(client, this.context.programs.mainFile);

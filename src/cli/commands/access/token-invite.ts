@@ -8,7 +8,7 @@ import { invitationNotes } from '../../../views/invitation-notes.ts';
 import { lastingOrigins } from '../../connection/dashboard-origin.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
-import { orTooOld, parseRole, rolesHelp } from './token.ts';
+import { parseRole, rolesHelp } from './token.ts';
 
 export class TokenInviteCommand extends OutputCommand {
   static override paths = [['token', 'invite']];
@@ -36,7 +36,7 @@ export class TokenInviteCommand extends OutputCommand {
     const ttlSeconds = this.ttl === undefined ? undefined : parseLifetime(this.ttl, '--ttl');
     const client = this.client();
     const lasting = await lastingOrigins(client);
-    const link = await orTooOld(client.inviteUser({ name, role, ttlSeconds }), 'invitations');
+    const link = await client.inviteUser({ name, role, ttlSeconds });
     const origins = remoteOrigins([...lasting, ...client.clusterPeers, ...client.peers]);
     const [origin = client.peers[0]?.replace(/^http:/, 'https:'), ...others] = origins;
     const url = `${origin}${link.path}`;

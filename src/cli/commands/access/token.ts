@@ -3,7 +3,7 @@
 import { Option } from 'clipanion';
 import { randomBytes } from 'node:crypto';
 import { parseLifetime } from '../../../lib/duration.ts';
-import { isOrionError, OrionError } from '../../../lib/errors.ts';
+import { OrionError } from '../../../lib/errors.ts';
 import type { KeyLimits } from '../../../model/security/key-limits.ts';
 import { type TokenRole, tokenRoles } from '../../../model/security/roles.ts';
 import type { RememberedDevice } from '../../../protocol/api/tokens.ts';
@@ -26,13 +26,6 @@ export function parseRole<Role extends TokenRole>(text: string, roles: readonly 
     throw new OrionError('USAGE', `--role is one of ${roles.join(', ')}, not "${text}"`);
   return role;
 }
-
-/** For a route that is never NOT_FOUND, except on a peer of an earlier release. */
-export const orTooOld = <T>(response: Promise<T>, feature: string): Promise<T> =>
-  response.catch((error: unknown) => {
-    if (!isOrionError(error, 'NOT_FOUND')) throw error;
-    throw new OrionError('LEVEL_TOO_LOW', `${feature} need feature level 5: upgrade all peers`);
-  });
 
 const deviceColumns: readonly Column<RememberedDevice>[] = [
   { title: 'ID', cell: ({ id }) => id },
@@ -121,7 +114,7 @@ export class TokenListCommand extends KindCommand {
     if (!this.listsDevices) return this.showAll('Token');
     if (this.watch || Object.keys(this.selectors()).length > 0)
       throw new OrionError('USAGE', '--devices takes neither --watch nor a selector');
-    const items = await orTooOld(this.client().devices(), 'remembered devices');
+    const items = await this.client().devices();
     await this.show(
       { items },
       {

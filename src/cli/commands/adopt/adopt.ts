@@ -152,8 +152,6 @@ export class AdoptCommand extends ImportingCommand {
         );
       if (cluster.stacks?.isAdmin === false)
         throw new OrionError('FORBIDDEN', 'orion adopt needs the role admin');
-      if (cluster.data === undefined)
-        throw new OrionError('CONFLICT', 'orion adopt needs feature level 4: see `orion cluster status`');
       return { cluster, localNode, isReplaceable };
     } catch (error) {
       if (!this.dryRun || !isOrionError(error, 'UNREACHABLE', 'UNAUTHENTICATED')) throw error;

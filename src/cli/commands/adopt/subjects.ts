@@ -26,7 +26,7 @@ export const assumedCluster: Cluster = {
     held: [],
     networks: [],
   },
-  data: { level: 5, keepsQuorum: true, services: [], volumes: [] },
+  data: { keepsQuorum: true, services: [], volumes: [] },
 };
 
 export interface Setting {

@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs';
 import type { OrionClient } from '../../../client/index.ts';
-import { isOrionError, OrionError } from '../../../lib/errors.ts';
+import { isOrionError } from '../../../lib/errors.ts';
 import { type AppMember, type AppMembers, serviceNameOfMember } from '../../../model/apps.ts';
 import type { Job, Service } from '../../../model/objects.ts';
 import type { ApplyResponse } from '../../../protocol/api/api.ts';
@@ -28,17 +28,10 @@ const listed = (members: readonly AppMember[]): string => members.map(serviceNam
 
 const isStopped = ({ status }: Job): boolean => status.stopped !== undefined;
 
-/** The app was found just before, so a peer that does not find it lacks the route. */
-export function explainOldPeer(error: unknown): never {
-  if (!isOrionError(error, 'NOT_FOUND') || error.message.includes('no app')) throw error;
-  const message = 'Commands on apps need peers of 0.4.0 or later (orion version): name the services instead.';
-  throw new OrionError('LEVEL_TOO_LOW', message, { cause: error });
-}
-
 const startsItself = ({ spec }: Job): boolean => (spec.schedule ?? spec.triggers ?? spec.after) !== undefined;
 
 export async function stopApp(client: OrionClient, { name }: AppMembers): Promise<AppOutcome> {
-  await client.stopApp(name).catch(explainOldPeer);
+  await client.stopApp(name);
   const { services, jobs } = await readApp(client, name);
   const stopped = [...services, ...jobs.filter(isStopped)];
   return {
@@ -50,15 +43,12 @@ export async function stopApp(client: OrionClient, { name }: AppMembers): Promis
     ],
     warnings: jobs
       .filter((job) => startsItself(job) && !isStopped(job))
-      .map(
-        (job) =>
-          `${nameOf(job)} still gets new runs: stopping it needs feature level 5, and an admin if it is privileged`,
-      ),
+      .map((job) => `${nameOf(job)} still gets new runs: stopping it needs an admin, since it is privileged`),
   };
 }
 
 async function startApp(client: OrionClient, { name, jobs: before }: AppMembers): Promise<AppOutcome> {
-  const response = await client.startApp(name).catch(explainOldPeer);
+  const response = await client.startApp(name);
   const { services, jobs } = await readApp(client, name);
   const wasStopped = new Set(before.filter(isStopped).map(nameOf));
   const started = [
@@ -124,7 +114,7 @@ export async function restartApp(
   { name }: AppMembers,
   pull: boolean,
 ): Promise<AppOutcome> {
-  const response = await client.restartApp(name, { pull }).catch(explainOldPeer);
+  const response = await client.restartApp(name, { pull });
   const { services } = await readApp(client, name);
   const lineOf = (one: Service): string => {
     if (isChanged(response, one)) return `${nameOf(one)} restarts as revision ${one.status.revision}`;
@@ -144,7 +134,7 @@ export async function undoApp(
   { name }: AppMembers,
   revision: number | undefined,
 ): Promise<AppOutcome> {
-  const response = await client.undoApp(name, { revision }).catch(explainOldPeer);
+  const response = await client.undoApp(name, { revision });
   const { services } = await readApp(client, name);
   const undone = services.filter((one) => isChanged(response, one));
   const lines: string[] = [];

@@ -14,7 +14,7 @@ import type { Repository, Volume } from '../../../model/objects.ts';
 import { secretsOf } from '../../../model/security/secret-references.ts';
 import { activeBindings } from '../../../model/services/binding.ts';
 import { settingsOf } from '../../../model/services/references.ts';
-import { listIfKnown } from '../../connection/endpoints.ts';
+import { listItems } from '../../connection/endpoints.ts';
 import { objectName } from '../../kinds.ts';
 
 interface Named {
@@ -35,12 +35,12 @@ const named = (kind: ObjectKind, names: readonly string[]): readonly Named[] =>
 export async function planDeletion(client: OrionClient, app: AppMembers): Promise<Deletion> {
   const members = membersOf(app);
   const isOwned = ({ metadata }: Pick<Volume, 'metadata'>): boolean => metadata.owner === app.name;
-  const routes = (await listIfKnown(client, 'routes')).filter((one) => appNameOf(one) === app.name);
-  const targets = (await listIfKnown(client, 'backuptargets')).filter(isOwned);
-  const volumes = (await listIfKnown(client, 'volumes')).filter(
+  const routes = (await listItems(client, 'routes')).filter((one) => appNameOf(one) === app.name);
+  const targets = (await listItems(client, 'backuptargets')).filter(isOwned);
+  const volumes = (await listItems(client, 'volumes')).filter(
     (one) => isOwned(one) || volumesOfApp(app).includes(one.metadata.name),
   );
-  const repository = repositoryNote(await listIfKnown(client, 'repositories'), app.name);
+  const repository = repositoryNote(await listItems(client, 'repositories'), app.name);
   const kept = [
     ...[...volumes, ...targets].map(({ kind, metadata }) => ({ kind, name: metadata.name })),
     ...named(

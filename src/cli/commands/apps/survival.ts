@@ -5,7 +5,7 @@ import { isOrionError } from '../../../lib/errors.ts';
 import type { AppView } from '../../../protocol/api/apps.ts';
 import { survivalLine } from '../../../views/apps/survival-line.ts';
 
-/** Undefined for peers before 0.4.0. They respond with NOT_FOUND, or through a hub with FORBIDDEN. */
+/** Undefined if the app was deleted meanwhile. */
 export async function survivalOf(
   client: OrionClient,
   name: string,
@@ -14,7 +14,7 @@ export async function survivalOf(
     const app = await client.app(name);
     return { status: app.status, line: survivalLine(app) };
   } catch (error) {
-    if (isOrionError(error, 'NOT_FOUND', 'FORBIDDEN')) return undefined;
+    if (isOrionError(error, 'NOT_FOUND')) return undefined;
     throw error;
   }
 }

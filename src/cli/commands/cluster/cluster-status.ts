@@ -1,15 +1,14 @@
 // `orion cluster status`: shows the peers, the leader and the remaining fault tolerance.
 
-import type { OrionClient } from '../../../client/index.ts';
 import type { Alert } from '../../../features/alerts/schema.ts';
 import { unreachable } from '../../../lib/assert.ts';
-import { isOrionError } from '../../../lib/errors.ts';
+import type { Collections } from '../../../model/kinds.ts';
 import type { Node } from '../../../model/objects.ts';
 import { workersOf } from '../../../model/scheduling/witness.ts';
 import { secondMachineHint, thirdMachineHint } from '../../../model/small-cluster.ts';
 import { isTakenOver, returnHint } from '../../../model/taken-over.ts';
 import { sheetCommand } from '../../../model/volumes/recovery-sheet.ts';
-import type { ClusterView } from '../../../protocol/api/api.ts';
+import type { ClusterView, List } from '../../../protocol/api/api.ts';
 import type { SecurityResponse } from '../../../protocol/api/machines.ts';
 import { alertNameOf, currentIncidents, isNews, peerAlertText } from '../../../views/explain/alert-text.ts';
 import { absenceOf } from '../../../views/kinds/peer.ts';
@@ -34,15 +33,16 @@ export class ClusterStatusCommand extends OutputCommand {
   protected override async run(): Promise<void> {
     const client = this.client();
     const view = await clusterStatus(client);
-    const security = this.showsTable ? await securityOf(client) : undefined;
-    // These reads need no leader. Levels below 3 have neither kind, and a peer may be unable to serve its state.
-    const hasKinds = security !== undefined && (view.level?.active ?? 1) >= 3;
-    const stale = { consistency: 'stale' } as const;
-    const backups = hasKinds ? await client.list('backups', stale).catch(() => undefined) : undefined;
-    const alerts = hasKinds ? await client.list('alerts', stale).catch(() => undefined) : undefined;
-    const mayBeSmall = hasKinds && view.peers.length <= 2;
-    const nodes = mayBeSmall ? await client.list('nodes', stale).catch(() => undefined) : undefined;
-    const sheet = hasKinds ? await askSheetProblem(client) : undefined;
+    const security = this.showsTable ? await client.security() : undefined;
+    // These reads need no leader, but a peer may be unable to serve its state.
+    const read = async <C extends 'backups' | 'alerts' | 'nodes'>(
+      collection: C,
+    ): Promise<List<Collections[C]> | undefined> =>
+      this.showsTable ? client.list(collection, { consistency: 'stale' }).catch(() => undefined) : undefined;
+    const backups = await read('backups');
+    const alerts = await read('alerts');
+    const nodes = view.peers.length <= 2 ? await read('nodes') : undefined;
+    const sheet = this.showsTable ? await askSheetProblem(client) : undefined;
     // The sheet has a line of its own.
     const shownAlerts = (alerts?.items ?? []).filter(
       ({ metadata }) => sheet === undefined || metadata.name !== 'recovery-sheet-outdated',
@@ -85,10 +85,10 @@ const renderLost = (nodes: readonly Node[], style: TableStyle): string =>
     .join('');
 
 /** What more machines would add to one or two. Nothing is said while a machine is missing. */
-function renderSize({ peers, leader, level }: ClusterView, nodes: readonly Node[]): string {
+function renderSize({ peers, leader }: ClusterView, nodes: readonly Node[]): string {
   const isComplete =
     leader !== null && nodes.length === peers.length && nodes.every(({ status }) => status.state === 'ready');
-  if (!isComplete || (level?.active ?? 1) < 5) return '';
+  if (!isComplete) return '';
   if (workersOf(nodes).length === 1) return `one machine: ${secondMachineHint}\n`;
   const voters = peers
     .filter(({ voter }) => voter)
@@ -137,16 +137,6 @@ function renderQuorum({ quorum }: ClusterView): string {
   const spare = quorum.have - quorum.need;
   const outlook = spare < 0 ? `${-spare} missing: nothing can be written` : `can lose ${spare}`;
   return `${quorum.have}/${quorum.voters} voters, ${outlook}`;
-}
-
-/** Undefined: the peer is of the first release. */
-async function securityOf(client: OrionClient): Promise<SecurityResponse | undefined> {
-  try {
-    return await client.security();
-  } catch (error) {
-    if (isOrionError(error, 'NOT_FOUND')) return undefined;
-    throw error;
-  }
 }
 
 function renderSecurity(security: SecurityResponse | undefined, style: TableStyle): string {

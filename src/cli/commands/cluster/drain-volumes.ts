@@ -54,7 +54,7 @@ export class LeavingVolumes {
   async #poll(): Promise<void> {
     clearTimeout(this.#timer);
     if (this.#left?.size === 0) return;
-    // The watch of the node reports outages, and peers of earlier releases have no volumes.
+    // The watch of the node reports outages.
     const list = await this.#client.listAll('volumes').catch(() => undefined);
     if (this.#isClosed) return;
     if (list !== undefined) this.#show(list.items);

@@ -9,9 +9,7 @@ import type { OrionClient } from '../../../client/index.ts';
 import { ejectedProject, type EjectedService } from '../../../importing/eject/project.ts';
 import { OrionError } from '../../../lib/errors.ts';
 import { type AppMembers, appNameOf, volumesOfApp } from '../../../model/apps.ts';
-import { clusterSizeOf } from '../../../model/data-facts.ts';
 import type { Service, Volume } from '../../../model/objects.ts';
-import { keptProjectLevel } from '../../../model/pasted-form.ts';
 import { hasOneReplica } from '../../../model/services/image-volumes.ts';
 import { isReserving } from '../../../model/services/replica.ts';
 import { lineOf } from '../../../project/import/command-line.ts';
@@ -159,8 +157,6 @@ export class EjectCommand extends ClientCommand {
 async function assertEjectable(client: OrionClient, { name, services }: AppMembers): Promise<void> {
   if ((await client.security()).mode === 'locked' && (await client.whoami()).role !== 'admin')
     throw new OrionError('FORBIDDEN', 'orion eject needs the role admin, because it gives out secrets.');
-  if (clusterSizeOf(await client.cluster()).level < keptProjectLevel)
-    throw new OrionError('LEVEL_TOO_LOW', 'orion eject needs feature level 5: see `orion cluster status`.');
   if (services.length === 0) throw new OrionError('CONFLICT', `app/${name} has no services.`);
   const obstacle = services.map(obstacleOf).find((one) => one !== undefined);
   if (obstacle !== undefined) throw new OrionError('CONFLICT', obstacle);

@@ -11,7 +11,7 @@ import { parseDuration, parseLifetime } from '../../../lib/duration.ts';
 import { isOrionError, messageOf, OrionError } from '../../../lib/errors.ts';
 import { parseVariables } from '../../arguments.ts';
 import { confirm } from '../../confirm.ts';
-import { listIfKnown } from '../../connection/endpoints.ts';
+import { listItems } from '../../connection/endpoints.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
 import { findObject } from '../inspect/observe.ts';
@@ -121,7 +121,7 @@ export class GitFollowCommand extends OutputCommand {
   }
 
   async #confirmDeletions(client: OrionClient, before: Repository, body: RepositoryBody): Promise<void> {
-    const consequence = deletionsBy(before, body, await listIfKnown(client, 'volumes'), Date.now());
+    const consequence = deletionsBy(before, body, await listItems(client, 'volumes'), Date.now());
     if (consequence === undefined) return;
     if (this.yes) this.say(`warning: ${consequence}`);
     else await confirm(this.context, consequence);

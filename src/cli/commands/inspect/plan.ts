@@ -55,7 +55,6 @@ export class PlanCommand extends OutputCommand {
 const crowdedText = ({ node, neededBytes, memoryBytes }: CrowdedNode): string =>
   `warning: ${node} would need about ${formatBytes(neededBytes)} of memory, and has ${formatBytes(memoryBytes)}\n`;
 
-/** Empty for peers of earlier releases, which plan only the placement. */
 function answerText(node: string, plan: LossResponse): string {
   if (plan.continuing === undefined) return '';
   const { answer, reason } = verdictOf(plan);

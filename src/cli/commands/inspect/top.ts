@@ -3,7 +3,7 @@
 import { Option } from 'clipanion';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { OrionClient } from '../../../client/index.ts';
-import { isOrionError, messageOf, OrionError } from '../../../lib/errors.ts';
+import { messageOf, OrionError } from '../../../lib/errors.ts';
 import { membersOf, serviceNameOfMember } from '../../../model/apps.ts';
 import type { NodeUsage, ReplicaUsage, Usage } from '../../../protocol/agent/usage.ts';
 import { gpuLoads } from '../../../views/gpu-text.ts';
@@ -62,12 +62,12 @@ export class TopCommand extends OutputCommand {
       return this.#reportReplicas(order, what === 'services' ? service : what);
     }
     if (service !== undefined) throw new OrionError('USAGE', 'top nodes takes no name: it shows all nodes');
-    return this.#report(nodeRanking(order), await usageFrom(this.client()));
+    return this.#report(nodeRanking(order), await this.client().usage());
   }
 
   async #reportReplicas(order: Order, text: string | undefined): Promise<void> {
     const client = this.client();
-    const usage = await usageFrom(client);
+    const usage = await client.usage();
     if (text === undefined) return this.#report(replicaRanking(order, undefined), usage);
     const runs = (names: readonly string[]): boolean =>
       usage.replicas.some(({ service }) => names.includes(service));
@@ -121,7 +121,7 @@ export class TopCommand extends OutputCommand {
       await sleep(refreshMs, undefined, { signal }).catch(() => undefined);
       if (signal.aborted) return;
       try {
-        usage = await usageFrom(client);
+        usage = await client.usage();
         problem = undefined;
       } catch (error) {
         problem = `not up to date: ${messageOf(error)}`;
@@ -139,17 +139,6 @@ function orderOf(text: string): Order {
     'USAGE',
     `--sort is one of ${orders.join(', ')}, not "${text}"${didYouMean(text, orders)}`,
   );
-}
-
-async function usageFrom(client: OrionClient): Promise<Usage> {
-  try {
-    return await client.usage();
-  } catch (error) {
-    if (!isOrionError(error, 'NOT_FOUND')) throw error;
-    const message =
-      'The leader is of an earlier version, which measures nothing: upgrade it (orion version).';
-    throw new OrionError('NOT_FOUND', message, { cause: error });
-  }
 }
 
 /** Highest first; ties keep their order. */

@@ -3,7 +3,7 @@
 import { Option } from 'clipanion';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { isOrionError, messageOf, OrionError } from '../../../lib/errors.ts';
+import { messageOf } from '../../../lib/errors.ts';
 import { lastingOrigins } from '../../connection/dashboard-origin.ts';
 import type { Context } from '../../context.ts';
 import { ClientCommand } from '../../orion-command.ts';
@@ -26,10 +26,7 @@ export class UiCommand extends ClientCommand {
   protected override async run(): Promise<void> {
     const { env, stderr } = this.context;
     const { client } = this.access(); // The hub serves the dashboard of its members.
-    const { path, ttlSeconds } = await client.loginLink().catch((error: unknown) => {
-      if (!isOrionError(error, 'NOT_FOUND')) throw error;
-      throw new OrionError('CONFLICT', `${client.peers[0]} has no dashboard yet: upgrade that peer`);
-    });
+    const { path, ttlSeconds } = await client.loginLink();
     const [origin = client.peers[0] ?? ''] = await lastingOrigins(client);
     const isLocked = ttlSeconds !== undefined;
     const page = this.member === undefined ? path : path.replace('/', `/?cluster=${this.member}`);

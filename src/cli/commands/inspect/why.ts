@@ -53,7 +53,7 @@ export class WhyCommand extends OutputCommand {
     if (jobName !== undefined) return this.#explainJob(await client.get('jobs', jobName));
     const name = nameIn(this.name);
     const objects = await objectsNow(client, ['Service', 'Assignment', 'Node', 'Event']);
-    // Only apps and volumes need the jobs, which peers of the first release do not have.
+    // Only apps and volumes need the jobs.
     const hasTies = objects.of('Service').some(({ spec }) => (spec.app ?? spec.volumes) !== undefined);
     const jobs = hasTies ? (await client.listAll('jobs')).items : [];
     const facts = {
@@ -111,7 +111,6 @@ export class WhyCommand extends OutputCommand {
     );
   }
 
-  /** Peers of earlier releases do not have the collection. */
   async #volumesOf(users: readonly (Service | Job)[]): Promise<readonly Volume[]> {
     const hasVolumes = users.some(({ spec }) => spec.volumes !== undefined);
     return hasVolumes ? (await this.client().listAll('volumes')).items : [];

@@ -12,7 +12,7 @@ import { ManifestFiles } from '../../../project/manifest-file.ts';
 import type { Outgoing } from '../../../project/mounted-archives.ts';
 import type { ApplyResponse } from '../../../protocol/api/api.ts';
 import { printable } from '../../../views/text.ts';
-import { listIfKnown, readEndpoints } from '../../connection/endpoints.ts';
+import { listItems, readEndpoints } from '../../connection/endpoints.ts';
 import { exitOk } from '../../exit.ts';
 import { objectName } from '../../kinds.ts';
 import { renderDryRun } from '../../output/dry-run.ts';
@@ -21,7 +21,6 @@ import type { Views } from '../../output/output.ts';
 import { uploadArchive, uploadFiles } from '../../project/upload.ts';
 import { withTargetTests } from '../volumes/saved-targets.ts';
 import { FollowCommand } from './follow-command.ts';
-import { onceLevelRises } from './rising-level.ts';
 import { changedServices } from './trace-ids.ts';
 
 /** The description of `-f`. */
@@ -115,10 +114,7 @@ export class ApplyCommand extends FollowCommand {
   /** The manifests are already applied, so a failure here is only a warning. */
   async #sayUrls(client: OrionClient, names: readonly string[]): Promise<void> {
     try {
-      const [services, endpoints] = await Promise.all([
-        listIfKnown(client, 'services'),
-        readEndpoints(client),
-      ]);
+      const [services, endpoints] = await Promise.all([listItems(client, 'services'), readEndpoints(client)]);
       for (const service of services.filter(({ metadata }) => names.includes(metadata.name))) {
         for (const url of endpoints.of(service))
           this.say(`${objectName('service', service.metadata.name)} is at ${printable(url)}`);
@@ -149,10 +145,10 @@ async function send(
     const outgoing = files.outgoing({ isSecure });
     const { text, format } = requestFor(outgoing.manifests);
     const apply = (more?: { readonly dryRun: true }): Promise<ApplyResponse> =>
-      onceLevelRises(client, () => client.apply(text, { format, ...options, ...more }));
+      client.apply(text, { format, ...options, ...more });
     if (options.dryRun !== true) {
       const mounted = isSecure ? changedArchives(outgoing, await apply({ dryRun: true })) : outgoing.archives;
-      await onceLevelRises(client, () => uploadFiles(client, files, stderr));
+      await uploadFiles(client, files, stderr);
       for (const archive of mounted) await uploadArchive(client, archive, stderr);
     }
     const response = await apply();
@@ -181,8 +177,7 @@ export const applyFiles: typeof send = (client, files, options) =>
   send(client, files, options).finally(() => files.release());
 
 /**
- * Merges the peer's warnings with the locally detected ones, which have file and line and which older peers
- * do not report.
+ * Merges the peer's warnings with the locally detected ones, which have file and line.
  */
 export function warningsOf({ warnings = [] }: ApplyResponse, { mistakes }: ManifestFiles): readonly string[] {
   const told = new Set(mistakes.map((mistake) => mistake.told));

@@ -8,7 +8,6 @@ import { confirm } from '../../confirm.ts';
 import { objectName, parseTarget } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
 import { findVolume } from '../../volume-argument.ts';
-import { explainOldPeer } from '../apps/actions.ts';
 import { planDeletion } from '../apps/deletion.ts';
 
 export class DeleteCommand extends OutputCommand {
@@ -61,7 +60,7 @@ export class DeleteCommand extends OutputCommand {
     const { consequence, kept, notes } = await planDeletion(client, await readApp(client, name));
     await this.readVolumeNames();
     if (!this.yes) await confirm(this.context, this.named(consequence));
-    const { changes, warnings = [] } = await client.deleteApp(name).catch(explainOldPeer);
+    const { changes, warnings = [] } = await client.deleteApp(name);
     const deleted = changes.map((one) => objectName(one.kind, one.name));
     await this.showOutcome({ kind: 'App', name, action: 'deleted', changes, kept }, deleted, 'deleted');
     for (const warning of warnings) this.say(`warning: ${warning}`);

@@ -17,7 +17,7 @@ import { imageVolumesFor, withoutImageMounts } from '../../../model/services/ima
 import { mountsVolume } from '../../../model/services/volumes.ts';
 import { settingsOf } from '../../../model/volumes/policy.ts';
 import { appNameIn, orApp, readApp } from '../../apps.ts';
-import { listIfKnown } from '../../connection/endpoints.ts';
+import { listItems } from '../../connection/endpoints.ts';
 import { nameOfKind, parseName } from '../../kinds.ts';
 import { ClientCommand } from '../../orion-command.ts';
 import { type Objects, objectsNow } from '../inspect/observe.ts';
@@ -52,8 +52,8 @@ export class ExportCommand extends ClientCommand {
     const hasVolumes = chosen.some(({ spec }) => spec.volumes !== undefined);
     const volumes = hasVolumes ? (await this.client().listAll('volumes')).items : [];
     const secrets = await this.#secretsOf(chosen);
-    const alerts = (await listIfKnown(this.client(), 'alerts')).filter(hasRule);
-    const channels = await listIfKnown(this.client(), 'channels');
+    const alerts = (await listItems(this.client(), 'alerts')).filter(hasRule);
+    const channels = await listItems(this.client(), 'channels');
     const texts = [...new Set(named.map(ownerOf))].map((owner) =>
       exported(owner, named, { objects, volumes, secrets, alerts, channels }),
     );

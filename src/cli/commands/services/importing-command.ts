@@ -22,7 +22,7 @@ import { survivalLine } from '../../../views/apps/survival-line.ts';
 import { protectHint } from '../../../views/apps/survival.ts';
 import { printable } from '../../../views/text.ts';
 import { confirm } from '../../confirm.ts';
-import { listIfKnown, readEndpoints } from '../../connection/endpoints.ts';
+import { listItems, readEndpoints } from '../../connection/endpoints.ts';
 import { objectName } from '../../kinds.ts';
 import { replicaUrl } from '../../project/replica-url.ts';
 import { objectsNow } from '../inspect/observe.ts';
@@ -165,13 +165,13 @@ export abstract class ImportingCommand extends FollowCommand {
       const app = await (settles ? settledApp(client, name, this.context.stderr) : client.app(name));
       this.say(printable(survivalLine(app).replace(protectHint, () => hint)));
       const hasVolumes = app.status.volumes.length > 0;
-      const volumes = hasVolumes ? await listIfKnown(client, 'volumes') : [];
-      const backup = backupLine(app, volumes, hasVolumes ? await listIfKnown(client, 'backuptargets') : []);
+      const volumes = hasVolumes ? await listItems(client, 'volumes') : [];
+      const backup = backupLine(app, volumes, hasVolumes ? await listItems(client, 'backuptargets') : []);
       if (backup !== undefined) this.say(printable(backup));
     } catch (error) {
-      // The start has succeeded. A peer of 0.3.0 has no such route.
+      // The start has succeeded.
       if (!isOrionError(error)) throw error;
-      if (error.code !== 'NOT_FOUND') this.say(`warning: \`orion get app ${name}\` failed: ${error.message}`);
+      this.say(`warning: \`orion get app ${name}\` failed: ${error.message}`);
     }
   }
 

@@ -17,7 +17,6 @@ import { stackFactsOf } from '../../../model/network/stack-facts.ts';
 import type { Node, Volume } from '../../../model/objects.ts';
 import { workersOf } from '../../../model/scheduling/witness.ts';
 import { imageMountsOf } from '../../../model/services/image-volumes.ts';
-import { recognitionLevel } from '../../../model/volumes/conversion.ts';
 import { describeHolder } from '../../../platform/net/port-holder.ts';
 import { lineOf } from '../../../project/import/command-line.ts';
 import { importCompose } from '../../../project/import/compose/compose.ts';
@@ -25,7 +24,7 @@ import { localDisk } from '../../../project/import/compose/local-disk.ts';
 import { blockerAmong, blocksFailover } from '../../../views/apps/survival.ts';
 import { printable } from '../../../views/text.ts';
 import { agrees, confirm } from '../../confirm.ts';
-import { listIfKnown } from '../../connection/endpoints.ts';
+import { listItems } from '../../connection/endpoints.ts';
 import { readStackSource } from '../../connection/stack-source.ts';
 import type { Context } from '../../context.ts';
 import { isTerminal } from '../../is-terminal.ts';
@@ -40,7 +39,6 @@ import { suggestSync } from './protect/suggest-sync.ts';
 import { commentOn, editsOf } from './protect/survey.ts';
 import { renderPlan } from './protect/table.ts';
 import { readLosses } from './read-losses.ts';
-import { awaitLevel } from './rising-level.ts';
 import { storeValues } from './stored-values.ts';
 
 export interface ComposeRequest {
@@ -64,7 +62,6 @@ interface ClusterState {
   readonly nodes: readonly Node[];
   readonly volumes: readonly Volume[];
   readonly localNode: string | undefined;
-  readonly level: number;
 }
 
 /** The user has stopped waiting for a conversion, which continues. */
@@ -95,7 +92,6 @@ export class ComposeStart {
   }
 
   static async read(client: OrionClient, request: ComposeRequest, terminal: Terminal): Promise<ComposeStart> {
-    if (request.protect) await awaitLevel(client, recognitionLevel);
     return new ComposeStart(client, request, terminal, await readCluster(client));
   }
 
@@ -124,9 +120,7 @@ export class ComposeStart {
   /** Plans the protection of the data, and changes nothing. `draft` is final afterwards. */
   async plan(): Promise<void> {
     await this.#awaitConversion();
-    const { protect, move } = this.#request;
-    if (this.#state.cluster.data === undefined && (protect || move))
-      throw new OrionError('CONFLICT', '--protect needs feature level 4: see `orion cluster status`.');
+    const { move } = this.#request;
     if (await this.#acceptsOffer()) this.draft = this.#import({ isAsked: true });
     if (move && !this.draft.data.isProtected) throw new OrionError('USAGE', '--move needs --protect');
     const own = this.#state.cluster.data?.services.find(
@@ -208,7 +202,7 @@ export class ComposeStart {
     ];
   }
 
-  /** A script needs no `--yes` for anonymous volumes, because it needed none in release 0.4.0. */
+  /** A script needs no `--yes` for anonymous volumes. */
   #needsConsent({ conversions, hasChoices }: ProtectionPlan): boolean {
     const { candidates = [], rows = [] } = this.#home?.anonymous ?? {};
     const isNamed = (volume: string): boolean => candidates.every((one) => one.volume !== volume);
@@ -277,13 +271,12 @@ export class ComposeStart {
   }
 
   get #planning(): Planning {
-    const { cluster, level, nodes, localNode } = this.#state;
+    const { cluster, nodes, localNode } = this.#state;
     return {
       client: this.#client,
       lines: new LiveLines(this.#terminal.context.stderr),
       draft: this.draft,
       facts: cluster.data ?? { keepsQuorum: false, services: [], volumes: [] },
-      level,
       nodes,
       localNodes: cluster.localNodes,
       localNode,
@@ -334,7 +327,7 @@ export class ComposeStart {
     return (await editsOf(this.#client, own)).flatMap((edit) => commentOn(edit, data.isNew));
   }
 
-  /** Below feature level 4, a label keeps the app on the node that has its files. */
+  /** An app that release 0.3.0 has started keeps the label that ties it to the node with its files. */
   async #labelNode(): Promise<void> {
     const placements = this.draft.services.map(
       (service) => service.get('placement') as { labels?: Record<string, string> } | undefined,
@@ -356,8 +349,8 @@ export async function readCluster(client: OrionClient): Promise<ClusterState> {
       client.listAll('settings'),
       client.listAll('services'),
       client.listAll('nodes'),
-      listIfKnown(client, 'volumes'),
-      listIfKnown(client, 'jobs'),
+      listItems(client, 'volumes'),
+      listItems(client, 'jobs'),
     ]);
   const local = localNodesOf(workersOf(nodes));
   const [name] = local;
@@ -381,7 +374,7 @@ export async function readCluster(client: OrionClient): Promise<ClusterState> {
       volumes,
     }),
   };
-  return { cluster, nodes, volumes, localNode: name, level: clusterSizeOf(status).level };
+  return { cluster, nodes, volumes, localNode: name };
 }
 
 function protectCommandOf({ paths, options: { name, profiles, envFiles = [] } }: ComposeRequest): string {

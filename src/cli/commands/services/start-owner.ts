@@ -6,11 +6,11 @@ import type { ManifestDraft } from '../../../importing/draft.ts';
 import { OrionError } from '../../../lib/errors.ts';
 import type { Job, Service } from '../../../model/objects.ts';
 import { isImportedFrom, isStartedFrom } from '../../../project/detect/origin.ts';
-import { listIfKnown } from '../../connection/endpoints.ts';
+import { listItems } from '../../connection/endpoints.ts';
 import { objectName } from '../../kinds.ts';
 
 export async function programsIn(client: OrionClient): Promise<readonly (Service | Job)[]> {
-  const [services, jobs] = await Promise.all([client.listAll('services'), listIfKnown(client, 'jobs')]);
+  const [services, jobs] = await Promise.all([client.listAll('services'), listItems(client, 'jobs')]);
   return [...services.items, ...jobs];
 }
 

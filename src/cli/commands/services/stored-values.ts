@@ -12,14 +12,12 @@ import { dirname, join } from 'node:path';
 import type { OrionClient } from '../../../client/index.ts';
 import { isOrionError, messageOf, OrionError } from '../../../lib/errors.ts';
 import type { StoredValue } from '../../../model/commit-plan.ts';
-import { clusterSizeOf } from '../../../model/data-facts.ts';
 import type { Secret } from '../../../model/objects.ts';
 import { secretsOf } from '../../../model/security/secret-references.ts';
 import { settingsOf } from '../../../model/services/references.ts';
-import { stagedLevel } from '../../../model/spec-level.ts';
 import { makeDirectories } from '../../../platform/fs/directories.ts';
 import { contextFileOf, type Environment } from '../../connection/context-file.ts';
-import { listIfKnown } from '../../connection/endpoints.ts';
+import { listItems } from '../../connection/endpoints.ts';
 import { objectName } from '../../kinds.ts';
 import { findObject } from '../inspect/observe.ts';
 import { ownerOf, programsIn } from './start-owner.ts';
@@ -47,11 +45,10 @@ export async function storeValues(
 ): Promise<void> {
   if (draft.stored.length === 0) return;
   const existing = await replaceableValues(client, draft);
-  const staged = clusterSizeOf(await client.cluster()).level >= stagedLevel || undefined; // S3
   const store = async (value: StoredValue): Promise<void> => {
     const isSet = await (value.kind === 'secret'
-      ? storeSecret(client, value, staged, reporting)
-      : storeSetting(client, value, staged));
+      ? storeSecret(client, value, reporting)
+      : storeSetting(client, value));
     if (isSet) reporting.say(`${objectName(value.kind, value.name)} set`);
   };
   // S2.
@@ -62,7 +59,7 @@ export async function storeValues(
 
 /** The values of `draft` that exist. Throws `CONFLICT` for one that is not this project's to replace. */
 async function replaceableValues(client: OrionClient, draft: Imported): Promise<readonly StoredValue[]> {
-  const [programs, routes] = await Promise.all([programsIn(client), listIfKnown(client, 'routes')]);
+  const [programs, routes] = await Promise.all([programsIn(client), listItems(client, 'routes')]);
   const others = [...programs, ...routes].filter((one) => ownerOf(one) !== draft.name);
   const existing: StoredValue[] = [];
   for (const value of draft.stored) {
@@ -87,14 +84,10 @@ async function replaceableValues(client: OrionClient, draft: Imported): Promise<
   return existing;
 }
 
-async function storeSetting(
-  client: OrionClient,
-  { name, data, isGenerated }: StoredValue,
-  staged: true | undefined,
-): Promise<boolean> {
+async function storeSetting(client: OrionClient, { name, data, isGenerated }: StoredValue): Promise<boolean> {
   if ((await findObject(client, 'settings', name))?.spec.data === data) return false;
   try {
-    await client.putSetting(name, data, { ifNoneMatch: isGenerated, staged });
+    await client.putSetting(name, data, { ifNoneMatch: isGenerated, staged: true });
     return true;
   } catch (error) {
     if (isGenerated && isOrionError(error, 'PRECONDITION_FAILED')) return false;
@@ -123,12 +116,11 @@ export async function mayChangeSecret(
 async function storeSecret(
   client: OrionClient,
   value: StoredValue,
-  staged: true | undefined,
   { env, say }: Reporting,
 ): Promise<boolean> {
   if (!(await mayChangeSecret(client, value, env))) return false;
   const { name, data } = value;
-  const secret = await client.putSecret(name, data, { staged });
+  const secret = await client.putSecret(name, data, { staged: true }); // S3
   const file = digestFileOf(secret, env);
   try {
     makeDirectories(dirname(file), 0o700);

@@ -7,7 +7,7 @@ import type { Volume } from '../../../model/objects.ts';
 import { activeBindings } from '../../../model/services/binding.ts';
 import { volumeGroupsOfApp } from '../../../model/volumes/app-volumes.ts';
 import { appNameIn, findApp } from '../../apps.ts';
-import { listIfKnown } from '../../connection/endpoints.ts';
+import { listItems } from '../../connection/endpoints.ts';
 import { findObject } from '../inspect/observe.ts';
 
 export interface AppVolumes {
@@ -25,7 +25,7 @@ export async function findAppVolumes(
   const name = appNameIn(word) ?? word;
   if (/[ /]/.test(name)) return undefined;
   if (name === word && (await findObject(client, 'volumes', name)) !== undefined) return undefined;
-  const all = await listIfKnown(client, 'volumes');
+  const all = await listItems(client, 'volumes');
   // An app may have no services yet, or none any more.
   const isOwner = all.some(({ metadata, status }) => metadata.owner === name && status.usedBy.length === 0);
   const app = await findApp(client, word, ['Volume']).catch((error: unknown) => {

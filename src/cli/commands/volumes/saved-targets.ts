@@ -3,7 +3,6 @@
 import type { Writable } from 'node:stream';
 import type { OrionClient } from '../../../client/index.ts';
 import { messageOf } from '../../../lib/errors.ts';
-import { targetLevel } from '../../../model/volumes/targets.ts';
 import type { ApplyResponse } from '../../../protocol/api/api.ts';
 
 /** `response` with a warning for each problem. The manifests are already applied, so it never rejects. */
@@ -13,7 +12,6 @@ export async function withTargetTests(
   stderr: Writable,
 ): Promise<ApplyResponse> {
   const problemsOf = async (name: string): Promise<readonly string[]> => {
-    if (((await client.cluster()).level?.active ?? 1) < targetLevel) return [];
     stderr.write(`testing backuptarget/${name}\n`);
     const { nodes, problems } = await client.testTarget(name);
     if (problems.length === 0) stderr.write(`backuptarget/${name} works on ${nodes.join(', ')}\n`);

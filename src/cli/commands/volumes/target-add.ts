@@ -12,7 +12,7 @@ import { randomSecret } from '../../../lib/random-secret.ts';
 import { namePattern, nameRule } from '../../../model/names.ts';
 import type { BackupTarget } from '../../../model/objects.ts';
 import { setupOwner } from '../../../model/volumes/target-logins.ts';
-import { defaultTargetLevel, defaultTargetOf } from '../../../model/volumes/targets.ts';
+import { defaultTargetOf } from '../../../model/volumes/targets.ts';
 import { printable } from '../../../views/text.ts';
 import { exitFailed } from '../../exit.ts';
 import { readCredentials, readPassword } from '../../install/target-secrets.ts';
@@ -92,8 +92,6 @@ export class TargetAddCommand extends OutputCommand {
         'USAGE',
         `the name "${name}": ${nameRule}, and here at most ${nameCharsMax} characters`,
       );
-    if (((await client.cluster()).level?.active ?? 1) < defaultTargetLevel)
-      throw new OrionError('CONFLICT', 'This needs orion 0.5.0 on all machines: see `orion cluster status`.');
     const { items } = await client.listAll('backuptargets');
     const existing = items.find(({ metadata }) => metadata.name === name);
     const twin = items.find(({ spec }) => withoutSlash(spec.repository) === withoutSlash(this.repository));

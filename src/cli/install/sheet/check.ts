@@ -11,11 +11,8 @@ export async function askSheetProblem(client: OrionClient): Promise<SheetProblem
   try {
     const { items: targets } = await client.listAll('backuptargets', stale);
     if (targets.length === 0) return undefined;
-    const [{ clusterId, level }, secrets] = await Promise.all([
-      client.cluster(),
-      client.listAll('secrets', stale),
-    ]);
-    if (clusterId === null || (level?.active ?? 1) < 5) return undefined;
+    const [{ clusterId }, secrets] = await Promise.all([client.cluster(), client.listAll('secrets', stale)]);
+    if (clusterId === null) return undefined;
     return sheetProblem({ clusterId, targets, secrets: secrets.items });
   } catch (error) {
     if (isOrionError(error)) return undefined;

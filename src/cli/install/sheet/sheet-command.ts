@@ -3,7 +3,6 @@
 import { Option } from 'clipanion';
 import { parseCredentials } from '../../../../agent/volume-backups/credentials.ts';
 import type { OrionClient } from '../../../client/index.ts';
-import { isOrionError, OrionError } from '../../../lib/errors.ts';
 import { version } from '../../../model/version.ts';
 import { textOfFile } from '../../../project/input-text.ts';
 import { timeText } from '../../../views/time.ts';
@@ -28,11 +27,7 @@ export class RecoverySheetCommand extends ClientCommand {
     const client = this.client();
     const recoveryKey = this.key && textOfFile(this.key).text.trim().replaceAll(/\s+/g, ' ');
     const [{ peers }, holdings] = await Promise.all([client.cluster(), holdingsOf(client)]);
-    const content = await client.recoverySheet().catch((error: unknown) => {
-      if (!isOrionError(error, 'NOT_FOUND')) throw error;
-      const hint = 'upgrade all peers, which `orion cluster status` lists';
-      throw new OrionError('LEVEL_TOO_LOW', `a recovery sheet needs feature level 5: ${hint}`);
-    });
+    const content = await client.recoverySheet();
     const sheet: Sheet = {
       recoveryKey,
       clusterId: content.clusterId.slice(0, clusterIdChars),

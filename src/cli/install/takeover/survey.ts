@@ -47,7 +47,7 @@ export const hasLeader = (url: string): OrionError =>
     `the cluster has a leader (${url} is ready), so nothing is to take over. For the apps of a lost machine, see \`orion get apps\`. To bring a machine back, run the line of \`orion cluster invite\` on it`,
   );
 
-/** Throws CONFLICT or LEVEL_TOO_LOW if a takeover must not begin. */
+/** Throws CONFLICT if a takeover must not begin. */
 export async function survey(state: LastState, probes: Probes): Promise<Survey> {
   const { id: self, voters } = state.found;
   const others = state.peers.filter(({ id }) => id !== self);

@@ -1,7 +1,6 @@
 // Whether a unit could start on its next node without a registry, which may be unreachable just because the unit is down.
 // The images that the cluster stores need none.
 
-import { agentSupports } from '../../../model/capabilities.ts';
 import type { Service } from '../../../model/objects.ts';
 import { trustHint } from '../../../model/security/node-trust.ts';
 import { hasImageOn, prefetchOn } from '../../../model/services/prefetched.ts';
@@ -48,8 +47,6 @@ function obstacleOn(node: string, member: Service, unit: Unit, view: View): Obst
       `which it could not fetch (${result.error})`,
       'remove the cause, and orion retries by itself',
     );
-  if (!agentSupports(view.nodes.get(node), 'level4'))
-    return lacking('because its agent is too old', `upgrade ${node}`);
   if (followsData) return awaiting(node);
   return lacking('because no node that has it can take the app', 'free capacity on the other nodes');
 }

@@ -1,6 +1,5 @@
 // Images that neither a registry nor the cluster serves. The scheduler does not know of them: a replica fails on a node that lacks one.
 
-import { agentSupports } from '../../../model/capabilities.ts';
 import type { Service } from '../../../model/objects.ts';
 import { workersOf } from '../../../model/scheduling/witness.ts';
 import type { RevisionPin } from '../../../model/services/image-pin.ts';
@@ -90,15 +89,14 @@ export function imageObstacle(member: Service, node: string, facts: SurvivalFact
   const image = localImageOf(member, view);
   if (image === undefined) return undefined;
   const hasRunThere = pinOf(member, view)?.nodes[node] !== undefined;
-  const mustBeExact = !hasRunThere && agentSupports(view.nodes.get(node), 'level5');
+  const mustBeExact = !hasRunThere;
   const exactNames = mustBeExact ? exactNamesOf(member, view) : [];
   const names = exactNames.length === 0 ? [image] : exactNames;
   const isUnasked = names.some((name) => facts.unaskedImages?.has(name));
   const found = isUnasked ? undefined : images.get(node);
   if (found === undefined ? hasRunThere : names.some((name) => found.has(name))) return undefined;
   if (isUnasked) return pending(`only \`orion get app ${appOfMember(member)}\` looks for the image ${image}`);
-  if (!images.has(node) && agentSupports(view.nodes.get(node), 'level4'))
-    return pending(`${node} has not reported its images yet`);
+  if (!images.has(node)) return pending(`${node} has not reported its images yet`);
   return {
     kind: 'no-node',
     message:

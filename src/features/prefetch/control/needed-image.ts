@@ -1,6 +1,5 @@
 // Describes the image that a node must have before an app is stopped to return to an earlier version there. Pure.
 
-import { agentSupports } from '../../../model/capabilities.ts';
 import { mayEntrust } from '../../../model/security/node-trust.ts';
 import type { RevisionPin } from '../../../model/services/image-pin.ts';
 import type { Assigned } from '../../../protocol/agent/agent.ts';
@@ -20,7 +19,7 @@ export function imageNeededOn(
 ): Assigned | undefined {
   const { service, spec, image } = source;
   const found = view.nodes.get(node);
-  if (spec.runtime !== 'container' || !agentSupports(found, 'level4')) return undefined;
+  if (spec.runtime !== 'container') return undefined;
   const storedImage = variantsOf(view, source)?.find(({ arch }) => arch === found?.status.arch);
   if ((storedImage ?? spec.container?.credentials) !== undefined && !mayEntrust(view, node)) return undefined;
   const bare = imageReplicaOf(view, source, `needed ${service}`, storedImage === undefined);
@@ -31,7 +30,7 @@ export function imageNeededOn(
     ...workload.container,
     ...(spec.container?.pull === 'never' && { pull: 'never' as const }),
   };
-  const owner = agentSupports(found, 'level5') ? view.services.get(service) : undefined;
+  const owner = view.services.get(service);
   const pin = image && { pin: pinOn(image, node), ...(owner && exactImageFor(owner, rowsOf(view))) };
   return { ...bare, workload: { ...workload, container }, ...pin };
 }

@@ -7,7 +7,6 @@
 // F3. Images are fetched by their digest. A pull of the tag would move it under the other services of the standby.
 
 import { hash128 } from '../../../lib/hash.ts';
-import { agentSupports } from '../../../model/capabilities.ts';
 import type { Node, Service, Workload } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
 import { mayEntrust } from '../../../model/security/node-trust.ts';
@@ -58,7 +57,7 @@ export function prefetchesOf(view: View, unit: Unit, open: readonly string[]): r
   if (!rows.some((row) => isFromRegistry(view, row) || variantsOf(view, row) !== undefined)) return [];
   const on = (name: string): readonly Prefetch[] => {
     const node = view.nodes.get(name);
-    if (node?.status.runtimes?.includes('container') !== true || !agentSupports(node, 'level4')) return [];
+    if (node?.status.runtimes?.includes('container') !== true) return [];
     return rows.flatMap((row) => prefetchOf(view, row, node) ?? []);
   };
   const mirrors = unit.volumes.flatMap(({ status }) => status.mirror?.node ?? []);
@@ -134,7 +133,7 @@ function prefetchOf(view: View, row: RevisionRow, standby: Node): Prefetch | und
   if (storedImage === undefined && !isPulled) return undefined;
   if (isPulled ? lacksTrust(view, row, node) : !mayEntrust(view, node)) return undefined; // F2
   const { pin = { id: image.id, digests: image.digests } } = pinFor(row, node); // F3
-  const service = agentSupports(standby, 'level5') ? view.services.get(row.service) : undefined;
+  const service = view.services.get(row.service);
   const replica: Assigned = {
     ...imageReplicaOf(view, row, image.id, isPulled),
     ...(storedImage === undefined

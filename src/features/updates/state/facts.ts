@@ -11,7 +11,6 @@ import { activeBindings, sharedMountsOf } from '../../../model/services/binding.
 import { parseImageName } from '../../../model/services/image-name.ts';
 import { isServing } from '../../../model/services/replica.ts';
 import { isGood, originOf } from '../../../model/services/revert.ts';
-import { versionLevel } from '../../../model/services/same-image.ts';
 import type { UpdatePolicy } from '../../../model/services/update-schema.ts';
 import { partsOfImage, activeUpdate } from '../../../model/services/updates.ts';
 import { usersOf } from '../../../model/volumes/operations.ts';
@@ -35,7 +34,7 @@ export function workingRevision(rows: Rows, { metadata, status }: Service): numb
   if (good === undefined || (good.laterWriters ?? good.hasLaterImage) !== undefined) return status.revision;
   // Earlier levels have not recorded all that has run, and an undo may have brought earlier data.
   const leavesDataAlone = (row: RevisionRow): boolean =>
-    row.result !== 'complete' && (row.level ?? 0) >= versionLevel && originOf(row) >= originOf(good);
+    row.result !== 'complete' && (row.level ?? 0) >= 5 && originOf(row) >= originOf(good);
   const later = revisions.filter(({ revision }) => revision > good.revision);
   return later.every(leavesDataAlone) ? good.revision : status.revision;
 }
@@ -112,7 +111,7 @@ export function obstacleToUpdate(
   return obstacleInVolumes(rows, app);
 }
 
-/** The operation on a volume of the app that keeps an update from stopping it. Below level 5, only volumes with data count. */
+/** The operation on a volume of the app that keeps an update from stopping it. */
 export function obstacleInVolumes(rows: Rows, app: AppMembers): string | undefined {
   const volumes = scopeOfApp(app, rows.all('volume')).volumes;
   return obstacleInHolds('update', { services: [], volumes });

@@ -1,7 +1,6 @@
 // Defines `VolumeFacts`, the input of all decisions in this directory, and the small questions about groups
 // and their copies that several of those decisions ask.
 
-import { agentSupports } from '../../../model/capabilities.ts';
 import type { Assignment, Node, Volume } from '../../../model/objects.ts';
 import type { Fenced } from '../../../model/preconditions.ts';
 import { freeCapacityOf, lastingFilters, misfit } from '../../../model/scheduling/fit.ts';
@@ -40,14 +39,14 @@ export const volumeEpoch = ({ metadata: { name, uid }, status: { epoch } }: Volu
 
 export const isCopied = ({ spec }: Volume): boolean => policyOf(spec).copies > 0;
 
-/** On a single machine the default of one copy cannot be met. That is no fault, except below level 5 after the loss of a holder. */
+/** On a single machine the default of one copy cannot be met. That is no fault. */
 export const expectsHolder = ({ spec }: Volume, view: View): boolean =>
   workersOf(view.nodes.values()).length > 1 || spec.copies !== undefined;
 
 export const copiesWanted = ({ volumes }: VolumeGroup): number =>
   Math.max(...volumes.map(({ spec }) => policyOf(spec).copies));
 
-export const canCopy = (node: Node): boolean => !isWitness(node) && agentSupports(node, 'level3');
+export const canCopy = (node: Node): boolean => !isWitness(node);
 
 /** Also true for a node that was deleted. */
 export const isDown = (node: string, view: View): boolean =>

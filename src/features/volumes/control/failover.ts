@@ -22,7 +22,6 @@
 
 import { present } from '../../../lib/assert.ts';
 import { limits } from '../../../lib/limits.ts';
-import { agentSupports } from '../../../model/capabilities.ts';
 import { activeBindings } from '../../../model/services/binding.ts';
 import { secondsSince, secondsText } from '../../../model/volumes/ages.ts';
 import type { Failover, FailoverBody } from '../../../model/volumes/copy-commands.ts';
@@ -40,7 +39,7 @@ import {
   isFailoverSuspended,
   reliesOnCopy,
 } from '../../../model/volumes/policy.ts';
-import { type Candidate, isOwnerOutdated, needsConsent, newerFirst } from './candidates.ts';
+import { type Candidate, isOwnerOutdated, needsConsent } from './candidates.ts';
 import { isCopied, isDown, type VolumeFacts } from './copies.ts';
 import { failoverCommand, isLost, planFailover } from './failover-plan.ts';
 import { diskFailedMs } from './faults.ts';
@@ -143,9 +142,7 @@ export function chooseCopy(group: VolumeGroup, lastSignMs: number, facts: Volume
     return refusal(`no node that can take it has a current mirror of ${unmirrored.metadata.name}`);
   if (needsConsent({ ...group, volumes: plan.scope.copied }, candidate))
     return refusal('its newest copy is from before its data was replaced, or from different times'); // A4
-  const wouldBeOverwritten = ({ candidate: other }: (typeof plan.options)[number]): boolean =>
-    other !== undefined && newerFirst(other, candidate) < 0 && !keepsSuperseded(other.to, facts);
-  if (best.obstacle !== undefined || plan.options.some(wouldBeOverwritten))
+  if (best.obstacle !== undefined)
     return refusal(`${best.newerOn ?? best.to}, which has the newest copy, cannot run its services`); // A5
   const lostSeconds = lostSecondsOf(group, candidate, lastSignMs, facts);
   if (lostSeconds === Infinity)
@@ -185,10 +182,6 @@ function lostSecondsOf(
     ? byAge
     : Math.min(byAge, lagSecondsOf(copied, to) + unseenSeconds);
 }
-
-/** An agent of 0.3.0 overwrites a copy that the volume does not continue, and may still run at level 4. */
-const keepsSuperseded = (node: string, { view }: VolumeFacts): boolean =>
-  agentSupports(view.nodes.get(node), 'level4');
 
 /** Why the settings or the state of the group rule out an automatic failover, whatever its copies are. */
 function obstacleToAutomatic(group: VolumeGroup, facts: VolumeFacts): string | undefined {

@@ -1,7 +1,6 @@
 // Finds the holders that can do work in place of an owner, which would need space for a local copy: serving
 // an export, and keeping the data from before a rollout. The orders list the latter as `keepers`.
 
-import { agentSupports } from '../../../model/capabilities.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
 import { obstacleAtTarget, usersAsApp } from '../../../model/volumes/operations.ts';
 import { disksOf, obstacleInDisks } from '../../../model/volumes/places.ts';
@@ -9,14 +8,9 @@ import { rowsOf } from '../../../server/state/rows.ts';
 import type { View } from '../../../server/state/view.ts';
 import { hasCurrentCopy, type VolumeFacts } from './copies.ts';
 
-/** The holders that are connected, support level 4, and have a whole copy in the current epoch. */
-export const currentHoldersOf = (group: VolumeGroup, { view, states }: VolumeFacts): readonly string[] =>
-  holdersOf(group).filter(
-    (node) =>
-      states.current.has(node) &&
-      agentSupports(view.nodes.get(node), 'level4') &&
-      hasCurrentCopy(group, node, states),
-  );
+/** The holders that are connected and have a whole copy in the current epoch. */
+export const currentHoldersOf = (group: VolumeGroup, { states }: VolumeFacts): readonly string[] =>
+  holdersOf(group).filter((node) => states.current.has(node) && hasCurrentCopy(group, node, states));
 
 /** The current holders on which a restore of the group would be accepted, by name. */
 export const keepersOf = (group: VolumeGroup, facts: VolumeFacts): string[] =>

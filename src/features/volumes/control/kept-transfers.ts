@@ -11,7 +11,6 @@
 //   for a new holder or owner.
 
 import { appNameOf } from '../../../model/apps.ts';
-import { agentSupports } from '../../../model/capabilities.ts';
 import type { Volume } from '../../../model/objects.ts';
 import { imageChangeOf, keptTimeOf, wayBackMs } from '../../../model/services/image-changes.ts';
 import { isLive } from '../../../model/services/replica.ts';
@@ -67,8 +66,7 @@ function transfersOfRollout(
   facts: VolumeFacts,
 ): KeptTransfer[] {
   const { view, states } = facts;
-  const canTransfer = (node: string): boolean =>
-    states.current.has(node) && agentSupports(view.nodes.get(node), 'level5');
+  const canTransfer = (node: string): boolean => states.current.has(node);
   const complete = same.filter(({ entry }) => entry.isShared !== true);
   const lacking = (isServed(group, states) ? nodesThatShouldKeep(volume, group, facts) : []).filter(
     (to) => canTransfer(to) && complete.every(({ node }) => node !== to),

@@ -27,7 +27,7 @@ import { writersWarningsOf } from '../../../model/volumes/writers.ts';
 import { rowsOf } from '../../../server/state/rows.ts';
 import { copyLimits } from '../limits.ts';
 import { type Candidate, isOwnerOutdated, mirrorStateOf } from './candidates.ts';
-import { canCopy, expectsHolder, isCopied, isDown, isServed, type VolumeFacts } from './copies.ts';
+import { expectsHolder, isCopied, isDown, isServed, type VolumeFacts } from './copies.ts';
 import { type DetailedPlan, planFailover } from './failover-plan.ts';
 import { chooseAutomatically, failureTimeMs } from './failover.ts';
 import { diskFailedMs, faultHint, faultText, isHeldBack } from './faults.ts';
@@ -223,9 +223,6 @@ function copyWarnings(
   facts: VolumeFacts,
 ): readonly string[] {
   const { view, states } = facts;
-  const owner = view.nodes.get(group.node);
-  if (owner === undefined || !canCopy(owner))
-    return [`it is not copied, because the agent of ${group.node} is too old: upgrade it`];
   const { copies: wanted } = policyOf(volume.spec);
   const holders = holdersOf(group);
   const shortage =

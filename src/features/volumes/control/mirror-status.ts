@@ -1,7 +1,6 @@
 // Describes the protection of synchronous volumes, for their status, alerts and forecasts. It decides nothing. Pure.
 
 import { MiB } from '../../../lib/limits.ts';
-import { agentSupports } from '../../../model/capabilities.ts';
 import type { Volume } from '../../../model/objects.ts';
 import { exactSize } from '../../../model/quantity.ts';
 import { workersOf } from '../../../model/scheduling/witness.ts';
@@ -108,10 +107,8 @@ export const fullText = (percent: number): string =>
 function weaknessesOf(volume: Volume, facts: VolumeFacts): readonly string[] {
   const mirror = currentMirrorOf(volume);
   return (mirror === undefined ? [] : [volume.status.node ?? '', mirror]).flatMap((node) => {
-    const report = deviceReportOn(node, volume, facts);
-    if (report?.weakness !== undefined) return `on ${node}, ${report.weakness}`;
-    const isOld = !agentSupports(facts.view.nodes.get(node), 'level5');
-    return isOld ? `the agent of ${node} is too old; upgrade it` : [];
+    const weakness = deviceReportOn(node, volume, facts)?.weakness;
+    return weakness === undefined ? [] : `on ${node}, ${weakness}`;
   });
 }
 

@@ -15,7 +15,6 @@
 // D5. The directory of a former owner is also set aside while the new owner lacks the volume. It may be the
 //     last data, and a restore needs it in the history.
 
-import { agentSupports } from '../../../model/capabilities.ts';
 import type { Volume } from '../../../model/objects.ts';
 import { copyTaskIdOf } from '../../../model/volumes/backups.ts';
 import { compareGenerations } from '../../../model/volumes/generations.ts';
@@ -55,19 +54,14 @@ export function ordersByNode(facts: VolumeFacts): ReadonlyMap<string, CopyOrders
     orders.set(node, own);
     return own;
   };
-  const hasLevel4 = (node: string): boolean => agentSupports(facts.view.nodes.get(node), 'level4');
   for (const { metadata, spec } of facts.view.nodes.values())
-    if (spec.disks !== undefined && hasLevel4(metadata.name)) of(metadata.name).disks = [...spec.disks];
+    if (spec.disks !== undefined) of(metadata.name).disks = [...spec.disks];
   for (const group of [...groupsIn(facts.view), ...groupsBeingFilled(facts)]) {
     const order = groupOrderOf(group, facts);
     const targets = group.volumes.flatMap(({ status }) => status.operation?.to ?? []);
     const concerned = new Set([group.node, ...holdersOf(group), ...targets]);
-    for (const node of concerned)
-      of(node).groups.push(
-        hasLevel4(node) ? { ...order, keepers: keepersOf(group, facts) } : forLevel3(order),
-      );
-    for (const [node, device] of deviceOrdersOf(group, facts))
-      if (hasLevel4(node)) (of(node).devices ??= []).push(device);
+    for (const node of concerned) of(node).groups.push({ ...order, keepers: keepersOf(group, facts) });
+    for (const [node, device] of deviceOrdersOf(group, facts)) (of(node).devices ??= []).push(device);
     const withData = group.volumes.flatMap(({ metadata }) => facts.states.named(metadata.name));
     for (const node of new Set(withData.map((one) => one.node))) {
       if (targets.includes(node)) continue;
@@ -75,7 +69,7 @@ export function ordersByNode(facts: VolumeFacts): ReadonlyMap<string, CopyOrders
       for (const volume of unneeded) {
         const fate = fateOfDiscardedCopy(volume, node, group, facts);
         const discard = { ...discardOrderOf(volume), ...(fate !== undefined && { fate }) };
-        of(node).discard.push(hasLevel4(node) ? discard : withoutMirror(discard));
+        of(node).discard.push(discard);
       }
       // Without an origin, the node keeps even a directory that has left for a move.
       for (const volume of group.volumes.filter(
@@ -101,7 +95,7 @@ export function ordersByNode(facts: VolumeFacts): ReadonlyMap<string, CopyOrders
     for (const node of new Set([transfer.from, transfer.to])) (of(node).keptTransfers ??= []).push(transfer);
   const awaiting = membersAwaitingVersion(facts.view);
   for (const node of awaiting.length === 0 ? [] : facts.view.nodes.values())
-    if (agentSupports(node, 'level5')) of(node.metadata.name).awaitingVersion = awaiting;
+    of(node.metadata.name).awaitingVersion = awaiting;
   return orders;
 }
 
@@ -160,20 +154,6 @@ function groupOrderOf(group: VolumeGroup, { view, states }: VolumeFacts): GroupO
     ...(verifyTasks.length > 0 && { verifyTasks: [...new Set(verifyTasks)] }),
   };
 }
-
-const forLevel3 = (order: GroupOrder): GroupOrder => ({
-  ...order,
-  volumes: order.volumes.map(({ disk: _disk, ...volume }) => withoutMirror(volume)),
-});
-
-/** An agent of 0.3.0 may hold the copy of a synchronous volume, but knows neither of these. */
-const withoutMirror = <One extends Pick<GroupOrder['volumes'][number], 'origin' | 'operation'>>(
-  volume: One,
-): One => {
-  const { origin, operation } = volume;
-  const known = withField(volume, 'origin', origin?.kind === 'mirror' ? undefined : origin);
-  return withField(known, 'operation', operation && withField(operation, 'isSwap', undefined));
-};
 
 function volumeOrderOf(volume: Volume): GroupOrder['volumes'][number] {
   const { exclude, keepBeforeRollout } = policyOf(volume.spec);

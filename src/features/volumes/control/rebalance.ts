@@ -18,7 +18,6 @@ import { type App, appOf, runsOnce } from '../../../model/scheduling/app.ts';
 import { isOpenNode } from '../../../model/scheduling/node.ts';
 import { isActiveReplica, isReady } from '../../../model/services/replica.ts';
 import { obstacleToBegin } from '../../../model/volumes/beginning.ts';
-import { copyCommandKinds } from '../../../model/volumes/copy-commands.ts';
 import { obstacleToCopyMove } from '../../../model/volumes/copy-moves.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
 import { currentMirrorOf } from '../../../model/volumes/mirrors.ts';
@@ -256,7 +255,7 @@ function bestCopyMove(
   facts: SpaceFacts,
 ): Route | undefined {
   const { group, owner, holders } = planned;
-  if (facts.view.level < copyCommandKinds['volume.moveCopy'] || planned.load.replicas === 0) return undefined;
+  if (planned.load.replicas === 0) return undefined;
   if (
     holders.length > copiesWanted(group) ||
     group.volumes.some(({ status }) => status.operation !== undefined)

@@ -6,7 +6,7 @@
 //     use that, also after the owner has died.
 // T2. A holder that has restarted has lost its measurement. What this leader knows of the same generation
 //     still holds.
-// T3. A copy that an agent of 0.3.0 has just sent or received has only the date of its owner, whose clock
+// T3. A copy that is reported without its age just after a transfer has only the date of its owner, whose clock
 //     this leader measures.
 // T4. Otherwise only the recorded date is left, and the copy counts as old as the most pessimistic clock
 //     says. If that is still in the future, its age is unknown.

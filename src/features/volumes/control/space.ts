@@ -1,14 +1,12 @@
 // The space that the volumes of a group need on the disks of another node. Pure.
 
-import { agentSupports } from '../../../model/capabilities.ts';
 import type { Volume } from '../../../model/objects.ts';
 import { defaultPlace } from '../../../model/volumes/places.ts';
 import type { VolumeFacts } from './copies.ts';
 import { copyIn, directoryIn, type VolumeStates } from './states.ts';
 
 /** Whether `node` has earlier files of the volume, from which a copy starts. */
-function canReuse({ metadata, status }: Volume, node: string, { view, states }: VolumeFacts): boolean {
-  if (!agentSupports(view.nodes.get(node), 'level4')) return false;
+function canReuse({ metadata, status }: Volume, node: string, { states }: VolumeFacts): boolean {
   const state = states.last.get(node);
   const isOutdated = (directoryIn(state, metadata)?.epoch ?? Infinity) < status.epoch;
   return isOutdated || state?.kept.some(({ uid, isReusable }) => uid === metadata.uid && isReusable) === true;

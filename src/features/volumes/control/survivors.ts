@@ -8,7 +8,6 @@
 // S3. A directory that a failover has given up is not data either, and the leader waits for no node that may
 //     have one.
 
-import { agentSupports } from '../../../model/capabilities.ts';
 import type { Node, Volume } from '../../../model/objects.ts';
 import { isInherited, isUnconfirmed } from '../../../model/volumes/inheritance.ts';
 import type { VolumeFacts } from './copies.ts';
@@ -50,7 +49,7 @@ export function unknownLaterData(volume: Volume, facts: VolumeFacts): Survivor |
 /** The nodes that are not down, and whose report has not arrived. */
 export const unreportedNodes = ({ view, states }: VolumeFacts): readonly string[] =>
   [...view.nodes.values()]
-    .filter((node) => node.status.state !== 'down' && agentSupports(node, 'level3'))
+    .filter((node) => node.status.state !== 'down')
     .map(({ metadata }) => metadata.name)
     .filter((node) => !states.current.has(node));
 

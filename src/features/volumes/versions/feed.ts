@@ -28,8 +28,6 @@ export class VersionFeed {
   readonly #sent = new Map<string, Map<string, string>>();
   /** The apps that may have changed since the last pass. Undefined while no pass is due. */
   #changed: Set<string> | 'all' | undefined;
-  /** At the last pass. */
-  #level = 0;
 
   constructor(host: FeedHost) {
     this.#host = host;
@@ -40,7 +38,6 @@ export class VersionFeed {
     const host = this.#host;
     host.agents.onSession({
       onStart: (node) => {
-        if (!host.agents.supports(node, 'level5')) return;
         const members = membersAwaitingVersion(host.peer.view);
         if (members.length > 0) host.agents.send(node, { type: 'versions.awaited', members });
         this.#sent.set(node, new Map());
@@ -54,7 +51,6 @@ export class VersionFeed {
   #onChanges(changes: readonly RowChange[]): void {
     const { view } = this.#host.peer;
     if (this.#sent.size === 0 || view.table('volume').size === 0) return;
-    if (view.level !== this.#level) this.#schedule();
     for (const { before, after } of changes) {
       const row = after ?? before;
       if (row?.kind === 'Service' || row?.kind === 'Job') this.#schedule(appNameOf(row));
@@ -77,7 +73,6 @@ export class VersionFeed {
     const { view } = peer;
     const changed = this.#changed;
     this.#changed = undefined;
-    this.#level = view.level;
     const memberNamed = (name: string): AppMember | undefined =>
       view.services.get(name) ?? view.table('job').get(jobNameOf(name) ?? '');
     const isConcerned = ({ users }: VolumeGroup): boolean =>

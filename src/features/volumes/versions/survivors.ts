@@ -23,7 +23,7 @@ import { ensureFiles } from './entries.ts';
 import { planVersion } from './restore-plan.ts';
 
 interface Options extends VolumeFacts {
-  readonly agents: Pick<Agents, 'call' | 'supports'>;
+  readonly agents: Pick<Agents, 'call' | 'isConnected'>;
   readonly archives: () => Pick<Archives, 'ensure'>;
   readonly propose: Propose;
   readonly onError: (error: unknown) => void;
@@ -58,7 +58,7 @@ export class SurvivingVersions extends LeaderLoop {
     const { view, agents, propose } = this.#options;
     const volumes = group.volumes.filter((one) => awaitsVersionCheck(one, view)).map(volumeEpoch);
     let record: VersionRecord | undefined;
-    for (const volume of agents.supports(group.node, 'level5') ? volumes : []) {
+    for (const volume of agents.isConnected(group.node) ? volumes : []) {
       const response = await agents.call(group.node, readVersion, { volume });
       if (response === undefined) return;
       record = parseRecord(response.text ?? '');

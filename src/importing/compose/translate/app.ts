@@ -23,13 +23,11 @@ export interface Cluster {
   readonly volumes: ReadonlySet<string>;
   /** The paths that its services mount. */
   readonly mountSources: ReadonlySet<string>;
-  /** Absent below feature level 4, which has no shared networks. */
   readonly stacks?: StackFacts | undefined;
   /** The program that listens on a TCP port of this machine, if that is a node. */
   readonly listenerOn?: ((port: number) => string | undefined) | undefined;
   /** Which of its nodes run on this machine, and so have the files next to the Compose file. */
   readonly localNodes: { readonly kind: 'all' | 'none' } | { readonly kind: 'some'; readonly name: string };
-  /** Absent below feature level 4. */
   readonly data?: DataFacts | undefined;
   /** Only `orion start` can turn paths into volumes. */
   readonly protection?: Protection;
@@ -130,9 +128,8 @@ export function definitionOf({ model }: Project, section: string, reference: Fie
 /** Such as `web` for `ghcr.io/me/web:3`. Empty if it names no image. */
 export const imageNameOf = ({ service }: Member): string => shortNameOf(service.get('image')?.text() ?? '');
 
-/** Whether its services may have shares, SELinux labels and mount propagation. Otherwise the result is that of release 0.4.0. */
-export const mayUseMountOptions = ({ cluster, storage }: App): boolean =>
-  storage.hasLevel5 && cluster?.stacks?.isAdmin !== false;
+/** Whether its services may have shares, SELinux labels and mount propagation. */
+export const mayUseMountOptions = ({ cluster }: App): boolean => cluster?.stacks?.isAdmin !== false;
 
 export const hostsOf = ({ cluster }: App): Hosts => hostsIn(cluster?.stacks?.hosts);
 

@@ -58,7 +58,6 @@ export const committedFile = (member: Member, app: App, field: Field, path: stri
 
 /** A service that has these files as secrets or settings keeps that form (S1 of storage.ts). */
 const travels = ({ draft }: Member, { project, storage }: App, target: string): boolean =>
-  storage.hasLevel4 &&
   project.disk.kind === 'commit' &&
   storage.serviceNamed(draft.name)?.filePaths.some((path) => isWithin(path, [target])) !== true;
 

@@ -137,11 +137,7 @@ const isStoredFile = ({ member, place }: Bind, { storage }: App): boolean =>
 /** Whether the mount is translated as in release 0.3.0 (S1 of storage.ts). */
 function keepsForm(bind: Bind, app: App): boolean {
   const { storage } = app;
-  return (
-    !storage.hasLevel4 ||
-    isStoredFile(bind, app) ||
-    (!storage.reviewsAll && existingMountOf(bind, app) !== undefined)
-  );
+  return isStoredFile(bind, app) || (!storage.reviewsAll && existingMountOf(bind, app) !== undefined);
 }
 
 const optionalMount = ({ member, hostPath: source, place }: Bind, app: App): Mount | undefined =>
@@ -150,11 +146,8 @@ const optionalMount = ({ member, hostPath: source, place }: Bind, app: App): Mou
 function systemMount(bind: Bind, app: App): Mount {
   const { member, hostPath: source, place } = bind;
   if (engineSocket.test(source)) {
-    const which = app.storage.hasLevel4
-      ? "It gets the socket of its node's engine."
-      : "Podman's socket is /run/podman/podman.sock.";
     member.draft.say(
-      `${source} gives it control of its node, and needs the role admin. ${which} Only orion may replace orion's containers.`,
+      `${source} gives it control of its node, and needs the role admin. It gets the socket of its node's engine. Only orion may replace orion's containers.`,
       'mounts',
     );
   }
@@ -307,8 +300,7 @@ function localMount(bind: Bind, app: App): Mount {
   const content = project.disk.contentAt(source);
   const localNodes = cluster?.localNodes;
   const isOnNode = localNodes !== undefined && localNodes.kind !== 'none';
-  const labelled = storage.isProtected ? undefined : storage.serviceNamed(draft.name)?.labelledNode;
-  const node = storage.hasLevel4 || localNodes?.kind !== 'some' ? labelled : localNodes.name;
+  const node = storage.isProtected ? undefined : storage.serviceNamed(draft.name)?.labelledNode;
   if (node !== undefined) placement['labels'] = { [nodeLabel]: node };
   const isKnown = cluster?.mountSources.has(source) === true;
   if (content === 'nothing' && isReadOnly) {

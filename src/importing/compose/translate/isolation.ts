@@ -22,7 +22,6 @@ export function hasIsolationFields(app: App): boolean {
 
 function decide(app: App): boolean {
   const { cluster, storage, members } = app;
-  if (!storage.hasLevel5) return false;
   if ([...members.values()].some((member) => askedBy(member, app) !== undefined)) return true;
   if (cluster === undefined) return false;
   return isStrict(app) || storage.services.length === 0 || storage.services.some((one) => one.hasReachable);
@@ -57,7 +56,7 @@ export function setReachable(member: Member, app: App): void {
 
 /** Ends a sentence about a difference from Compose that strict isolation removes. */
 export function unlessStrict(app: App): string {
-  if (app.cluster === undefined ? !hasIsolationFields(app) : !app.storage.hasLevel5) return '';
+  if (app.cluster === undefined && !hasIsolationFields(app)) return '';
   const restart = hasIsolationFields(app) ? '' : ' and the app is started again';
   return `, until the setting ${isolationSetting} is strict${restart}`;
 }

@@ -73,11 +73,8 @@ export function setLifecycle(member: Member, app: App, steps: ReadonlySet<string
   const mode = service.get('deploy')?.get('mode')?.text() ?? 'replicated';
   if (mode !== 'replicated' && !isOnEveryNode(member))
     draft.say(`Left out: deploy.mode: ${mode}. An app runs on one node.`);
-  // Below level 4, the result must be that of release 0.3.0.
-  if (app.storage.hasLevel4) {
-    setUpdateOrder(member, replicas ?? 1);
-    setFailureAction(member);
-  }
+  setUpdateOrder(member, replicas ?? 1);
+  setFailureAction(member);
   if (app.storage.services.length > 0)
     draft.label(composeDefaultsLabel, restartPolicyOf(service) === undefined ? 'restart' : '');
   setRestart(member, app, steps.has(title));
@@ -121,7 +118,7 @@ function setRestart({ service, draft, container }: Member, { project, storage }:
   const ofTemplate = written === undefined ? 'always' : 'on-failure';
   const keepsPolicy =
     project.wasTemplate && known !== undefined && (known.restart ?? ofTemplate) === ofTemplate;
-  const staysEnded = storage.hasLevel4 && project.template === undefined && !keepsPolicy;
+  const staysEnded = project.template === undefined && !keepsPolicy;
   if (isStep) {
     draft.set('restart', 'never');
     draft.note(
@@ -153,11 +150,7 @@ function setRestart({ service, draft, container }: Member, { project, storage }:
   }
 }
 
-function setDependencies(
-  member: Member,
-  { project, members, storage }: App,
-  steps: ReadonlySet<string>,
-): void {
+function setDependencies(member: Member, { project, members }: App, steps: ReadonlySet<string>): void {
   const { service, draft } = member;
   const dependencies = dependenciesOf(service);
   const names = dependencies.flatMap(({ title, condition, isRequired, field }) => {
@@ -193,6 +186,5 @@ function setDependencies(
     return [];
   });
   if (restarting.length === 0) return;
-  if (storage.hasLevel4) draft.set('restartWith', restarting);
-  else draft.note('It is not restarted with its dependencies until the cluster is upgraded.', 'dependsOn');
+  draft.set('restartWith', restarting);
 }

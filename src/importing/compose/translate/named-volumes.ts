@@ -84,7 +84,7 @@ function nameOf(
   globalName: string | undefined,
 ): string {
   const own = volumeNames.of(key);
-  if (globalName === undefined || !storage.hasLevel4 || cluster?.volumes.has(own) === true) return own;
+  if (globalName === undefined || cluster?.volumes.has(own) === true) return own;
   const isAnonymous = adapts && /^[0-9a-f]{64}$/.test(globalName);
   const name = storage.filledFrom(globalName)?.name ?? (isAnonymous ? own : validName(globalName));
   const isOfOtherKey = (project.model.get('volumes')?.entries() ?? []).some(
@@ -122,7 +122,7 @@ function report(app: App, { key, volume, engineName, isExternal }: NamedVolume):
   if (hasData || (storage.protection?.filled?.has(volume) ?? app.adapts)) return;
   // Once the app has started, the volume has data, and `--protect` leaves it alone.
   const isEarly = cluster === undefined || isExternal;
-  const command = isEarly && storage.hasLevel4 && !storage.isProtected ? protectCommandOf(app) : undefined;
+  const command = isEarly && !storage.isProtected ? protectCommandOf(app) : undefined;
   const hint = command ?? `orion volume import ${volume} --from NODE:docker:${engineName}`;
   if (isExternal) {
     findings.todo(

@@ -7,7 +7,7 @@ import type { App, Member } from './app.ts';
 import { isOnEveryNode } from './every-node.ts';
 import { isStrict, unlessStrict } from './isolation.ts';
 import { containerNameOf } from './members.ts';
-import { canShareNetworks, isBridge, joinedNetworksOf, networksOf } from './shared-networks.ts';
+import { isBridge, joinedNetworksOf, networksOf } from './shared-networks.ts';
 
 /** The words that the services of a project contain. */
 const wordsByProject = new WeakMap<App['project'], Set<string>>();
@@ -74,15 +74,10 @@ export function checkNetworks(app: App): void {
   const attached = [...members.values()].filter(({ container }) => container['network'] === undefined);
   const used = new Set<string>();
   for (const joined of attached.flatMap((member) => joinedNetworksOf(member, app))) {
-    const { key, name, kind, driver, isInternal } = joined;
+    const { key, driver, isInternal } = joined;
     if (used.has(key) || (key === 'default' && project.model.get('networks')?.get(key) === undefined))
       continue;
     used.add(key);
-    if (kind === 'external' && !canShareNetworks(app)) {
-      findings.say(
-        `Left out: the external network ${name}. Here, services of different apps reach each other as NAME.orion, on declared ports.`,
-      );
-    }
     if (!isBridge(joined)) {
       findings.todo(
         `Left out: the ${driver} network ${key}. Its containers have no address in the LAN: publish their ports, or write "network_mode: host".`,

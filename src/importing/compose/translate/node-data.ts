@@ -89,6 +89,6 @@ export function reportNodeData(app: App): void {
   const hint =
     command === undefined ? 'A named volume has both.' : `\`${command}\` turns such data into volumes.`;
   findings.say(
-    `The data in ${titles.join(', ')}${more} has no copy and no backup, and ties the app to one node.${convertible.length > 0 && storage.hasLevel4 ? ` ${hint}` : ''}`,
+    `The data in ${titles.join(', ')}${more} has no copy and no backup, and ties the app to one node.${convertible.length > 0 ? ` ${hint}` : ''}`,
   );
 }

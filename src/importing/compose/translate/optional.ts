@@ -20,11 +20,8 @@ export function isOptional(member: Member, { storage, adapts }: App, device: str
   const known = storage.serviceNamed(draft.name);
   const listed = written ?? (known === undefined && adapts ? [graphics] : (known?.optionalDevices ?? []));
   if (!isWithin(device, listed)) return false;
-  const text = storage.hasLevel5
-    ? preference(device)
-    : `It needs ${device} until the cluster has feature level 5.`;
-  draft.say(text, 'devices');
-  return storage.hasLevel5;
+  draft.say(preference(device), 'devices');
+  return true;
 }
 
 /** Whether `member` can do without a path of the node. */
@@ -33,9 +30,7 @@ export function isOptionalPath(member: Member, app: App, path: string): boolean 
   const known = app.storage.serviceNamed(draft.name)?.mounts.filter(({ optional }) => optional) ?? [];
   if (!isWithin(path, listOf(member, app) ?? known.map(({ source }) => source))) return false;
   const isAllowed = mayUseMountOptions(app);
-  const text = isAllowed
-    ? preference(path)
-    : `It needs ${path}: an optional path needs feature level 5 and the role admin.`;
+  const text = isAllowed ? preference(path) : `It needs ${path}: an optional path needs the role admin.`;
   draft.say(text, 'mounts');
   return isAllowed;
 }

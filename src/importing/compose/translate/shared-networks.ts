@@ -57,15 +57,9 @@ export function joinedNetworksOf(member: Member, app: App): readonly JoinedNetwo
 
 export const isBridge = ({ driver }: JoinedNetwork): boolean => driver === 'bridge' || driver === 'overlay';
 
-/** A cluster below level 4 has no shared networks. */
-export const canShareNetworks = ({ cluster }: App): boolean =>
-  cluster === undefined || cluster.stacks !== undefined;
-
 /** The bridge networks that are external or have a `name`, which other projects can join. */
 export const sharedNetworksOf = (member: Member, app: App): readonly JoinedNetwork[] =>
-  canShareNetworks(app)
-    ? joinedNetworksOf(member, app).filter((one) => one.kind !== 'own' && isBridge(one))
-    : [];
+  joinedNetworksOf(member, app).filter((one) => one.kind !== 'own' && isBridge(one));
 
 /** The nodes whose engine has the network. */
 const nodesWith = ({ cluster }: App, { name }: JoinedNetwork): readonly string[] =>
@@ -94,7 +88,6 @@ export const isBehindProxy = (member: Member, app: App): boolean =>
 export function setNetworks(member: Member, app: App): void {
   const { title, draft } = member;
   reportExternalLinks(member, app);
-  if (!canShareNetworks(app)) return;
   const mayJoin = app.cluster?.stacks?.isAdmin !== false;
   const isProxy = proxyKindOf(imageNameOf(member)) === 'engine';
   const joined = new Map(

@@ -110,9 +110,6 @@ const directoriesBetween = (parent: string, path: string): readonly string[] =>
 
 export class Storage {
   readonly extension: ProjectExtension;
-  /** The cluster has feature level 4. `orion import`, which has no cluster, assumes so. */
-  readonly hasLevel4: boolean;
-  readonly hasLevel5: boolean;
   readonly isProtected: boolean;
   readonly reviewsAll: boolean;
   readonly app: string;
@@ -140,8 +137,6 @@ export class Storage {
     this.extension = extensionOf(field, projectExtensionSchema) ?? {};
     this.#local = (field?.get('local')?.items() ?? []).map((item) => item.filePath());
     this.app = validName(project.name);
-    this.hasLevel4 = cluster === undefined || cluster.data !== undefined;
-    this.hasLevel5 = cluster === undefined || (cluster.data?.level ?? 0) >= 5;
     this.services = cluster?.data?.services.filter(({ app }) => app === this.app) ?? [];
     this.#volumes = new Map(cluster?.data?.volumes.map((one) => [one.name, one]));
     const isAsked = cluster?.protection?.isAsked === true;

@@ -51,16 +51,16 @@ export function volumeOptionsOf(app: App): VolumeOptions {
   const { services } = storage;
   const hasImageVolumes =
     services.length === 0 || storage.isProtected || services.some((one) => one.imageVolumes !== undefined);
-  return { listed, ofImages: storage.hasLevel4 && hasImageVolumes ? settingsOf({}) : undefined };
+  return { listed, ofImages: hasImageVolumes ? settingsOf({}) : undefined };
 }
 
 /** Whether the app gets `impliedFailoverLabel`. One that has had automatic failover without it stays as it is. */
 export function isFailoverImplied({ storage }: App, { ofImages }: VolumeOptions): boolean {
-  const { extension, services, hasLevel5 } = storage;
+  const { extension, services } = storage;
   const isWritten =
     extension.failover !== undefined ||
     Object.values(extension.volumes ?? {}).some(({ failover = 'manual' }) => failover !== 'manual');
-  if (!hasLevel5 || isWritten || ofImages?.failover === undefined) return false;
+  if (isWritten || ofImages?.failover === undefined) return false;
   return services.some((one) => one.isFailoverImplied) || !services.some(hasAutomaticFailover);
 }
 

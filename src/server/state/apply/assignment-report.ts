@@ -74,7 +74,7 @@ const hasNeverRun = ({ spec }: Assignment, { reason, message }: AssignmentReport
   spec.evicted === true && reason === 'STOPPED' && message === undefined;
 
 function withReport(assignment: Assignment, report: AssignmentReport, { time }: Overlay): Assignment {
-  const added = sinceLevel3(assignment, report, time);
+  const added = reportedFacts(assignment, report, time);
   // The ports stay open while a container or its agent restarts.
   const exposed = report.exposed ?? assignment.status.exposed;
   const crashes = crashesAfter(assignment.status, report, time);
@@ -87,7 +87,7 @@ function withReport(assignment: Assignment, report: AssignmentReport, { time }: 
   return { ...updated, status: { ...updated.status, readySince } };
 }
 
-function sinceLevel3(
+function reportedFacts(
   { status }: Assignment,
   { data = status.data, image, preparation }: AssignmentReport,
   time: string,

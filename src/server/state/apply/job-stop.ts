@@ -1,4 +1,4 @@
-// Stops and starts the jobs of an app together with its services (src/model/jobs/stopped.ts). Below level 5, jobs cannot be stopped.
+// Stops and starts the jobs of an app together with its services (src/model/jobs/stopped.ts).
 
 import { appNameOf } from '../../../model/apps.ts';
 import { serviceNameOf } from '../../../model/jobs/jobs.ts';

@@ -13,8 +13,14 @@ import type { ApplyResult, ManifestJob, ObjectChange } from '../../../model/comm
 import type { Commit } from '../../../model/commit.ts';
 import { blocksJob } from '../../../model/jobs/blocked.ts';
 import type { MissedTick } from '../../../model/jobs/job-schema.ts';
-import { asService, blockingRun, overlapOf, serviceNameOf, serviceSpecOf } from '../../../model/jobs/jobs.ts';
-import { releasedJobSpec } from '../../../model/manifest/released-form.ts';
+import {
+  asService,
+  blockingRun,
+  overlapOf,
+  serviceNameOf,
+  serviceSpecOf,
+  withoutFormerIsolation,
+} from '../../../model/jobs/jobs.ts';
 import type { Job } from '../../../model/objects.ts';
 import { withoutStopMark } from '../../../model/services/stop-signal.ts';
 import type { Overlay } from '../overlay.ts';
@@ -89,14 +95,13 @@ export function applyJob(
   commit: Commit | undefined,
 ): ObjectChange {
   const existing = overlay.get('job', name);
-  const level = { level: overlay.level };
   if (existing === undefined) {
     const first: Job['status'] = {
       runs: 0,
       active: 0,
       missed: [],
       missedCount: 0,
-      ...level,
+      level: overlay.level,
       ...stoppedWithApp(overlay, owner),
     };
     const status = statusInApp(overlay, spec.app, withCommit(first, commit));
@@ -106,9 +111,9 @@ export function applyJob(
   if (same(existing.spec, spec) && same(existing.metadata.labels, labels))
     return { kind: 'Job', name, action: 'unchanged' };
   const isFromRelease = existing.status.level === undefined;
-  const released = isFromRelease ? releasedJobSpec(spec) : withoutStopMark(spec);
+  const released = isFromRelease ? withoutFormerIsolation(withoutStopMark(spec)) : withoutStopMark(spec);
   if (same(existing.spec, released) && same(existing.metadata.labels, labels)) {
-    overlay.put('job', { ...existing, spec }); // A released build may have stored the same manifest (released-form.ts).
+    overlay.put('job', { ...existing, spec }); // An earlier release has stored the same manifest without some of its defaults.
     return { kind: 'Job', name, action: 'unchanged' };
   }
   // Without `nextTick`, the leader restarts the schedule, and does not catch up on past ticks.
@@ -117,7 +122,7 @@ export function applyJob(
     same(existing.spec.schedule, spec.schedule) && existing.spec.timeZone === spec.timeZone;
   const status: Job['status'] = {
     ...(keepsSchedule ? existing.status : unscheduled),
-    ...level,
+    level: overlay.level,
     ...newImageOf(overlay, existing, spec),
   };
   const job = {

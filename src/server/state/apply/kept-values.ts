@@ -32,7 +32,7 @@ export const awaitsApply = (
   (staged ?? from?.manifests.some(({ services }) => services.some(({ name }) => name === metadata.name))) ===
   true;
 
-/** K2. Skips a setting that has changed since the revision began. That happens only below level 4, and its text is lost. */
+/** K2. Skips a setting that has changed since the revision began. Only a release before 0.4.0 can have lost its text so. */
 export function keepSettings(overlay: Overlay, service: string): void {
   for (const row of overlay.revisionsOf(service)) {
     const added = [...settingsOf(row.spec)].flatMap((name) => {

@@ -20,7 +20,7 @@ import { withField } from '../with-field.ts';
 import { currentOf } from './revision.ts';
 import { refused } from './validate.ts';
 
-/** An import by release 0.4.0 lacks the fields of strict isolation, and must not open a service that has them. */
+/** A file that release 0.4.0 has imported lacks the fields of strict isolation, and must not open a service that has them. */
 export function keepIsolation(existing: Service, { labels, spec }: ManifestService): ServiceSpec {
   const { reachable, networks: before = [] } = existing.spec;
   if (reachable === undefined || spec.reachable !== undefined) return spec;

@@ -6,8 +6,7 @@
 //     peers of different versions may respond differently.
 // N3. A key whose earliest possible use predates the retained operations is refused, because there is no way
 //     to know whether it was used.
-// N4. The record of a refusal has its reason, and no text. Below, it has the text in the
-//     wording of the releases, because their peers compare state hashes with this one.
+// N4. The record of a refusal has its reason, and no text. One from before level 4 has only the text.
 
 import { unreachable } from '../../../lib/assert.ts';
 import type { ErrorCode } from '../../../lib/errors.ts';

@@ -6,7 +6,7 @@ import { type HoldScope, holdsOn } from '../../../model/holds/hold.ts';
 import { activeUpdate } from '../../../model/services/updates.ts';
 import type { Overlay } from '../overlay.ts';
 
-/** `reason` becomes part of the update's result. Does nothing below level 5. */
+/** `reason` becomes part of the update's result. */
 export function preemptUpdates(overlay: Overlay, action: Action, scope: HoldScope, reason: string): void {
   const ids = holdsOn({ ...scope, volumes: [] })
     .filter((hold) => verdictUnder(hold, action) === 'preempt')

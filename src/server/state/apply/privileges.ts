@@ -16,7 +16,7 @@ import type { MountRules } from '../../../model/services/container-schema.ts';
 import type { Overlay } from '../overlay.ts';
 import type { Rows } from '../rows.ts';
 
-type RuleRows = Pick<Rows, 'level' | 'security' | 'get'>;
+type RuleRows = Pick<Rows, 'security' | 'get'>;
 
 /** The mount rules for a new replica of `owner`. */
 export function mountRulesFor(rows: RuleRows, owner: Service | Job): { readonly mountRules?: MountRules } {

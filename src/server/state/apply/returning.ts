@@ -1,5 +1,5 @@
 // Decides which lost replicas stay when their node registers again and still runs them.
-// B1. Below level 4, and if it must be the only writer, such a replica stays only if its slot is free.
+// B1. If it must be the only writer, such a replica stays only if its slot is free.
 // B2. Any other stays unless its replacement works. Both then run until one of them serves (src/server/control/services/returns.ts).
 // B3. If the two must not run side by side, the replacement stops at once. But an earlier revision yields to a later one that has
 //     started, as in its rollout.

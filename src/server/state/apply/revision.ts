@@ -196,7 +196,7 @@ export function rollOutValue(overlay: Overlay, service: Service, list: keyof Kep
   );
 }
 
-/** `spec` for a revision of level 3 that repeats `row`. */
+/** `spec` for a new revision that repeats `row`. */
 export const withStopMark = (
   spec: ServiceSpec,
   row: Pick<RevisionRow, 'overridesImageSignal'> | undefined,
@@ -236,7 +236,7 @@ function originOf(overlay: Overlay, service: Service): number {
   return currentOf(overlay, service)?.repeats ?? service.status.revision;
 }
 
-/** Whether level 4 is active, and the spec of the revision `origin` is from before that. */
+/** Whether the spec of the revision `origin` is from before level 4. */
 export function predatesLevel4(
   overlay: Overlay,
   service: Service,

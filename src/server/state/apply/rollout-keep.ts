@@ -39,7 +39,7 @@ export function keepFor(overlay: Overlay, service: Service, node: string): Keep 
   const isTied = (service.spec.volumes ?? service.spec.app) !== undefined;
   const row = currentOf(overlay, service);
   if (row === undefined) return {};
-  const counted = isTied ? keepAtLevel4(overlay, service, row, node) : undefined;
+  const counted = isTied ? countedKeep(overlay, service, row, node) : undefined;
   const keep = keepWithImages(overlay, { service, row, node }, counted);
   return keep === undefined ? {} : { keep };
 }
@@ -57,7 +57,7 @@ export function keepForAttempt(overlay: Overlay, job: Job, run: Run, node: strin
     // It may start before that service, which has otherwise kept the data.
     const rollout = { service, row, node };
     const change = changeOf(overlay, rollout);
-    const counted = change.isNewImage ? keepAtLevel4(overlay, service, row, node) : undefined;
+    const counted = change.isNewImage ? countedKeep(overlay, service, row, node) : undefined;
     const isUser = counted?.users.some(({ metadata }) => metadata.name === serviceNameOf(job.metadata.name));
     keep =
       isUser === true ? keepWithImages(overlay, rollout, counted) : expiringKeep(overlay, job, node, change);
@@ -79,7 +79,7 @@ interface Counted {
 }
 
 /** K1 to K5. `users`: those of the group. */
-function keepAtLevel4(
+function countedKeep(
   overlay: Overlay,
   service: Service,
   row: RevisionRow,

@@ -89,7 +89,7 @@ export function deleteSecret(overlay: Overlay, command: CommandOf<'secret.delete
   return { kind: 'deleted' };
 }
 
-/** Webhooks have their own rule. Below level 4, settings do not count. */
+/** Webhooks have their own rule. */
 function refusedDeletion(overlay: Overlay, secret: Secret): ApplyResult | undefined {
   const { name } = secret.metadata;
   const users = secretUsersIn(overlay, (use) => use.secret === name);
@@ -98,14 +98,14 @@ function refusedDeletion(overlay: Overlay, secret: Secret): ApplyResult | undefi
   const routes = overlay.routes().filter(({ spec }) => spec.auth === name);
   const inUse = refusedInUse(secret, owners.length > 0 ? owners : routes);
   if (inUse !== undefined) return inUse;
-  const [other] = rows
-    .filter(() => true)
-    .toSorted((a, b) => rankOf(a) - rankOf(b) || (a.metadata.name < b.metadata.name ? -1 : 1));
+  const [other] = rows.toSorted(
+    (a, b) => rankOf(a) - rankOf(b) || (a.metadata.name < b.metadata.name ? -1 : 1),
+  );
   if (other === undefined) return undefined;
   return refused('CONFLICT', ['secret-needed', name, other.kind, other.metadata.name]);
 }
 
-/** The order in which level 3 names them. */
+/** The order in which a refusal names them. */
 const rankOf = ({ kind }: SecretUser['row']): number =>
   ['BackupTarget', 'Repository', 'Channel'].indexOf(kind);
 

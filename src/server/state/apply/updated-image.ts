@@ -3,7 +3,6 @@
 // new one has migrated.
 //
 // U1. A manifest that names an image which updates have replaced stands for the updated one, until it has named that one itself.
-//     At level 4, only its own name counts, and only until it names any other.
 // U2. A new revision with the same image name inherits the pin, or pulls the tag if another image has run well since (inherited-image.ts).
 // U3. A job or a new service of the app that names the same image runs the updated one, too.
 // U4. So does a service that is created again after its deletion, as long as the app has data (left-updates.ts).

@@ -55,9 +55,7 @@ export function arrange(projects: readonly HostProject[], setting: Setting): Arr
     cluster.data?.services.some((one) => one.app === app && (one.adoptedOn ?? node) === node) === true;
 
   const ofCluster = claimsIn(cluster);
-  const hasLevel5 = (cluster.data?.level ?? 0) >= 5;
   const proxies = findProxies(all, {
-    hasLevel5,
     usesWebPorts: ofCluster.some(({ port }) => port === 80 || port === 443),
   });
   // Without its entry, the next start of an app would drop the middlewares of the entry points from its routes.
@@ -91,7 +89,7 @@ export function arrange(projects: readonly HostProject[], setting: Setting): Arr
   const onHost = proxies
     .filter(({ programs }) => programs.some((one) => one.network === 'host' && !isTunnel(one)))
     .flatMap(({ subject }) => routePortsOf(subject.name));
-  const candidates = all.filter((one) => hasLevel5 && !isStaying(one) && !hasBegun(one.name));
+  const candidates = all.filter((one) => !isStaying(one) && !hasBegun(one.name));
   const moves = movesOf(
     candidates.toSorted((a, b) => a.obstacles.length - b.obstacles.length),
     [

@@ -25,8 +25,6 @@ export interface Proxy {
 interface Limits {
   /** The cluster has routes, or an app, at port 80 or 443. */
   readonly usesWebPorts: boolean;
-  /** Its nodes can keep ports. */
-  readonly hasLevel5: boolean;
 }
 
 /** These often serve just their own app. */
@@ -96,12 +94,7 @@ export function findProxies(all: readonly Subject[], limits: Limits): readonly P
   return current.map((proxy): Proxy => {
     const program = proxy.programs.find((one) => traefiks.includes(one));
     const traefik = program && readTraefik(program, [...programs.values()].flat());
-    const problem =
-      traefiks.length > 1
-        ? 'another Traefik reads the same labels'
-        : limits.hasLevel5
-          ? undefined
-          : 'the cluster is below feature level 5';
+    const problem = traefiks.length > 1 ? 'another Traefik reads the same labels' : undefined;
     return Object.assign(proxy, {
       traefik: traefik && { ...traefik, routes: problem ?? traefik.routes },
       stays: reasonToStay(proxy.programs, proxy.served, limits),

@@ -4,7 +4,7 @@ import { lookup } from 'node:dns';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { OrionClient } from '../../../../client/index.ts';
 import { systemClock } from '../../../../lib/clock.ts';
-import { isOrionError, messageOf, OrionError } from '../../../../lib/errors.ts';
+import { messageOf } from '../../../../lib/errors.ts';
 import { randomHex } from '../../../../lib/hash.ts';
 import { limits, MiB } from '../../../../lib/limits.ts';
 import { request } from '../../../../platform/net/request.ts';
@@ -35,10 +35,7 @@ interface RehearsalOptions {
 
 /** The id of the leader. Throws QUORUM_AT_RISK unless the cluster can do without it. */
 export async function dispensableLeader(client: OrionClient): Promise<string> {
-  const { cluster } = await client.stats().catch((error: unknown) => {
-    if (!isOrionError(error, 'NOT_FOUND')) throw error;
-    throw new OrionError('LEVEL_TOO_LOW', 'A peer runs an older release: upgrade all peers first.');
-  });
+  const { cluster } = await client.stats();
   requireSpareVoter(cluster);
   return cluster.self;
 }

@@ -29,7 +29,6 @@ export interface Planning {
   readonly lines: LiveLines;
   readonly draft: ComposeDraft;
   readonly facts: DataFacts;
-  readonly level: number;
   readonly nodes: readonly Node[];
   readonly localNodes: Cluster['localNodes'];
   readonly localNode: string | undefined;
@@ -91,15 +90,13 @@ export async function planOn(
   settings: Pick<DataReport, 'diskOf' | 'hasCopies'>,
   planning: Planning,
 ): Promise<ProtectionPlan> {
-  const { client, lines, draft, facts, level, localNodes, localNode, isMove } = planning;
+  const { client, lines, draft, facts, localNodes, localNode, isMove } = planning;
   const project = { ...draft, data: { ...draft.data, hasCopies: settings.hasCopies } };
   const candidates = [...candidatesOf(project, facts), ...anonymous.candidates].map((one) =>
     Object.assign({ disk: settings.diskOf(one.volume) }, one),
   );
   const ask = async (): Promise<Survey | undefined> =>
-    node === undefined
-      ? undefined
-      : surveyOn(client, node, surveyBodyOf(candidates, { facts, node, level }), lines);
+    node === undefined ? undefined : surveyOn(client, node, surveyBodyOf(candidates, { facts, node }), lines);
   const survey = (await asAdmin(planning, candidates, ask)) ?? emptySurvey;
   const isElsewhere = localNodes.kind !== 'all' && (node === undefined || node !== localNode);
   const hasFilesElsewhere = (path: string): boolean =>

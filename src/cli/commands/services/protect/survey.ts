@@ -29,7 +29,7 @@ export async function surveyOn(
   }
 }
 
-/** Undefined if the user is no admin, or if the node is down, gone or too old. */
+/** Undefined if the user is no admin, or if the node is down or gone. */
 export const surveyIfPossible = (
   client: OrionClient,
   node: string,
