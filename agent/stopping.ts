@@ -3,10 +3,9 @@
 import { join } from 'node:path';
 import { messageOf, OrionError } from '../src/lib/errors.ts';
 import { shutdownSignal } from '../src/lib/shutdown-signal.ts';
+import { until } from '../src/lib/until.ts';
 import { readLock } from './lock.ts';
 import { isAlive } from './runtimes/process/process-table.ts';
-
-const pollMs = 50;
 
 /**
  * Resolves with the agent's pid once it has exited, or undefined if none runs. With `services`, they stop too and the cluster
@@ -25,6 +24,6 @@ export async function stopAgent(
     const message = `process ${agent.pid} cannot be stopped (${messageOf(error)}): run this as its user`;
     throw new OrionError('FORBIDDEN', message, { cause: error });
   }
-  while (isAlive(agent)) await new Promise((resolve) => setTimeout(resolve, pollMs));
+  await until(() => !isAlive(agent));
   return agent.pid;
 }

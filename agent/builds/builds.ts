@@ -2,8 +2,8 @@
 
 import { appendFileSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../src/lib/errors.ts';
+import { until } from '../../src/lib/until.ts';
 import {
   type BuildOrder,
   type BuildProgress,
@@ -16,7 +16,6 @@ import type { ModuleHost } from '../module.ts';
 import { failureIf, type Launch, type ReplicaStep } from '../replicas/step.ts';
 import type { Builder, BuilderOptions } from './builder.ts';
 
-const pollMs = 50;
 const awaited = 'its image to be built';
 
 export class Builds implements Lifecycle {
@@ -87,7 +86,7 @@ export class Builds implements Lifecycle {
   async #wait(launch: Launch): Promise<void> {
     const { latest, isWanted } = launch;
     this.#waiting.set(latest().assignmentId, launch);
-    while (isWanted() && (latest().storedImage ?? latest().buildFailure) === undefined) await sleep(pollMs);
+    await until(() => !isWanted() || (latest().storedImage ?? latest().buildFailure) !== undefined);
     this.#waiting.delete(latest().assignmentId);
   }
 }

@@ -2,7 +2,8 @@
 
 import { existsSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { unrefClock } from '../../src/lib/clock.ts';
+import { sleep } from '../../src/lib/until.ts';
 import type { Workload } from '../../src/model/objects.ts';
 import type { GpuUsage, MachineFacts } from '../../src/model/scheduling/machine-facts.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
@@ -44,7 +45,7 @@ export class Machine {
 
   /** Also finds software that was installed since the last scan. */
   async look(): Promise<void> {
-    const gpus = Promise.race([this.#gpus.look(), sleep(driverMs, undefined, { ref: false })]);
+    const gpus = Promise.race([this.#gpus.look(), sleep(driverMs, { clock: unrefClock })]);
     this.#devices = listDevices();
     this.#hasGit = (process.env['PATH'] ?? '').split(delimiter).some((path) => existsSync(join(path, 'git')));
     [this.#disks] = await Promise.all([findDisks(), this.interpreters.search(), gpus]);

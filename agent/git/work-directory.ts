@@ -4,8 +4,8 @@
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { OrionError } from '../../src/lib/errors.ts';
+import { sleep } from '../../src/lib/until.ts';
 import { mebibytes } from '../../src/model/quantity.ts';
 import { removeTree } from '../../src/platform/fs/remove-tree.ts';
 import { bulkTool, tryRun } from '../../src/platform/process/run.ts';
@@ -50,7 +50,7 @@ export async function withWorkDirectory<T>(
 async function watchSize(work: string, signal: AbortSignal): Promise<never> {
   const { sizePollMs, workBytesMax } = gitLimits;
   for (;;) {
-    await sleep(sizePollMs, undefined, { signal });
+    await sleep(sizePollMs, { signal });
     // du fails if a file vanishes meanwhile, and still prints the sum.
     const { stdout } = await tryRun(['du', '-sk', work], { ...bulkTool, signal });
     if (Number.parseInt(stdout, 10) * 1_024 > workBytesMax)

@@ -1,8 +1,8 @@
 // Runs a hook's actions in order. Each is retried until it passes; one that runs out of retries fails the hook.
 
-import { setTimeout as pause } from 'node:timers/promises';
 import { backoffMs } from '../../src/lib/backoff.ts';
 import { limits } from '../../src/lib/limits.ts';
+import { sleep } from '../../src/lib/until.ts';
 import { type HookAction, hookDefaults, type HookEnd } from '../../src/model/services/hooks.ts';
 import type { Answer } from './command.ts';
 
@@ -54,7 +54,7 @@ async function runAction(
     const isLate = !answer.hasPassed && limit.aborted && !signal.aborted;
     const said = isLate ? { ...answer, words: `took longer than ${timeoutSeconds} s` } : answer;
     if (said.hasPassed || signal.aborted || tries > retries) return { answer: said, tries };
-    await pause(backoffMs(tries - 1, fraction(), retryMs), undefined, { signal }).catch(() => {});
+    await sleep(backoffMs(tries - 1, fraction(), retryMs), { signal }).catch(() => {});
     if (signal.aborted) return { answer: said, tries };
   }
 }

@@ -5,10 +5,10 @@
 // F3. A node that fails is skipped, and the leader names another source. The origin is the last one.
 
 import type { LookupFunction } from 'node:net';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { present } from '../../src/lib/assert.ts';
 import { isOrionError, messageOf } from '../../src/lib/errors.ts';
 import type { Log } from '../../src/lib/log.ts';
+import { sleep } from '../../src/lib/until.ts';
 import type { FileSource, WantedFile } from '../../src/protocol/agent/named-files.ts';
 import type { NodeTransport } from '../network/node-transport.ts';
 import { fileLimits } from './limits.ts';
@@ -55,7 +55,7 @@ export class Fetch {
       const source = await askLeader();
       if (source?.kind === 'missing') throw new Error(this.#missingText(source.offline));
       if (source === undefined || source.kind === 'wait') {
-        await sleep(retryMs, undefined, { signal });
+        await sleep(retryMs, { signal });
         continue;
       }
       this.#usesOrigin = source.kind === 'origin';
@@ -96,7 +96,7 @@ export class Fetch {
         failures = transfer.offset > offset ? 0 : failures + 1;
         if (failures === fileLimits.attemptsMax)
           throw new Error(`${activity} failed: ${messageOf(error)}`, { cause: error });
-        await sleep(this.#options.retryMs * failures, undefined, { signal });
+        await sleep(this.#options.retryMs * failures, { signal });
       }
     }
   }

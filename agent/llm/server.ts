@@ -5,7 +5,7 @@ import { type FileHandle, open } from 'node:fs/promises';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { pipeline } from 'node:stream/promises';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { sleep } from '../../src/lib/until.ts';
 import { fileLimits } from './limits.ts';
 import type { FileStore } from './store.ts';
 import type { Transfer } from './transfer.ts';

@@ -11,11 +11,12 @@
 import * as fs from 'node:fs';
 import type * as net from 'node:net';
 import { basename } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { backoffMs } from '../../src/lib/backoff.ts';
+import { unrefClock } from '../../src/lib/clock.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import { proxyLimits } from '../../src/lib/limits.ts';
 import type { Log } from '../../src/lib/log.ts';
+import { sleep } from '../../src/lib/until.ts';
 import { parseTolerant } from '../../src/model/capabilities.ts';
 import { namesIn } from '../../src/platform/fs/directories.ts';
 import { helperPath } from '../../src/platform/helper-programs.ts';
@@ -132,7 +133,7 @@ export class ProxyLink {
     write(socket, { type: 'detach' });
     socket.end();
     socket.resume();
-    await Promise.race([closed, sleep(leaveMs, undefined, { ref: false })]);
+    await Promise.race([closed, sleep(leaveMs, { clock: unrefClock })]);
     socket.destroy();
     if (soleSocketOf(path) !== undefined) return;
     const log = proxyLogOf(path);
@@ -156,7 +157,7 @@ export class ProxyLink {
       }
       if (performance.now() - sinceMs > stableMs) failures = 0;
       const delayMs = failures === 0 ? 0 : backoffMs(failures - 1, this.#options.fraction(), pauseMs);
-      await sleep(delayMs, undefined, { signal: closing }).catch(() => {});
+      await sleep(delayMs, { signal: closing }).catch(() => {});
     }
   }
 
@@ -208,7 +209,7 @@ export class ProxyLink {
         await killProxies(proxies, log);
         return this.#start(closing);
       }
-      await sleep(restorePollMs, undefined, { ref: false });
+      await sleep(restorePollMs, { clock: unrefClock });
     }
     return undefined;
   }
@@ -232,7 +233,7 @@ export class ProxyLink {
       const socket = await connectTo(soleSocketOf(path), this.#uid);
       if (socket !== undefined) return socket;
       if (proxy.failure() !== undefined) throw new Error(proxy.failure());
-      await sleep(pollMs, undefined, { ref: false });
+      await sleep(pollMs, { clock: unrefClock });
     }
     if (closing.aborted) return undefined;
     throw new Error(`it did not answer within ${startMs / 1_000} s; ${proxy.lastLine()}`);

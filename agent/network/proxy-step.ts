@@ -1,7 +1,7 @@
 // Waits until the machine has the names of services, and the node's proxy serves those that a replica depends on. On a new node,
 // the proxy may be starting at the same time.
 
-import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '../../src/lib/until.ts';
 import { routedUrl } from '../../src/model/network/service-address.ts';
 import { isListening } from '../../src/platform/net/sockets.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
@@ -10,7 +10,6 @@ import type { ServiceNames } from './names/service-names.ts';
 
 /** After this long the replica starts anyway. The proxy reports what it cannot serve. */
 const patienceMs = 15_000;
-const pauseMs = 20;
 
 /**
  * Whether this replica proves that its cluster uses names. Its assignment may arrive before the row that says so. Attempts of
@@ -64,8 +63,7 @@ export async function untilReady(
   isReady: () => boolean | Promise<boolean>,
   isWanted: () => boolean,
 ): Promise<void> {
-  const endMs = performance.now() + patienceMs;
-  while (isWanted() && !(await isReady()) && performance.now() < endMs) await sleep(pauseMs);
+  await until(() => !isWanted() || isReady(), { timeoutMs: patienceMs, everyMs: 20 });
 }
 
 async function areReached(urls: readonly string[]): Promise<boolean> {

@@ -2,8 +2,9 @@
 // neither keys nor secrets.
 
 import type { Socket } from 'node:net';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { unrefClock } from '../../src/lib/clock.ts';
 import { randomHex } from '../../src/lib/hash.ts';
+import { sleep } from '../../src/lib/until.ts';
 import { helperPath } from '../../src/platform/helper-programs.ts';
 import { soleSocketOf } from '../../src/platform/net/sole-socket.ts';
 import type { ProxyProcess } from '../../src/platform/process/proxy-processes.ts';
@@ -41,11 +42,11 @@ export async function takeOver(
     let channel: Socket | undefined;
     for (let waitedMs = 0; channel === undefined; waitedMs += pollMs) {
       if (link.destroyed || waitedMs > courierMs) throw new Error('it did not hand over its sockets');
-      await sleep(pollMs, undefined, { ref: false });
+      await sleep(pollMs, { clock: unrefClock });
       channel = await connectTo(courierSocketOf(path), uid);
     }
     await start(channel);
-    await Promise.race([released, sleep(releaseMs, undefined, { ref: false })]);
+    await Promise.race([released, sleep(releaseMs, { clock: unrefClock })]);
   } finally {
     link.destroy();
   }

@@ -12,11 +12,11 @@
 // V9. A held replica gets its files and its image, and then waits until the leader releases it.
 // V10. Replicas that stop together do so in the reverse order of their dependencies (stop-order.ts).
 
-import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { backoffMs } from '../../src/lib/backoff.ts';
 import { systemClock } from '../../src/lib/clock.ts';
 import { messageOf } from '../../src/lib/errors.ts';
+import { sleep } from '../../src/lib/until.ts';
 import { sharesLoopback } from '../../src/model/network/client-source.ts';
 import { proxyProtocolPorts } from '../../src/model/network/published-ports.ts';
 import { exposedPortsOf } from '../../src/model/network/shared-networks.ts';

@@ -1,6 +1,6 @@
 // Replica steps that the workload's runtime carries out.
 
-import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '../../src/lib/until.ts';
 import { failureIf, type ReplicaStep } from '../replicas/step.ts';
 import type { Runtimes } from './runtimes.ts';
 
@@ -20,15 +20,13 @@ export const imageStep = (runtimes: Runtimes): ReplicaStep => ({
   },
 });
 
-const pollMs = 100;
-
 /** Waits for the containers whose namespaces it shares. */
 export const namespaceStep = (runtimes: Runtimes): ReplicaStep => ({
   name: 'namespaces',
   run({ replica: { assigned }, isWanted, waitFor }) {
     const awaited = (): string | undefined => runtimes[assigned.workload.runtime].startBlocker?.(assigned);
     const wait = async (): Promise<void> => {
-      while (awaited() !== undefined && isWanted()) await sleep(pollMs);
+      await until(() => awaited() === undefined || !isWanted());
     };
     const what = awaited();
     return what === undefined ? undefined : waitFor(what, wait());

@@ -11,9 +11,10 @@
 import { once } from 'node:events';
 import { rmSync } from 'node:fs';
 import type { LookupFunction } from 'node:net';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { unrefClock } from '../../src/lib/clock.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import type { Log } from '../../src/lib/log.ts';
+import { sleep } from '../../src/lib/until.ts';
 import type { TakeoverReply } from '../../src/model/takeover-schema.ts';
 import { type Relation, relationOf, type SignedTakeover, type Takeover } from '../../src/model/takeover.ts';
 import type { CredentialFile } from '../../src/platform/pki/credentials.ts';
@@ -122,12 +123,10 @@ export class Side {
       }),
     );
     void replies.then(() => (this.#asking = undefined));
-    this.#asking = Promise.race([replies, sleep(timing.takeoverWaitMs, undefined, { ref: false })]).then(
-      () => {
-        isHolding = false;
-        for (const signed of offersIn(held)) this.#onOffer(signed);
-      },
-    );
+    this.#asking = Promise.race([replies, sleep(timing.takeoverWaitMs, { clock: unrefClock })]).then(() => {
+      isHolding = false;
+      for (const signed of offersIn(held)) this.#onOffer(signed);
+    });
     return this.#asking;
   }
 

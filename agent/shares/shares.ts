@@ -10,8 +10,8 @@
 
 import { lstatSync, readlinkSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { isErrno, silentCode } from '../../src/lib/errors.ts';
+import { sleep } from '../../src/lib/until.ts';
 import { readDiskSpace, readDiskSpaceSync } from '../../src/platform/fs/disk-space.ts';
 import { mayHang, readMountTable } from '../../src/platform/fs/mount-table.ts';
 import { readOr } from '../../src/platform/process/proc-files.ts';

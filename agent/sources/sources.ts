@@ -7,8 +7,8 @@
 
 import { once } from 'node:events';
 import { createReadStream, mkdirSync, rmSync, statSync } from 'node:fs';
-import { setTimeout as pause } from 'node:timers/promises';
 import { isErrno, messageOf } from '../../src/lib/errors.ts';
+import { sleep } from '../../src/lib/until.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { whileWanted } from '../deadline.ts';
 import { buildVariable, endLeft } from '../hooks/left-programs.ts';
@@ -119,7 +119,7 @@ export class Sources implements Lifecycle {
     const { directory } = this.#versions;
     const archive = this.#versions.archiveOf(version);
     try {
-      while (this.#working.size >= sourceLimits.preparedMax) await pause(pollMs, undefined, { signal });
+      while (this.#working.size >= sourceLimits.preparedMax) await sleep(pollMs, { signal });
     } catch {
       return undefined;
     }

@@ -5,13 +5,13 @@
 // include the output of the service, so the caller must mask its secrets.
 
 import type { Clock } from '../../src/lib/clock.ts';
+import { sleep } from '../../src/lib/until.ts';
 import { type Check, checkDefaults, startSecondsDefault } from '../../src/model/services/health.ts';
 import { helperPath } from '../../src/platform/helper-programs.ts';
 import { readOr } from '../../src/platform/process/proc-files.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { runProgram } from '../runtimes/process/program.ts';
 import type { BesideEnd, Isolated, IsolateOptions } from '../runtimes/runtime.ts';
-import { sleep } from './sleep.ts';
 
 export interface CheckOptions extends IsolateOptions {
   readonly clock: Clock;
@@ -101,7 +101,7 @@ async function repeat(
     if (exit !== undefined || attempt === undefined || end?.hasSucceeded !== false) return exit;
     const problem = describeEnd(`${attempt.subject} of ${assigned.service}`, end);
     if (hasStarted || isLate()) return withOutput(problem, assigned, isolated);
-    await sleep(clock, retryMs, signal);
+    await sleep(retryMs, { clock, signal });
   }
 }
 
@@ -111,13 +111,13 @@ export async function awaitPort(
   { assigned, clock, signal }: CheckOptions,
   { ports, isRequired, isLate }: PortWait,
 ): Promise<string | undefined> {
-  if (ports.length === 0) await sleep(clock, uncheckedMs, signal);
+  if (ports.length === 0) await sleep(uncheckedMs, { clock, signal });
   for (;;) {
     const isOpen = ports.length === 0 || listeningPorts(isolated).some((port) => ports.includes(port));
     const exit = await describeExit(isolated, assigned);
     if (exit !== undefined || isOpen) return exit;
     if (isLate()) break;
-    await sleep(clock, retryMs, signal);
+    await sleep(retryMs, { clock, signal });
   }
   const problem = `${assigned.service} does not listen on port ${ports.join(' or ')}, as the running version does`;
   return isRequired ? withOutput(problem, assigned, isolated) : undefined;
@@ -186,7 +186,7 @@ async function runOnce({ start, timeoutMs }: Attempt, { clock, signal }: CheckOp
   try {
     return await Promise.race([
       ended,
-      sleep(clock, timeoutMs, AbortSignal.any([signal, over.signal])).then(() => late),
+      sleep(timeoutMs, { clock, signal: AbortSignal.any([signal, over.signal]) }).then(() => late),
     ]);
   } finally {
     over.abort();

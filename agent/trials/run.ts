@@ -13,6 +13,7 @@
 
 import { messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
+import { sleep, until } from '../../src/lib/until.ts';
 import { joinedServiceOf, joinedServicesOf } from '../../src/model/services/container-options.ts';
 import type { Mount } from '../../src/model/services/container-schema.ts';
 import { rolloutDefaults } from '../../src/model/services/rollout-policy.ts';
@@ -36,7 +37,6 @@ import {
 import { SidecarFailure, TrialFailure } from './failure.ts';
 import { createVolumes, prepareService, type Purpose, type TrialParts } from './preparation.ts';
 import { needsInternet, networkProblem, sidecarKindOf } from './sidecars.ts';
-import { sleep } from './sleep.ts';
 import { stopCleanly } from './stopping.ts';
 
 /** What the control run has shown about each service, for comparison with its new image. */
@@ -69,7 +69,6 @@ interface Member extends TrialService {
   restarts: number;
 }
 
-const pollMs = 500;
 const restartMs = 2_000;
 /** After this many restarts, a service no longer counts as starting (R3). */
 const restartsMax = 10;
@@ -177,7 +176,7 @@ export class TrialRun {
         elapsedMs() < this.#readyDeadlineMs(member, isolated) &&
         (await isolated.endOf()) !== undefined;
       if (!mayRestart) throw await this.#classifyFailure(member, problem);
-      await sleep(this.#parts.clock, restartMs, this.#signal); // R3
+      await sleep(restartMs, { clock: this.#parts.clock, signal: this.#signal }); // R3
       member.isolated = undefined;
       await isolated.stop();
     }
@@ -231,15 +230,15 @@ export class TrialRun {
     const { purpose, baseline } = this.#options;
     if (purpose === 'restore' && this.#members.length === 1 && member.commands.length > 0) return undefined;
     const { assigned } = member.options;
-    const until = (limitMs: number): Promise<string | undefined> =>
+    const awaitReady = (limitMs: number): Promise<string | undefined> =>
       healthCheckFor(isolated, assigned) === undefined
         ? this.#awaitUnchecked(member, isolated, (ms) => elapsedMs() > Math.min(ms, limitMs))
         : awaitCheck(isolated, member.options, () => elapsedMs() > limitMs);
     const deadlineMs = this.#readyDeadlineMs(member, isolated);
     const kind = baseline === undefined ? sidecarKindOf(member, this.#services) : undefined;
-    let problem = await until(kind === undefined ? deadlineMs : sidecarMs[kind]);
+    let problem = await awaitReady(kind === undefined ? deadlineMs : sidecarMs[kind]);
     if (problem !== undefined && kind !== undefined && !this.#needsInternet(member, problem))
-      problem = await until(deadlineMs);
+      problem = await awaitReady(deadlineMs);
     return problem === undefined || (await this.#hasCompleted(member)) ? undefined : problem;
   }
 
@@ -275,11 +274,13 @@ export class TrialRun {
 
   async #awaitStep({ name, options }: Member, isolated: Isolated): Promise<string | undefined> {
     const { clock } = this.#parts;
-    for (const endMs = clock.monotonicMs() + stepMs; clock.monotonicMs() < endMs;) {
-      const end = await isolated.endOf();
-      if (end !== undefined) return end.hasSucceeded ? undefined : describeEnd(`the step ${name}`, end);
-      await sleep(clock, pollMs, this.#signal);
-    }
+    const end = await until(() => isolated.endOf(), {
+      clock,
+      signal: this.#signal,
+      timeoutMs: stepMs,
+      everyMs: 500,
+    });
+    if (end !== undefined) return end.hasSucceeded ? undefined : describeEnd(`the step ${name}`, end);
     return withOutput(
       `the step ${name} did not end within ${stepMs / 60_000} minutes`,
       options.assigned,
@@ -305,7 +306,7 @@ export class TrialRun {
   async #assertSteady(): Promise<void> {
     const { clock } = this.#parts;
     for (const endMs = clock.monotonicMs() + (this.#options.steadyMs ?? 0); clock.monotonicMs() < endMs;) {
-      await sleep(clock, steadyPollMs, this.#signal);
+      await sleep(steadyPollMs, { clock, signal: this.#signal });
       for (const member of this.#members) {
         const { name, isolated, options } = member;
         await this.#assertRuns(member);

@@ -6,6 +6,7 @@
 import { createRequire } from 'node:module';
 import { ReadStream } from 'node:tty';
 import { messageOf } from '../../src/lib/errors.ts';
+import { sleep } from '../../src/lib/until.ts';
 import { trySignal } from '../../src/platform/process/signals.ts';
 import type { TerminalSize } from '../../src/protocol/agent/tunnel.ts';
 import { agentLimits } from '../limits.ts';
@@ -94,7 +95,7 @@ function start({
     signal = () => {};
     // Its processes in the background may have the terminal open for ever.
     while (!terminal.destroyed && performance.now() - readMs < agentLimits.tunnelRestMs) {
-      await Promise.race([closed, new Promise((resolve) => setTimeout(resolve, agentLimits.tunnelRestMs))]);
+      await Promise.race([closed, sleep(agentLimits.tunnelRestMs)]);
     }
     process.send?.({ kind: 'ended', code } satisfies FromTerminal, () => process.exit());
   };

@@ -2,8 +2,8 @@
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { rootCertificates } from 'node:tls';
+import { sleep } from '../../src/lib/until.ts';
 import { parseImageName } from '../../src/model/services/image-name.ts';
 import { namesIn } from '../../src/platform/fs/directories.ts';
 import { serveHelper } from '../../src/platform/process/serve-helper.ts';

@@ -3,9 +3,9 @@
 
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { present } from '../../src/lib/assert.ts';
 import { messageOf } from '../../src/lib/errors.ts';
+import { sleep } from '../../src/lib/until.ts';
 import { switchMs } from '../../src/model/upgrade.ts';
 import { readOr } from '../../src/platform/process/proc-files.ts';
 import { quickTool, runSync } from '../../src/platform/process/run.ts';

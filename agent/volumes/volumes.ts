@@ -20,9 +20,9 @@
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { isInconclusive, isOrionError, messageOf } from '../../src/lib/errors.ts';
+import { until } from '../../src/lib/until.ts';
 import { imageVolumeLimits, uncoveredPaths } from '../../src/model/services/image-volumes.ts';
 import type {
   VolumeClaim,
@@ -42,13 +42,6 @@ import { isEmpty, type VolumeDirectories } from './directories.ts';
 import type { VolumeReconciler } from './orders/reconciler.ts';
 import { markerName } from './paths.ts';
 import { seed, type Seeder, seedLate } from './seeding.ts';
-
-/** How often a waiting replica looks at its assignment. */
-const pollMs = 50;
-
-async function pollWhile(holds: () => boolean): Promise<void> {
-  while (holds()) await sleep(pollMs);
-}
 
 interface VolumesOptions extends ModuleHost {
   readonly reconciler: VolumeReconciler;
@@ -134,7 +127,10 @@ export class Volumes implements Lifecycle {
     if (isWaiting()) {
       this.#wantedPaths.set(assignmentId, paths);
       this.#report();
-      await launch.waitFor('the volumes of its image', pollWhile(isWaiting));
+      await launch.waitFor(
+        'the volumes of its image',
+        until(() => !isWaiting()),
+      );
       this.#wantedPaths.delete(assignmentId);
     }
     launch.replica = { ...launch.replica, assigned: launch.latest() };
@@ -238,7 +234,7 @@ export class Volumes implements Lifecycle {
       if (this.#admitted.has(launch.latest().assignmentId)) this.#endAdmission(launch.latest());
       await launch.waitFor(
         what,
-        pollWhile(() => awaited() === what),
+        until(() => awaited() !== what),
       );
     }
   }
@@ -255,7 +251,7 @@ export class Volumes implements Lifecycle {
       user,
     };
     const claimNow = (): VolumeClaim | undefined => launch.latest().volumes?.find((one) => one.name === name);
-    const waitWhile = (holds: () => boolean): Promise<void> => pollWhile(() => launch.isWanted() && holds());
+    const waitWhile = (holds: () => boolean): Promise<unknown> => until(() => !launch.isWanted() || !holds());
     while (launch.isWanted()) {
       const claim = claimNow();
       if (claim === undefined)

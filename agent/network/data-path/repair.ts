@@ -3,9 +3,10 @@
 // F1. orion's tables come first, because they close what the engine's rules open.
 // F2. Nothing is restored while the ruleset still changes: a firewall may be in the middle of its reload, or the engine of its own repair.
 
-import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
+import { unrefClock } from '../../../src/lib/clock.ts';
 import { messageOf } from '../../../src/lib/errors.ts';
+import { sleep } from '../../../src/lib/until.ts';
 import { agentLimits } from '../../limits.ts';
 import type { ModuleHost } from '../../module.ts';
 import { type BridgePort, type EngineRules, listBridgePorts } from './bridge-ports.ts';
@@ -53,7 +54,7 @@ export class FirewallRepair {
       this.#failure = undefined;
       return state;
     }
-    await sleep(agentLimits.firewallSettleMs, undefined, { ref: false });
+    await sleep(agentLimits.firewallSettleMs, { clock: unrefClock });
     if (!isDeepStrictEqual({ ...(await readRuleset()), own: ruleset.own }, ruleset)) return undefined; // F2
     await runtimes.container.protectNetworks(); // F1: a second flush may have followed.
     const failure = await loss.restore().then(() => undefined, messageOf);

@@ -6,16 +6,14 @@
 import { spawn } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { isErrno } from '../../../src/lib/errors.ts';
 import { hash128 } from '../../../src/lib/hash.ts';
+import { until } from '../../../src/lib/until.ts';
 import { removeTreeSync } from '../../../src/platform/fs/remove-tree.ts';
 import { readOr } from '../../../src/platform/process/proc-files.ts';
 import { run } from '../../../src/platform/process/run.ts';
 import { agentLimits } from '../../limits.ts';
 import { outputOf, toolOptions } from '../tools.ts';
-
-const pollMs = 20;
 
 export class HeldTable {
   readonly name: string;
@@ -50,13 +48,12 @@ export class HeldTable {
     if (!this.hasOwner) await this.#startOwner();
     this.#send('include "./rules"\n');
     // The owner confirms nothing, but reports an error.
-    const endMs = performance.now() + agentLimits.namesCommandMs;
-    while (!(await this.#hasChain(stamp))) {
-      const error = /Error: (.*)/.exec(readOr(output))?.[1];
-      if (error !== undefined || performance.now() > endMs)
-        throw new Error(`nft failed: ${error ?? 'it does not respond'}`);
-      await sleep(pollMs);
-    }
+    const readError = (): string | undefined => /Error: (.*)/.exec(readOr(output))?.[1];
+    const outcome = await until(async () => (await this.#hasChain(stamp)) || readError(), {
+      timeoutMs: agentLimits.namesCommandMs,
+      everyMs: 20,
+    });
+    if (outcome !== true) throw new Error(`nft failed: ${outcome ?? 'it does not respond'}`);
   }
 
   remove(): void {

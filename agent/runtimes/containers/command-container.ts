@@ -2,8 +2,9 @@
 
 import * as fs from 'node:fs';
 import type { Readable } from 'node:stream';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { unrefClock } from '../../../src/lib/clock.ts';
 import { limits } from '../../../src/lib/limits.ts';
+import { sleep } from '../../../src/lib/until.ts';
 import type { Engine } from '../../../src/platform/engine/engine.ts';
 import { type Answer, failed } from '../../hooks/command.ts';
 import { Frames } from './frames.ts';
@@ -75,7 +76,7 @@ async function copyOutput(
   // Podman 4.3 follows for ever if the container ended just before: the rest is read without following.
   const stuck = new AbortController();
   const giveUp = (): void => stuck.abort();
-  ended.then(() => sleep(lateMs, undefined, { ref: false })).then(giveUp, giveUp);
+  ended.then(() => sleep(lateMs, { clock: unrefClock })).then(giveUp, giveUp);
   try {
     await copy(await engine.open({ path: `${path}&follow=1`, signal: stuck.signal }));
   } catch (error) {

@@ -2,8 +2,9 @@
 
 import * as fs from 'node:fs';
 import { text } from 'node:stream/consumers';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { unrefClock } from '../../../src/lib/clock.ts';
 import { hash128, randomHex } from '../../../src/lib/hash.ts';
+import { sleep, until } from '../../../src/lib/until.ts';
 import { jobNameOf } from '../../../src/model/jobs/jobs.ts';
 import { joinedServicesOf, tmpfsOf } from '../../../src/model/services/container-options.ts';
 import { withSubstitutedCommand } from '../../../src/model/services/substitution.ts';
@@ -66,9 +67,8 @@ import { shareVolumesOf } from './share-volumes.ts';
 /** C4: higher than any Linux pid. */
 const endedPid = 2 ** 22;
 const retryMs = 1_000;
-/** How late an engine may notice a container's exit, and how often it is polled meanwhile. */
+/** How late an engine may notice a container's exit. */
 const lateMs = 5_000;
-const pollMs = 50;
 const endedStates = new Set(['exited', 'stopped', 'removing', 'dead']);
 
 interface Made {
@@ -336,7 +336,7 @@ export class Containers {
         return;
       } catch (error) {
         if (!(error instanceof EngineGone)) return; // It has already exited.
-        await sleep(retryMs, undefined, { ref: false });
+        await sleep(retryMs, { clock: unrefClock });
       }
     }
   }
@@ -393,7 +393,7 @@ export class Containers {
   /** For a replica from an earlier boot. Its app usually starts again soon, and creating a network costs as much as a start. */
   async keepNetwork({ workload: { app } }: Assigned): Promise<void> {
     if (app === undefined) return;
-    await this.#networks.hold(app, () => sleep(agentLimits.bootNetworkMs, undefined, { ref: false }));
+    await this.#networks.hold(app, () => sleep(agentLimits.bootNetworkMs, { clock: unrefClock }));
     this.#networkRemoval.request();
   }
 
@@ -731,19 +731,17 @@ export class Containers {
 
   async #identify({ assignmentId }: Assigned, container: string): Promise<Handle> {
     const mark = String(markOf(this.#options.agentId, assignmentId));
-    const endMs = performance.now() + lateMs;
-    for (;;) {
+    const find = async (): Promise<Handle | undefined> => {
       const { Pid, Running } = (await this.#stateOf(container)).State;
       if (!Running || Pid === 0) return endedHandle(container);
       const handle = identify(Pid);
-      if (handle !== undefined && readMark(Pid) === mark) return handle;
-      if (performance.now() > endMs) {
-        throw new Error(
-          'the container engine runs its containers elsewhere: orion needs one on the machine of the agent',
-        );
-      }
-      await sleep(pollMs); // It may have exited before the engine noticed.
-    }
+      return handle !== undefined && readMark(Pid) === mark ? handle : undefined;
+    };
+    const found = await until(find, { timeoutMs: lateMs }); // It may have exited before the engine noticed.
+    if (found !== undefined) return found;
+    throw new Error(
+      'the container engine runs its containers elsewhere: orion needs one on the machine of the agent',
+    );
   }
 
   /** Nothing is created or removed before this has succeeded once. */

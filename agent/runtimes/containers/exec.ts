@@ -1,8 +1,8 @@
 // Runs extra programs in a container: health checks and `orion exec`.
 
 import { type Duplex, PassThrough } from 'node:stream';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../../src/lib/errors.ts';
+import { sleep } from '../../../src/lib/until.ts';
 import { type Engine, EngineGone } from '../../../src/platform/engine/engine.ts';
 import { writeTo } from '../../../src/platform/tunnels/frame-socket.ts';
 import type { TerminalSize } from '../../../src/protocol/agent/tunnel.ts';

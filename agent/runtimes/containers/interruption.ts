@@ -3,8 +3,9 @@
 
 import { existsSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { unrefClock } from '../../../src/lib/clock.ts';
 import { parseJson } from '../../../src/lib/json.ts';
+import { sleep } from '../../../src/lib/until.ts';
 import { type Engine, EngineError, isPodmanBefore } from '../../../src/platform/engine/engine.ts';
 import { tryRun } from '../../../src/platform/process/run.ts';
 
@@ -54,7 +55,7 @@ async function didPodmanStop(engine: Engine, container: string): Promise<boolean
     engine.ask<PodmanContainer>({ path: `/v4.0.0/libpod/containers/${container}/json` });
   let { State } = await inspect();
   if (Date.parse(State.FinishedAt) - Date.parse(State.StartedAt) >= shortRunMs) {
-    await sleep(podmanEventsMs, undefined, { ref: false });
+    await sleep(podmanEventsMs, { clock: unrefClock });
     ({ State } = await inspect());
   }
   if (State.StoppedByUser === true) return true;

@@ -2,8 +2,9 @@
 //
 // The engine's wait endpoint is not used, because Podman 4.3 spends a thirtieth of a core on each container that is waited for.
 
-import { setTimeout as sleep } from 'node:timers/promises';
+import { unrefClock } from '../../../src/lib/clock.ts';
 import { isErrno } from '../../../src/lib/errors.ts';
+import { sleep } from '../../../src/lib/until.ts';
 import { isFinalCrash } from '../../../src/model/services/replica.ts';
 import { type Engine, isStatus } from '../../../src/platform/engine/engine.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
@@ -161,7 +162,7 @@ export class LiveContainer {
       } catch (error) {
         if (isStatus(error, 404) || isErrno(error, 'ENOENT')) return undefined; // The container was removed externally.
       }
-      await sleep(pollMs, undefined, { ref: false });
+      await sleep(pollMs, { clock: unrefClock });
     }
     return undefined;
   }

@@ -4,7 +4,8 @@
 // L2. The engine's buffer is bounded (container-body.ts). If a container exceeds it while no agent runs, the oldest output is
 //     lost.
 
-import { setTimeout as sleep } from 'node:timers/promises';
+import { unrefClock } from '../../../src/lib/clock.ts';
+import { sleep } from '../../../src/lib/until.ts';
 import { isStatus, type Engine } from '../../../src/platform/engine/engine.ts';
 import { type Batch, entriesOfFile, entriesOfStream, type Entry } from './log-entries.ts';
 import { type LogPosition, LogPositionFile } from './log-position.ts';
@@ -64,7 +65,7 @@ export class LogCopy {
         if (isStatus(error, 404)) return; // The container was removed externally.
       }
       // The container or the engine has exited, or the disk is full.
-      if (!signal.aborted) await sleep(retryMs, undefined, { signal, ref: false }).catch(() => {});
+      if (!signal.aborted) await sleep(retryMs, { signal, clock: unrefClock }).catch(() => {});
     }
   }
 

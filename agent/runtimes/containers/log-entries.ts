@@ -6,7 +6,8 @@
 import { statSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import type { Readable } from 'node:stream';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { unrefClock } from '../../../src/lib/clock.ts';
+import { sleep } from '../../../src/lib/until.ts';
 import { Frames } from './frames.ts';
 
 export interface Entry {
@@ -110,7 +111,7 @@ export async function* entriesOfFile(
  */
 async function untilChanged(path: string, end: FilePlace, signal: AbortSignal): Promise<void> {
   for (;;) {
-    await sleep(pollMs - (Date.now() % pollMs), undefined, { signal, ref: false });
+    await sleep(pollMs - (Date.now() % pollMs), { signal, clock: unrefClock });
     const { ino, size } = statSync(path);
     if (ino !== end.inode || size !== end.offset) return;
   }

@@ -4,7 +4,7 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '../../../src/lib/until.ts';
 import type { Workload } from '../../../src/model/objects.ts';
 import { mebibytes } from '../../../src/model/quantity.ts';
 import { describeOomKill } from '../../../src/model/services/oom.ts';
@@ -67,9 +67,6 @@ import { RepeatedProgram, type RepeatedProgramOptions } from './repeated-program
 import { openSandbox } from './sandbox.ts';
 import { beginRecording, isRecorded, readSent, recording } from './sent-messages.ts';
 import { beginRun, pipePathOf, readRun, type Run, userFileOf } from './shim.ts';
-
-/** Interval for polling a relay that is writing a process's last output. */
-const flushPollMs = 2;
 
 const withoutCgroup = { cpu: 'has no effect', memory: 'is only checked every few seconds' } as const;
 
@@ -319,9 +316,8 @@ export class ProcessRuntime implements Runtime {
   async flushLogs({ assignmentId }: Assigned, timeoutMs: number): Promise<void> {
     const relay = this.#runOf(assignmentId)?.relay;
     const killed = this.#killed.get(assignmentId) ?? [];
-    const deadline = performance.now() + timeoutMs;
     const isEnding = (): boolean => (relay !== undefined && isAlive(relay)) || !killed.every(isReaped);
-    while (isEnding() && performance.now() < deadline) await sleep(flushPollMs);
+    await until(() => !isEnding(), { timeoutMs, everyMs: 2 });
     this.#killed.delete(assignmentId);
   }
 

@@ -1,7 +1,8 @@
 // Runs slow measurements, such as `du`, in the background of a survey. A request waits briefly for the
 // result. If that is not ready, the client repeats the request, and joins the same measurement.
 
-import { setTimeout as sleep } from 'node:timers/promises';
+import { unrefClock } from '../../../src/lib/clock.ts';
+import { sleep } from '../../../src/lib/until.ts';
 
 /** How long a request waits for a result. */
 export const waitMs = 3_000;
@@ -29,7 +30,7 @@ export class Measurements<Result> {
   ): Promise<Result | undefined> {
     const { result, expiry } = this.#running.get(key) ?? this.#start(key, measure);
     expiry.refresh();
-    const found = await Promise.race([result, sleep(waitMs, undefined, { ref: false })]);
+    const found = await Promise.race([result, sleep(waitMs, { clock: unrefClock })]);
     if (found !== undefined && !this.#isKept) {
       clearTimeout(expiry);
       this.#running.delete(key);

@@ -22,9 +22,9 @@
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { present } from '../../../src/lib/assert.ts';
 import { isOrionError, OrionError } from '../../../src/lib/errors.ts';
+import { sleep } from '../../../src/lib/until.ts';
 import type { CopyMethod } from '../../../src/model/volumes/status-schema.ts';
 import { syncFileSystem } from '../../file-systems/operations.ts';
 import { clockReading, uptimeWithin } from '../clocks.ts';
@@ -244,7 +244,7 @@ class Capture {
   async #awaitLargeFiles(scanStart: ScanStart): Promise<boolean> {
     const { waitMs } = await this.#surveyLargeFiles(scanStart);
     if (waitMs === 0) return false;
-    await sleep(waitMs + copierLimits.tickMs, undefined, { signal: this.#work.signal }).catch(() =>
+    await sleep(waitMs + copierLimits.tickMs, { signal: this.#work.signal }).catch(() =>
       this.#work.throwIfEnded(),
     );
     const { youngBytes, otherBytes } = await this.#surveyLargeFiles(scanStart);

@@ -4,9 +4,10 @@
 // The engine calls the file system synchronously, which takes a fraction of the CPU time of the thread pool.
 // So each loop calls `yield`.
 
-import { setImmediate, setTimeout } from 'node:timers/promises';
+import { setImmediate } from 'node:timers/promises';
 import { isErrno, OrionError } from '../../../src/lib/errors.ts';
 import { MiB } from '../../../src/lib/limits.ts';
+import { sleep } from '../../../src/lib/until.ts';
 import { readDiskSpaceSync } from '../../../src/platform/fs/disk-space.ts';
 import { copierLimits } from './limits.ts';
 
@@ -136,6 +137,6 @@ export function rateLimit(bytesPerSecond: number, signal?: AbortSignal): (bytes:
   return async (bytes) => {
     const nowMs = performance.now();
     dueMs = Math.max(dueMs, nowMs - copierLimits.sliceMs) + (bytes / bytesPerSecond) * 1_000;
-    if (dueMs - nowMs > copierLimits.sliceMs) await setTimeout(dueMs - nowMs, undefined, { signal });
+    if (dueMs - nowMs > copierLimits.sliceMs) await sleep(dueMs - nowMs, { signal });
   };
 }

@@ -10,11 +10,11 @@
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
 import { present } from '../../../src/lib/assert.ts';
 import { messageOf } from '../../../src/lib/errors.ts';
 import { MiB } from '../../../src/lib/limits.ts';
+import { sleep } from '../../../src/lib/until.ts';
 import { mebibytes } from '../../../src/model/quantity.ts';
 import { weaknessCharsMax } from '../../../src/model/volumes/mirrors.ts';
 import { readDiskSpaceSync } from '../../../src/platform/fs/disk-space.ts';

@@ -10,9 +10,10 @@
 
 import { type ChildProcess, fork } from 'node:child_process';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { backoffMs } from '../../../src/lib/backoff.ts';
+import { unrefClock } from '../../../src/lib/clock.ts';
 import { messageOf } from '../../../src/lib/errors.ts';
+import { sleep } from '../../../src/lib/until.ts';
 import { replaceFile } from '../../../src/platform/fs/durable-file.ts';
 import { helperPath } from '../../../src/platform/helper-programs.ts';
 import { trySignal } from '../../../src/platform/process/signals.ts';
@@ -174,7 +175,7 @@ export class CopierProcess {
     log({ cause, errors }, 'the copier has exited');
     this.#end(`the copier of ${nodeId} has exited (${cause}): see the log of its agent`);
     this.#failures += 1;
-    await sleep(backoffMs(this.#failures - 1, 1, restartBackoff), undefined, { ref: false });
+    await sleep(backoffMs(this.#failures - 1, 1, restartBackoff), { clock: unrefClock });
   }
 
   #sendConfig(): void {

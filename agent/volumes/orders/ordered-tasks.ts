@@ -1,8 +1,8 @@
 // Translates the orders for a group into this node's tasks: stagings, requested copies, verifications and the
 // steps of a move. The reconciler passes the result to `Tasks` (tasks.ts), which runs them.
 
-import { setTimeout as sleep } from 'node:timers/promises';
 import { isOrionError } from '../../../src/lib/errors.ts';
+import { sleep } from '../../../src/lib/until.ts';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { GroupOrder } from '../../../src/protocol/agent/volume-orders.ts';
 import type { VolumeLayout } from '../layout.ts';
@@ -97,7 +97,7 @@ async function copy(request: CopyRequest, work: Work, context: TaskContext): Pro
       return await context.copy(request, work);
     } catch (error) {
       if (isOrionError(error, 'TIMEOUT', 'DISK_FULL')) throw error;
-      await sleep(delayMs, undefined, { signal: work.signal });
+      await sleep(delayMs, { signal: work.signal });
     }
   }
   return context.copy(request, work);

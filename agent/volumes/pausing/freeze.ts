@@ -8,7 +8,8 @@
 // F4. A pause is *whole*, and so usable for a copy, if it ends before its deadline with every target still
 //     frozen.
 
-import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { sleep } from '../../../src/lib/until.ts';
 import type { Cgroups } from '../../runtimes/process/cgroups.ts';
 import type { Pause } from '../copier/writers.ts';
 import { Guard } from './guard.ts';

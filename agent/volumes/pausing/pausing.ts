@@ -12,7 +12,7 @@
 //     No signal ends it, and no other pause overlaps it.
 
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { sleep } from '../../../src/lib/until.ts';
 import { mountsVolume } from '../../../src/model/services/volumes.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import type { PausedTime } from '../../checks/repeated-check.ts';

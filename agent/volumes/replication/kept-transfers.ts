@@ -2,10 +2,10 @@
 // of images is on two nodes (src/features/volumes/control/kept-transfers.ts). A transfer is repeated until its order ends.
 
 import { dirname } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { backoffMs } from '../../../src/lib/backoff.ts';
 import { messageOf, OrionError } from '../../../src/lib/errors.ts';
 import type { Log } from '../../../src/lib/log.ts';
+import { sleep } from '../../../src/lib/until.ts';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { KeptTransfer } from '../../../src/protocol/agent/volume-orders.ts';
 import type { NodeTransport } from '../../network/node-transport.ts';
@@ -144,7 +144,7 @@ export class KeptTransfers {
         delayMs = backoffMs(refusals++, 1, refusalBackoff);
       }
       onChange();
-      await sleep(delayMs, undefined, { signal }).catch(() => {});
+      await sleep(delayMs, { signal }).catch(() => {});
     }
   }
 

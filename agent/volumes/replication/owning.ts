@@ -10,9 +10,9 @@
 import { EventEmitter, once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf, OrionError } from '../../../src/lib/errors.ts';
 import type { Log } from '../../../src/lib/log.ts';
+import { sleep } from '../../../src/lib/until.ts';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import { policyOf } from '../../../src/model/volumes/policy.ts';
 import type { Progress } from '../../../src/model/volumes/status-schema.ts';
@@ -203,7 +203,7 @@ export class Owning {
         } catch (error) {
           // A holder that does not respond has probably shut down, too.
           if (delayMs === undefined || performance.now() - beganMs > ordersWaitMs / 2) throw error;
-          await sleep(delayMs, undefined, { signal: own.signal });
+          await sleep(delayMs, { signal: own.signal });
         }
       }
     };

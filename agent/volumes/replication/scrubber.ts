@@ -6,9 +6,9 @@
 // N2. The first copy of such data waits a moment for the result. Until there is one, holders keep their
 //     copies (copier/succession.ts).
 
-import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../../src/lib/errors.ts';
 import type { Log } from '../../../src/lib/log.ts';
+import { sleep } from '../../../src/lib/until.ts';
 import type { VolumeEpoch, VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { GroupOrder, VolumeNotice } from '../../../src/protocol/agent/volume-orders.ts';
 import { quotePaths } from '../copier/entry.ts';
@@ -114,7 +114,7 @@ export class Scrubber {
       } catch (error) {
         if (!signal.aborted)
           log({ volume: volume.name, error: messageOf(error) }, 'failed to verify a volume');
-        await sleep(retryMs, undefined, { signal }).catch(() => {});
+        await sleep(retryMs, { signal }).catch(() => {});
       }
     }
   }

@@ -2,9 +2,9 @@
 
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../../../src/lib/errors.ts';
 import { limits } from '../../../../src/lib/limits.ts';
+import { sleep } from '../../../../src/lib/until.ts';
 import { cacheKeyVariable, type Host, type HostOptions, log } from './host.ts';
 import { Pool } from './pool.ts';
 import { ComponentServer } from './server.ts';
