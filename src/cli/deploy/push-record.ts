@@ -6,9 +6,9 @@
 //     clocks are compared.
 
 import { randomUUID } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { OrionClient } from '../../client/index.ts';
 import { isOrionError, OrionError } from '../../lib/errors.ts';
+import { sleep } from '../../lib/until.ts';
 import type { Setting } from '../../model/objects.ts';
 import { type Deployed, type PushRecord, recordNameOf, recordSchema } from '../../project/pushed.ts';
 import { findObject } from '../commands/inspect/observe.ts';
@@ -78,7 +78,7 @@ export class PushLock {
         if (await lock.#write(randomUUID())) break;
       }
       if (attempt === 0) onWait();
-      await sleep(times.pollMs, undefined, { signal });
+      await sleep(times.pollMs, { signal });
     }
     // If a renewal fails, the next write finds out whether the lock was lost.
     lock.#timer = setInterval(() => void lock.#write(randomUUID()).catch(() => undefined), times.renewMs);

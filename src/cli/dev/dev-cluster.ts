@@ -5,9 +5,9 @@
 // D2. Services stop before the peers. An agent can stop its services without a peer.
 
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { OrionClient } from '../../client/index.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
+import { sleep } from '../../lib/until.ts';
 import { openClient } from '../connection/open-client.ts';
 import { Child } from './child.ts';
 import { writeDevState, type DevProcess } from './dev-state.ts';

@@ -1,8 +1,8 @@
 // What `orion cluster init` and `join` print once this machine runs. Nothing here fails the command.
 
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { OrionClient } from '../../client/index.ts';
 import { isOrionError, messageOf } from '../../lib/errors.ts';
+import { until } from '../../lib/until.ts';
 import type { ClusterView } from '../../protocol/api/api.ts';
 import { caIn } from '../connection/credentials.ts';
 import { openClient } from '../connection/open-client.ts';
@@ -16,7 +16,6 @@ import { callerOf, tokensOf } from './user.ts';
 
 /** How long the third machine waits for its vote. It first copies the state and the archives. */
 const voteMs = 120_000;
-const pollMs = 250;
 
 const addressStep =
   '  orion address set ADDRESS   give the cluster one address that follows a healthy machine\n';
@@ -67,13 +66,14 @@ export async function printFaultTolerance(
   const client = await clientOfCaller(context, site, machine).catch(() => undefined);
   if (client === undefined) return;
   context.stderr.write('waiting until three peers vote\n');
-  const deadlineMs = performance.now() + voteMs;
-  while (performance.now() < deadlineMs && site.runner.failure() === undefined) {
-    if (await client.cluster().then(hasThreeVoters, () => false)) {
-      const addresses = await client.listAll('addresses').catch(() => undefined);
-      return void context.stdout.write(tolerant(addresses?.items[0] !== undefined));
-    }
-    await sleep(pollMs);
+  const allVote = (): Promise<boolean> => client.cluster().then(hasThreeVoters, () => false);
+  const outcome = await until<string | boolean>(() => site.runner.failure() ?? allVote(), {
+    timeoutMs: voteMs,
+    everyMs: 250,
+  });
+  if (outcome === true) {
+    const addresses = await client.listAll('addresses').catch(() => undefined);
+    return void context.stdout.write(tolerant(addresses?.items[0] !== undefined));
   }
   context.stderr.write(
     'the cluster cannot lose a machine yet: `orion cluster status` shows which peers vote\n',

@@ -5,11 +5,11 @@
 // S2. The first machine is complete only once its recovery key has been printed (`finishMachine`).
 
 import { X509Certificate } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { formatAddress } from '../../lib/address.ts';
 import { isOrionError, messageOf, OrionError } from '../../lib/errors.ts';
 import { randomHex } from '../../lib/hash.ts';
 import { limits } from '../../lib/limits.ts';
+import { sleep } from '../../lib/until.ts';
 import { foundCluster } from '../../platform/pki/bootstrap.ts';
 import { CredentialFile } from '../../platform/pki/credentials.ts';
 import type { Issue } from '../../platform/pki/issuing.ts';

@@ -2,9 +2,9 @@
 
 import { Option } from 'clipanion';
 import { readFileSync } from 'node:fs';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { OrionClient } from '../../../client/index.ts';
 import { messageOf, OrionError } from '../../../lib/errors.ts';
+import { until } from '../../../lib/until.ts';
 import { isLocalHost } from '../../../model/network/private-hosts.ts';
 import { unreadable } from '../../../project/input-text.ts';
 import type { SecurityResponse } from '../../../protocol/api/machines.ts';
@@ -16,7 +16,6 @@ const category = 'Settings';
 
 /** How long the leader may take to make a local CA. */
 const caWaitMs = 30_000;
-const pollMs = 250;
 
 export class CertSetCommand extends OutputCommand {
   static override paths = [['cert', 'set']];
@@ -69,10 +68,9 @@ export class CertCaCommand extends OutputCommand {
   protected override async run(): Promise<void> {
     if (this.replace) return this.#replace();
     const client = this.client();
-    const deadlineMs = performance.now() + caWaitMs;
     let security = await client.security();
     if (!this.isCluster && security.mode !== 'open') {
-      while (performance.now() < deadlineMs && (await awaitsLocalCertificate(client))) await sleep(pollMs);
+      await until(async () => !(await awaitsLocalCertificate(client)), { timeoutMs: caWaitMs, everyMs: 250 });
       security = await client.security();
     }
     await this.show(this.isCluster ? clusterCas(security) : localCas(security), {

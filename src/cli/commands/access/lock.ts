@@ -2,9 +2,9 @@
 
 import { Option } from 'clipanion';
 import { randomBytes } from 'node:crypto';
-import { setTimeout as pause } from 'node:timers/promises';
 import type { OrionClient } from '../../../client/index.ts';
 import { isOrionError, OrionError } from '../../../lib/errors.ts';
+import { sleep } from '../../../lib/until.ts';
 import { newRecoveryKey } from '../../../platform/pki/recovery-key.ts';
 import type { SecurityResponse } from '../../../protocol/api/machines.ts';
 import { confirm } from '../../confirm.ts';
@@ -85,7 +85,7 @@ export class ClusterLockCommand extends ClientCommand {
       if (left === 0 && mode !== 'open') return plain; // open: this peer is behind
       if (left !== reported) this.say(`${awaited}s that wait for a certificate: ${left}`);
       reported = left;
-      await pause(pollMs);
+      await sleep(pollMs);
     }
   }
 

@@ -1,8 +1,8 @@
 // Stops the containers that an app replaces, and brings them back. None is ever removed.
 
-import { setTimeout as sleep } from 'node:timers/promises';
 import { restartTextOf } from '../../../importing/containers/settings.ts';
 import { messageOf } from '../../../lib/errors.ts';
+import { sleep } from '../../../lib/until.ts';
 import type { Engine } from '../../../platform/engine/engine.ts';
 import { inspect, setRestartPolicy, startContainer, stopContainer } from './host/operations.ts';
 import type { Original } from './journal.ts';

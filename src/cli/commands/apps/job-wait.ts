@@ -1,8 +1,8 @@
 // Waits until the jobs of stopped apps have ended, so that `orion stop --wait` returns only once nothing writes to their data.
 
 import type { OrionClient } from '../../../client/index.ts';
-import { pause } from '../../../client/pause.ts';
 import { OrionError } from '../../../lib/errors.ts';
+import { sleep } from '../../../lib/until.ts';
 import { type AppMembers, serviceNameOfMember } from '../../../model/apps.ts';
 import { isReserving } from '../../../model/services/replica.ts';
 import { readApp } from '../../apps.ts';
@@ -26,6 +26,6 @@ export async function waitForJobs(client: OrionClient, app: AppMembers, untilMs:
         'CONFLICT',
         `${service} has not ended on ${node} yet: see \`orion why ${service}\`.`,
       );
-    await pause(pollMs);
+    await sleep(pollMs);
   }
 }

@@ -1,7 +1,7 @@
 // `orion cluster backup`, and the lines about backups in `orion cluster status`.
 
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { OrionClient } from '../../../client/index.ts';
+import { sleep } from '../../../lib/until.ts';
 import type { Backup } from '../../../model/objects.ts';
 import { failuresOf, newestFirst, placeOf, storedCopies } from '../../../model/state-backups.ts';
 import { ageOf, printable } from '../../../views/text.ts';

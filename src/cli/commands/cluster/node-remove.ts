@@ -2,8 +2,8 @@
 
 import { Option } from 'clipanion';
 import type { OrionClient } from '../../../client/index.ts';
-import { pause } from '../../../client/pause.ts';
 import { limits } from '../../../lib/limits.ts';
+import { until } from '../../../lib/until.ts';
 import type { Volume } from '../../../model/objects.ts';
 import { mayWriteUnseen } from '../../../model/volumes/mirrors.ts';
 import { leaseSecondsMax } from '../../../model/volumes/policy.ts';
@@ -12,7 +12,6 @@ import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
 import { findObject } from '../inspect/observe.ts';
 
-const pollMs = 250;
 /** It covers a change of the leader, which starts the wait again. */
 const goneMs = 3 * limits.nodeDownMs + leaseSecondsMax * 1_000;
 
@@ -84,13 +83,12 @@ export class NodeRemoveCommand extends OutputCommand {
     const node = await findObject(client, 'nodes', this.name);
     if (node?.status.removing !== true) return;
     const { metadata, status } = node;
-    const isListed = async (): Promise<boolean> =>
-      (await findObject(client, 'nodes', this.name))?.metadata.uid === metadata.uid;
+    const isGone = async (): Promise<boolean> =>
+      (await findObject(client, 'nodes', this.name))?.metadata.uid !== metadata.uid;
     this.say(
       `${status.address} is cut off; waiting until its replicas may be replaced, at the end of their lease`,
     );
-    const endMs = performance.now() + goneMs;
-    while (performance.now() < endMs && (await isListed())) await pause(pollMs);
+    await until(isGone, { timeoutMs: goneMs, everyMs: 250 });
   }
 }
 

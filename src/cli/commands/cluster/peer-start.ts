@@ -2,9 +2,9 @@
 
 import { Option } from 'clipanion';
 import { once } from 'node:events';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { isOrionError, OrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
+import { sleep } from '../../../lib/until.ts';
 import { parseUrls } from '../../arguments.ts';
 import { OrionCommand } from '../../orion-command.ts';
 import { describeError } from '../../output/report.ts';

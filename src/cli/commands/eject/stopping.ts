@@ -1,8 +1,8 @@
 // Stops an app while its volumes are copied, and starts it again if that fails.
 
 import type { OrionClient } from '../../../client/index.ts';
-import { pause } from '../../../client/pause.ts';
 import { messageOf, OrionError } from '../../../lib/errors.ts';
+import { sleep } from '../../../lib/until.ts';
 import { type AppMembers, membersOf, serviceNameOfMember } from '../../../model/apps.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
 import { isReserving } from '../../../model/services/replica.ts';
@@ -71,6 +71,6 @@ async function waitForEnd(client: OrionClient, app: AppMembers, signal: AbortSig
         'CONFLICT',
         `${left.service} has not ended on ${left.node}: see \`orion why ${left.service}\`.`,
       );
-    await pause(pollMs);
+    await sleep(pollMs);
   }
 }

@@ -1,9 +1,9 @@
 // `orion top`: resource usage of replicas or nodes, highest first. On a terminal it refreshes until Ctrl-C.
 
 import { Option } from 'clipanion';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { OrionClient } from '../../../client/index.ts';
 import { isOrionError, messageOf, OrionError } from '../../../lib/errors.ts';
+import { sleep } from '../../../lib/until.ts';
 import { membersOf, serviceNameOfMember } from '../../../model/apps.ts';
 import type { NodeUsage, ReplicaUsage, Usage } from '../../../protocol/agent/usage.ts';
 import { gpuLoads } from '../../../views/gpu-text.ts';
@@ -118,7 +118,7 @@ export class TopCommand extends OutputCommand {
         })),
         ...(problem === undefined ? [] : [{ key: 'problem', text: problem, tone: 'warning' as const }]),
       ]);
-      await sleep(refreshMs, undefined, { signal }).catch(() => undefined);
+      await sleep(refreshMs, { signal }).catch(() => undefined);
       if (signal.aborted) return;
       try {
         usage = await usageFrom(client);

@@ -1,10 +1,10 @@
 // `orion wait KIND NAME --for GOAL`: waits until an object meets a condition or is deleted.
 
 import { Option } from 'clipanion';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { WatchUpdate } from '../../../client/watch.ts';
 import { parseDuration } from '../../../lib/duration.ts';
 import { OrionError } from '../../../lib/errors.ts';
+import { sleep } from '../../../lib/until.ts';
 import { appNamed } from '../../../model/apps.ts';
 import { collectionOf, type ObjectKind } from '../../../model/kinds.ts';
 import type { OrionObject } from '../../../model/objects.ts';
@@ -89,7 +89,7 @@ export class WaitCommand extends OutputCommand {
     while (goal.kind === 'field' && !signal.aborted) {
       const app = await client.app(name);
       if (textAt(app, goal.path) === goal.value) return app;
-      await sleep(appPollMs, undefined, { signal }).catch(() => undefined);
+      await sleep(appPollMs, { signal }).catch(() => undefined);
     }
     if (signal.aborted) return undefined;
     for await (const objects of observe(client, ['Service', 'Job'], {

@@ -1,8 +1,8 @@
 // Waits for the backup of the state that the leader starts after that of a volume, since a recovery needs both.
 
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { OrionClient } from '../../../client/index.ts';
 import { isOrionError } from '../../../lib/errors.ts';
+import { sleep } from '../../../lib/until.ts';
 import type { Volume } from '../../../model/objects.ts';
 import { newestFirst } from '../../../model/state-backups.ts';
 

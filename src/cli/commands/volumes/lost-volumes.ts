@@ -1,8 +1,8 @@
 // Restores the volumes of which nothing has survived, each with the version that ran on its backup.
 
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { OrionClient } from '../../../client/index.ts';
 import { messageOf, OrionError } from '../../../lib/errors.ts';
+import { sleep } from '../../../lib/until.ts';
 import type { Volume } from '../../../model/objects.ts';
 import { backupTargetsOf } from '../../../model/volumes/backups.ts';
 import type { HistoryEntry } from '../../../model/volumes/history-schema.ts';

@@ -1,7 +1,7 @@
 // `orion target accept|test|check NAME`: work on a backup target.
 
 import { Option } from 'clipanion';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { sleep } from '../../../lib/until.ts';
 import { checkProblem, failedChecks, hasBackupAt } from '../../../model/volumes/targets.ts';
 import { printable } from '../../../views/text.ts';
 import { confirm } from '../../confirm.ts';

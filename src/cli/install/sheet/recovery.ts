@@ -5,8 +5,8 @@
 // R2. Only volumes that have had no data in the restored cluster are restored, so a repeated command replaces nothing.
 
 import { writeFileSync } from 'node:fs';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { isOrionError, messageOf, OrionError } from '../../../lib/errors.ts';
+import { sleep } from '../../../lib/until.ts';
 import type { Volume } from '../../../model/objects.ts';
 import { isOfThisSide } from '../../../model/volumes/history.ts';
 import { isUnconfirmed } from '../../../model/volumes/inheritance.ts';

@@ -1,12 +1,12 @@
 // Runs a rehearsal: one fault at a time, under probes, with a complete recovery after each.
 
 import { lookup } from 'node:dns';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { OrionClient } from '../../../../client/index.ts';
 import { systemClock } from '../../../../lib/clock.ts';
 import { isOrionError, messageOf, OrionError } from '../../../../lib/errors.ts';
 import { randomHex } from '../../../../lib/hash.ts';
 import { limits, MiB } from '../../../../lib/limits.ts';
+import { sleep } from '../../../../lib/until.ts';
 import { request } from '../../../../platform/net/request.ts';
 import { requireSpareVoter } from '../../../../protocol/api/rehearsal.ts';
 import { trackEffects } from './effects.ts';
@@ -111,7 +111,7 @@ export class Rehearsal {
     try {
       fault = await inject();
       say(`${fault}; observing`);
-      await sleep(forMs, undefined, { signal });
+      await sleep(forMs, { signal });
     } finally {
       probes = await Promise.all(
         running.map(async ({ target, stop }) => Object.assign({ target }, await stop())),
@@ -133,7 +133,7 @@ export class Rehearsal {
       } catch (error) {
         if (systemClock.monotonicMs() > deadlineMs) throw error;
       }
-      await sleep(pollMs, undefined, { signal });
+      await sleep(pollMs, { signal });
     }
   }
 

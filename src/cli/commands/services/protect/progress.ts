@@ -1,10 +1,10 @@
 // Follows the two long parts of `orion start --protect`: the conversion, and the first copy to another node. Ctrl-C ends only the wait.
 
 import type { Writable } from 'node:stream';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { passingCodes } from '../../../../client/failures.ts';
 import type { OrionClient } from '../../../../client/index.ts';
 import { isOrionError, OrionError } from '../../../../lib/errors.ts';
+import { sleep } from '../../../../lib/until.ts';
 import type { Volume } from '../../../../model/objects.ts';
 import type { VolumeResult } from '../../../../model/volumes/status-schema.ts';
 import type { AppView } from '../../../../protocol/api/apps.ts';
