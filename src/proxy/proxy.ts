@@ -3,12 +3,12 @@
 import { randomInt } from 'node:crypto';
 import type { Socket as DatagramSocket } from 'node:dgram';
 import { Server } from 'node:net';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { systemClock } from '../lib/clock.ts';
 import { messageOf } from '../lib/errors.ts';
 import { proxyLimits } from '../lib/limits.ts';
 import type { Log } from '../lib/log.ts';
 import { Prng } from '../lib/prng.ts';
+import { until } from '../lib/until.ts';
 import { version as release } from '../model/version.ts';
 import { buildOf } from '../platform/build.ts';
 import { type FromProxy, linkVersionOf, type ToProxy } from '../protocol/agent/proxy-link.ts';
@@ -340,8 +340,7 @@ export class Proxy implements Heir {
     const isWaiting = (): boolean =>
       this.#gateway.hasWaiting || this.#waitingRooms.some((room) => !room.isEmpty);
     if (isWaiting()) this.#options.log({}, 'another build takes over after the waiting requests');
-    const endMs = systemClock.monotonicMs() + maxMs;
-    while (isWaiting() && systemClock.monotonicMs() < endMs) await sleep(httpLimits.replicaPollMs);
+    await until(() => !isWaiting(), { timeoutMs: maxMs, everyMs: httpLimits.replicaPollMs });
   }
 
   #sockets(): Sockets {

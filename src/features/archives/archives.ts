@@ -6,6 +6,7 @@ import { ArchiveClient, tooFewCopies } from '../../client/archives.ts';
 import type { ApiEndpoint, Security } from '../../lib/endpoint.ts';
 import { OrionError } from '../../lib/errors.ts';
 import type { Http } from '../../lib/http.ts';
+import { sleep } from '../../lib/until.ts';
 import { isWitnessNamed } from '../../model/scheduling/witness.ts';
 import type { PeerView } from '../../protocol/api/api.ts';
 import type { ArchiveCopies, ArchiveName, Archives, ArchiveStatus } from '../../protocol/api/archives.ts';
@@ -214,7 +215,7 @@ export class PeerArchives implements Archives {
     try {
       for await (const piece of source) {
         const waitMs = this.#rate.take(piece.length);
-        if (waitMs > 1) await new Promise<void>((resolve) => void this.#options.clock.after(waitMs, resolve));
+        if (waitMs > 1) await sleep(waitMs, { clock: this.#options.clock });
         yield piece;
       }
     } finally {

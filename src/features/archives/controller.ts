@@ -8,6 +8,7 @@
 
 import type { Clock } from '../../lib/clock.ts';
 import type { Log } from '../../lib/log.ts';
+import { sleep } from '../../lib/until.ts';
 import { storingPeers } from '../../model/scheduling/witness.ts';
 import { archivesOf } from '../../model/services/mounted-files.ts';
 import type { ArchiveName, ArchiveStatus } from '../../protocol/api/archives.ts';
@@ -189,7 +190,7 @@ export class ArchiveController {
     this.#verified.set(due.digest, nowMs);
     await archives.store.verify(due.digest, async (bytes) => {
       const waitMs = this.#verifyRate.take(bytes);
-      await new Promise<void>((resolve) => void clock.after(waitMs, resolve));
+      await sleep(waitMs, { clock });
     });
     this.#isVerifying = false;
   }

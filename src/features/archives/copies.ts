@@ -8,6 +8,7 @@
 import type { Clock } from '../../lib/clock.ts';
 import type { ApiEndpoint } from '../../lib/endpoint.ts';
 import { messageOf } from '../../lib/errors.ts';
+import { sleep } from '../../lib/until.ts';
 import { storingPeers } from '../../model/scheduling/witness.ts';
 import type { ArchiveCopies, ArchiveName, ArchiveStatus } from '../../protocol/api/archives.ts';
 
@@ -74,7 +75,7 @@ export async function copyToMajority(
         }
         const isNowhere = found.size === peers.length && !peers.some(holds);
         if (copies() >= copiesNeeded(members()) || isNowhere) return end();
-        await new Promise<void>((wake) => void clock.after(askAgainMs, wake));
+        await sleep(askAgainMs, { clock });
       }
     };
     for (const peer of peers) void follow(peer);

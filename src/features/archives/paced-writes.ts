@@ -2,6 +2,7 @@
 // of the log thus waits for at most one of them, and their size adapts to the disk.
 
 import type { Clock } from '../../lib/clock.ts';
+import { sleep } from '../../lib/until.ts';
 import { archiveLimits } from './limits.ts';
 
 /** The longest pause. */
@@ -41,7 +42,7 @@ export class PacedWrites {
         else if (tookMs < fastMs) this.#bytes = Math.min(this.#bytes * 2, archiveLimits.archiveWriteBytesMax);
       }
     });
-    const rest = (): Promise<void> => new Promise((resolve) => void this.#clock.after(this.#restMs, resolve));
+    const rest = (): Promise<void> => sleep(this.#restMs, { clock: this.#clock });
     this.#last = done.then(rest, rest);
     return done;
   }

@@ -1,7 +1,7 @@
 // Certificates for the hosts of routes: uploaded, from an ACME CA, or from a local CA.
 
-import { setTimeout as delay } from 'node:timers/promises';
 import { OrionError } from '../../lib/errors.ts';
+import { sleep } from '../../lib/until.ts';
 import type { Feature, FeatureHost } from '../../server/feature.ts';
 import { KeptTexts } from '../../server/security/kept-texts.ts';
 import { dnsZonesOf } from '../dns-records/feature.ts';
@@ -43,7 +43,7 @@ function certificateController(host: FeatureHost, texts: KeptTexts): Certificate
             throw new OrionError('STALE', 'another peer leads the cluster now');
         },
       }),
-    wait: (ms, signal) => delay(ms, undefined, { signal }),
+    wait: (ms, signal) => sleep(ms, { signal }),
     log,
   });
 }

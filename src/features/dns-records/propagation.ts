@@ -5,6 +5,7 @@
 import { NODATA, NOTFOUND, Resolver } from 'node:dns/promises';
 import { formatAddress } from '../../lib/address.ts';
 import type { Clock } from '../../lib/clock.ts';
+import { sleep } from '../../lib/until.ts';
 import { dnsRecordLimits } from './limits.ts';
 
 interface TextRecord {
@@ -29,17 +30,16 @@ const { propagationPollMs, propagationMarginMs, propagationAssumedMs, propagatio
 
 export async function untilPropagated(record: TextRecord, options: PropagationOptions): Promise<void> {
   const { clock, signal } = options;
-  const sleep = (ms: number): Promise<void> => new Promise((resolve) => clock.after(ms, resolve));
   const startMs = clock.monotonicMs();
   const servers = await authoritativeServers(record.zone, options);
   for (;;) {
     signal.throwIfAborted();
     const results = await Promise.all(servers.map((server) => query(server, record)));
     if (results.length > 0 && results.every((result) => result === 'served'))
-      return sleep(propagationMarginMs);
+      return sleep(propagationMarginMs, { clock });
     const limitMs = results.includes('missing') ? propagationMaxMs : propagationAssumedMs;
     if (clock.monotonicMs() - startMs >= limitMs) return;
-    await sleep(propagationPollMs);
+    await sleep(propagationPollMs, { clock });
   }
 }
 

@@ -9,6 +9,7 @@ import type { LookupFunction } from 'node:net';
 import type { z } from 'zod';
 import type { Clock } from '../../lib/clock.ts';
 import { type ErrorCode, messageOf } from '../../lib/errors.ts';
+import { sleep } from '../../lib/until.ts';
 import { type BufferedResponse, request, ResponseTooLarge } from '../../platform/net/request.ts';
 import { dnsRecordLimits } from './limits.ts';
 import { ProviderError } from './provider.ts';
@@ -115,7 +116,7 @@ export class ProviderLink {
     const { dnsRequestMs, dnsBurst } = dnsRecordLimits;
     this.#filledMs = Math.max(this.#filledMs, nowMs - dnsBurst * dnsRequestMs) + dnsRequestMs;
     const waitMs = this.#filledMs - nowMs;
-    if (waitMs > 0) await new Promise<void>((resolve) => clock.after(waitMs, resolve));
+    if (waitMs > 0) await sleep(waitMs, { clock });
   }
 }
 

@@ -8,8 +8,9 @@ import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { constants, setPriority } from 'node:os';
 import type { Readable } from 'node:stream';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { unrefClock } from '../../lib/clock.ts';
 import { messageOf } from '../../lib/errors.ts';
+import { sleep } from '../../lib/until.ts';
 import { type FromPlugin, parsePluginLine, type ToPlugin } from '../../protocol/plugin-messages.ts';
 import { pluginLimits } from './limits.ts';
 import type { Program } from './program.ts';
@@ -71,7 +72,7 @@ export class PluginProcess {
     this.#signal('SIGKILL'); // P2
     this.#hasExited = true;
     // Its last messages count, but a daemon that it left behind may keep the pipes open.
-    await Promise.race([read, sleep(pluginLimits.graceMs, undefined, { ref: false })]);
+    await Promise.race([read, sleep(pluginLimits.graceMs, { clock: unrefClock })]);
     this.#stopReason ??= exit;
     for (const pipe of this.#child.stdio) pipe?.destroy();
     return this.#stopReason;

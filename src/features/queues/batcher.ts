@@ -9,6 +9,7 @@ import { assert, present } from '../../lib/assert.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
+import { sleep } from '../../lib/until.ts';
 import type { QueueStep, StepOutcome } from '../../model/jobs/queue-records.ts';
 import { accepted } from '../../server/api/context.ts';
 import type { ControlPlane } from '../../server/peer/control-plane.ts';
@@ -63,7 +64,7 @@ export class Batcher {
       const hasBacklog = this.#waiting.size > 0;
       await this.#commit(batch); // B1
       if (!hasBacklog && batch.length + this.#waiting.size > 1) {
-        await new Promise<void>((resolve) => this.#clock.after(queueLimits.batchMs, resolve)); // B2
+        await sleep(queueLimits.batchMs, { clock: this.#clock }); // B2
       }
     }
     this.#isActive = false;

@@ -3,6 +3,7 @@
 // what the app runs, so a new leader can repeat it.
 
 import type { Clock } from '../../lib/clock.ts';
+import { until } from '../../lib/until.ts';
 import type { AppMembers } from '../../model/apps.ts';
 import { agentSupports } from '../../model/capabilities.ts';
 import type { Service, Volume } from '../../model/objects.ts';
@@ -308,12 +309,11 @@ export class Preparation {
   /** Polls until `holds` is true. Resolves with false after `timeoutMs`. */
   async #until(holds: () => boolean, timeoutMs: number): Promise<boolean> {
     const { clock } = this.#parts;
-    for (const endMs = clock.monotonicMs() + timeoutMs; ;) {
+    const probe = (): boolean => {
       this.#signal.throwIfAborted();
-      if (holds()) return true;
-      if (clock.monotonicMs() >= endMs) return false;
-      await new Promise<void>((resolve) => clock.after(updateLimits.pollMs, resolve));
-    }
+      return holds();
+    };
+    return (await until(probe, { clock, timeoutMs, everyMs: updateLimits.pollMs })) ?? false;
   }
 }
 

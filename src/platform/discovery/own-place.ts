@@ -6,11 +6,11 @@
 // P3. If the machine has no address, such as after a power cut that also hit the router, the peer waits.
 
 import { isIP } from 'node:net';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { formatAddress, parseAddress, type Address } from '../../lib/address.ts';
 import { OrionError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
+import { sleep } from '../../lib/until.ts';
 import { discoveryLimits } from './limits.ts';
 import { isHere, machineAddresses } from './machine-addresses.ts';
 import { OwnHost } from './own-host.ts';
@@ -54,7 +54,7 @@ export async function findOwnPlace(options: OwnPlaceOptions): Promise<OwnPlace> 
       return place;
     }
     if (isFirst) report({ api, raft }, 'this machine has no address yet: waiting'); // P3
-    await sleep(discoveryLimits.ownAddressLookMs, undefined, { signal }).catch(() => undefined);
+    await sleep(discoveryLimits.ownAddressLookMs, { signal }).catch(() => undefined);
   }
   throw new OrionError('UNREACHABLE', 'stopped before this machine had an address');
 }

@@ -2,8 +2,9 @@
 // refuses them even while its programs are busy, paused or stopped.
 
 import { isIP, type LookupFunction, type Socket } from 'node:net';
-import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
+import { setImmediate } from 'node:timers/promises';
 import type { Address } from '../../lib/address.ts';
+import { sleep } from '../../lib/until.ts';
 import {
   type MachineProbe,
   type PortOutcome,

@@ -4,8 +4,8 @@ import './address-attempts.ts';
 import type { LookupAddress } from 'node:dns';
 import { once } from 'node:events';
 import { connect, createServer, type ListenOptions, type LookupFunction, type Socket } from 'node:net';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Address } from '../../lib/address.ts';
+import { sleep } from '../../lib/until.ts';
 
 interface TcpOptions {
   /** The default, `dns.lookup`, blocks threads that also write files. */

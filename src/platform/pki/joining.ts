@@ -9,6 +9,7 @@
 import { parseAddress } from '../../lib/address.ts';
 import { isOrionError, messageOf, OrionError, passingCodes } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
+import { sleep } from '../../lib/until.ts';
 import { responseMsOf } from '../../protocol/api/deadlines.ts';
 import {
   type JoinResponse,
@@ -122,7 +123,7 @@ async function askInTurn(
       onRetry(messageOf(error));
     }
     if ((turn + 1) % peers.length === 0) {
-      await new Promise((resolve) => setTimeout(resolve, limits.joinRetryMs));
+      await sleep(limits.joinRetryMs);
     }
   }
 }

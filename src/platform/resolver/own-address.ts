@@ -1,9 +1,9 @@
 // Resolves the address on which a peer listens when it is configured by host name. An unresponsive DNS server, such as after a
 // power cut that also hit the router, is retried; a name that does not exist is a configuration error.
 
-import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
+import { sleep } from '../../lib/until.ts';
 import { resolverLimits } from './limits.ts';
 import type { Resolver } from './resolver.ts';
 

@@ -3,6 +3,7 @@
 import type { Readable, Writable } from 'node:stream';
 import type { WebSocket } from 'ws';
 import { limits } from '../../lib/limits.ts';
+import { sleep } from '../../lib/until.ts';
 import {
   decodeFrame,
   encodeFrame,
@@ -71,7 +72,7 @@ export class FrameSocket {
     let sent;
     do {
       sent = this.#sent;
-      await new Promise((resolve) => setTimeout(resolve, ms));
+      await sleep(ms);
     } while (this.#sending > 0 || this.#sent !== sent);
   }
 

@@ -10,6 +10,7 @@ import type { Clock } from '../../lib/clock.ts';
 import { systemClock } from '../../lib/clock.ts';
 import { messageOf } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
+import { sleep } from '../../lib/until.ts';
 import type { Place } from '../ports.ts';
 import type { NetworkTable } from '../table.ts';
 import { Forwarder } from './forwarder.ts';
@@ -120,7 +121,7 @@ export class DnsServer {
     const giveUpMs = this.#clock.monotonicMs() + nameLimits.portWaitMs;
     let refusal = await this.#tryPort(run, port);
     while (refusal === 'EADDRINUSE' && this.#run === run && this.#clock.monotonicMs() < giveUpMs) {
-      await new Promise<void>((resolve) => this.#clock.after(nameLimits.portRetryMs, resolve));
+      await sleep(nameLimits.portRetryMs, { clock: this.#clock });
       refusal = await this.#tryPort(run, port);
     }
     if (refusal === undefined || this.#run !== run) return;

@@ -4,6 +4,7 @@
 
 import { backoffMs } from '../../lib/backoff.ts';
 import { messageOf } from '../../lib/errors.ts';
+import { sleep } from '../../lib/until.ts';
 import type { CommandBody } from '../../model/command.ts';
 import type { Event, Service } from '../../model/objects.ts';
 import { hookEvent } from '../../model/services/hook-events.ts';
@@ -77,7 +78,7 @@ export async function reportHook(
       return;
     } catch (error) {
       log({ node, run, error: messageOf(error) }, 'failed to record the result of a hook; will retry');
-      await new Promise<void>((resolve) => clock.after(backoffMs(attempt, 0, retryMs), resolve));
+      await sleep(backoffMs(attempt, 0, retryMs), { clock });
     }
   }
 }

@@ -1,6 +1,7 @@
 // The transfer of leadership before a leader stops, so that the cluster does not have to wait for an election.
 
 import type { Clock } from '../../lib/clock.ts';
+import { sleep } from '../../lib/until.ts';
 import type { Core } from './core.ts';
 import type { LeadershipTracker } from './leadership-tracker.ts';
 import { peerLimits } from './limits.ts';
@@ -42,5 +43,5 @@ export async function handOver(parts: {
   while (!isDone() && !isHopeless() && clock.monotonicMs() < deadlineMs) {
     await leadership.changed(peerLimits.handOverLookMs);
   }
-  if (isDone()) await new Promise<void>((resolve) => void clock.after(peerLimits.handOverLingerMs, resolve));
+  if (isDone()) await sleep(peerLimits.handOverLingerMs, { clock });
 }

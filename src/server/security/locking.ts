@@ -16,6 +16,7 @@ import { OrionError, messageOf } from '../../lib/errors.ts';
 import { randomHex } from '../../lib/hash.ts';
 import { limits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
+import { sleep } from '../../lib/until.ts';
 import type { CommandBody, Origin } from '../../model/command.ts';
 import { ownOrigin } from '../../model/own-origin.ts';
 import { type JoinedMachine, type MachineRole, recipientOf } from '../../model/security/security.ts';
@@ -58,8 +59,6 @@ export type AgentCredentials = Required<Omit<RenewResponse, 'proxyCertificate'>>
 const pollMs = 2_000;
 /** The caller gets a response within this time. */
 const responseMs = 1_000;
-
-const passed = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 export class Locking {
   readonly #options: LockingOptions;
@@ -154,7 +153,7 @@ export class Locking {
       this.#setup = { recoveryKey, outcome };
     }
     const { outcome } = this.#setup;
-    const ended = await Promise.race([outcome.then((failure) => ({ failure })), passed(responseMs)]);
+    const ended = await Promise.race([outcome.then((failure) => ({ failure })), sleep(responseMs)]);
     if (ended === undefined) return; // the caller retries soon
     this.#setup = undefined;
     if (ended.failure !== undefined) throw ended.failure.error;

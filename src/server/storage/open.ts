@@ -6,6 +6,7 @@ import { type Clock, systemClock } from '../../lib/clock.ts';
 import { messageOf } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
+import { sleep } from '../../lib/until.ts';
 import type { SavedPlaces } from '../peer/membership/saved-places.ts';
 import type { SeenRuns } from '../peer/membership/seen-runs.ts';
 import type { CommandCodec, LogStore, StateStore } from '../peer/ports.ts';
@@ -85,7 +86,7 @@ async function waitForFreeSpace(options: {
 }): Promise<void> {
   const { directory, clock, signal } = options;
   while (!signal.aborted) {
-    await new Promise<void>((resolve) => void clock.after(limits.diskLookMs, resolve));
+    await sleep(limits.diskLookMs, { clock });
     const free = await nodeDisk.freeBytes(directory).catch(() => Number.POSITIVE_INFINITY);
     if (free >= storageLimits.diskFullBytes) return;
   }

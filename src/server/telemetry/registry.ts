@@ -1,6 +1,7 @@
 // The registry of prom-client, with a peer's metrics and those of its process (metrics.ts, N1 to N3).
 
 import { collectDefaultMetrics, Counter, Gauge, Registry } from 'prom-client';
+import { sleep } from '../../lib/until.ts';
 import { type HistogramMetric, ReadHistogram } from './read-histogram.ts';
 
 /** One value, or several that differ by their labels. */
@@ -45,7 +46,7 @@ export async function openRegistry({ about, metrics }: MetricsOptions): Promise<
   info.set(about, 1);
   for (const metric of metrics) add(registry, metric);
   // The first event loop delay is known after two samples.
-  for (let look = 0; look < 3; look += 1) await new Promise((resolve) => setTimeout(resolve, loopLookMs));
+  for (let look = 0; look < 3; look += 1) await sleep(loopLookMs);
   return registry;
 }
 

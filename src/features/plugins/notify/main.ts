@@ -3,8 +3,8 @@
 
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../../lib/errors.ts';
+import { sleep } from '../../../lib/until.ts';
 import type { EmailConfig, WebhookConfig } from '../../../platform/config/plugins.ts';
 import type { FromPlugin, ToPlugin } from '../../../protocol/plugin-messages.ts';
 import { Outbox } from './outbox.ts';

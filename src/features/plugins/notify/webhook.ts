@@ -2,8 +2,8 @@
 // Events can contain text of users, so the templates escape markup and mentions.
 
 import { lookup } from 'node:dns';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../../lib/errors.ts';
+import { sleep } from '../../../lib/until.ts';
 import type { WebhookConfig } from '../../../platform/config/plugins.ts';
 import { callWebhook, type WebhookResponse } from '../../../platform/notify/http.ts';
 import { forDiscord, forSlack } from '../../../platform/notify/markup.ts';
