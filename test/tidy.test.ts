@@ -319,6 +319,16 @@ const bans: readonly Ban[] = [
     pattern: /\.localeCompare\(|\bIntl\.|\btoLocale/,
     instead: 'compare by code units: every machine must agree',
   },
+  {
+    where: (file) => replicated(file) || /^src\/server\/(control|peer)\//.test(ruledAs(file)),
+    pattern: /\bawait (sleep|until)\((?!.*\bclock\b).*\);/,
+    instead: 'pass the clock, or the simulator waits in real time',
+  },
+  {
+    where: product,
+    pattern: /\bnew Promise(<void>)?\(\(?\w+\)? => (void )?(setTimeout|[\w.#]+\.after)\(/,
+    instead: 'use `sleep` or `until` of src/lib/until.ts, or src/client/pause.ts in a browser',
+  },
   { where: product, pattern: /\bMath\.random\(/, instead: 'take a generator as an argument' },
   {
     where: (file) => runsInNode(file) && !/^src\/(platform|proxy)\//.test(file) && file !== localConnector,
