@@ -200,7 +200,6 @@ test.each(['launching', 'starting'])(
   'a process that is found %s is not ready before its check has passed',
   async (kind) => {
     const leader = await gateway();
-    leader.release = 2;
     const dataDir = temporaryDirectory();
     leader.desire({ ...assigned('a', script(forever)), health: { ready: { command: ['false'] } } });
     const [pid] = await runAndKill(leader, dataDir, 'a');

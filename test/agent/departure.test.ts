@@ -10,7 +10,6 @@ const shutdowns = (messages: readonly { readonly type: string }[]): number =>
 
 test('the leader hears of a shutdown before the replicas have stopped, and the agent ends once all is done', async () => {
   const leader = await gateway();
-  leader.release = 2;
   const agent = await agentFor(leader);
   leader.desire(assigned('a', script(forever)));
   const { pid = 0 } = await leader.status('a', { state: 'running' });
@@ -29,7 +28,6 @@ test('the leader hears of a shutdown before the replicas have stopped, and the a
 
 test('a leader that goes before it has answered is followed by another that is told again', async () => {
   const leader = await gateway();
-  leader.release = 2;
   const agent = await agentFor(leader);
   await until('there is a session', () => leader.hellos.length === 1);
   const ended = agent.shutDown();
@@ -39,16 +37,6 @@ test('a leader that goes before it has answered is followed by another that is t
   leader.broadcast({ type: 'shutdown' });
   await ended;
   expect(leader.hellos).toHaveLength(2);
-});
-
-test('a peer of the first release is not told what it does not know', async () => {
-  const leader = await gateway();
-  const agent = await agentFor(leader);
-  leader.desire(assigned('a', script(forever)));
-  await leader.status('a', { state: 'running' });
-  await agent.shutDown();
-  expect(shutdowns(leader.messages)).toBe(0);
-  await leader.status('a', { state: 'exited', reason: 'STOPPED' });
 });
 
 test('stopping the agent of a directory that nobody uses is no failure', async () => {

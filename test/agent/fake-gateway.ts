@@ -3,7 +3,7 @@
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { WebSocketServer, type ServerOptions, type WebSocket } from 'ws';
-import { capabilitiesHeader } from '../../src/model/capabilities.ts';
+import { announcedCapabilities, capabilitiesHeader } from '../../src/model/capabilities.ts';
 import {
   agentUpSchema,
   type AgentDown,
@@ -11,7 +11,6 @@ import {
   type Assigned,
 } from '../../src/protocol/agent/agent.ts';
 import { until } from '../e2e/until.ts';
-import { announced, type Release } from '../releases.ts';
 
 type Hello = Extract<AgentUp, { type: 'hello' }>;
 type Status = Extract<AgentUp, { type: 'status' }>;
@@ -27,8 +26,7 @@ export class FakeGateway {
   term = 1;
   version = 0;
   heartbeatMs = 50;
-  /** It announces the capabilities of this release. */
-  release: Release = 1;
+  capabilities = announcedCapabilities;
   /** What it answers to a hello; by default a welcome and the set. */
   greet: (socket: WebSocket) => void = (socket) => this.welcome(socket);
   #set: Assigned[] = [];
@@ -45,9 +43,7 @@ export class FakeGateway {
     this.#http = http;
     this.url = `http://127.0.0.1:${(http.address() as AddressInfo).port}`;
     this.#server = new WebSocketServer({ ...options, server: http, path: '/ws' });
-    this.#server.on('headers', (headers) =>
-      headers.push(`${capabilitiesHeader}: ${announced[this.release]}`),
-    );
+    this.#server.on('headers', (headers) => headers.push(`${capabilitiesHeader}: ${this.capabilities}`));
     this.#server.on('connection', (socket) => {
       socket.on('message', (data: Buffer) =>
         this.#onMessage(socket, agentUpSchema.parse(JSON.parse(data.toString()))),

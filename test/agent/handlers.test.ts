@@ -7,6 +7,7 @@ import { MessageHandlers } from '../../agent/session/handlers.ts';
 import type { CallResponse } from '../../src/protocol/agent/agent.ts';
 import { readUsage } from '../../src/protocol/agent/usage.ts';
 import { until } from '../e2e/until.ts';
+import { announcedBy } from '../releases.ts';
 import { agentFor, gateway } from './rig.ts';
 
 function rig(): { handlers: MessageHandlers; sent: CallResponse[]; logged: object[] } {
@@ -65,23 +66,26 @@ test('a type has one handler, which may ask to close the session', () => {
   expect(handlers.dispatch({ type: 'shutdown' })).toBe('a reason');
 });
 
-test.each([
-  [2, false],
-  [3, true],
-] as const)(
-  'an agent serves a leader of release %i, and sends only the reports that it knows',
-  async (release, knowsFiles) => {
-    const leader = await gateway();
-    leader.release = release;
-    await agentFor(leader);
-    const types = (): string[] => leader.messages.map(({ type }) => type);
-    await until('a session', () => types().includes('heartbeat'));
-    leader.broadcast({ type: 'usage.read', requestId: 1 });
-    await until('the response', () => types().includes('usage.history'));
-    expect(types()).toContain('proxy');
-    expect([types().includes('files'), types().includes('volumes.state')]).toEqual([knowsFiles, knowsFiles]);
-  },
-);
+test('an agent sends its reports, and responds to calls', async () => {
+  const leader = await gateway();
+  await agentFor(leader);
+  const types = (): string[] => leader.messages.map(({ type }) => type);
+  await until('a session', () => types().includes('heartbeat'));
+  leader.broadcast({ type: 'usage.read', requestId: 1 });
+  await until('the response', () => types().includes('usage.history'));
+  expect(types()).toEqual(expect.arrayContaining(['proxy', 'files', 'volumes.state']));
+});
+
+test('an agent refuses a leader from before the previous release, and says why', async () => {
+  const leader = await gateway();
+  leader.capabilities = announcedBy['0.4.0'];
+  const logged: string[] = [];
+  await agentFor(leader, { log: (_level, message, fields) => logged.push(message + JSON.stringify(fields)) });
+  await until('the refusal', () => logged.some((line) => line.includes('before 0.5.0')));
+  expect(leader.hellos).toEqual([]);
+  leader.capabilities = announcedBy['0.5.0'];
+  await until('a session after its upgrade', () => leader.hellos.length > 0);
+});
 
 test('a cancellation aborts only its own call, which gets no response', async () => {
   const { handlers, sent } = rig();

@@ -11,7 +11,6 @@ import { agentFor, assigned, forever, gateway, quick, script, temporaryDirectory
 
 async function checkingLeader(): Promise<FakeGateway> {
   const leader = await gateway();
-  leader.release = 2;
   return leader;
 }
 

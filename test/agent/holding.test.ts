@@ -12,7 +12,6 @@ import { agentFor, assigned, forever, gateway, impatient, script, temporaryDirec
 async function building(build: string, timing = impatient) {
   const directory = temporaryDirectory();
   const [leader, peer] = await Promise.all([gateway(), ArchivePeer.open()]);
-  leader.release = 2;
   const options = { peers: [leader.url, peer.url], timing };
   const agent = await agentFor(leader, options);
   const source = await peer.take({ file: '' });

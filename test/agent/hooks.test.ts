@@ -24,7 +24,6 @@ import {
 
 async function leaderWithHooks(): Promise<FakeGateway> {
   const leader = await gateway();
-  leader.release = 2;
   return leader;
 }
 

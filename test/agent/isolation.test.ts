@@ -123,7 +123,6 @@ const isolationReports = (leader: FakeGateway) =>
 
 test('a long lease outlasts the short one, and the stop is reported until the leader has recorded it', async () => {
   const leader = await gateway();
-  leader.release = 5;
   leader.desire(once('short'), { ...once('long'), service: 'db', leaseSeconds: 300 });
   await agentFor(leader, { timing: { ...quick, lease: { overMs: 2_000, killMs: 2_500 } } });
   const { pid: short = 0 } = await leader.status('short', { state: 'running' });
@@ -158,7 +157,6 @@ test('at the end of a long lease, a database is asked to stop after its client, 
 
 test('a replica that was killed while no agent ran is reported by the next one', async () => {
   const leader = await gateway();
-  leader.release = 5;
   leader.desire(once('single'));
   const dataDir = temporaryDirectory();
   const first = agentProcess(leader, dataDir);

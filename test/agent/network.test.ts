@@ -38,7 +38,6 @@ async function cluster(
 ): Promise<{ leader: FakeGateway; port: number }> {
   const leader = await gateway();
   leader.clusterId = `cluster-${randomHex(4)}`;
-  leader.release = 2;
   const port = await freePort();
   const greet = leader.greet;
   leader.greet = (socket) => {

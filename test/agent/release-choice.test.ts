@@ -121,9 +121,3 @@ test('a search that only reports leaves half of the pull limit, and fails no che
   hub.listsTags = false;
   expect(await hub.find()).toMatchObject({ isCurrent: true, unsearched: expect.any(String) });
 });
-
-test('a leader of 0.4.0 gets only the fields that it knows', async () => {
-  const hub = await hubWith({ '1.2': 60, '1.3': 10, '1.8': 425 });
-  for (const range of [undefined, '^1'])
-    expect(Object.keys(await hub.find({ range, dates: undefined }))).toEqual(['tag', 'digest', 'isCurrent']);
-});

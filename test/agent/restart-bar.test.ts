@@ -5,7 +5,6 @@ import { agentFor, assigned, gateway, script } from './rig.ts';
 
 test('it keeps running, does not start again after a crash, and does so once the bar is lifted', async () => {
   const leader = await gateway();
-  leader.release = 5;
   const replica = assigned('old', script('setInterval(() => {}, 1000)'));
   leader.desire(replica);
   await agentFor(leader);

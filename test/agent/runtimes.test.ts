@@ -89,7 +89,7 @@ test('a version that is not there is a failure that says how to install it', asy
   });
 });
 
-test('a leader hears of versions that are installed later, and one of the first release only of what it knows', async () => {
+test('a leader hears of versions that are installed later', async () => {
   const folder = temporaryDirectory();
   const { PATH } = process.env;
   process.env['PATH'] = `${folder}:${PATH}`;
@@ -97,11 +97,10 @@ test('a leader hears of versions that are installed later, and one of the first 
   const leader = await gateway();
   await agentFor(leader, { timing: { ...quick, lookMs: 50 } });
   await until('a hello', () => leader.hellos.length > 0);
-  expect(leader.hellos[0]).not.toHaveProperty('facts');
-  expect(leader.hellos[0]?.runtimes).not.toContain('wasm');
-  leader.release = 2;
   writeFileSync(join(folder, 'node7'), '#!/bin/sh\necho v7.8.9\n', { mode: 0o755 });
-  const hello = await until('another one', () => leader.hellos.find(({ facts }) => facts !== undefined));
+  const hello = await until('another one', () =>
+    leader.hellos.find(({ facts }) => facts?.runtimes.some(({ version }) => version === '7.8.9')),
+  );
   expect(hello.runtimes).toContain('wasm');
   expect(hello.facts?.runtimes).toContainEqual({ name: 'node', version: '7.8.9' });
 });

@@ -25,7 +25,6 @@ const box = newBoxKeys();
 
 async function agentWithKey(): Promise<{ leader: FakeGateway; dataDir: string }> {
   const leader = await gateway();
-  leader.release = 2;
   const { dataDir } = await agentFor(leader);
   writeFileSync(join(dataDir, 'credentials.json'), JSON.stringify({ box }));
   return { leader, dataDir };
@@ -189,7 +188,6 @@ test('a password that equals a part of a name or of a phrase is masked only wher
 
 test('secrets are masked in the results of hooks, in health checks, and in the end that the next agent finds', async () => {
   const leader = await gateway();
-  leader.release = 2;
   const path = temporaryDirectory();
   const first = await agentFor(leader);
   const credentials = join(first.dataDir, 'credentials.json');

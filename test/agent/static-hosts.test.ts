@@ -31,7 +31,6 @@ function site(name: string, workload: Partial<Workload> = {}): Assigned {
 
 async function leaderOf(...sites: readonly Assigned[]): Promise<FakeGateway> {
   const leader = await gateway();
-  leader.release = 2;
   leader.desire(...sites);
   return leader;
 }
@@ -96,7 +95,6 @@ test('a site outlives the agent, and the next one measures and stops it', async 
   await agent.kill();
   expect(await serving(leader, 'a')).toEqual(a);
 
-  leader.release = 2;
   leader.desire(first, second);
   await agentFor(leader, { dataDir, timing: { ...quick, usageSampleMs: 100 } });
   await serving(leader, 'b');

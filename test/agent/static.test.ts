@@ -150,7 +150,6 @@ test('HEAD has the headers of GET, and other methods are refused', async () => {
 
 test('a static site is served on the port of its replica, and ends with its last answer', async () => {
   const [leader, peer] = await Promise.all([gateway(), ArchivePeer.open()]);
-  leader.release = 2;
   await agentFor(leader, { peers: [leader.url, peer.url] });
   const large = 'x'.repeat(2e7);
   const source = await peer.take({ 'dist/index.html': 'the site', 'dist/large.bin': large });

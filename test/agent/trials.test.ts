@@ -292,11 +292,6 @@ test('a service does not wait for the port of another that joins its network', a
   expect(await bench.outcomeOf('update', [vpn, updated(web)])).toBe('passed');
 });
 
-test('no service is left out for a leader of 0.4.0, which does not say whose image is new', async () => {
-  const bench = new Bench({ 'worker:1': { exits: 'bye' } });
-  expect(await bench.outcomeOf('update', [db, service('worker', {}, { after: ['db'] })])).toMatch(/^failed/);
-});
-
 test('a failover gets the copy at once from a trial that is stuck, which still cleans up', async () => {
   const [loan, stuck] = [new AbortController(), new AbortController()];
   const events: string[] = [];

@@ -17,7 +17,6 @@ type Told<T extends AgentUp['type']> = Extract<AgentUp, { type: T }>;
 
 async function curiousLeader(): Promise<FakeGateway> {
   const leader = await gateway();
-  leader.release = 2;
   return leader;
 }
 
@@ -53,14 +52,6 @@ test('a replica uses what its processes use together', async () => {
   expect(idle.memory).toBeGreaterThan(2 ** 20);
   expect(idle.memory).toBeLessThan(200 * 2 ** 20);
   expect(leader.messages.find(({ type }) => type === 'usage')).toBeDefined();
-});
-
-test('a leader of the first release is told nothing of it', async () => {
-  const leader = await gateway();
-  await agentFor(leader, { timing: { ...timing, usageSampleMs: 10 } });
-  leader.desire(assigned('a', script(forever)));
-  await leader.status('a', { state: 'running' });
-  expect(leader.messages.some(({ type }) => type === 'usage')).toBe(false);
 });
 
 test('the event loop of a Node service is measured, and the program does not notice', async () => {

@@ -19,7 +19,6 @@ const replicaOf = (service: string): Assigned => ({ ...assigned(service, script(
 test('a member without volumes waits from before the first orders until those release it', async () => {
   const rig = await VolumeRig.start();
   const { leader } = rig;
-  leader.release = 5;
   await rig.restart();
   leader.broadcast({ type: 'versions.awaited', members: ['web'] });
   leader.desire(replicaOf('web'), replicaOf('other'));

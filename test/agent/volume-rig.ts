@@ -33,7 +33,6 @@ export class VolumeRig {
   static async start(options: Options = { timing: { ...quick, volumeOrdersMs: 100 } }): Promise<VolumeRig> {
     const dataDir = temporaryDirectory();
     const rig = new VolumeRig(await gateway(), dataDir, options);
-    rig.leader.release = 3;
     await rig.restart();
     return rig;
   }

@@ -1,10 +1,6 @@
 import { expect, test } from 'vitest';
 import { isAllowed } from '../../agent/runtimes/wasm/http/allowed-hosts.ts';
-import type { CommandBody } from '../../src/model/command.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
-import { unsupportedFields } from '../../src/model/scheduling/field-capabilities.ts';
-import { levelOf } from '../../src/model/spec-level.ts';
-import { namesAt } from '../releases.ts';
 
 const parse = (fields: string, list = 'services'): ReturnType<typeof parseManifests> =>
   parseManifests(
@@ -47,14 +43,4 @@ test.each([
 
 test('a job has no wasm options', () => {
   expect(() => parse('wasm: {}', 'jobs')).toThrow(withIssue('unknown'));
-});
-
-test.each([
-  ['ports: []', 2, []],
-  ['ports: [{ name: http }]', 3, ['wasi:http']],
-  ['ports: [{ name: http }], wasm: { timeoutSeconds: 1 }', 3, ['wasi:http']],
-])('%s needs level %i, and older agents lack %j', (fields, level, lacking) => {
-  const manifests = parse(fields);
-  expect(levelOf({ kind: 'manifest.apply', manifests } as CommandBody)).toBe(level);
-  expect(manifests[0]?.services.flatMap(({ spec }) => unsupportedFields(spec, namesAt(2)))).toEqual(lacking);
 });

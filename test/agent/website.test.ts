@@ -34,7 +34,6 @@ test('examples/website: a published port and a route lead to its replicas, and t
   expect(lab.run({ kind: 'manifest.apply', manifests, prune: false })).toMatchObject({ kind: 'applied' });
   const leader = await gateway();
   leader.clusterId = `cluster-${randomHex(4)}`;
-  leader.release = 2;
   const greet = leader.greet;
   leader.greet = (socket) => {
     greet(socket);

@@ -212,7 +212,6 @@ test('failed runs give one alert, without their output, until a run succeeds', a
 test('a volume that has lost its last holder fires, but not one on a machine that was always alone', async () => {
   const it = await AlertWorld.with({ services: { db: mounting('data') } });
   const { world } = it;
-  world.lab.raiseLevel(4);
   for (const name of ['n2', 'n3']) world.kill(name);
   await world.pass(12);
   for (const name of ['n2', 'n3']) world.run({ kind: 'node.delete', name });
@@ -227,7 +226,6 @@ test('a volume that has lost its last holder fires, but not one on a machine tha
 test('a wrong clock of a node or a peer fires until it is set', async () => {
   const it = await AlertWorld.with({});
   const { states, lab } = it.world;
-  lab.raiseLevel(4);
   it.peerClocks.set('n3', 120_000);
   const behind = (ms: number) => (): void => states.onContact('n2', lab.time - ms);
   expect(await it.after(50, behind(1e11))).toEqual([]);
@@ -236,15 +234,6 @@ test('a wrong clock of a node or a peer fires until it is set', async () => {
     'firing clock-skew n3',
   ]);
   expect(await it.after(20, behind(3_000))).toEqual(['resolved clock-skew n2']);
-});
-
-test('a rule from 0.3.0 with the name of a later built-in alert replaces it, and can be deleted', async () => {
-  const it = await AlertWorld.with({}, { name: 'clock-skew', metric: 'node.cpuPercent', above: 99 });
-  it.world.lab.raiseLevel(4);
-  it.peerClocks.set('n3', 120_000);
-  expect(await it.after(100)).toEqual([]);
-  expect(it.world.run({ kind: 'alert.delete', name: 'clock-skew' })).toMatchObject({ kind: 'deleted' });
-  expect(await it.after(100)).toEqual(['firing clock-skew n3']);
 });
 
 test('an old copy fires, and a dead holder only gives node-down', async () => {
@@ -375,7 +364,6 @@ test('the hottest and the fullest GPU of a node count', async () => {
 test('the disks of volumes count as filling, and one that is missing fires', async () => {
   const it = await AlertWorld.with({});
   const { lab } = it.world;
-  lab.raiseLevel(4);
   const volumeDisks = [{ used: 95, size: 100 }];
   it.nodeUsage = [
     { node: 'n2', cpu: 0, memory: 0, disk: 1, volumeDisks, capacity: { cpu: 1, memory: 1, disk: 100 } },
@@ -388,7 +376,6 @@ test('the disks of volumes count as filling, and one that is missing fires', asy
 test('a node that stops services for their lease has an event each time, and fires the second time', async () => {
   const it = await AlertWorld.with({ services: { db: {} } });
   const { lab } = it.world;
-  lab.raiseLevel(5);
   const report = (id: string): unknown =>
     it.world.run({ kind: 'node.isolated', fence: lab.fence, node: 'n1', id, services: ['db'] });
   for (const id of ['a', 'a']) report(id);
@@ -404,7 +391,6 @@ test('a node that stops services for their lease has an event each time, and fir
 test('a volume that is held back fires, with the ways out', async () => {
   const it = await AlertWorld.with({ services: { db: mounting('data') } });
   const { world } = it;
-  world.lab.raiseLevel(4);
   world.stalled.add('n1');
   const volume = volumeEpoch(world.row());
   const faults = [{ ...volume, kind: 'heldBack', message: '' } as const];
@@ -425,29 +411,8 @@ test('a failing channel fires', async () => {
   expect(await it.after(70)).toEqual(['firing channel-failing phone']);
 });
 
-test('below level 5, without channels and rules, only the problems that peers report are recorded', async () => {
-  const it = new AlertWorld(await CopyWorld.with());
-  it.powerOff('n1');
-  await it.after(100);
-  expect(it.writes).toBe(0);
-  const { time } = it.world.lab;
-  const authority = { certificate: '', fingerprint: '', expires: new Date(time + 86_400_000).toISOString() };
-  const keys = { domain: '', authority, authorityKey: '', secret: {}, recoveryKey: '' };
-  it.world.run({ kind: 'security.found', mode: 'locked', ...keys, machines: [] });
-  it.alarms = [{ peer: 'n2', kind: 'corruption', message: 'Check the disk.', sinceMs: time }];
-  expect(await it.after(20)).toEqual(['firing certificate-expiring cluster-ca', 'firing peer-corruption n2']);
-  it.alarms = [];
-  it.deadPeers.add('n2');
-  await it.after(20);
-  expect(it.status('peer-corruption')?.state).toBe('firing');
-  it.deadPeers.clear();
-  await it.after(20);
-  expect(it.status('peer-corruption')).toBeUndefined();
-});
-
 test('without channels and rules, a problem costs one write once it has lasted a minute, and a shorter one none', async () => {
   const it = new AlertWorld(await CopyWorld.with());
-  it.world.lab.raiseLevel(5);
   const setDisk = (used: number): void => {
     it.nodeUsage = [
       { node: 'n2', cpu: 0, memory: 0, disk: used, capacity: { cpu: 1, memory: 1, disk: 100 } },

@@ -6,9 +6,8 @@ import { runChecks } from '../../src/protocol/agent/checks.ts';
 import type { View } from '../../src/server/state/view.ts';
 import { fakeAgents, serving } from '../dispatcher/fake-agents.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
-import { namesAt } from '../releases.ts';
 
-type Behaviour = 'passes' | 'fails' | 'silent' | 'down' | 'old';
+type Behaviour = 'passes' | 'fails' | 'silent' | 'down';
 
 const nas: CheckRule = { name: 'nas', target: { tcp: 'nas.test:445' }, everySeconds: 30 };
 
@@ -21,7 +20,6 @@ function rig(behaviours: Behaviour[]) {
       metadata: { name: `n${i}` },
       status: {
         state: behaviour === 'down' ? 'down' : 'ready',
-        capabilities: namesAt(behaviour === 'old' ? 2 : 3),
       },
     }));
   const checks = new OutsideChecks({
@@ -55,8 +53,7 @@ test.each<[Behaviour[], string]>([
   [['fails', 'passes', 'silent'], 'unknown'],
   [['fails', 'silent', 'silent'], 'unknown'],
   [['passes', 'silent', 'silent'], 'unknown'],
-  [['passes', 'down', 'down', 'old', 'old'], 'up'],
-  [['old'], 'unknown'],
+  [['passes', 'down', 'down'], 'up'],
 ])('the nodes %j give the verdict %s', async (behaviours, state) => {
   expect(await rig(behaviours).runAfter(0)).toBe(state);
 });

@@ -15,7 +15,6 @@ import { AlertWorld } from './alert-world.ts';
 
 async function start(app: Parameters<typeof AlertWorld.with>[0] = {}): Promise<AlertWorld> {
   const it = await AlertWorld.with({});
-  it.world.lab.raiseLevel(4);
   if (Object.keys(app).length > 0) it.world.applyApp({ services: {}, ...app });
   await it.after(15);
   return it;
@@ -123,7 +122,6 @@ describe('a job', () => {
 
   test('that is still stopped while a part of its app runs fires, but not while all of it is stopped', async () => {
     const it = await start({ services: { db: {}, web: {} }, jobs: { dump: { schedule: '0 3 1 1 *' } } });
-    it.world.lab.raiseLevel(5);
     const name = present(it.world.lab.service('db').metadata.owner, 'it belongs to an app');
     run(it, { kind: 'app.stop', name });
     expect(await it.after(620)).toEqual([]);

@@ -133,7 +133,7 @@ test('the role readonly cannot list secrets', async () => {
 });
 
 test('a developer reaches neither the queue nor the history of the volume of a privileged job', async () => {
-  const lab = secure(4);
+  const lab = secure();
   const mounts = [{ volume: 'x', target: '/x' }];
   const job = {
     name: 'x',

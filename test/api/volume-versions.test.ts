@@ -112,7 +112,7 @@ test.each([
     jobs: { sweep: { image: `db:${version}` } },
   });
   const world = await CopyWorld.with(appIn(1));
-  secure(5, 'locked', world.lab);
+  secure('locked', world.lab);
   const restoreState = world.backUp();
   world.applyApp(appIn(2));
   await world.pass(5);

@@ -10,14 +10,12 @@ import { render, tokensIn } from '../../src/features/assistant/sections.ts';
 import type { Sources } from '../../src/features/assistant/status.ts';
 import { systemClock } from '../../src/lib/clock.ts';
 import { parseAiOptions } from '../../src/model/ai-options.ts';
-import { parseCapabilities } from '../../src/model/capabilities.ts';
 import { kinds } from '../../src/model/kinds.ts';
 import { maskLogs, type MaskedLogRequest } from '../../src/protocol/agent/masked-logs.ts';
 import type { ClusterView } from '../../src/protocol/api/api.ts';
 import { AgentCalls } from '../../src/server/dispatcher/agent-calls.ts';
 import { AlertWorld } from '../alerts/alert-world.ts';
 import { fakeAgents, serving } from '../dispatcher/fake-agents.ts';
-import { announced } from '../releases.ts';
 
 /** `web` and `job/dump` have failed, and their agents have reported the word "password" unmasked. */
 async function failedCluster(agents: Sources['agents']): Promise<Sources> {
@@ -44,11 +42,10 @@ async function promptText(sources: Sources, question: string, contextTokens = 4_
   return messages.map(({ content }) => content).join('\n');
 }
 
-test('no text has the output that an older agent reported, or variables and commands', async () => {
+test('no text has the output that an earlier release has stored, or variables and commands', async () => {
   const send = vi.fn<() => void>();
-  const capabilities = new Set(['level2'] as const);
-  const calls = new AgentCalls(systemClock, send, capabilities);
-  const sources = await failedCluster(fakeAgents(() => ({ capabilities, calls })));
+  const calls = new AgentCalls(systemClock, send);
+  const sources = await failedCluster(fakeAgents(() => ({ calls })));
   const { view } = sources;
   expect(view.assignmentsOfService('web')[0]?.status.message).toContain('password');
   expect(view.runsOf('dump')[0]?.status.lastLines).toEqual(['password']);
@@ -89,13 +86,6 @@ test('no role gets the log of a run whose input may have the secrets of another 
   for (const name of ['job/first', 'job/second']) await logSections(sources, name, 'admin');
   const asked = maskedLogs.mock.calls.map(([one]) => [one.service, one.withoutSecrets] as const);
   expect(Object.fromEntries(asked)).toStrictEqual({ 'job/first': undefined, 'job/second': true });
-});
-
-test('an older agent is not asked on behalf of a reader who may not see secrets', async () => {
-  const calls = serving(maskLogs, () => expect.unreachable());
-  const agents = fakeAgents(() => ({ capabilities: parseCapabilities(announced[3]), calls }));
-  const sections = await logSections(await failedCluster(agents), 'web', 'readonly');
-  expect(sections.at(-1)?.lines).toContainEqual(expect.stringContaining('too old to mask secrets'));
 });
 
 test('rendered sections never exceed their budget', () => {

@@ -193,9 +193,8 @@ test('a host gets one certificate for all its routes, renewed after a third of i
   expect(rig.authority.orders[1]?.accountKey).toBe(rig.authority.orders[0]?.accountKey);
 });
 
-async function issueWith(window: Authority['window'], level = 3): Promise<Rig> {
+async function issueWith(window: Authority['window']): Promise<Rig> {
   const rig = new Rig();
-  if (level === 3) rig.lab.raiseLevel(level);
   rig.authority.window = window;
   rig.run(choose());
   rig.run(routeTo('a.org'));
@@ -236,12 +235,11 @@ test('a window in the past renews a certificate at once, but not in a loop or du
 });
 
 test.each([
-  ['a window after its expiry', 81, [100, 101], 3],
-  ['a CA without ARI', 31, undefined, 3],
-  ['checks that fail', 31, new Error('status 500'), 3],
-  ['feature level 2', 31, [59, 61], 2],
-] as const)('with %s, a certificate is renewed by day %i', async (_, day, window, level) => {
-  const rig = await issueWith(window, level);
+  ['a window after its expiry', 81, [100, 101]],
+  ['a CA without ARI', 31, undefined],
+  ['checks that fail', 31, new Error('status 500')],
+] as const)('with %s, a certificate is renewed by day %i', async (_, day, window) => {
+  const rig = await issueWith(window);
   rig.nowMs += (day - 1) * dayMs;
   await rig.expectQuiet();
   expect(rig.authority.orders).toHaveLength(1);

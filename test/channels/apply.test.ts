@@ -2,7 +2,6 @@
 
 import { expect, test } from 'vitest';
 import type { CommandBody } from '../../src/model/command.ts';
-import { levelOf } from '../../src/model/spec-level.ts';
 import { diffOf } from '../../src/server/api/resources/diff.ts';
 import { manifest, secret } from '../control/backup-world.ts';
 import { ChannelWorld, url } from './world.ts';
@@ -22,13 +21,6 @@ test.each([
   expect(() => manifest({ channels: [{ name: 'a', ...fields }] })).toThrow(
     expect.objectContaining({ issues: [expect.objectContaining(issue)] }),
   );
-});
-
-test('Gotify needs level 4, because earlier builds do not know that type', () => {
-  const levels = ['ntfy', 'gotify'].map((type) =>
-    levelOf(manifest({ channels: [{ name: 'a', [type]: url }] })),
-  );
-  expect(levels).toEqual([3, 4]);
 });
 
 test('a secret must exist, and stays while a channel uses it', () => {

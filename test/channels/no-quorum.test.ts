@@ -104,7 +104,6 @@ test.each(['damaged', 'damaged/unwritable'])('it is sent once although its file 
 });
 
 test('without a voter, the first connected learner names it and the takeover, and reports its return', async () => {
-  world.lab.raiseLevel(5);
   voters = ['p1'];
   const watches = [start('p2'), start('p4')];
   await world.pass(200, ...watches);

@@ -38,7 +38,6 @@ export class ChannelWorld {
   constructor(...channels: readonly object[]) {
     const authority = { certificate: '', fingerprint: '', expires: '' };
     const keys = { domain: '', authority, authorityKey: '', secret: {}, recoveryKey: '' };
-    this.lab.raiseLevel(3);
     this.lab.run({ kind: 'security.found', mode: 'locked', ...keys, machines: [] });
     expect(this.lab.run(manifest({ channels })).kind).toBe('applied');
   }

@@ -283,11 +283,6 @@ test('cluster status keeps the log, the address and the alarms of a follower', a
   expect(JSON.parse(stdout)).toEqual({ ...local, quorum: cluster.quorum, alarms });
 });
 
-test('cluster status says that a follower of the first release has only a partial view', async () => {
-  const { stdout } = await against({ 'GET /api/cluster': { body: followerView } }, ['cluster', 'status']);
-  expect(stdout).toMatch(/only what pi-2 knows.*`orion cluster status --peers http:\/\/127\.0\.0\.1:6060`/);
-});
-
 test.each(['cluster status', 'get peers', 'version'])('%s does not wait for an election', async (command) => {
   const body = { ...followerView, leader: null };
   const { exitCode, api } = await against({ 'GET /api/cluster': { body } }, command.split(' '));

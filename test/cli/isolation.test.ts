@@ -56,12 +56,6 @@ test.for([
   expect([isWritten(api), exitCode === 0]).toEqual([isSet, isSet]);
 });
 
-test('a peer of release 0.4.0 does not get the setting', async () => {
-  const api = await FakeApi.start({});
-  expect((await orion(setStrict(api))).stderr).toEqual(expect.stringContaining('feature level 5: upgrade'));
-  expect(isWritten(api)).toBe(false);
-});
-
 test.for([
   ['accepted', true, 'y\n', [], true],
   ['declined', true, '\n', [], false],

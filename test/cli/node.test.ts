@@ -42,7 +42,6 @@ test.each([
 
 test('node drain names the services that are bound to the node, and the way out', async () => {
   const lab = new Lab();
-  lab.raiseLevel(3);
   lab.register('pi-1');
   lab.run(applying('shop', { web: {}, db: { mounts: [{ source: '/srv/db', target: '/data' }] } }));
   lab.run({ kind: 'service.unbind', name: 'db', node: 'pi-1' });

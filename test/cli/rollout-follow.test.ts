@@ -6,7 +6,6 @@ import { LiveLines } from '../../src/cli/output/live-lines.ts';
 import type { WatchUpdate } from '../../src/client/watch.ts';
 import type { Condition } from '../../src/model/metadata.ts';
 import type { Assignment, OrionObject, Service } from '../../src/model/objects.ts';
-import { namesAt } from '../releases.ts';
 import { assignment, node, service } from './objects.ts';
 
 const at = <T extends OrionObject>(object: T, resourceVersion: number): T => ({
@@ -104,7 +103,7 @@ test('the rollout of a service with ports ends when the proxies listen, or say w
   const withPorts = { ...done, spec: { ...done.spec, ports: [{ name: 'http' }] } };
   const box = (name: string, version: number, status: object = {}) => {
     const one = node(name, '10.0.0.1');
-    return at({ ...one, status: { ...one.status, capabilities: namesAt(2), ...status } }, version);
+    return at({ ...one, status: { ...one.status, ...status } }, version);
   };
   const others = [box('lost', 5, { state: 'down' }), box('old', 5, { capabilities: [] })];
   const nodes = [...others, box('pi-1', 5), box('pi-2', 5)];

@@ -9,7 +9,6 @@ import { beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { applyFiles } from '../../src/cli/commands/services/apply.ts';
 import { redeploy } from '../../src/cli/dev/redeploying.ts';
 import type { OrionClient } from '../../src/client/index.ts';
-import { OrionError } from '../../src/lib/errors.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import { unpackArchive } from '../../src/platform/tar/tar.ts';
 import { ManifestFiles } from '../../src/project/manifest-file.ts';
@@ -232,18 +231,4 @@ test('edits are applied once nothing changes any more, and a failure ends nothin
   });
   expect(told).toEqual(['server.js', '.env', 'new.js']);
   expect(existsSync(join(directory, '.env'))).toBe(false);
-});
-
-test('peers of the first release are told apart from a cluster that lacks the archive', async () => {
-  write('orion.yaml', manifestOf('source: .'));
-  const client = {
-    archiveStatus: () => Promise.reject(new OrionError('NOT_FOUND', 'no such route')),
-    cluster: () => Promise.resolve({ peers: [] }),
-  } as unknown as OrionClient;
-  const applying = applyFiles(client, await readFiles(), {
-    dryRun: false,
-    prune: false,
-    stderr: process.stderr,
-  });
-  await expect(applying).rejects.toThrow('write path instead of source');
 });

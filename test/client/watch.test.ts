@@ -266,13 +266,6 @@ test('changes that a reset of several kinds holds already do not come again', as
   expect(kinds).toEqual(['RESET', ['Node'], ['Node', 'Event']]);
 });
 
-test('without `kinds`, a peer of the first release is asked for nothing that it does not know', async () => {
-  const peer = await fakePeer(watched(7, [], []));
-  await updates([peer], 1, { kinds: undefined });
-  const lists = peer.seen.map(({ url }) => url.replace(/\?.*$/, '')).filter((url) => url !== '/api/cluster');
-  expect(lists).toEqual(['/api/services', '/api/nodes', '/api/assignments', '/api/settings', '/api/events']);
-});
-
 test('a watch of many kinds gets them in one request', async () => {
   const peer = await fakePeer(watched(7, [node('a', 5)], [(_, response) => change(response, 8)]));
   expect(versions(await updates([peer], 2, { kinds: objectKinds }))).toEqual(['RESET 7', 'CHANGE 8']);

@@ -11,7 +11,6 @@ import { parseArgs } from 'node:util';
 import { textOfDraft } from '../../src/importing/draft.ts';
 import { isOrionError } from '../../src/lib/errors.ts';
 import type { Manifest } from '../../src/model/command.ts';
-import { supportedLevel } from '../../src/model/level.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import { importCompose } from '../../src/project/import/compose/compose.ts';
 import { findProgram } from '../agent/containers/engine.ts';
@@ -43,7 +42,6 @@ function tried<T>(attempt: () => T): { readonly value: T } | { readonly error: s
 function refusalOf(manifest: Manifest): string | undefined {
   if (manifest.sections?.secrets !== undefined) return undefined; // Only a peer can generate them.
   const lab = lockedLab();
-  lab.raiseLevel(supportedLevel);
   const result = lab.run({ kind: 'manifest.apply', manifests: [manifest], prune: false });
   return result.kind === 'refused' ? JSON.stringify(result) : undefined;
 }

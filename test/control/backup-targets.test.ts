@@ -5,7 +5,6 @@ import { describe, expect, test, vi } from 'vitest';
 import { findTargets } from '../../src/features/alerts/find-targets.ts';
 import { present } from '../../src/lib/assert.ts';
 import type { BackupTarget } from '../../src/model/objects.ts';
-import { levelOf } from '../../src/model/spec-level.ts';
 import { BackupWorld, manifest, nas, shop } from './backup-world.ts';
 import { nodes } from './data-world.ts';
 import { newShare } from './target-model.ts';
@@ -14,9 +13,8 @@ const moveTo = (repository: string): ReturnType<typeof manifest> =>
   manifest({ backupTargets: [{ ...nas, repository }] }, 'targets');
 
 /** The volume `data` on n1, with a target that is a path. */
-async function onShare(level = 4, backup: object = {}): Promise<BackupWorld> {
+async function onShare(backup: object = {}): Promise<BackupWorld> {
   const backups = await BackupWorld.with({ data: {} });
-  if (level === 4) backups.world.lab.raiseLevel(4);
   backups.world.run(moveTo('/mnt/nas'));
   backups.world.run(shop({ data: { backup: { to: 'nas', schedule: '0 3 1 6 *', ...backup } } }));
   await backups.pass(2);
@@ -61,7 +59,6 @@ async function orderOf(backups: BackupWorld): Promise<object | undefined> {
 test('the credentials of a remote target go to no untrusted node that has none of its volumes', async () => {
   const backups = await BackupWorld.with({ data: {} });
   const { world, model } = backups;
-  world.lab.raiseLevel(4);
   const idle = nodes.filter((node) => node !== 'n1' && node !== holderOf(backups));
   for (const name of idle) world.run({ kind: 'node.trust', name, trusted: false });
   const at = vi.spyOn(model, 'at');
@@ -72,7 +69,6 @@ test('the credentials of a remote target go to no untrusted node that has none o
 
 test('trusted nodes are the first choice for a target', async () => {
   const { world, targets } = await BackupWorld.with({ data: {} });
-  world.lab.raiseLevel(4);
   world.run({ kind: 'node.trust', name: 'n1', trusted: false });
   expect(targets.connected()).toEqual([...nodes.filter((node) => node !== 'n1'), 'n1']);
 });
@@ -141,29 +137,16 @@ describe('a path', () => {
     await backups.targets.reach('nas', nodes);
     expect(targetOf(backups).status).toMatchObject({ identity: { id: 'replaced since' } });
   });
-
-  test('of 0.3.0 gets its identity where its backups are, even on one node', async () => {
-    const backups = await onShare(3);
-    const holder = holderOf(backups);
-    await backUp(backups);
-    backups.world.lab.raiseLevel(4);
-    backups.model.unmount(...nodes);
-    expect(await backUp(backups)).toMatch(/no node finds its earlier backups/);
-    expect(nodes.flatMap((node) => backups.model.at(node).id ?? [])).toEqual([]);
-    backups.model.unmounted.delete(holder);
-    expect([await backUp(backups), alertsOf(backups)]).toEqual([holder, ['backup-target-missing']]);
-  });
 });
 
-test('with keep: off, which needs level 4, an order removes nothing', async () => {
-  expect(levelOf(shop({ data: { backup: { to: 'nas', keep: 'off' } } }))).toBe(4);
-  expect(await orderOf(await onShare(4, { keep: 'off' }))).toEqual(
+test('with keep: off, an order removes nothing', async () => {
+  expect(await orderOf(await onShare({ keep: 'off' }))).toEqual(
     expect.not.objectContaining({ keep: expect.anything() }),
   );
 });
 
 test('a schedule goes on after a leader whose clock was years ahead', async () => {
-  const backups = await onShare(4, { schedule: '0 3 * * *' });
+  const backups = await onShare({ schedule: '0 3 * * *' });
   backups.world.lab.time += 1e11;
   await backups.pass(8);
   await backups.at('02T02:00');
@@ -248,7 +231,6 @@ describe.each(['restic is not installed', 'the target did not respond in time'])
     ['a target with backups', true],
   ])('%s is unusable, but neither missing nor to be accepted', async (_name, isUsed) => {
     const backups = await onShare();
-    backups.world.lab.raiseLevel(5);
     if (isUsed) await backUp(backups);
     fail(backups);
     const texts = [
@@ -266,7 +248,6 @@ describe.each(['restic is not installed', 'the target did not respond in time'])
 
   test('on the holder, the owner makes the backup', async () => {
     const backups = await onShare();
-    backups.world.lab.raiseLevel(5);
     backups.model.failures.set(holderOf(backups), reason);
     expect([await backUp(backups), alertsOf(backups)]).toEqual(['n1', ['backup-target-unusable']]);
   });

@@ -42,7 +42,6 @@ describe('a backup', () => {
   test('that is scheduled waits for the update of its app, and a requested one does not', async () => {
     const backups = await BackupWorld.with({ data: { copies: 0 } });
     const { world } = backups;
-    world.lab.raiseLevel(5);
     const about = { fence: world.lab.fence, id: 'update' };
     const targets = [{ service: 'db', image: `db:1@sha256:${'2'.repeat(64)}` }];
     expect(world.run({ kind: 'update.start', id: 'update', name: 'shop', targets }).kind).toBe('done');
@@ -220,7 +219,6 @@ describe('a restore test', () => {
 test('the test of an app starts its services in order, once for all volumes, and only on a node that may have their secrets', async () => {
   const backups = await BackupWorld.with({ data: {} });
   const { world } = backups;
-  world.lab.raiseLevel(4);
   const backup = (name: string): object => ({ to: 'nas', test: { schedule: '0 3 * * *', command: [name] } });
   const app = (more: object = {}): CommandBody =>
     manifest({

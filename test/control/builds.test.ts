@@ -119,7 +119,7 @@ test('each architecture is built once for all services, where the cache is', asy
 
 test('a service that shares a volume with a privileged one runs nothing that a developer supplied', async () => {
   const { lab, builds, bases, uncached, settle } = cluster();
-  secure(4, 'locked', lab);
+  secure('locked', lab);
   const pushing = (reference: string, byDeveloper?: true): CommandBody => ({
     kind: 'image.push',
     reference,

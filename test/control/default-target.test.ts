@@ -33,8 +33,6 @@ const backupsIn = ({ world }: BackupWorld): object =>
 /** With the targets `nas`, which is the default, and `usb`. */
 async function withDefault(volumes: Parameters<typeof shop>[0] = { data: silent }): Promise<BackupWorld> {
   const backups = await BackupWorld.with({ data: { ...silent, ...volumes['data'] } });
-  backups.world.lab.raiseLevel(4);
-  backups.world.lab.raiseLevel(5);
   backups.world.run(manifest({ backupTargets: [nas, usb] }, 'targets'));
   setDefault(backups, 'nas');
   expect(backups.world.run(shop(volumes))).toMatchObject({ kind: 'applied' });
@@ -76,17 +74,6 @@ test('it changes no service, leaves a manifest unchanged, and is not exported', 
   expect(settings).toEqual([{}, { backup: 'off' }]);
   const exportedByOldCli = shop({ data: { backup: byDefault('usb') }, off: { ...silent, noBackup: true } });
   expect(exportedByOldCli).toEqual(shop(volumes));
-});
-
-test('`backup: off` of an earlier level counts from its next apply, which is unchanged', async () => {
-  const app = { data: { backup: 'off' } };
-  const backups = await BackupWorld.with(app);
-  for (const level of [4, 5]) backups.world.lab.raiseLevel(level);
-  expect(backups.world.run(shop(app))).toMatchObject({
-    changes: [{ action: 'unchanged' }, { action: 'unchanged' }],
-  });
-  setDefault(backups, 'nas');
-  expect(backupsIn(backups)).toEqual({});
 });
 
 test('a volume without copies is backed up on schedule, and still holds up no failover', async () => {

@@ -1,4 +1,4 @@
-// Holds on apps, at level 5. test/fuzz/holds.test.ts has all crossings of holds and actions, of which each seed picks a part here.
+// Holds on apps. test/fuzz/holds.test.ts has all crossings of holds and actions, of which each seed picks a part here.
 
 import { describe, expect, test } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
@@ -17,7 +17,6 @@ import {
   crashVersion2,
   holdsIn,
   operation,
-  raiseLevel,
   runningShop,
   shop,
   shownHold,
@@ -239,7 +238,7 @@ describe('an apply during an undo', () => {
 
   test('by a developer does not get the privileges of the earlier revision', async () => {
     const world = await undoing({ container: { privileged: true } }, {});
-    secure(5, 'locked', world.lab);
+    secure('locked', world.lab);
     expect(asDeveloper(world.lab, applyingApp(shop({ env: { A: '1' } })))).toBe('OK');
     await expectDropped(world, 'a developer made it');
     expect(world.lab.service('web').spec.env).toEqual({});
@@ -353,20 +352,6 @@ test('a failed rollout does not revert by itself while its update is judged', as
   expect(await world.finish()).toBe('reverted');
   expect(world.lab.state.revisionsOf('web').filter(({ reverts }) => reverts !== undefined)).toEqual([]);
 });
-
-test.each(['stopping', 'keeping', 'starting'] as const)(
-  'an update that began at level 4 goes on from the step %s, and keeps the stop of a user',
-  async (step) => {
-    const world = await UpdateWorld.running({ ...shop(), other: { image: 'db:1' } }, {}, 4);
-    expect(world.lab.state.level).toBe(4);
-    world.start();
-    await untilStep(world, 'update', step);
-    world.run({ kind: 'service.stop', name: 'other' });
-    raiseLevel(world);
-    if (step !== 'starting') world.run(cordon);
-    expect([await world.finish(), world.where()]).toEqual(['updated', ['db@n1', 'web@n1']]);
-  },
-);
 
 describe('the jobs of a stopped app', () => {
   const jobs = { cron: { image: 'db:1', schedule: '* * * * *', retries: 1 }, manual: { image: 'db:1' } };

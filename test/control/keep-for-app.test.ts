@@ -27,7 +27,6 @@ async function worldWith(app: App): Promise<CopyWorld> {
     });
     return run({ ...body, reports });
   };
-  world.lab.raiseLevel(5);
   world.applyApp(app);
   await world.pass(15);
   return world;

@@ -10,10 +10,9 @@ const appWith = (failover: unknown = 'auto', web: object = {}) => ({
   together: true,
 });
 
-/** It is upgraded to level 5 while it runs on n1, with its copy on n2. */
+/** It runs on n1, with its copy on n2. */
 async function start(app = appWith()): Promise<CopyWorld> {
   const world = await CopyWorld.with(app);
-  world.lab.raiseLevel(5);
   await world.pass(3);
   return world;
 }

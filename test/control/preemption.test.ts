@@ -45,7 +45,7 @@ test('a replica takes the room of lower priorities, which are told why, and move
 
 test('only a privileged service preempts a privileged one', async () => {
   const world = new World();
-  secure(4, 'locked', world.lab);
+  secure('locked', world.lab);
   world.control.start(1);
   world.connect('a');
   const key = { name: 'token', version: '1', data: '', key: '', generation: 1 };

@@ -23,7 +23,6 @@ const services = [
 
 async function runningApp(): Promise<{ world: CopyWorld; holder: string }> {
   const { world } = await BackupWorld.with({ data: {} });
-  world.lab.raiseLevel(4);
   world.run(secret('login'));
   expect(world.run(manifest({ together: true, services }, 'app')).kind).toBe('applied');
   await world.pass(5);

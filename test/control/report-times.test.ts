@@ -100,15 +100,6 @@ test.each([
   expect(leader.age).toBe(age);
 });
 
-test.each(offsets)('the date of an owner of 0.3.0 that is %d ms off is translated', (owner) => {
-  const leader = new Leader();
-  leader.states.onReport('owner', { ...empty, directories: [{ ...volume, epoch: 1 }] });
-  leader.states.onContact('owner', startMs + leader.nowMs + owner);
-  leader.states.onReport('holder', empty);
-  leader.report(2, { owner, isMeasured: false });
-  expect(leader.age).toBe(2);
-});
-
 test.each(offsets)('kept data that a clock %d ms off has dated takes its place in the history', (off) => {
   const leader = new Leader();
   const timeAt = (aheadMs: number): string => new Date(startMs + aheadMs).toISOString();

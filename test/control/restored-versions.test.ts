@@ -46,8 +46,8 @@ function recordOf(world: OperationWorld): VersionRecord {
 
 /** Version 2 runs, and the record is of version 1. */
 async function updated(db: object = {}): Promise<{ world: OperationWorld; record: VersionRecord }> {
-  const world = await OperationWorld.with({ db: mounting('data') }, {}, 5);
-  secure(5, 'locked', world.lab);
+  const world = await OperationWorld.with({ db: mounting('data') });
+  secure('locked', world.lab);
   world.run(setMode('old'));
   await world.deployApp(shop(1, db), { jobs: { sweep: { image: 'web:1' } } });
   const record = recordOf(world);

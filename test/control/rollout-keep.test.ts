@@ -66,7 +66,6 @@ test.each<CommandBody>([
   const env = { MODE: '${settings.mode}' };
   const keepsAfter = async (image: string): Promise<boolean> => {
     const world = await CopyWorld.with(app('db:1'));
-    world.lab.raiseLevel(4);
     world.run({ kind: 'setting.put', name: 'mode', data: 'first' });
     world.applyApp(app('db:1', env));
     await world.pass(15);

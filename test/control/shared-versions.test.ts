@@ -45,8 +45,8 @@ function publish(world: UpdateWorld, repository: string, tags: string): void {
   world.repositories.set(repository, new Map(tags.split(' ').map((tag, at) => [tag, at + 1])));
 }
 
-async function released(services: Members, level = 5): Promise<UpdateWorld> {
-  const world = await UpdateWorld.running(services, {}, level);
+async function released(services: Members): Promise<UpdateWorld> {
+  const world = await UpdateWorld.running(services);
   publish(world, 'photos/server', 'v2.0 v2.1');
   publish(world, 'photos/worker', 'v2.0-cuda v2.1-cuda');
   return world;
@@ -73,24 +73,22 @@ const noticesOf = (world: UpdateWorld): unknown[] =>
     ({ summary }) => summary,
   );
 
-describe.each([4, 5])('`auto` at level %i', (level) => {
+describe('`auto`', () => {
   test.each([
     ['lacks the release', new Map([['v2.0-cuda', 1]]), 'does not have this release yet'],
     ['cannot be checked', 'the registry responds with status 500', 'could not be checked'],
   ])('waits while one image %s', async (_case, worker, note) => {
-    const world = await released(photos(auto), level);
+    const world = await released(photos(auto));
     world.repositories.set('photos/worker', worker);
     expect(await tagsAfterCheck(world)).toBe('v2.0 v2.0-cuda');
-    expect(world.update().higher?.note).toBe(
-      level < 5 ? undefined : `worker shares its version, and ${note}`,
-    );
+    expect(world.update().higher?.note).toBe(`worker shares its version, and ${note}`);
     expect((await request(world, { service: 'web' })).items).toEqual([]);
     publish(world, 'photos/worker', 'v2.0-cuda v2.1-cuda');
     expect([await tagsAfterCheck(world), world.update().higher]).toEqual(['v2.1 v2.1-cuda', undefined]);
   });
 
   test('takes the latest release that all images have', async () => {
-    const world = await released(photos(auto), level);
+    const world = await released(photos(auto));
     publish(world, 'photos/server', 'v2.0 v2.1 v2.2');
     expect(await tagsAfterCheck(world)).toBe('v2.1 v2.1-cuda');
   });

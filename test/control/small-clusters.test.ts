@@ -125,8 +125,7 @@ test('the plan for the loss of the first of two machines names the takeover', as
 test('a cluster is small again after a takeover', async () => {
   const { lab } = await worldOf(one, { without: ['n3'] });
   const isSmall = (): unknown =>
-    dataFactsOf({ level: 5, voters: 1, nodes: [...lab.state.nodes.values()], services: [], volumes: [] })
-      ?.isSmall;
+    dataFactsOf({ voters: 1, nodes: [...lab.state.nodes.values()], services: [], volumes: [] })?.isSmall;
   expect(isSmall()).toBeUndefined();
   for (const command of givingUp(lab.state, ['n2'], { index: lab.state.appliedIndex, term: lab.term }))
     lab.run(command);

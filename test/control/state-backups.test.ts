@@ -82,8 +82,7 @@ test('a change waits for the next day, and a new target does not', async () => {
   expect(backups()).toHaveLength(3);
 });
 
-test('from level 5, the state follows a backup of a volume if users have changed it, and only then', async () => {
-  world.lab.raiseLevel(5);
+test('the state follows a backup of a volume if users have changed it, and only then', async () => {
   const backUp = async (): Promise<string[]> => {
     world.lab.time += 60_000;
     const id = `backup-${world.facts.view.appliedIndex}`;
@@ -121,8 +120,7 @@ test('large backups leave a voter early, and stay at a target', async () => {
   expect(places).toEqual(['p1,nas', 'p1,nas', 'p1,nas', 'nas', 'nas']);
 });
 
-test('from level 4, manual backups stay for 7 days, however many and large they are', async () => {
-  world.lab.raiseLevel(4);
+test('manual backups stay for 7 days, however many and large they are', async () => {
   bytes = 600e6;
   const manual = async (hours: number): Promise<number> => {
     world.lab.time += hours * 3_600_000;

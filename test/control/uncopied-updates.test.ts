@@ -14,7 +14,6 @@ const keptAt = '2100-01-01T00:00:00.000Z';
 /** It runs on n1, and n2 has the copy of `data`. */
 async function running(settings: object) {
   const world = await CopyWorld.with({ services: {} });
-  world.lab.raiseLevel(5);
   world.applyApp({
     services: { db: { image: 'db:1', ...mounting('data', 'library') } },
     volumes: [{ name: 'library', ...settings }],

@@ -14,8 +14,8 @@ const findingsOf = ({ lab }: UpdateWorld) => [
   ...findUpdates({ view: lab.state, nowMs: lab.time } as unknown as Facts),
 ];
 
-async function failing(level = 5): Promise<UpdateWorld> {
-  const world = await UpdateWorld.running({ web: { image: 'web:1' } }, {}, level);
+async function failing(): Promise<UpdateWorld> {
+  const world = await UpdateWorld.running({ web: { image: 'web:1' } });
   world.responders['updates.check'] = () => ({ error: 'the registry is down' });
   return world;
 }
@@ -47,14 +47,6 @@ test.each([{ image: 'web:1', update: 'off' }, { image: 'web:2' }])('%j ends the 
   world.run(applyingApp({ web }));
   await world.pass(20);
   expect(findingsOf(world)).toEqual([]);
-});
-
-test('at level 4, only the first failure is recorded', async () => {
-  const world = await failing(4);
-  await world.check();
-  const entries = world.lab.log.length;
-  await world.check();
-  expect([world.update(), world.lab.log.length]).toEqual([{ problem: 'the registry is down' }, entries]);
 });
 
 test('a scheduled check that takes long holds up no other app, and is not begun twice', async () => {

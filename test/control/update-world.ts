@@ -142,7 +142,7 @@ export class UpdateWorld extends OperationWorld {
 
   /** As `running`, and n2 holds a copy or the mirror of the volume, which has these settings. */
   static async copied(services: Members, volume: object): Promise<UpdateWorld> {
-    const world = UpdateWorld.#started(5);
+    const world = UpdateWorld.#started();
     addMirrors(world);
     world.#volumes = new VolumeController({
       ...world.#parts,

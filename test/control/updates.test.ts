@@ -46,23 +46,20 @@ const noticesOf = (world: UpdateWorld): string[] =>
     ({ alert }) => alert,
   );
 
-test.each([4, 5])(
-  'at level %i, an update fetches and tries the images, stops the app, keeps its data, and can be undone with it',
-  async (level) => {
-    const world = await UpdateWorld.running(shop(), {}, level);
-    expect(world.start().kind).toBe('done');
-    expect(world.start(3)).toMatchObject({ code: 'CONFLICT' });
-    expect(await world.finish()).toBe('updated');
-    expect(world.calls).toEqual(['images.prefetch', 'updates.try', 'updates.draft', 'updates.keep']);
-    expect([world.versions(), world.versions('db'), world.schema]).toEqual([[2], [1], 2]);
-    expect(world.running('web')[0]?.spec.keep).toBeUndefined();
-    expect(noticesOf(world)).toEqual(['update-done']);
-    expect(undo(world).kind).toBe('done');
-    expect(await world.finish()).toBe('undone');
-    expect([world.versions(), world.schema]).toEqual([[1], 1]);
-    expect(world.events()).toEqual(expect.arrayContaining(['Updated', 'UpdateUndone']));
-  },
-);
+test('an update fetches and tries the images, stops the app, keeps its data, and can be undone with it', async () => {
+  const world = await UpdateWorld.running(shop());
+  expect(world.start().kind).toBe('done');
+  expect(world.start(3)).toMatchObject({ code: 'CONFLICT' });
+  expect(await world.finish()).toBe('updated');
+  expect(world.calls).toEqual(['images.prefetch', 'updates.try', 'updates.draft', 'updates.keep']);
+  expect([world.versions(), world.versions('db'), world.schema]).toEqual([[2], [1], 2]);
+  expect(world.running('web')[0]?.spec.keep).toBeUndefined();
+  expect(noticesOf(world)).toEqual(['update-done']);
+  expect(undo(world).kind).toBe('done');
+  expect(await world.finish()).toBe('undone');
+  expect([world.versions(), world.schema]).toEqual([[1], 1]);
+  expect(world.events()).toEqual(expect.arrayContaining(['Updated', 'UpdateUndone']));
+});
 
 test.each([{}, { container: { pull: 'always' } }])(
   'with %j, the control of a trial is the image that runs',
@@ -119,7 +116,7 @@ test.each([
 });
 
 test('a large volume without the space for its copy ends the update before the app stops', async () => {
-  const world = await UpdateWorld.running(shop(), {}, 5);
+  const world = await UpdateWorld.running(shop());
   const before = world.running('web');
   world.responders['updates.draft'] = () => ({ error: 'it is too large' });
   world.start();
@@ -134,26 +131,18 @@ test('data that cannot be kept ends the update, and the app runs again as it was
   expect([world.versions(), world.versions('db')]).toEqual([[1], [1]]);
 });
 
-test.each([4, 5])(
-  'at level %i, a version that fails before it serves is replaced by the earlier images and data',
-  async (level) => {
-    const world = await UpdateWorld.running(shop(), {}, level);
-    crashes(world);
-    world.start(2, { skipsTrial: true });
-    expect(await world.finish()).toBe('reverted');
-    expect(world.calls).not.toContain('updates.try');
-    expect([world.versions(), world.schema, world.volume().epoch]).toEqual([[1], 1, 2]);
-  },
-);
+test('a version that fails before it serves is replaced by the earlier images and data', async () => {
+  const world = await UpdateWorld.running(shop());
+  crashes(world);
+  world.start(2, { skipsTrial: true });
+  expect(await world.finish()).toBe('reverted');
+  expect(world.calls).not.toContain('updates.try');
+  expect([world.versions(), world.schema, world.volume().epoch]).toEqual([[1], 1, 2]);
+});
 
-describe.each([4, 5])('after a failure at level %i', (level) => {
-  const running = (services: Members): Promise<UpdateWorld> => UpdateWorld.running(services, {}, level);
-  /** At level 4, every declared port may have had a client. update-reverts.test.ts has the rules of level 5. */
-  const reachable = (name: string, target: number): object => ({
-    name,
-    target,
-    ...(level >= 5 && { publish: target }),
-  });
+describe('after a failure', () => {
+  const running = (services: Members): Promise<UpdateWorld> => UpdateWorld.running(services);
+  const reachable = (name: string, target: number): object => ({ name, target, publish: target });
 
   test.each<[string, object, RegExp]>([
     ['other apps can reach its database', { ports: [reachable('sql', 5432)] }, /db has served again/],
@@ -371,41 +360,32 @@ test('an app with a synchronous volume is updated and undone, and keeps a curren
   expect([await world.finish(), ...facts()]).toEqual(['undone', [1], 1, 'current']);
 });
 
-test.each([
-  { level: 4, started: { code: 'CONFLICT' } },
-  { level: 5, started: { changes: [{ action: 'unchanged' }, { action: 'unchanged' }] } },
-])(
-  'at level $level, a change of the app ends its update, and a stopped service starts only with it',
-  async ({ level, started }) => {
-    const world = await UpdateWorld.running(shop(), {}, level);
-    world.start();
-    await world.pass(1);
-    expect(world.update().run?.step).toBe('stopping');
-    expect(world.run({ kind: 'app.start', name: 'shop' })).toMatchObject(started);
-    world.run(applyingApp(shop({ env: { A: '1' } })));
-    expect(await world.finish()).toBe('unchanged');
-    expect([world.versions(), world.versions('db')]).toEqual([[1], [1]]);
+test('a change of the app ends its update, and a stopped service starts only with it', async () => {
+  const world = await UpdateWorld.running(shop());
+  world.start();
+  await world.pass(1);
+  expect(world.update().run?.step).toBe('stopping');
+  expect(world.run({ kind: 'app.start', name: 'shop' })).toMatchObject({
+    changes: [{ action: 'unchanged' }, { action: 'unchanged' }],
+  });
+  world.run(applyingApp(shop({ env: { A: '1' } })));
+  expect(await world.finish()).toBe('unchanged');
+  expect([world.versions(), world.versions('db')]).toEqual([[1], [1]]);
 
-    world.start();
-    await world.pass(1);
-    world.run({ kind: 'app.stop', name: 'shop' });
-    await world.finish();
-    expect(world.where()).toEqual([]);
-  },
-);
+  world.start();
+  await world.pass(1);
+  world.run({ kind: 'app.stop', name: 'shop' });
+  await world.finish();
+  expect(world.where()).toEqual([]);
+});
 
-/** Level 4 keeps only the image of an update, by rules of its own. */
-const tagsAndLevels: [string, number][] = [
-  ['1', 5],
-  ['2', 5],
-  ['1', 4],
-];
+const tags = ['1', '2'];
 
-test.each(tagsAndLevels)(
-  'after an update to the tag %s at level %i, the earlier file neither undoes it nor starts the earlier image',
-  async (tag, level) => {
+test.each(tags)(
+  'after an update to the tag %s, the earlier file neither undoes it nor starts the earlier image',
+  async (tag) => {
     const jobs = { cron: { image: 'web:1' } };
-    const world = await UpdateWorld.running(shop(), { jobs }, level);
+    const world = await UpdateWorld.running(shop(), { jobs });
     world.start(2, { tag });
     await world.pass(1);
     world.run({ kind: 'job.run', name: 'cron' });
@@ -528,12 +508,12 @@ describe('after several updates', () => {
   });
 });
 
-describe.each(tagsAndLevels)('after an update to the tag %s at level %i and a deletion', (tag, level) => {
+describe.each(tags)('after an update to the tag %s and a deletion', (tag) => {
   const deleteApp: CommandBody = { kind: 'app.delete', name: 'shop' };
   const oneByOne = ['db', 'web'].map((name): CommandBody => ({ kind: 'service.delete', name }));
 
   async function updated(services: Members): Promise<UpdateWorld> {
-    const world = await UpdateWorld.running(services, {}, level);
+    const world = await UpdateWorld.running(services);
     world.start(2, { tag, skipsTrial: true });
     expect(await world.finish()).toBe('updated');
     return world;

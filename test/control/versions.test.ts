@@ -8,7 +8,6 @@ import { planUndo } from '../../src/features/app-actions/state/undo-plan.ts';
 import { keptDataTime } from '../../src/features/updates/state/kept-at.ts';
 import { present } from '../../src/lib/assert.ts';
 import { appNamed } from '../../src/model/apps.ts';
-import { listNames } from '../../src/model/capabilities.ts';
 import type { CommandBody } from '../../src/model/command.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import { pinFor } from '../../src/server/state/apply/image-pin.ts';
@@ -26,8 +25,8 @@ const edit = (world: VersionWorld, value: string, fields: object = {}): Promise<
 const pull: CommandBody = { kind: 'service.restart', name: 'web', pull: true };
 
 /** Version 1 runs on n1, and the registry has version 2 by now. */
-async function installed(services = latest(), options = {}, level = 5): Promise<VersionWorld> {
-  const world = new VersionWorld(level);
+async function installed(services = latest(), options = {}): Promise<VersionWorld> {
+  const world = new VersionWorld();
   world.registry.set('app:latest', '1');
   await world.deployApp(services, options);
   expect([world.where(), world.versions()]).toEqual([expect.arrayContaining(['web@n1']), ['1']]);
@@ -174,29 +173,6 @@ describe('the version changes', () => {
     await edit(world, 'debug', { container: { pull: 'always' } });
     expect([world.versions(), world.running('web')[0]?.spec.fallbackImage?.id]).toEqual([['2'], '1']);
   });
-
-  test.for([
-    { node: 'n1', expected: '3' },
-    { node: 'n2', expected: '1' },
-  ])('on $node after an upgrade from level 4, only if it has never moved', async ({ node, expected }) => {
-    const world = await installed(latest(), {}, 4);
-    await world.moveTo(node);
-    world.lab.raiseLevel(5);
-    world.tagOn(node, '3');
-    await edit(world, 'debug');
-    expect(world.versions()).toEqual([expected]);
-  });
-
-  test('under an earlier agent, only on the node that has resolved the tag', async () => {
-    const world = await installed();
-    const capabilities = listNames(['level2', 'level3', 'level4']);
-    for (const node of ['n1', 'n2']) world.connect(node, { capabilities });
-    world.tagOn('n1', '3');
-    await edit(world, 'debug');
-    await world.moveTo('n2');
-    await edit(world, 'info');
-    expect(world.starts).toEqual(['web:1', 'web:3', 'web:3', 'web:3']);
-  });
 });
 
 test.for<[string, Members, true | undefined]>([
@@ -292,8 +268,8 @@ describe('after a later image has failed', () => {
   const withData = ['a volume', 'a directory', 'its database', 'a database that it does not name'];
   const fileOf = (layout: string, web: object): Members => present(layouts[layout], 'it is a layout')(web);
 
-  async function failed(layout: string, web: object = {}, level = 5): Promise<VersionWorld> {
-    const world = new VersionWorld(level);
+  async function failed(layout: string, web: object = {}): Promise<VersionWorld> {
+    const world = new VersionWorld();
     world.broken.add('2');
     await world.deployApp(fileOf(layout, { image: 'app:1' }));
     await world.deployApp(fileOf(layout, { image: 'app:2', ...web }));
@@ -343,14 +319,13 @@ describe('after a later image has failed', () => {
     expect(world.versions()).toEqual(['3']);
   });
 
-  test.for<[string, string, object, number?]>([
+  test.for<[string, string, object]>([
     ['the service has no data', 'nowhere', {}],
     ['only a member that depends on it has data', 'a client', {}],
     ['the user has asked for that', 'a volume', { rollout: { onFailure: 'revert' } }],
     ['it has never started', 'a volume', { image: 'app:missing' }],
-    ['the level is 4', 'a volume', {}, 4],
-  ])('the rollout reverts if %s', async ([, layout, web, level]) => {
-    const world = await failed(layout, web, level);
+  ])('the rollout reverts if %s', async ([, layout, web]) => {
+    const world = await failed(layout, web);
     expect([isReverted(world), world.versions()]).toEqual([true, ['1']]);
   });
 

@@ -21,7 +21,7 @@ const shop = (version: string, db: object = {}): Members => ({
 const data: Converted = { volume: 'data', source: { kind: 'path', path: '/srv/shop/db' } };
 
 const running = (members = shop('1')): Promise<OperationWorld> =>
-  OperationWorld.with(members, { together: true }, 4);
+  OperationWorld.with(members, { together: true });
 
 const begin = (world: OperationWorld, volumes = [data], to = 'n1'): CommandResult =>
   world.run({ kind: 'volume.convert', id: `op-${world.lab.log.length}`, app: 'shop', to, volumes });
@@ -63,17 +63,14 @@ test('the app runs during the copy, is stopped for the last one, and starts on t
   expect(world.volume()).toMatchObject({ phase: 'ready', node: 'n1', original: { app: 'shop', node: 'n1' } });
 });
 
-test.each([
-  [4, undefined],
-  [5, { inode: 'a' }],
-])('at level %i, an original has the marks %j', async (level, marks) => {
-  const world = await OperationWorld.with(shop('1'), { together: true }, level);
+test('an original has its marks', async () => {
+  const world = await OperationWorld.with(shop('1'), { together: true });
   begin(world);
   await world.complete();
   await world.pass(3);
   world.report({ marks: { inode: 'a' } });
   await world.react();
-  expect([world.volume().phase, world.volume().original?.marks]).toEqual(['ready', marks]);
+  expect([world.volume().phase, world.volume().original?.marks]).toEqual(['ready', { inode: 'a' }]);
 });
 
 test.each(['preparing', 'finishing'])(

@@ -23,7 +23,6 @@ const library = {
 /** The volume `data` is on n1, with a copy on n2. */
 async function withDisks(...nodes: readonly string[]): Promise<CopyWorld> {
   const world = await CopyWorld.with();
-  world.lab.raiseLevel(4);
   for (const name of nodes) world.run({ kind: 'node.addDisk', name, disk: hdd });
   return world;
 }
@@ -124,12 +123,11 @@ test('the routes refuse bad paths, and the removal of a disk with data', async (
   await post('remove', '404 NOT_FOUND', { disk: 'hdd' });
 });
 
-test('from level 4, orders list the holders on which a restore would be accepted', async () => {
+test('orders list the holders on which a restore would be accepted', async () => {
   const world = await CopyWorld.with();
   const keepers = (): unknown =>
     ['n1', 'n2'].map((node) => ordersByNode(world.facts).get(node)?.groups[0]?.keepers);
   expect(keepers()).toEqual([undefined, undefined]);
-  world.lab.raiseLevel(4);
   expect(keepers()).toEqual([['n2'], ['n2']]);
   world.run({ kind: 'node.schedule', name: 'n2', schedulable: false });
   expect(keepers()).toEqual([[], []]);
@@ -137,7 +135,6 @@ test('from level 4, orders list the holders on which a restore would be accepted
 
 test('what a holder has kept restores the app, or one volume after a move', async () => {
   const world = await CopyWorld.with({ services: { db: mounting('data', 'photos') }, together: true });
-  world.lab.raiseLevel(4);
   report(world, 'n2', { kept: [keptOf(world), keptOf(world, 'photos')] });
   const ask = await followerOf(world, { backups: { list: async () => [] } });
   const body = { at: 'kept-data' };

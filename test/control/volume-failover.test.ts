@@ -56,16 +56,6 @@ describe('a manual failover', () => {
     ]);
   });
 
-  test('starts no volume of the group empty below level 4', async () => {
-    const world = await CopyWorld.with({
-      services: { db: mounting('data', 'cache') },
-      volumes: [{ name: 'cache', copies: 0 }],
-    });
-    world.kill('n1');
-    await world.pass(12);
-    expect(world.failOver()).toMatch(/no working node has a whole copy of cache/);
-  });
-
   test('is allowed, but not automatic, if the node is up and has lost its disk', async () => {
     const world = await CopyWorld.with({ volumes: [automatic] });
     world.wipe('n1');
@@ -348,7 +338,6 @@ describe('after a restore of the cluster', () => {
     [['n2'], [expect.stringMatching(/no other node can keep a copy|its holder n3 is down/)]],
   ])('one machine that has given up %j has the warnings %j', async (givenUp, warnings) => {
     const world = await CopyWorld.with();
-    world.lab.raiseLevel(5);
     const restore = world.backUp();
     for (const node of nodes) world.kill(node);
     restore([]);

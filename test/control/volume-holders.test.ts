@@ -4,7 +4,6 @@ import { expect, test } from 'vitest';
 import { groupsIn } from '../../src/features/volumes/control/groups.ts';
 import { ordersByNode } from '../../src/features/volumes/control/orders.ts';
 import { diffOf } from '../../src/server/api/resources/diff.ts';
-import { namesAt } from '../releases.ts';
 import { CopyWorld, mounting } from './copy-world.ts';
 
 test('a later apply updates the spec, and only --prune resets one that is no longer listed', async () => {
@@ -87,7 +86,6 @@ test.each<[string, (world: CopyWorld) => unknown]>([
   ['has another architecture', (world) => world.connect('n2', facts('arm64'))],
   ['cannot run the service', (world) => world.connect('n2', { runtimes: ['node'] })],
   ['lacks space', (world) => world.spareBytes.set('n2', 1e9 - 1)],
-  ['has an old agent', (world) => world.connect('n2', { capabilities: namesAt(2) })],
 ])('a node that %s is not the first choice', async (_why, change) => {
   const world = await CopyWorld.with({ volumes: [{ name: 'data', copies: 0 }] });
   change(world);

@@ -15,7 +15,7 @@ function notify(world: CopyWorld, kind: VolumeNotice['kind']): void {
   world.states.onReport('n1', { ...present(world.states.current.get('n1'), 'it has reported'), notices });
 }
 
-test('each notice gives one event from level 4 on, and only damage raises an alert', async () => {
+test('each notice gives one event, and only damage raises an alert', async () => {
   const world = await CopyWorld.with();
   const counts = (): number[] => [
     world.events('VolumeCollapsed').length,
@@ -25,7 +25,6 @@ test('each notice gives one event from level 4 on, and only damage raises an ale
   notify(world, 'collapse');
   await world.pass(2);
   expect(counts()).toEqual([0, 0, 0]);
-  world.lab.raiseLevel(4);
   await world.pass(8);
   expect(counts()).toEqual([1, 0, 0]);
   notify(world, 'damage');
@@ -38,7 +37,6 @@ test('each notice gives one event from level 4 on, and only damage raises an ale
 
 test('a surplus copy is removed only if a holder has its generation, and the volume has no damage', async () => {
   const world = await CopyWorld.with();
-  world.lab.raiseLevel(4);
   const held = present(world.states.current.get('n2'), 'it has reported');
   const fateOf = (behind: number): unknown => {
     const copies = structuredClone(held.copies);
@@ -55,7 +53,6 @@ test('a surplus copy is removed only if a holder has its generation, and the vol
 
 test('kept data does not expire while its volume is unavailable', async () => {
   const world = await CopyWorld.with();
-  world.lab.raiseLevel(4);
   const { name, uid } = world.row().metadata;
   const endangered = (): unknown => {
     const kept = [

@@ -15,7 +15,6 @@ const good = '00000001';
 /** With one backup, `good`, of each volume. */
 async function backedUp(volumes: Parameters<typeof BackupWorld.with>[0]): Promise<BackupWorld> {
   const backups = await BackupWorld.with(volumes);
-  for (const level of [4, 5]) backups.world.lab.raiseLevel(level);
   await backups.at('02T03:00');
   await backups.pass(4);
   return backups;
@@ -136,7 +135,6 @@ test.each([
   const it = await HintWorld.start();
   onTestFinished(() => it.close());
   const { world } = it;
-  world.lab.raiseLevel(5);
   const volumes = [{ name: 'files', copies: 0, backup: { to: 'nas' } }];
   world.applyApp({ services: { db: mounting('files') }, volumes });
   await it.pass(6);

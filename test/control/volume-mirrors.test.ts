@@ -7,7 +7,6 @@ import { ordersByNode } from '../../src/features/volumes/control/orders.ts';
 import { obstacleToOperation } from '../../src/model/volumes/operations.ts';
 import type { DeviceOrder, DeviceReport } from '../../src/protocol/agent/device-orders.ts';
 import { rowsOf } from '../../src/server/state/rows.ts';
-import { namesAt } from '../releases.ts';
 import { CopyWorld, mounting } from './copy-world.ts';
 import { nodes } from './data-world.ts';
 
@@ -15,25 +14,18 @@ const synchronous = { name: 'data', sync: true, size: '64Mi' };
 const machine = { arch: 'x64', gpus: [], disks: [], runtimes: [] };
 const able = { facts: { ...machine, sync: {} } };
 const unable = { facts: { ...machine, sync: { problem: 'it has no DRBD' } } };
-const released = { facts: machine, capabilities: namesAt(3) };
 
 interface Setup {
   readonly agents?: Record<string, Parameters<CopyWorld['connect']>[1]>;
   readonly volumes?: readonly (Record<string, unknown> & { name: string })[];
   /** By node: how its reports differ from those of a node that does all at once. */
   readonly says?: Record<string, Partial<DeviceReport>>;
-  readonly level?: number;
 }
 
 type World = CopyWorld & Required<Pick<Setup, 'says'>> & { readonly uptimesMs: Record<string, number> };
 
 /** The app has run on n1 with plain volumes, and with copies on n2, before it asks for `volumes`. */
-async function start({
-  agents = {},
-  volumes = [synchronous],
-  says = {},
-  level = 4,
-}: Setup = {}): Promise<World> {
+async function start({ agents = {}, volumes = [synchronous], says = {} }: Setup = {}): Promise<World> {
   const services = { db: mounting(...volumes.map(({ name }) => name)) };
   const world: World = Object.assign(await CopyWorld.with({ services }), {
     says,
@@ -48,7 +40,6 @@ async function start({
     const clock = uptimeMs === undefined ? undefined : { wallMs: world.states.wallMs(), uptimeMs };
     onReport(node, { ...state, devices: reports.get(node), clock });
   };
-  world.lab.raiseLevel(level);
   for (const node of nodes) world.connect(node);
   expect(world.applyApp({ services, volumes }).kind).not.toBe('refused');
   await world.pass(6);
@@ -118,7 +109,6 @@ describe('the mirror', () => {
   test.each<[string, Setup, string]>([
     ['is the node without a copy', {}, 'n1, n3 current, n2'],
     ['displaces the holder if only that has DRBD', { agents: { n3: unable } }, 'n1, n2 current, n3'],
-    ['is no agent of 0.3.0', { agents: { n3: released } }, 'n1, n2 current, n3'],
     ['is missing if no other node has DRBD', { agents: { n2: unable, n3: unable } }, 'n1, none missing, n2'],
     ['needs an owner with DRBD', { agents: { n1: unable } }, 'n1, plain, n2'],
     ['is not current before it has flushed', { says: { n3: { phase: 'syncing' } } }, 'n1, n3 syncing, n2'],
@@ -229,8 +219,8 @@ const orderOn = (world: World, node: string): DeviceOrder | undefined =>
 
 describe('after a power cut of both nodes', () => {
   /** The mirror has returned, and reports `says`. */
-  async function cutBoth(says: Partial<DeviceReport>, level = 5, uptimeMs = 1_000): Promise<World> {
-    const world = await start({ level });
+  async function cutBoth(says: Partial<DeviceReport>, uptimeMs = 1_000): Promise<World> {
+    const world = await start();
     await world.pass(20);
     for (const node of ['n1', 'n3']) world.kill(node);
     await world.pass(15);
@@ -244,14 +234,12 @@ describe('after a power cut of both nodes', () => {
     ['a write-through mirror takes over', { isSuspect: true, isWriteThrough: true }, 1_000, 'n3'],
     ['any other waits', { isSuspect: true }, 1_000, 'n1'],
     ['unless it has closed its image', { isSuspect: false }, 1_000, 'n3'],
-    ['a mirror of 0.4.0 waits', {}, 1_000, 'n1'],
-    ['unless its machine has kept running', {}, 3_600_000, 'n3'],
   ])('%s', async (_, says, uptimeMs, owner) => {
-    expect((await cutBoth(says, 5, uptimeMs)).row().status.node).toBe(owner);
+    expect((await cutBoth(says, uptimeMs)).row().status.node).toBe(owner);
   });
 
-  test.each([4, 5])('the owner is preferred to a mirror that may lack writes, at level %i', async (level) => {
-    const world = await cutBoth({ isSuspect: true }, level);
+  test('the owner is preferred to a mirror that may lack writes', async () => {
+    const world = await cutBoth({ isSuspect: true });
     const { device, epoch } = world.row().status;
     world.says['n1'] = { phase: 'closed', link: device?.link };
     world.connect('n1');
@@ -259,16 +247,16 @@ describe('after a power cut of both nodes', () => {
     expect(roles(world)).toBe('n1, n3 missing, n2');
     const next = orderOn(world, 'n3')?.device;
     const keepsImage = next?.id !== device?.id && epoch < (next?.keepsBefore ?? 0);
-    expect(keepsImage).toBe(level === 5);
+    expect(keepsImage).toBe(true);
   });
 
   test.each([
     [{}, false],
-    [{ n3: { ...able, capabilities: namesAt(4) } }, true],
+    [{ n3: { facts: { ...machine, sync: { weakness: 'it has zfs' } } } }, true],
   ])(
     'a mirror that returns after its owner keeps its image only if its node is weaker: %#',
     async (agents, keeps) => {
-      const world = await start({ level: 5, agents: { n2: unable, ...agents } });
+      const world = await start({ agents: { n2: unable, ...agents } });
       const { id, link } = world.row().status.device!;
       for (const node of ['n1', 'n3']) world.kill(node);
       await world.pass(15);
@@ -280,7 +268,7 @@ describe('after a power cut of both nodes', () => {
   );
 
   test('an owner that has gone on after a disk error of its mirror is preferred, too', async () => {
-    const world = await start({ level: 5, says: { n3: { isWriteThrough: true } } });
+    const world = await start({ says: { n3: { isWriteThrough: true } } });
     const link = world.row().status.device?.link;
     world.says['n1'] = { phase: 'closed', link, aloneIn: link };
     await world.pass(2);
@@ -288,13 +276,12 @@ describe('after a power cut of both nodes', () => {
   });
 
   test.each([
-    { level: 5, isSuspect: true, keeps: true, event: /lacks the last writes if.*n1 keeps its own data/ },
-    { level: 5, isSuspect: false, keeps: false, event: /has every synced write/ },
-    { level: 4, isSuspect: true, keeps: false, event: /has every synced write/ },
+    { isSuspect: true, keeps: true, event: /lacks the last writes if.*n1 keeps its own data/ },
+    { isSuspect: false, keeps: false, event: /has every synced write/ },
   ])(
-    'the former owner keeps its image if the mirror has crashed: $isSuspect, level $level',
-    async ({ level, isSuspect, keeps, event }) => {
-      const world = await cutBoth({ isSuspect, isWriteThrough: true }, level);
+    'the former owner keeps its image if the mirror has crashed: $isSuspect',
+    async ({ isSuspect, keeps, event }) => {
+      const world = await cutBoth({ isSuspect, isWriteThrough: true });
       const { device, promotes } = orderOn(world, 'n3')!;
       expect([world.where(), device?.id !== promotes]).toEqual([['db@n3'], keeps]);
       expect(world.row().status.origin).toMatchObject({ since: 1 });
@@ -305,7 +292,7 @@ describe('after a power cut of both nodes', () => {
   test.each([true, false])(
     'the mirror keeps its image if the owner continues after a crash: %s',
     async (isSuspect) => {
-      const world = await start({ level: 5, volumes: [{ ...synchronous, failover: 'manual' }] });
+      const world = await start({ volumes: [{ ...synchronous, failover: 'manual' }] });
       const { id, link } = world.row().status.device!;
       world.says['n3'] = { isWriteThrough: true };
       world.says['n1'] = { phase: 'closed', link, isSuspect };
@@ -316,7 +303,7 @@ describe('after a power cut of both nodes', () => {
   );
 
   test('the status does not promise that a crashed mirror loses nothing', async () => {
-    const world = await start({ level: 5, volumes: [{ ...synchronous, failover: 'manual' }] });
+    const world = await start({ volumes: [{ ...synchronous, failover: 'manual' }] });
     world.kill('n1');
     world.says['n3'] = { isSuspect: true, isWriteThrough: true };
     await world.pass(20);
@@ -381,19 +368,18 @@ describe('after a power cut of both nodes', () => {
 test.each<[Setup, RegExp | undefined]>([
   [{}, undefined],
   [{ says: { n3: { weakness: 'its file system is zfs' } } }, /may lack the last synced writes.*on n3.*zfs/],
-  [{ agents: { n1: { ...able, capabilities: namesAt(4) } } }, /may lack.*agent of n1 is too old/],
 ])('the status names a weaker promise: %j', async (setup, warning) => {
-  const { warnings } = (await start({ ...setup, level: 5 })).status();
+  const { warnings } = (await start(setup)).status();
   expect(warnings).toEqual(warning && [expect.stringMatching(warning)]);
 });
 
-test.each([4, 5])('an owner learns of a write-through mirror only at level 5: %i', async (level) => {
-  const world = await start({ level, says: { n3: { isWriteThrough: true } } });
-  expect(orderOn(world, 'n1')?.peer?.isWriteThrough).toBe(level === 5 || undefined);
+test('an owner learns of a write-through mirror', async () => {
+  const world = await start({ says: { n3: { isWriteThrough: true } } });
+  expect(orderOn(world, 'n1')?.peer?.isWriteThrough).toBe(true);
 });
 
 test.each(['crash', 'disk error'])('a move to the mirror fails after its %s', async (fault) => {
-  const world = await start({ level: 5 });
+  const world = await start();
   world.run({ kind: 'volume.begin', id: 'm', operation: 'move', name: 'data', to: 'n3' });
   const volume = world.row();
   const step = (): unknown =>
@@ -574,47 +560,17 @@ describe('after a restore of the cluster', () => {
   });
 });
 
-describe('a holder with an agent of 0.3.0', () => {
-  test.each<[string, (world: World) => unknown]>([
-    [
-      '"isSwap"',
-      (world) => world.run({ kind: 'volume.begin', id: 'm', operation: 'move', name: 'data', to: 'n3' }),
-    ],
-    ['"kind":"mirror"', (world) => world.kill('n1')],
-  ])('gets orders without %s', async (text, act) => {
-    const world = await start({ agents: { n2: released } });
-    act(world);
-    await world.pass(6);
-    const orders = ordersByNode(world.facts);
-    expect(JSON.stringify(orders.get('n3'))).toContain(text);
-    expect(JSON.stringify(orders.get('n2'))).not.toMatch(/isSwap|mirror|devices/);
-    expect(world.disk('n2').copies.get('data')?.generation.epoch).toBe(world.row().status.epoch);
-  });
-
-  test('continues with a plain directory after a failover', async () => {
-    const world = await start({ agents: { n2: released } });
-    for (const node of ['n1', 'n3']) world.kill(node);
-    await world.pass(15);
-    expect(world.failOver({ force: true })).toBeUndefined();
-    await world.pass(3);
-    expect([world.where(), world.row().status.device]).toEqual([['db@n2'], undefined]);
-  });
-});
-
-test.each([
-  [4, undefined],
-  [5, 60],
-])('at level %i, an app without a current mirror has a lease of %s s', async (level, seconds) => {
+test('an app without a current mirror has a long lease', async () => {
   const leaseOf = async (says: World['says']): Promise<unknown[]> => {
-    const { onIsolation, leaseSeconds } = (await start({ level, says })).rows('db')[0]?.spec ?? {};
+    const { onIsolation, leaseSeconds } = (await start({ says })).rows('db')[0]?.spec ?? {};
     return [onIsolation, leaseSeconds];
   };
-  expect(await leaseOf({ n2: { phase: 'ready' }, n3: { phase: 'ready' } })).toEqual(['stop', seconds]);
+  expect(await leaseOf({ n2: { phase: 'ready' }, n3: { phase: 'ready' } })).toEqual(['stop', 60]);
   expect(await leaseOf({})).toEqual([undefined, undefined]);
 });
 
 test('the attempt of a job loses its long lease once the mirror is current', async () => {
-  const world = await start({ level: 5, says: { n2: { phase: 'ready' }, n3: { phase: 'ready' } } });
+  const world = await start({ says: { n2: { phase: 'ready' }, n3: { phase: 'ready' } } });
   const services = { db: mounting('data') };
   world.applyApp({ services, volumes: [synchronous], jobs: { dump: mounting('data') } });
   world.run({ kind: 'job.run', name: 'dump' });

@@ -15,7 +15,6 @@ const missing = { kind: 'missing', message: 'it lacks its identity' } as const;
 
 async function atLevel4(): Promise<CopyWorld> {
   const world = await CopyWorld.with();
-  world.lab.raiseLevel(4);
   return world;
 }
 

@@ -17,7 +17,6 @@ async function secureWorld(): Promise<CopyWorld> {
   const authority = { certificate: '', fingerprint: '', expires: '2040-01-01T00:00:00.000Z' };
   const keys = { domain: '', authority, authorityKey: '', secret: {}, recoveryKey: '' };
   world.run({ kind: 'security.found', mode: 'locked', ...keys, machines: [] });
-  world.lab.raiseLevel(5);
   trust(world, 'n1', 'n3');
   return world;
 }

@@ -1,10 +1,9 @@
-// Failovers and restores of groups with uncopied volumes, the checks of their targets, and drains, at level 4 and through the CLI.
+// Failovers and restores of groups with uncopied volumes, the checks of their targets, and drains, through the CLI.
 
 import { expect, onTestFinished, test } from 'vitest';
 import { chooseAutomatically } from '../../src/features/volumes/control/failover.ts';
 import { groupIn } from '../../src/features/volumes/control/groups.ts';
 import type { CommandBody } from '../../src/model/command.ts';
-import { namesAt } from '../releases.ts';
 import { like } from '../wording.ts';
 import { CopyWorld, mounting } from './copy-world.ts';
 import { mount } from './data-world.ts';
@@ -15,9 +14,8 @@ const cache = { name: 'cache', copies: 0 };
 const files = { name: 'files', copies: 0, backup: { to: 'nas' } };
 
 /** The app runs on n1, and has its copies and backups. */
-async function running(app: Parameters<CopyWorld['applyApp']>[0], level = 4): Promise<HintWorld> {
+async function running(app: Parameters<CopyWorld['applyApp']>[0]): Promise<HintWorld> {
   const it = await HintWorld.start();
-  if (level > 4) it.world.lab.raiseLevel(level);
   onTestFinished(() => it.close());
   expect(it.world.applyApp(app).kind).toBe('applied');
   await it.pass(6);
@@ -37,18 +35,6 @@ async function orion(it: HintWorld, line: string, exitCode = 0): Promise<string>
   await it.pass(4);
   return outcome.stderr + outcome.stdout;
 }
-
-test('a group with a cache is fenced when level 4 begins, without a restart', async () => {
-  const world = await CopyWorld.with({
-    services: { db: mounting('data', 'cache') },
-    volumes: [{ name: 'data', failover }, cache],
-  });
-  const before = world.rows().map(({ metadata }) => metadata.name);
-  expect(world.status().fence).toBeUndefined();
-  world.lab.raiseLevel(4);
-  await world.pass(2);
-  expect([world.status().fence?.acknowledged, [...world.processesOf('n1')]]).toEqual([true, before]);
-});
 
 test('a cache starts empty after a failover, and its directory is set aside when the owner returns', async () => {
   const it = await running({ services: { db: mounting('data', 'cache') }, volumes: [cache] });
@@ -84,13 +70,10 @@ test.each([
   [{ ...cache, cache: false }, []],
   [files, []],
 ])('an automatic failover empties only what is expendable: %j', async (other, where) => {
-  const it = await running(
-    {
-      services: { db: mounting('data', other.name) },
-      volumes: [{ name: 'data', failover }, other],
-    },
-    5,
-  );
+  const it = await running({
+    services: { db: mounting('data', other.name) },
+    volumes: [{ name: 'data', failover }, other],
+  });
   await lose(it);
   expect(it.world.where()).toEqual(where);
 });
@@ -100,7 +83,7 @@ test("`cache: false` also holds for an image's volume, which otherwise follows i
     { name: 'data', failover },
     { name: 'library', copies: 0, cache: false },
   ];
-  const it = await running({ services: { db: mounting('data', 'library') }, volumes }, 5);
+  const it = await running({ services: { db: mounting('data', 'library') }, volumes });
   const group = groupIn(it.world.lab.state, it.world.row('data'));
   const fence = { id: 'a', acknowledged: true };
   const fromImage = { service: 'db', path: '/library' };
@@ -114,7 +97,7 @@ test("`cache: false` also holds for an image's volume, which otherwise follows i
 
 test('a volume with `cache: false` starts empty only on request', async () => {
   const volumes = [{ name: 'library', copies: 0, cache: false }];
-  const it = await running({ services: { db: mounting('data', 'library') }, volumes }, 5);
+  const it = await running({ services: { db: mounting('data', 'library') }, volumes });
   await lose(it);
   expect(await orion(it, 'volume failover data --yes', 5)).toMatch(/library .* no cache.*--empty/);
   await orion(it, 'volume failover data --empty --yes');
@@ -129,7 +112,7 @@ test.each([
     { name: 'data', failover },
     { name: 'library', ...settings },
   ];
-  const it = await running({ services: { db: mounting('data', 'library') }, volumes }, 5);
+  const it = await running({ services: { db: mounting('data', 'library') }, volumes });
   it.world.disk('n1').directories.delete('data');
   await it.pass(20);
   expect(it.world.status().node).toBe('n1');
@@ -147,7 +130,7 @@ test('no automatic failover leaves a library behind that is intact on another di
     { name: 'data', failover },
     { name: 'library', copies: 0 },
   ];
-  const it = await running({ services: { db: mounting('data', 'library') }, volumes }, 5);
+  const it = await running({ services: { db: mounting('data', 'library') }, volumes });
   it.loseVolumes('n1', 'failing', ['data']);
   await it.pass(20);
   expect([it.world.status().node, it.world.events('VolumeEmptied')]).toEqual(['n1', []]);
@@ -223,20 +206,6 @@ test.each(['manual', failover])(
     ]);
   },
 );
-
-test('no automatic failover passes over a newer copy that an agent of 0.3.0 would overwrite', async () => {
-  const it = await running({ volumes: [{ name: 'data', copies: 2, failover }] });
-  const { world } = it;
-  world.lagging.add('n3');
-  await it.pass(2);
-  world.kill('n1');
-  world.connect('n2', {
-    runtimes: ['node'],
-    capabilities: namesAt(3),
-  });
-  await it.pass(16);
-  expect(world.status()).toMatchObject({ node: 'n1', warnings: [like('… n2, which has the newest copy …')] });
-});
 
 test('a volume returns to its wiped owner if no other node can run the service', async () => {
   const it = await running({});

@@ -2,8 +2,6 @@
 
 import { expect, test } from 'vitest';
 import type { CommandResult } from '../../src/model/command.ts';
-import { levelOf } from '../../src/model/spec-level.ts';
-import { manifest } from './backup-world.ts';
 import { CopyWorld, mounting } from './copy-world.ts';
 import { mount } from './data-world.ts';
 
@@ -12,10 +10,8 @@ const allowed = [{ name: 'data', manyWriters: true }];
 const scale = { min: 1, max: 3, cpu: 50 };
 const refusal = { kind: 'refused', code: 'CONFLICT', message: expect.stringContaining('manyWriters: true') };
 
-/** The app was applied at level 3. */
 async function upgraded(app: Parameters<typeof CopyWorld.with>[0]): Promise<CopyWorld> {
   const world = await CopyWorld.with(app);
-  world.lab.raiseLevel(4);
   return world;
 }
 
@@ -33,10 +29,6 @@ test.each([
   expect(world.applyApp({ ...app, volumes: allowed }).kind).toBe('applied');
   expect(world.applyApp({ ...app, volumes: [{ name: 'data' }] })).toMatchObject(refusal);
   expect(world.applyApp({ ...app, prune: true })).toMatchObject(refusal);
-});
-
-test('manyWriters needs level 4', () => {
-  expect(levelOf(manifest({ services: [], volumes: allowed }))).toBe(4);
 });
 
 test('readers and other services share a volume, but neither a scale nor a new mount adds a writer', async () => {

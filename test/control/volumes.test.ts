@@ -7,7 +7,6 @@ import { isReserving } from '../../src/model/services/replica.ts';
 import { planDryRun } from '../../src/server/control/scheduler/dry-run.ts';
 import { planLoss } from '../../src/server/control/scheduler/loss.ts';
 import { planRebalance } from '../../src/server/control/scheduler/rebalance.ts';
-import { namesAt } from '../releases.ts';
 import { applying } from '../state/lab.ts';
 import { DataWorld, mount, nodes } from './data-world.ts';
 import { finish } from './finish.ts';
@@ -137,22 +136,10 @@ test('a new volume does not keep its service on a node that cannot run the image
   expect([world.processList(), world.nodeOf('data')]).toEqual([['0@n2:1', '1@n2:1'], 'n2']);
 });
 
-test('an agent that does not know volumes gets no replica with one', async () => {
-  const world = new VolumeWorld();
-  const capabilities = namesAt(2);
-  for (const node of ['n1', 'n2']) world.connect(node, { capabilities });
-  await world.deploy(mounting('data'));
-  expect(world.processList()).toEqual(['0@n3:1']);
-});
-
 test('the runs of a job go to its volume, and wait for that node', async () => {
-  const world = await JobWorld.with(
-    {
-      sync: { image: 'tool', mounts: [{ volume: 'x', target: '/x' }], placement: { strategy: 'roundRobin' } },
-    },
-    undefined,
-    3,
-  );
+  const world = await JobWorld.with({
+    sync: { image: 'tool', mounts: [{ volume: 'x', target: '/x' }], placement: { strategy: 'roundRobin' } },
+  });
   await world.start('sync');
   const { node = '', volumes = [] } = world.attempts('sync-1')[0]?.spec ?? {};
   await world.submit({ kind: 'volume.report', fence: world.lab.fence, node, created: volumes, removed: [] });

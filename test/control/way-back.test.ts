@@ -44,7 +44,6 @@ class Story {
 
   static async begin(settings: Settings = {}): Promise<Story> {
     const story = new Story(await CopyWorld.with({ services: {} }), settings);
-    story.world.lab.raiseLevel(5);
     await story.step('start', { web: 'latest' });
     return story;
   }

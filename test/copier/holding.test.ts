@@ -143,14 +143,6 @@ test('a download that holds up a backup for too long is ended, but not for anoth
   await read('backup');
 });
 
-test('a backup goes on under a leader of 0.3.0, where each one holds up the copies', async () => {
-  const { rig, volume, holder, signal } = await beingRead('backup', true);
-  withLimits({ readerGraceMs: 0 });
-  fs.writeFileSync(join(volume.data, 'new'), 'text');
-  await expect(rig.push([volume], [holder])).rejects.toThrow('is being read');
-  expect(signal.aborted).toBe(false);
-});
-
 test('a round of verifications that fails is logged, and the next one takes place', async () => {
   const holder = await newRig().holder();
   const due = vi.spyOn(holder.copies.rounds, 'due').mockRejectedValueOnce(new Error('too many open files'));

@@ -44,7 +44,6 @@ test('a start does not suggest a file that is gone', () => {
   const first = imported();
   labelAsImported(first);
   const lab = new Lab();
-  lab.raiseLevel(4);
   const manifests = parseManifests(JSON.stringify(documentOfDraft(first)), 'json');
   lab.run({ kind: 'manifest.apply', manifests, prune: false });
   const programs = [lab.service('shop-web')];

@@ -6,14 +6,13 @@ import { runChecks } from '../../src/protocol/agent/checks.ts';
 import { tryRunning } from '../../src/protocol/agent/updates.ts';
 import { readUsage } from '../../src/protocol/agent/usage.ts';
 import { dispatcherLimits } from '../../src/server/dispatcher/limits.ts';
-import { headersAt, type Release } from '../releases.ts';
 import { clock, type FakeAgent, gateway, joined, until, useGateway } from './harness.ts';
 
 useGateway();
 
 const targets = [{ tcp: 'nas.test:445' }];
 
-const connect = (release: Release = 4): Promise<FakeAgent> => joined('n1', {}, headersAt(release));
+const connect = (): Promise<FakeAgent> => joined('n1');
 
 test('a call ends with the response that has its id and its type', async () => {
   const agent = await connect();
@@ -24,13 +23,6 @@ test('a call ends with the response that has its id and its type', async () => {
   agent.say({ type: 'usage.history', requestId });
   agent.say({ type: 'checks.results', requestId, results: [] });
   expect(await asked).toEqual({ type: 'checks.results', requestId, results: [] });
-});
-
-test('an agent that lacks the capability of a call is not asked', async () => {
-  const agent = await connect(2);
-  expect(await gateway.agents.call('n1', runChecks, { targets })).toBeUndefined();
-  void gateway.agents.call('n1', readUsage, {});
-  await agent.next('usage.read');
 });
 
 test('a call ends after its declared timeout and its extra time, or with its signal', async () => {
@@ -49,7 +41,7 @@ test('a call ends after its declared timeout and its extra time, or with its sig
 });
 
 test('the agent learns that the leader has given up a cancellable call', async () => {
-  const agent = await connect(5);
+  const agent = await connect();
   const controller = new AbortController();
   void gateway.agents.call('n1', tryRunning, { services: [], groups: [] }, { signal: controller.signal });
   const { requestId } = await agent.next('updates.tryRunning');
@@ -70,15 +62,11 @@ test('each call has its own bound on pending requests, and all end with the sess
   expect(new Set(await Promise.all([...pending, other]))).toEqual(new Set([undefined]));
 });
 
-test('an order goes only to a connected agent with its capability', async () => {
-  const agent = await connect(2);
+test('an order goes only to a connected agent', async () => {
+  const agent = await connect();
   const { agents } = gateway;
   const order = { type: 'logs.remove', assignmentIds: ['a'] } satisfies AgentDown;
-  expect([
-    agents.send('n1', { type: 'otel.config' }),
-    agents.send('n2', order),
-    agents.send('n1', order),
-  ]).toEqual([false, false, true]);
+  expect([agents.send('n2', order), agents.send('n1', order)]).toEqual([false, false, true]);
   await agent.next('logs.remove');
 });
 

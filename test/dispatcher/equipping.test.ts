@@ -28,15 +28,14 @@ function sessionOf(node: string, capabilities = ['level2'], certified?: string):
 
 const machine = { role: 'agent', name: 'n2' } as NewMachine; // judged by who gives credentials
 
-test('agents get credentials one after the other, except those of the first release and those that have some', async () => {
+test('agents get credentials one after the other, except those that have some', async () => {
   const sessions = [
-    sessionOf('n1', []),
     sessionOf('n2'),
     sessionOf('n3', undefined, 'n3'),
     sessionOf('n4'),
     sessionOf('n5'),
   ] as const;
-  const [old, second, , fourth, fifth] = sessions;
+  const [second, , fourth, fifth] = sessions;
   const equipped: string[] = [];
   const locking: AgentLocking & { mayEnrolAgents: boolean } = {
     mayEnrolAgents: false,
@@ -73,5 +72,5 @@ test('agents get credentials one after the other, except those of the first rele
   nowMs = 60_000; // it does not answer
   equipping.look();
   expect(fourth.received).toHaveLength(1);
-  expect([...old.received, ...fifth.received]).toEqual([]);
+  expect(fifth.received).toEqual([]);
 });

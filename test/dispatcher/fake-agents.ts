@@ -1,6 +1,5 @@
 // The agents as features see them, over sessions that a test scripts.
 
-import { announcedCapabilities, parseCapabilities } from '../../src/model/capabilities.ts';
 import type { AgentCall } from '../../src/protocol/agent/agent.ts';
 import type { BodyOf, ResultOf } from '../../src/protocol/agent/declare.ts';
 import { AgentHub, type Agents, type AgentSession } from '../../src/server/dispatcher/agents.ts';
@@ -8,7 +7,6 @@ import { AgentHub, type Agents, type AgentSession } from '../../src/server/dispa
 const idleSession: AgentSession = {
   term: 1,
   isClosed: false,
-  capabilities: parseCapabilities(announcedCapabilities),
   proxyBuild: undefined,
   calls: { ask: async () => undefined },
   send: () => true,

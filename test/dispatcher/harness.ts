@@ -7,7 +7,7 @@ import { afterEach, beforeEach } from 'vitest';
 import { WebSocket } from 'ws';
 import { VolumeFeed } from '../../src/features/volumes/feed.ts';
 import { OrionError } from '../../src/lib/errors.ts';
-import { capabilitiesHeader, parseCapabilities } from '../../src/model/capabilities.ts';
+import { announcedCapabilities, capabilitiesHeader } from '../../src/model/capabilities.ts';
 import type { Event } from '../../src/model/objects.ts';
 import {
   agentDownSchema,
@@ -46,7 +46,9 @@ export class FakeAgent {
 
   constructor(headers: Record<string, string> = {}) {
     const { port } = server.address() as AddressInfo;
-    this.socket = new WebSocket(`ws://127.0.0.1:${port}/ws`, { headers });
+    this.socket = new WebSocket(`ws://127.0.0.1:${port}/ws`, {
+      headers: { [capabilitiesHeader]: announcedCapabilities, ...headers },
+    });
     this.socket.on('message', (data: Buffer) => {
       this.received.push(agentDownSchema.parse(JSON.parse(data.toString())));
     });
@@ -118,16 +120,12 @@ function latch(): { readonly promise: Promise<void>; readonly resolve: () => voi
 }
 
 /** An agent with its session, welcome and complete set taken. */
-export async function joined(
-  nodeId: string,
-  fields: object = {},
-  headers: Record<string, string> = {},
-): Promise<FakeAgent> {
-  const agent = await new FakeAgent(headers).open();
+export async function joined(nodeId: string, fields: object = {}): Promise<FakeAgent> {
+  const agent = await new FakeAgent().open();
   agent.say(hello(nodeId, fields));
   await agent.next('welcome');
   await agent.next('assignments');
-  if (parseCapabilities(headers[capabilitiesHeader]).has('level2')) await agent.next('logs.keep');
+  await agent.next('logs.keep');
   return agent;
 }
 export const reports = () => peer.proposed.filter((body) => body.kind === 'assignment.report');

@@ -3,12 +3,9 @@ import type { Service } from '../../src/model/objects.ts';
 import type { HookRun } from '../../src/model/services/hooks.ts';
 import type { AgentDown } from '../../src/protocol/agent/agent.ts';
 import { assignmentRow, serviceRow } from '../api/fake-rows.ts';
-import { headersAt } from '../releases.ts';
 import { clock, events, joined, peer, until, useGateway } from './harness.ts';
 
 useGateway();
-
-const capable = headersAt(2);
 
 /** A service with a run of a hook that `node` has. */
 function serviceWith(node?: string): Service {
@@ -28,8 +25,8 @@ const asked = {
 } satisfies AgentDown;
 
 test('an agent hears of a run when it gets it, and on each connection until its end is known', async () => {
-  const agent = await joined('n1', {}, capable);
-  const other = await joined('n2', {}, capable);
+  const agent = await joined('n1');
+  const other = await joined('n2');
   const [waiting, given] = [serviceWith(), serviceWith('n1')];
   peer.write({ after: waiting });
   peer.write({ before: waiting, after: given });
@@ -37,7 +34,7 @@ test('an agent hears of a run when it gets it, and on each connection until its 
   peer.write({ before: given, after: { ...given, metadata: { ...given.metadata, labels: { a: 'b' } } } });
   agent.say({ type: 'goodbye' });
   await agent.closed;
-  const again = await joined('n1', {}, capable);
+  const again = await joined('n1');
   expect(await again.next('hook.run')).toEqual(asked);
   const old = await joined('n3');
   for (const one of [agent, other, old]) {
@@ -47,8 +44,8 @@ test('an agent hears of a run when it gets it, and on each connection until its 
 
 test('the end of a run is written until it is in the state; of a run that its node does not have, nothing is', async () => {
   peer.write({ after: serviceWith('n1') });
-  const other = await joined('n2', {}, capable);
-  const agent = await joined('n1', {}, capable);
+  const other = await joined('n2');
+  const agent = await joined('n1');
   const told = { type: 'hook.end', service: 'web', assignmentId: 'web-0', run: 'r1', end };
   other.say(told);
   agent.say({ ...told, run: 'r0' });
@@ -64,7 +61,7 @@ test('the end of a run is written until it is in the state; of a run that its no
 
 test('the end of `beforeStart` is an event of the service', async () => {
   peer.write({ after: assignmentRow('web-0', { node: 'n1' }) });
-  const agent = await joined('n1', {}, capable);
+  const agent = await joined('n1');
   agent.say({ type: 'hook.end', service: 'web', assignmentId: 'none', end });
   agent.say({ type: 'hook.end', service: 'web', assignmentId: 'web-0', end: { ...end, hasPassed: false } });
   await until(() => events.length > 0);

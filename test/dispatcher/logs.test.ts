@@ -3,7 +3,6 @@ import { limits } from '../../src/lib/limits.ts';
 import { type LogLine } from '../../src/protocol/agent/logs.ts';
 import { dispatcherLimits } from '../../src/server/dispatcher/limits.ts';
 import { assignmentRow, nodeRow, serviceRow } from '../api/fake-rows.ts';
-import { headersAt } from '../releases.ts';
 import { like } from '../wording.ts';
 import { clock, gateway, joined, liveness, peer, until, useGateway } from './harness.ts';
 
@@ -80,8 +79,7 @@ describe('logs', () => {
   });
 
   test('the first lines of a followed log are in the order of time, and wait for a silent node only for a while', async () => {
-    const capabilities = headersAt(2);
-    const [first, second] = [await joined('n1', {}, capabilities), await joined('n2', {}, capabilities)];
+    const [first, second] = [await joined('n1'), await joined('n2')];
     const reader = new Reader();
     gateway.open({ ...request, follow: true, select: { grep: 'x' } }, reader);
     const opened = await first.next('logs.open');
@@ -95,13 +93,6 @@ describe('logs', () => {
     await until(() => reader.lines.length === 1);
     second.say(chunk(streamId, ['b']));
     await until(() => reader.lines.length === 2);
-  });
-
-  test('lines cannot be selected by an agent that does not know how, and the error names its node', async () => {
-    await joined('n1');
-    expect(() => gateway.open({ ...request, select: { since: 1 } }, new Reader())).toThrow(
-      /node n1 .*filter logs.*upgrade/,
-    );
   });
 
   test('one replica alone can be read', async () => {
@@ -236,7 +227,7 @@ describe('logs', () => {
   });
 
   test('previous logs are asked of every node whose agent keeps them', async () => {
-    const agent = await joined('n1', {}, headersAt(2));
+    const agent = await joined('n1');
     const old = await joined('n2');
     peer.write({ after: nodeRow('n1') }, { after: nodeRow('n2') });
     const reader = new Reader();

@@ -10,7 +10,6 @@ import { networkRow } from '../../src/server/dispatcher/network.ts';
 import { FakeControlPlane } from '../api/fake-control-plane.ts';
 import { assignmentRow, nodeRow, serviceRow } from '../api/fake-rows.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
-import { headersAt, namesAt } from '../releases.ts';
 import { clock as gatewayClock, joined, peer as gatewayPeer, useGateway } from './harness.ts';
 
 useGateway();
@@ -129,10 +128,8 @@ test('an agent that has the rows from the leader before gets their version alone
 });
 
 test('what an agent tells of its proxy is written once, and the newest after a pause', async () => {
-  gatewayPeer.view.level = 2;
-  const row = nodeRow('n1');
-  gatewayPeer.write({ after: { ...row, status: { ...row.status, capabilities: namesAt(2) } } });
-  const agent = await joined('n1', {}, headersAt(2));
+  gatewayPeer.write({ after: nodeRow('n1') });
+  const agent = await joined('n1');
   gatewayClock.advance(collected);
   await expect(agent.next('network')).resolves.toMatchObject({ complete: true, rows: {} });
   const proposed = (): unknown[] =>
@@ -147,14 +144,13 @@ test('what an agent tells of its proxy is written once, and the newest after a p
 });
 
 test('a replica is told where the services are on which it depends', async () => {
-  gatewayPeer.view.level = 2;
   gatewayPeer.write(
     { after: serviceWith('web', { dependsOn: ['hello', 'without-ports', 'missing'] }) },
     { after: hello },
     { after: serviceRow('without-ports') },
     { after: assignmentRow('web-0', { node: 'n1', service: 'web' }) },
   );
-  const agent = await joined('n1', {}, headersAt(2));
+  const agent = await joined('n1');
   const set = agent.received.find((message) => message.type === 'assignments');
   expect(set?.set?.[0]?.urls).toEqual({ hello: expect.stringMatching(/^http:\/\/127\.[\d.]+:3000$/) });
 });
@@ -195,7 +191,6 @@ test('private routes follow the setting for strict isolation', () => {
   const { peer, clock, feed: network } = feed();
   const spec = { host: 'orion.lan', path: '/', tls: 'auto', dashboard: true } as const;
   peer.write({ after: { kind: 'Route', metadata: hello.metadata, spec, status: {} } });
-  peer.view.level = 5;
   const agent = new Told();
   network.begin(agent);
   clock.advance(collected);
@@ -214,7 +209,6 @@ test('the internal networks of the engine follow the setting for strict isolatio
   const { peer, clock, feed: network } = feed();
   const networks = [{ name: 'data', engine: 'create' as const, internal: true as const }];
   peer.write({ after: serviceWith('db', { app: 'shop', runtime: 'container', networks }) });
-  peer.view.level = 5;
   const agent = new Told();
   network.begin(agent);
   clock.advance(collected);
@@ -225,7 +219,7 @@ test('the internal networks of the engine follow the setting for strict isolatio
   expect(agent.take()[0]?.rows['networks/all']).toHaveProperty('members.db.engine.0.internal', 'all');
 });
 
-test("older proxies see a route of level 3 in maintenance, and the dashboard's peers follow the members", () => {
+test("the dashboard's peers follow the members", () => {
   const { peer, clock, feed: network } = feed();
   const place = { host: 'orion.example', path: '/', tls: 'auto' };
   const route: Route = {
@@ -244,7 +238,7 @@ test("older proxies see a route of level 3 in maintenance, and the dashboard's p
   };
   expect(sent()).toEqual([
     {
-      'route/hello': { ...place, maintenance: true, level3: route.spec },
+      'route/hello': route.spec,
       'api/peers': { urls: peer.peerApis() },
     },
   ]);

@@ -6,12 +6,12 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
+import { announcedCapabilities } from '../../src/model/capabilities.ts';
 import { decodeFrame, encodeFrame } from '../../src/protocol/agent/tunnel-frames.ts';
 import { Dispatcher } from '../../src/server/dispatcher/dispatcher.ts';
 import { FakeControlPlane } from '../api/fake-control-plane.ts';
 import { assignmentRow, serviceRow } from '../api/fake-rows.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
-import { announced, headersAt } from '../releases.ts';
 import { gateway, hello, liveness, peer, server as leader, until, useGateway } from './harness.ts';
 
 useGateway();
@@ -55,7 +55,7 @@ interface Relayed {
 }
 
 async function relayed(): Promise<Relayed> {
-  const headers = { 'orion-relay': '1', ...headersAt(2) };
+  const headers = { 'orion-relay': '1' };
   const socket = new WebSocket(`${urlOf(follower).replace('http', 'ws')}/ws`, { headers });
   const messages: { readonly type: string }[] = [];
   let capabilities: unknown;
@@ -75,7 +75,7 @@ test('its session is one with the leader: messages, pings, capabilities, and its
   agent.socket.send(JSON.stringify(hello('n1')));
   await until(() => agent.messages.length >= 3);
   expect(agent.messages.map(({ type }) => type)).toEqual(['welcome', 'assignments', 'logs.keep']);
-  expect(agent.capabilities()).toBe(announced[5]);
+  expect(agent.capabilities()).toBe(announcedCapabilities);
   agent.socket.send(JSON.stringify({ type: 'heartbeat', timestamp: 1, metrics: { cpu: 0, memory: 0 } }));
   await until(() => liveness.includes('heartbeat n1'));
   const pong = new Promise((resolve) => agent.socket.once('pong', (data) => resolve(String(data))));

@@ -22,15 +22,12 @@ function setUp(failures: number) {
   let failuresLeft = failures;
   const streams = new Map<string, LogStreams>();
   for (const node of ['n1', 'n2']) {
-    const own: LogStreams = new LogStreams(
-      (message) => {
-        sent.push(message);
-        if (node !== 'n1' || message.type !== 'logs.open' || failuresLeft === 0) return;
-        failuresLeft -= 1;
-        own.endAll(new OrionError('NO_LEADER', 'too slow'));
-      },
-      new Set(['level2']),
-    );
+    const own: LogStreams = new LogStreams((message) => {
+      sent.push(message);
+      if (node !== 'n1' || message.type !== 'logs.open' || failuresLeft === 0) return;
+      failuresLeft -= 1;
+      own.endAll(new OrionError('NO_LEADER', 'too slow'));
+    });
     streams.set(node, own);
   }
   const logs = new ServiceLogs({
@@ -67,16 +64,5 @@ test('a session that ends as the first stream is opened leaves no stream behind 
   expect(streams.get('n2')?.size).toBe(1);
   streams.get('n2')?.onChunk({ type: 'logs.chunk', streamId: 1, lines: [], end: true });
   expect(ends).toEqual([undefined]);
-  expect(streams.get('n2')?.size).toBe(0);
-});
-
-test('a node that returns with an agent too old to select lines ends the reader, and leaves no stream behind it', async () => {
-  const { logs, streams, ends, open } = setUp(0);
-  streams.delete('n1');
-  open(true, { grep: 'x' });
-  await Promise.resolve();
-  streams.set('n1', new LogStreams(() => {}, new Set()));
-  logs.refresh();
-  expect(ends).toEqual(['LEVEL_TOO_LOW']);
   expect(streams.get('n2')?.size).toBe(0);
 });

@@ -6,7 +6,6 @@ useGateway();
 const evictions = (): readonly object[] => peer.proposed.filter(({ kind }) => kind === 'node.evict');
 
 test('the replicas of a machine that shuts down are evicted, its agent is told, and its session goes on', async () => {
-  peer.view.level = 2;
   const agent = await joined('n1');
   agent.say({ type: 'shutdown' });
   await agent.next('shutdown');
@@ -14,15 +13,7 @@ test('the replicas of a machine that shuts down are evicted, its agent is told, 
   expect(agent.isClosed).toBe(false);
 });
 
-test('at level 1 an agent gets its answer, and nothing of level 2 enters the log', async () => {
-  const agent = await joined('n1');
-  agent.say({ type: 'shutdown' });
-  await agent.next('shutdown');
-  expect(evictions()).toEqual([]);
-});
-
 test('an agent is sent to the next leader when this one cannot evict any more', async () => {
-  peer.view.level = 2;
   const agent = await joined('n1');
   peer.failures.push('NO_LEADER');
   agent.say({ type: 'shutdown' });

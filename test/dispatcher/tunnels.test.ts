@@ -7,7 +7,6 @@ import { WebSocket, WebSocketServer } from 'ws';
 import { limits } from '../../src/lib/limits.ts';
 import { decodeFrame, encodeFrame } from '../../src/protocol/agent/tunnel-frames.ts';
 import { assignmentRow, serviceRow } from '../api/fake-rows.ts';
-import { headersAt } from '../releases.ts';
 import { like } from '../wording.ts';
 import { clock, events, type FakeAgent, gateway, joined, peer, server, useGateway } from './harness.ts';
 
@@ -21,7 +20,7 @@ beforeEach(async () => {
     { after: serviceRow('hello', 1) },
     { after: assignmentRow('hello-0', { node: 'n1', index: 0, state: 'running' }) },
   );
-  agent = await joined('n1', {}, headersAt(2));
+  agent = await joined('n1');
   const clients = new WebSocketServer({ host: '127.0.0.1', port: 0 });
   onTestFinished(() => clients.close());
   await once(clients, 'listening');

@@ -3,12 +3,10 @@
 import { expect, test } from 'vitest';
 import { readUsage } from '../../src/protocol/agent/usage.ts';
 import { assignmentRow, nodeRow } from '../api/fake-rows.ts';
-import { headersAt } from '../releases.ts';
-import { clock, gateway, joined, peer, until, useGateway } from './harness.ts';
+import { clock, type FakeAgent, gateway, joined, peer, until, useGateway } from './harness.ts';
 
 useGateway();
 
-const capable = headersAt(2);
 const running = (name: string, node: string, index: number) => ({
   after: assignmentRow(name, { node, index, state: 'running' }),
 });
@@ -16,7 +14,7 @@ const running = (name: string, node: string, index: number) => ({
 test('the newest figures of all replicas and nodes are there, and go with the session', async () => {
   peer.write({ after: nodeRow('n1') }, { after: nodeRow('n2') });
   peer.write(running('b', 'n1', 1), running('a', 'n2', 0), running('gone', 'n3', 2));
-  const agent = await joined('n1', {}, capable);
+  const agent = await joined('n1');
   const old = await joined('n2');
   for (const one of [agent, old]) {
     one.say({ type: 'heartbeat', timestamp: 1, metrics: { cpu: 1.5, memory: 100 } });
@@ -45,7 +43,7 @@ test('the newest figures of all replicas and nodes are there, and go with the se
 
 test('the last minutes are asked of agents that keep them; the other nodes are named', async () => {
   peer.write({ after: nodeRow('n1') }, running('b', 'n1', 1), running('a', 'n2', 0), running('c', 'n3', 2));
-  const agent = await joined('n1', {}, capable);
+  const agent = await joined('n1');
   const old = await joined('n2');
   const asked = gateway.usage.ofService('hello');
   const { requestId, service } = await agent.next('usage.read');
@@ -62,7 +60,7 @@ test('the last minutes are asked of agents that keep them; the other nodes are n
 });
 
 test('an agent that does not answer holds up nobody for long', async () => {
-  const agent = await joined('n1', {}, capable);
+  const agent = await joined('n1');
   const late = gateway.usage.ofNode('n1');
   await agent.next('usage.read');
   clock.advance(readUsage.timeoutMs);
@@ -73,23 +71,17 @@ test('an agent that does not answer holds up nobody for long', async () => {
   expect(await ended).toBeUndefined();
 });
 
-test('a total includes nodes that a service has left, and older agents where they can contribute', async () => {
+test('a total includes the nodes that a service has left', async () => {
   peer.write({ after: nodeRow('n1') }, running('a', 'n2', 0));
-  const left = await joined('n1', {}, headersAt(3));
-  const old = await joined('n2', {}, capable);
+  const [left, current] = [await joined('n1'), await joined('n2')];
   left.say({ type: 'usage', disk: { used: 1, size: 2 }, replicas: [] });
   await until(() => gateway.usage.diskOf('n1') !== undefined);
-  const total = { cpu: [1, 0], memory: [5, 0], eventLoopLagMs: [] };
-  const replicas = [{ assignmentId: 'a', cpu: [2], memory: [6] }];
-
-  const recent = gateway.usage.ofService('hello');
-  left.say({ type: 'usage.history', requestId: (await left.next('usage.read')).requestId, total });
-  old.say({ type: 'usage.history', requestId: (await old.next('usage.read')).requestId, replicas });
-  expect(await recent).toMatchObject({ total: { cpu: [1, 2], memory: [5, 6] }, missing: [] });
-
+  const respond = async (agent: FakeAgent, cpu: number[]): Promise<void> => {
+    const { requestId, range } = await agent.next('usage.read');
+    expect(range).toBe('24h');
+    agent.say({ type: 'usage.history', requestId, total: { cpu, memory: cpu, eventLoopLagMs: [] } });
+  };
   const day = gateway.usage.ofService('hello', '24h');
-  const { requestId, range } = await left.next('usage.read');
-  expect(range).toBe('24h');
-  left.say({ type: 'usage.history', requestId, total });
-  expect(await day).toEqual({ stepSeconds: 300, replicas: [], total, missing: ['n2'] });
+  await Promise.all([respond(left, [1, 0]), respond(current, [0, 2])]);
+  expect(await day).toMatchObject({ stepSeconds: 300, total: { cpu: [1, 2] }, missing: [] });
 });

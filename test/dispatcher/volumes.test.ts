@@ -3,12 +3,10 @@
 import { expect, test } from 'vitest';
 import type { Node, Volume } from '../../src/model/objects.ts';
 import { assignmentRow, nodeRow, serviceRow } from '../api/fake-rows.ts';
-import { headersAt } from '../releases.ts';
 import { clock, FakeAgent, hello, joined, peer, until, useGateway, volumes } from './harness.ts';
 
 useGateway();
 
-const capable = headersAt(3);
 const id = { name: 'data', uid: 'c1-1-1' };
 
 const volumeRow = (status: Partial<Volume['status']>): { after: Volume } => ({
@@ -31,12 +29,10 @@ async function report(agent: FakeAgent, fields: object): Promise<void> {
   clock.settle();
 }
 
-test('an agent gets its orders when it connects and when they change, and an older agent gets none', async () => {
-  peer.view.level = 3;
+test('an agent gets its orders when it connects and when they change', async () => {
   peer.write({ after: nodeRow('n1') }, { after: nodeRow('n2') }, volumeRow({ holders: ['n2'] }));
-  const owner = await joined('n1', {}, capable);
-  const holder = await joined('n2', {}, capable);
-  const old = await joined('n3', {}, headersAt(2));
+  const owner = await joined('n1');
+  const holder = await joined('n2');
   clock.settle();
   const { groups } = await owner.next('volumes.orders');
   expect(groups).toMatchObject([{ owner: 'n1', volumes: [id], holders: [{ node: 'n2' }], everySeconds: 60 }]);
@@ -45,7 +41,6 @@ test('an agent gets its orders when it connects and when they change, and an old
   await report(holder, {});
   await report(holder, { port: 7_000 });
   expect((await owner.next('volumes.orders')).groups[0]?.holders).toMatchObject([{ port: 7_000 }]);
-  expect(old.received.map(({ type }) => type)).toEqual(['welcome', 'assignments', 'logs.keep']);
 
   const { states } = volumes;
   holder.socket.terminate();
@@ -54,7 +49,6 @@ test('an agent gets its orders when it connects and when they change, and an old
 });
 
 test('after a restore of the cluster, any agent learns what must not start before it gets its assignments', async () => {
-  peer.view.level = 5;
   const inherited = volumeRow({ usedBy: ['db'] }).after;
   const volume = { ...inherited, metadata: { ...inherited.metadata, uid: 'earlier-1-1' } };
   const db = serviceRow('db');
@@ -68,10 +62,9 @@ test('after a restore of the cluster, any agent learns what must not start befor
 });
 
 test('a new directory is not recorded while another node has data of the volume', async () => {
-  peer.view.level = 3;
   peer.write({ after: nodeRow('n1') }, { after: nodeRow('n2') }, volumeRow({ phase: 'creating' }));
-  const creator = await joined('n1', {}, capable);
-  const other = await joined('n2', {}, capable);
+  const creator = await joined('n1');
+  const other = await joined('n2');
   const recorded = (): number => peer.proposed.filter(({ kind }) => kind === 'volume.report').length;
   await report(other, { directories: [{ ...id, epoch: 1 }] });
   creator.say({ type: 'volumes', created: [{ ...id, epoch: 1 }], removed: [] });
@@ -84,14 +77,13 @@ test('a new directory is not recorded while another node has data of the volume'
 });
 
 test('deletions precede the assignments, and orders follow them with their version', async () => {
-  peer.view.level = 3;
   const node = nodeRow('n1');
   const deleting = (uid: string): Node => ({
     ...node,
     status: { ...node.status, deletedVolumes: [{ ...id, uid }] },
   });
   peer.write({ after: deleting('first') });
-  const agent = await new FakeAgent(capable).open();
+  const agent = await new FakeAgent().open();
   agent.say(hello('n1'));
   for (const type of ['welcome', 'volumes.remove', 'assignments', 'logs.keep'] as const)
     await agent.next(type);

@@ -1,7 +1,6 @@
 // Which logs the leader requests for a reader who may not see secrets, also from agents that do not know which of theirs have any.
 
 import { expect, test } from 'vitest';
-import { parseCapabilities } from '../../src/model/capabilities.ts';
 import type { Assignment, Run } from '../../src/model/objects.ts';
 import type { AgentDown } from '../../src/protocol/agent/agent.ts';
 import type { LogRequest } from '../../src/protocol/agent/logs.ts';
@@ -10,7 +9,6 @@ import { ServiceLogs } from '../../src/server/dispatcher/service-logs.ts';
 import { FakeControlPlane } from '../api/fake-control-plane.ts';
 import { assignmentRow, nodeRow, serviceRow } from '../api/fake-rows.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
-import { announced, type Release } from '../releases.ts';
 
 function withSecrets(name: string): Assignment {
   const row = assignmentRow(name, { node: 'n1', state: 'running' });
@@ -30,14 +28,14 @@ const endedRun: Run = {
 };
 
 /** The service has no secrets now, but a replica of its earlier revision has. */
-async function read(release: Release, request: Partial<LogRequest>) {
+async function read(request: Partial<LogRequest>) {
   const peer = new FakeControlPlane();
   const plain = assignmentRow('new', { node: 'n1', state: 'running' });
   const node = nodeRow('n1');
   peer.write(...[serviceRow('hello'), node, withSecrets('old'), plain, endedRun].map((after) => ({ after })));
   const sent: AgentDown[] = [];
   const notes: string[] = [];
-  const streams = new LogStreams((message) => sent.push(message), parseCapabilities(announced[release]));
+  const streams = new LogStreams((message) => sent.push(message));
   const logs = new ServiceLogs({
     view: peer.view,
     streamsOf: () => streams,
@@ -52,27 +50,15 @@ async function read(release: Release, request: Partial<LogRequest>) {
   return { peer, logs, sent, notes };
 }
 
-test('an older agent is asked only for replicas that the state knows to have no secrets', async () => {
-  const { peer, logs, sent, notes } = await read(3, { follow: true });
-  peer.write({ after: withSecrets('later') });
-  logs.refresh();
-  logs.refresh();
-  expect(sent).toMatchObject([{ assignmentId: 'new' }]);
-  expect(sent[0]).not.toHaveProperty('withoutSecrets');
-  expect(notes).toEqual([expect.stringContaining('old'), expect.stringContaining('later')]);
-});
-
 test.each([{ previous: true }, { service: 'run/dump-1' }])(
-  'kept logs need an agent that can tell: %j',
+  'the agent decides about kept logs: %j',
   async (request) => {
-    expect(await read(3, request)).toMatchObject({ sent: [], notes: [expect.stringContaining('withheld')] });
-    expect(await read(4, request)).toMatchObject({ sent: [{ withoutSecrets: true }], notes: [] });
-    expect((await read(3, { ...request, maySeeSecrets: true })).sent).toHaveLength(1);
+    expect(await read(request)).toMatchObject({ sent: [{ withoutSecrets: true }], notes: [] });
   },
 );
 
 test('the log of an app withholds the same replicas', async () => {
-  expect(await read(4, { service: 'app/hello' })).toMatchObject({
+  expect(await read({ service: 'app/hello' })).toMatchObject({
     sent: [{ assignmentId: 'new', withoutSecrets: true }],
     notes: [expect.stringMatching(/old.*withheld/)],
   });

@@ -36,7 +36,6 @@ async function startNode() {
   const dataDir = join(directory, 'agent');
   const leader = await gateway();
   leader.clusterId = `cluster-${randomHex(4)}`;
-  leader.release = 2;
   const [port, dnsPort] = [await freePort(), await freePort()];
   const protocols = ['tcp', 'udp'] as const;
   const greet = leader.greet;

@@ -67,7 +67,6 @@ function directoryOfNobody(): string {
 
 async function leaderWithHooks(): Promise<FakeGateway> {
   const leader = await gateway();
-  leader.release = 2;
   return leader;
 }
 
@@ -440,7 +439,6 @@ describe.skipIf(!canRun)('--run-as', () => {
       'mkdir -p volumes/old/data && touch volumes/old/data/file volumes/old/volume.json && ln -s /etc volumes/link';
     runAsNobody('sh', '-c', `cd ${dataDir} && ${old}`);
     const leader = await leaderWithHooks();
-    leader.release = 3;
     await splitAgent(leader, { dataDir });
     const claim = { name: 'new', uid: 'uid', epoch: 1 };
     const replica = assigned(

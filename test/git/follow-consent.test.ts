@@ -11,7 +11,6 @@ const app = (volume: string, env: object = {}): object => ({
 
 function atLevel4(...body: ConstructorParameters<typeof FollowRig>): FollowRig {
   const rig = new FollowRig(...body);
-  rig.lab.raiseLevel(4);
   return rig;
 }
 
@@ -82,15 +81,6 @@ test('the first files stay, also for previews and after a rejection, until the u
   rig.run(following('shop', { path: 'api' }));
   await rig.pass();
   expect(askedFiles(rig)).toEqual([]);
-});
-
-test('a repository from level 3 keeps the files of its deployed commit', async () => {
-  const rig = new FollowRig();
-  await rig.push(app('photos'), { files: ['package.json'] });
-  expect(rig.shop.status.deployments[0]).not.toHaveProperty('files');
-  rig.lab.raiseLevel(4);
-  await rig.push(app('photos'));
-  expect(askedFiles(rig)).toEqual(['package.json']);
 });
 
 test.each([

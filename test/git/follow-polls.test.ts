@@ -44,7 +44,6 @@ test('polls write nothing, and an outage is not a failure of the commit', async 
 
 test('a commit waits for the update of its app', async () => {
   const rig = new FollowRig();
-  rig.lab.raiseLevel(5);
   await rig.push(app(1));
   rig.run(rig.lab.saying('web', 'complete'));
   const targets = [{ service: 'web', image: `web:1@sha256:${'2'.repeat(64)}` }];
@@ -174,7 +173,6 @@ test('a sync ignores the result of a poll that began before it', async () => {
 
 test('each commit gets its final status, despite an outage of the forge and a new leader', async () => {
   const rig = new FollowRig({ credentials: 'token' });
-  rig.lab.raiseLevel(4);
   for (const { metadata } of rig.state.nodes.values())
     rig.run({ kind: 'node.trust', name: metadata.name, trusted: true });
   const sent = (): unknown => rig.git.report.mock.calls.map(([, , { commit, state }]) => [commit, state]);
@@ -232,7 +230,6 @@ test.each([
   [{}, true],
 ])('a repository with %j is polled by a node that is not trusted: %s', async (body, isPolled) => {
   const rig = new FollowRig(body);
-  rig.lab.raiseLevel(4);
   rig.run({ kind: 'node.trust', name: 'a', trusted: false });
   await rig.push(app(1));
   expect(rig.git.list.mock.calls.length > 0).toBe(isPolled);
@@ -245,7 +242,6 @@ test.each([
 
 test('after an outage of the server, a trusted node polls again', async () => {
   const rig = new FollowRig();
-  rig.lab.raiseLevel(4);
   rig.lab.register('b');
   await rig.push(app(1));
   rig.git.list.mockClear().mockResolvedValueOnce({ kind: 'failed', message: 'connection refused' });

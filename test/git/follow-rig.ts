@@ -104,7 +104,6 @@ export class FollowRig {
 
   /** Follows the repository `shop`. */
   constructor(body: Partial<RepositoryBody> = {}) {
-    this.lab.raiseLevel(3);
     this.lab.register('a');
     this.run(puttingSecret('token'));
     this.run(following('shop', body));

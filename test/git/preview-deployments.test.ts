@@ -52,7 +52,6 @@ test('a preview goes with its branch while the commit of production cannot be fe
 test("a preview has its own volume for an image's VOLUME, which goes with it", async () => {
   const rig = await withProduction();
   const { lab } = rig;
-  lab.raiseLevel(4);
   lab.register('a', { runtimes: ['container'] });
   const spec = { services, imageVolumes: { failover: 'auto' } };
   await rig.push(spec, { branch: 'x' });

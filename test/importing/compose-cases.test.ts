@@ -3,7 +3,6 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { supportedLevel } from '../../src/model/level.ts';
 import { servicePorts } from '../../src/model/network/published-ports.ts';
 import { readMounted } from '../compose/compare.ts';
 import { Lab } from '../state/lab.ts';
@@ -16,7 +15,6 @@ const portsOf = (app: ComposeApp, title: string): unknown => servicePorts(app.se
 
 function refusalsOf(...apps: readonly ComposeApp[]): unknown {
   const lab = new Lab();
-  lab.raiseLevel(supportedLevel);
   return apps.flatMap(
     ({ manifest }) => lab.refusal({ kind: 'manifest.apply', manifests: [manifest], prune: false }) ?? [],
   );

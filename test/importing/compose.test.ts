@@ -129,17 +129,6 @@ test('a port that two services publish, and a very large range, need an edit', (
   expect([app.service('b').ports, app.edits.length]).toEqual([[], 2]);
 });
 
-test('below level 5, external volumes and shares need an edit, whose comment has no password', () => {
-  const share = { driver_opts: { type: 'cifs', o: 'user=me,password=hunter2', device: '//nas/films' } };
-  const app = appOf(
-    { web: { volumes: ['old:/old', 'films:/films'] } },
-    { volumes: { old: { external: true, name: 'legacy' }, films: share } },
-    clusterWith(),
-  );
-  expect(app.edits).toEqual([expect.stringContaining('legacy'), expect.stringContaining('//nas/films')]);
-  expect(app.text).not.toContain('hunter2');
-});
-
 test('a new volume is announced, and urgent while a service mounts the path of an earlier import', () => {
   const summaryIn = (cluster?: Cluster): readonly string[] =>
     appOf({ db: { restart: 'always', volumes: ['data:/data'] } }, { volumes: { data: {} } }, cluster).summary;
@@ -174,7 +163,7 @@ describe('routes', () => {
     lab.run(applying('app', { 'app-web': {} }));
     const web = lab.service('app-web');
     const services = [{ ...web, metadata: { ...web.metadata, labels } }];
-    const data = dataFactsOf({ level: 5, voters: 1, services, volumes: [] });
+    const data = dataFactsOf({ voters: 1, services, volumes: [] });
     const lan = { 'routers.admin.middlewares': 'a', 'middlewares.a.ipallowlist.sourcerange': '10.0.0.0/8' };
     const app = routed({ ...site, ...admin, ...lan }, clusterWith({ data }));
     expect(app.summary.join()).toContain('/admin.php');
@@ -384,12 +373,6 @@ describe('passwords and files', () => {
       ).edits;
     expect(editsWith()).toEqual([expect.stringContaining(join(directory, 'data'))]);
     expect(editsWith(join(directory, 'data'))).toEqual([]);
-  });
-
-  test('below level 4, an app with paths next to its file stays on the node of this machine', () => {
-    const localNodes = { kind: 'some', name: 'pi-1' } as const;
-    const app = storedApp('cases/06-missing-folder', {}, clusterWith({ localNodes }));
-    expect(app.service('notes').placement.labels).toEqual({ 'orion/node': 'pi-1' });
   });
 });
 

@@ -106,9 +106,8 @@ const named = (variable: string): string => `services:
 
 function clusterWith(web?: Partial<ServiceSpec>): Cluster {
   const lab = new Lab();
-  lab.raiseLevel(5);
   if (web !== undefined) lab.run(applying('app', { 'app-web': web }));
-  const data = dataFactsOf({ level: 5, voters: 1, services: [...lab.state.services.values()], volumes: [] });
+  const data = dataFactsOf({ voters: 1, services: [...lab.state.services.values()], volumes: [] });
   return { ...cluster, data };
 }
 

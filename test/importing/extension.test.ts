@@ -8,7 +8,6 @@ import { composeSchema } from '../../src/importing/compose/editor-schema.ts';
 import { emptyForm } from '../../src/importing/form/fields.ts';
 import { proposalOf } from '../../src/importing/form/proposal.ts';
 import type { CommandBody, Manifest } from '../../src/model/command.ts';
-import { supportedLevel } from '../../src/model/level.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import { planCommit } from '../../src/project/plan.ts';
 import { asDeveloper, secure } from '../state/roles.ts';
@@ -143,7 +142,7 @@ test.each([
       ],
     },
   });
-  const lab = secure(supportedLevel);
+  const lab = secure();
   lab.run({
     kind: 'secret.put',
     sealed: { name: 'key', version: '1', data: '', key: '', generation: 1 },

@@ -17,22 +17,19 @@ networks: { outer: {}, backend: { internal: true } }
 `;
 
 interface Options {
-  /** The one that the importer sees. */
-  readonly level?: number;
   readonly isAdmin?: boolean;
   readonly engineInternals?: readonly string[];
 }
 
 export function imported({ state }: Lab, name: string, text: string, options: Options = {}): ComposeApp {
-  const { level = state.level, isAdmin = true, engineInternals } = options;
+  const { isAdmin = true, engineInternals } = options;
   const facts = clusterFactsOf(name, {
     isSecure: true,
-    level,
     voters: 3,
     services: [...state.services.values()],
     settings: [...state.settings.values()],
     volumes: [],
-    stacks: { level, isAdmin, routes: [] },
+    stacks: { isAdmin, routes: [] },
   });
   return new ComposeApp(
     folderWith({ 'compose.yaml': text }),

@@ -15,7 +15,7 @@ function fieldsOf(lab: Lab, service: string): readonly unknown[] {
 }
 
 test('a new app has the fields, also for an internal default network', () => {
-  const lab = secure(5);
+  const lab = secure();
   start(lab, 'shop', shop);
   start(lab, 'safe', 'services: { db: { image: app } }\nnetworks: { default: { internal: true } }');
   expect(['shop-front', 'shop-db', 'safe-db'].map((one) => fieldsOf(lab, one))).toEqual([
@@ -24,30 +24,6 @@ test('a new app has the fields, also for an internal default network', () => {
     ['networks', 'safe_default'],
   ]);
   expect(start(lab, 'shop', shop)).toEqual(['unchanged']);
-});
-
-test.for([3, 4])(
-  'an app of level %i is unchanged until isolation is strict, and keeps the fields',
-  (level) => {
-    const lab = secure(level);
-    start(lab, 'shop', shop);
-    lab.raiseLevel(5);
-    expect(start(lab, 'shop', shop)).toEqual(['unchanged']);
-    setIsolation(lab, 'strict');
-    expect(start(lab, 'shop', shop)).toEqual(['updated']);
-    expect(fieldsOf(lab, 'shop-db')).toEqual(['networks', 'shop_backend']);
-    setIsolation(lab, 'off');
-    expect(start(lab, 'shop', shop)).toEqual(['unchanged']);
-  },
-);
-
-test('an import by release 0.4.0 opens no service', () => {
-  const lab = secure(5);
-  const safe = 'services: { db: { image: app } }\nnetworks: { default: { internal: true } }';
-  for (const [name, text] of Object.entries({ shop, safe })) {
-    start(lab, name, text);
-    expect(start(lab, name, text, { level: 4 })).toEqual(['unchanged']);
-  }
 });
 
 test('x-orion opens a service or a project, and makes an import without a cluster write the fields', () => {
@@ -63,7 +39,7 @@ test('x-orion opens a service or a project, and makes an import without a cluste
 });
 
 test('an external network is internal if its first app or the engine says so', () => {
-  const lab = secure(5);
+  const lab = secure();
   const guest = (name: string): string =>
     `services: { web: { image: app, networks: [${name}] } }\nnetworks: { ${name}: { external: true } }`;
   start(lab, 'shop', shop);
@@ -80,7 +56,7 @@ test('an external network is internal if its first app or the engine says so', (
 });
 
 test("a developer's internal network does not cut off the app of an admin", () => {
-  const lab = secure(5);
+  const lab = secure();
   const web = 'services: { web: { image: app, networks: [front] } }\nnetworks:';
   const claim = imported(lab, 'first', `${web} { front: { name: front, internal: true } }`, {
     isAdmin: false,
@@ -93,7 +69,7 @@ test("a developer's internal network does not cut off the app of an admin", () =
 });
 
 test('the written file of an ejected app keeps its networks apart, and internal', () => {
-  const { services } = imported(secure(5), 'shop', shop).manifest;
+  const { services } = imported(secure(), 'shop', shop).manifest;
   const networks = new EjectedNetworks('shop', services, { ofOthers: new Set(), existing: new Map() });
   expect(networks.definitions(true)).toEqual({ default: {}, outer: {}, backend: { internal: true } });
   expect(
@@ -106,7 +82,7 @@ test('the written file of an ejected app keeps its networks apart, and internal'
 });
 
 test('the findings on networks follow the setting', () => {
-  const lab = secure(5);
+  const lab = secure();
   const findings = (): readonly string[] =>
     imported(lab, 'shop', shop).summary.filter((line) => line.includes('network'));
   expect(findings()).toEqual([
@@ -118,7 +94,7 @@ test('the findings on networks follow the setting', () => {
 });
 
 test('under strict isolation, a container with only internal networks has no published port', () => {
-  const lab = secure(5);
+  const lab = secure();
   start(lab, 'shop', shop);
   const isPublished = (name: string): boolean =>
     JSON.stringify(networkRow(`service/${name}`, lab.state)).includes('"publish"');

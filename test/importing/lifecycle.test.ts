@@ -66,7 +66,7 @@ async function start(
     volumes: new Set(),
     mountSources: new Set(),
     localNodes: { kind: 'none' },
-    data: dataFactsOf({ level: state.level, voters: 1, services: [...state.services.values()], volumes: [] }),
+    data: dataFactsOf({ voters: 1, services: [...state.services.values()], volumes: [] }),
   };
   const { manifest } = appOf(services, {}, cluster);
   const labelled = manifest.services.map((one) =>
@@ -81,38 +81,7 @@ async function start(
   return result.kind === 'applied' ? result.changes.map(({ action }) => action) : result;
 }
 
-async function upgraded(web: object = {}): Promise<DataWorld> {
-  const world = new DataWorld(3);
-  await start(world, { web });
-  world.lab.raiseLevel(4);
-  return world;
-}
-
-test('a project from before level 4 stays unchanged, and gets the lifecycle with its next revision', async () => {
-  const world = await upgraded();
-  expect(await start(world, { web: {} })).toEqual(['unchanged']);
-  await start(world, { web: { healthcheck: { test: 'true' } } });
-  expect(world.lab.service('app-web')).toMatchObject({
-    spec: { restart: 'always' },
-    status: { revision: 1 },
-  });
-  await start(world, { web: { image: 'app:2' } });
-  const { metadata, spec } = world.lab.service('app-web');
-  expect(spec).toMatchObject({ restart: 'on-failure', rollout: { strategy: 'recreate' } });
-  expect(Object.keys(metadata.labels)).toEqual([importLabel]);
-  expect(await start(world, { web: { image: 'app:2' } })).toEqual(['unchanged']);
-});
-
-test('a project from before level 4 gets restartWith with its next revision', async () => {
-  const world = new DataWorld(3);
-  await start(world, { db: {}, web: { links: ['db'] } });
-  world.lab.raiseLevel(4);
-  expect(await start(world, { db: {}, web: { links: ['db'] } })).toEqual(['unchanged', 'unchanged']);
-  await start(world, { db: {}, web: { links: ['db'], image: 'app:2' } });
-  expect(world.lab.service('app-web').spec.restartWith).toEqual(['app-db']);
-});
-
-test('with restart: "no", a failed program stays ended, from its next revision on', async () => {
+test('with restart: "no", a failed program stays ended', async () => {
   const world = await upgraded({ restart: 'no' });
   expect(await start(world, { web: { restart: 'no' } })).toEqual(['unchanged']);
   await start(world, { web: { restart: 'no', image: 'app:2' } });
@@ -139,35 +108,8 @@ test('a restart of such a project stops it first, and leaves it unchanged', asyn
   expect(await start(world, { web: {} })).toEqual(['unchanged']);
 });
 
-test.each([true, undefined] as const)(
-  'a new value stops such a project first (staged: %s)',
-  async (staged) => {
-    const world = new DataWorld(3);
-    const apply = async (): Promise<unknown> => start(world, { web: {} }, { MODE: '${settings.mode}' });
-    world.run({ kind: 'setting.put', name: 'mode', data: 'first' });
-    await apply();
-    world.lab.raiseLevel(4);
-    world.run({ kind: 'setting.put', name: 'mode', data: 'second', ...(staged && { staged }) });
-    if (staged) expect([await apply(), await apply()]).toEqual([['updated'], ['unchanged']]);
-    expect(world.lab.service('app-web')).toMatchObject({
-      spec: { rollout: { strategy: 'recreate' } },
-      status: { revision: 2 },
-    });
-  },
-);
-
-test('an undo to a revision from before level 4 stops it first, too', async () => {
-  const world = await upgraded();
-  await start(world, { web: { image: 'app:2' } });
-  world.run({ kind: 'service.undo', name: 'app-web' });
-  expect(world.lab.service('app-web').spec).toMatchObject({
-    image: 'app:1',
-    rollout: { strategy: 'recreate' },
-  });
-});
-
 test('after the loss of a node, a service that has completed stays ended, and one that was stopped runs again', async () => {
-  const world = new DataWorld(4);
+  const world = new DataWorld();
   await start(world, { seed: {}, web: {} });
   const [seed, web] = ['app-seed', 'app-web'].map((name) => world.rows(name)[0]!);
   const { node } = web!.spec;
@@ -195,7 +137,7 @@ test('after the loss of a node, a service that has completed stays ended, and on
 });
 
 test('the old replica runs until the step of the new revision has succeeded', async () => {
-  const world = new DataWorld(4);
+  const world = new DataWorld();
   const project = (image: string): Readonly<Record<string, object>> => ({
     migrate: { image },
     web: { image, depends_on: { migrate: { condition: 'service_completed_successfully' } } },

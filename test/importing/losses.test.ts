@@ -30,7 +30,6 @@ async function losses(before: Files, after: Files, isTakeover = false): Promise<
     return { manifests: parseManifests(plan.manifests, 'json'), unset, values: plan.values };
   };
   const lab = new Lab();
-  lab.raiseLevel(4);
   const [first, next] = [await planOf(before), await planOf(after)];
   for (const { name, data } of first.values) lab.run({ kind: 'setting.put', name, data });
   lab.run({ kind: 'manifest.apply', manifests: first.manifests, prune: false });

@@ -493,11 +493,8 @@ describe('x-orion', () => {
 
   test('a small cluster gets the wish for failover with the protection, but not for an app of 0.4.0 without --protect', () => {
     const failoverOf = (extension: object, services: ServiceFacts[], isAsked: boolean): unknown =>
-      started(
-        withExtension(extension),
-        { keepsQuorum: false, isSmall: true, level: 5, services },
-        { isAsked },
-      ).manifest.sections?.volumes?.[0]?.failover;
+      started(withExtension(extension), { keepsQuorum: false, isSmall: true, services }, { isAsked }).manifest
+        .sections?.volumes?.[0]?.failover;
     const protectedOne = (isAutomatic: boolean): ServiceFacts[] => [
       serviceFacts({ isProtected: true, imageVolumes: { isAutomatic } }),
     ];
@@ -508,19 +505,16 @@ describe('x-orion', () => {
     expect(failoverOf({}, protectedOne(false), true)).toEqual(expect.any(Object));
   });
 
-  test('only a failover that protection sets at level 5 is marked as implied', () => {
-    const isMarked = (extension: object, services: ServiceFacts[], level = 5): boolean =>
-      started(
-        withExtension(extension),
-        { level, services },
-        { isAsked: true, isAutomatic: true },
-      ).text.includes('orion/implied-failover');
+  test('only a failover that protection sets is marked as implied', () => {
+    const isMarked = (extension: object, services: ServiceFacts[]): boolean =>
+      started(withExtension(extension), { services }, { isAsked: true, isAutomatic: true }).text.includes(
+        'orion/implied-failover',
+      );
     const earlier = serviceFacts({ isProtected: true, imageVolumes: { isAutomatic: true } });
     expect(isMarked({}, [])).toBe(true);
     expect(isMarked({}, [{ ...earlier, isFailoverImplied: true }])).toBe(true);
     expect(isMarked({ failover: 'auto' }, [{ ...earlier, isFailoverImplied: true }])).toBe(false);
     expect(isMarked({}, [earlier])).toBe(false);
-    expect(isMarked({}, [], 4)).toBe(false);
   });
 
   test('decides over the failover that --protect would set', () => {

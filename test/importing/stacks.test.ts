@@ -10,10 +10,9 @@ import { appOf, ComposeApp } from './compose-app.ts';
 import { folderWith } from './folder.ts';
 
 function clusterWith(stacks: Partial<StackFacts>): ReturnType<typeof remoteCluster> {
-  const source = { level: 4, isAdmin: true, routes: [] };
+  const source = { isAdmin: true, routes: [] };
   const facts = clusterFactsOf('app', {
     isSecure: true,
-    level: 4,
     voters: 3,
     services: [],
     settings: [],

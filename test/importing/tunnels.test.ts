@@ -11,7 +11,7 @@ test.each([
   ['{ image: tailscale/tailscale, environment: { TS_SERVE_CONFIG: /serve.json } }', true],
   ['{ image: tailscale/tailscale }', false],
 ])('%s gets a warning under strict isolation: %s, until its hint is followed', (service, isTunnel) => {
-  const lab = secure(5);
+  const lab = secure();
   const warning = (): string | undefined =>
     imported(lab, 'edge', `services: { tunnel: ${service} }`).summary.find((one) =>
       one.includes('look private'),

@@ -3,22 +3,19 @@
 import { describe, expect, test } from 'vitest';
 import { obstacleToTrial } from '../../src/features/updates/trial-plan.ts';
 import type { Cluster } from '../../src/importing/compose/translate/app.ts';
-import { announcedCapabilities } from '../../src/model/capabilities.ts';
 import { dataFactsOf } from '../../src/model/data-facts.ts';
 import { stackFactsOf } from '../../src/model/network/stack-facts.ts';
 import type { Node, Service } from '../../src/model/objects.ts';
 import { countForgone, missingDevices } from '../../src/model/scheduling/devices.ts';
-import { unsupportedFields } from '../../src/model/scheduling/field-capabilities.ts';
 import { askedPaths, reportedPaths, requiredPaths } from '../../src/model/scheduling/paths.ts';
 import { privilegeOf } from '../../src/model/security/privileges.ts';
 import { programUses } from '../../src/model/security/secret-uses.ts';
 import { dataMountsOf } from '../../src/model/services/binding.ts';
-import { levelOf } from '../../src/model/spec-level.ts';
 import { appOf, ComposeApp } from './compose-app.ts';
 import { folderWith } from './folder.ts';
 
 /** A cluster in which `running` has been started. */
-function clusterWith(running?: ComposeApp, { level = 5, isAdmin = true } = {}): Cluster {
+function clusterWith(running?: ComposeApp, { isAdmin = true } = {}): Cluster {
   const services = (running?.manifest.services ?? []).map(
     ({ name, labels, spec }) => ({ metadata: { name, labels, owner: 'app' }, spec, status: {} }) as Service,
   );
@@ -28,8 +25,8 @@ function clusterWith(running?: ComposeApp, { level = 5, isAdmin = true } = {}): 
     volumes: new Set(),
     mountSources: new Set(),
     localNodes: { kind: 'all' },
-    data: dataFactsOf({ level, voters: 3, services, volumes: [] }),
-    stacks: stackFactsOf({ level, isAdmin, routes: [] }, services, []),
+    data: dataFactsOf({ voters: 3, services, volumes: [] }),
+    stacks: stackFactsOf({ isAdmin, routes: [] }, services, []),
   };
 }
 
@@ -107,15 +104,9 @@ describe('everyNode', () => {
   });
 });
 
-/** Where the import must be that of release 0.4.0. */
-const earlier = [clusterWith(undefined, { isAdmin: false }), clusterWith(undefined, { level: 4 })];
+const asDeveloper = clusterWith(undefined, { isAdmin: false });
 
-const olderAgent = announcedCapabilities.split(',').filter((name) => name !== 'level5');
-
-const permitted = { directories: ['/srv', '/mnt'], inherited: [], level: 5 };
-
-const levelOfApp = ({ manifest }: ComposeApp): number =>
-  levelOf({ kind: 'manifest.apply', manifests: [manifest], prune: false });
+const permitted = { directories: ['/srv', '/mnt'], inherited: [] };
 
 describe('shares', () => {
   const volumes = {
@@ -142,13 +133,12 @@ describe('shares', () => {
     expect([app.summary, app.stored]).toEqual([[], [{ kind: 'secret', name: password, data: 'hunter,2' }]]);
     expect(app.text).not.toContain('hunter');
     expect(programUses(spec)).toHaveLength(1);
-    expect([levelOfApp(app), privilegeOf(spec, permitted)]).toEqual([5, ['sets-option', 'shares']]);
-    expect(unsupportedFields(spec, olderAgent)).toEqual(['container.shares']);
+    expect(privilegeOf(spec, permitted)).toEqual(['sets-option', 'shares']);
     expect(appIn(clusterWith(app)).service('web')).toEqual(spec);
   });
 
-  test.each(earlier)('otherwise the user mounts them, also after an upgrade (%#)', (cluster) => {
-    const app = appIn(cluster);
+  test('otherwise the user mounts them, also after a start by an admin', () => {
+    const app = appIn(asDeveloper);
     expect(app.service('web').mounts).toMatchObject([
       { source: '/mnt/app-films' },
       { source: '/mnt/app-music/jazz' },
@@ -179,16 +169,13 @@ describe('options of bind mounts', () => {
     ]);
     expect(app.summary.join()).not.toContain('Left out');
     expect(app.data.paths.at(-1)?.obstacle).toBe('other mounts propagate through it');
-    expect([levelOfApp(app), privilegeOf(spec, permitted)]).toEqual([5, ['mounts-with-options', '/srv/a']]);
-    expect(unsupportedFields(spec, olderAgent)).toEqual(['mount options']);
+    expect(privilegeOf(spec, permitted)).toEqual(['mounts-with-options', '/srv/a']);
     expect(appIn(clusterWith(app)).service('web')).toEqual(spec);
   });
 
-  test.each(earlier)('otherwise they are left out, also after an upgrade (%#)', (cluster) => {
-    const app = appIn(cluster);
-    const spec = app.service('web');
-    expect([unsupportedFields(spec, olderAgent), privilegeOf(spec, permitted)]).toEqual([[], undefined]);
-    expect(levelOfApp(app)).toBe(spec.reachable === undefined ? 4 : 5);
+  test('otherwise they are left out, also after a start by an admin', () => {
+    const app = appIn(asDeveloper);
+    expect(privilegeOf(app.service('web'), permitted)).toBeUndefined();
     expect(app.summary.join()).toContain('Left out: volumes.');
     expect(appIn(clusterWith(app)).service('web')).toEqual(app.service('web'));
   });
@@ -214,7 +201,6 @@ describe('optional devices and paths', () => {
       undefined,
     ]);
     expect(missingDevices(app.service('strict'))).toEqual(tv.devices);
-    expect([levelOfApp(app), levelOfApp(appOf(services, optional, earlier[1]))]).toEqual([5, 4]);
   });
 
   test('an adapted service keeps /dev/dri optional at later starts', () => {
@@ -234,12 +220,10 @@ describe('optional devices and paths', () => {
     expect(app.data.paths.map(({ path }) => path)).toEqual(['/srv/tv']);
     const paths = reportedPaths(askedPaths(spec), ['present', 'missing']);
     expect(countForgone([{ spec }], { status: { paths } } as Node)).toBe(1);
-    expect([levelOfApp(app), unsupportedFields(spec, olderAgent)]).toEqual([5, ['mount options']]);
     expect(appOf(services, {}, clusterWith(app)).service('tv')).toEqual(spec);
-    for (const cluster of earlier)
-      expect(requiredPaths(appOf(services, usb, cluster).service('tv'))).toEqual([
-        { path: '/mnt/usb/films' },
-      ]);
+    expect(requiredPaths(appOf(services, usb, asDeveloper).service('tv'))).toEqual([
+      { path: '/mnt/usb/films' },
+    ]);
     expect(() => appOf(services, { 'x-orion': { optional: ['films'] } })).toThrow('absolute path');
   });
 

@@ -3,6 +3,7 @@
 import { expect, test } from 'vitest';
 import type { CommandBody } from '../../src/model/command.ts';
 import { oldestLevel } from '../../src/model/level.ts';
+import type { ServiceSpec } from '../../src/model/objects.ts';
 import { migrate, type Migrated } from '../../src/server/offline/migrate.ts';
 import { levelIn, levelKey, rowKey } from '../../src/server/state/row.ts';
 import type { Applicable } from '../../src/server/state/state.ts';
@@ -13,7 +14,7 @@ const database = {
   runtime: 'container',
   image: 'postgres:17',
   mounts: [{ source: '/srv/db', target: '/data' }],
-} as const;
+} satisfies Partial<ServiceSpec>;
 
 /** A cluster of one node, with a database on a directory of that node. */
 function newLab(): Lab {

@@ -67,8 +67,8 @@ function provider(fields: object = {}, route: object = {}, more: object = {}): C
   });
 }
 
-function labWith(commands: readonly CommandBody[], level = 5): Lab {
-  const lab = secure(level);
+function labWith(commands: readonly CommandBody[]): Lab {
+  const lab = secure();
   const all = [secret('client'), secret('signing'), setting('config', ''), mine({}), ...commands];
   expect(all.map((one) => lab.run(one)).filter(({ kind }) => kind === 'refused')).toEqual([]);
   return lab;
@@ -94,10 +94,7 @@ const changes = {
 } satisfies Record<string, CommandBody>;
 
 test.each(Object.entries(changes))('with `app`, a developer cannot %s', (_name, command) => {
-  const codes = [5, 4].map((level) =>
-    asDeveloper(labWith([provider(), oidc({ app: 'auth' })], level), command),
-  );
-  expect(codes).toEqual(['FORBIDDEN', 'OK']);
+  expect(asDeveloper(labWith([provider(), oidc({ app: 'auth' })]), command)).toBe('FORBIDDEN');
 });
 
 test('a developer keeps other hosts and apps, and has the provider until the setting names it', () => {
@@ -136,11 +133,8 @@ test('with `external`, a developer cannot remove the DNS zone of its host', () =
   expect(['example.org', 'example.com'].map(codeWith)).toEqual(['FORBIDDEN', 'OK']);
 });
 
-test('the client secret cannot be deleted from level 5 on', () => {
-  const codes = [5, 4].map((level) =>
-    labWith([oidc({})], level).refusal({ kind: 'secret.delete', name: 'client' }),
-  );
-  expect(codes).toEqual(['CONFLICT', undefined]);
+test('the client secret cannot be deleted', () => {
+  expect(labWith([oidc({})]).refusal({ kind: 'secret.delete', name: 'client' })).toBe('CONFLICT');
 });
 
 test("a developer's route for a public host does not receive the client secret", () => {

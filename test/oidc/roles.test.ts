@@ -45,7 +45,7 @@ test.each([
 
 const verified = { email: 'kim@example.org', email_verified: true };
 const admitted = (idToken: object, userinfo: Record<string, unknown>): ReturnType<typeof admit> =>
-  admit(rowsOf(secure(5).state), options, userOf({ sub: '7', ...idToken }, userinfo), {
+  admit(rowsOf(secure().state), options, userOf({ sub: '7', ...idToken }, userinfo), {
     redirectUri: '',
     peerApis: [],
   });
@@ -73,7 +73,7 @@ test.each([
 });
 
 test('a login ends after a day, however often its session is renewed', async () => {
-  const lab = secure(5);
+  const lab = secure();
   lab.run({ kind: 'setting.put', name: 'orion-oidc', data: JSON.stringify(valid) });
   let nowMs = startMs;
   const clock = { ...systemClock, wallMs: () => nowMs, after: () => () => {} };
@@ -100,8 +100,8 @@ test('a login ends after a day, however often its session is renewed', async () 
 test('the ended sessions of a user are kept only while they could be used', () => {
   const end = (token: string, endsMs: number) =>
     ({ kind: 'session.end', token, session: { id: token, startedMs: startMs, endsMs } }) as const;
-  expect(secure(4).refusal(end('oidc:ann', Infinity))).toBe('CONFLICT');
-  const lab = secure(5);
+  expect(secure().refusal(end('oidc:ann', Infinity))).toBe('CONFLICT');
+  const lab = secure();
   lab.run(end('oidc:ann', lab.time + 60_000));
   lab.run(end('oidc:bob', lab.time + oidcLoginMs));
   lab.time += 60_000;

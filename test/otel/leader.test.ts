@@ -8,10 +8,8 @@ import { ownReceivers } from '../../src/features/otel/leader-export.ts';
 import { MetricEncoder } from '../../src/features/otel/metric-encoder.ts';
 import { addressOfService } from '../../src/model/network/service-address.ts';
 import type { ServiceSpec } from '../../src/model/objects.ts';
-import { otelOptionsOf, otelSetting, parseOtelOptions } from '../../src/model/otel-options.ts';
-import { inheritedAnnotation } from '../../src/model/security/privileges.ts';
+import { parseOtelOptions } from '../../src/model/otel-options.ts';
 import type { Span } from '../../src/platform/otlp/encoding.ts';
-import { settingRow } from '../api/fake-rows.ts';
 import { World } from '../control/world.ts';
 import { applying, Lab } from '../state/lab.ts';
 
@@ -41,7 +39,6 @@ test.each([
 
 /** Deploys each spec in turn. A leader that takes over afterwards must derive the same traces as the one that was there. */
 async function tracesOf(world: World, specs: readonly Partial<ServiceSpec>[]): Promise<(readonly Span[])[]> {
-  world.lab.raiseLevel(3);
   world.control.start(1);
   world.connect('node1');
   const live: (readonly Span[])[] = [];
@@ -110,11 +107,4 @@ test.each([
   const report = { exporter: 'node/a', signal: 'logs', sent: 0, dropped: 0, queuedBytes: 0 } as const;
   const recorded = errors.flatMap((error, i) => events.changesIn([{ ...report, error }], i * 20_000));
   expect(recorded.map(({ reason }) => reason)).toEqual(reasons);
-});
-
-test('a setting from before level 3 is ignored, since a developer may have written it', () => {
-  const setting = settingRow(otelSetting, 'endpoint: http://127.0.0.1:4318');
-  const metadata = { ...setting.metadata, annotations: { [inheritedAnnotation]: '{}' } };
-  expect(otelOptionsOf(setting)).toBeDefined();
-  expect(otelOptionsOf({ ...setting, metadata })).toBeUndefined();
 });

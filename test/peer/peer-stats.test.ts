@@ -92,6 +92,7 @@ test('what a peer told is forgotten with its link', () => {
   mine.onMessage(other, {
     kind: 'figures',
     figures: { fsyncP99Ms: 1, logBytes: 1, appliedIndex: 1 },
+    wallMs: 0,
     asks: false,
   });
   expect(Object.keys(mine.look())).toEqual(['a', 'b']);

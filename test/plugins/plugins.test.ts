@@ -21,9 +21,8 @@ class Leader {
   readonly lines: string[] = [];
   readonly failures: { readonly reason: string; readonly waitMs: number | undefined }[] = [];
 
-  constructor(config: object | undefined, lab = new Lab(), level = 2) {
+  constructor(config: object | undefined, lab = new Lab()) {
     this.lab = lab;
-    lab.raiseLevel(level);
     this.plugins = new Plugins({
       configs: pluginsSchema.parse(config && [{ name: 'p', ...config }]),
       cluster: 'home',
@@ -200,12 +199,12 @@ test("a plugin waits for its settings, restarts when they change, and lacks the 
   await leader.until(() => leader.status?.state === 'running', 5_000);
 });
 
-test.each([1, 2])('an idle plugin writes nothing at level %i', async (level) => {
-  const leader = new Leader(shell('cat'), new Lab(), level);
+test('an idle plugin writes nothing', async () => {
+  const leader = new Leader(shell('cat'));
   const { appliedIndex } = leader.lab.state;
   await leader.until(() => leader.clock.monotonicMs() > 200_000, 50_000);
   expect(leader.lab.state.appliedIndex).toBe(appliedIndex);
-  expect(leader.status?.state).toBe(level === 1 ? undefined : 'running');
+  expect(leader.status?.state).toBe('running');
 });
 
 test('the scheduler waits for a silent plugin once, and not again', async () => {

@@ -3,8 +3,7 @@
 import { expect, test } from 'vitest';
 import { isOrionError } from '../../src/lib/errors.ts';
 import { parseManifests, renderManifests } from '../../src/model/manifest/manifest.ts';
-import { levelOf } from '../../src/model/spec-level.ts';
-import { applyingApp, appText, type Members } from '../control/app-world.ts';
+import { appText, type Members } from '../control/app-world.ts';
 
 function issuePaths(services: Members, together = true): readonly string[] {
   try {
@@ -23,16 +22,6 @@ test('every service and job stores the name of its app, which a manifest never c
   ]);
   expect(parseManifests(renderManifests(manifests), 'json')).toEqual(manifests);
   expect(issuePaths({ web: { app: 'other' } })).toEqual(['spec.services[0].app']);
-});
-
-test('apps and dependencies of jobs need level 3, and together: false does not', () => {
-  const levels = [
-    applyingApp({ web: {} }),
-    applyingApp({}, { jobs: { backup: {} } }),
-    applyingApp({ web: {} }, { together: false, jobs: { backup: { dependsOn: ['web'] } } }),
-    applyingApp({ web: {} }, { together: false, jobs: { backup: {} } }),
-  ].map(levelOf);
-  expect(levels).toEqual([3, 3, 3, 2]);
 });
 
 const fixed = { ports: [{ name: 'http', port: 8080 }] };

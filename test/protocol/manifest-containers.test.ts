@@ -5,10 +5,7 @@ import { isOrionError } from '../../src/lib/errors.ts';
 import type { Manifest } from '../../src/model/command.ts';
 import { renderManifests } from '../../src/model/manifest/manifest.ts';
 import type { ServiceSpec } from '../../src/model/objects.ts';
-import { unsupportedFields } from '../../src/model/scheduling/field-capabilities.ts';
 import { keptVolumesOf } from '../../src/model/services/binding.ts';
-import { levelOf } from '../../src/model/spec-level.ts';
-import { namesAt } from '../releases.ts';
 import { parseManifests } from './file-schema.ts';
 
 /** `rest`: further lines of `spec`. */
@@ -53,16 +50,6 @@ test('short forms are written out, and the result is a manifest again', () => {
     tmpfs: ['/run'],
   });
   expect(parseManifests(renderManifests(manifestsOf(fields)), 'json')).toEqual(manifestsOf(fields));
-});
-
-test.each([
-  ['container: { user: app, privileged: false, capAdd: [] }', 2, []],
-  ['container: { init: true }', 3, ['container options']],
-  ['devices: [/dev/fuse]', 3, ['devices']],
-  ['env: { cluster.size: 1 }', 3, []],
-])('%s needs level %d, and newer agents for %j', (fields, level, unsupported) => {
-  expect(levelOf({ kind: 'manifest.apply', manifests: manifestsOf(fields, ''), prune: false })).toBe(level);
-  expect(unsupportedFields(specOf(fields, ''), namesAt(2))).toEqual(unsupported);
 });
 
 test.each([

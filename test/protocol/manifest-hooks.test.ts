@@ -4,7 +4,6 @@ import { expect, test } from 'vitest';
 import { isOrionError } from '../../src/lib/errors.ts';
 import type { Manifest } from '../../src/model/command.ts';
 import { renderManifests } from '../../src/model/manifest/manifest.ts';
-import { levelOf } from '../../src/model/spec-level.ts';
 import { like } from '../wording.ts';
 import { parseManifests } from './file-schema.ts';
 
@@ -50,11 +49,8 @@ test.each([
   expect(hooksOf(hooks)).toEqual({ beforeStart });
 });
 
-test('hooks without actions are none, and ask for no feature level', () => {
-  const level = (hooks: string): number =>
-    levelOf({ kind: 'manifest.apply', manifests: manifestsOf(hooks), prune: false });
+test('hooks without actions are none', () => {
   expect(hooksOf('beforeStart: []\nonFailure:')).toBeUndefined();
-  expect([level('beforeStart: []'), level('onFailure: "true"')]).toEqual([1, 2]);
 });
 
 test('the normal form parses to the same', () => {

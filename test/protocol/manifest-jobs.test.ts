@@ -5,9 +5,8 @@ import { isOrionError } from '../../src/lib/errors.ts';
 import { lastTicksBetween, ticksBetween } from '../../src/model/jobs/schedule.ts';
 import { renderManifests } from '../../src/model/manifest/manifest.ts';
 import { objectSchemas } from '../../src/model/objects.ts';
-import { levelOf } from '../../src/model/spec-level.ts';
 import { parseManifests } from './file-schema.ts';
-import { applyingJobs, jobsText } from './job-manifests.ts';
+import { jobsText } from './job-manifests.ts';
 
 const parsed = (fields: object) => parseManifests(jobsText({ a: fields }), 'json');
 
@@ -76,36 +75,27 @@ test.each([
 ])('%s is stored in a form that every release reads', (schedule, fields) => {
   expect(parsed({ schedule })).toEqual(parsed(fields));
   expect(parsed({ schedule })[0]?.jobs?.[0]?.spec).toMatchObject(fields);
-  expect(levelOf(applyingJobs({ a: { schedule } }))).toBe(2);
 });
 
 test.each([
   ['@every 90m', 90 * 60],
   ['@every 7h', 7 * 3_600],
   ['@every 1d1m30s', 86_490],
-])(
-  '%s keeps its distance across midnight and the start of summer time, and needs level 3',
-  (expression, seconds) => {
-    const spec = { schedule: [expression], timeZone: 'Europe/Berlin' };
-    const interval = { fromMs: Date.parse('2026-03-27'), toMs: Date.parse('2026-03-31') };
-    const ticks = ticksBetween(spec, interval, 100);
-    expect(new Set(ticks.slice(1).map((tick, at) => tick - (ticks[at] ?? 0)))).toEqual(
-      new Set([seconds * 1_000]),
-    );
-    expect(lastTicksBetween(spec, interval, 100)).toEqual(ticks);
-    expect(levelOf(applyingJobs({ a: spec }))).toBe(3);
-  },
-);
+])('%s keeps its distance across midnight and the start of summer time', (expression, seconds) => {
+  const spec = { schedule: [expression], timeZone: 'Europe/Berlin' };
+  const interval = { fromMs: Date.parse('2026-03-27'), toMs: Date.parse('2026-03-31') };
+  const ticks = ticksBetween(spec, interval, 100);
+  expect(new Set(ticks.slice(1).map((tick, at) => tick - (ticks[at] ?? 0)))).toEqual(
+    new Set([seconds * 1_000]),
+  );
+  expect(lastTicksBetween(spec, interval, 100)).toEqual(ticks);
+});
 
 test('day and weekday each suffice, unless the weekday has a +', () => {
   const january = { fromMs: Date.parse('2026-01-01'), toMs: Date.parse('2026-01-14') };
   const days = (expression: string): number[] =>
     ticksBetween({ schedule: [expression] }, january, 9).map((tick) => new Date(tick).getUTCDate());
   expect([days('0 0 2,5 * MON'), days('0 0 2,5 * +MON')]).toEqual([[2, 5, 12], [5]]);
-});
-
-test('jobs need level 2', () => {
-  expect([levelOf(applyingJobs({})), levelOf(applyingJobs({ a: {} }))]).toEqual([1, 2]);
 });
 
 test.each([

@@ -5,9 +5,7 @@ import { expand } from '../../agent/runtimes/placeholders.ts';
 import { isOrionError } from '../../src/lib/errors.ts';
 import { renderManifests } from '../../src/model/manifest/manifest.ts';
 import { mistakesIn } from '../../src/model/manifest/mistakes.ts';
-import { unsupportedFields } from '../../src/model/scheduling/field-capabilities.ts';
 import { workloadWith } from '../../src/model/services/references.ts';
-import { levelOf } from '../../src/model/spec-level.ts';
 import { Lab, spec } from '../state/lab.ts';
 import { parseManifests } from './file-schema.ts';
 
@@ -24,21 +22,9 @@ function applying(lists: string, owner = 'ai') {
 
 function labWith(...services: readonly string[]): Lab {
   const lab = new Lab();
-  lab.raiseLevel(3);
   for (const fields of services) expect(lab.run(applying(service(fields))).kind).toBe('applied');
   return lab;
 }
-
-test.each([
-  service(`${program}, model: {}`),
-  service(external),
-  service(`${program}, resources: { gpuMemory: 6Gi }`),
-  'jobs: [{ name: train, path: /, command: train, resources: { gpuMemory: 6Gi } }]',
-  'routes: [{ models: "*", public: true }]',
-  'routes: [{ models: qwen }]',
-])('%s needs level 3', (lists) => {
-  expect(levelOf(applying(lists))).toBe(3);
-});
 
 test.each([
   [service('path: /, command: serve, model: {}'), 'model: requests go to the first port'],
@@ -61,11 +47,6 @@ test.each([
     problems = error.issues.map(({ path, message }) => `${path}: ${message}`);
   }
   expect(problems).toEqual([expect.stringContaining(problem)]);
-});
-
-test('older agents get no models', () => {
-  const lab = labWith(`${program}, model: {}, resources: { gpuMemory: 1Gi }`);
-  expect(unsupportedFields(lab.service('qwen').spec, [])).toEqual(['model', 'resources.gpuMemory']);
 });
 
 test('a model name belongs to one service, and can move within one apply', () => {

@@ -5,7 +5,6 @@ import { isOrionError } from '../../src/lib/errors.ts';
 import type { Manifest } from '../../src/model/command.ts';
 import { renderManifests } from '../../src/model/manifest/manifest.ts';
 import type { ServiceSpec } from '../../src/model/objects.ts';
-import { levelOf } from '../../src/model/spec-level.ts';
 import { like } from '../wording.ts';
 import { parseManifests } from './file-schema.ts';
 
@@ -67,12 +66,4 @@ test.each([
   ['rollout: { canary: { replicas: 1 } }', 'rollout.canary: requires exactly one of seconds and manual'],
 ])('%s is refused with its place', (fields, issue) => {
   expect(issuesOf(fields)).toEqual([like(issue)]);
-});
-
-test('a manifest with health or rollout needs level 2, and one without needs none', () => {
-  const level = (fields: string): number =>
-    levelOf({ kind: 'manifest.apply', manifests: manifestsOf(fields), prune: false });
-  expect(level('replicas: 2')).toBe(1);
-  expect(level('health: { ready: { http: / } }')).toBe(2);
-  expect(level('rollout: { strategy: recreate }')).toBe(2);
 });

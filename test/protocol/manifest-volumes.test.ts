@@ -5,7 +5,6 @@ import { isOrionError } from '../../src/lib/errors.ts';
 import { randomSecret } from '../../src/lib/random-secret.ts';
 import type { Manifest } from '../../src/model/command.ts';
 import { renderManifests } from '../../src/model/manifest/manifest.ts';
-import { levelOf } from '../../src/model/spec-level.ts';
 import { parseManifests } from './file-schema.ts';
 
 const parse = (spec: object): readonly Manifest[] =>
@@ -47,15 +46,6 @@ test('volumes are stored apart from directories, and the normal form keeps both 
   expect(manifests[0]?.jobs?.[0]?.spec.volumes).toEqual([{ volume: 'db' }]);
   expect(Object.keys(manifests[0]?.sections ?? {}).toSorted()).toEqual(['secrets', 'volumes']);
   expect(parseManifests(renderManifests(manifests), 'json')).toEqual(manifests);
-});
-
-test.each([
-  { services: [{ ...program, mounts: [{ volume: 'a' }] }] },
-  { jobs: [{ ...program, mounts: [{ volume: 'a' }] }] },
-  { volumes: [{ name: 'a' }] },
-  { secrets: [{ name: 'a', random: 8 }] },
-])('%j needs level 3', (spec) => {
-  expect(levelOf({ kind: 'manifest.apply', manifests: parse(spec), prune: false })).toBe(3);
 });
 
 test.each([

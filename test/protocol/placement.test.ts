@@ -1,4 +1,4 @@
-// `placement` in manifests: what is stored of it, which feature level it needs, and what is refused.
+// `placement` in manifests: what is stored of it, and what is refused.
 
 import { expect, test } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
@@ -7,7 +7,6 @@ import type { Manifest } from '../../src/model/command.ts';
 import { parseManifests, renderManifests } from '../../src/model/manifest/manifest.ts';
 import type { ServiceSpec } from '../../src/model/objects.ts';
 import type { Placement } from '../../src/model/scheduling/placement-schema.ts';
-import { levelOf } from '../../src/model/spec-level.ts';
 
 const manifestsOf = (placement: string): readonly Manifest[] =>
   parseManifests(
@@ -23,12 +22,8 @@ spec:
 const storedOf = (placement: string): Placement | undefined =>
   manifestsOf(placement)[0]?.services[0]?.spec.placement;
 
-const levelFor = (placement: string): number =>
-  levelOf({ kind: 'manifest.apply', manifests: manifestsOf(placement), prune: false });
-
-test('placement is stored without what applies anyway, which works at every feature level', () => {
+test('placement is stored without what applies anyway', () => {
   expect(storedOf('{ apart: false }')).toEqual({ labels: {}, strategy: 'spread' });
-  expect(levelFor('{ apart: false, labels: { disk: ssd } }')).toBe(1);
   const all = '{ where: "disk in (ssd, nvme), !slow", spreadBy: zone, apart: true }';
   expect(storedOf(all)).toEqual({
     labels: {},
@@ -38,10 +33,6 @@ test('placement is stored without what applies anyway, which works at every feat
     apart: true,
   });
   expect(parseManifests(renderManifests(manifestsOf(all)), 'json')).toEqual(manifestsOf(all));
-});
-
-test.each(['where: "!slow"', 'spreadBy: zone', 'apart: true'])('%s needs feature level 2', (field) => {
-  expect(levelFor(`{ ${field} }`)).toBe(2);
 });
 
 test.each([
@@ -81,7 +72,6 @@ test('everyNode and priority are stored only if they say something, and the norm
     'json',
   );
   expect(manifests[0]?.services[0]?.spec).toMatchObject({ everyNode: true, replicas: 0, priority: 7 });
-  expect(levelOf({ kind: 'manifest.apply', manifests, prune: false })).toBe(2);
 });
 
 test.each([

@@ -68,16 +68,10 @@ test.each([
   ['', ''],
   ['two\nlines\n', 'two\nlines\n'],
   ['one\n\n', 'one\n\n'],
-])('from level 2 on, %j in a variable is %j; before, and in a file, it is as stored', (data, inVariable) => {
+])('%j in a variable is %j; in a file, it is as stored', (data, inVariable) => {
   const using = spec({ env: { A: 'app:${settings.pw}@db' }, files: [{ setting: 'pw', path: 'pw' }] });
-  for (const [level, expected] of [
-    [1, data],
-    [2, inVariable],
-    [3, inVariable],
-  ] as const) {
-    const { env, files } = workloadWith(using, () => data);
-    expect([env['A'], files?.[0]?.data]).toEqual([`app:${expected}@db`, data]);
-  }
+  const { env, files } = workloadWith(using, () => data);
+  expect([env['A'], files?.[0]?.data]).toEqual([`app:${inVariable}@db`, data]);
 });
 
 test('what is missing, holds NUL or is too long is told with its path, all at once', () => {

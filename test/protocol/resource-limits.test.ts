@@ -2,14 +2,9 @@
 
 import { expect, test } from 'vitest';
 import { isOrionError } from '../../src/lib/errors.ts';
-import { parseCapabilities } from '../../src/model/capabilities.ts';
 import type { Manifest } from '../../src/model/command.ts';
 import { parseManifests, renderManifests } from '../../src/model/manifest/manifest.ts';
 import type { ServiceSpec } from '../../src/model/objects.ts';
-import { unsupportedFields } from '../../src/model/scheduling/field-capabilities.ts';
-import { levelOf } from '../../src/model/spec-level.ts';
-import { supportedPart } from '../../src/protocol/agent/supported-part.ts';
-import { announced, namesAt } from '../releases.ts';
 import { like } from '../wording.ts';
 
 const manifestsOf = (resources: string): readonly Manifest[] =>
@@ -60,31 +55,4 @@ test.each([
   ['{ limits: { gpu: 1 } }', 'limits.gpu: unknown key'],
 ])('%s is refused with its place', (resources, issue) => {
   expect(issuesOf(resources)).toEqual([like(issue)]);
-});
-
-test('limits need level 2, and an agent that keeps them: others are told nothing of them', () => {
-  const level = (resources: string): number =>
-    levelOf({ kind: 'manifest.apply', manifests: manifestsOf(resources), prune: false });
-  expect([level('{ memory: 1Gi }'), level('{ limits: { cpu: 1 } }')]).toEqual([1, 2]);
-  const {
-    replicas: _replicas,
-    placement: _placement,
-    files: _files,
-    ...workload
-  } = specOf('{ limits: { cpu: 1 } }');
-  const assigned = {
-    assignmentId: 'a',
-    service: 'web',
-    index: 0,
-    revision: 1,
-    desired: 'running',
-    workload,
-  } as const;
-  expect(supportedPart(parseCapabilities(announced[2]), assigned)).toEqual(assigned);
-  expect(supportedPart(parseCapabilities(announced[1]), assigned).workload.resources).toEqual({
-    cpu: 0,
-    memory: 0,
-  });
-  expect(unsupportedFields(specOf('{ limits: { cpu: 1 } }'), namesAt(1))).toEqual(['resources.limits']);
-  expect(unsupportedFields(specOf('{ cpu: 1 }'), [])).toEqual([]);
 });

@@ -13,7 +13,6 @@ const route = (name: string, spec: object) => ({
 
 function explain(url: string, over: object = {}) {
   const lab = new Lab();
-  lab.raiseLevel(2);
   lab.run(
     applying('shop', {
       web: { ports: [{ name: 'http' }] },

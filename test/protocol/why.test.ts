@@ -3,7 +3,6 @@ import type { Assignment, Event, Node, Service } from '../../src/model/objects.t
 import { workloadWith } from '../../src/model/services/references.ts';
 import { checkNodes, missingReplicas, whyOf } from '../../src/views/explain/why.ts';
 import { assignment, node, service } from '../cli/objects.ts';
-import { namesAt } from '../releases.ts';
 import { like } from '../wording.ts';
 
 /** Needs two cores, 1 GiB, port 80 and a node with an ssd. */
@@ -133,19 +132,18 @@ test('why a replica is as it is: itself, its node, and what the nodes would say 
 });
 
 test.each([
-  [undefined, 3, undefined, 'run `orion restart hello`'],
-  [3, 2, undefined, 'upgrade pi-1'],
-  [3, 3, undefined, undefined],
-  [undefined, 3, '127.0.0.1', undefined],
+  [undefined, undefined, 'run `orion restart hello`'],
+  [3, undefined, undefined],
+  [undefined, '127.0.0.1', undefined],
 ] as const)(
-  'the hint on the source address at level %s, with an agent of release %i, published at %s',
-  (level, release, address, hint) => {
+  'the hint on the source address for a revision of level %s, published at %s',
+  (level, address, hint) => {
     const spec = { ...demanding, publish: { web: { port: 8_080, address } } };
     const why = whyOf('hello', {
       wallMs: 0,
       services: [{ ...asking, spec }],
       jobs: [],
-      nodes: [pi('pi-1', {}, { capabilities: namesAt(release) })],
+      nodes: [pi('pi-1', {})],
       assignments: [replica(0, { workload: { ...workloadWith(spec, () => undefined), level } })],
       events: [],
     });

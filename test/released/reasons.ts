@@ -1,4 +1,4 @@
-// The reasons of refusals that this checkout knows. A state stores them from level 4 on (src/model/refusals/reason.ts).
+// The reasons of refusals that this checkout knows. A state stores them (src/model/refusals/reason.ts).
 
 import { mergeParts } from '../../src/lib/merge-parts.ts';
 import * as features from '../../src/model/features.ts';

@@ -1,4 +1,4 @@
-// The state stores the reason of a refusal, from level 4 on. reasons-N.json has the reasons of level N, and never changes.
+// The state stores the reason of a refusal,. reasons-N.json has the reasons of level N, and never changes.
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -52,7 +52,6 @@ export async function labCluster(issue: Issue = issueHere): Promise<LabCluster> 
     issue: issueHere,
   });
   const lab = new Lab();
-  lab.raiseLevel(3);
   lab.run(JSON.parse(readFileSync(join(directories.peer, 'first-command.json'), 'utf8')) as CommandBody);
   const url = `http://127.0.0.1:${port}`;
   const controlPlane = Object.assign(new FakeControlPlane(), {

@@ -2,7 +2,6 @@
 
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { KnownRows } from '../../agent/network/known-rows.ts';
-import { examineTrust } from '../../src/cli/install/doctor-command.ts';
 import { archivesNeededBy } from '../../src/features/archives/needed.ts';
 import { GitCalls } from '../../src/features/git/calls.ts';
 import { limits } from '../../src/lib/limits.ts';
@@ -24,9 +23,8 @@ import { tempDirectory } from '../storage/temp-directory.ts';
 const digestOf = (digit: number): string => `sha256:${String(digit).repeat(64)}`;
 
 /** The node `a` has a replica with a source, and `b` has none. */
-function cluster(level = 4): Lab {
+function cluster(): Lab {
   const lab = lockedLab();
-  lab.raiseLevel(level);
   for (const node of ['a', 'b']) {
     joinMachine(lab, node);
     lab.register(node);
@@ -41,9 +39,8 @@ const trusted = ({ state }: Lab): string[] =>
   [...state.nodes.values()].map(({ metadata }) => metadata.name).filter((name) => mayEntrust(state, name));
 
 describe('a connected node', () => {
-  test('is removed only by force, and only from level 4 on', () => {
+  test('is removed only by force', () => {
     expect(cluster().refusal({ kind: 'node.delete', name: 'b' })).toBe('CONFLICT');
-    expect(cluster(3).refusal(force('b'))).toBe('CONFLICT');
     const lab = cluster();
     expect(lab.run(force('b')).kind).toBe('deleted');
     expect([lab.state.nodes.get('b'), lab.state.security.credential('agent', 'b')]).toEqual([
@@ -74,7 +71,7 @@ describe('a connected node', () => {
   });
 });
 
-test('agents know the members from level 4 on, keep them without a leader, and admit none before the first', async () => {
+test('agents know the members, keep them without a leader, and admit none before the first', async () => {
   const directory = await tempDirectory();
   const known = new KnownRows(directory, () => {});
   const send = ({ state }: Lab): void => {
@@ -82,8 +79,6 @@ test('agents know the members from level 4 on, keep them without a leader, and a
     known.onMessage({ type: 'network', version: { epoch: 1, term: 1, version: 1 }, complete: true, rows });
   };
   expect(known.members).toEqual({});
-  send(cluster(3));
-  expect(known.members).toBeUndefined();
   const lab = cluster();
   lab.run(force('a'));
   send(lab);
@@ -139,20 +134,8 @@ describe('trust', () => {
     expect(trusted(lab)).toEqual([]);
   });
 
-  test('is inherited by the nodes that exist at the upgrade, which doctor lists', () => {
-    const lab = cluster(3);
-    lab.raiseLevel(4);
-    joinMachine(lab, 'c');
-    lab.register('c');
-    expect(trusted(lab)).toEqual(['a', 'b']);
-    const examine = () => examineTrust([...lab.state.nodes.values()]);
-    expect(examine()).toMatchObject([{ state: 'warning', found: expect.stringMatching(/: a, b$/) }]);
-    for (const name of ['a', 'b']) lab.run({ kind: 'node.trust', name, trusted: name === 'a' });
-    expect(examine()).toMatchObject([{ state: 'good', found: expect.stringMatching(/: a$/) }]);
-  });
-
   test('is inherited by the nodes that exist when the cluster is locked', () => {
-    const lab = secure(4, 'converting');
+    const lab = secure('converting');
     lab.register('a');
     lab.run({ kind: 'security.lock' });
     lab.register('b');

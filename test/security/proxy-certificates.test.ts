@@ -7,10 +7,8 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { Isolation } from '../../agent/network/isolation.ts';
 import { ProxyCredentials } from '../../agent/network/proxy-credentials.ts';
 import { present } from '../../src/lib/assert.ts';
-import { OrionError } from '../../src/lib/errors.ts';
 import { AgentRenewal } from '../../src/platform/pki/agent-renewal.ts';
 import { issueHere } from '../../src/platform/pki/certificate.ts';
-import { identityOf } from '../../src/platform/pki/identity.ts';
 import { newKeyPair } from '../../src/platform/pki/key-pairs.ts';
 import { askForRenewal, requestRenewal } from '../../src/platform/pki/renewal-call.ts';
 import { newBoxKeys } from '../../src/platform/pki/sealing.ts';
@@ -20,7 +18,6 @@ import { labCluster, type LabCluster } from './lab-cluster.ts';
 async function renewing() {
   const cluster = await labCluster();
   const { agent, url, lab } = cluster;
-  lab.raiseLevel(4);
   const proxy = new ProxyCredentials(agent.directory, agent.credentials, () => {});
   const onRemoved = vi.fn<() => void>();
   const renewal = new AgentRenewal({
@@ -69,7 +66,6 @@ test('a busy peer may take a minute to issue it', async () => {
     for (const { ms, controller } of deadlines) if (ms <= 60_000) controller.abort();
     return issueHere(order);
   });
-  cluster.lab.raiseLevel(4);
   const timeout = vi.spyOn(AbortSignal, 'timeout').mockImplementation((ms) => {
     const controller = new AbortController();
     deadlines.push({ ms, controller });
@@ -78,13 +74,6 @@ test('a busy peer may take a minute to issue it', async () => {
   onTestFinished(() => timeout.mockRestore());
   expect(await ask(cluster)).toContain('BEGIN CERTIFICATE');
   expect(deadlines).not.toEqual([]);
-});
-
-test('a proxy of 0.3.0 finds exactly one name that it knows in that certificate', async () => {
-  const { cluster, first } = await renewing();
-  const { domain = '' } = cluster.lab.state.security.cluster ?? {};
-  const names = new X509Certificate(first.certificates[0] ?? '').subjectAltName?.split(/,? ?DNS:/) ?? [];
-  expect(names.flatMap((name) => identityOf(name, domain) ?? [])).toEqual([{ role: 'agent', name: 'pi-1' }]);
 });
 
 test('it outlives the agent, gets a new key with each renewal, and is dropped when the machine joins again', async () => {
@@ -111,16 +100,6 @@ test('a rotation gives the proxy a new key, and ends the old one', async () => {
     }),
   );
   expect(verdicts).toMatchObject([{ kind: 'refused' }, { kind: 'trusted' }]);
-});
-
-test('there is none below level 4, and an agent still renews with a peer that refuses the request for it', async () => {
-  const cluster = await labCluster();
-  expect(await ask(cluster)).toBeUndefined();
-  const renew = vi
-    .spyOn(cluster.registrar, 'renew')
-    .mockRejectedValueOnce(new OrionError('INVALID', 'unknown key'));
-  await ask(cluster);
-  expect(renew.mock.calls.map((call) => call[3] === undefined)).toEqual([false, true]);
 });
 
 test('only the cluster that an agent ran in tells it that it was removed', async () => {

@@ -3,7 +3,7 @@
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, type TLSSocket } from 'node:tls';
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { addressOfUrl } from '../../src/lib/address.ts';
 import { systemClock } from '../../src/lib/clock.ts';
 import type { Origin } from '../../src/model/command.ts';
@@ -91,10 +91,4 @@ test('a finished rotation leaves nothing for the old CA to vouch for', async () 
   const current = await rotate(cluster, true);
   await expect(byHash(cluster, cluster.founded.authority)).rejects.toThrow(unknownCa);
   expect(await byHash(cluster, current)).toBe('accepted');
-});
-
-test('a rotation needs level 3', async () => {
-  const { lab, registrar } = await labCluster();
-  vi.spyOn(lab.state, 'level', 'get').mockReturnValue(2);
-  await expect(registrar.rotate({ finish: false }, origin)).rejects.toMatchObject({ code: 'LEVEL_TOO_LOW' });
 });

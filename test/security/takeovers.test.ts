@@ -122,7 +122,7 @@ const keyOf = ({ privateKey }: Credentials): string => keyHashOf(createPublicKey
 
 /** The peer pi-1 on the state of a secure cluster, in which pi-2 is a peer, too. */
 class PeerSide {
-  readonly lab = secure(5);
+  readonly lab = secure();
   removed: string[] = [];
   leader: string | null = 'pi-1';
   epoch = 0;

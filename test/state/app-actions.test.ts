@@ -21,7 +21,6 @@ const entriesIn = (lab: Lab): string =>
 
 function labWith(...commands: readonly CommandBody[]): Lab {
   const lab = new Lab();
-  lab.raiseLevel(4);
   for (const command of commands) expect(lab.refusal(command)).toBeUndefined();
   return lab;
 }
@@ -83,7 +82,7 @@ test('a restart leaves stopped services alone, and is refused for a stopped app'
 });
 
 test('a developer changes no member of an app that has a privileged one', () => {
-  const lab = secure(4);
+  const lab = secure();
   const root = { runtime: 'container', image: 'tool', container: { privileged: true } } as const;
   lab.run(applying('shop', { db: {}, tool: root }));
   lab.run(applying('shop', { db: { entry: '2' }, tool: { ...root, image: 'tool:2' } }));
@@ -142,16 +141,12 @@ test('protection sets the failover that no file has decided, and restarts nothin
   expect(lab.run({ kind: 'app.protect', name: 'shop' })).toMatchObject({ changes: [] });
 });
 
-test.for([
-  [4, 'CONFLICT', undefined],
-  [5, undefined, 'shop'],
-] as const)('at level %i, a pasted file replaces that of the CLI unless %s', ([level, code, owner]) => {
+test('a pasted file replaces that of the CLI', () => {
   const name = 'pasted-compose-shop';
   const lab = labWith(shop({ db: '1' }), { kind: 'setting.put', name, data: 'started' });
-  if (level > 4) lab.raiseLevel(level);
   const values = { secrets: [], settings: [{ name, data: 'pasted', isGenerated: false }] };
   const apply = applying('shop', { db: {} });
   assert(apply.kind === 'manifest.apply', 'it applies a manifest');
-  expect(lab.refusal({ ...apply, values })).toBe(code);
-  expect(lab.state.settings.get(name)?.metadata.owner).toBe(owner);
+  expect(lab.refusal({ ...apply, values })).toBeUndefined();
+  expect(lab.state.settings.get(name)?.metadata.owner).toBe('shop');
 });

@@ -143,7 +143,6 @@ test('a stop is refused when the assignment has changed, and deletes at once wha
 
 test('a recreated replica that crashes while it is asked to stop may run again: the next one waits for its stop', () => {
   const lab = labWith({ rollout: { strategy: 'recreate' } });
-  lab.raiseLevel(2);
   const id = lab.place('web', 0, 'node1');
   lab.report(id, 'running');
   lab.run(lab.stopping(id));
@@ -166,7 +165,6 @@ test.each([
   ['its memory', { resources: { cpu: 0, memory: 600 } }],
 ])('a crash-looping replica that is asked to stop keeps %s until its agent answers', (_what, spec) => {
   const lab = new Lab();
-  lab.raiseLevel(2);
   const gpus = [{ id: 'GPU-1', vendor: 'nvidia', model: 'T4', memory: 1_000 }] as const;
   const facts = { arch: 'x64', disks: [], runtimes: [], gpus: [...gpus] };
   lab.register('node1', { facts });
@@ -186,7 +184,6 @@ test.each([
 test('a recreated service that was deleted and applied again waits for its crashed replica', () => {
   const spec = { rollout: { strategy: 'recreate' } } as const;
   const lab = labWith(spec);
-  lab.raiseLevel(2);
   const id = lab.place('web', 0, 'node1');
   lab.report(id, 'running');
   lab.run({ kind: 'service.delete', name: 'web' });
@@ -199,7 +196,6 @@ test('a recreated service that was deleted and applied again waits for its crash
 
 test('a replica that its isolation has stopped will start again: its report does not answer a stop', () => {
   const lab = labWith({ restart: 'on-failure', onIsolation: 'stop', rollout: { strategy: 'recreate' } });
-  lab.raiseLevel(2);
   for (const node of ['node1', 'node10']) lab.register(node); // with the capabilities of its agent
   const id = lab.place('web', 0, 'node1');
   lab.report(id, 'exited', { reason: 'ISOLATED' });
@@ -320,26 +316,17 @@ test('conditions of a service are replaced by type, and refused for another gene
   expect(lab.service('web').status.observedGeneration).toBe(1);
 });
 
-test('from level 2 on, a service whose replicas completed is available and says so; below, peers keep the old words', () => {
-  const available = (level: number) => {
-    const lab = new Lab();
-    if (level > 1) lab.raiseLevel(level);
-    lab.register('node1');
-    lab.run(applying('shop', { web: { replicas: 2, restart: 'never' } }));
-    const ids = [0, 1].map((index) => lab.place('web', index, 'node1'));
-    lab.report(ids[0] ?? '', 'exited');
-    lab.report(ids[1] ?? '', 'running');
-    const between = lab.service('web').status.conditions[0];
-    lab.report(ids[1] ?? '', 'exited');
-    return [between, lab.service('web').status.conditions[0]].map(
-      (one) => `${one?.status} ${one?.reason}: ${one?.message}`,
-    );
-  };
-  expect(available(1)).toEqual([
-    'False ReplicasMissing: 1 of 2 replica(s) run on ready nodes',
-    'False ReplicasMissing: 0 of 2 replica(s) run on ready nodes',
-  ]);
-  expect(available(2)).toEqual([
+test('a service whose replicas completed is available and says so', () => {
+  const lab = new Lab();
+  lab.register('node1');
+  lab.run(applying('shop', { web: { replicas: 2, restart: 'never' } }));
+  const ids = [0, 1].map((index) => lab.place('web', index, 'node1'));
+  lab.report(ids[0] ?? '', 'exited');
+  lab.report(ids[1] ?? '', 'running');
+  const between = lab.service('web').status.conditions[0];
+  lab.report(ids[1] ?? '', 'exited');
+  const conditions = [between, lab.service('web').status.conditions[0]];
+  expect(conditions.map((one) => `${one?.status} ${one?.reason}: ${one?.message}`)).toEqual([
     'True ReplicasRun: 1 of 2 replica(s) run on ready nodes, and 1 completed',
     'True ReplicasCompleted: 2 of 2 replica(s) completed',
   ]);

@@ -3,13 +3,8 @@
 import { expect, test } from 'vitest';
 import type { CommandBody } from '../../src/model/command.ts';
 import type { JobSpec, ServiceSpec } from '../../src/model/objects.ts';
-import { otelOptionsOf } from '../../src/model/otel-options.ts';
 import { renderReason } from '../../src/model/refusals/reason.ts';
-import {
-  checkMountsSetting,
-  openToDevelopers,
-  permittedDirectories,
-} from '../../src/model/security/privileges.ts';
+import { checkMountsSetting, permittedDirectories } from '../../src/model/security/privileges.ts';
 import type { Mount } from '../../src/model/services/container-schema.ts';
 import { protectionOf, refusalForDeveloper } from '../../src/server/state/authorization.ts';
 import { Privileges } from '../../src/server/state/privileged.ts';
@@ -109,9 +104,8 @@ test.each(['network', 'pid', 'ipc'])(
   },
 );
 
-test('insecure clusters, level 2 and WebAssembly have no such rule', () => {
-  for (const lab of [secure(3, 'converting'), secure(2)])
-    expect(asDeveloper(lab, web(mounting('/etc')))).toBe('OK');
+test('insecure clusters and WebAssembly have no such rule', () => {
+  expect(asDeveloper(secure('converting'), web(mounting('/etc')))).toBe('OK');
   expect(asDeveloper(secure(), web({ ...mounting('/etc'), runtime: 'wasm' }))).toBe('OK');
 });
 
@@ -197,9 +191,8 @@ test('a developer cannot move a privileged service by another member of its app'
 });
 
 test('settings named orion-… need admin, unless developers had them before', () => {
-  const lab = secure(2);
+  const lab = secure();
   for (const name of ['orion-notes', 'orion-mounts', 'orion-proxy']) lab.run(setting(name, '/data'));
-  lab.raiseLevel(3);
   const names = ['orion-mounts', 'orion-new', 'orion-notes', 'orion-acme', 'orion-dns', 'orion'];
   expect(names.filter((name) => asDeveloper(lab, setting(name, '/')) !== 'OK')).toEqual([
     'orion-mounts',
@@ -209,40 +202,16 @@ test('settings named orion-… need admin, unless developers had them before', (
     expect(asDeveloper(lab, { kind: 'setting.delete', name })).toBe('FORBIDDEN');
 });
 
-test('a developer cannot direct the OpenTelemetry export, not even with a setting from before the upgrade', () => {
-  const lab = secure(2);
+test('a developer cannot direct the OpenTelemetry export', () => {
+  const lab = secure();
   const put = setting('orion-otel', '{ endpoint: "https://example.org", secret: token }');
-  lab.run(put);
-  lab.raiseLevel(3);
-  expect(otelOptionsOf(lab.state.settings.get('orion-otel'))).toBeUndefined();
-  lab.run({ kind: 'setting.delete', name: 'orion-otel' });
   expect(asDeveloper(lab, put)).toBe('FORBIDDEN');
   lab.run(put);
   expect(renderReason(Privileges.in(lab.state).protectionOfSecret('token'))).toContain('orion-otel');
 });
 
-test('a service from before the upgrade stays open, with the mounts that it had and no more', () => {
-  const lab = secure(2);
-  const had = { source: '/etc', readOnly: true } as const;
-  lab.run(web(mounting(had)));
-  lab.run(job(mounting('/srv/a')));
-  const { generation } = lab.service('web').metadata;
-  lab.raiseLevel(3);
-  lab.run(applying('ops2', { later: mounting('/etc') }));
-  const open = (): unknown =>
-    openToDevelopers([...lab.state.services.values(), ...lab.state.table('job').values()]);
-  expect(lab.service('web').metadata.generation).toBe(generation);
-  expect(open()).toEqual([{ kind: 'Service', name: 'web', sources: ['/etc'] }]);
-  expect(asDeveloper(lab, web({ ...mounting(had), image: 'next' }))).toBe('OK');
-  expect(asDeveloper(lab, web(mounting('/etc')))).toBe('FORBIDDEN');
-  expect(asDeveloper(lab, web(mounting(had, '/root')))).toBe('FORBIDDEN');
-  lab.run(web(mounting('/srv/a')));
-  expect(open()).toEqual([]);
-  expect(asDeveloper(lab, { kind: 'service.undo', name: 'web' })).toBe('FORBIDDEN');
-});
-
 test('replicas get rules for their agent only in a secure cluster, where old mounts may follow old links', () => {
-  const lab = secure(3, 'converting');
+  const lab = secure('converting');
   lab.register('pi-1', { runtimes: ['container'] });
   lab.run(web({ ...mounting('/srv/a', '/etc'), replicas: 2 }));
   expect(lab.assignment(lab.place('web', 0, 'pi-1')).spec.mountRules).toBeUndefined();

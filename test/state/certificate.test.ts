@@ -37,7 +37,6 @@ test('a certificate from files comes and goes with its private key', () => {
 
 test('an open cluster refuses private keys as it refuses secrets', () => {
   const lab = new Lab();
-  lab.raiseLevel(2);
   expect(lab.run(setting('shop'))).toMatchObject({
     code: 'CONFLICT',
     message: expect.stringContaining('Only a locked cluster keeps secrets'),
@@ -68,7 +67,6 @@ test('the certificates of the cluster are its own, and a report about an earlier
 
 test('the local CAs go with their certificates, and no other', () => {
   const lab = lockedLab();
-  lab.raiseLevel(4);
   lab.run(setting('shop'));
   for (const issuer of ['acme', 'local'] as const)
     lab.run({ kind: 'certificate.want', fence, name: issuer, issuer, host: `${issuer}.example` });

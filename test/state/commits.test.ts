@@ -4,8 +4,6 @@ import { expect, test } from 'vitest';
 import type { CommandBody } from '../../src/model/command.ts';
 import { boundedCommit, type Commit, commitSchema } from '../../src/model/commit.ts';
 import { parseManifests, renderManifests } from '../../src/model/manifest/manifest.ts';
-import { releasedManifest } from '../../src/model/manifest/released-form.ts';
-import { levelOf } from '../../src/model/spec-level.ts';
 import { Lab } from './lab.ts';
 
 const commitOf = (digit: string): Commit => ({
@@ -36,7 +34,6 @@ function applying(commit: Commit | undefined, fields: object = {}): CommandBody 
 
 function deployed(): Lab {
   const lab = new Lab();
-  lab.raiseLevel(3);
   lab.register('a');
   lab.run(applying(first));
   return lab;
@@ -74,12 +71,6 @@ test('a manual change keeps the commit until it changes the code', () => {
     undefined,
     undefined,
   ]);
-});
-
-test('no commit enters the log below level 3', () => {
-  const command = applying(first);
-  expect(levelOf(command)).toBe(3);
-  expect(levelOf({ ...command, manifests: command.manifests.map(releasedManifest) })).toBe(2);
 });
 
 test.each([

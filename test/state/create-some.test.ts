@@ -10,7 +10,6 @@ type Wish = readonly [index: number, node: string];
 
 function labWith(overrides: Partial<ServiceSpec> = {}): Lab {
   const lab = new Lab();
-  lab.raiseLevel(2);
   for (const node of ['a', 'b', 'c']) lab.register(node);
   lab.run(applying('shop', { web: { replicas: 12, ...overrides } }));
   return lab;

@@ -2,7 +2,6 @@
 
 import { expect, test } from 'vitest';
 import type { CommandBody } from '../../src/model/command.ts';
-import { levelOf } from '../../src/model/spec-level.ts';
 import { applying, FollowRig, sealSecret } from '../git/follow-rig.ts';
 
 const web = { name: 'web', image: 'web' };
@@ -52,12 +51,3 @@ test('an app replaces only its own values, and no generated one', () => {
   expect(codes).toEqual(['OK', 'CONFLICT', 'CONFLICT']);
   expect(rig.state.settings.get('seed')?.spec.data).toBe('first');
 });
-
-test.each([[[]], [[{ name: 'task', path: '/', command: 'true' }]]])(
-  'values need level 3, with the jobs %j',
-  (jobs) => {
-    expect(
-      levelOf(deploying({ spec: { services: [{ name: 'web', path: '/', command: 'true' }], jobs } })),
-    ).toBe(3);
-  },
-);

@@ -6,7 +6,6 @@ import { randomHex } from '../../src/lib/hash.ts';
 import { limits } from '../../src/lib/limits.ts';
 import type { CommandBody } from '../../src/model/command.ts';
 import { hasSecrets } from '../../src/model/security/secret-output.ts';
-import { levelOf } from '../../src/model/spec-level.ts';
 import { encryptArchive } from '../../src/platform/pki/file-keys.ts';
 import { sealFileKeys } from '../../src/server/api/resources/file-keys.ts';
 import { applying, FollowRig, sealSecret } from '../git/follow-rig.ts';
@@ -31,7 +30,6 @@ class Rig extends FollowRig {
 
   constructor() {
     super({ previews: { branches: '*' } });
-    this.lab.raiseLevel(4);
   }
 
   async command(owner: string, spec: object, isDeveloper = false): Promise<CommandBody> {
@@ -74,7 +72,6 @@ test('the same content is unchanged under another key, unless its archive is los
   expect(actions).toEqual(['created', 'unchanged', 'updated', 'unchanged', 'updated']);
   expect(Object.keys(rig.filesOf('web') ?? {}).toSorted()).toEqual(['bytes', 'digest', 'key']);
   expect(hasSecrets(rig.lab.service('web').spec)).toBe(true);
-  expect(levelOf(await rig.command('web', mounting('web', upload(1))))).toBe(4);
 });
 
 test('a key stays as long as a revision has it', async () => {

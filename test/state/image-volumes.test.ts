@@ -8,7 +8,6 @@ import { singleManifest } from '../../src/model/manifest/single.ts';
 import { namePattern } from '../../src/model/names.ts';
 import { objectSchemas, type Volume } from '../../src/model/objects.ts';
 import { imageVolumeNameOf } from '../../src/model/services/image-volumes.ts';
-import { namesAt } from '../releases.ts';
 import { Lab } from './lab.ts';
 
 const data = imageVolumeNameOf('redis', '/data');
@@ -23,7 +22,6 @@ const manifestsOf = (spec: object, owner = 'shop'): ReturnType<typeof parseManif
 class ImageLab extends Lab {
   constructor() {
     super();
-    this.raiseLevel(4);
     for (const node of ['n1', 'n2']) this.register(node, { runtimes: ['container'] });
   }
 
@@ -222,13 +220,10 @@ test('data in a volume of the engine stays there, also after the service was del
   expect([lab.assignment(lab.start()).spec.asksForVolumes, lab.mounts]).toEqual([undefined, undefined]);
 });
 
-test('a path that cannot be mounted is declined with a warning, and an old agent is not asked', () => {
+test('a path that cannot be mounted is declined with a warning', () => {
   const lab = new ImageLab();
   lab.apply();
   const id = lab.start(['/data', '/a,b']);
   expect([lab.assignment(id).spec.asksForVolumes, lab.mounts]).toEqual([undefined, [mount]]);
   expect([...lab.state.events.values()].map(({ spec }) => spec.reason)).toContain('VolumeNotCreated');
-  lab.end(id);
-  lab.register('n1', { runtimes: ['container'], capabilities: namesAt(3) });
-  expect(lab.assignment(lab.place('redis', 0, 'n1')).spec.asksForVolumes).toBeUndefined();
 });

@@ -3,7 +3,6 @@
 import { expect, test } from 'vitest';
 import type { CommandBody } from '../../src/model/command.ts';
 import { parseManifests, renderManifests } from '../../src/model/manifest/manifest.ts';
-import { releasedManifest } from '../../src/model/manifest/released-form.ts';
 import { checkFit, freeCapacityOf } from '../../src/model/scheduling/fit.ts';
 import { fullImageName } from '../../src/model/services/image-name.ts';
 import { progressOf } from '../../src/server/control/services/rollout-progress.ts';
@@ -11,9 +10,8 @@ import { slotsOf } from '../../src/server/control/services/slots.ts';
 import { unusedImages } from '../../src/server/state/used-images.ts';
 import { applying as applyingProcess, Lab, ownCapabilities } from './lab.ts';
 
-function cluster(level: number): Lab {
+function cluster(): Lab {
   const lab = new Lab();
-  lab.raiseLevel(level);
   for (const node of ['a', 'b']) register(lab, node);
   return lab;
 }
@@ -63,8 +61,8 @@ const nextPin = (lab: Lab, node = 'a', index = 3): unknown =>
   lab.assignment(lab.place('web', index, node)).spec.pin;
 const good = { ...imageOf('good'), hasRunHere: true };
 
-function deployed(level = 3, fields: object = {}): { lab: Lab; replica: string } {
-  const lab = cluster(level);
+function deployed(fields: object = {}): { lab: Lab; replica: string } {
+  const lab = cluster();
   lab.run(version('1', fields));
   const replica = start(lab);
   lab.run(lab.saying('web', 'complete'));
@@ -92,40 +90,27 @@ test('a new revision resolves the tag again, and an undo and restarts return to 
 });
 
 test('a service without an image cannot be restarted with a pull', () => {
-  const lab = cluster(3);
+  const lab = cluster();
   lab.run(applyingProcess('shop', { web: {} }));
   expect(lab.refusal({ kind: 'service.restart', name: 'web', pull: true })).toBe('CONFLICT');
 });
 
 test('a restart does not keep an image that has never completed a rollout', () => {
-  const lab = cluster(3);
+  const lab = cluster();
   lab.run(version('1'));
   start(lab, { id: 'bad' });
   lab.run({ kind: 'service.restart', name: 'web' });
   expect(nextPin(lab)).toBeUndefined();
 });
 
-test('`pull: always` is not pinned, and nothing is stored below level 3', () => {
-  expect(nextPin(deployed(3, { container: { pull: 'always' } }).lab)).toBeUndefined();
-  const { lab, replica } = deployed(2);
-  expect(JSON.stringify([lab.state.revisionsOf('web'), lab.assignment(replica)])).not.toContain('good');
-});
-
-test('a revision from before level 3 is pinned only once a revert returns to it', () => {
-  const { lab, replica } = deployed(2);
-  lab.raiseLevel(3);
-  start(lab, { index: 1 });
-  expect(nextPin(lab)).toBeUndefined();
-  lab.run(version('2'));
-  start(lab, { id: 'bad' });
-  lab.run({ kind: 'service.rollout', name: 'web', action: 'abort' });
-  expect(lab.assignment(replica).spec).toMatchObject({ revision: 3, pin: good });
+test('`pull: always` is not pinned', () => {
+  expect(nextPin(deployed({ container: { pull: 'always' } }).lab)).toBeUndefined();
 });
 
 test.each([{}, { container: { pull: 'always' } }])(
   'with %j, the revert of a pull adopts only the replicas that run the earlier image',
   (fields) => {
-    const { lab, replica } = deployed(4, fields);
+    const { lab, replica } = deployed(fields);
     lab.run({ kind: 'service.restart', name: 'web', pull: true });
     expect(lab.assignment(replica).spec.revision).toBe(1);
     const others = [start(lab, { index: 1, id: 'bad' }), lab.place('web', 2, 'b')];
@@ -136,14 +121,14 @@ test.each([{}, { container: { pull: 'always' } }])(
 );
 
 test('`pull: always` pins a replica only once its revision is replaced, and a restart pulls again', () => {
-  const { lab, replica } = deployed(4, { container: { pull: 'always' } });
+  const { lab, replica } = deployed({ container: { pull: 'always' } });
   expect(nextPin(lab)).toBeUndefined();
   lab.run({ kind: 'service.restart', name: 'web' });
   expect([lab.assignment(replica).spec.pin, nextPin(lab, 'a', 2)]).toEqual([good, undefined]);
 });
 
 test('a node does not return to its own build of a local image if that is the one that failed', () => {
-  const lab = cluster(4);
+  const lab = cluster();
   const run = (index: number, node: string, id: string): void => {
     const assignmentId = lab.place('web', index, node);
     const report = { assignmentId, state: 'running', sequence: 1, ports: {}, restarts: 0 } as const;
@@ -166,7 +151,7 @@ test.each([
   { hasCheck: true, onFailure: 'revert' },
   { hasCheck: false, onFailure: 'stop' },
 ])('a failed rollout of an image with hasCheck $hasCheck ends in a $onFailure', ({ hasCheck, onFailure }) => {
-  const lab = cluster(3);
+  const lab = cluster();
   lab.run(version('1'));
   start(lab, { hasCheck });
   const service = lab.service('web');
@@ -183,45 +168,16 @@ test.each([
 });
 
 const named = { stop: { signal: 'SIGTERM' } };
-const unchanged = { changes: [{ action: 'unchanged' }] };
 
-test.each([
-  { fields: {}, overridesImage: undefined },
-  { fields: named, overridesImage: true },
-])(
-  'a manifest with $fields from level 2 stays unchanged, and its next revision obeys it',
-  ({ fields, overridesImage }) => {
-    const lab = cluster(2);
-    const command = applying(fields);
-    lab.run({ ...command, manifests: command.manifests.map(releasedManifest) });
-    const before = lab.service('web');
-    expect(before.spec.stop).toEqual({ signal: 'SIGTERM', graceSeconds: 10 });
-    lab.raiseLevel(3);
-    expect(lab.run(command)).toMatchObject(unchanged);
-    expect(lab.service('web')).toEqual(before);
-    lab.run({ kind: 'service.restart', name: 'web' });
-    expect(lab.assignment(lab.place('web', 0, 'a')).spec.workload.stop.overridesImage).toBe(overridesImage);
-    expect(lab.run(command)).toMatchObject(unchanged);
-  },
-);
-
-test('naming SIGTERM is a new revision of a container at level 3', () => {
-  const lab = cluster(3);
+test('naming SIGTERM is a new revision of a container', () => {
+  const lab = cluster();
   lab.run(applying({}));
   lab.run(applying(named));
   expect(lab.service('web').status.revision).toBe(2);
 });
 
-test('a job from level 2 that names SIGTERM stays unchanged, and keeps that signal', () => {
-  const lab = cluster(3);
-  const command = applying(named, 'jobs');
-  lab.run({ ...command, manifests: command.manifests.map(releasedManifest) });
-  expect(lab.run(command)).toMatchObject(unchanged);
-  expect(lab.state.table('job').get('web')?.spec.stop.overridesImage).toBe(true);
-});
-
 test('a node whose engine is unusable says why, instead of asking for an installation', () => {
-  const lab = cluster(3);
+  const lab = cluster();
   lab.run(applying({}));
   register(lab, 'a', 'Docker does not listen');
   const node = lab.node('a');
@@ -232,7 +188,7 @@ test('a node whose engine is unusable says why, instead of asking for an install
 });
 
 test('an image is unused once no kept revision and no job names it or is pinned to it', () => {
-  const lab = cluster(3);
+  const lab = cluster();
   lab.run(version('1', { image: 'web:1' }));
   start(lab, { id: 'first' });
   lab.run(version('2', { image: 'docker.io/library/web:2' }));

@@ -3,8 +3,8 @@
 import { expect, test } from 'vitest';
 import { refusalPrefixOf } from '../../src/model/network/segments.ts';
 import type { IsolationNotice } from '../../src/protocol/api/isolation.ts';
-import { isolationNotices, isolationWarnings } from '../../src/server/api/resources/isolation-notices.ts';
-import { imported, setIsolation, shop, start } from '../importing/isolated-cluster.ts';
+import { isolationNotices } from '../../src/server/api/resources/isolation-notices.ts';
+import { setIsolation, shop, start } from '../importing/isolated-cluster.ts';
 import { like } from '../wording.ts';
 import { applying, type Lab } from './lab.ts';
 import { secure } from './roles.ts';
@@ -20,7 +20,7 @@ test.for([
   ['environment: { DB: shop-db.orion.example.org, OTHER: shop-db }', undefined],
   ['network_mode: host, environment: { DB: shop-db.orion }', undefined],
 ])('a service with %s names a closed one in %s', ([fields = '', place]) => {
-  const lab = secure(5);
+  const lab = secure();
   start(lab, 'shop', shop);
   start(lab, 'blog', blogWith(fields));
   expect(messagesOf(lab, 'name')).toEqual(
@@ -35,7 +35,7 @@ test.for([
 });
 
 test('a shared network or an open service needs no notice', () => {
-  const lab = secure(5);
+  const lab = secure();
   start(lab, 'shop', shop.replace('front: { ', 'front: { x-orion: { reachable: cluster }, '));
   const env = 'environment: { A: shop-db.orion, B: shop-front.orion }';
   const networks = 'networks: { default: {}, shop_backend: { external: true } }';
@@ -44,7 +44,7 @@ test('a shared network or an open service needs no notice', () => {
 });
 
 test('a container from a manifest names a service in its files and dependencies', () => {
-  const lab = secure(5);
+  const lab = secure();
   start(lab, 'shop', shop);
   lab.run({ kind: 'setting.put', name: 'conf', data: 'proxy_pass http://shop-front.orion;' });
   const tool = {
@@ -66,38 +66,19 @@ test.for([
   ['environment: { UPSTREAM: "db:5432" }', 1],
   ['environment: { DB_USER: db }, depends_on: [db]', 0],
 ] as const)('a Compose name counts only as a host: %s', ([fields, count]) => {
-  const lab = secure(5);
+  const lab = secure();
   start(lab, 'shop', shop.replace('front: { ', `front: { ${fields}, `));
   expect(messagesOf(lab, 'name')).toHaveLength(count);
 });
 
-test('an app of release 0.4.0 is listed as open, with the names that its next start will close', () => {
-  const lab = secure(4);
-  start(lab, 'shop', shop);
-  start(lab, 'blog', blogWith('environment: { DB: shop-db.orion }'));
-  lab.raiseLevel(5);
-  expect(messagesOf(lab, 'open').toSorted()).toEqual([
-    like('app/blog … `orion start` …'),
-    like('app/shop … `orion start` …'),
-  ]);
-  expect(messagesOf(lab, 'name')).toEqual([like('blog-web names shop-db …')]);
-  setIsolation(lab, 'strict');
-  const warnings = (): readonly string[] =>
-    isolationWarnings(lab.state, [imported(lab, 'shop', shop).manifest]);
-  expect(warnings()).toEqual([]);
-  start(lab, 'shop', shop);
-  expect(warnings()).toEqual([like('blog-web names shop-db … cannot reach it …')]);
-  expect(messagesOf(lab, 'open')).toEqual([like('app/blog …')]);
-});
-
 test('private host names are listed', () => {
-  const lab = secure(5);
+  const lab = secure();
   start(lab, 'blog', blogWith('x-orion: { host: [blog.home.arpa, blog.example.org], port: 80 }'));
   expect(messagesOf(lab, 'route')).toEqual([like('… reach blog.home.arpa: to admit others …')]);
 });
 
 test('separate and internal networks are explained without a refusal', () => {
-  const lab = secure(5);
+  const lab = secure();
   start(lab, 'shop', shop);
   expect((['apart', 'internal', 'unpublished'] as const).flatMap((kind) => messagesOf(lab, kind))).toEqual([
     expect.stringMatching(/^no network connects shop-(front with shop-db|db with shop-front),/),
@@ -107,7 +88,7 @@ test('separate and internal networks are explained without a refusal', () => {
 });
 
 test('only running apps with several networks restart, and a refusal names both sides until it is fixed', () => {
-  const lab = secure(5);
+  const lab = secure();
   start(lab, 'shop', shop);
   start(lab, 'blog', blogWith('init: true'));
   expect(messagesOf(lab, 'restart')).toEqual([]);

@@ -5,7 +5,6 @@ import type { CommandBody } from '../../src/model/command.ts';
 import type { Workload } from '../../src/model/objects.ts';
 import { workloadUses } from '../../src/model/security/secret-uses.ts';
 import type { SealedSecret } from '../../src/model/security/security.ts';
-import { levelOf } from '../../src/model/spec-level.ts';
 import { newBoxKeys } from '../../src/platform/pki/sealing.ts';
 import { openSecret, passOnKey, sealSecretFor } from '../../src/platform/pki/secrets.ts';
 import { sealedFor } from '../../src/server/security/own-secret.ts';
@@ -51,7 +50,6 @@ const abort: CommandBody = { kind: 'service.rollout', name: 'web', action: 'abor
 
 function deployed(): Lab {
   const lab = lockedLab();
-  lab.raiseLevel(4);
   lab.register('a');
   for (const command of [setting('good'), secret('good'), app()]) lab.run(command);
   lab.run(lab.saying('web', 'complete'));
@@ -84,7 +82,7 @@ test('staged values reach a service with its manifest, as one revision, and old 
   const old = nextWorkload(lab);
   lab.run(setting('bad', staged));
   lab.run(secret('bad', staged));
-  expect([next(lab), levelOf(setting('bad', staged))]).toEqual(['one.js good good', 4]);
+  expect(next(lab)).toBe('one.js good good');
   lab.run(app({ entry: 'two.js' }));
   expect([next(lab), next(lab, 'api'), contentsOf(lab, old)]).toEqual([
     'two.js bad bad',
@@ -177,7 +175,6 @@ test('earlier versions of a secret last as long as their revisions', () => {
 
 test('a developer cannot stage a value for a privileged service', () => {
   const rig = new FollowRig();
-  rig.lab.raiseLevel(4);
   const mounts = [{ source: '/etc', target: '/host' }];
   const services = [
     { name: 'root', image: 'tool', mounts, env: { A: '${settings.conf}', B: '${secrets.key}' } },
@@ -191,7 +188,6 @@ test('a developer cannot stage a value for a privileged service', () => {
 
 test('a developer cannot set a secret that only the last complete revision of a privileged service uses', () => {
   const rig = new FollowRig();
-  rig.lab.raiseLevel(4);
   const root = { name: 'root', image: 'tool', mounts: [{ source: '/etc', target: '/host' }] };
   rig.run(secret('good'));
   rig.run(applying('tools', { services: [{ ...root, env: { A: '${secrets.key}' } }] }));

@@ -2,6 +2,7 @@
 // a test in which a row is changed in place fails where that happens.
 
 import { assert } from '../../src/lib/assert.ts';
+import { announcedCapabilities } from '../../src/model/capabilities.ts';
 import type {
   CommandBody,
   CommandResult,
@@ -17,11 +18,10 @@ import { encodeRow } from '../../src/server/state/row-codec.ts';
 import { keyOf, type Row, type RowKey } from '../../src/server/state/row.ts';
 import { addDigests, emptyStateHash, hashOf, rowDigest } from '../../src/server/state/state-hash.ts';
 import { type Applicable, type ApplyOutcome, State } from '../../src/server/state/state.ts';
-import { namesAt } from '../releases.ts';
 
 const clusterId = '0123456789abcdef0123456789abcdef';
 /** Of agents of this build. */
-export const ownCapabilities = namesAt(5);
+export const ownCapabilities = announcedCapabilities.split(',');
 export const startMs = 1_750_000_000_000;
 
 export function spec(overrides: Partial<ServiceSpec> = {}): ServiceSpec {

@@ -38,7 +38,7 @@ type Step =
   | { readonly kind: 'term' }
   | { readonly kind: 'raiseLevel' };
 
-/** A replica that uses it stands in two rows from level 2 on. */
+/** A replica that uses it stands in two rows. */
 const large = 'x'.repeat(recordLimits.splitSpecBytesMin);
 
 const service = fc.constantFrom(...serviceNames);
@@ -170,7 +170,6 @@ function take(lab: Lab, step: Step): void {
     case 'replace': {
       if (picked === undefined || lab.state.services.get(picked.spec.service) === undefined) return;
       const { service, index } = picked.spec;
-      if (lab.state.level < 2) return;
       lab.run({ ...lab.creation(service, index, step.node), replaces: picked.metadata.name });
       return;
     }
@@ -180,7 +179,7 @@ function take(lab: Lab, step: Step): void {
     case 'label':
     case 'shutdown':
     case 'deadline':
-      if (lab.state.level >= 2) lab.run(maintaining(step.kind, step.node, lab));
+      lab.run(maintaining(step.kind, step.node, lab));
       return;
     case 'stop':
       if (picked !== undefined) lab.run(lab.stopping(picked.metadata.name));

@@ -17,7 +17,6 @@ const founding: CommandBody = {
 
 export function lockedLab(): Lab {
   const lab = new Lab();
-  lab.raiseLevel(2);
   lab.run(founding);
   return lab;
 }

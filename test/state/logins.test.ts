@@ -37,7 +37,6 @@ function newToken(lab: Lab, name = 'ann', ttlSeconds?: number): TokenRef {
 
 function setUp(ttlSeconds?: number): { readonly lab: Lab; readonly ann: TokenRef } {
   const lab = new Lab();
-  lab.raiseLevel(5);
   return { lab, ann: newToken(lab, 'ann', ttlSeconds) };
 }
 

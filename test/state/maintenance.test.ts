@@ -1,13 +1,11 @@
 import { expect, test } from 'vitest';
 import type { CommandBody, CommandResult } from '../../src/model/command.ts';
 import type { ServiceSpec } from '../../src/model/objects.ts';
-import { namesAt } from '../releases.ts';
 import { applying, Lab } from './lab.ts';
 
-/** At level 2, three nodes, and a service of one replica that runs on node1. */
+/** Three nodes, and a service of one replica that runs on node1. */
 function labWithReplica(overrides: Partial<ServiceSpec> = {}): { lab: Lab; id: string } {
   const lab = new Lab();
-  lab.raiseLevel(2);
   for (const node of ['node1', 'node2', 'node3']) lab.register(node, { labels: { disk: 'hdd' } });
   lab.run(applying('shop', { web: { replicas: 1, ...overrides } }));
   const id = lab.place('web', 0, 'node1');
@@ -24,22 +22,6 @@ function replace(lab: Lab, replaces: string, node: string): string {
 
 const label = (lab: Lab, labels: Record<string, string | null>): CommandResult =>
   lab.run({ kind: 'node.label', name: 'node1', labels });
-
-test('at level 1 a node stays as the first release wrote it, and level 2 makes the same of old and new ones', () => {
-  const lab = new Lab();
-  lab.register('node1', { labels: { disk: 'ssd' } });
-  expect(lab.node('node1').spec).toEqual({});
-  for (const field of ['labels', 'capabilities']) expect(lab.node('node1').status).not.toHaveProperty(field);
-  lab.raiseLevel(2);
-  const { metadata, spec, status } = lab.node('node1');
-  expect([spec, status.labels]).toEqual([{ schedulable: true }, { disk: 'ssd' }]);
-  lab.register('node1', { labels: { disk: 'ssd' }, capabilities: namesAt(2) });
-  expect(lab.node('node1')).toMatchObject({
-    metadata: { labels: metadata.labels },
-    spec,
-    status: { ...status, capabilities: namesAt(2) },
-  });
-});
 
 test('a cordoned node keeps its replicas, takes no new ones, and stays cordoned when its agent returns', () => {
   const { lab, id } = labWithReplica({ replicas: 2 });

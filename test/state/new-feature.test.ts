@@ -2,7 +2,6 @@
 
 import { expect, test, vi } from 'vitest';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
-import { sectionsLevel } from '../../src/model/manifest/sections.ts';
 import { Lab } from './lab.ts';
 
 vi.mock('../../src/model/features.ts', async (original) => {
@@ -10,7 +9,7 @@ vi.mock('../../src/model/features.ts', async (original) => {
   const schema = z.array(z.strictObject({ name: z.string(), text: z.string() }));
   const bannerModel = {
     commands: { 'banner.put': 3 },
-    sections: { banners: { kind: 'Setting', level: 3, schema } },
+    sections: { banners: { kind: 'Setting', schema } },
     refusals: { 'banner-global': (name: string) => `The banner ${name} is global.` },
   };
   return { ...(await original<object>()), bannerModel };
@@ -47,17 +46,15 @@ const parse = (banners: string) =>
 
 function secureLab(): Lab {
   const lab = new Lab();
-  lab.raiseLevel(3);
   const authority = { certificate: '', fingerprint: '', expires: '' };
   const keys = { domain: '', authority, authorityKey: '', secret: {}, recoveryKey: '' };
   lab.run({ kind: 'security.found', mode: 'locked', ...keys, machines: [] });
   return lab;
 }
 
-test('its manifest section is validated, needs its level, and is applied', () => {
+test('its manifest section is validated and is applied', () => {
   expect(() => parse('[{ name: motd }]')).toThrow(expect.objectContaining({ code: 'INVALID' }));
   const manifests = parse('[{ name: motd, text: hello }]');
-  expect(manifests.map(({ sections }) => sectionsLevel(sections))).toEqual([3]);
   const lab = secureLab();
   expect(lab.run({ kind: 'manifest.apply', manifests, prune: false }).kind).toBe('applied');
   expect(lab.state.settings.get('motd')?.spec.data).toBe('hello');

@@ -134,20 +134,14 @@ describe('a write that comes again', () => {
 describe('the message of a refusal', () => {
   const absent: CommandBody = { kind: 'service.delete', name: 'absent' };
 
-  function labAt(level: number): Lab {
-    const lab = new Lab();
-    lab.raiseLevel(level);
-    return lab;
-  }
-
   function restart({ state }: Lab): Lab {
     const { appliedIndex: applied, clusterId } = state;
     const rows = new Map([...rowsOf(state)].map(([key, row]) => [key, decodeRow(encodeRow(row))]));
     return new Lab(new State({ applied, clusterId, rows, hash: state.hash() }));
   }
 
-  test('is not stored at level 4, and a retry gets it from the stored reason, also after a restart', () => {
-    const lab = labAt(4);
+  test('is not stored, and a retry gets it from the stored reason, also after a restart', () => {
+    const lab = new Lab();
     const first = write(lab, absent, originOf('a'));
     const again = { kind: 'repeated', index: lab.state.appliedIndex, result: first };
     const message = 'There is no Service "absent".';
@@ -157,14 +151,6 @@ describe('the message of a refusal', () => {
     lab.run(applying('shop', { absent: {} }));
     expect(write(lab, absent, originOf('a'))).toEqual(again);
     expect(write(restart(lab), absent, originOf('a'))).toEqual(again);
-  });
-
-  test('that was stored below level 4 is still served', () => {
-    const lab = labAt(3);
-    const first = write(lab, absent, originOf('a'));
-    expect(lab.state.operation('a')).not.toHaveProperty('reason');
-    lab.raiseLevel(4);
-    expect(write(restart(lab), absent, originOf('a'))).toMatchObject({ kind: 'repeated', result: first });
   });
 });
 

@@ -1,4 +1,4 @@
-// What level 4 reserves for admins: commands, connections between programs, and secrets.
+// What is reserved for admins: commands, connections between programs, and secrets.
 
 import { expect, test } from 'vitest';
 import { dnsZonesOf } from '../../src/features/dns-records/feature.ts';
@@ -53,14 +53,11 @@ test.each([
   [{ memlock: 2 ** 26, rtprio: 0, nice: 20, nofile: -1 }, 'OK'],
 ])('a developer sets the ulimits %j: %s', (ulimits, code) => {
   const command = manifest('shop', { services: [container('web', { container: { ulimits } })] });
-  expect([asDeveloper(secure(4), command), asDeveloper(secure(3), command)]).toEqual([code, 'OK']);
+  expect(asDeveloper(secure(), command)).toBe(code);
 });
 
-test.each([
-  [4, ['vpn', 'sync', 'far']],
-  [3, ['vpn', 'sync']],
-])('at level %i, a chain of volumes makes %j privileged', (level, expected) => {
-  const lab = secure(level);
+test('a chain of volumes is privileged', () => {
+  const lab = secure();
   const services = [
     container('vpn', raised, 'a'),
     container('sync', {}, 'a', 'b'),
@@ -69,16 +66,20 @@ test.each([
   ];
   accept(lab, manifest('ops', { services }));
   const names = services.map(({ name }) => name);
-  expect(names.filter((name) => protectionOf(lab.state, lab.service(name)) !== undefined)).toEqual(expected);
+  expect(names.filter((name) => protectionOf(lab.state, lab.service(name)) !== undefined)).toEqual([
+    'vpn',
+    'sync',
+    'far',
+  ]);
   const joining = manifest('mine', {
     volumes: [{ name: 'c', external: true }],
     services: [container('writer', {}, 'c')],
   });
-  expect(asDeveloper(lab, joining)).toBe(level === 4 ? 'FORBIDDEN' : 'OK');
+  expect(asDeveloper(lab, joining)).toBe('FORBIDDEN');
 });
 
 test('a developer neither gives input to a privileged job, nor cancels it', () => {
-  const lab = secure(4);
+  const lab = secure();
   const jobs = [
     container('first'),
     container('second', { after: ['first'] }),
@@ -120,7 +121,7 @@ const usesOf = (name: string): readonly CommandBody[] => [
 ];
 
 test.each(Object.entries(reservations))('a developer cannot direct the secret of %s', (_name, reserving) => {
-  const lab = secure(4);
+  const lab = secure();
   accept(lab, secret('key'), secret('plain'), reserving);
   expect(new Set(usesOf('key').map((one) => asDeveloper(lab, one)))).toEqual(new Set(['FORBIDDEN']));
   expect(new Set(usesOf('plain').map((one) => asDeveloper(lab, one)))).toEqual(new Set(['OK']));
@@ -131,14 +132,14 @@ test.each([
   ['a privileged job', raised, 'FORBIDDEN'],
   ['an ordinary job', {}, 'OK'],
 ])('a developer uses the secret of the webhook of %s', (_name, fields, code) => {
-  const lab = secure(4);
+  const lab = secure();
   const jobs = [container('deploy', { ...fields, triggers: [{ hook: 'deploy', secret: 'key' }] })];
   accept(lab, secret('key'), manifest('ops', { jobs }));
   expect(new Set(usesOf('key').map((one) => asDeveloper(lab, one)))).toEqual(new Set([code]));
 });
 
 test('a developer cannot change a service that has the secret of the webhook of a privileged job', () => {
-  const lab = secure(4);
+  const lab = secure();
   const services = [container('caller', { env: { KEY: '${secrets.key}' } })];
   const jobs = [container('deploy', { ...raised, triggers: [{ hook: 'deploy', secret: 'key' }] })];
   accept(lab, secret('key'), manifest('ops', { services, jobs }));
@@ -146,13 +147,13 @@ test('a developer cannot change a service that has the secret of the webhook of 
 });
 
 test.each([...usesOf('key').entries()])('the use %i keeps a secret from being deleted', (_at, using) => {
-  const lab = secure(4);
+  const lab = secure();
   accept(lab, secret('key'), using);
   expect(lab.refusal({ kind: 'secret.delete', name: 'key' })).toBe('CONFLICT');
 });
 
 test('a developer cannot end a reservation', () => {
-  const lab = secure(4);
+  const lab = secure();
   accept(lab, secret('key'), following('home', { role: 'admin', credentials: 'key' }));
   const commands: readonly CommandBody[] = [
     following('home', { credentials: 'key', branch: 'mine' }),
@@ -164,7 +165,7 @@ test('a developer cannot end a reservation', () => {
 });
 
 test('no name from a user reaches a key of the cluster', () => {
-  const lab = secure(4);
+  const lab = secure();
   for (const name of [localCasSecret, 'certificate/shop']) {
     accept(lab, { kind: 'secret.keep', fence: lab.fence, sealed: sealed(name) });
     for (const use of [zoneUse(name), repositoryUse({ credentials: name })])
@@ -177,7 +178,7 @@ test('no name from a user reaches a key of the cluster', () => {
 });
 
 test('a command is closed to developers unless its roles open it', () => {
-  const lab = secure(4);
+  const lab = secure();
   const open = Object.keys(commandKinds).filter(
     (kind) => refusalForDeveloper(lab.state, { kind } as CommandBody, []) === undefined,
   );
@@ -190,7 +191,7 @@ test('a command is closed to developers unless its roles open it', () => {
 });
 
 test('a change of 1,000 services that share a volume does not block apply', () => {
-  const lab = secure(4);
+  const lab = secure();
   const fields = {
     env: { MODE: '${settings.mode}' },
     mounts: [{ volume: 'shared', target: '/shared', readOnly: true }],
@@ -206,7 +207,7 @@ test('a change of 1,000 services that share a volume does not block apply', () =
 }, 60_000);
 
 test('an answer about a harmless job does not hide the privilege of the job before it', () => {
-  const lab = secure(4);
+  const lab = secure();
   const jobs = [
     container('first'),
     container('plain', { after: ['first'] }),
@@ -219,12 +220,11 @@ test('an answer about a harmless job does not hide the privilege of the job befo
 });
 
 test.each([
-  [4, { ...raised, overlap: 'replace' }, 'FORBIDDEN'],
-  [4, raised, 'OK'],
-  [4, { overlap: 'replace' }, 'OK'],
-  [3, { ...raised, overlap: 'replace' }, 'OK'],
-])('at level %i, a developer runs a job that leads to one with %j: %s', (level, fields, code) => {
-  const lab = secure(level);
+  [{ ...raised, overlap: 'replace' }, 'FORBIDDEN'],
+  [raised, 'OK'],
+  [{ overlap: 'replace' }, 'OK'],
+])('a developer runs a job that leads to one with %j: %s', (fields, code) => {
+  const lab = secure();
   const jobs = [
     container('first'),
     container('second', { after: ['first'] }),
@@ -249,15 +249,13 @@ test.each<[string, CommandBody, string]>([
   ['replicas', { kind: 'service.scale', name: 'web', replicas: 9 }, 'FORBIDDEN'],
   ['image and variables', appWith({ image: 'app:2', env: { A: 'b' } }), 'OK'],
 ])('a developer changes the %s in an app with a privileged member', (_name, command, code) => {
-  const codes = [secure(4), secure(3)].map((lab) => {
-    accept(lab, appWith({}));
-    return asDeveloper(lab, command);
-  });
-  expect(codes).toEqual([code, 'OK']);
+  const lab = secure();
+  accept(lab, appWith({}));
+  expect(asDeveloper(lab, command)).toBe(code);
 });
 
 test('a developer does not start a member of an app with a privileged member', () => {
-  const lab = secure(4);
+  const lab = secure();
   accept(lab, appWith({}), { kind: 'service.stop', name: 'web' });
   expect(asDeveloper(lab, { kind: 'service.start', name: 'web' })).toBe('FORBIDDEN');
 });
@@ -269,7 +267,7 @@ test.each([
   [{ args: [] }, raised, { state: 'pending' }, 1],
   [{ args: ['-c', 'id'] }, {}, { state: 'pending' }, 1],
 ])('a run of a developer with %j waits while its job gains %j', (asked, fields, status, attempts) => {
-  const lab = secure(4);
+  const lab = secure();
   const applying = (more: object): CommandBody =>
     manifest('ops', { jobs: [container('task', { retries: 3, ...more })] });
   accept(lab, applying({}));
@@ -283,7 +281,7 @@ test.each([
 });
 
 test('a secret that is reserved later is not delivered for the URL of a developer', async () => {
-  const lab = secure(4);
+  const lab = secure();
   lab.register('a');
   accept(lab, { kind: 'node.trust', name: 'a', trusted: true });
   const ask = (): Promise<object> => Promise.resolve({ result: { kind: 'listed' } });
@@ -316,18 +314,13 @@ test('a developer does not move an app with a privileged member through the volu
     { kind: 'volume.begin', name: 'data', operation: 'move', id: '1', to: 'b' },
     { kind: 'volume.failover', volumes: [{ name: 'data' }], to: 'b' },
   ] as unknown as readonly CommandBody[];
-  const refusals = [secure(4), secure(3)].map((lab) => {
-    accept(lab, appWith({ mounts: [{ volume: 'data', target: '/data' }] }));
-    return commands.map((one) => refusalForDeveloper(lab.state, one, []) !== undefined);
-  });
-  expect(refusals).toEqual([
-    [true, true],
-    [false, false],
-  ]);
+  const lab = secure();
+  accept(lab, appWith({ mounts: [{ volume: 'data', target: '/data' }] }));
+  expect(commands.map((one) => refusalForDeveloper(lab.state, one, []) !== undefined)).toEqual([true, true]);
 });
 
 test('a secret that is reserved later is not opened for a DNS provider', () => {
-  const lab = secure(4);
+  const lab = secure();
   const zone = { zone: 'a.example', provider: 'cloudflare', secret: 'key' };
   accept(lab, secret('key'), setting('orion-dns', [zone]));
   const zones = dnsZonesOf({ peer: { view: lab.state }, openSecret: () => 'token' } as never);
@@ -349,7 +342,7 @@ test.each([
   { kind: 'volume.delete', name: 'data' },
 ])('%j needs admin if a privileged service has the volume', (command) => {
   const refusals = [raised, {}].map((fields) => {
-    const lab = secure(4);
+    const lab = secure();
     accept(lab, manifest('ops', { services: [container('db', fields, 'data')] }));
     return refusalForDeveloper(lab.state, command as unknown as CommandBody, []);
   });

@@ -1,18 +1,16 @@
 import { expect, test } from 'vitest';
-import { namesAt } from '../releases.ts';
 import { Lab } from './lab.ts';
 
 const problem = 'service web cannot have TCP port 3000 on this machine: another program listens there.';
 
 test('a node shows its proxy and what that cannot serve, also after its agent has registered again', () => {
   const lab = new Lab();
-  lab.raiseLevel(2);
   const tell = (proxy: object): void =>
     void lab.run({ kind: 'node.proxy', fence: { term: lab.term }, node: 'node1', proxy });
-  lab.register('node1', { capabilities: namesAt(2) });
+  lab.register('node1');
   const proxy = { port: 7_000, dns: '127.53.0.1', problems: [problem] };
   tell(proxy);
-  lab.register('node1', { capabilities: namesAt(2) });
+  lab.register('node1');
   const { status } = lab.node('node1');
   expect(status.proxy).toEqual(proxy);
   expect(status.conditions).toContainEqual(
@@ -20,6 +18,4 @@ test('a node shows its proxy and what that cannot serve, also after its agent ha
   );
   tell({ port: 7_000 });
   expect(lab.node('node1').status).toMatchObject({ proxy: { port: 7_000 }, conditions: [{ type: 'Ready' }] });
-  lab.register('node1', { capabilities: [] });
-  expect(lab.node('node1').status).not.toHaveProperty('proxy');
 });

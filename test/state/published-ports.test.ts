@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
 import type { CommandBody } from '../../src/model/command.ts';
-import { levelOf } from '../../src/model/spec-level.ts';
 import { like } from '../wording.ts';
 import { Lab } from './lab.ts';
 import { responseTo, asked, service } from './written.ts';
@@ -80,7 +79,6 @@ test('an undo does not open a port at further addresses', () => {
   const lab = new Lab();
   lab.run(asked('shop', `{ services: [${at('web', '')}] }`));
   const restricted = asked('shop', `{ services: [${at('web', '127.0.0.1').replace('a.js', 'b.js')}] }`);
-  expect(levelOf(restricted)).toBe(3);
   lab.run(restricted);
   lab.run({ kind: 'service.undo', name: 'web' });
   expect(lab.service('web').spec).toMatchObject({

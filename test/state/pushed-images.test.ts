@@ -13,7 +13,6 @@ import { lockedLab } from './locked-lab.ts';
 /** Its nodes are named after their architectures. */
 function cluster(...commands: readonly CommandBody[]): Lab {
   const lab = lockedLab();
-  lab.raiseLevel(3);
   for (const arch of ['x64', 'arm64'])
     lab.register(arch, { runtimes: ['container'], facts: { arch, gpus: [], disks: [], runtimes: [] } });
   for (const command of commands) expect(lab.refusal(command)).toBeUndefined();

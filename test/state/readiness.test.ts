@@ -4,9 +4,8 @@ import { applying, Lab } from './lab.ts';
 
 const health = { ready: { http: '/healthz' } };
 
-function placed({ level = 2, spec = {} } = {}) {
+function placed({ spec = {} } = {}) {
   const lab = new Lab();
-  lab.raiseLevel(level);
   lab.register('a');
   lab.run(applying('shop', { web: spec }));
   const id = lab.place('web', 0, 'a');
@@ -60,12 +59,6 @@ test('a replica that is asked to stop is not ready from the same entry on', () =
   expect([spec.desired, status.ready, status.readySince]).toEqual(['stopped', false, undefined]);
   report(2, true);
   expect(lab.assignment(id).status.ready).toBe(false);
-});
-
-test('below level 2 nothing of readiness is stored', () => {
-  const { lab, id, report } = placed({ level: 1 });
-  report(1, true);
-  expect(Object.keys(lab.assignment(id).status).sort()).toEqual(['ports', 'restarts', 'sequence', 'state']);
 });
 
 test('a changed health check reaches the running replicas, and makes no revision', () => {

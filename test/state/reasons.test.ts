@@ -1,4 +1,4 @@
-// The form in which a row has the reason of a refusal, from level 4 on.
+// The form in which a row has the reason of a refusal,.
 
 import { expect, test } from 'vitest';
 import { type Reason, renderReason, toStoredReason } from '../../src/model/refusals/reason.ts';

@@ -12,13 +12,13 @@ test.each<[string, Members, string]>([
   ['the volume of a privileged service', { web: { ...mounting('data'), ...privileged } }, 'FORBIDDEN'],
   ['a privileged app without volumes', { web: privileged }, 'FORBIDDEN'],
 ])('a developer who rehearses %s', (_name, services, code) => {
-  const lab = secure(5);
+  const lab = secure();
   expect(lab.refusal(applyingApp(services))).toBeUndefined();
   expect(asDeveloper(lab, { kind: 'rehearsal.start', name: 'shop', id: 'one' })).toBe(code);
 });
 
 test('an app without services is refused', () => {
-  const lab = secure(5);
+  const lab = secure();
   expect(lab.refusal(applyingApp({}, { jobs: { cron: {} } }))).toBeUndefined();
   expect(lab.refusal({ kind: 'rehearsal.start', name: 'shop', id: 'one' })).toBe('CONFLICT');
   expect(lab.refusal({ kind: 'rehearsal.start', name: 'other', id: 'two' })).toBe('NOT_FOUND');

@@ -3,8 +3,7 @@
 import type { CommandBody } from '../../src/model/command.ts';
 import { Lab } from './lab.ts';
 
-export function secure(level = 3, mode: 'locked' | 'converting' = 'locked', lab = new Lab()): Lab {
-  lab.raiseLevel(level);
+export function secure(mode: 'locked' | 'converting' = 'locked', lab = new Lab()): Lab {
   const authority = { certificate: '', fingerprint: '', expires: '' };
   const keys = { domain: '', authority, authorityKey: '', secret: {}, recoveryKey: '' };
   lab.run({ kind: 'security.found', mode, ...keys, machines: [] });

@@ -10,7 +10,6 @@ const version = (text: string): CommandBody => applying('shop', { web: { args: [
 /** Revision 1 is complete with two replicas, and revision 2 has one that failed. */
 function failing(): Lab {
   const lab = new Lab();
-  lab.raiseLevel(2);
   for (const node of ['node1', 'node2']) lab.register(node);
   lab.run(version('good'));
   for (const index of [0, 1]) lab.report(lab.place('web', index, `node${index + 1}`), 'running');
@@ -48,7 +47,6 @@ test('a revert takes over the replicas that run what it asks for, and those alon
 
 test('a revert takes over no replica with another number of graphics processors', () => {
   const lab = new Lab();
-  lab.raiseLevel(2);
   const gpus = ['g1', 'g2', 'g3'].map((id) => ({ id, vendor: 'nvidia' as const, model: 'A100', memory: 1 }));
   lab.register('node1', { facts: { arch: 'x64', gpus, disks: [], runtimes: [] } });
   const asking = (count: number): CommandBody =>

@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
 import type { CommandBody } from '../../src/model/command.ts';
-import { levelOf } from '../../src/model/spec-level.ts';
 import { like } from '../wording.ts';
 import { Lab } from './lab.ts';
 import { lockedLab } from './locked-lab.ts';
@@ -105,15 +104,13 @@ test('a certificate and passwords are there, and stay while a route needs them',
 
 const dashboard = asked('ops', '{ routes: [{ name: ui, host: orion.example, dashboard: true, tls: auto }] }');
 
-test('the dashboard needs level 3, and shares its host with no other route', () => {
-  expect(levelOf(dashboard)).toBe(3);
+test('the dashboard shares its host with no other route', () => {
   const other = asked('shop', '{ routes: [{ host: orion.example, path: /api, url: "http://nas" }] }');
   for (const [first, second] of [
     [dashboard, other],
     [other, dashboard],
   ] as const) {
     const lab = lockedLab();
-    lab.raiseLevel(3);
     lab.run(first);
     expect(responseTo(lab, second)).toEqual([
       'CONFLICT',
@@ -124,7 +121,6 @@ test('the dashboard needs level 3, and shares its host with no other route', () 
 
 test('a developer cannot change what serves the host of the dashboard', () => {
   const lab = lockedLab();
-  lab.raiseLevel(3);
   const asDeveloper = (body: CommandBody): unknown =>
     lab.state.dryRun(body, { term: 1, time: lab.time }, 'developer').result;
   expect(asDeveloper(dashboard)).toMatchObject({ code: 'FORBIDDEN' });

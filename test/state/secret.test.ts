@@ -47,7 +47,6 @@ test('a secret is known by its name; what it says is in no object', () => {
 
 test('an open cluster keeps no secrets', () => {
   const lab = new Lab();
-  lab.raiseLevel(2);
   const answer = lab.run(setting('db', 'v1'));
   expect(answer).toMatchObject({ code: 'CONFLICT', message: expect.stringContaining('orion cluster lock') });
 });

@@ -54,16 +54,14 @@ const renewing = (role: 'peer' | 'agent', name: string, authority: string): Comm
   return { kind: 'machine.renew', role, name, key, authority, expires };
 };
 
-function founded(level = 2): Lab {
+function founded(): Lab {
   const lab = new Lab();
-  lab.raiseLevel(level);
   expect(lab.run(founding)).toEqual({ kind: 'done' });
   return lab;
 }
 
 test('a cluster is open until its security is founded, which happens once', () => {
   const lab = new Lab();
-  lab.raiseLevel(2);
   expect(lab.state.security.cluster).toBeUndefined();
   expect(lab.refusal({ kind: 'invite.create', invite: { id: 'i', role: 'agent', seconds: 1 } })).toBe(
     'CONFLICT',
@@ -112,7 +110,7 @@ test('an invitation lets in one box, which may ask again', () => {
 });
 
 test('a used invitation does not admit its key under another name', () => {
-  const lab = founded(4);
+  const lab = founded();
   const first = machine('peer', 'pi-2');
   const refusals = [first, { ...first, name: 'pi-3' }, first].map((one) => lab.refusal(joining('i1', [one])));
   expect(refusals).toEqual([undefined, 'FORBIDDEN', undefined]);
@@ -194,7 +192,6 @@ test('a machine that is removed cannot renew its certificate, and opens no furth
 
 test('while an open cluster is being locked, its machines get credentials until they use them', () => {
   const lab = new Lab();
-  lab.raiseLevel(2);
   const waiting = { isWaiting: true } as const;
   const admitting = (one: JoinedMachine, sealed = { 1: 's' }): CommandBody => ({
     kind: 'machine.admit',
@@ -239,7 +236,7 @@ function rotate(lab: Lab, generation: number): string | undefined {
 }
 
 test('a rotation that would end a valid token is refused', () => {
-  const lab = founded(3);
+  const lab = founded();
   lab.run({ kind: 'token.create', name: 'old', role: 'readonly' });
   lab.run({ kind: 'token.create', name: 'expired', role: 'readonly', ttlSeconds: 1 });
   lab.time += 1_000;
@@ -256,7 +253,7 @@ test('a rotation that would end a valid token is refused', () => {
 });
 
 test('finishing a rotation drops former CAs, invitations, and earlier tokens except that of the caller', () => {
-  const lab = founded(3);
+  const lab = founded();
   for (const name of ['ann', 'ci']) lab.run({ kind: 'token.create', name, role: 'admin' });
   rotate(lab, 2);
   lab.run({ kind: 'token.create', name: 'bob', role: 'admin' });
@@ -279,7 +276,7 @@ function removeMember(lab: Lab, name: string): void {
 }
 
 test('the tokens of a machine end when its peer is removed or replaced, but not when a restore drops it', () => {
-  const lab = founded(3);
+  const lab = founded();
   for (const name of ['pi-1', 'pi-2', 'pi-3'])
     lab.run({ kind: 'token.create', name: `root-${name}`, role: 'admin', machine: name });
   lab.run({ kind: 'token.create', name: 'laptop-pi-2', role: 'admin' });
@@ -294,34 +291,4 @@ test('the tokens of a machine end when its peer is removed or replaced, but not 
   expect(lab.run({ kind: 'machine.remove', role: 'peer', name: 'pi-3' })).toEqual({ kind: 'done' });
   expect(tokensIn(lab)).toEqual(['laptop-pi-2', 'root-pi-3']);
   expect(lab.state.hash()).toBe(hashOfRows(rowsOf(lab.state)));
-});
-
-test('level 3 finds the machine tokens of level 2, and leaves those of people alone', () => {
-  const lab = founded();
-  const long = 'x'.repeat(60);
-  lab.run(joining('i1', [machine('peer', '1'), machine('peer', long)]));
-  const create = (name: string, actor: string | undefined, more = {}): unknown =>
-    lab.entry(
-      { kind: 'token.create', name, role: 'admin', ...more },
-      actor === undefined ? undefined : by(actor, name),
-    );
-  const cut = `root-${long}`.slice(0, 58);
-  for (const name of ['root-pi-1', 'root-pi-1-0a1b', 'ann-lee-1', cut]) create(name, name);
-  create('audit-forgot-pi-1', undefined);
-  create('by-hand-pi-1', 'root-pi-1');
-  create('expiring-pi-1', undefined, { ttlSeconds: 60 });
-  create('developer-pi-1', undefined, { role: 'developer' });
-  create('early', 'early', { machine: 'pi-1' });
-  removeMember(lab, '1');
-  lab.raiseLevel(3);
-  const labelled = [...lab.state.table('token').values()].flatMap(({ metadata: { name, labels } }) =>
-    labels['machine'] === undefined ? [] : [[name, labels['machine']]],
-  );
-  expect(Object.fromEntries(labelled)).toEqual({
-    'root-pi-1': 'pi-1',
-    'root-pi-1-0a1b': 'pi-1',
-    'audit-forgot-pi-1': 'pi-1',
-    'ann-lee-1': '1',
-    [cut]: long,
-  });
 });

@@ -17,7 +17,7 @@ const reached = ({ state }: Lab): string[] =>
   );
 
 test('each segment reaches the services on its networks', () => {
-  const lab = secure(5);
+  const lab = secure();
   start(lab, 'shop', shop);
   start(lab, 'blog', blog);
   expect(segmentsRowOf(lab.state)).toBeUndefined();
@@ -31,7 +31,7 @@ test('each segment reaches the services on its networks', () => {
 });
 
 test('a network of another app opens only the services on it', () => {
-  const lab = secure(5);
+  const lab = secure();
   setIsolation(lab, 'strict');
   start(lab, 'shop', shop);
   const networks = 'networks: { shop_outer: { external: true } }';
@@ -44,7 +44,7 @@ test('a network of another app opens only the services on it', () => {
 });
 
 test('an app whose containers have the same networks keeps its bridge, unless these are internal', () => {
-  const lab = secure(5);
+  const lab = secure();
   start(lab, 'shop', shop);
   start(lab, 'blog', blog);
   start(lab, 'safe', `${blog}\nnetworks: { default: { internal: true } }`);

@@ -12,7 +12,6 @@ const end = (n: number, endsMs = Number.MAX_SAFE_INTEGER): CommandBody => ({
 
 function withToken(): Lab {
   const lab = new Lab();
-  lab.raiseLevel(2);
   lab.run({ kind: 'token.create', name: 'ann', role: 'admin' });
   return lab;
 }

@@ -33,7 +33,7 @@ const warningsOf = (lab: Lab, body: CommandBody): readonly string[] =>
   body.kind === 'manifest.apply' ? networkWarnings(lab.state, body.manifests) : [];
 
 test('a name stays with the app that had it first, although an older app asks for it', () => {
-  const lab = secure(4);
+  const lab = secure();
   const late = app('old', on('front', 'db'));
   for (const body of [app('old', on('front')), app('new', on('front', 'DB')), app('web', on('front')), late])
     lab.run(body);
@@ -45,7 +45,7 @@ test('a name stays with the app that had it first, although an older app asks fo
 });
 
 test('only another app on a network opens the ports of an image', () => {
-  const lab = secure(4);
+  const lab = secure();
   lab.run(app('alone', on('alone_back')));
   lab.run(app('my-blog', { container: { aliases: ['web'] } }));
   expect(sharingIn(lab.state)).toBeUndefined();
@@ -55,7 +55,7 @@ test('only another app on a network opens the ports of an image', () => {
 });
 
 test("a privileged app ignores a developer's names until an admin applies them", () => {
-  const lab = secure(4);
+  const lab = secure();
   const rogue = app('rogue', on('front', 'github.com'));
   expect(asDeveloper(lab, rogue)).toBe('OK');
   const joined = { networks: [{ name: 'front', engine: 'join' as const }] };
@@ -68,28 +68,15 @@ test("a privileged app ignores a developer's names until an admin applies them",
 });
 
 test('a developer does not get into the private network of a privileged app', () => {
-  const lab = secure(4);
+  const lab = secure();
   lab.run(app('vault', { container: { privileged: true } }));
   expect(asDeveloper(lab, app('rogue', on('vault_default', 'db')))).toBe('OK');
   expect([seenBy(lab, 'vault'), seenBy(lab, 'rogue')]).toEqual([{}, {}]);
   expect(sharingIn(lab.state)?.offered.size).toBe(0);
 });
 
-test('an import from before level 4 stays unchanged, and joins with its next revision', () => {
-  const lab = secure(3);
-  lab.run(app('wiki'));
-  lab.raiseLevel(4);
-  const now = app('wiki', { ...on('front'), container: { labels: { 'traefik.enable': 'true' } } });
-  expect(lab.run(now)).toMatchObject({ changes: [{ action: 'unchanged' }] });
-  expect(warningsOf(lab, now)).toEqual([expect.stringContaining('orion restart wiki')]);
-  lab.run({ kind: 'service.restart', name: 'wiki' });
-  lab.run(now);
-  lab.run({ kind: 'service.undo', name: 'wiki' });
-  expect(lab.service('wiki').spec.networks).toEqual([{ name: 'front', aliases: [] }]);
-});
-
 test("no certificate is ordered while a user's own proxy has the ports of routes", () => {
-  const lab = secure(4);
+  const lab = secure();
   lab.register('pi-1');
   const service =
     '{ name: wiki, image: "app:1", ports: [{ name: web, target: 80 }], networks: [{ name: front, engine: join }] }';
@@ -111,17 +98,6 @@ test("no certificate is ordered while a user's own proxy has the ports of routes
   expect(isHeldWith()).toBe(false);
 });
 
-test("a dotted alias from before level 4 is a developer's until an admin applies it", () => {
-  const lab = secure(3);
-  const old = app('old', { container: { aliases: ['web', 'github.com'] } });
-  asDeveloper(lab, old);
-  lab.raiseLevel(4);
-  lab.run(app('proxy', { ...on('old_default'), container: { privileged: true } }));
-  expect(Object.keys(seenBy(lab, 'proxy'))).toEqual(['old', 'web', 'old-1']);
-  expect(lab.run(old)).toMatchObject({ changes: [{ action: 'unchanged' }] });
-  expect(seenBy(lab, 'proxy')).toHaveProperty(['github.com']);
-});
-
 test('the names of a service and of the cluster are limited', () => {
   const aliases = Array.from({ length: 127 }, (_, at) => `a${at}`.padEnd(253, 'x'));
   const networks = ['a', 'b', 'c'].map((name) => ({ name: name.repeat(255), aliases }));
@@ -129,7 +105,7 @@ test('the names of a service and of the cluster are limited', () => {
     false,
     true,
   ]);
-  const lab = secure(4);
+  const lab = secure();
   const codes = Array.from({ length: 12 }, (_, at) =>
     asDeveloper(lab, app(`app-${at}`, { networks: networks.slice(0, 2) })),
   );
@@ -138,7 +114,7 @@ test('the names of a service and of the cluster are limited', () => {
 });
 
 test('the row is derived again when a job changes, or a secret becomes reserved', () => {
-  const lab = secure(4);
+  const lab = secure();
   lab.run(asked('shop', '{ together: true, jobs: [{ name: dump, image: "app:1" }] }'));
   const job = lab.state.table('job').get('dump');
   expect(keysOfChange({ before: job, after: job && { ...job, spec: { ...job.spec } } })).toContain(

@@ -2,7 +2,6 @@
 
 import { beforeEach, expect, test, vi } from 'vitest';
 import type * as hashes from '../../src/lib/hash.ts';
-import { supportedLevel } from '../../src/model/level.ts';
 import { dispatcherLimits } from '../../src/server/dispatcher/limits.ts';
 import { encodeRow } from '../../src/server/state/row-codec.ts';
 import { State } from '../../src/server/state/state.ts';
@@ -23,10 +22,9 @@ vi.mock('../../src/lib/hash.ts', async (importOriginal) => {
 
 const large = 'x'.repeat(250_000);
 
-/** A service with `replicas` that all write the large setting to a file, at a level. */
-function labWith(replicas: number, level: number): { readonly lab: Lab; readonly ids: readonly string[] } {
+/** A service with `replicas` that all write the large setting to a file. */
+function labWith(replicas: number): { readonly lab: Lab; readonly ids: readonly string[] } {
   const lab = new Lab();
-  if (level > 1) lab.raiseLevel(level);
   lab.register('node1');
   lab.run({ kind: 'setting.put', name: 'big', data: large });
   lab.run(applying('shop', { web: { replicas, files: [{ setting: 'big', path: 'big.txt' }] } }));
@@ -46,7 +44,7 @@ beforeEach(() => {
 });
 
 test('a status report costs the status, however large the files of its replica are', () => {
-  const { lab, ids } = labWith(20, supportedLevel);
+  const { lab, ids } = labWith(20);
   lab.state.hash();
   expect(flushed(lab)).toBeGreaterThan(20 * large.length);
   digested.chars = 0;
@@ -56,11 +54,10 @@ test('a status report costs the status, however large the files of its replica a
   expect(flushed(lab) / ids.length).toBeLessThan(dispatcherLimits.agentStatusBytesMax / 4);
 });
 
-test('a state that was raised from level 1, and one that is restored, hold the same objects', () => {
-  const { lab, ids } = labWith(2, 1);
+test('a state that is restored holds the same objects', () => {
+  const { lab, ids } = labWith(2);
   const [first = '', second = ''] = ids;
   lab.report(first, 'running');
-  lab.raiseLevel(supportedLevel);
   const { appliedIndex } = lab.state;
   lab.report(second, 'running');
   lab.run(lab.stopping(first));

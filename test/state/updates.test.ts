@@ -11,7 +11,7 @@ const privileged = { ...web, container: { privileged: true } };
 
 /** Each version has completed its rollout. */
 function labWith(...commands: readonly CommandBody[]): Lab {
-  const lab = secure(4);
+  const lab = secure();
   for (const command of commands) {
     expect(lab.refusal(command)).toBeUndefined();
     for (const { metadata } of lab.state.services.values()) lab.run(lab.saying(metadata.name, 'complete'));

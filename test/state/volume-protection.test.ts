@@ -38,15 +38,13 @@ test.each([
   ['outlasts another user, and gives up its privilege', [[vpn, helper], [vpn], [plain]], false],
   ['is deleted, and an admin mounts it in an ordinary service', [[vpn], [], [helper]], false],
 ])('if its service %s, a volume needs an admin: %j', (_name, steps, expected) => {
-  expect(needsAdmin(applied(secure(5), ...steps))).toBe(expected);
+  expect(needsAdmin(applied(secure(), ...steps))).toBe(expected);
 });
 
-test('the mark is not set below level 5, and is set before a cluster is secured', () => {
-  expect(needsAdmin(applied(secure(4), [vpn], []))).toBe(false);
+test('the mark is set before a cluster is secured', () => {
   const lab = new Lab();
-  lab.raiseLevel(5);
   expect(needsAdmin(applied(lab, [vpn], []))).toBe(false);
-  expect(needsAdmin(secure(5, 'locked', lab))).toBe(true);
+  expect(needsAdmin(secure('locked', lab))).toBe(true);
 });
 
 test.each<[string, CommandBody]>([
@@ -59,12 +57,12 @@ test.each<[string, CommandBody]>([
   ['mount it in a job', manifest('ops', { jobs: [helper] })],
   ['change its settings', manifest('ops', { volumes: [{ name: 'keys', copies: 0 }] })],
 ])('a developer cannot %s', (_name, command) => {
-  const codes = [vpn, plain].map((service) => asDeveloper(applied(secure(5), [service], []), command));
+  const codes = [vpn, plain].map((service) => asDeveloper(applied(secure(), [service], []), command));
   expect(codes).toEqual(['FORBIDDEN', 'OK']);
 });
 
 test('a service that still mounts it stays privileged', () => {
-  const lab = applied(secure(5), [vpn, helper], [helper]);
+  const lab = applied(secure(), [vpn, helper], [helper]);
   expect(protectionOf(lab.state, lab.service('helper'))).toContain('mounts the volume "keys"');
 });
 
@@ -76,7 +74,7 @@ test.each([
   'a copy from a service with %j and a restore with %j needs an admin: %j',
   async (fields, origin, expected) => {
     const world = await CopyWorld.with({ services: { db: { ...mounting('data'), ...fields } } });
-    secure(5, 'locked', world.lab);
+    secure('locked', world.lab);
     const sources = { old: { kind: 'kept', volume: 'data', id: 'kept' } } as const;
     const restore = {
       kind: 'volume.begin',
@@ -95,7 +93,7 @@ test.each([
 
 test('a return to the last good revision does not open a volume', async () => {
   const world = await CopyWorld.with({ services: {} });
-  secure(5, 'locked', world.lab);
+  secure('locked', world.lab);
   const db = mounting('data');
   world.applyApp({ services: { db, vpn: { ...db, ...raised } } });
   await world.pass(6);

@@ -31,7 +31,6 @@ function applying(
 class VolumeLab extends Lab {
   constructor() {
     super();
-    this.raiseLevel(3);
     for (const node of ['n1', 'n2']) this.connect(node);
     this.run(applying('shop', { services: [service('db')] }));
   }

@@ -7,7 +7,6 @@ import { nodeMetrics } from '../../src/features/metrics/node-metrics.ts';
 import { replicaMetrics, serviceMetrics } from '../../src/features/metrics/workload-metrics.ts';
 import type { CommandBody } from '../../src/model/command.ts';
 import { parseManifests, renderManifests } from '../../src/model/manifest/manifest.ts';
-import { levelOf } from '../../src/model/spec-level.ts';
 import { Lab } from '../state/lab.ts';
 
 function applying(fields: object): CommandBody {
@@ -26,7 +25,6 @@ const scraped = { metrics: { port: 'http' } };
 
 function placed(fields: object = {}): { readonly lab: Lab; readonly replica: string } {
   const lab = new Lab();
-  lab.raiseLevel(3);
   const gpus = [{ id: 'g', vendor: 'nvidia', model: 'A "B"\\\n', memory: 0 } as const];
   lab.register('a', { facts: { arch: 'x64', gpus, disks: [], runtimes: [] } });
   lab.run(applying(fields));
@@ -35,11 +33,10 @@ function placed(fields: object = {}): { readonly lab: Lab; readonly replica: str
 
 const targets = (lab: Lab): readonly unknown[] => targetGroups(lab.state, 'peer:6060', false);
 
-test('adding `metrics` needs level 3, and lists the running replicas without a new revision', () => {
+test('adding `metrics` lists the running replicas without a new revision', () => {
   const { lab, replica } = placed();
   lab.report(replica, 'running');
   expect(targets(lab)).toEqual([]);
-  expect(levelOf(applying(scraped))).toBe(3);
   lab.run(applying(scraped));
   expect(lab.service('web')).toMatchObject({
     spec: { metrics: { path: '/metrics' } },

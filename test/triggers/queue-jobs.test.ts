@@ -82,7 +82,6 @@ test("a failing program gets its message again after a delay, until the job's re
 test('an attempt that never started uses no delivery', async () => {
   const rig = await start({}, [{ data: 'a', retries: 0 }]);
   const { lab } = rig;
-  lab.raiseLevel(3);
   lab.run(lab.reporting(place(rig, 'send-1'), 'failed', { reason: 'SET_NOT_SAVED' }));
   expect(lab.state.queues.counts('mail')).toMatchObject({ hidden: 1, dead: 0 });
   finish(rig, 'send-1', 0);

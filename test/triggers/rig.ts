@@ -52,7 +52,6 @@ export class Rig {
 
   static async start(): Promise<Rig> {
     const rig = new Rig();
-    rig.lab.raiseLevel(2);
     rig.timers.start(rig.lab.term);
     rig.consumers.start(rig.lab.term);
     rig.url = await rig.api.app.listen({ host: '127.0.0.1', port: 0 });

@@ -66,7 +66,6 @@ test.skipIf(!canMount('ext4')).for([
     const { epoch, term, version } = leader;
     return { type: 'volumes.orders' as const, version: { epoch, term, version }, ...orders };
   };
-  leader.release = 4;
   rig.order(ordersOf({ groups: [groupOf(owner, 1)], discard: [] }));
   if (owner === rig.nodeId)
     await rig.create('first', script('', { volumes: [{ volume: 'db' }], restart: 'never' }));

@@ -41,7 +41,6 @@ test.skipIf(!canMount('mergerfs'))(
   async () => {
     const [dataDir, pool] = [fs.realpathSync(temporaryDirectory()), fs.realpathSync(temporaryDirectory())];
     const [leader, holder] = [await gateway(), await VolumeRig.start({ nodeId: 'node-2' })];
-    leader.release = 4;
     const names = ['films', 'photos', 'vault'];
     const claimOf = (name: string) => ({ name, uid: `uid-${name}`, epoch: 1 });
     const userOf = (name: string, id = name, claim = {}): Assigned => ({

@@ -221,7 +221,6 @@ describe.skipIf(obstacle !== undefined)(
       engine().build(image, 'USER app', 'HEALTHCHECK --interval=100ms --retries=2 CMD cat /data/healthy');
       const source = join(temporaryDirectory(), 'new/data');
       const leader = await gateway();
-      leader.release = 3;
       const mounts = [{ source, target: '/data' }];
       const program = `until cat /data/go; do sleep 0.05; done; touch /data/healthy; ${forever}`;
       leader.desire(assigned('checked', shell(program, { image, mounts })));

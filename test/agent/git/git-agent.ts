@@ -22,7 +22,6 @@ export const preparationOf = (commit: string): Preparation => ({
   app: 'shop',
   cluster: clusterFactsOf('shop', {
     isSecure: true,
-    level: 3,
     voters: 3,
     services: [],
     settings: [],

@@ -114,7 +114,6 @@ test('a missing upload names the node that had it', async () => {
 
 test('in a secure cluster, a node copies a file only for a replica of its own', async () => {
   const [fleet, origin, home] = [new Fleet(lockedLab()), await Origin.start(1), await testCluster()];
-  fleet.lab.raiseLevel(4);
   const add = async (name: string): Promise<NamedFiles> =>
     fleet.add(name, await home.credentialsOf({ role: 'agent', name }));
   const [a, b] = [await add('a'), await add('b')];

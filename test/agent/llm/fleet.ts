@@ -19,7 +19,6 @@ export class Fleet {
   constructor(lab = new Lab()) {
     this.lab = lab;
     this.leader = this.newLeader();
-    this.lab.raiseLevel(3);
   }
 
   newLeader(): FleetFiles {

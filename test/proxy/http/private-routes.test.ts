@@ -16,7 +16,6 @@ const [host, outsider] = ['admin.home.arpa', '203.0.113.7'];
 /** Gives a proxy the row that the leader derives for the route. */
 async function rigWith(route: Partial<RouteSpec>, isolation = 'strict'): Promise<Rig> {
   const lab = new Lab();
-  lab.raiseLevel(5);
   lab.run({ kind: 'setting.put', name: 'orion-isolation', data: isolation });
   const services = [{ name: 'web', labels: {}, spec: spec({ ports: [{ name: 'http' }] }) }];
   const routes = [{ name: 'admin', labels: {}, spec: { path: '/', tls: 'off', ...route } }];

@@ -7,7 +7,6 @@ import { modelUsageLimits } from '../../../src/features/llm/limits.ts';
 import type { UsageReport } from '../../../src/features/llm/schema.ts';
 import { routeSpecSchema } from '../../../src/model/network/route-schema.ts';
 import type { KeyLimits } from '../../../src/model/security/key-limits.ts';
-import { levelOf } from '../../../src/model/spec-level.ts';
 import { ModelError } from '../../../src/proxy/llm/errors.ts';
 import { KeyAdmission } from '../../../src/proxy/llm/keys/key-admission.ts';
 import { keyLimits } from '../../../src/proxy/llm/keys/limits.ts';
@@ -29,7 +28,6 @@ class Fleet {
 
   constructor() {
     this.clock.advance(startMs - this.clock.wallMs());
-    this.lab.raiseLevel(3);
     const spec = routeSpecSchema.parse({ path: '/', tls: 'off', models: '*' });
     const routes = [{ name: 'ai', labels: {}, spec }];
     this.lab.run({
@@ -105,11 +103,9 @@ class Fleet {
   }
 }
 
-test('a key needs level 3, and proxies get no rows until a route has models', () => {
+test('proxies get no rows until a route has models', () => {
   const command = { kind: 'token.create', name: 'notes', role: 'model' } as const;
-  expect([levelOf(command), levelOf({ ...command, role: 'admin' })]).toEqual([3, 2]);
   const lab = new Lab();
-  lab.raiseLevel(3);
   lab.run(command);
   const rows = gatewayRows(lab.state, () => []);
   expect(networkRow('keys/all', lab.state, [], rows)).toBeUndefined();
