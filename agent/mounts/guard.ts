@@ -16,9 +16,9 @@ import { isWithin, mountsSetting, outermostOf } from '../../src/model/security/p
 import type { Mount, MountRules } from '../../src/model/services/container-schema.ts';
 import { bulkTool, quickTool, run, runSync } from '../../src/platform/process/run.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
+import { KeyedQueue } from '../keyed-queue.ts';
 import { callApart } from '../shares/apart.ts';
 import { hangs, reach } from '../shares/shares.ts';
-import { Turns } from '../turns.ts';
 import { overlaps, realDataOf, realPathOf } from '../volumes/paths.ts';
 
 /** Linux's O_PATH, which Node lacks: opens any kind of file without side effects. */
@@ -37,7 +37,7 @@ rmdir "$0"`;
 export class MountGuard {
   readonly #directory: string;
   /** By assignment. */
-  readonly #turns = new Turns();
+  readonly #turns = new KeyedQueue();
 
   constructor(agentId: string, directory = '/run/orion-mounts') {
     this.#directory = join(directory, agentId);

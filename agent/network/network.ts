@@ -377,7 +377,7 @@ export class Network implements Lifecycle {
     if (message.type === 'pong') return this.address.onPong(message.lacksPorts);
     if (message.type === 'demand') this.#demand = message.demand;
     if (message.type !== 'listening') return void this.#options.send(message);
-    const { port, dns, routePorts, problems, build = null } = message;
+    const { port, dns, routePorts, problems, held = [], build = null } = message;
     this.#busy = message.busy ?? [];
     if (port !== undefined && this.#isolation !== undefined) saveRelayPort(this.#options.directory, port);
     this.#report(
@@ -386,6 +386,7 @@ export class Network implements Lifecycle {
         ...(dns !== undefined && { dns }),
         ...(routePorts !== undefined && { routePorts }),
         ...(problems.length > 0 && { problems }),
+        ...(held.length > 0 && { held }),
       },
       build,
     );

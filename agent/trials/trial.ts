@@ -12,7 +12,7 @@
 // A node runs one trial at a time. Any other trial preempts a rehearsal.
 
 import type { TrialService } from '../../src/protocol/agent/backup-orders.ts';
-import { Turns } from '../turns.ts';
+import { KeyedQueue } from '../keyed-queue.ts';
 import { SidecarFailure, TrialFailure } from './failure.ts';
 import { withinMemory } from './memory.ts';
 import type { TrialParts } from './preparation.ts';
@@ -25,7 +25,7 @@ export interface Trial extends Omit<RunOptions, 'baseline'> {
 }
 
 /** Serializes the trials, because isolated services have fixed names. */
-const turns = new Turns();
+const turns = new KeyedQueue();
 /** One for each trial that has not ended. */
 const trials = new Set<{ readonly isRehearsal: boolean; readonly preempted: AbortController }>();
 

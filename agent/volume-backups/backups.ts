@@ -21,8 +21,8 @@ import type {
   TestOrder,
 } from '../../src/protocol/agent/backup-orders.ts';
 import type { VolumeOrders, VolumeState } from '../../src/protocol/agent/volume-orders.ts';
+import { KeyedQueue } from '../keyed-queue.ts';
 import { retryAfterSilence } from '../shares/shares.ts';
-import { Turns } from '../turns.ts';
 import type {
   ExtensionState,
   HeldGeneration,
@@ -86,7 +86,7 @@ export class Backups implements VolumeExtension {
   #backups = Promise.resolve();
   #tests = Promise.resolve();
   /** Serializes the backups of each volume name, which is also the name of its repository. */
-  readonly #turns = new Turns();
+  readonly #turns = new KeyedQueue();
 
   constructor(options: BackupsOptions) {
     this.#options = options;

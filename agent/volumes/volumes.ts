@@ -32,12 +32,12 @@ import type {
 } from '../../src/model/services/volume-schema.ts';
 import { mountsVolume } from '../../src/model/services/volumes.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
+import { KeyedQueue } from '../keyed-queue.ts';
 import type { Lifecycle } from '../lifecycle.ts';
 import type { ModuleHost } from '../module.ts';
 import type { Status } from '../replicas/status.ts';
 import { type Failure, failureIf, type Launch, type ReplicaStep } from '../replicas/step.ts';
 import { retryAfterSilence } from '../shares/shares.ts';
-import { Turns } from '../turns.ts';
 import { isEmpty, type VolumeDirectories } from './directories.ts';
 import type { VolumeReconciler } from './orders/reconciler.ts';
 import { markerName } from './paths.ts';
@@ -57,7 +57,7 @@ export class Volumes implements Lifecycle {
   /** By uid: the deletions that the leader sent last (V3). */
   #deleted = new Map<string, { readonly volume: VolumeId; state: 'waiting' | 'removing' | 'removed' }>();
   /** Runs the operations on one name one at a time (V4). */
-  readonly #turns = new Turns();
+  readonly #turns = new KeyedQueue();
 
   /** The replicas that have passed the wait for their volumes, by assignment id (V6). */
   readonly #admitted = new Map<string, Assigned>();

@@ -1,22 +1,15 @@
 // Parses a point in time, relative or absolute.
 
+import { durationMs } from './duration.ts';
 import { OrionError } from './errors.ts';
-
-const unitMs: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };
-
-/** The milliseconds of `30s`, `10m`, `2h` or `7d`; undefined for another text. */
-function agoMs(text: string): number | undefined {
-  const [, digits, unit = ''] = /^(\d{1,6})([smhd])$/.exec(text) ?? [];
-  return digits === undefined ? undefined : Number(digits) * (unitMs[unit] ?? 0);
-}
 
 const rfc3339 = /^\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d(\.\d{1,9})?)?(Z|[+-]\d\d:\d\d)$/i;
 
 /** In milliseconds since 1970. Throws MALFORMED. */
 export function parseMoment(text: string, what: string, nowMs: number): number {
-  const ago = agoMs(text);
+  const ago = durationMs(text);
   const timeMs =
-    ago === undefined && rfc3339.test(text) ? Date.parse(text) : Math.floor(nowMs) - (ago ?? Number.NaN);
+    ago === undefined && rfc3339.test(text) ? Date.parse(text) : Math.floor(nowMs - (ago ?? Number.NaN));
   if (timeMs >= 0) return timeMs;
   const message = `"${what}" must be an age such as 30s, 10m, 2h or 7d, or a time such as 2026-01-31T14:30:00Z, not "${text}".`;
   throw new OrionError('MALFORMED', message);

@@ -47,6 +47,7 @@ import type {
 import type { Session } from './security/sessions.ts';
 import type { Fallback } from './services/fallback-schema.ts';
 import type { HookEnd } from './services/hooks.ts';
+import type { Setback } from './services/progress.ts';
 import type { StopCause } from './services/stop-cause.ts';
 
 export const commandSchemaVersion = 1;
@@ -401,8 +402,7 @@ export type CommandBody =
    * Its rollout failed, as `message` says: it goes back to the revision `target` in a new one, which takes over the replicas that
    * still run the same. Refused when its generation or revision has moved.
    */
-  | (Fenced &
-      PlannedOn & { readonly kind: 'rollout.revert'; readonly target: number; readonly message: string })
+  | (Fenced & PlannedOn & { readonly kind: 'rollout.revert'; readonly target: number } & Setback)
   /** Sets or removes `status.fallback`. Refused when its generation or revision has moved. */
   | (Fenced & PlannedOn & { readonly kind: 'rollout.fallback'; readonly fallback?: Fallback })
   | (Fenced & JobControlCommand)

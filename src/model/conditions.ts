@@ -36,7 +36,7 @@ export const conditionReasons = {
 
 type ConditionType = keyof typeof conditionReasons;
 
-export interface ConditionUpdate extends Pick<Condition, 'status' | 'message'> {
+export interface ConditionUpdate extends Pick<Condition, 'status' | 'message' | 'cause'> {
   readonly type: ConditionType;
   readonly reason: (typeof conditionReasons)[ConditionType][number];
 }
@@ -47,5 +47,6 @@ export const restated = ({
   status,
   reason,
   message,
+  cause,
 }: Omit<Condition, 'lastTransitionTime'>): ConditionUpdate =>
-  ({ type, status, reason, message }) as ConditionUpdate;
+  ({ type, status, reason, message, ...(cause && { cause }) }) as ConditionUpdate;

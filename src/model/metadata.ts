@@ -38,16 +38,24 @@ export const objectHead = <Kind extends string>(
   metadata: metadataSchema.describe(aboutMetadata),
 });
 
+/** What a message about a failure quotes, for views that lead with it. */
+export const causeSchema = z.strictObject({
+  reason: z.string().optional().describe('The reason of the replica, such as CRASHED.'),
+  message: z.string().describe('The message of the replica, or why no node fits.'),
+});
+
 export const conditionSchema = z.strictObject({
   type: z.string().describe('The type of the condition, such as Available, Placed or Progressing.'),
   status: z.enum(['True', 'False', 'Unknown']).describe('Whether it holds.'),
   reason: z.string().describe('One word in CamelCase, for programs.'),
   message: z.string().describe('One sentence, for people.'),
+  cause: causeSchema.optional().describe('The failure that the message quotes.'),
   lastTransitionTime: timestampSchema.describe('When the status last changed.'),
 });
 
 export type Metadata = z.infer<typeof metadataSchema>;
 export type Condition = z.infer<typeof conditionSchema>;
+export type Cause = z.infer<typeof causeSchema>;
 
 /** Marks what `orion start` or a commit has imported from a file (src/project/detect/origin.ts). */
 export const importLabel = 'imported-from';

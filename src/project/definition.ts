@@ -14,7 +14,7 @@ import { packageProgram } from './detect/packages.ts';
 import { detectedIn, programAt } from './detect/paths.ts';
 import { processFileAt } from './detect/process-files.ts';
 import type { Program } from './detect/program.ts';
-import { composeFileIn, isCompose } from './import/compose/file-names.ts';
+import { composeFileIn, isCompose } from './other-tools/compose/file-names.ts';
 
 /** `files`: relative to the directory of the app. */
 export type Definition = { readonly files: readonly string[] } & (

@@ -4,13 +4,11 @@ import { readFileSync } from 'node:fs';
 import type { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { messageOf, OrionError } from '../lib/errors.ts';
-import { type DecodedText, decodeText } from '../lib/text-encoding.ts';
+import { decodeText } from '../lib/text-encoding.ts';
 import { assertInCheckout } from './checkout.ts';
 
-export type InputText = Extract<DecodedText, { readonly kind: 'text' }>;
-
 /** Throws `USAGE`. */
-export function textOfFile(path: string): InputText {
+export function textOfFile(path: string): string {
   assertInCheckout(path);
   let bytes: Buffer;
   try {
@@ -18,18 +16,12 @@ export function textOfFile(path: string): InputText {
   } catch (error) {
     throw unreadable(path, messageOf(error), error);
   }
-  return decoded(bytes, path);
+  return decodeText(bytes, path);
 }
 
 /** All of `stdin`. Throws `USAGE`. */
-export async function textOfInput(stdin: Readable): Promise<InputText> {
-  return decoded(await buffer(stdin), 'standard input');
-}
-
-function decoded(bytes: Uint8Array, from: string): InputText {
-  const input = decodeText(bytes);
-  if (input.kind === 'unreadable') throw unreadable(from, input.why);
-  return input;
+export async function textOfInput(stdin: Readable): Promise<string> {
+  return decodeText(await buffer(stdin), 'standard input');
 }
 
 export function unreadable(path: string, why: string, cause?: unknown): OrionError {

@@ -3,6 +3,7 @@
 // F1. A file that is meant for orion is either read or reported: with --prune, silently skipping a manifest
 //     would delete its services.
 
+import { parse, type ParseError } from 'jsonc-parser';
 import { closeSync, openSync, readdirSync, readSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { isOrionError, OrionError } from '../lib/errors.ts';
@@ -57,7 +58,7 @@ export function manifestsIn(directory: string): DirectoryFiles {
  * even an invalid one.
  */
 function otherKind(file: string): string | undefined {
-  const { text } = textOfFile(file);
+  const text = textOfFile(file);
   const isJson = jsonFile.test(file);
   try {
     const documents = parseDocuments(isJson ? withoutComments(text) : text, isJson ? 'json' : 'yaml');
@@ -68,20 +69,16 @@ function otherKind(file: string): string | undefined {
     if (keys.includes('apiVersion') || (isNearly && !isJson)) return undefined;
     return isJson && !isNearly ? '' : 'not a manifest, as it has no apiVersion';
   } catch (error) {
-    if (isOrionError(error)) return undefined;
+    if (isOrionError(error) || error instanceof RangeError) return undefined;
     throw error;
   }
 }
 
-/** Accepts comments and trailing commas, as in tsconfig.json. */
+/** Accepts comments and trailing commas, as in tsconfig.json. Leaves invalid text as it is. Throws RangeError for deep nesting. */
 function withoutComments(text: string): string {
-  const string = /"(?:\\.|[^"\\\n])*"/.source;
-  const plain = text.replaceAll(new RegExp(`${string}|//[^\\n]*|/\\*[^]*?\\*/`, 'g'), (found) =>
-    found.startsWith('"') ? found : ' ',
-  );
-  return plain.replaceAll(new RegExp(`${string}|,(?=\\s*[}\\]])`, 'g'), (found) =>
-    found === ',' ? '' : found,
-  );
+  const errors: ParseError[] = [];
+  const value: unknown = parse(text, errors, { allowTrailingComma: true });
+  return errors.length > 0 ? text : JSON.stringify(value);
 }
 
 function isFile(path: string): boolean {
@@ -94,8 +91,9 @@ function beginsAsManifest(file: string): boolean {
   try {
     const descriptor = openSync(file, 'r');
     try {
-      const text = bytes.toString('utf8', 0, readSync(descriptor, bytes)).replaceAll('\0', ''); // so that UTF-16 is seen, too
-      return /^\s*[{\ufeff\ufffd]*["']?apiVersion["']?\s*[:=]\s*["']?orion\//m.test(text);
+      // Only its ASCII, because a file in a wrong encoding must be reported, too.
+      const text = bytes.toString('utf8', 0, readSync(descriptor, bytes)).replaceAll(/[^\n -~]/g, '');
+      return /^[ {]*["']?apiVersion["']?\s*[:=]\s*["']?orion\//m.test(text);
     } finally {
       closeSync(descriptor);
     }

@@ -71,7 +71,7 @@ export class ManifestFiles {
     for (const note of notes) stderr.write(`note: ${printable(note)}\n`);
     for (const path of files) {
       const isInput = path === standardInput;
-      const { text } = isInput ? await textOfInput(stdin) : textOfFile(path);
+      const text = isInput ? await textOfInput(stdin) : textOfFile(path);
       const directory = isInput ? '.' : dirname(path);
       const file = isInput ? 'standard input' : path;
       if (isInput) input = text;
@@ -167,12 +167,10 @@ export class ManifestFiles {
     return this.#sources.flatMap(({ manifest, document, file }) =>
       [...mistakesIn(manifest), ...this.#omissions(manifest)].map((mistake) => {
         const told = mistakeText(mistake);
-        const odd = mistake.message.includes('(U+') ? document.oddAt(mistake.path) : undefined;
-        const line = odd?.line ?? document.lineOf(mistake.path);
-        const message = odd === undefined ? told : mistakeText({ ...mistake, message: odd.message });
+        const line = document.lineOf(mistake.path);
         return {
           told,
-          placed: describeIssue({ path: '', ...(line === undefined ? {} : { line }), message }, file),
+          placed: describeIssue({ path: '', ...(line === undefined ? {} : { line }), message: told }, file),
         };
       }),
     );

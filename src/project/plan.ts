@@ -162,10 +162,10 @@ async function projectBy(
   const { app, cluster, variables, files: kept = [] } = request;
   const options = { name: app, profiles: [], env: {}, variables, environment: undefined };
   if (definition.kind === 'processes') {
-    const { draftOfFile } = await import('./import/importing.ts');
+    const { draftOfFile } = await import('./other-tools/convert-file.ts');
     return { ...(await imported(await draftOfFile(file, options), file, request)), definedBy };
   }
-  const { importCompose } = await import('./import/compose/compose.ts');
+  const { importCompose } = await import('./other-tools/compose/compose.ts');
   // At first, COMPOSE_FILE may name other files.
   const files = kept.length > 0 ? paths : undefined;
   const draft = importCompose([directory], { ...options, files }, remoteCluster(cluster));

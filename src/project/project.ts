@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseJson } from '../lib/json.ts';
-import { decodeText } from '../lib/text-encoding.ts';
+import { tryDecodeText } from '../lib/text-encoding.ts';
 import { isRaw, type Raw } from '../model/documents/raw.ts';
 import { leavesCheckout } from './checkout.ts';
 
@@ -16,8 +16,7 @@ export function packageIn(directory: string): Raw {
 export function textOf(file: string): string {
   if (leavesCheckout(file)) return '';
   try {
-    const decoded = decodeText(readFileSync(file));
-    return decoded.kind === 'text' ? decoded.text : '';
+    return tryDecodeText(readFileSync(file)) ?? '';
   } catch {
     return '';
   }

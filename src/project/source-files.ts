@@ -81,7 +81,7 @@ export class SourceFiles {
   /** The text of a file that a manifest names. Throws `USAGE`. */
   textOf(file: string): string {
     this.#read.add(file);
-    return textOfFile(file).text;
+    return textOfFile(file);
   }
 
   /** Returns the placeholder for `written`. `base`: the directory of its manifest. */
@@ -161,7 +161,7 @@ export class SourceFiles {
   #options(kind: keyof typeof ignoreFiles, { dockerfile }: Place): SourceOptions {
     return {
       fileNames: ignoreFiles[kind],
-      textOf: (file) => textOfFile(file).text,
+      textOf: (file) => textOfFile(file),
       excluded: this.#local,
       dockerfile,
     };

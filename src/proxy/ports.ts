@@ -11,8 +11,9 @@
 //     (agent/network/names/rules.ts), and the kernel drops it on packets from elsewhere.
 // P7. A claim with `delaysTakeover` takes another program's port only after it has been free for a while, so that program can restart.
 
-import { proxyLimits } from '../lib/limits.ts';
+import { limits, proxyLimits } from '../lib/limits.ts';
 import { wildcardOf } from '../model/network/listening-address.ts';
+import type { HeldPort } from '../model/network/network-rows.ts';
 import { isRoutedAddress } from '../model/network/service-address.ts';
 import { describeHolder, listenersOn } from '../platform/net/port-holder.ts';
 
@@ -61,6 +62,8 @@ interface Listening<Listener> {
   /** The result of the last attempt; undefined while it is in flight. */
   result: 'open' | { readonly code: string | undefined } | undefined;
   problem: string | undefined;
+  /** The other program that listens there. */
+  holder?: string | undefined;
   /** P7: since when the other program has been gone. */
   freeSinceMs?: number | undefined;
 }
@@ -92,6 +95,13 @@ export class Ports<Take, Listener extends ListeningSocket> {
       ),
     );
     return [...new Set([...refused, ...contested])];
+  }
+
+  get held(): readonly HeldPort[] {
+    const protocol = this.#options.protocol === 'TCP' ? 'tcp' : 'udp';
+    return [...this.#listening.values()].flatMap(({ port, holder }) =>
+      holder === undefined ? [] : { port, protocol, holder },
+    );
   }
 
   /** The listening sockets, by their keys for {@link inherit}. */
@@ -223,13 +233,16 @@ export class Ports<Take, Listener extends ListeningSocket> {
         if (error === undefined) {
           listening.result = 'open';
           listening.problem = undefined;
+          listening.holder = undefined;
         } else {
           listening.socket = undefined;
           const { code } = error as NodeJS.ErrnoException;
           if (typeof result === 'object' && result.code === code) return;
           const owner = this.#claimAt(address, port)?.owner ?? '';
           listening.result = { code };
-          listening.problem = explainListening({ error, address, port, owner, protocol });
+          const holder = code === 'EADDRINUSE' ? holderOf(port, protocol) : undefined;
+          listening.holder = holder;
+          listening.problem = explainListening({ error, address, port, owner, protocol, holder });
         }
         if (result !== undefined || listening.problem !== undefined) onChange();
       },
@@ -257,17 +270,23 @@ interface Refused {
   readonly port: number;
   readonly owner: string;
   readonly protocol: 'TCP' | 'UDP';
+  readonly holder: string | undefined;
 }
+
+const holderOf = (port: number, protocol: Refused['protocol']): string =>
+  ((protocol === 'TCP' ? describeHolder(port) : undefined) ?? 'another program').slice(
+    0,
+    limits.proxyProblemChars,
+  );
 
 /**
  * Explains why a port cannot be opened, and how to fix it. Undefined if the machine merely lacks the address: `address` of a port
  * may be that of another node.
  */
-function explainListening({ error, address, port, owner, protocol }: Refused): string | undefined {
+function explainListening({ error, address, port, owner, protocol, holder }: Refused): string | undefined {
   const what = `${owner} cannot listen on ${protocol} port ${port} on this machine`;
   switch (error.code) {
     case 'EADDRINUSE': {
-      const holder = (protocol === 'TCP' ? describeHolder(port) : undefined) ?? 'another program';
       const hint =
         owner === 'routes'
           ? 'They take over once it has stopped'

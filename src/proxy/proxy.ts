@@ -5,7 +5,7 @@ import type { Socket as DatagramSocket } from 'node:dgram';
 import { Server } from 'node:net';
 import { systemClock } from '../lib/clock.ts';
 import { messageOf } from '../lib/errors.ts';
-import { proxyLimits } from '../lib/limits.ts';
+import { limits, proxyLimits } from '../lib/limits.ts';
 import type { Log } from '../lib/log.ts';
 import { Prng } from '../lib/prng.ts';
 import { until } from '../lib/until.ts';
@@ -464,6 +464,7 @@ export class Proxy implements Heir {
         ...this.#names.problems,
         ...this.#loopback.problems,
       ],
+      held: [...this.#tcp.held, ...this.#udp.held].slice(0, limits.proxyProblemsMax),
     };
   }
 

@@ -1,5 +1,7 @@
 // Suggests the closest word for a typo.
 
+import { distance } from 'fastest-levenshtein';
+
 /** The one of `words` that is fewest edits away from `text`, if that is at most a third of its letters; ties: the first. */
 export function nearest(text: string, words: readonly string[]): string | undefined {
   const wanted = text.toLowerCase();
@@ -18,26 +20,8 @@ export function didYouMean(text: string, words: readonly string[]): string {
   return word === undefined ? '' : `; did you mean "${word}"?`;
 }
 
-/** Letters to insert, delete or replace, or neighbours to swap, to make `b` of `a` (optimal string alignment). */
-function editsBetween(a: string, b: string): number {
-  let before: number[] = [];
-  let above = Array.from({ length: b.length + 1 }, (_, i) => i);
-  for (let i = 1; i <= a.length; i += 1) {
-    const row = [i];
-    for (let j = 1; j <= b.length; j += 1) {
-      const isSame = a[i - 1] === b[j - 1];
-      let edits = Math.min(
-        (above[j] ?? 0) + 1,
-        (row[j - 1] ?? 0) + 1,
-        (above[j - 1] ?? 0) + (isSame ? 0 : 1),
-      );
-      if (i > 1 && j > 1 && a[i - 1] === b[j - 2] && a[i - 2] === b[j - 1]) {
-        edits = Math.min(edits, (before[j - 2] ?? 0) + 1);
-      }
-      row.push(edits);
-    }
-    before = above;
-    above = row;
-  }
-  return above[b.length] ?? 0;
-}
+const sortedLetters = (text: string): string => text.split('').toSorted().join('');
+
+/** Swapped letters are one typo. */
+const editsBetween = (a: string, b: string): number =>
+  Math.min(distance(a, b), sortedLetters(a) === sortedLetters(b) ? 1 : Infinity);

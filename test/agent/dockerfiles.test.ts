@@ -10,7 +10,7 @@ import { encode } from '../../src/platform/grpc/protobuf.ts';
 import { contextFilter } from '../../src/platform/tar/docker-ignore.ts';
 import { encodeHeader, type TarEntry } from '../../src/platform/tar/tar-header.ts';
 import { gitIgnoredNote } from '../../src/project/git-ignored.ts';
-import { localDisk } from '../../src/project/import/compose/local-disk.ts';
+import { localDisk } from '../../src/project/other-tools/compose/local-disk.ts';
 import { temporaryDirectory } from './rig.ts';
 
 const recipe = (text: string, podman = '4.3.1'): Recipe =>

@@ -80,7 +80,7 @@ test('an agent refuses a leader from before the previous release, and says why',
   const leader = await gateway();
   leader.capabilities = announcedBy['0.4.0'];
   const logged: string[] = [];
-  await agentFor(leader, { log: (_level, message, fields) => logged.push(message + JSON.stringify(fields)) });
+  await agentFor(leader, { log: (fields, message) => void logged.push(message + JSON.stringify(fields)) });
   await until('the refusal', () => logged.some((line) => line.includes('before 0.5.0')));
   expect(leader.hellos).toEqual([]);
   leader.capabilities = announcedBy['0.5.0'];

@@ -10,7 +10,7 @@ import type { Item } from '../../src/cli/commands/adopt/plan.ts';
 import type { Inspected } from '../../src/importing/containers/inspected.ts';
 import { assert, present } from '../../src/lib/assert.ts';
 import type { Service } from '../../src/model/objects.ts';
-import { lineOf } from '../../src/project/import/command-line.ts';
+import { lineOf } from '../../src/project/other-tools/command-line.ts';
 import type { Outcome } from '../cli/terminal.ts';
 import { mainFile } from '../e2e/program.ts';
 import { unnamedDifferences } from './adopted-differences.ts';

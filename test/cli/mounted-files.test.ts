@@ -10,8 +10,8 @@ import { MiB } from '../../src/lib/limits.ts';
 import { parseManifests, renderManifests } from '../../src/model/manifest/manifest.ts';
 import { decryptArchive } from '../../src/platform/pki/file-keys.ts';
 import { inCheckout } from '../../src/project/checkout.ts';
-import { localDisk } from '../../src/project/import/compose/local-disk.ts';
 import { ManifestFiles } from '../../src/project/manifest-file.ts';
+import { localDisk } from '../../src/project/other-tools/compose/local-disk.ts';
 import { folderWith } from '../importing/folder.ts';
 
 function read(directory: string, mount: string, program = 'image: web'): Promise<ManifestFiles> {

@@ -1,11 +1,11 @@
 // The recovery sheet as people save and type it, its warnings, and when it is outdated.
 
 import { describe, expect, test } from 'vitest';
-import { textOfSheet } from '../../src/cli/install/sheet/fields.ts';
 import { gapsOf, type Holdings } from '../../src/cli/install/sheet/gaps.ts';
 import { labelsToInherit } from '../../src/cli/install/sheet/inheriting.ts';
 import { keyIdOf, parseSheet, type Sheet, writeSheet } from '../../src/cli/install/sheet/sheet.ts';
 import { findSheet } from '../../src/features/alerts/find-sheet.ts';
+import { decodeText } from '../../src/lib/text-encoding.ts';
 import type { BackupTarget, Node, Secret, Service } from '../../src/model/objects.ts';
 import { sheetFingerprint, sheetProblem } from '../../src/model/volumes/recovery-sheet.ts';
 import { newRecoveryKey } from '../../src/platform/pki/recovery-key.ts';
@@ -30,7 +30,8 @@ const sheet: Sheet = {
 };
 const preface = { cluster: 'target', version: '0.5.0', day: '2027-01-04', gaps: ['A warning.'] };
 const text = writeSheet(sheet, preface);
-const read = (content: string | Buffer): Sheet => parseSheet(textOfSheet(Buffer.from(content)), 'sheet.txt');
+const read = (content: string | Buffer): Sheet =>
+  parseSheet(decodeText(Buffer.from(content), 'sheet.txt'), 'sheet.txt');
 const lineOf = (start: string): number => text.split('\n').findIndex((one) => one.startsWith(start)) + 1;
 
 describe('reading', () => {

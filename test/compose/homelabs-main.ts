@@ -16,7 +16,7 @@ import { parseArgs } from 'node:util';
 import { directoriesBelow } from '../../src/cli/commands/adopt/candidates.ts';
 import type { Item } from '../../src/cli/commands/adopt/plan.ts';
 import { isWithin } from '../../src/model/security/privileges.ts';
-import { composeFileIn } from '../../src/project/import/compose/file-names.ts';
+import { composeFileIn } from '../../src/project/other-tools/compose/file-names.ts';
 import { findProgram } from '../agent/containers/engine.ts';
 import { currentBuild } from '../released/build.ts';
 import { askOracle, environment, type JsonMap } from './oracle.ts';

@@ -12,7 +12,7 @@ import { textOfDraft } from '../../src/importing/draft.ts';
 import { isOrionError } from '../../src/lib/errors.ts';
 import type { Manifest } from '../../src/model/command.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
-import { importCompose } from '../../src/project/import/compose/compose.ts';
+import { importCompose } from '../../src/project/other-tools/compose/compose.ts';
 import { findProgram } from '../agent/containers/engine.ts';
 import { lockedLab } from '../state/locked-lab.ts';
 import { differencesOf, readMounted } from './compare.ts';

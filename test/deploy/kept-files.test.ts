@@ -9,7 +9,7 @@ import type { OrionClient } from '../../src/client/index.ts';
 import { documentOfDraft } from '../../src/importing/draft.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import { labelAsImported } from '../../src/project/detect/origin.ts';
-import { importCompose } from '../../src/project/import/compose/compose.ts';
+import { importCompose } from '../../src/project/other-tools/compose/compose.ts';
 import { filesAfter } from '../../src/project/pushed.ts';
 import { folderWith } from '../importing/folder.ts';
 import { Lab } from '../state/lab.ts';

@@ -54,7 +54,7 @@ test('after a restore of the cluster, any agent learns what must not start befor
   const db = serviceRow('db');
   const user = { ...db, spec: { ...db.spec, volumes: [{ volume: 'data', target: '/data' }] } };
   peer.write({ after: nodeRow('n1') }, { after: nodeRow('n2') }, { after: user }, { after: volume });
-  const agent = await new FakeAgent(headersAt(5)).open();
+  const agent = await new FakeAgent().open();
   agent.say(hello('n2'));
   await agent.next('welcome');
   expect((await agent.next('versions.awaited')).members).toEqual(['db']);

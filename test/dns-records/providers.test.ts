@@ -1,6 +1,5 @@
 import { lookup } from 'node:dns';
 import { afterEach, describe, expect, test } from 'vitest';
-import { signedHeaders } from '../../src/features/dns-records/aws-signature.ts';
 import { dnsRecordLimits } from '../../src/features/dns-records/limits.ts';
 import { planZone } from '../../src/features/dns-records/plan.ts';
 import type { DnsProvider, RecordSet } from '../../src/features/dns-records/provider.ts';
@@ -224,27 +223,6 @@ test('challenges need a zone whose provider has TXT records', () => {
     /no zone of the setting orion-dns holds/,
   );
   expect(() => zones.challengeRecords('shop.example.org', leading)).toThrow(/keeps no TXT records/);
-});
-
-test('requests to Amazon are signed as its documentation shows', () => {
-  const credentials = {
-    accessKeyId: 'AKIDEXAMPLE',
-    secretAccessKey: 'wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY',
-  };
-  const at = Date.parse('2015-08-30T12:36:00Z');
-  const signatureOf = (url: string, service: string, headers = {}): string | undefined =>
-    signedHeaders(
-      { method: 'GET', url: new URL(url), headers, body: '' },
-      { credentials, region: 'us-east-1', service, at },
-    )['authorization']?.split('Signature=')[1];
-  expect(signatureOf('https://example.amazonaws.com/', 'service')).toBe(
-    '5fa00fa31553b73ebf1942676e86291e8372ff2a2260956d9b8aae1d763fbf31',
-  );
-  const type = { 'content-type': 'application/x-www-form-urlencoded; charset=utf-8' };
-  const url = 'https://iam.amazonaws.com/?Action=ListUsers&Version=2010-05-08';
-  expect(signatureOf(url, 'iam', type)).toBe(
-    '5d672d79c15b13162d9279b0855cfba6789a8edb4c82c400e06b5924a6f2b5d7',
-  );
 });
 
 test('texts of any length survive the form of zone files', () => {

@@ -1,4 +1,4 @@
-import { signedHeaders } from '../../src/features/dns-records/aws-signature.ts';
+import aws4 from 'aws4';
 import { nextId, pageSize, removeFrom, type Serve, type StoredRecord } from './provider-server.ts';
 
 const base = '/2013-04-01/hostedzone/Z1/rrset';
@@ -41,19 +41,19 @@ const tags = (xml: string, name: string): readonly string[] =>
   [...xml.matchAll(new RegExp(`<${name}>(.*?)</${name}>`, 'gs'))].map(([, inner = '']) => inner);
 
 export const route53: Serve = ({ method, url, headers, body }, records) => {
-  const date = String(headers['x-amz-date']);
-  const at = Date.parse(date.replace(/^(....)(..)(..)T(..)(..)(..)Z$/, '$1-$2-$3T$4:$5:$6Z'));
-  const type = headers['content-type'];
-  const signed = signedHeaders(
-    { method, url, headers: type === undefined ? {} : { 'content-type': type }, body },
+  const signedNames = /SignedHeaders=([^,]+)/.exec(headers.authorization ?? '')?.[1]?.split(';') ?? [];
+  const signed = aws4.sign(
     {
-      credentials: { accessKeyId: 'AKIDTEST', secretAccessKey: 'good' },
-      region: 'us-east-1',
       service: 'route53',
-      at,
+      region: 'us-east-1',
+      method,
+      path: url.pathname + url.search,
+      body,
+      headers: Object.fromEntries(signedNames.map((name) => [name, headers[name]])),
     },
+    { accessKeyId: 'AKIDTEST', secretAccessKey: 'good' },
   );
-  if (signed['authorization'] !== headers.authorization) {
+  if (signed.headers?.['Authorization'] !== headers.authorization) {
     return failed(403, 'SignatureDoesNotMatch', 'The request signature we calculated does not match');
   }
   if (url.pathname === '/2013-04-01/hostedzonesbyname') {

@@ -10,7 +10,7 @@ import { present } from '../../src/lib/assert.ts';
 import type { Manifest } from '../../src/model/command.ts';
 import type { StoredValue } from '../../src/model/commit-plan.ts';
 import type { ServiceSpec } from '../../src/model/objects.ts';
-import { importCompose } from '../../src/project/import/compose/compose.ts';
+import { importCompose } from '../../src/project/other-tools/compose/compose.ts';
 import { projectRoot } from '../e2e/program.ts';
 import { folderWith, manifestIn } from './folder.ts';
 

@@ -82,9 +82,8 @@ async function start(
 }
 
 test('with restart: "no", a failed program stays ended', async () => {
-  const world = await upgraded({ restart: 'no' });
-  expect(await start(world, { web: { restart: 'no' } })).toEqual(['unchanged']);
-  await start(world, { web: { restart: 'no', image: 'app:2' } });
+  const world = new DataWorld();
+  await start(world, { web: { restart: 'no' } });
   const { metadata, spec } = world.rows('app-web')[0]!;
   world.processesOf(spec.node).delete(metadata.name);
   world.run(world.lab.reporting(metadata.name, 'failed', { reason: 'CRASHED', exitCode: 1 }));
@@ -94,13 +93,15 @@ test('with restart: "no", a failed program stays ended', async () => {
 });
 
 test('a restart policy that the user writes is a change', async () => {
-  const world = await upgraded({ restart: 'always' });
+  const world = new DataWorld();
+  await start(world, { web: { restart: 'always' } });
   expect(await start(world, { web: { restart: 'on-failure' } })).toEqual(['updated']);
   expect(world.lab.service('app-web').spec.restart).toBe('on-failure');
 });
 
-test('a restart of such a project stops it first, and leaves it unchanged', async () => {
-  const world = await upgraded();
+test('a restart stops a project first, and leaves it unchanged', async () => {
+  const world = new DataWorld();
+  await start(world, { web: {} });
   world.isPrepared = () => false;
   world.run({ kind: 'service.restart', name: 'app-web' });
   await world.settle();

@@ -5,9 +5,9 @@ import { chmodSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { findingsOf, summaryOf, textOfDraft } from '../../src/importing/draft.ts';
-import { argumentsOf } from '../../src/project/import/command-line.ts';
-import { draftOfFile } from '../../src/project/import/importing.ts';
 import { ManifestFiles } from '../../src/project/manifest-file.ts';
+import { argumentsOf } from '../../src/project/other-tools/command-line.ts';
+import { draftOfFile } from '../../src/project/other-tools/convert-file.ts';
 import { copyOfCase, folderWith, programsIn } from './folder.ts';
 
 type Files = Readonly<Record<string, string>>;

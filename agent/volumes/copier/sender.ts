@@ -13,7 +13,7 @@ import { compareGenerations, type Numbered } from '../../../src/model/volumes/ge
 import type { Generation } from '../../../src/model/volumes/status-schema.ts';
 import { branchStampsOf } from '../../file-systems/branch-marks.ts';
 import { link } from '../../file-systems/operations.ts';
-import { Turns } from '../../turns.ts';
+import { KeyedQueue } from '../../keyed-queue.ts';
 import type { PauseLengths } from './capture-methods.ts';
 import { capture, type Captured, beginScan, type Source } from './capture.ts';
 import type { Keep, MessageOf, Purpose } from './channel.ts';
@@ -105,7 +105,7 @@ export class Sender {
   readonly #trackedEntriesMin: number | undefined;
   readonly #pageSums = new Map<string, PageSums>();
   /** A push and a check may need a ledger at the same time. */
-  readonly #loading = new Turns();
+  readonly #loading = new KeyedQueue();
 
   /** `directory` is private, and on the file system of the volumes. A sender elsewhere shares the findings of the `main` one. */
   constructor(options: {

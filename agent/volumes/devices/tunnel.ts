@@ -11,7 +11,7 @@ import { isErrno, messageOf } from '../../../src/lib/errors.ts';
 import { helperPath } from '../../../src/platform/helper-programs.ts';
 import type { Credentials } from '../../../src/platform/pki/credentials.ts';
 import type { Members } from '../../../src/platform/pki/members.ts';
-import { Turns } from '../../turns.ts';
+import { KeyedQueue } from '../../keyed-queue.ts';
 
 /** Permits new connections for one link. Established connections survive its removal. */
 export interface Passage {
@@ -49,7 +49,7 @@ export class Tunnel {
   readonly #path: string;
   readonly #onChange: () => void;
   readonly #config: () => TunnelConfig;
-  readonly #turns = new Turns();
+  readonly #turns = new KeyedQueue();
   #sent: { readonly config?: TunnelConfig; readonly atMs: number } = { atMs: -Infinity };
   #isReviewing = false;
 

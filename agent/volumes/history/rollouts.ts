@@ -33,11 +33,11 @@ import { keepErrorCharsMax, type KeepRequest, type KeepStage } from '../../../sr
 import type { GroupOrder } from '../../../src/protocol/agent/volume-orders.ts';
 import { whileWanted } from '../../deadline.ts';
 import { readWhole, writeWhole } from '../../files.ts';
+import { KeyedQueue } from '../../keyed-queue.ts';
 import type { Records } from '../../replicas/records.ts';
 import { type Failure, failure, type Launch, type ReplicaStep } from '../../replicas/step.ts';
 import type { Runtime } from '../../runtimes/runtime.ts';
 import { retryAfterSilence } from '../../shares/shares.ts';
-import { Turns } from '../../turns.ts';
 import { unlessUnreadable } from '../directories.ts';
 import { localCopyIn, markExpiring } from '../layout.ts';
 import type { ExtensionState, VolumeExtension, VolumeHost } from '../orders/extension.ts';
@@ -92,7 +92,7 @@ export class RolloutKeeper implements VolumeExtension {
   readonly #keptBefore = new Map<string, string>();
   readonly #warnings = new Map<string, string>();
   /** The replicas of a group take turns, by the uids of its volumes. */
-  readonly #turns = new Turns();
+  readonly #turns = new KeyedQueue();
 
   readonly earlyStep: ReplicaStep = {
     name: 'early keep',

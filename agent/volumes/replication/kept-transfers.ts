@@ -8,8 +8,8 @@ import type { Log } from '../../../src/lib/log.ts';
 import { sleep } from '../../../src/lib/until.ts';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { KeptTransfer } from '../../../src/protocol/agent/volume-orders.ts';
+import { KeyedQueue } from '../../keyed-queue.ts';
 import type { NodeTransport } from '../../network/node-transport.ts';
-import { Turns } from '../../turns.ts';
 import type { Channel } from '../copier/channel.ts';
 import type { Copies } from '../copier/copies.ts';
 import { type EntryOffer, buildEntryOffer, sendEntry } from '../copier/entry-sender.ts';
@@ -53,7 +53,7 @@ export class KeptTransfers {
   /** By their orders, as JSON. */
   readonly #sending = new Map<string, Sending>();
   /** One entry is sent at a time. So are those received by an owner, each of which must see the space that the one before has taken. */
-  readonly #turns = new Turns();
+  readonly #turns = new KeyedQueue();
   #config: Pick<CopierConfig, 'owned' | 'held' | 'unready' | 'keptTransfers'> = { owned: [], held: [] };
 
   constructor(options: KeptTransfersOptions) {

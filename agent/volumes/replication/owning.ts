@@ -17,9 +17,9 @@ import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import { policyOf } from '../../../src/model/volumes/policy.ts';
 import type { Progress } from '../../../src/model/volumes/status-schema.ts';
 import type { GroupOrder } from '../../../src/protocol/agent/volume-orders.ts';
+import { KeyedQueue } from '../../keyed-queue.ts';
 import { ownMountPoints } from '../../mounts/mount-points.ts';
 import type { NodeTransport } from '../../network/node-transport.ts';
-import { Turns } from '../../turns.ts';
 import type { Provenance } from '../copier/findings.ts';
 import { copyGeneration } from '../copier/local-copy.ts';
 import type { OpenCopy } from '../copier/records.ts';
@@ -97,7 +97,7 @@ export class Owning {
   /** By uid and epoch. */
   #stats = new Map<string, CopyStats>();
   /** Keeps each volume in one push at a time (U1). */
-  readonly #turns = new Turns();
+  readonly #turns = new KeyedQueue();
   readonly #events = new EventEmitter().setMaxListeners(0);
   readonly #scrubber: Scrubber;
   /** The uids of copies that are becoming volumes, whose checksums must stay (U3). */

@@ -7,7 +7,7 @@ import { readFileSync, realpathSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { messageOf, OrionError } from '../../lib/errors.ts';
-import { decodeText, withLineFeeds } from '../../lib/text-encoding.ts';
+import { decodeText } from '../../lib/text-encoding.ts';
 import { type Contexts, noContexts, parseContexts, withContexts } from '../../platform/config/contexts.ts';
 import { makeDirectories } from '../../platform/fs/directories.ts';
 import { replaceFile } from '../../platform/fs/durable-file.ts';
@@ -37,9 +37,7 @@ function textOf(file: string): string | undefined {
     if (['ENOENT', 'ENOTDIR'].includes((error as NodeJS.ErrnoException).code ?? '')) return undefined;
     throw new OrionError('CONFIG_INVALID', `cannot read the contexts: ${messageOf(error)}`, { cause: error });
   }
-  const decoded = decodeText(bytes);
-  if (decoded.kind === 'text') return withLineFeeds(decoded.text);
-  throw new OrionError('CONFIG_INVALID', `${file}: ${decoded.why}`);
+  return decodeText(bytes, file);
 }
 
 // C1. Throws CONFIG_INVALID when the file cannot be read or written.

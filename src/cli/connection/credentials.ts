@@ -89,5 +89,5 @@ function caOf(given: string): string | undefined {
   if (given === '') return undefined;
   const fingerprint = given.replaceAll(':', '').toLowerCase();
   if (/^[0-9a-f]{64}$/.test(fingerprint)) return fingerprint;
-  return given.includes('-----BEGIN') ? given : textOfFile(given).text;
+  return given.includes('-----BEGIN') ? given : textOfFile(given);
 }

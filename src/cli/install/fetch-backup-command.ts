@@ -69,7 +69,7 @@ export class FetchBackupCommand extends OrionCommand {
 }
 
 function parseFile<Result>(path: string, parse: (text: string) => Result): Result {
-  const { text } = textOfFile(path);
+  const text = textOfFile(path);
   try {
     return parse(text);
   } catch (error) {

@@ -160,7 +160,7 @@ export class ClusterInitCommand extends InstalledCommand {
   async #writeRecovered(sheet: Sheet): Promise<{ readonly site: Site; readonly machine: InstalledMachine }> {
     const { directory, context, system, yes } = this;
     const dialogue: Dialogue = { context, system, yes, say: (text) => this.say(text) };
-    const given = this.key === undefined ? sheet.recoveryKey : textOfFile(this.key).text;
+    const given = this.key === undefined ? sheet.recoveryKey : textOfFile(this.key);
     const recoveryKey = given ?? (await askForKey(sheet, dialogue));
     assertKeyOf(sheet, recoveryKey);
     await requireProgram({ programs: ['restic'], name: 'restic', purpose: 'the recovery' }, dialogue);

@@ -46,7 +46,7 @@ function inEnvironment({ env }: Context, login: ReturnType<typeof loginFieldsOf>
 }
 
 function inFile(file: string): Record<string, string> {
-  const { text } = textOfFile(file);
+  const text = textOfFile(file);
   try {
     return parseCredentials(file, text);
   } catch (error) {
@@ -58,7 +58,7 @@ function inFile(file: string): Record<string, string> {
 export function readPassword({ env }: Context, option: string | undefined): string | undefined {
   const file = option ?? (env['RESTIC_PASSWORD_FILE'] || undefined);
   if (file === undefined) return env['RESTIC_PASSWORD'] || undefined;
-  const password = textOfFile(file).text.trim(); // As restic reads it.
+  const password = textOfFile(file).trim(); // As restic reads it.
   if (password === '') throw new OrionError('USAGE', `${file} is empty: write the password to it`);
   return password;
 }

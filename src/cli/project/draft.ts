@@ -10,7 +10,6 @@ import { partsOf } from '../../model/documents/value-path.ts';
 import { readManifests } from '../../model/manifest/manifest.ts';
 import { singleManifest } from '../../model/manifest/single.ts';
 import type { Job, Service } from '../../model/objects.ts';
-import { unreadable } from '../../project/input-text.ts';
 import { describeIssue } from '../../views/issue-text.ts';
 import { objectName } from '../kinds.ts';
 import { messageFor } from '../output/hints.ts';
@@ -53,10 +52,7 @@ export class Draft {
       if (error.code === 'ENOENT') return Buffer.of();
       throw error;
     });
-    const decoded = decodeText(bytes);
-    if (decoded.kind === 'unreadable') throw unreadable(this.file, decoded.why);
-    const { text } = decoded;
-    const lines = text.split('\n');
+    const lines = decodeText(bytes, this.file).split('\n');
     return lines.filter((line) => !line.startsWith(mark)).join('\n');
   }
 

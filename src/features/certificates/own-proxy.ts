@@ -3,7 +3,6 @@
 import { acmeSetting, parseAcmeOptions } from '../../model/network/acme-options.ts';
 import { hostsIn } from '../../model/network/hosts.ts';
 import { hostsSetting } from '../../model/network/setting-names.ts';
-import { heldPortsOf } from '../../model/network/stack-facts.ts';
 import type { Certificate, Node } from '../../model/objects.ts';
 import type { View } from '../../server/state/view.ts';
 
@@ -31,7 +30,9 @@ function lacksRoutePorts(node: Node, kept: readonly { readonly port: number }[])
   const ports = node.status.proxy?.routePorts;
   return (
     ports === undefined ||
-    [...heldPortsOf(node), ...kept].some(({ port }) => port === ports.http || port === ports.https)
+    [...(node.status.proxy?.held ?? []), ...kept].some(
+      ({ port }) => port === ports.http || port === ports.https,
+    )
   );
 }
 

@@ -3,8 +3,8 @@
 // Record sets change as a whole. A DELETE names the values that it deletes, and a batch is atomic, so a set that another client
 // changed meanwhile is left alone (P1 of provider.ts).
 
+import aws4, { type Credentials } from 'aws4';
 import type { BufferedResponse } from '../../platform/net/request.ts';
-import { type AwsCredentials, signedHeaders } from './aws-signature.ts';
 import { dnsRecordLimits } from './limits.ts';
 import type { LinkRequest, ProviderLink } from './provider-link.ts';
 import {
@@ -31,7 +31,7 @@ const isOtherSet =
 export class Route53 implements DnsProvider {
   readonly #zone: string;
   readonly #url: string;
-  readonly #credentials: AwsCredentials;
+  readonly #credentials: Credentials;
   readonly #link: ProviderLink;
   readonly #wallMs: () => number;
   #zoneId: string | undefined;
@@ -112,15 +112,14 @@ export class Route53 implements DnsProvider {
     { method = 'GET', path, body = '' }: LinkRequest,
     toError: (response: BufferedResponse) => ProviderError | undefined = () => undefined,
   ): Promise<BufferedResponse> {
-    const headers = signedHeaders(
-      {
-        method,
-        url: new URL(this.#url + path),
-        headers: body === '' ? {} : { 'content-type': 'text/xml' },
-        body,
-      },
-      { credentials: this.#credentials, region, service: 'route53', at: this.#wallMs() },
+    const { host, pathname, search } = new URL(this.#url + path);
+    const date = new Date(this.#wallMs()).toISOString().replaceAll(/[-:]|\.\d+/g, '');
+    const unsigned = { 'X-Amz-Date': date, ...(body !== '' && { 'Content-Type': 'text/xml' }) };
+    const signed = aws4.sign(
+      { service: 'route53', region, method, host, path: pathname + search, headers: unsigned, body },
+      this.#credentials,
     );
+    const headers = signed.headers as Record<string, string>;
     const response = await this.#link.ask({ method, path, headers, ...(body === '' ? {} : { body }) });
     if (response.status === 200) return response;
     const code = textOf(response.text, 'Code');
@@ -130,7 +129,7 @@ export class Route53 implements DnsProvider {
   }
 }
 
-function credentialsOf(secret: string): AwsCredentials {
+function credentialsOf(secret: string): Credentials {
   const [, accessKeyId, secretAccessKey] = /^([A-Z0-9]+):(\S+)$/.exec(secret.trim()) ?? [];
   if (accessKeyId !== undefined && secretAccessKey !== undefined) return { accessKeyId, secretAccessKey };
   const message =

@@ -1,10 +1,10 @@
 // Holds back a commit that would take values or data from the running app, until the user accepts that (G7 of schema.ts).
 
 import { type Loss, lossesOf, lossesText, variablesFor } from '../../importing/losses.ts';
-import { withoutOddCharacters } from '../../lib/odd-characters.ts';
 import type { CommitContent } from '../../model/command.ts';
 import type { CommitPlan } from '../../model/commit-plan.ts';
 import { gitLimits } from './limits.ts';
+import { plainText } from './plain-text.ts';
 import type { Target } from './schema.ts';
 import type { Scope } from './scope.ts';
 import { consentId, deploymentOf } from './state/deployments.ts';
@@ -48,7 +48,7 @@ export function consentFor(
 }
 
 const lineOf = (text: string): string =>
-  withoutOddCharacters(text.slice(0, gitLimits.lossCharsMax)).replaceAll('\n', ' ');
+  plainText(text.slice(0, gitLimits.lossCharsMax)).replaceAll('\n', ' ');
 
 function supplyHint(name: string, losses: readonly Loss[]): string {
   const options = variablesFor(losses)

@@ -85,7 +85,10 @@ export class OtherGroupKeeper {
 const hasAny = ({ volumes }: VolumeGroup, wanted: readonly string[]): boolean =>
   volumes.some(({ metadata }) => wanted.includes(metadata.name));
 
-/** Leaves out caches, and the groups of agents before 0.5.0, which would let this data displace other entries. */
+/** As `since`, it spares the volume's oldest entry: we do not know which rollouts of that group have failed. */
+const beforeAllRollouts = new Date(0).toISOString();
+
+/** Leaves out caches. */
 function otherGroupsOf({ spec }: Assignment, rollout: string, view: View): readonly GroupKeep[] {
   const member = view.services.get(spec.service) ?? view.table('job').get(jobNameOf(spec.service) ?? '');
   const app =
@@ -100,9 +103,10 @@ function otherGroupsOf({ spec }: Assignment, rollout: string, view: View): reado
       );
       if (kept.every(isCache)) return [];
       const volumes = kept.map(({ metadata: { name, uid } }) => ({ name, uid }));
-      // A `keepBeforeRollout` that a user has written applies. With this `since` and no edits, the order removes nothing.
+      // If a user has set `keepBeforeRollout`, the new entry counts towards it. Otherwise it expires after a week.
+      // Neither order names edits, so the owner removes no earlier entry at once, and at most lets it expire.
       const order: RolloutKeep = kept.some((one) => one.spec.keepBeforeRollout !== undefined)
-        ? { volumes, rollout, since: new Date(0).toISOString(), edits: [] }
+        ? { volumes, rollout, since: beforeAllRollouts, edits: [] }
         : { volumes, rollout, since: rollout, edits: [], isExpiring: true };
       return { group, keep: { ...(ownOrderOf(group, rollout, view) ?? order), isNewImage: true } };
     });

@@ -199,7 +199,7 @@ function finish(member: Member, labels: ReadonlyMap<string, string>, app: App): 
   reportLeftovers(service, draft);
 }
 
-function reportFiles({ disk, files, oddities }: Project, findings: Findings): void {
+function reportFiles({ disk, files }: Project, findings: Findings): void {
   const [first = '', ...others] = files;
   if (others.length > 0)
     findings.say(`Merged, as Compose does: ${files.map((file) => basename(file)).join(', ')}.`);
@@ -207,5 +207,4 @@ function reportFiles({ disk, files, oddities }: Project, findings: Findings): vo
   if (override !== undefined && !files.some((file) => basename(file) === basename(override))) {
     findings.say(`Not read: ${override}. To merge it, name it after the other files.`);
   }
-  for (const oddity of oddities) findings.say(oddity);
 }

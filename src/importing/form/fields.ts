@@ -63,8 +63,7 @@ export function defaultName({ source, image, url, template, compose }: AppForm):
       .split(/[/:]/)
       .at(-1),
     template,
-    compose: (/^\uFEFF?name: *["']?([\w-]+)/m.exec(compose) ??
-      /^\uFEFF?services:\s+([\w-]+):/m.exec(compose))?.[1],
+    compose: (/^name: *["']?([\w-]+)/m.exec(compose) ?? /^services:\s+([\w-]+):/m.exec(compose))?.[1],
   }[source];
   return title ? nameFrom(title) : '';
 }

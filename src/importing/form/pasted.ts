@@ -22,7 +22,7 @@ function diskWith(file: string, text: string): Disk {
     isFile: (path) => path === file,
     isOutside: () => false,
     isPrivate: () => false,
-    textOf: () => text.replace(/^\uFEFF/, ''),
+    textOf: () => text,
     smallTextAt: () => undefined,
     contentAt: () => 'nothing',
     filesBelow: () => [],

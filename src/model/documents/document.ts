@@ -9,21 +9,11 @@ import { Composer, type Document, isScalar, Lexer, LineCounter, Parser, type Sca
 import { type Issue, isOrionError, messageOf, OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import { isNestedTooDeeply, jsonNestingMax } from '../../lib/nesting.ts';
-import { withLineFeeds } from '../../lib/text-encoding.ts';
-import { type JsonFault, jsonFault, repeatedKeys } from './json-fault.ts';
-import { pasteFaults } from './paste-faults.ts';
+import { duplicateJsonKeys, firstSyntaxError } from './json-syntax.ts';
 import { TomlPlaces } from './toml-places.ts';
 import { parseToml } from './toml.ts';
 import { partsOf } from './value-path.ts';
-import {
-  nestingMax,
-  notYaml,
-  type OddPlace,
-  tooDeep,
-  type TreeSize,
-  type ValuePath,
-  YamlValue,
-} from './yaml-value.ts';
+import { nestingMax, notYaml, tooDeep, type TreeSize, type ValuePath, YamlValue } from './yaml-value.ts';
 
 export type DocumentFormat = 'yaml' | 'json' | 'toml';
 
@@ -40,8 +30,6 @@ export interface SourceDocument {
    * Undefined for JSON.
    */
   readonly writtenAt: (path: ValuePath) => string | undefined;
-  /** The first confusable or invisible character at `path`, with its position. Only for YAML. */
-  readonly oddAt: (path: ValuePath) => OddPlace | undefined;
   /** The explicit YAML tag of the value at `path`. */
   readonly tagAt: (path: ValuePath) => string | undefined;
 }
@@ -59,7 +47,6 @@ const nothing: SourceDocument = {
   root: [],
   lineOf: () => undefined,
   writtenAt: () => undefined,
-  oddAt: () => undefined,
   tagAt: () => undefined,
 };
 
@@ -99,54 +86,31 @@ export function parseDocuments(
 }
 
 function itemsOf(document: SourceDocument): readonly SourceDocument[] {
-  const { value, lineOf, writtenAt, oddAt, tagAt } = document;
+  const { value, lineOf, writtenAt, tagAt } = document;
   if (!Array.isArray(value) || value.length === 0) return [document];
   return value.map((item: unknown, index) => ({
     value: item,
     root: [],
     lineOf: (path) => lineOf([index, ...path]),
     writtenAt: (path) => writtenAt([index, ...path]),
-    oddAt: (path) => oddAt([index, ...path]),
     tagAt: (path) => tagAt([index, ...path]),
   }));
 }
 
 function parseAll(
-  source: string,
+  text: string,
   format: DocumentFormat,
   tags: Tags,
   size: TreeSize,
 ): readonly SourceDocument[] {
-  // A byte-order mark only indicates the encoding.
-  const text = withLineFeeds(source.replace(/^\ufeff/, ''));
   if (format === 'toml') return [tomlDocument(text)];
-  try {
-    return parsed(text, format, tags, size);
-  } catch (error) {
-    if (!isOrionError(error, 'MALFORMED') || error.issues.length === 0) throw error;
-    const issues = pasteFaults(text, error.issues, (repaired) => issuesIn(repaired, format, tags));
-    if (issues.length === 0) throw error;
-    throw new OrionError('MALFORMED', `The text is not valid ${format.toUpperCase()}.`, { issues });
-  }
-}
-
-function issuesIn(text: string, format: DocumentFormat, tags: Tags): readonly Issue[] {
-  try {
-    parsed(text, format, tags, { parts: 0, bytes: 0 });
-    return [];
-  } catch (error) {
-    if (!isOrionError(error)) throw error;
-    return error.issues;
-  }
-}
-
-function parsed(text: string, format: DocumentFormat, tags: Tags, size: TreeSize): readonly SourceDocument[] {
   try {
     return format === 'json' ? [{ ...nothing, value: parseStrictJson(text) }] : parseYaml(text, tags, size);
   } catch (error) {
     if (isOrionError(error)) throw error;
-    const fault = format === 'json' ? jsonFault(text) : undefined;
-    if (fault !== undefined) throw notJson(fault);
+    const issue = format === 'json' ? firstSyntaxError(text) : undefined;
+    if (issue !== undefined)
+      throw new OrionError('MALFORMED', 'The text is not valid JSON.', { issues: [issue] });
     throw new OrionError('MALFORMED', `The text is not valid ${format.toUpperCase()}: ${messageOf(error)}`);
   }
 }
@@ -157,14 +121,9 @@ function parseStrictJson(text: string): unknown {
     const message = `has more than ${jsonNestingMax} levels of nesting: send such data as a string`;
     throw new OrionError('INVALID', 'The text is nested too deeply.', { issues: [{ path: '', message }] }); // D1
   }
-  const issues = repeatedKeys(text);
+  const issues = duplicateJsonKeys(text);
   if (issues.length > 0) throw new OrionError('MALFORMED', keyTwice, { issues });
   return value;
-}
-
-function notJson({ line, column, message }: JsonFault): OrionError {
-  const issues = [{ path: '', line, message: `column ${column}: ${message}` }];
-  return new OrionError('MALFORMED', 'The text is not valid JSON.', { issues });
 }
 
 function tomlDocument(text: string): SourceDocument {
@@ -218,13 +177,12 @@ function parseYaml(text: string, tags: Tags, size: TreeSize): readonly SourceDoc
     throw faults.length > 0 ? notYaml(told) : new OrionError('MALFORMED', keyTwice, { issues: told });
   }
   return documents.map((document) => {
-    const read = new YamlValue(document, text, lines, size);
+    const read = new YamlValue(document, lines, size);
     return {
       value: read.value,
       root: [],
       lineOf: (path) => read.lineOf(path),
       writtenAt: (path) => read.writtenAt(path),
-      oddAt: (path) => read.oddAt(path),
       tagAt: (path) => read.tagAt(path),
     };
   });

@@ -22,7 +22,6 @@ import {
 } from 'yaml';
 import { type Issue, OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
-import { oddCharacterIn } from '../../lib/odd-characters.ts';
 import { modelLimits } from '../limits.ts';
 
 /** Keys and positions from the root down, as zod gives them. */
@@ -30,8 +29,6 @@ export type ValuePath = readonly PropertyKey[];
 
 /** Maximum nesting depth. A manifest needs seven levels. */
 export const nestingMax = 64;
-
-export type OddPlace = Required<Pick<Issue, 'line' | 'message'>>;
 
 /** V2: what the documents of one text have used. */
 export interface TreeSize {
@@ -42,7 +39,6 @@ export interface TreeSize {
 export class YamlValue {
   readonly value: unknown;
   readonly #document: Document;
-  readonly #text: string;
   readonly #lines: LineCounter;
   readonly #targets: ReadonlyMap<Alias, unknown>;
   /** Cached, so that locating a thousand issues in one map stays fast. */
@@ -50,10 +46,9 @@ export class YamlValue {
   readonly #size: TreeSize;
 
   /** Throws MALFORMED, with the line, for valid YAML that has no plain value, and TOO_LARGE (V2). */
-  constructor(document: Document, text: string, lines: LineCounter, size: TreeSize) {
+  constructor(document: Document, lines: LineCounter, size: TreeSize) {
     this.#size = size;
     this.#document = document;
-    this.#text = text;
     this.#lines = lines;
     this.#targets = this.#resolved();
     this.value = this.#valueOf(document.contents, 0);
@@ -73,16 +68,6 @@ export class YamlValue {
   tagAt(path: ValuePath): string | undefined {
     const { node, isWhole } = this.#find(path);
     return isWhole && isNode(node) ? node.tag : undefined;
-  }
-
-  /** The first confusable or invisible character in the key or value at `path`. */
-  oddAt(path: ValuePath): OddPlace | undefined {
-    const { offset, node } = this.#find(path);
-    const end = isScalar(node) ? (node.range?.[1] ?? offset) : (offsetOf(node) ?? offset);
-    const found = oddCharacterIn(this.#text.slice(offset, end));
-    if (found === undefined) return undefined;
-    const { line, col } = this.#lines.linePos(offset + found.index);
-    return { line, message: `column ${col}: ${found.name} stands here: ${found.remedy}` };
   }
 
   /** Resolves each alias to the last preceding anchor of its name. */

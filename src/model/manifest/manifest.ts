@@ -8,13 +8,11 @@
 import type { z } from 'zod';
 import { isOrionError, type Issue, OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
-import { oddCharacterIn, withoutOddCharacters } from '../../lib/odd-characters.ts';
 import { utf8Bytes } from '../../lib/utf8.ts';
 import type { Manifest, ManifestJob, ManifestService } from '../command.ts';
 import { compactYaml } from '../documents/compact-yaml.ts';
 import { type DocumentFormat, parseDocuments, type SourceDocument } from '../documents/document.ts';
 import { issueMessage } from '../documents/issue-message.ts';
-import { withStrayCharacters } from '../documents/paste-faults.ts';
 import { modelLimits } from '../limits.ts';
 import { storedPorts, writtenPorts } from '../network/published-ports.ts';
 import { type JobSpec, type ServiceSpec, sharedWithJobs } from '../objects.ts';
@@ -125,7 +123,7 @@ export function readManifests(
   }
   if (issues.length > 0) {
     throw new OrionError('INVALID', 'The manifest is not valid: fix the listed errors and apply it again.', {
-      issues: (format === 'yaml' ? withStrayCharacters(source, issues) : issues).slice(0, limits.issuesMax),
+      issues: issues.slice(0, limits.issuesMax),
     });
   }
   assertFits(read.map(({ manifest }) => manifest));
@@ -412,22 +410,10 @@ export function schemaIssues(error: z.ZodError, document: SourceDocument): reado
   return error.issues.slice(0, limits.issuesMax).flatMap((issue) => {
     if (issue.code === 'unrecognized_keys') {
       const keys = issue.keys.slice(0, limits.issuesMax);
-      return keys.map((key) => oddOr(document, [...issue.path, key], unknownKey(key)));
+      return keys.map((key) => issueAt(document, [...issue.path, key], unknownKey(key)));
     }
-    return [oddOr(document, issue.path, issueMessage(issue))];
+    return [issueAt(document, issue.path, issueMessage(issue))];
   });
-}
-
-/** An issue at `path`; an invisible character there is reported as the cause. */
-function oddOr(document: SourceDocument, path: readonly PropertyKey[], message: string): Issue {
-  const odd = document.oddAt(path);
-  if (odd !== undefined) {
-    const readable = path.map((part) => (typeof part === 'string' ? withoutOddCharacters(part) : part));
-    return { ...issueAt(document, readable, odd.message), line: odd.line };
-  }
-  const value = path.reduce<unknown>((outer, key) => Object(outer)[key], document.value);
-  const found = oddCharacterIn(typeof value === 'string' ? value : String(path.at(-1) ?? ''));
-  return issueAt(document, path, found === undefined ? message : `${message}: it holds ${found.name}`);
 }
 
 /** What other programs call a key that orion has, too. */

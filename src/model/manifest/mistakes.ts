@@ -1,6 +1,5 @@
 // Warnings about services that are valid but probably not what the author meant. Each has a hint; none blocks an apply.
 
-import { oddCharacterIn } from '../../lib/odd-characters.ts';
 import type { Manifest, ManifestService } from '../command.ts';
 import type { ValuePath } from '../documents/yaml-value.ts';
 import { programsIn } from '../jobs/jobs.ts';
@@ -42,13 +41,8 @@ function mistakesOf({ spec }: ManifestService): readonly Found[] {
   const add = (at: ValuePath, message: string | undefined): void => {
     if (message !== undefined) found.push({ path: at, message });
   };
-  add(['path'], unresolved(path) ?? oddText(path));
-  add(['image'], oddText(spec.image ?? ''));
-  add(['build'], oddText(spec.build ?? ''));
-  add(
-    ['entry'],
-    entry === undefined ? undefined : (unresolved(entry) ?? oddText(entry) ?? entryMistake(entry)),
-  );
+  add(['path'], unresolved(path));
+  add(['entry'], entry === undefined ? undefined : (unresolved(entry) ?? entryMistake(entry)));
   const known = new Set([...Object.keys(env), ...(ports.length > 0 ? ['PORT'] : []), ...inherited]);
   // One word of a line that was written for a shell says it all.
   const mistakes = commandMistakes(
@@ -68,7 +62,7 @@ function mistakesOf({ spec }: ManifestService): readonly Found[] {
   }
   for (const [name, value] of Object.entries(env)) add(['env', name], envMistake(value, known));
   for (const [at, file] of files.entries()) {
-    add(['files', at, 'path'], unresolved(file.path) ?? oddText(file.path));
+    add(['files', at, 'path'], unresolved(file.path));
   }
   for (const field of ['memory', 'gpuMemory'] as const) {
     const bytes = resources[field] ?? 0;
@@ -148,8 +142,7 @@ function commandMistakes(
     if (message !== undefined) return [{ at, message }];
     if (at > 0 && scriptOption.test(words[at - 1] ?? '')) return [];
     const sign = shellSign(word, at === 0 && commandLength > 0, known);
-    const warning = sign === undefined ? oddText(word) : `${sign}${hintFor(word, words, isShell)}`;
-    return warning === undefined ? [] : [{ at, message: warning }];
+    return sign === undefined ? [] : [{ at, message: `${sign}${hintFor(word, words, isShell)}` }];
   });
   if (found.length > 0 || !isShell || words.length <= 3 || !/^[\w./-]+$/.test(script)) return found;
   const line = words.slice(2).join(' ');
@@ -194,8 +187,7 @@ function envMistake(value: string, known: ReadonlySet<string>): string | undefin
       return `${whole} stays as it is written: only \${settings.NAME} is filled in`;
     }
   }
-  const odd = oddCharacterIn(value.slice(0, 1)) ?? oddCharacterIn(value.slice(-1));
-  return odd === undefined || odd.isQuote ? undefined : `it begins or ends with ${odd.name}: remove it`;
+  return undefined;
 }
 
 function entryMistake(entry: string): string | undefined {
@@ -203,12 +195,4 @@ function entryMistake(entry: string): string | undefined {
   if (file !== undefined) return `it names one file, "${entry}": write entry: ${file}, and args for ${rest}`;
   const [, program] = /^(node|bun|deno|npm|npx|tsx) +\S/.exec(entry) ?? [];
   return program === undefined ? undefined : `it names one file, "${entry}": write it as command`;
-}
-
-/** Within a text of several words they are meant; at its ends, or in a name, hardly. */
-function oddText(text: string): string | undefined {
-  const odd = oddCharacterIn(text);
-  if (odd === undefined) return undefined;
-  const isInside = odd.index > 0 && oddCharacterIn(text.slice(-1)) === undefined;
-  return isInside && (odd.isQuote || text.includes(' ')) ? undefined : `it holds ${odd.name}: ${odd.remedy}`;
 }

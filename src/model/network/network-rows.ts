@@ -154,6 +154,18 @@ export const networkRowsSchema = z.custom<NetworkRows>(
   (value) => typeof value === 'object' && value !== null,
 );
 
+export const heldPortsSchema = z
+  .array(
+    z.strictObject({
+      port: portSchema.describe('Its number.'),
+      protocol: z.enum(['tcp', 'udp']).describe('Its protocol.'),
+      holder: z.string().max(limits.proxyProblemChars).describe('The other program.'),
+    }),
+  )
+  .max(limits.proxyProblemsMax);
+
+export type HeldPort = z.infer<typeof heldPortsSchema>[number];
+
 /** The address and problems of a node's proxy. */
 export const nodeProxySchema = z.strictObject({
   port: portSchema
@@ -170,12 +182,15 @@ export const nodeProxySchema = z.strictObject({
       https: z.int().min(0).max(65_535).describe('Port for HTTPS.'),
     })
     .optional()
-    .describe('Ports on which it serves routes. Absent below feature level 3.'),
+    .describe('Ports on which it serves routes.'),
   problems: z
     .array(z.string().max(limits.proxyProblemChars))
     .max(limits.proxyProblemsMax)
     .optional()
     .describe('What it cannot serve, and how to fix that. Absent: nothing.'),
+  held: heldPortsSchema
+    .optional()
+    .describe('The ports among these problems on which another program listens.'),
 });
 
 /** Absent fields: there is no proxy. */

@@ -82,7 +82,9 @@ export function stackFactsOf(
     proxyPorts: live.flatMap(({ status: { proxy } }) =>
       [proxy?.port ?? [], proxy?.dns === undefined ? [] : (portIn(proxy.dns) ?? 53)].flat(),
     ),
-    held: live.flatMap(heldPortsOf),
+    held: live.flatMap(({ metadata, status }) =>
+      (status.proxy?.held ?? []).map((one) => ({ ...one, node: metadata.name })),
+    ),
     networks: live.flatMap(({ metadata, status }) =>
       (status.engineNetworks ?? []).map((name) => ({ name, node: metadata.name })),
     ),
@@ -119,13 +121,3 @@ function portIn(address: string): number | undefined {
   const port = /:(\d+)\/?$/.exec(address)?.[1];
   return port === undefined ? undefined : Number(port);
 }
-
-/** Reads the sentences of src/proxy/ports.ts, which are part of released state. */
-export const heldPortsOf = ({ metadata, status }: Node): StackFacts['held'] =>
-  (status.proxy?.problems ?? []).flatMap((problem) => {
-    const [, protocol = '', port, holder = ''] =
-      / cannot listen on (TCP|UDP) port (\d+) on this machine: (.+) listens there\./.exec(problem) ?? [];
-    return port === undefined
-      ? []
-      : { port: Number(port), protocol: protocol.toLowerCase(), node: metadata.name, holder };
-  });

@@ -1,6 +1,7 @@
 // `status.fallback` of a service whose rollout has failed or is paused (src/server/control/services/fallback.ts).
 
 import { z } from 'zod';
+import { causeSchema } from '../metadata.ts';
 
 export const fallbackSchema = z
   .strictObject({
@@ -22,6 +23,7 @@ export const fallbackSchema = z
           .enum(['ReplicaFailed', 'DeadlineExceeded'])
           .describe('The reason of the condition Progressing.'),
         message: z.string().describe('How it failed, with its last log lines.'),
+        cause: causeSchema.optional().describe('What the message quotes.'),
       })
       .optional()
       .describe('The replica that failed the rollout. No further replica of its revision starts.'),

@@ -8,6 +8,9 @@ import type { RevisionRow } from '../records.ts';
 
 export const progressingType = 'Progressing';
 
+/** Why a rollout fails or is late. */
+export type Setback = Pick<Condition, 'message' | 'cause'>;
+
 export const conditionOf = ({ status }: Service, type: string): Condition | undefined =>
   status.conditions.find((one) => one.type === type);
 
@@ -39,14 +42,15 @@ export function suspendedBy(title: string): ConditionUpdate {
 /** The condition of a revision that reverts a failed one. It stays until a user changes the service. */
 export function revertOf(
   { reverts = 0, repeats = 0 }: RevisionRow,
-  { isComplete, why }: { readonly isComplete: boolean; readonly why: string },
+  { isComplete, why }: { readonly isComplete: boolean; readonly why: Setback },
 ): ConditionUpdate {
   const how = isComplete ? 'was reverted' : 'is being reverted';
   return {
     type: progressingType,
     status: 'False',
     reason: isComplete ? reverted : reverting,
-    message: `revision ${reverts} ${how} to revision ${repeats}: ${why}`,
+    message: `revision ${reverts} ${how} to revision ${repeats}: ${why.message}`,
+    ...(why.cause && { cause: why.cause }),
   };
 }
 

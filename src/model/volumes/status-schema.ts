@@ -485,6 +485,10 @@ export const liveStatusShape = {
     .optional()
     .describe('All nodes that are up have reported, and none has its data or a whole copy.'),
   warnings: z.array(z.string()).optional().describe('What puts its data at risk now.'),
+  isCatchingUp: z
+    .literal(true)
+    .optional()
+    .describe('All its warnings end by themselves, once its first copy or its mirror is complete.'),
 };
 
 export type Generation = z.infer<typeof generationSchema>;

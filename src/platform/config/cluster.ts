@@ -16,7 +16,7 @@ import {
   type Address,
 } from '../../lib/address.ts';
 import { messageOf, OrionError, type Issue } from '../../lib/errors.ts';
-import { decodeText, withLineFeeds } from '../../lib/text-encoding.ts';
+import { decodeText } from '../../lib/text-encoding.ts';
 import { TomlPlaces } from '../../model/documents/toml-places.ts';
 import { parseToml } from '../../model/documents/toml.ts';
 import { partsOf } from '../../model/documents/value-path.ts';
@@ -87,9 +87,7 @@ export function loadCluster(file: string, options: ClusterOptions = {}): Cluster
       cause: error,
     });
   }
-  const decoded = decodeText(bytes);
-  if (decoded.kind === 'unreadable') throw invalid(file, [{ path: '', message: decoded.why }]);
-  return parseCluster(withLineFeeds(decoded.text), file, options);
+  return parseCluster(decodeText(bytes, file), file, options);
 }
 
 /** Checks the text of a file; `fileName` is for messages only. Throws `CONFIG_INVALID` with every problem found. */

@@ -24,7 +24,7 @@ const keywordPattern =
 
 /** Parser directives end at the first other line, and Docker takes an unknown one for a comment. */
 const backtickDirective =
-  /^\uFEFF?(?:[ \t]*#[ \t]*(?:syntax|check)[ \t]*=.*\r?\n)*[ \t]*#[ \t]*escape[ \t]*=[ \t]*`/i;
+  /^(?:[ \t]*#[ \t]*(?:syntax|check)[ \t]*=.*\r?\n)*[ \t]*#[ \t]*escape[ \t]*=[ \t]*`/i;
 
 export const invalid = (place: string, problem: string): OrionError =>
   new OrionError('INVALID', `${place}: ${problem}`);

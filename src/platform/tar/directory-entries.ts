@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { linkFault } from './link-target.ts';
 import type { TarEntry } from './tar-header.ts';
-import { Turns } from './turns.ts';
+import { TimeSlices } from './time-slices.ts';
 
 /** Decides whether an entry of one directory is packed. */
 export type Selection = (name: string, isDirectory: boolean) => boolean;
@@ -38,11 +38,11 @@ export async function entriesOf(directory: string, options: ListOptions): Promis
   const { entriesMax, remedy } = options;
   const entries: DirectoryEntry[] = [];
   const faults: string[] = [];
-  const turns = new Turns();
+  const slices = new TimeSlices();
   for (const found of walk(directory, options)) {
     if (typeof found === 'string') faults.push(found);
     else entries.push(found);
-    if (turns.isOver) await turns.next();
+    if (slices.isOver) await slices.next();
     if (entries.length <= entriesMax) continue;
     throw new OrionError(
       'TOO_LARGE',

@@ -4,7 +4,7 @@ import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { type DirectoryEntry, versionOf } from './directory-entries.ts';
 import { blockBytes, encodeHeader, paddedBytes } from './tar-header.ts';
-import { Turns } from './turns.ts';
+import { TimeSlices } from './time-slices.ts';
 
 /** The chunk size, large enough for efficient hashing and sending. */
 const partBytes = 256 * 1024;
@@ -14,13 +14,13 @@ export async function* archiveOf(
   entries: readonly DirectoryEntry[],
   { offset, remedy = 'Try again.' }: { readonly offset: number; readonly remedy?: string | undefined },
 ): AsyncGenerator<Uint8Array, void, undefined> {
-  const turns = new Turns();
+  const slices = new TimeSlices();
   let held: Uint8Array[] = [];
   let heldBytes = 0;
   for (const part of partsFrom(entries, offset, remedy)) {
     held.push(part);
     heldBytes += part.length;
-    if (turns.isOver) await turns.next();
+    if (slices.isOver) await slices.next();
     if (heldBytes < partBytes) continue;
     yield Buffer.concat(held);
     held = [];

@@ -18,7 +18,7 @@ import { join } from 'node:path';
 import { isErrno } from '../../lib/errors.ts';
 import { type ArchiveLimits, EntryFilter } from './entry-filter.ts';
 import { type ReadEntry, refused } from './next-entry.ts';
-import { Turns } from './turns.ts';
+import { TimeSlices } from './time-slices.ts';
 
 export interface Unpacked {
   /** Of the tar file. */
@@ -32,7 +32,7 @@ export class Unpacking {
   /** Paths verified to be real directories. */
   readonly #directories = new Set<string>(['']);
   readonly #links = new Map<string, string>();
-  readonly #turns = new Turns();
+  readonly #slices = new TimeSlices();
 
   constructor(directory: string, limits: ArchiveLimits) {
     this.#directory = directory;
@@ -47,7 +47,7 @@ export class Unpacking {
       else if (kind === 'link') this.#links.set(path, target);
       else if (kind === 'hardLink') this.#linkHard(path, target);
       else await this.#writeFile(entry, filter.content(entry));
-      if (this.#turns.isOver) await this.#turns.next();
+      if (this.#slices.isOver) await this.#slices.next();
     }
     for (const [path, target] of this.#links) this.#link(path, target);
     return { bytes: filter.bytesRead, entries: filter.count };
@@ -60,7 +60,7 @@ export class Unpacking {
     try {
       for await (const part of content) {
         for (let at = 0; at < part.length;) at += writeSync(descriptor, part, at);
-        if (this.#turns.isOver) await this.#turns.next();
+        if (this.#slices.isOver) await this.#slices.next();
       }
     } finally {
       closeSync(descriptor);

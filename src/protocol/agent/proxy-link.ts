@@ -17,6 +17,7 @@
 import { z } from 'zod';
 import { usageReportSchema } from '../../features/llm/schema.ts';
 import { nameSchema } from '../../model/name-schema.ts';
+import { heldPortsSchema } from '../../model/network/network-rows.ts';
 import { networkRowsSchema } from '../../model/network/network-rows.ts';
 import { deliveredSecretSchema, setVersionSchema } from './assigned-schema.ts';
 import { otelSelectionSchema, requestBatchSchema } from './otel.ts';
@@ -108,6 +109,7 @@ export const fromProxySchema = z.discriminatedUnion('type', [
     routePorts: z.strictObject({ http: z.int(), https: z.int() }).optional(),
     /** What it cannot serve, and why: one sentence for each. */
     problems: z.array(z.string()),
+    held: heldPortsSchema.optional(),
     /** The ids of replicas that are not ready, but have open requests. */
     busy: z.array(z.string()).optional(),
     /** Proxies of release 0.2.0 send neither. */

@@ -5,6 +5,7 @@
 import type { FastifyInstance, RawRequestDefaultExpression, FastifyRequest } from 'fastify';
 import { type Issue, OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
+import { tryDecodeText } from '../../lib/text-encoding.ts';
 import { type DocumentFormat, parseDocument } from '../../model/documents/document.ts';
 import type { Preconditions } from '../../model/preconditions.ts';
 
@@ -122,15 +123,10 @@ export function leftMs(body: BodyText | undefined | null): number {
   return limits.requestMs - (nowMs - (body?.atMs ?? nowMs));
 }
 
-const utf8 = new TextDecoder('utf-8', { fatal: true });
-
-/** A body that has just arrived; undefined if it is not UTF-8. */
+/** A body that has just arrived; undefined if it is not text. */
 function bodyOf(bytes: Uint8Array, format: DocumentFormat): BodyText | undefined {
-  try {
-    return { text: utf8.decode(bytes), format, atMs: performance.now() };
-  } catch {
-    return undefined;
-  }
+  const text = tryDecodeText(bytes);
+  return text === undefined ? undefined : { text, format, atMs: performance.now() };
 }
 
 /**

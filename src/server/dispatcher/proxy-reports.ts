@@ -7,6 +7,7 @@ import { messageOf } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
 import type { NodeProxy } from '../../model/network/network-rows.ts';
 import type { ControlPlane } from '../peer/control-plane.ts';
+import { same } from '../state/same.ts';
 import { dispatcherLimits } from './limits.ts';
 
 export interface ReportingHost {
@@ -28,8 +29,9 @@ export class ProxyReports {
   }
 
   onReport(node: string, proxy: NodeProxy, engineNetworks?: readonly string[]): void {
+    const { held: _held, ...ofLevel5 } = proxy;
     this.#engineNetworks = engineNetworks;
-    this.#waiting = proxy;
+    this.#waiting = this.#host.controlPlane.view.level >= 6 ? proxy : ofLevel5;
     if (!this.#isPaused) void this.#report(node);
   }
 
@@ -40,8 +42,7 @@ export class ProxyReports {
     if (proxy === undefined || this.#session.isClosed) return;
     const { status } = controlPlane.view.nodes.get(node) ?? {};
     const engineNetworks = this.#engineNetworks;
-    if (isSame(status?.proxy ?? {}, proxy) && String(status?.engineNetworks) === String(engineNetworks))
-      return; // P1
+    if (same(status?.proxy ?? {}, proxy) && String(status?.engineNetworks) === String(engineNetworks)) return; // P1
     this.#isPaused = true; // P2
     const { term } = this.#session;
     try {
@@ -62,10 +63,3 @@ export class ProxyReports {
     });
   }
 }
-
-const isSame = (a: NodeProxy, b: NodeProxy): boolean =>
-  a.port === b.port &&
-  a.dns === b.dns &&
-  a.routePorts?.http === b.routePorts?.http &&
-  a.routePorts?.https === b.routePorts?.https &&
-  String(a.problems ?? []) === String(b.problems ?? []);

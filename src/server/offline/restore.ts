@@ -13,7 +13,7 @@ import { dirname, resolve } from 'node:path';
 import { makeGenesis } from '../../../raft/genesis.ts';
 import { asPeerId, type Member } from '../../../raft/types.ts';
 import { assert } from '../../lib/assert.ts';
-import { messageOf, OrionError } from '../../lib/errors.ts';
+import { isOrionError, messageOf, OrionError } from '../../lib/errors.ts';
 import { hash128 } from '../../lib/hash.ts';
 import { decodeText } from '../../lib/text-encoding.ts';
 import { type AppMember, appNameOf } from '../../model/apps.ts';
@@ -222,11 +222,11 @@ function readKey(file: string | undefined): string {
     throw new OrionError('USAGE', message);
   }
   try {
-    const decoded = decodeText(readFileSync(file));
-    if (decoded.kind === 'unreadable') throw new Error(decoded.why);
-    return decoded.text;
+    return decodeText(readFileSync(file), file);
   } catch (error) {
-    throw new OrionError('USAGE', `${file} cannot be read: ${messageOf(error)}`);
+    throw isOrionError(error)
+      ? error
+      : new OrionError('USAGE', `${file} cannot be read: ${messageOf(error)}`);
   }
 }
 

@@ -15,11 +15,12 @@ export function withConditions(
   // Share the unchanged array between versions of an object: the change window keeps thousands of them.
   if (updates.every((update) => conditions.some((one) => matches(one, update)))) return conditions;
   const byType = new Map(conditions.map((condition) => [condition.type, condition]));
-  for (const { type, status, reason, message } of updates) {
+  for (const { type, status, reason, message, cause } of updates) {
     const before = byType.get(type);
     const lastTransitionTime = before?.status === status ? before.lastTransitionTime : time;
-    // Avoid a spread with an extra key, for which V8 would create a hidden class per condition.
-    byType.set(type, { type, status, reason, message, lastTransitionTime });
+    // Most have no cause, and avoid the spread, for which V8 would create a hidden class per condition.
+    const condition = { type, status, reason, message, lastTransitionTime };
+    byType.set(type, cause === undefined ? condition : { ...condition, cause });
   }
   return [...byType.values()].sort((a, b) => byCodeUnits(a.type, b.type));
 }

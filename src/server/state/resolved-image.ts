@@ -11,18 +11,20 @@ import { same } from './same.ts';
  */
 export function withResolvedImage(row: RevisionRow, revisions: readonly RevisionRow[]): RevisionRow {
   if ((row.image ?? row.pushed) !== undefined) return row;
-  const known = revisions.filter(({ image, spec }) => image !== undefined || spec.image !== row.spec.image);
-  const before = known.findLast(({ revision }) => revision < row.revision);
-  const next = known.find(({ revision }) => revision > row.revision);
-  const later = revisions.filter(
-    ({ revision }) => revision > row.revision && revision <= (next?.revision ?? 0),
+  const overtaker = revisions.find((one) => one.revision > row.revision && settlesTag(one, row));
+  const predecessor = revisions.findLast((one) => one.revision < row.revision && settlesTag(one, row));
+  const steps = revisions.filter(
+    ({ revision }) => revision > row.revision && revision <= (overtaker?.revision ?? 0),
   );
-  const isReplaced =
-    row.result !== 'complete' && later.some((one, at) => changesOnlyImage(one, later[at - 1] ?? row));
-  const { image } =
-    (isReplaced ? [before, next] : [next]).find((one) => one?.spec.image === row.spec.image) ?? row;
-  return image === undefined ? row : { ...row, image };
+  const wasPulled = steps.some((one, at) => changesOnlyImage(one, steps[at - 1] ?? row));
+  const hasSameTag = (one: RevisionRow | undefined): boolean => one?.spec.image === row.spec.image;
+  const source = wasPulled && row.result !== 'complete' && hasSameTag(predecessor) ? predecessor : overtaker;
+  return hasSameTag(source) && source?.image !== undefined ? { ...row, image: source.image } : row;
 }
+
+/** Whether `one` has resolved the tag of `row`, or ends the run of revisions with that tag. */
+const settlesTag = (one: RevisionRow, row: RevisionRow): boolean =>
+  one.image !== undefined || one.spec.image !== row.spec.image;
 
 const changesOnlyImage = (row: RevisionRow, previous: RevisionRow): boolean =>
   (row.repeats ?? row.changedValues) === undefined && same(workloadOf(row.spec), workloadOf(previous.spec));

@@ -8,10 +8,6 @@ import { stateIn } from '../model/service-state.ts';
 import { objectOf, type World } from '../model/world.ts';
 import { missingTarget } from './route-state.ts';
 
-/** The warnings of a volume while its first copy or its mirror is being made. The last is the wording of 0.4.0. */
-const catchingUp =
-  /(?:has no whole copy yet|is still catching up|to `sync` has ended|until its files are converted)$/;
-
 export function isExpected({ ref, tone }: { readonly ref: Ref; readonly tone: Tone }, world: World): boolean {
   if (tone === 'bad') return false;
   const object = objectOf(world, ref);
@@ -23,7 +19,7 @@ export function isExpected({ ref, tone }: { readonly ref: Ref; readonly tone: To
     case 'Certificate':
       return object.status.conditions.findLast(({ status }) => status === 'False')?.reason === 'Pending';
     case 'Volume':
-      return object.status.warnings?.every((one) => catchingUp.test(one)) === true;
+      return object.status.isCatchingUp === true;
     default:
       return false;
   }

@@ -1,6 +1,8 @@
-// Splits the failure messages of agents and controllers into their parts, so that views can lead with the useful one.
+// Splits what agents report of a failure into its parts, so that views can lead with the useful one.
 
+import type { Condition } from '../../model/metadata.ts';
 import type { Assignment } from '../../model/objects.ts';
+import { restartCauseIn } from '../../model/services/crashes.ts';
 import { isErrorLine, notePrefix } from '../../model/services/output.ts';
 import {
   isReplicaReason,
@@ -8,7 +10,6 @@ import {
   messageOfReplica,
   networkFaultPrefix,
   type ReplicaReason,
-  restartedPrefix,
   warningPrefix,
 } from '../../model/services/replica.ts';
 import { withoutEscapes } from '../text.ts';
@@ -30,15 +31,12 @@ export function parseFailure(reason: string | undefined, message: string): Failu
   };
 }
 
-/** The failure in a message such as `replica 0 failed on pi-1: OOM: it needed…`, or else the whole message. */
-export function quotedFailure(message: string): Failure {
-  const [, reason, rest = ''] = /^[^\n]*? ([A-Z_]{3,}): (.*)$/s.exec(message) ?? [];
-  return parseFailure(reason, isReplicaReason(reason) ? rest : message);
-}
+/** The failure that a condition quotes, or else its whole message. */
+export const quotedFailure = ({ cause, message }: Condition): Failure =>
+  parseFailure(cause?.reason, cause?.message ?? message);
 
 /** It failed repeatedly, and its current process has not run for long enough to count as recovered. */
-export const isRestarted = ({ status }: Assignment): boolean =>
-  status.message?.startsWith(restartedPrefix) === true;
+export const isRestarted = ({ status }: Assignment): boolean => restartCauseIn(status.message) !== undefined;
 
 /** The text is empty if the replica reports nothing but warnings. */
 export function failureOf(replica: Assignment): Failure {
@@ -47,7 +45,8 @@ export function failureOf(replica: Assignment): Failure {
     .split('\n')
     .filter((line) => state !== 'running' || !line.startsWith(warningPrefix))
     .join('\n');
-  return isRestarted(replica) ? quotedFailure(message) : parseFailure(reason, message);
+  const cause = restartCauseIn(message) ?? { reason, message };
+  return parseFailure(cause.reason, cause.message);
 }
 
 /** The program ended by itself, so only its output can explain why. */

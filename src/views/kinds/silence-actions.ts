@@ -2,20 +2,18 @@
 
 import { alertLimits } from '../../features/alerts/limits.ts';
 import type { Alert, Silence } from '../../features/alerts/schema.ts';
+import { durationMs } from '../../lib/duration.ts';
 import { type Outcome, say } from '../model/outcome.ts';
 import { ask, line, send, write } from '../model/questions.ts';
 import { plural } from '../model/wording.ts';
 import type { World } from '../model/world.ts';
 import type { KindAction } from './kind-view.ts';
 
-const unitSeconds: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3_600, d: 86_400 };
-
 export const silenceDurationHint = `a duration such as 30m, 2h or 7d, up to ${alertLimits.silenceSecondsMax / 86_400}d`;
 
 /** Undefined unless `text` fits `silenceDurationHint`. */
 export function silenceSeconds(text: string): number | undefined {
-  const [, digits, unit = ''] = /^(\d+)([smhd])$/.exec(text.trim()) ?? [];
-  const seconds = Number(digits) * (unitSeconds[unit] ?? 0);
+  const seconds = Math.floor((durationMs(text.trim()) ?? 0) / 1_000);
   return seconds > 0 && seconds <= alertLimits.silenceSecondsMax ? seconds : undefined;
 }
 

@@ -111,12 +111,11 @@ function wordOf(failure: Failure): State {
 
 function rolloutTrouble(service: Service, replicas: readonly Assignment[]): ServiceState | undefined {
   const placed = conditionOf(service, 'Placed');
-  if (placed?.status === 'False')
-    return state('unplaced', quotedFailure(placed.message).text.replace(/^replica \d+ fits no node: /, ''));
+  if (placed?.status === 'False') return state('unplaced', quotedFailure(placed).text);
   const progress = conditionOf(service, progressingType);
   if (progress?.status !== 'False') return undefined;
   if (progress.reason === dependencyFailed) return state('blocked', progress.message);
-  const failure = quotedFailure(progress.message);
+  const failure = quotedFailure(progress);
   if (!isRevert(progress)) {
     const replica = replicas.find((one) => isLive(one) && !isReady(one));
     return { ...failing(wordOf(failure), failure), replica };

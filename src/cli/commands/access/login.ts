@@ -72,7 +72,7 @@ export class LoginCommand extends MachineCommand {
 
 /** Typed input is not echoed. */
 async function tokenFrom({ stdin, stderr }: Pick<Context, 'stdin' | 'stderr'>): Promise<string> {
-  const token = isTerminal(stdin) ? await askedFor(stdin, stderr) : (await textOfInput(stdin)).text;
+  const token = isTerminal(stdin) ? await askedFor(stdin, stderr) : await textOfInput(stdin);
   if (token.trim() !== '') return token.trim();
   throw new OrionError(
     'USAGE',

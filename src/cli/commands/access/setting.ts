@@ -4,7 +4,7 @@ import { Option } from 'clipanion';
 import { OrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
 import { checkIsolationSetting, isolationSetting } from '../../../model/network/segments.ts';
-import { type InputText, textOfFile, textOfInput } from '../../../project/input-text.ts';
+import { textOfFile, textOfInput } from '../../../project/input-text.ts';
 import { escaped } from '../../../views/text.ts';
 import { isTerminal } from '../../is-terminal.ts';
 import { reviewIsolation } from '../../isolation.ts';
@@ -53,19 +53,8 @@ export class SettingSetCommand extends OutputCommand {
       throw new OrionError('USAGE', 'give DATA, or -f FILE (- for standard input)');
     }
     if (data !== undefined) return withinLimit(data);
-    if (file === '-') return withinLimit(oneLine(this.#unmarked(await textOfInput(this.context.stdin))));
-    return withinLimit(this.#unmarked(textOfFile(file ?? '')));
-  }
-
-  /**
-   * Drops the byte-order mark: it is not part of the text, and would confuse programs that read the setting.
-   */
-  #unmarked({ text, mark }: InputText): string {
-    if (mark !== undefined) {
-      const how = mark === 'UTF-8' ? 'without its byte-order mark' : `as UTF-8: the file is in ${mark}`;
-      this.say(`setting ${this.name} is stored ${how}`);
-    }
-    return text;
+    if (file === '-') return withinLimit(oneLine(await textOfInput(this.context.stdin)));
+    return withinLimit(textOfFile(file ?? ''));
   }
 }
 

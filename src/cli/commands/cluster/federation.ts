@@ -68,7 +68,7 @@ export class FederationJoinCommand extends FederationCommand {
     const { allow } = this;
     if (allow !== 'readonly' && allow !== 'developer')
       throw new OrionError('USAGE', `--allow is readonly or developer, not "${allow}"`);
-    const token = this.token === '-' ? (await textOfInput(this.context.stdin)).text : this.token;
+    const token = this.token === '-' ? await textOfInput(this.context.stdin) : this.token;
     await this.client().joinHub(token.trim(), allow);
     const hub = await this.#connected();
     const name = objectName('Hub', hub.metadata.name);

@@ -12,7 +12,7 @@ import { type AppMembers, appNameOf, volumesOfApp } from '../../../model/apps.ts
 import type { Service, Volume } from '../../../model/objects.ts';
 import { hasOneReplica } from '../../../model/services/image-volumes.ts';
 import { isReserving } from '../../../model/services/replica.ts';
-import { lineOf } from '../../../project/import/command-line.ts';
+import { lineOf } from '../../../project/other-tools/command-line.ts';
 import { printable } from '../../../views/text.ts';
 import { appNameIn, readApp } from '../../apps.ts';
 import { readContexts } from '../../connection/context-file.ts';

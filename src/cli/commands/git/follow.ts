@@ -7,7 +7,7 @@ import { posix, resolve } from 'node:path';
 import type { OrionClient } from '../../../client/index.ts';
 import { gitLimits } from '../../../features/git/limits.ts';
 import type { Repository, RepositoryBody } from '../../../features/git/schema.ts';
-import { parseDuration, parseLifetime } from '../../../lib/duration.ts';
+import { parseLifetime } from '../../../lib/duration.ts';
 import { isOrionError, messageOf, OrionError } from '../../../lib/errors.ts';
 import { parseVariables } from '../../arguments.ts';
 import { confirm } from '../../confirm.ts';
@@ -174,7 +174,7 @@ function parseSource(source: string): Pick<RepositoryBody, 'url' | 'branch'> {
 }
 
 const secondsOf = (text: string, flag: string): number =>
-  /[dy]$/.test(text) ? parseLifetime(text, flag) : Math.floor(parseDuration(text, flag) / 1_000);
+  parseLifetime(/^\d+$/.test(text) ? `${text}s` : text, flag);
 
 async function textOf(file: string | undefined): Promise<string | undefined> {
   try {

@@ -54,7 +54,7 @@ export class QueuePushCommand extends QueueCommand {
     if (text !== undefined && file === undefined) return text;
     if (text !== undefined || file === undefined)
       throw new OrionError('USAGE', 'give either TEXT or -f FILE');
-    return (file === '-' ? await textOfInput(this.context.stdin) : textOfFile(file)).text;
+    return file === '-' ? textOfInput(this.context.stdin) : textOfFile(file);
   }
 
   async #pushLines(text: string, options: Omit<PushBody, 'data'>): Promise<readonly string[]> {

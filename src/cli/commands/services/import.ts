@@ -3,8 +3,8 @@
 import { Option } from 'clipanion';
 import { findingsOf, summaryOf, textOfDraft } from '../../../importing/draft.ts';
 import { OrionError } from '../../../lib/errors.ts';
-import { importCompose } from '../../../project/import/compose/compose.ts';
-import { draftOfFile } from '../../../project/import/importing.ts';
+import { importCompose } from '../../../project/other-tools/compose/compose.ts';
+import { draftOfFile } from '../../../project/other-tools/convert-file.ts';
 import { printable } from '../../../views/text.ts';
 import { OrionCommand } from '../../orion-command.ts';
 

@@ -14,8 +14,8 @@ import { templateHostProblem, templates } from '../../../model/templates/templat
 import { detectedIn, programAt } from '../../../project/detect/paths.ts';
 import { processFileAt } from '../../../project/detect/process-files.ts';
 import { isContainer, type Program } from '../../../project/detect/program.ts';
-import { composeFileIn } from '../../../project/import/compose/file-names.ts';
-import { draftOfFile } from '../../../project/import/importing.ts';
+import { composeFileIn } from '../../../project/other-tools/compose/file-names.ts';
+import { draftOfFile } from '../../../project/other-tools/convert-file.ts';
 import { isSent } from '../../../project/sent-files.ts';
 import { printable } from '../../../views/text.ts';
 import { ClientCommand } from '../../orion-command.ts';

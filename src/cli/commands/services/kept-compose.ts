@@ -7,7 +7,8 @@ import { type KeptProject, projectOfSetting, settingOfProject } from '../../../i
 import { OrionError } from '../../../lib/errors.ts';
 import type { Manifest } from '../../../model/command.ts';
 import { pastedFormName } from '../../../model/pasted-form.ts';
-import { localDisk } from '../../../project/import/compose/local-disk.ts';
+import { localDisk } from '../../../project/other-tools/compose/local-disk.ts';
+import { hiddenText } from '../../../protocol/api/hidden.ts';
 import { findObject } from '../inspect/observe.ts';
 
 interface Start {
@@ -56,7 +57,7 @@ export async function keepProject(
 /** Throws FORBIDDEN for a user who may not change the app. */
 export async function readProject(client: OrionClient, app: string): Promise<KeptProject | undefined> {
   const setting = await findObject(client, 'settings', pastedFormName(app));
-  if (setting?.spec.data === '(hidden)')
+  if (setting?.spec.data === hiddenText)
     throw new OrionError(
       'FORBIDDEN',
       `The Compose file of app/${app} needs the role that may change the app: developer, or admin if it is privileged.`,

@@ -7,7 +7,6 @@
 
 import { OrionError } from '../../../lib/errors.ts';
 import { createSha256 } from '../../../lib/hash.ts';
-import { decodeText } from '../../../lib/text-encoding.ts';
 
 const labels = ['Recovery key', 'Cluster', 'Peer', 'Target', 'Repository', 'Password', 'Credential'] as const;
 
@@ -38,16 +37,6 @@ export function checkedLine(label: Label, value: string): string {
 function checkOf(label: Label, written: string): string {
   const digest = createSha256().update(`${label}:${written}`).digest();
   return Array.from(digest.subarray(0, 3), (byte) => alphabet[byte % alphabet.length]).join('');
-}
-
-/** In any encoding that extends ASCII, and in UTF-16 or UTF-32 (F2). */
-export function textOfSheet(bytes: Buffer): string {
-  const decoded = decodeText(bytes);
-  if (decoded.kind === 'text') return decoded.text;
-  return bytes
-    .toString('latin1')
-    .replaceAll('\0', '')
-    .replace(/^(ÿþ|þÿ)/, '');
 }
 
 /** `file` is for errors, which never quote a value. Throws USAGE. */

@@ -25,7 +25,7 @@ export class RecoverySheetCommand extends ClientCommand {
 
   protected override async run(): Promise<void> {
     const client = this.client();
-    const recoveryKey = this.key && textOfFile(this.key).text.trim().replaceAll(/\s+/g, ' ');
+    const recoveryKey = this.key && textOfFile(this.key).trim().replaceAll(/\s+/g, ' ');
     const [{ peers }, holdings] = await Promise.all([client.cluster(), holdingsOf(client)]);
     const content = await client.recoverySheet();
     const sheet: Sheet = {

@@ -4,9 +4,10 @@ import { readFileSync, statSync } from 'node:fs';
 import { parseCredentials } from '../../../../agent/volume-backups/credentials.ts';
 import { messageOf, OrionError } from '../../../lib/errors.ts';
 import { MiB } from '../../../lib/limits.ts';
+import { decodeText } from '../../../lib/text-encoding.ts';
 import { parseRecoveryKey } from '../../../platform/pki/recovery-key.ts';
 import { stateRepository } from '../../../platform/pki/sealed-backup.ts';
-import { checkedLine, type Field, fieldLine, lineError, readFields, textOfSheet } from './fields.ts';
+import { checkedLine, type Field, fieldLine, lineError, readFields } from './fields.ts';
 
 export interface SheetTarget {
   readonly name: string;
@@ -101,16 +102,17 @@ const wrapped = (text: string, first = ''): string =>
 
 /** Undefined if `file` is something else, such as a backup. Throws USAGE. */
 export function readSheet(file: string): Sheet | undefined {
-  let text: string;
+  let bytes: Buffer;
   try {
     const found = statSync(file);
     if (!found.isFile() || found.size > sheetBytesMax) return undefined;
-    text = textOfSheet(readFileSync(file));
+    bytes = readFileSync(file);
   } catch (error) {
     throw new OrionError('USAGE', `${file} cannot be read: ${messageOf(error)}`);
   }
-  const isSheet = !text.startsWith('ORIONBAK') && /recovery sheet|^\s*(repository|target)\s*:/im.test(text);
-  return isSheet ? parseSheet(text, file) : undefined;
+  if (bytes.indexOf('ORIONBAK') === 0) return undefined;
+  const text = decodeText(bytes, file);
+  return /recovery sheet|^\s*(repository|target)\s*:/im.test(text) ? parseSheet(text, file) : undefined;
 }
 
 /** Throws USAGE. */

@@ -1,12 +1,12 @@
 // Derives the state of a followed repository's deployments from its rows. The leader plans with it, and apply checks it again.
 
 import { hash128 } from '../../../lib/hash.ts';
-import { withoutOddCharacters } from '../../../lib/odd-characters.ts';
 import type { Service } from '../../../model/objects.ts';
 import { rolloutOf } from '../../../model/services/rollout.ts';
 import { hasSameRevision } from '../../../server/state/apply/revision.ts';
 import type { View } from '../../../server/state/view.ts';
 import { gitLimits } from '../limits.ts';
+import { plainText } from '../plain-text.ts';
 import type { Deployment, Repository } from '../schema.ts';
 
 type Rows = Pick<View, 'assignmentsOfService' | 'revisionsOf'>;
@@ -26,8 +26,7 @@ export const consentId = (losses: readonly string[]): string => hash128(JSON.str
 export const reportsStatuses = ({ spec }: Repository): boolean =>
   spec.credentials !== undefined && spec.forge !== 'none';
 
-export const boundedMessage = (text: string): string =>
-  withoutOddCharacters(text.slice(0, gitLimits.messageCharsMax));
+export const boundedMessage = (text: string): string => plainText(text.slice(0, gitLimits.messageCharsMax));
 
 /** Undefined until one rollout has failed, or all are complete. */
 export function resultOf(

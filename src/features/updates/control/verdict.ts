@@ -15,7 +15,7 @@ import { rolloutRules } from '../../../model/services/rollout-policy.ts';
 import { hasFailed } from '../../../model/services/rollout.ts';
 import { activeUpdate } from '../../../model/services/updates.ts';
 import { awaited } from '../../../server/control/services/dependencies.ts';
-import { failureText } from '../../../server/control/services/service-conditions.ts';
+import { setbackOf } from '../../../server/control/services/setbacks.ts';
 import { currentOf, isSettled, isStuck, slotsOf } from '../../../server/control/services/slots.ts';
 import type { View } from '../../../server/state/view.ts';
 import { updateLimits } from '../limits.ts';
@@ -50,7 +50,7 @@ export function startupVerdict(
   const failure =
     failed === undefined
       ? pending.map((one) => startTimeout(view, one, lastedMs)).find((one) => one !== undefined)
-      : `${failed.spec.service}: ${failureText(failed)}`;
+      : `${failed.spec.service}: ${setbackOf(failed, view).message}`;
   return failure === undefined ? 'starts' : { failure };
 }
 

@@ -33,7 +33,13 @@ import { chooseAutomatically, failureTimeMs } from './failover.ts';
 import { diskFailedMs, faultHint, faultText, isHeldBack } from './faults.ts';
 import { groupIn } from './groups.ts';
 import { mirrorAsSource } from './mirror-facts.ts';
-import { losesNothing, mirrorGapOf, mirrorWarnings, usedPercentOf } from './mirror-status.ts';
+import {
+  losesNothing,
+  mirrorGapOf,
+  mirrorWarnings,
+  usedPercentOf,
+  type VolumeWarning,
+} from './mirror-status.ts';
 import { copyIn, directoryIn } from './states.ts';
 import { awaitedNode, unknownLaterData, survivorsOf, unreportedNodes } from './survivors.ts';
 
@@ -85,7 +91,10 @@ export function withLiveStatus(volume: Volume, facts: VolumeFacts): Volume {
       ...(outage !== undefined && { outage, failover: shownPlan(volume, group, facts) }),
       ...(isHeldBack(volume, facts) && { heldBack: true }),
       ...(outage !== undefined && hasNoDataLeft(volume, facts) && { lost: true }),
-      ...(warnings.length > 0 && { warnings }),
+      ...(warnings.length > 0 && {
+        warnings: warnings.map((one) => (typeof one === 'string' ? one : one.passing)),
+      }),
+      ...(warnings.length > 0 && warnings.every((one) => typeof one !== 'string') && { isCatchingUp: true }),
     },
   };
 }
@@ -106,7 +115,7 @@ export function copiesOf(volume: Volume, facts: VolumeFacts): Copies {
   );
 }
 
-function warningsOf(volume: Volume, copies: Copies, facts: VolumeFacts): readonly string[] {
+function warningsOf(volume: Volume, copies: Copies, facts: VolumeFacts): readonly VolumeWarning[] {
   const group = groupIn(facts.view, volume);
   const outage = outageOf(volume, group, facts);
   if (outage !== undefined)
@@ -221,7 +230,7 @@ function copyWarnings(
   group: VolumeGroup,
   copies: Copies,
   facts: VolumeFacts,
-): readonly string[] {
+): readonly VolumeWarning[] {
   const { view, states } = facts;
   const { copies: wanted } = policyOf(volume.spec);
   const holders = holdersOf(group);
@@ -230,7 +239,7 @@ function copyWarnings(
       ? noHolderWarning
       : `only ${holders.length} of its ${wanted} copies have a node: ${holderHint}`;
   const overdueSeconds = overdueSecondsOf(volume, facts);
-  const late = holders.flatMap((node) => {
+  const late = holders.flatMap((node): VolumeWarning | [] => {
     if (isDown(node, view)) return `its holder ${node} is down`;
     if (placeProblem(view.nodes.get(node)) !== undefined)
       return `its holder ${node} has no working disk: see \`orion describe node ${node}\``;
@@ -238,7 +247,9 @@ function copyWarnings(
     if (obstacle !== undefined) return obstacle;
     const time = copies.find((one) => one.node === node)?.time;
     if (time === undefined)
-      return states.current.has(node) && copies.length === 0 ? `${node} has no whole copy yet` : [];
+      return states.current.has(node) && copies.length === 0
+        ? { passing: `${node} has no whole copy yet` }
+        : [];
     const age = secondsSince(time, states.wallMs());
     return age > overdueSeconds ? `the copy on ${node} is ${secondsText(age)} old` : [];
   });

@@ -31,6 +31,8 @@ export function losesNothing(group: VolumeGroup, facts: VolumeFacts): boolean {
 interface MirrorGap {
   /** Follows the name of the volume. */
   readonly text: string;
+  /** The mirror is being made, and nothing is in its way. */
+  readonly isClosing?: boolean;
   /** Absent if the gap closes by itself. */
   readonly hint?: string | undefined;
 }
@@ -50,14 +52,19 @@ export function mirrorGapOf(volume: Volume, facts: VolumeFacts): MirrorGap | und
     const row = view.nodes.get(owner);
     const obstacle = row && obstacleToSync(row);
     if (obstacle === undefined)
-      return { text: 'is not synchronous until the switch to `sync` has ended', hint };
+      return {
+        text: 'is not synchronous until the switch to `sync` has ended',
+        hint,
+        isClosing: hint === undefined,
+      };
     return {
       text: 'is not synchronous',
       hint: `${obstacle}; or run \`orion volume move ${metadata.name} NODE\``,
     };
   }
   if (mirror.node === undefined) return { text: 'has no mirror', hint: hint ?? nodeHint(volume, facts) };
-  if (mirror.state === 'syncing') return { text: `has a mirror on ${mirror.node} that is still catching up` };
+  if (mirror.state === 'syncing')
+    return { text: `has a mirror on ${mirror.node} that is still catching up`, isClosing: true };
   const isUp = view.nodes.get(mirror.node)?.status.state === 'ready';
   return {
     text: `is not connected to its mirror on ${mirror.node}`,
@@ -115,7 +122,10 @@ function weaknessesOf(volume: Volume, facts: VolumeFacts): readonly string[] {
 const weakerPromise =
   'after a power cut of both nodes, its mirror may lack the last synced writes, so it waits for its own node';
 
-export function mirrorWarnings(volume: Volume, facts: VolumeFacts): readonly string[] {
+/** A `passing` one ends by itself. */
+export type VolumeWarning = string | { readonly passing: string };
+
+export function mirrorWarnings(volume: Volume, facts: VolumeFacts): readonly VolumeWarning[] {
   const { sync, size = Infinity } = volume.spec;
   if (sync !== true) return [];
   const gap = mirrorGapOf(volume, facts);
@@ -123,7 +133,9 @@ export function mirrorWarnings(volume: Volume, facts: VolumeFacts): readonly str
   const { capacityBytes = 0 } = deviceReportOn(volume.status.node, volume, facts) ?? {};
   const isLarger = volume.status.device !== undefined && capacityBytes >= size + 2 * MiB; // An image is rounded up.
   return [
-    ...(gap === undefined ? [] : [`it ${gapText(gap)}`]),
+    ...(gap === undefined
+      ? []
+      : [gap.isClosing === true ? { passing: `it ${gap.text}` } : `it ${gapText(gap)}`]),
     ...weaknessesOf(volume, facts)
       .slice(0, 1)
       .map((weakness) => `${weakerPromise}: ${weakness}`),

@@ -1,12 +1,10 @@
 // Reads the YAML documents of one Compose file as fields, with their variables filled in.
 
-import { isOrionError, OrionError } from '../../../lib/errors.ts';
+import { isOrionError } from '../../../lib/errors.ts';
 import { parseDocuments, type SourceDocument } from '../../../model/documents/document.ts';
-import { strayCharactersIn } from '../../../model/documents/paste-faults.ts';
 import { isRaw } from '../../../model/documents/raw.ts';
 import { pathText } from '../../../model/documents/value-path.ts';
 import type { ValuePath } from '../../../model/documents/yaml-value.ts';
-import { describeIssue } from '../../../views/issue-text.ts';
 import { errorIn } from '../../validation.ts';
 import type { ProjectDisk } from './budget.ts';
 import { errorAt, Field, type Origin } from './field.ts';
@@ -14,21 +12,13 @@ import { interpolate, type Scope, type UnsetVariable } from './interpolation.ts'
 
 const mergeTags = ['!reset', '!override'] as const;
 
-/** Throws `USAGE`, TOO_LARGE, and MALFORMED with file and line. Adds the invisible characters in its values to `oddities`. */
-export function documentsIn(
-  disk: ProjectDisk,
-  file: string,
-  oddities?: Set<string>,
-): readonly SourceDocument[] {
+/** Throws `USAGE`, TOO_LARGE, and MALFORMED with file and line. */
+export function documentsIn(disk: ProjectDisk, file: string): readonly SourceDocument[] {
   const text = disk.textOf(file);
   const size = { parts: 0, bytes: 0 };
   let documents: readonly SourceDocument[];
   try {
     documents = parseDocuments(text, 'yaml', mergeTags, size);
-    const { inKeys, inValues } = strayCharactersIn(text);
-    if (inKeys.length > 0)
-      throw new OrionError('MALFORMED', 'A key contains a stray character.', { issues: inKeys });
-    for (const issue of inValues) oddities?.add(describeIssue(issue, file));
   } catch (error) {
     throw isOrionError(error) ? errorIn(file, error) : error;
   }

@@ -2,8 +2,6 @@
 // differently, because these files were written for Compose. Errors never contain a value: it may be a password.
 
 import { OrionError } from '../../../lib/errors.ts';
-import { oddCharacterIn } from '../../../lib/odd-characters.ts';
-import { withLineFeeds } from '../../../lib/text-encoding.ts';
 import type { ProjectDisk } from './budget.ts';
 import { inheritedMax, interpolate, type Scope, type UnsetVariable } from './interpolation.ts';
 
@@ -28,7 +26,7 @@ export function readDotenv(
   options: Options,
 ): void {
   const { isRaw = false, whenUnset } = options;
-  const text = withLineFeeds(disk.textOf(file));
+  const text = disk.textOf(file);
   let at = 0;
   const take = (pattern: RegExp): readonly (string | undefined)[] => {
     pattern.lastIndex = at;
@@ -46,7 +44,8 @@ export function readDotenv(
       new OrionError('INVALID', `${file}:${text.slice(0, start).split('\n').length}: ${message}`);
     const [, key = '', separator] = take(isRaw ? rawHead : head);
     const name = key.trimEnd();
-    if (!(isRaw ? /^\S+$/ : /^[\p{L}\p{N}_.[\]-]+$/u).test(name)) throw errorOf(nameProblem(key));
+    if (!(isRaw ? /^\S+$/ : /^[\p{L}\p{N}_.[\]-]+$/u).test(name))
+      throw errorOf('write NAME=value, with a name of letters, digits, _ . and -');
     let unset: UnsetVariable[] = [];
     const scope = {
       valueOf,
@@ -76,13 +75,6 @@ export function readDotenv(
     options.unsetIn?.set(name, unset);
     disk.spend(file, { values: 1, chars: variables.get(name)?.length ?? 0 });
   }
-}
-
-function nameProblem(key: string): string {
-  const odd = oddCharacterIn(key);
-  if (odd !== undefined) return `the name of this variable contains ${odd.name}: ${odd.remedy}`;
-  if (key.startsWith('```')) return 'this is a Markdown fence that was copied along: delete the line';
-  return 'write NAME=value, with a name of letters, digits, _ . and -';
 }
 
 const escapes: Readonly<Record<string, string>> = {

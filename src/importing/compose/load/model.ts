@@ -17,8 +17,6 @@ const filesMax = 1_000;
 type Context = Omit<Origin, 'file' | 'disk'>;
 
 export class ModelReader {
-  /** Invisible characters in values, each with file and line. */
-  readonly oddities = new Set<string>();
   /** The absolute paths of the files that it has read, each with the variables that it was read with. */
   readonly files = new Map<string, Variables>();
   readonly #disk: ProjectDisk;
@@ -77,7 +75,7 @@ export class ModelReader {
   #documents(file: string, context: Context): readonly Field[] {
     this.#filesRead += 1;
     this.files.set(this.#disk.absolute(file), context.variables);
-    return documentsIn(this.#disk, file, this.oddities).map((document) => {
+    return documentsIn(this.#disk, file).map((document) => {
       const root = fieldOf(this.#template?.document(document) ?? document, {
         origin: { ...context, disk: this.#disk, file },
         whenUnset: this.#whenUnset,

@@ -52,8 +52,6 @@ export interface Project extends Dialect {
   readonly services: ReadonlyMap<string, Field>;
   /** The others, with their profiles. */
   readonly inactive: ReadonlyMap<string, readonly string[]>;
-  /** Invisible characters in values, each with file and line. */
-  readonly oddities: readonly string[];
 }
 
 /** As for the name of a directory. It is part of the name of each service and volume. */
@@ -121,7 +119,6 @@ export function loadProject(
     model,
     services,
     inactive,
-    oddities: [...reader.oddities],
     template,
     wasTemplate,
   };

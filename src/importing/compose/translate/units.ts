@@ -1,27 +1,15 @@
 // Compose's durations and sizes.
 
+import { durationMs } from '../../../lib/duration.ts';
 import type { Field } from '../load/field.ts';
-
-const unitSeconds: Readonly<Record<string, number>> = {
-  ns: 1e-9,
-  us: 1e-6,
-  µs: 1e-6,
-  ms: 0.001,
-  s: 1,
-  m: 60,
-  h: 3_600,
-  d: 86_400,
-  w: 604_800,
-};
 
 /** Parses a duration such as `1m30s` or `500ms`. */
 export function secondsOf(field: Field): number {
   const text = field.text();
-  const parts = [...text.matchAll(/(\d+\.?\d*|\.\d+)([nuµm]?s|[mhdw])/gy)];
-  if (text !== '0' && (text === '' || parts.map(([whole]) => whole).join('') !== text)) {
+  const ms = text === '0' ? 0 : durationMs(text);
+  if (ms === undefined)
     throw field.error(`"${text}" is not a duration: write it with a unit, such as 30s or 1m30s`);
-  }
-  return parts.reduce((sum, [, count, unit = '']) => sum + Number(count) * (unitSeconds[unit] ?? 0), 0);
+  return ms / 1_000;
 }
 
 /** Parses a size such as `512m` or `1.5GB`. All units are binary. */

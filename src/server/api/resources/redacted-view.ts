@@ -6,8 +6,9 @@
 import { kinds, objectKinds, type RowOf, type TableName } from '../../../model/kinds.ts';
 import type { Assignment, Event, Node, OrionObject, Run, Service, Setting } from '../../../model/objects.ts';
 import type { OperationRow, RevisionRow } from '../../../model/records.ts';
+import { hiddenText } from '../../../protocol/api/hidden.ts';
 import type { Change, QueuesView, SecurityView, TableView, View } from '../../state/view.ts';
-import { hiddenText, redact, seesAll, type Viewer } from './visible.ts';
+import { redact, seesAll, type Viewer } from './visible.ts';
 
 /** By viewer. Some readers cache what they derive from a view by its identity. */
 const known = new WeakMap<View, Map<string, View>>();

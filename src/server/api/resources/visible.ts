@@ -17,6 +17,7 @@ import type {
 import { pastedFormPrefix } from '../../../model/pasted-form.ts';
 import { includes, type Role } from '../../../model/security/roles.ts';
 import { hasUpstreamInput } from '../../../model/security/secret-output.ts';
+import { hiddenText } from '../../../protocol/api/hidden.ts';
 import { isOpenToDevelopers } from '../../state/kept-files.ts';
 import { Privileges } from '../../state/privileged.ts';
 import type { View } from '../../state/view.ts';
@@ -65,9 +66,6 @@ type Visibility<T> = {
   | { readonly role: 'readonly'; readonly readonlySees: 'all' | ((object: T) => T) }
   | { readonly role: 'developer' | 'admin' }
 );
-
-/** In the place of a value that may not be seen. */
-export const hiddenText = '(hidden)';
 
 const open = { role: 'readonly', readonlySees: 'all' } as const;
 

@@ -29,7 +29,7 @@ import { preempt } from '../scheduler/preemption.ts';
 import { awaited } from './dependencies.ts';
 import { isMisplaced } from './relocation.ts';
 import type { Situation } from './rollout-steps.ts';
-import { failureText } from './service-conditions.ts';
+import { setbackOf } from './setbacks.ts';
 import { currentOf, isSettled, isStuck, type Obstacle, type Slot } from './slots.ts';
 import { outlook } from './swap-deadlock.ts';
 import { placeOnTrial, preparation, trialsOf } from './trials.ts';
@@ -76,7 +76,7 @@ const isPrepared = (one: Assignment): boolean => isHeld(one) && one.status.prepa
 
 /** The failure to record for the current revision, if any (F2). */
 function failureOf(
-  { service, slots, rollout }: Situation,
+  { service, slots, rollout, view }: Situation,
   retried: readonly Assignment[],
 ): Fallback['failure'] {
   const current = currentOf(slots);
@@ -91,10 +91,10 @@ function failureOf(
   if (known !== undefined && !hasEnded) return known;
   const failed = current.find((one) => hasFailed(one) && !retried.includes(one));
   if (failed !== undefined)
-    return { replica: failed.metadata.name, reason: 'ReplicaFailed', message: failureText(failed) };
+    return { replica: failed.metadata.name, reason: 'ReplicaFailed', ...setbackOf(failed, view) };
   const late = current.find((one) => !isSettled(one) && !isPrepared(one) && !retried.includes(one));
   if (late === undefined || rollout.delay === undefined) return undefined;
-  return { replica: late.metadata.name, reason: 'DeadlineExceeded', message: rollout.delay };
+  return { replica: late.metadata.name, reason: 'DeadlineExceeded', ...rollout.delay };
 }
 
 /** The commands for missing replicas. Requires that `status.fallback` is up to date. */

@@ -21,9 +21,11 @@ import { limits } from '../../../lib/limits.ts';
 import { rememberLast } from '../../../lib/remember-last.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
+import type { Setback } from '../../../model/services/progress.ts';
 import { isLive, isReady, messageOfReplica } from '../../../model/services/replica.ts';
 import { type RolloutRules, rolloutRules } from '../../../model/services/rollout-policy.ts';
 import type { View } from '../../state/view.ts';
+import { quoting } from './setbacks.ts';
 import { currentOf, isSettled, type Slot } from './slots.ts';
 
 export interface RolloutProgress {
@@ -38,7 +40,7 @@ export interface RolloutProgress {
   /** Why no further replica is replaced. `proven`: the canary has been ready for long enough. */
   readonly hold: 'paused' | 'canary' | 'proven' | undefined;
   /** Why it is late, in one sentence, with a replica's own message. */
-  readonly delay: string | undefined;
+  readonly delay: Setback | undefined;
   /** When to evaluate again even if the state is unchanged, in milliseconds since 1970. */
   readonly requeueAtMs: number | undefined;
   readonly timeOf: TimeOf;
@@ -111,14 +113,14 @@ export function progressOf(input: ProgressInput): RolloutProgress {
   const isDone = slots.every((slot) => slot.current && isHealthy(slot.current) && !slot.old.some(isLive));
   const mayBeLate =
     !isOver && !isDone && hold !== 'paused' && (hold === undefined || !current.every(isReady));
-  let delay: string | undefined;
+  let delay: Setback | undefined;
   if (mayBeLate && Number.isFinite(rules.deadlineSeconds)) {
     const progressMs = lastProgressMs(service, current, { revision, healthySinceMs, wallMs, timeOfEvent });
     const dueMs = Math.max(
       progressMs + rules.deadlineSeconds * 1_000, // P3
       ledSinceMs + limits.rolloutGraceMs, // P4
     );
-    if (dueMs <= wallMs) delay = delayOf(service, current, rules);
+    if (dueMs <= wallMs) delay = delayOf(service, current, rules, view);
     else times.push(dueMs);
   }
   const next = Math.min(...times.filter((timeMs) => timeMs > wallMs));
@@ -204,16 +206,16 @@ function delayOf(
   { status }: Service,
   current: readonly Assignment[],
   { deadlineSeconds }: RolloutRules,
-): string | undefined {
+  view: Pick<View, 'level'>,
+): Setback | undefined {
   const waiting = current.find((one) => !isSettled(one) && one.status.preparation !== 'done');
   if (waiting !== undefined) {
     const { index, node } = waiting.spec;
-    const detail = [waiting.status.reason, messageOfReplica(waiting)].filter(Boolean).join(': ');
     const what = `replica ${index} on ${node} was not ready within ${deadlineSeconds} s`;
-    return detail === '' ? what : `${what}: ${detail}`;
+    return quoting(what, { reason: waiting.status.reason, message: messageOfReplica(waiting) }, view);
   }
   const placed = status.conditions.find(({ type }) => type === 'Placed');
   return placed?.status === 'False'
-    ? `no replica was replaced within ${deadlineSeconds} s: ${placed.message}`
+    ? { message: `no replica was replaced within ${deadlineSeconds} s: ${placed.message}` }
     : undefined;
 }

@@ -9,13 +9,14 @@
 import { verdictUnder } from '../../../model/holds/admission.ts';
 import { holdOfService } from '../../../model/holds/hold.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
+import { conditionOf, isRevert, progressingType, type Setback } from '../../../model/services/progress.ts';
 import { isBeforeUpdate, originOf, revertTarget } from '../../../model/services/revert.ts';
 import { isRevertBarred } from '../../state/later-images.ts';
 import { rowsOf } from '../../state/rows.ts';
 import type { View } from '../../state/view.ts';
 import { type RolloutCommand, rolloutKey } from '../plan.ts';
 import type { RolloutProgress } from './rollout-progress.ts';
-import { failureText } from './service-conditions.ts';
+import { setbackOf } from './setbacks.ts';
 
 interface Turning {
   readonly service: Service;
@@ -29,9 +30,8 @@ interface Turning {
 export function turnOf({ service, rollout, failed, view }: Turning): RolloutCommand | undefined {
   const { rules, revision, isOver, hold, delay } = rollout;
   const [first] = failed;
-  const message =
-    first === undefined ? (delay ?? service.status.fallback?.failure?.message) : failureText(first);
-  if (message === undefined) {
+  const setback = first === undefined ? (delay ?? service.status.fallback?.failure) : setbackOf(first, view);
+  if (setback === undefined) {
     return hold === 'proven' ? { kind: 'rollout.promote', ...rolloutKey(service) } : undefined;
   }
   if (isOver || rules.onFailure === 'stop') return undefined;
@@ -47,16 +47,25 @@ export function turnOf({ service, rollout, failed, view }: Turning): RolloutComm
   if (verdictUnder(holdOfService(service), 'revert') !== 'go' || isBeforeUpdate(target, later))
     return undefined; // T3
   if (isRevertBarred(service, target, rowsOf(view))) return undefined; // T3
-  return { kind: 'rollout.revert', ...rolloutKey(service), target: target.revision, message }; // T1
+  const { message, cause } = setback;
+  return {
+    kind: 'rollout.revert',
+    ...rolloutKey(service),
+    target: target.revision,
+    message,
+    ...(cause && { cause }),
+  }; // T1
 }
 
-/** The failure that the current revision reverts. Empty if it is not a revert. */
+/** The failure that the current revision reverts, if it is a revert. */
 export function failureBefore(
-  { metadata }: Service,
+  service: Service,
   { revision }: RolloutProgress,
   view: Pick<View, 'revisionsOf'>,
-): string {
-  if (revision?.reverts === undefined) return '';
-  const failed = view.revisionsOf(metadata.name).find((row) => row.revision === revision.reverts);
-  return failed?.message ?? 'it failed';
+): Setback | undefined {
+  if (revision?.reverts === undefined) return undefined;
+  const failed = view.revisionsOf(service.metadata.name).find((row) => row.revision === revision.reverts);
+  const reported = conditionOf(service, progressingType);
+  const cause = reported !== undefined && isRevert(reported) ? reported.cause : undefined;
+  return { message: failed?.message ?? 'it failed', cause };
 }

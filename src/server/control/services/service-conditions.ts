@@ -14,10 +14,11 @@ import {
   revertOf,
   rolledOut,
   rollingOut,
+  type Setback,
   stoppedAs,
   suspendedBy,
 } from '../../../model/services/progress.ts';
-import { isLive, isUnknown, messageOfReplica } from '../../../model/services/replica.ts';
+import { isLive, isUnknown } from '../../../model/services/replica.ts';
 import { hasFailed } from '../../../model/services/rollout.ts';
 import { isAsleep } from '../../../model/services/sleep.ts';
 import type { View } from '../../state/view.ts';
@@ -25,6 +26,7 @@ import type { ConditionsCommand } from '../plan.ts';
 import type { Wait } from './dependencies.ts';
 import { reasonToLeave } from './relocation.ts';
 import type { RolloutProgress } from './rollout-progress.ts';
+import { briefCauseOf, quoting } from './setbacks.ts';
 import { currentOf, type Obstacle, type Slot } from './slots.ts';
 
 /** The reconciler's findings, in addition to the slots. */
@@ -32,7 +34,7 @@ export interface Findings {
   readonly obstacle: Obstacle | undefined;
   /** Replicas that have to leave their nodes. */
   readonly misplaced: readonly Assignment[];
-  readonly nodes: View['nodes'];
+  readonly view: Pick<View, 'nodes' | 'level'>;
   /** Replicas that failed because of their nodes, and are tried on others. */
   readonly retried: readonly Assignment[];
   /** The condition about the nodes that the service avoids. */
@@ -42,8 +44,8 @@ export interface Findings {
   /** The warning about replicas that share a node. */
   readonly spread: ConditionUpdate | undefined;
   readonly rollout: RolloutProgress;
-  /** The failure that the current revision reverts. Empty if it is not a revert. */
-  readonly revertedFor: string;
+  /** The failure that the current revision reverts, if it is a revert. */
+  readonly revertedFor: Setback | undefined;
   /** Its app runs again. The command ends its exemption from cordons, so it is due even if no condition changes. */
   readonly hasResumed: boolean;
 }
@@ -53,7 +55,7 @@ export function reportOn(service: Service, slots: readonly Slot[], findings: Fin
   if (findings.obstacle?.awaitsPaths === true) return []; // Clients would take it for a failed rollout.
   const how = progressing(service, slots, findings);
   const conditions = [
-    placed(service, findings.obstacle),
+    placed(service, findings),
     asRevert(how, findings),
     ...spread(service, findings.spread),
   ];
@@ -86,7 +88,7 @@ function reportWaiting(service: Service, progressing: ConditionUpdate): Conditio
   const hasObstacle = service.status.conditions.some(
     ({ type, status }) => type === 'Placed' && status === 'False',
   );
-  return conditionsCommand(service, hasObstacle ? [placed(service, undefined), progressing] : [progressing]);
+  return conditionsCommand(service, hasObstacle ? [allPlaced, progressing] : [progressing]);
 }
 
 /** Like `reportOn`, for a stopped service. */
@@ -118,14 +120,19 @@ function isUpToDate({ status }: Service, { type, status: value, reason, message 
   );
 }
 
-function placed({ status }: Service, obstacle: Obstacle | undefined): ConditionUpdate {
-  if (obstacle === undefined) {
-    return { type: 'Placed', status: 'True', reason: 'NodesFound', message: 'every replica has a node' };
-  }
+const allPlaced: ConditionUpdate = {
+  type: 'Placed',
+  status: 'True',
+  reason: 'NodesFound',
+  message: 'every replica has a node',
+};
+
+function placed({ status }: Service, { obstacle, view }: Findings): ConditionUpdate {
+  if (obstacle === undefined) return allPlaced;
   const reported = status.conditions.find(({ type }) => type === 'Placed');
   if (obstacle.isProvisional && reported !== undefined) return restated(reported);
-  const message = `replica ${obstacle.index} fits no node: ${obstacle.explanation}`;
-  return { type: 'Placed', status: 'False', reason: 'NoNodeFits', message };
+  const why = quoting(`replica ${obstacle.index} fits no node`, { message: obstacle.explanation }, view);
+  return { type: 'Placed', status: 'False', reason: 'NoNodeFits', ...why };
 }
 
 function spread({ status }: Service, warning: ConditionUpdate | undefined): readonly ConditionUpdate[] {
@@ -137,7 +144,7 @@ function spread({ status }: Service, warning: ConditionUpdate | undefined): read
 function progressing(
   service: Service,
   slots: readonly Slot[],
-  { misplaced, nodes, retried, usable, rollout }: Findings,
+  { misplaced, view, retried, usable, rollout }: Findings,
 ): ConditionUpdate {
   const type = progressingType;
   const current = currentOf(slots);
@@ -147,14 +154,13 @@ function progressing(
       type,
       status: 'False',
       reason: 'ReplicaFailed',
-      message: failureOf(failed, isUnknown(failed) ? 'is unknown' : 'failed'),
+      ...failureOf(failed, isUnknown(failed) ? 'is unknown' : 'failed', view),
     };
   }
   const { failure } = service.status.fallback ?? {};
-  if (failure !== undefined)
-    return { type, status: 'False', reason: failure.reason, message: failure.message };
+  if (failure !== undefined) return restated({ type, status: 'False', ...failure });
   if (rollout.delay !== undefined) {
-    return { type, status: 'False', reason: 'DeadlineExceeded', message: rollout.delay };
+    return { type, status: 'False', reason: 'DeadlineExceeded', ...rollout.delay };
   }
   const reported = service.status.conditions.find((condition) => condition.type === type);
   // The pause between two attempts of a crash loop, or between two nodes, is no progress: the condition stays
@@ -172,7 +178,7 @@ function progressing(
   const [firstMisplaced] = misplaced;
   if (firstMisplaced !== undefined) {
     const { index, node } = firstMisplaced.spec;
-    const message = `replica ${index} is to leave ${node}, ${reasonToLeave(service, firstMisplaced, nodes.get(node))}`;
+    const message = `replica ${index} is to leave ${node}, ${reasonToLeave(service, firstMisplaced, view.nodes.get(node))}`;
     return { ...rollingOut(revision), message };
   }
   if (slots.every(({ current, old }) => current && rollout.isHealthy(current) && !old.some(isLive))) {
@@ -182,12 +188,12 @@ function progressing(
   const crashed = current.find(({ status }) => status.state === 'failed');
   if (crashed === undefined) return rollingOut(revision);
   const next = retried.includes(crashed) ? 'is tried on another node, because it failed' : 'is started again';
-  return { ...rollingOut(revision), message: failureOf(crashed, next) };
+  return { ...rollingOut(revision), ...failureOf(crashed, next, view) };
 }
 
 /** A revert reports the failure that caused it, unless it fails itself. */
 function asRevert(update: ConditionUpdate, { rollout, revertedFor }: Findings): ConditionUpdate {
-  if (rollout.revision?.reverts === undefined || update.status === 'False') return update;
+  if (rollout.revision === undefined || revertedFor === undefined || update.status === 'False') return update;
   const isComplete = update.reason === rolledOut(rollout.revision.revision).reason;
   return revertOf(rollout.revision, { isComplete, why: revertedFor });
 }
@@ -212,19 +218,6 @@ function held({ metadata, status }: Service, { hold, rules }: RolloutProgress): 
   return { ...rollingOut(revision), reason: 'Canary', message };
 }
 
-/** How a replica failed, with its last log lines. */
-export function failureText(assignment: Assignment): string {
-  const { spec, status } = assignment;
-  const how = messageOfReplica(assignment) || (status.exitCode && `exit code ${status.exitCode}`);
-  const what = `replica ${spec.index} ${isUnknown(assignment) ? 'is unknown' : 'failed'} on ${spec.node}`;
-  return [what, status.reason, how].filter(Boolean).join(': ');
-}
-
 /** One sentence; the last log lines stay in the replica's status. */
-function failureOf(assignment: Assignment, what: string): string {
-  const { spec, status } = assignment;
-  const reported = messageOfReplica(assignment);
-  const how = reported.split('\n')[0]?.replace(/; it wrote last:$/, '');
-  const parts = [status.reason, how || (status.exitCode && `exit code ${status.exitCode}`)];
-  return [`replica ${spec.index} ${what} on ${spec.node}`, ...parts.filter(Boolean)].join(': ');
-}
+const failureOf = (replica: Assignment, what: string, view: Pick<View, 'level'>): Setback =>
+  quoting(`replica ${replica.spec.index} ${what} on ${replica.spec.node}`, briefCauseOf(replica), view);

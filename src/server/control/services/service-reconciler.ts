@@ -160,7 +160,7 @@ function planReplicas(situation: Situation, excess: readonly ControlCommand[]): 
   const conditions = reportOn(service, slots, {
     obstacle: fallback.obstacles[0] ?? steps.obstacles[0],
     misplaced,
-    nodes: view.nodes,
+    view,
     retried,
     usable: usableNodes(service, retried, pass),
     started: hooks.started,

@@ -11,7 +11,7 @@ import type { Assignment, Service } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
 import type { Reason } from '../../../model/refusals/reason.ts';
 import { gpuCountOf } from '../../../model/scheduling/gpus.ts';
-import { revertOf } from '../../../model/services/progress.ts';
+import { revertOf, type Setback } from '../../../model/services/progress.ts';
 import { holdsSlot, isLive, isReady } from '../../../model/services/replica.ts';
 import { isGood, revertTarget } from '../../../model/services/revert.ts';
 import { rolloutRules } from '../../../model/services/rollout-policy.ts';
@@ -89,7 +89,7 @@ function abort(overlay: Overlay, service: Service, row: RevisionRow): ApplyResul
     return refused('CONFLICT', ['already-reverting', name, row.repeats ?? row.revision]);
   const target = targetOf(overlay, service);
   if (!('kind' in target)) return refused('CONFLICT', ['cannot-revert', name, target]);
-  return revert(overlay, service, { target, message: 'it was aborted by a user' });
+  return revert(overlay, service, { target, why: { message: 'it was aborted by a user' } });
 }
 
 /** Promotes a canary that has been ready for long enough. */
@@ -129,7 +129,7 @@ export function revertRollout(overlay: Overlay, command: CommandOf<'rollout.reve
     return stale(`the revisions of service "${command.service}" have changed`);
   }
   if (isRevertBarred(service, target, overlay)) return stale('a later image may have run on its data');
-  return revert(overlay, service, { target, message: command.message });
+  return revert(overlay, service, { target, why: command });
 }
 
 /** Undefined if the rollout has changed or is complete. */
@@ -151,13 +151,13 @@ function targetOf(overlay: Overlay, service: Service): RevisionRow | Reason {
 function revert(
   overlay: Overlay,
   service: Service,
-  { target, message }: { readonly target: RevisionRow; readonly message: string },
+  { target, why }: { readonly target: RevisionRow; readonly why: Setback },
 ): ApplyResult {
   const failed = currentOf(overlay, service);
   const withHookRun =
     failed === undefined
       ? service
-      : settleRevision(overlay, service, { ...failed, result: 'failed', message });
+      : settleRevision(overlay, service, { ...failed, result: 'failed', message: why.message });
   const reverts = service.status.revision;
   const revision = reverts + 1;
   const earlier = keepImageVolumes(overlay, service, {
@@ -184,7 +184,7 @@ function revert(
   });
   const begun = overlay.get('service', service.metadata.name) ?? before;
   const row = currentOf(overlay, begun);
-  const updates = row === undefined ? [] : [revertOf(row, { isComplete: false, why: message })];
+  const updates = row === undefined ? [] : [revertOf(row, { isComplete: false, why })];
   const conditions = withConditions(begun.status.conditions, updates, overlay.time);
   const reverted: Service = { ...begun, status: { ...begun.status, conditions } };
   overlay.put('service', reverted);

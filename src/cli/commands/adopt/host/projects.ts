@@ -26,7 +26,7 @@ import { obstaclesIn } from '../../../../importing/containers/obstacles.ts';
 import { OrionError } from '../../../../lib/errors.ts';
 import { groupBy } from '../../../../lib/group-by.ts';
 import { type Engine, ignoreMissing } from '../../../../platform/engine/engine.ts';
-import { localDisk } from '../../../../project/import/compose/local-disk.ts';
+import { localDisk } from '../../../../project/other-tools/compose/local-disk.ts';
 import type { Environment } from '../../../connection/context-file.ts';
 import { readContainers, readHost } from './engine-state.ts';
 import { type Unsaved, unsavedOf } from './unsaved.ts';

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import type { Disk } from '../../../../importing/compose/load/disk.ts';
 import { makeDirectories } from '../../../../platform/fs/directories.ts';
 import { writeDurably } from '../../../../platform/fs/durable-file.ts';
-import { localDisk } from '../../../../project/import/compose/local-disk.ts';
+import { localDisk } from '../../../../project/other-tools/compose/local-disk.ts';
 import { contextFileOf, type Environment } from '../../../connection/context-file.ts';
 
 interface Source {

@@ -20,7 +20,7 @@ import type { DataFacts } from '../../../../model/data-facts.ts';
 import type { Node } from '../../../../model/objects.ts';
 import { isWithin } from '../../../../model/security/privileges.ts';
 import type { Leftovers, Survey } from '../../../../model/volumes/conversion-schema.ts';
-import { localDisk } from '../../../../project/import/compose/local-disk.ts';
+import { localDisk } from '../../../../project/other-tools/compose/local-disk.ts';
 import type { LiveLines } from '../../../output/live-lines.ts';
 import { emptySurvey, nodeWithData, surveyIfPossible, surveyOn } from './survey.ts';
 

@@ -5,8 +5,6 @@ import { existsSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { Findings, type ManifestDraft, namesFor, ServiceDraft, shown } from '../../importing/draft.ts';
 import { OrionError } from '../../lib/errors.ts';
-import { oddCharacterIn } from '../../lib/odd-characters.ts';
-import { fenceLine, fenceMessage } from '../../model/documents/markdown-fence.ts';
 import { nameFrom } from '../../model/names.ts';
 import { portFrom } from '../detect/listening.ts';
 import { textOfFile } from '../input-text.ts';
@@ -69,20 +67,15 @@ export function importProcfile(file: string): ManifestDraft {
 function processesIn(file: string, findings: Findings): Map<string, string> {
   const processes = new Map<string, string>();
   for (const [at, written] of textOfFile(file)
-    .text.split(/\r\n|\n|\r/)
+    .split(/\r\n|\n|\r/)
     .entries()) {
     const line = written.trim();
     if (line === '' || line.startsWith('#')) continue;
     const [, name, command] = processLine.exec(line) ?? [];
-    const odd = oddCharacterIn(name === undefined ? written : (command ?? ''));
-    const cause = odd && `it holds ${odd.name}: ${odd.remedy}`;
     if (name === undefined || command === undefined) {
-      const why = fenceLine.test(line) ? fenceMessage : cause;
-      if (why !== undefined) throw new OrionError('USAGE', `${file}:${at + 1}: ${why}`);
       findings.todo(`Left out: line ${at + 1}, "${shown(line)}". A process is written as NAME: COMMAND.`);
       continue;
     }
-    if (cause !== undefined) findings.todo(`Line ${at + 1}: ${cause}.`);
     if (processes.has(name)) findings.say(`Left out: the earlier of two lines for ${name}.`);
     processes.set(name, command);
   }

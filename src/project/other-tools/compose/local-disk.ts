@@ -6,7 +6,7 @@ import { join, relative, resolve } from 'node:path';
 import { projectLimits } from '../../../importing/compose/load/budget.ts';
 import type { Disk } from '../../../importing/compose/load/disk.ts';
 import { messageOf } from '../../../lib/errors.ts';
-import { decodeText } from '../../../lib/text-encoding.ts';
+import { tryDecodeText } from '../../../lib/text-encoding.ts';
 import { assertInCheckout, checkoutRoot, leavesCheckout } from '../../checkout.ts';
 import { dockerfileIn } from '../../detect/dockerfile.ts';
 import { gitIgnoredNote } from '../../git-ignored.ts';
@@ -43,7 +43,7 @@ function boundedTextOf(file: string): string {
   assertInCheckout(file);
   if (isFile(file) && statSync(file).size > projectLimits.charsMax)
     throw unreadable(file, `it has more than ${projectLimits.charsMax} bytes`);
-  return textOfFile(file).text;
+  return textOfFile(file);
 }
 
 function contentAt(path: string): 'nothing' | 'empty' | 'files' {
@@ -63,8 +63,10 @@ function smallTextAt(path: string, bytesMax: number): string | undefined {
   try {
     const stats = statSync(path);
     if (!stats.isFile() || stats.size > bytesMax || (stats.mode & 0o111) !== 0) return undefined;
-    const decoded = decodeText(readFileSync(path));
-    return decoded.kind === 'text' && decoded.mark === undefined ? decoded.text : undefined;
+    const bytes = readFileSync(path);
+    const text = tryDecodeText(bytes);
+    // A program gets the text as UTF-8, which must give the same bytes.
+    return text !== undefined && bytes.equals(Buffer.from(text)) ? text : undefined;
   } catch {
     return undefined;
   }

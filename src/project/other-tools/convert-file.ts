@@ -48,7 +48,7 @@ async function imported(file: string, options: ImportOptions): Promise<ManifestD
 function kindOf(file: string): 'compose' | 'ecosystem' | 'procfile' | undefined {
   if (isCompose(file)) return 'compose';
   const name = basename(file);
-  const { text } = textOfFile(file);
+  const text = textOfFile(file);
   if (/^Procfile/i.test(name)) return 'procfile';
   if (/\.[cm]?[jt]s$/.test(name) || foreignProgram(text) !== undefined) return 'ecosystem';
   if (/\.json5?$/.test(name) && /\bscript['"]?\s*:/.test(text)) return 'ecosystem';

@@ -21,7 +21,7 @@ export function setEnvFile(
 ): Variables {
   if (!existsSync(file)) return {};
   try {
-    const variables = parseEnvFile(textOfFile(file).text, pathFor(file));
+    const variables = parseEnvFile(textOfFile(file), pathFor(file));
     if (isNeeded) {
       draft.set('envFile', pathFor(file));
       draft.note(

@@ -5,10 +5,8 @@
 import { extname, resolve } from 'node:path';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
-import { oddCharacterIn } from '../../lib/odd-characters.ts';
 import { parseDocument } from '../../model/documents/document.ts';
-import { jsonFault } from '../../model/documents/json-fault.ts';
-import { fenceLine, fenceMessage } from '../../model/documents/markdown-fence.ts';
+import { firstSyntaxError } from '../../model/documents/json-syntax.ts';
 import { foreignProgram } from '../../model/manifest/foreign-files.ts';
 import { type RunError, tryRun } from '../../platform/process/run.ts';
 import { entriesOf } from '../../platform/tar/directory-entries.ts';
@@ -58,10 +56,10 @@ if (isModule) {
 export async function readEcosystem(
   file: string,
 ): Promise<{ readonly value: unknown; readonly text: string }> {
-  const { text: content } = textOfFile(file);
+  const content = textOfFile(file);
   const isProgram = /^\.[cm]?[jt]s$/.test(extname(file)) || foreignProgram(content) !== undefined;
   // PM2 reads JSON as a JavaScript expression, which may have comments.
-  const isExpression = /\.json5?$/.test(file) && jsonFault(content) !== undefined;
+  const isExpression = /\.json5?$/.test(file) && firstSyntaxError(content) !== undefined;
   if (!isProgram && !isExpression) return { value: parseDocument(content, 'yaml').value, text: content };
   const output = await evaluate(resolve(file), isProgram ? content : `module.exports = ${content}`);
   try {
@@ -104,9 +102,6 @@ async function evaluate(file: string, content: string): Promise<string> {
   );
   if (error === undefined && stdout !== '') return stdout;
   const line = Number(stderr.split(`${file}:`)[1]?.match(/^\d+/)?.[0]);
-  const pasted =
-    stderr.includes('SyntaxError') || stderr.includes('TypeError') ? pastedIn(content, line) : undefined;
-  if (pasted !== undefined) throw new OrionError('USAGE', `${file}:${pasted}`);
   throw new OrionError(
     'USAGE',
     `${file}${line > 0 ? `:${line}` : ''} could not be evaluated: ${explain(error, stderr)}. ${hint(file)}`,
@@ -120,15 +115,6 @@ async function readablePath(): Promise<string> {
   if (root === undefined) return '*';
   await entriesOf(root, { select: () => (name) => name !== '.git', entriesMax: limits.sourceFilesMax });
   return root;
-}
-
-/** `LINE: CAUSE` for a Markdown fence in `content`, or an odd character in its `line`. */
-function pastedIn(content: string, line: number): string | undefined {
-  const lines = content.split('\n');
-  const fence = lines.findIndex((one) => fenceLine.test(one));
-  if (fence !== -1) return `${fence + 1}: ${fenceMessage}`;
-  const odd = oddCharacterIn(lines[line - 1] ?? '');
-  return odd && `${line}: column ${odd.index + 1}: ${odd.name} stands here: ${odd.remedy}`;
 }
 
 const hint = (file: string): string =>

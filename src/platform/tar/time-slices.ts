@@ -3,13 +3,13 @@
 
 import { setImmediate } from 'node:timers/promises';
 
-const turnMs = 10;
+const sliceMs = 10;
 
-export class Turns {
+export class TimeSlices {
   #startedAt = performance.now();
 
   get isOver(): boolean {
-    return performance.now() - this.#startedAt > turnMs;
+    return performance.now() - this.#startedAt > sliceMs;
   }
 
   async next(): Promise<void> {

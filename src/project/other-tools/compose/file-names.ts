@@ -13,7 +13,7 @@ export function isCompose(path: string): boolean {
   if (!existsSync(path)) return false;
   if (statSync(path).isDirectory()) return composeFileIn(path) !== undefined;
   if (!/\.ya?ml(?:\.\w+)?$/i.test(path)) return false;
-  const { text } = textOfFile(path);
+  const text = textOfFile(path);
   return (
     !/^apiVersion:/m.test(text) && (/compose/i.test(basename(path)) || /^(?:services|include):/m.test(text))
   );

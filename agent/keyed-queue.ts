@@ -1,6 +1,6 @@
 // Runs work one at a time for each key, in the order of arrival.
 
-export class Turns {
+export class KeyedQueue {
   /** Holds the last work of each key until it has ended. */
   readonly #last = new Map<string, Promise<unknown>>();
 
