@@ -67,9 +67,13 @@ const restrictions = [
 
 /** Code without I/O. It imports no Node module, and only these packages. */
 const pure = [
-  { from: /^src\/(model|protocol|importing)\//, packages: ['zod', 'yaml', 'smol-toml', 'croner'] },
+  {
+    from: /^src\/(model|protocol|importing)\//,
+    packages: ['zod', 'yaml', 'smol-toml', 'croner', 'jsonc-parser'],
+  },
   { from: /^src\/lib\//, packages: ['node:crypto', 'node:perf_hooks', 'msgpackr'] },
-  { from: /^(raft|src\/(client|views|server\/(state|control|peer))|tui\/model)\//, packages: [] },
+  { from: /^src\/views\//, packages: ['fastest-levenshtein'] },
+  { from: /^(raft|src\/(client|server\/(state|control|peer))|tui\/model)\//, packages: [] },
 ];
 
 /** These parts of a feature follow the rules of another directory. `apply-*.ts` and `view-*.ts` count as `apply.ts` and `view.ts`. */

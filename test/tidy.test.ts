@@ -144,6 +144,7 @@ const runsInNode = (file: string): boolean => product(file) && !/^(web\/|src\/li
 const renamers = [
   'src/platform/fs/durable-file.ts',
   'src/server/storage/', // has its own Disk port, which the simulator replaces
+  'src/server/offline/keep-directory.ts', // a directory
   // These stream more than fits in memory.
   'src/platform/fs/backup-file.ts',
   'src/platform/fs/partial-file.ts',

@@ -49,7 +49,7 @@ export function parseCapabilities(header: string | readonly string[] | undefined
   return Object.values(capabilityNames).filter((name) => names.includes(name));
 }
 
-/** C1. */
+/** Whether a side with these capabilities is refused (C1). */
 export const isTooOld = (names: readonly string[]): boolean => !listsCapability(names, `level${oldestLevel}`);
 
 /** Parses the headers of an agent's request; omits missing and invalid values. */

@@ -16,6 +16,7 @@ import * as features from './features.ts';
 import { jobCommandKinds, type JobControlCommand, type JobUserCommand } from './jobs/job-commands.ts';
 import type { StepOutcome } from './jobs/queue-records.ts';
 import type { manifestKinds, Sections } from './manifest/sections.ts';
+import type { Setback } from './metadata.ts';
 import type { NodeProxy } from './network/network-rows.ts';
 import type { RouteSpec } from './network/route-schema.ts';
 import type {
@@ -47,7 +48,6 @@ import type {
 import type { Session } from './security/sessions.ts';
 import type { Fallback } from './services/fallback-schema.ts';
 import type { HookEnd } from './services/hooks.ts';
-import type { Setback } from './services/progress.ts';
 import type { StopCause } from './services/stop-cause.ts';
 
 export const commandSchemaVersion = 1;

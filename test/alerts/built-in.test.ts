@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { repositoryBodySchema } from '../../src/features/git/schema.ts';
 import { volumeEpoch } from '../../src/features/volumes/control/copies.ts';
 import { present } from '../../src/lib/assert.ts';
+import { supportedLevel } from '../../src/model/level.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import { givingUp } from '../../src/server/offline/takeover-record.ts';
 import { BackupWorld, manifest } from '../control/backup-world.ts';
@@ -171,7 +172,7 @@ test('a machine gives no alert while an upgrade restarts it, but does once the u
   const it = await AlertWorld.with({ services: { db: mounting('data') } });
   const { world } = it;
   const machines = [{ name: 'n1', from: 'a', to: 'b' }];
-  world.run({ kind: 'upgrade.start', spec: { machines, level: 3, undo: false, force: false } });
+  world.run({ kind: 'upgrade.start', spec: { machines, level: supportedLevel, undo: false, force: false } });
   const report = (state: 'switching' | 'failed'): unknown =>
     world.run({
       kind: 'upgrade.report',
@@ -183,7 +184,7 @@ test('a machine gives no alert while an upgrade restarts it, but does once the u
   it.powerOff('n1');
   expect(await it.after(200)).toEqual([]);
   report('failed');
-  expect(await it.after(60)).toEqual(['firing node-down n1']);
+  expect(await it.after(60)).toEqual(['firing node-down n1', 'firing upgrade-failed cluster']);
 });
 
 test('a drain silences its node until the uncordon', async () => {
@@ -209,8 +210,11 @@ test('failed runs give one alert, without their output, until a run succeeds', a
   expect(await run(0)).toEqual(['resolved run-failed dump']);
 });
 
-test('a volume that has lost its last holder fires, but not one on a machine that was always alone', async () => {
-  const it = await AlertWorld.with({ services: { db: mounting('data') } });
+test('a volume that has lost the last holder that it asks for fires, but not one on a single machine', async () => {
+  const it = await AlertWorld.with({
+    services: { db: mounting('data') },
+    volumes: [{ name: 'data', copies: 1 }],
+  });
   const { world } = it;
   for (const name of ['n2', 'n3']) world.kill(name);
   await world.pass(12);

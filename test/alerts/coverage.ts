@@ -26,6 +26,8 @@ export const coverage: readonly Entry[] = [
   alerted(
     `Progressing=DependencyFailed Progressing=ReplicaFailed Progressing=DeadlineExceeded Progressing=Reverting
      Progressing=Reverted Service.fallback.failure Service.fallback.failure.message
+     Service.fallback.failure.cause.reason Service.fallback.failure.cause.message
+     Service.conditions.cause.reason Service.conditions.cause.message
      Service.fallback.failure.reason=ReplicaFailed Service.fallback.failure.reason=DeadlineExceeded`,
     'rollout-failed',
   ),
@@ -67,7 +69,11 @@ export const coverage: readonly Entry[] = [
     'Node.places.problem Node.places.problem.kind=missing Node.places.problem.kind=failing Node.places.problem.message',
     'disk-unavailable',
   ),
-  alerted('Proxy=CannotServe Node.proxy.problems', 'proxy-failing'),
+  alerted(
+    `Proxy=CannotServe Node.proxy.problems Node.proxy.held.port Node.proxy.held.protocol=tcp
+     Node.proxy.held.protocol=udp Node.proxy.held.holder`,
+    'proxy-failing',
+  ),
   alerted('Reachable=RelayBlocked Reachable=PortBlocked', 'port-blocked'),
   alerted('Originals=OriginalRunning', 'original-running'),
   alerted('DiskSpace=DiskFull', 'disk-filling', 'disk-full'),
@@ -189,7 +195,8 @@ export const coverage: readonly Entry[] = [
      Node.devices Node.paths.path Node.paths.remote Node.capabilities Node.labels Node.defaultTrust Node.returnedAt
      Node.leftUpdates Volume.leftUpdates
      Node.leftData Node.deletedVolumes Node.places.name Node.places.id Node.places.recordedIn Node.places.isGivenUp Node.places.isReinstalled
-     Node.isStrict Node.files Node.resumable Node.engineNetworks Node.proxy.port Node.proxy.dns Node.proxy.routePorts
+     Node.conditions.cause.reason Node.conditions.cause.message Certificate.conditions.cause.reason
+     Certificate.conditions.cause.message Volume.isCatchingUp Node.isStrict Node.files Node.resumable Node.engineNetworks Node.proxy.port Node.proxy.dns Node.proxy.routePorts
      Assignment.sequence Assignment.pid Assignment.startedAt Assignment.finishedAt Assignment.ports Assignment.exitCode
      Assignment.preparation Assignment.image Assignment.exposed Assignment.data Assignment.progressAt Assignment.readySince
      Service.fallback.revision Service.fallback.appRevision Repository.deployments.files Repository.deployments.accepted

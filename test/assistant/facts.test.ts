@@ -8,14 +8,12 @@ import { promptFor } from '../../src/features/assistant/prompt.ts';
 import { factKindSchema, type FactsBody } from '../../src/features/assistant/schema.ts';
 import { render, tokensIn } from '../../src/features/assistant/sections.ts';
 import type { Sources } from '../../src/features/assistant/status.ts';
-import { systemClock } from '../../src/lib/clock.ts';
 import { parseAiOptions } from '../../src/model/ai-options.ts';
 import { kinds } from '../../src/model/kinds.ts';
 import { maskLogs, type MaskedLogRequest } from '../../src/protocol/agent/masked-logs.ts';
 import type { ClusterView } from '../../src/protocol/api/api.ts';
-import { AgentCalls } from '../../src/server/dispatcher/agent-calls.ts';
 import { AlertWorld } from '../alerts/alert-world.ts';
-import { fakeAgents, serving } from '../dispatcher/fake-agents.ts';
+import { noAgents, fakeAgents, serving } from '../dispatcher/fake-agents.ts';
 
 /** `web` and `job/dump` have failed, and their agents have reported the word "password" unmasked. */
 async function failedCluster(agents: Sources['agents']): Promise<Sources> {
@@ -43,9 +41,7 @@ async function promptText(sources: Sources, question: string, contextTokens = 4_
 }
 
 test('no text has the output that an earlier release has stored, or variables and commands', async () => {
-  const send = vi.fn<() => void>();
-  const calls = new AgentCalls(systemClock, send);
-  const sources = await failedCluster(fakeAgents(() => ({ calls })));
+  const sources = await failedCluster(noAgents);
   const { view } = sources;
   expect(view.assignmentsOfService('web')[0]?.status.message).toContain('password');
   expect(view.runsOf('dump')[0]?.status.lastLines).toEqual(['password']);
@@ -59,9 +55,8 @@ test('no text has the output that an earlier release has stored, or variables an
   for (const body of bodies) expect(await factsFor(sources, body, 'admin')).not.toContain('password');
   const prompt = await promptText(sources, 'what is wrong?');
   expect(prompt).not.toContain('password');
-  expect(prompt).toContain('too old to mask secrets');
+  expect(prompt).toContain('does not respond');
   expect(prompt).not.toContain('It wrote nothing');
-  expect(send).not.toHaveBeenCalled();
 });
 
 test('a prompt has the named service, then the failing ones, and the end of their logs within any budget', async () => {

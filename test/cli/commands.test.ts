@@ -54,7 +54,7 @@ test('get says of a service that does not run as asked why, in one line', async 
   const one = service('hello');
   const conditions = [
     condition('Available', '2 of 3 replica(s) run'),
-    condition('Placed', 'replica 0 fits no node: 1 node(s) lack cpu\nand more'),
+    { ...condition('Placed', 'replica 0 fits no node'), cause: { message: '1 node(s) lack cpu\nand more' } },
   ];
   const { stdout } = await against(
     { 'GET /api/services': listOf({ ...one, status: { ...one.status, conditions } }) },
@@ -234,6 +234,7 @@ const clusterView = {
   quorum: { need: 2, have: 3, voters: 3 },
   log: { base: 10, lastIndex: 41, bytes: 1_536 },
   alarms: [],
+  level: { active: 5, supported: 5 },
 };
 
 test.each([
@@ -288,4 +289,18 @@ test.each(['cluster status', 'get peers', 'version'])('%s does not wait for an e
   const { exitCode, api } = await against({ 'GET /api/cluster': { body } }, command.split(' '));
   expect(exitCode).toBe(0);
   expect(api.asked.map(({ url }) => url)).not.toContain('/api/cluster/stats');
+});
+
+test('a cluster from before the previous release is named as the cause of a failure', async () => {
+  const failureAt = async (supported: number): Promise<unknown[]> => {
+    const api = await FakeApi.start({
+      'GET /api/cluster': { body: { level: { active: supported, supported } } },
+    });
+    const { exitCode, stderr } = await orion(['describe', 'service', 'web', '--peers', api.url]);
+    return [exitCode, stderr.includes('runs a release before 0.5.0')];
+  };
+  expect([await failureAt(4), await failureAt(5)]).toEqual([
+    [5, true],
+    [1, false],
+  ]);
 });

@@ -186,14 +186,12 @@ test.each([
   expect(() => parseContexts(text, 'config.toml')).toThrow(`config.toml: ${why}`);
 });
 
-test('a text that is no TOML is told with its place, and with what nobody can see', () => {
-  expect(() => parseContexts('[context.a]\n\u00a0peers = []', 'f')).toThrow(
-    /^f: line 2, column 1: .*U\+00A0.*ordinary space/,
-  );
+test('a text that is no TOML is told with its place', () => {
+  expect(() => parseContexts('[context.a]\n\u00a0peers = []', 'f')).toThrow(/^f: line 2, column 1: /);
   expect(() => parseContexts('current = home', 'f')).toThrow(/^f: line 1, column 11: Invalid TOML/);
 });
 
-test('the file may be in UTF-16, and another encoding is named', async () => {
+test('the file may be in UTF-16, and another encoding is refused', async () => {
   mkdirSync(join(directory, 'config/orion'), { recursive: true });
   writeFileSync(
     file(),
@@ -203,10 +201,7 @@ test('the file may be in UTF-16, and another encoding is named', async () => {
   expect((await context('ls', '-o', 'name')).stdout).toBe('context/b\u00fcro\n');
   writeFileSync(file(), '# B\u00fcro\n', 'latin1');
   const { exitCode, stderr } = await context('ls');
-  expect([exitCode, stderr]).toEqual([
-    1,
-    like(`error: ${file()}: … line 1, column 4 … 0xFC … save it as UTF-8\n`),
-  ]);
+  expect([exitCode, stderr]).toEqual([2, like(`error: cannot read ${file()}: … save it as UTF-8\n`)]);
 });
 
 const written = `# My clusters.

@@ -5,6 +5,8 @@ import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { onTestFinished } from 'vitest';
 import type { ErrorCode } from '../../src/lib/errors.ts';
+import { kinds } from '../../src/model/kinds.ts';
+import { supportedLevel } from '../../src/model/level.ts';
 import type { Problem } from '../../src/protocol/api/api.ts';
 
 export interface Asked {
@@ -29,7 +31,7 @@ export class FakeApi {
     this.url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   }
 
-  /** Answers `METHOD /path` from `answers`, anything else with 404, until the test ends. */
+  /** Answers `METHOD /path` from `answers`, anything else as an empty cluster would, until the test ends. */
   static async start(answers: Readonly<Record<string, Canned>>): Promise<FakeApi> {
     const server = createServer();
     await new Promise<void>((resolve) => {
@@ -45,7 +47,7 @@ export class FakeApi {
         // The client's own question whether somebody is there is not what a test asks about.
         if (!isProbe) api.asked.push({ method, url, body });
         const given = answers[`${method} ${url}`];
-        const canned = isProbe ? probed(given) : (given ?? problem(404, 'NOT_FOUND', `no ${url} here`));
+        const canned = isProbe ? probed(given) : (given ?? fallbackFor(`${method} ${url}`));
         const status = canned.status ?? 200;
         response.statusCode = status;
         response.setHeader(
@@ -64,10 +66,18 @@ export class FakeApi {
   }
 }
 
+/** A list is empty, and everything else is missing. */
+const fallbackFor = (request: string): Canned =>
+  Object.values(kinds).some(({ plural }) => request.split('?')[0] === `GET /api/${plural}`)
+    ? { body: { items: [], resourceVersion: '7' } }
+    : problem(404, 'NOT_FOUND', `no ${request.split(' ')[1]} here`);
+
+const level = { active: supportedLevel, supported: supportedLevel };
+
 /** What the client has to be told of a cluster, with what a test says of it. */
 const probed = (given: Canned | undefined): Canned => ({
   ...given,
-  body: { clusterId: 'c', appliedIndex: 7, peers: [], ...(given?.body as object | undefined) },
+  body: { clusterId: 'c', appliedIndex: 7, peers: [], level, ...(given?.body as object | undefined) },
 });
 
 /** An answer as src/server/api gives errors. */

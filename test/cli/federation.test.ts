@@ -31,7 +31,13 @@ async function startHub(responses: Readonly<Record<string, Canned>> = {}): Promi
     'GET /api/clusters?consistency=stale': list('boat', 'cabin'),
     'GET /clusters/boat/api/cluster': away,
     'GET /clusters/cabin/api/cluster': {
-      body: { clusterId: 'm', appliedIndex: 3, peers: [elsewhere], address: elsewhere },
+      body: {
+        clusterId: 'm',
+        appliedIndex: 3,
+        peers: [elsewhere],
+        address: elsewhere,
+        level: { active: 5, supported: 5 },
+      },
     },
     ...responses,
   });
@@ -62,7 +68,9 @@ test('a client refuses a name that would lead to the hub, and one that the hub d
 test('a member that is away does not settle an unknown outcome', async () => {
   const responses = [problem(504, 'OUTCOME_UNKNOWN', 'The link was lost.'), away, { body: {} }];
   const api = await FakeApi.start({
-    'GET /clusters/cabin/api/cluster': { body: { appliedIndex: 3, peers: [] } },
+    'GET /clusters/cabin/api/cluster': {
+      body: { appliedIndex: 3, peers: [], level: { active: 5, supported: 5 } },
+    },
     get 'DELETE /clusters/cabin/api/jobs/tidy'() {
       return responses.shift() ?? away;
     },

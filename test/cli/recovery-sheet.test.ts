@@ -40,8 +40,6 @@ describe('reading', () => {
     ['with CRLF and a byte-order mark', `\uFEFF${text.replaceAll('\n', '\r\n')}`],
     ['with CR', text.replaceAll('\n', '\r')],
     ['in UTF-16', Buffer.from(`\uFEFF${text}`, 'utf16le')],
-    ['in UTF-16 without a mark', Buffer.from(text, 'utf16le').swap16()],
-    ['with a note in Latin-1', Buffer.from(`für Jörg\n${text}`, 'latin1')],
     ['wrapped at 40 columns', text.replaceAll(/.{40}(?=.)/g, '$&\n')],
     ['without empty lines', text.replaceAll(/\n+/g, '\n')],
     ['only the data, indented', text.slice(text.indexOf('Recovery key:')).replaceAll(/^/gm, '\t')],
@@ -128,10 +126,8 @@ test('an outdated sheet gives an alert of the lowest severity', () => {
   const sheetOf = { time: '2027-01-04T00:00:00Z', fingerprint: 'earlier' };
   const table = (name: string): Map<string, unknown> =>
     new Map(name === 'secret' ? [] : [['nas', targetAt('/nas', { sheet: sheetOf })]]);
-  const findAt = (level: number): unknown =>
-    findSheet({ view: { clusterId: 'a', level, table } as unknown as View });
-  expect(findAt(5)).toMatchObject([{ alert: 'recovery-sheet-outdated', severity: 'info' }]);
-  expect(findAt(4)).toEqual([]);
+  const view = { clusterId: 'a', table } as unknown as View;
+  expect(findSheet({ view })).toMatchObject([{ alert: 'recovery-sheet-outdated', severity: 'info' }]);
 });
 
 test('the new node inherits only the labels that placements ask for, and none that excludes it', () => {

@@ -16,7 +16,6 @@ test.each([
   ['only 2 of 3 voters answer', 5, { quorum: { voters: 3, need: 2, have: 2 } }, '--yes'],
   ['pi-2 does not follow', 5, { peers: [{ ...follower, role: 'unknown' }] }, '--yes'],
   ['pi-2 does not follow', 5, { peers: [{ ...follower, replication: 'probe' }] }, '--yes'],
-  ['pi-2 runs an older release', 5, { peers: [{ ...follower, level: 1 }] }, '--yes'],
   ['an alert is firing (disk-full)', 5, { alarms: [{ kind: 'disk-full' }] }, '--yes'],
   ['pauses for 3 s', 2, {}, '--seconds 3'],
   ['--seconds is at most 10', 2, {}, '--yes --seconds 11'],

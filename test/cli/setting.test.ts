@@ -27,30 +27,17 @@ const given = async (bytes: Uint8Array): Promise<[number, string, readonly unkno
 };
 
 test('a byte-order mark is not stored, and UTF-16 is stored as UTF-8', async () => {
-  expect(await given(Buffer.from('\ufeffs3cret\r\n'))).toEqual([
-    0,
-    'setting pw is stored without its byte-order mark\n',
-    ['s3cret'],
-  ]);
-  expect(await given(Buffer.from('\ufeffgr\u00fcn', 'utf16le'))).toEqual([
-    0,
-    like('setting pw … as UTF-8 … in UTF-16\n'),
-    ['gr\u00fcn'],
-  ]);
+  expect(await given(Buffer.from('\ufeffs3cret\r\n'))).toEqual([0, '', ['s3cret']]);
+  const utf16 = Buffer.from('\ufeffgr\u00fcn', 'utf16le');
+  for (const bytes of [utf16, Buffer.from(utf16).swap16()])
+    expect(await given(bytes)).toEqual([0, '', ['gr\u00fcn']]);
 });
 
 test('bytes that are no text in a known encoding are refused: they would be kept as other ones', async () => {
-  const refused = 'error: cannot read standard input:';
-  expect(await given(Buffer.from('a\nf\u00fcr', 'latin1'))).toEqual([
-    2,
-    like(`${refused} … line 2, column 2 … 0xFC … save it as UTF-8\n`),
-    [],
-  ]);
-  expect(await given(Buffer.from('s3cret', 'utf16le'))).toEqual([
-    2,
-    like(`${refused} … UTF-16 without a byte-order mark … UTF-8\n`),
-    [],
-  ]);
+  const refused = like('error: cannot read standard input: … save it as UTF-8\n');
+  const utf32 = Buffer.from('fffe000061000000', 'hex');
+  for (const bytes of [Buffer.from('f\u00fcr', 'latin1'), Buffer.from('s3cret', 'utf16le'), utf32])
+    expect(await given(bytes)).toEqual([2, refused, []]);
 });
 
 test('a text that is too large is refused with its size and the limit, before it is sent', async () => {

@@ -72,7 +72,7 @@ test('a start, an update, a first copy and a stopped app need no user', async ()
     app('web', { Progressing: 'DependencyMissing' }, { dependsOn: ['db'] }),
     app('wiki', { Progressing: 'RollingOut' }),
     app('photos'),
-    volume('photos', { warnings: ['pi-2 has no whole copy yet'] }),
+    volume('photos', { warnings: ['pi-2 has no whole copy yet'], isCatchingUp: true }),
     app('old', {}, { stopped: true }),
     route as OrionObject,
   ]);

@@ -81,9 +81,3 @@ test.each([
 test('a service that does not exist is an error', async () => {
   expect(await top('wbe')).toMatch(/^1 error: /);
 });
-
-test('a leader that knows no usage is named', async () => {
-  const api = await FakeApi.start({});
-  const { exitCode, stderr } = await orion(['top', '--peers', api.url]);
-  expect([exitCode, stderr]).toEqual([1, expect.stringContaining('The leader is of an earlier version')]);
-});

@@ -92,13 +92,13 @@ describe('a backup', () => {
     expect(backups.world.status().backup).toBeDefined();
   });
 
-  test('that has collapsed warns, and suspends retention for a week', async () => {
+  test('that has collapsed warns, until a user accepts it', async () => {
     const backups = await BackupWorld.with({ data: {} });
     await backups.at('02T03:00');
     backups.sizeBytes = 0;
     for (const day of ['03', '09']) {
       await backups.at(`${day}T03:00`);
-      expect(backups.world.status().warnings).toEqual([expect.stringMatching(/shrank from .* to 0/)]);
+      expect(backups.world.status().warnings).toContainEqual(expect.stringMatching(/shrank from .* to 0/));
     }
     backups.isSlow = true;
     await backups.at('09T12:00');
@@ -108,7 +108,9 @@ describe('a backup', () => {
     backups.isSlow = false;
     await backups.at('09T12:01');
     await backups.at('11T03:00');
-    expect(backups.world.status().warnings).toBeUndefined();
+    expect(backups.world.status().warnings).toContainEqual(
+      expect.stringContaining('orion volume accept data'),
+    );
   });
 });
 
@@ -275,7 +277,7 @@ test('backups continue when a manifest omits them, and end with off', async () =
   const backup = { to: 'nas' };
   expect(specAfter(shop({ data: { backup: undefined, copies: 2 } }))).toEqual({ backup, copies: 2 });
   expect(specAfter({ ...shop({}, mounting('data')), prune: true })).toEqual({ backup });
-  expect(specAfter(shop({ data: { backup: 'off' } }))).toEqual({});
+  expect(specAfter(shop({ data: { backup: 'off' } }))).toEqual({ noBackup: true });
 });
 
 describe('a target', () => {

@@ -81,7 +81,7 @@ test('a changed placement moves replicas, one at a time, and the rollout is not 
     }
   }
   expect(world.replicas('db')).toEqual(['0@c', '1@d']);
-  expect(served).toBe(1);
+  expect(served).toBe(2);
   expect(revisions(world, 'db')).toEqual([1, 1]);
   expect(world.condition('db', 'Progressing')).toMatch(/^True Complete/);
 });

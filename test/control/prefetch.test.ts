@@ -63,7 +63,7 @@ test('an image that fails is retried with a back-off, is reported once, and dela
   let nowMs = 0;
   const controller = new PrefetchController({
     view: world.lab.state,
-    propose: () => expect.unreachable('level 4 records nothing'),
+    propose: async (body) => world.run(body),
     isConnected: () => true,
     ask: async ({ replica: { service } }) => (
       asked.push(service),

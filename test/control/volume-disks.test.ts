@@ -127,7 +127,6 @@ test('orders list the holders on which a restore would be accepted', async () =>
   const world = await CopyWorld.with();
   const keepers = (): unknown =>
     ['n1', 'n2'].map((node) => ordersByNode(world.facts).get(node)?.groups[0]?.keepers);
-  expect(keepers()).toEqual([undefined, undefined]);
   expect(keepers()).toEqual([['n2'], ['n2']]);
   world.run({ kind: 'node.schedule', name: 'n2', schedulable: false });
   expect(keepers()).toEqual([[], []]);

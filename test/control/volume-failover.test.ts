@@ -173,15 +173,11 @@ describe('an automatic failover', () => {
     expect(world.where()).toEqual(['db@n3']);
   });
 
-  test('leaves the choice to a user if only the node of an older copy can run the service', async () => {
+  test('takes an older copy if only its node can run the service', async () => {
     const world = await withNewestOnN3();
     world.connect('n3', { runtimes: ['node'] });
     await world.pass(14);
-    expect(world.status()).toMatchObject({
-      node: 'n1',
-      warnings: [expect.stringMatching(/n3, which has the newest copy, cannot run its services/)],
-    });
-    expect(world.failOver({ to: 'n2' })).toBeUndefined();
+    expect(world.where()).toEqual(['db@n2']);
   });
 
   test('waits for a holder that has lost contact, though its session is open', async () => {

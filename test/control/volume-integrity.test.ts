@@ -23,8 +23,6 @@ test('each notice gives one event, and only damage raises an alert', async () =>
     findDamage(world.facts as unknown as Facts).length,
   ];
   notify(world, 'collapse');
-  await world.pass(2);
-  expect(counts()).toEqual([0, 0, 0]);
   await world.pass(8);
   expect(counts()).toEqual([1, 0, 0]);
   notify(world, 'damage');

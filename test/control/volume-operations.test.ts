@@ -141,7 +141,7 @@ test.each(steps)('a new leader continues a move only if its users run (%s)', asy
 
 test.each([
   ['n2 cannot take db \\(labels: lacks disk=ssd', { placement: { labels: { disk: 'ssd' } } }],
-  ['n2 cannot take db \\(cpu: needs 6, has 4', { replicas: 2, resources: { cpu: 3 } }],
+  ['n2 cannot take db \\(cpu: needs 6, has 4', { resources: { cpu: 6 } }],
   ['db also has data in a directory of n1', { mounts: [{ volume: 'data', target: '/v' }, mount] }],
   ['db runs only once', { restart: 'never' }],
 ])('a move is refused if %s', async (reason, fields) => {
@@ -163,7 +163,7 @@ test('a move is refused for an unknown or cordoned target, a node that is down, 
   await world.move();
   expect(refusal('n2')).toMatchObject({ message: expect.stringContaining('has not ended') });
   await world.pullPlug('n1');
-  expect(refusal('n2')).toMatchObject({ message: expect.stringContaining('orion volume failover data') });
+  expect(refusal('n2')).toMatchObject({ message: expect.stringContaining('for a failover or restore') });
 });
 
 test('an app moves as one, with its jobs stopped meanwhile, and starts in the order of its dependencies', async () => {
@@ -237,7 +237,7 @@ test('a drain says what blocks it, and its move ends when it is cancelled', asyn
   for (const name of ['n2', 'n3']) world.run({ kind: 'node.schedule', name, schedulable: false });
   world.run({ kind: 'node.drain', name: 'n1' });
   await world.settle();
-  expect(world.drain()).toMatch(/^Blocked: .*volume data: n2 is cordoned, n3 is cordoned$/);
+  expect(world.drain()).toMatch(/^Blocked: .*volume data: n2 is cordoned.*, n3 is cordoned/);
 
   for (const name of ['n2', 'n3']) world.run({ kind: 'node.schedule', name, schedulable: true });
   await world.settle();

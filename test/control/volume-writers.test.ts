@@ -10,11 +10,6 @@ const allowed = [{ name: 'data', manyWriters: true }];
 const scale = { min: 1, max: 3, cpu: 50 };
 const refusal = { kind: 'refused', code: 'CONFLICT', message: expect.stringContaining('manyWriters: true') };
 
-async function upgraded(app: Parameters<typeof CopyWorld.with>[0]): Promise<CopyWorld> {
-  const world = await CopyWorld.with(app);
-  return world;
-}
-
 const scaleTo = (world: CopyWorld, replicas: number): CommandResult =>
   world.run({ kind: 'service.scale', name: 'db', replicas });
 
@@ -24,7 +19,7 @@ test.each([
   ['jobs[0].parallel', { services: {}, jobs: { dump: { ...db, parallel: 2 } } }],
   ['jobs[0].overlap', { services: {}, jobs: { dump: { ...db, overlap: 'allow', schedule: '0 3 * * *' } } }],
 ])('%s needs manyWriters, which then cannot be removed', async (path, app) => {
-  const world = await upgraded({ services: {} });
+  const world = await CopyWorld.with({ services: {} });
   expect(world.applyApp(app)).toMatchObject({ ...refusal, issues: [{ path: `spec.${path}` }] });
   expect(world.applyApp({ ...app, volumes: allowed }).kind).toBe('applied');
   expect(world.applyApp({ ...app, volumes: [{ name: 'data' }] })).toMatchObject(refusal);
@@ -32,44 +27,15 @@ test.each([
 });
 
 test('readers and other services share a volume, but neither a scale nor a new mount adds a writer', async () => {
-  const world = await upgraded({ services: { db, web: { replicas: 2 } } });
+  const world = await CopyWorld.with({ services: { db, web: { replicas: 2 } } });
   expect(scaleTo(world, 2)).toMatchObject(refusal);
   expect(world.applyApp({ services: { web: { ...db, replicas: 2 } } })).toMatchObject(refusal);
   const reading = { replicas: 2, mounts: [{ volume: 'data', target: '/data', readOnly: true }] };
   expect(world.applyApp({ services: { db, web: reading, worker: db } }).kind).toBe('applied');
 });
 
-test('a service keeps the writers that it had at the upgrade, with a warning, and gets no more', async () => {
-  const services = { db: { ...db, replicas: 3 } };
-  const world = await upgraded({ services });
-  expect(world.applyApp({ services })).toMatchObject({
-    changes: [{ action: 'unchanged' }, { action: 'unchanged' }],
-  });
-  expect(world.applyApp({ services: { db: { ...services.db, args: ['2'] } } }).kind).toBe('applied');
-  await world.pass(10);
-  expect([world.where().length, world.status().warnings]).toEqual([
-    3,
-    [expect.stringContaining('manyWriters')],
-  ]);
-  expect([4, 2, 3, 1].map((replicas) => scaleTo(world, replicas).kind)).toEqual([
-    'refused',
-    'object',
-    'refused',
-    'object',
-  ]);
-  expect(world.status().warnings).toBeUndefined();
-});
-
-test('autoscaling adds no writer to a service from before the upgrade', async () => {
-  const world = await upgraded({ services: { db: { ...db, scale } } });
-  const { uid: serviceUid, generation } = world.lab.service('db').metadata;
-  const planned = { fence: world.lab.fence, service: 'db', serviceUid, generation, message: '' };
-  world.run({ kind: 'service.autoscale', ...planned, replicas: 2 });
-  expect(world.lab.service('db').spec.replicas).toBe(1);
-});
-
 test('an undo to several writers is refused, and a revert goes back to one', async () => {
-  const world = await upgraded({ services: { db } });
+  const world = await CopyWorld.with({ services: { db } });
   world.applyApp({ services: { db: { replicas: 3, image: 'missing' } } });
   expect(world.run({ kind: 'service.undo', name: 'db' })).toMatchObject(refusal);
   expect(world.run({ kind: 'service.rollout', name: 'db', action: 'abort' }).kind).toBe('object');
@@ -77,27 +43,11 @@ test('an undo to several writers is refused, and a revert goes back to one', asy
   expect(world.where()).toEqual(['db@n1']);
 });
 
-test('the only replica of a new revision starts after all writers of the old one have ended', async () => {
-  const world = await upgraded({ services: { db: { ...db, replicas: 2 } } });
-  world.applyApp({ services: { db: { ...db, args: ['2'] } } });
-  const slow = world.rows().find(({ spec }) => spec.index === 1)?.metadata.name;
-  const run = world.run.bind(world);
-  world.run = (body) =>
-    body.kind === 'assignment.report' && body.reports[0]?.assignmentId === slow
-      ? { kind: 'done' }
-      : run(body);
-  await world.pass(5);
-  expect(world.processList()).toEqual([]);
-  world.run = run;
-  await world.pass(3);
-  expect(world.processList()).toEqual(['0@n1:2']);
-});
-
 test.each([
   [undefined, 1],
   [allowed, 2],
 ])('runs of a job take turns on a volume: %j', async (volumes, count) => {
-  const world = await upgraded({ services: {} });
+  const world = await CopyWorld.with({ services: {} });
   world.applyApp({ services: {}, jobs: { dump: db }, ...(volumes && { volumes }) });
   for (const _run of [1, 2]) world.run({ kind: 'job.run', name: 'dump' });
   await world.pass(4);
@@ -110,7 +60,7 @@ test.each([
 });
 
 test('a scale puts no second replica on a directory of a node', async () => {
-  const world = await upgraded({ services: { db: { mounts: [mount] } } });
+  const world = await CopyWorld.with({ services: { db: { mounts: [mount] } } });
   expect(scaleTo(world, 4)).toMatchObject({
     code: 'CONFLICT',
     message: expect.stringContaining(mount.source),

@@ -34,6 +34,9 @@ class VolumeWorld extends DataWorld {
   }
 }
 
+/** Several replicas may share a volume that they only read. */
+const reading = { volumes: [{ volume: 'data', target: '/data', readOnly: true }] };
+
 test('a service stays with its volume through a rollout, a drain and an outage', async () => {
   const world = new VolumeWorld();
   await world.deploy(mounting('data'));
@@ -61,7 +64,7 @@ test('a service stays with its volume through a rollout, a drain and an outage',
 
 test('replicas share the volume on one node, as the dry run says, and rebalance leaves them there', async () => {
   const world = new VolumeWorld();
-  const spec = { ...mounting('data'), replicas: 3 };
+  const spec = { ...reading, replicas: 3 };
   const { changes } = world.lab.state.dryRun(applying('db', { db: spec }), { term: 1, time: world.lab.time });
   expect(finish(planDryRun(world.lab.state, changes, planning)).placement.map(({ node }) => node)).toEqual([
     'n1',
@@ -132,7 +135,7 @@ test('a new volume does not keep its service on a node that cannot run the image
   const world = new VolumeWorld();
   world.nodeFault = ({ spec }) =>
     spec.node === 'n1' ? { reason: 'IMAGE_FAILED', message: 'wrong architecture' } : undefined;
-  await world.deploy({ ...mounting('data'), replicas: 2 });
+  await world.deploy({ ...reading, replicas: 2 });
   expect([world.processList(), world.nodeOf('data')]).toEqual([['0@n2:1', '1@n2:1'], 'n2']);
 });
 

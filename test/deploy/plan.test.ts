@@ -107,16 +107,10 @@ test('committed files are sent whatever .gitignore says, also from above the dir
   ]);
 });
 
-test('a mounted directory is sent file by file, and a generated password stays the setting that it was', async () => {
-  const root = folderWith({
-    ...compose('volumes: ["./conf:/etc:ro"], environment: [P=$SERVICE_PASSWORD_DB]'),
-    'conf/a/b': 'x',
-  });
+test('a generated password stays the setting that it was', async () => {
+  const root = folderWith(compose('environment: [P=$SERVICE_PASSWORD_DB]'));
   const { plan } = await planIn(root, { cluster: { ...cluster, settings: ['shop-password-db'] } });
-  expect(plan.values).toMatchObject([
-    { kind: 'secret', name: 'shop-web-etc-a-b', data: 'x' },
-    { kind: 'setting', name: 'shop-password-db', isGenerated: true },
-  ]);
+  expect(plan.values).toMatchObject([{ kind: 'setting', name: 'shop-password-db', isGenerated: true }]);
 });
 
 test('a volume does not silently replace the directory that orion start had mounted', async () => {

@@ -66,7 +66,7 @@ test('an order goes only to a connected agent', async () => {
   const agent = await connect();
   const { agents } = gateway;
   const order = { type: 'logs.remove', assignmentIds: ['a'] } satisfies AgentDown;
-  expect([agents.send('n2', order), agents.send('n1', order)]).toEqual([false, false, true]);
+  expect([agents.send('n2', order), agents.send('n1', order)]).toEqual([false, true]);
   await agent.next('logs.remove');
 });
 

@@ -60,6 +60,7 @@ describe('assignments', () => {
     const caughtUp = await agent.next('assignments');
     expect(caughtUp).toMatchObject({ complete: true, previous: 0, term: 3, version: peer.view.appliedIndex });
     expect(caughtUp.set?.map(({ assignmentId }) => assignmentId)).toEqual(['a-0', 'a-1', 'a-2']);
+    await agent.next('logs.keep');
     peer.write({ after: assignmentRow('a-3', { node: 'n1' }) });
     expect(await agent.next('assignments')).toMatchObject({ complete: false, previous: caughtUp.version });
     expect(liveness).toEqual(['opened n1']);
@@ -74,7 +75,12 @@ describe('assignments', () => {
       peer.setTerm(term);
       await agent.next('redirect');
       await agent.closed;
-      expect(agent.received.map(({ type }) => type)).toEqual(['welcome', 'assignments', 'redirect']);
+      expect(agent.received.map(({ type }) => type)).toEqual([
+        'welcome',
+        'assignments',
+        'logs.keep',
+        'redirect',
+      ]);
       expect(liveness).toEqual(['opened n1', 'closed n1']);
     },
   );

@@ -74,12 +74,16 @@ export class FakeAgent {
     this.socket.send(JSON.stringify(message));
   }
 
+  /** The orders for volumes and the rows of the network come at their own pace, so they count only if they are asked for. */
   async next<T extends AgentDown['type']>(type: T): Promise<Extract<AgentDown, { type: T }>> {
-    await until(() => this.received.length > this.#taken || this.isClosed);
-    const message = this.received[this.#taken];
-    this.#taken += 1;
-    if (message?.type !== type) throw new Error(`${type} was due, not ${message?.type ?? 'the end'}`);
-    return message as Extract<AgentDown, { type: T }>;
+    for (;;) {
+      await until(() => this.received.length > this.#taken || this.isClosed);
+      const message = this.received[this.#taken];
+      this.#taken += 1;
+      if (message?.type === type) return message as Extract<AgentDown, { type: T }>;
+      if (message?.type !== 'volumes.orders' && message?.type !== 'network')
+        throw new Error(`${type} was due, not ${message?.type ?? 'the end'}`);
+    }
   }
 }
 

@@ -226,18 +226,18 @@ describe('logs', () => {
     expect([reader.notices.length, reader.end]).toEqual([1, { code: undefined }]);
   });
 
-  test('previous logs are asked of every node whose agent keeps them', async () => {
+  test('previous logs are asked of every node', async () => {
     const agent = await joined('n1');
-    const old = await joined('n2');
+    const other = await joined('n2');
     peer.write({ after: nodeRow('n1') }, { after: nodeRow('n2') });
     const reader = new Reader();
     gateway.open({ ...request, service: 'gone', previous: true }, reader);
     const { streamId, ...asked } = await agent.next('logs.previous');
     expect(asked).toMatchObject({ service: 'gone', tail: 10 });
     agent.say(chunk(streamId, ['was'], { end: true }));
+    other.say(chunk((await other.next('logs.previous')).streamId, [], { end: true }));
     await until(() => reader.end !== undefined);
     expect(reader.lines).toEqual([{ index: 99, time, line: 'was' }]);
-    expect(old.received.some(({ type }) => type === 'logs.previous')).toBe(false);
   });
 
   test('a node that goes away in the middle is told as missing', async () => {

@@ -201,8 +201,8 @@ test('private routes follow the setting for strict isolation', () => {
     clock.advance(collected);
     return agent.take()[0]?.rows['route/hello'];
   };
-  expect(rowAfter('strict')).toHaveProperty('level3', { ...spec, allow: privateClients });
-  expect(rowAfter('off')).toHaveProperty('level3', spec);
+  expect(rowAfter('strict')).toEqual({ ...spec, allow: privateClients });
+  expect(rowAfter('off')).toEqual(spec);
 });
 
 test('the internal networks of the engine follow the setting for strict isolation', () => {

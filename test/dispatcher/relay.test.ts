@@ -55,7 +55,7 @@ interface Relayed {
 }
 
 async function relayed(): Promise<Relayed> {
-  const headers = { 'orion-relay': '1' };
+  const headers = { 'orion-relay': '1', 'orion-capabilities': announcedCapabilities };
   const socket = new WebSocket(`${urlOf(follower).replace('http', 'ws')}/ws`, { headers });
   const messages: { readonly type: string }[] = [];
   let capabilities: unknown;

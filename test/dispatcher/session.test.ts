@@ -40,6 +40,7 @@ describe('opening a session', () => {
       type: 'welcome',
       protocol: agentProtocolVersion,
       clusterId: 'c1',
+      epoch: 4,
       heartbeatMs: limits.agentHeartbeatMs,
       peers: peer.peerApis(),
     });
@@ -263,7 +264,7 @@ describe('what breaks the protocol', () => {
     const lost = assignmentRow('a-0', { node: 'n1', state: 'lost' });
     peer.write({ before: node, after: down }, { before: row, after: lost });
     await agent.closed;
-    expect(agent.received.map(({ type }) => type)).toEqual(['welcome', 'assignments']);
+    expect(agent.received.map(({ type }) => type)).toEqual(['welcome', 'assignments', 'logs.keep']);
     expect(liveness).toEqual(['opened n1', 'opened n10', 'closed n1']);
     expect(other.isClosed).toBe(false);
     await joined('n1', { running: [{ assignmentId: 'a-0', pid: 5, startedAt: 'x' }] });
@@ -275,6 +276,7 @@ describe('what breaks the protocol', () => {
     const agent = await joined('n1');
     agent.say({ type: 'goodbye' });
     await agent.closed;
+    clock.advance(limits.agentHeartbeatMs); // ends the pauses in which changes are collected
     await until(() => clock.timers === timers);
   });
 

@@ -41,10 +41,9 @@ test('the newest figures of all replicas and nodes are there, and go with the se
   ]);
 });
 
-test('the last minutes are asked of agents that keep them; the other nodes are named', async () => {
+test('the last minutes are asked of agents; the nodes without one are named', async () => {
   peer.write({ after: nodeRow('n1') }, running('b', 'n1', 1), running('a', 'n2', 0), running('c', 'n3', 2));
   const agent = await joined('n1');
-  const old = await joined('n2');
   const asked = gateway.usage.ofService('hello');
   const { requestId, service } = await agent.next('usage.read');
   expect(service).toBe('hello');
@@ -55,7 +54,6 @@ test('the last minutes are asked of agents that keep them; the other nodes are n
     replicas: [{ index: 1, assignment: 'b', node: 'n1', ...series }],
     missing: ['n2', 'n3'],
   });
-  expect(old.received.some(({ type }) => type === 'usage.read')).toBe(false);
   expect(await gateway.usage.ofNode('n2')).toBeUndefined();
 });
 

@@ -105,6 +105,7 @@ export class FollowRig {
   /** Follows the repository `shop`. */
   constructor(body: Partial<RepositoryBody> = {}) {
     this.lab.register('a');
+    this.lab.run({ kind: 'node.trust', name: 'a', trusted: true });
     this.run(puttingSecret('token'));
     this.run(following('shop', body));
     this.elect();

@@ -1,6 +1,5 @@
 // How the parts of a Compose file become a manifest, and what the comments say about the rest.
 
-import { chmodSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { Cluster } from '../../src/importing/compose/translate/app.ts';
@@ -316,21 +315,20 @@ describe('passwords and files', () => {
     ]);
   });
 
-  test('a secure cluster on other machines gets passwords and small files as secrets', () => {
+  test('a secure cluster on other machines gets passwords as secrets, and the mounted files', () => {
     const app = storedApp('projects/files', {}, clusterWith({ localNodes: { kind: 'none' } }));
     expect(storedOf(app)).toEqual({
       'secret/app-web-db-password': 'correct-horse',
       'secret/app-web-db-url': 'correct-horse',
       'secret/app-db': 'battery-staple\n',
       'secret/app-token': 'tok-12345',
-      'secret/app-web-etc-other-conf': 'listen 80;\n',
-      'secret/app-web-etc-site-conf': 'listen 80;\n',
       'secret/app-config-motd': 'Hello from app',
     });
     expect(app.service('web').secrets?.env?.['DB_URL']).toBe(
       'postgres://app:${secrets.app-web-db-url}@db/app',
     );
     expect([app.service('web').mounts, app.edits]).toEqual([undefined, []]);
+    expect(app.service('web').mountedFiles).toHaveLength(2);
     expect(app.text).not.toContain('correct-horse');
   });
 
@@ -341,23 +339,6 @@ describe('passwords and files', () => {
       expect.stringContaining(`${join(app.directory, 'db.txt')} is on this machine`),
     );
     expect(JSON.stringify(app.stored)).not.toContain('battery-staple');
-  });
-
-  test.each([
-    ['listen 80;', 0o644, 0],
-    ['listen 80;', 0o600, 1],
-    ['db:\n  password: hunter2', 0o644, 1],
-    ['url = postgres://me:hunter2@db', 0o644, 1],
-    ['-----BEGIN OPENSSH PRIVATE KEY-----', 0o644, 1],
-  ])('the file %j with mode %i needs %i edits to become a setting', (text, mode, count) => {
-    const directory = folderWith({
-      'compose.yaml': 'services: { web: { image: web, volumes: [./file:/file:ro] } }',
-      file: text,
-    });
-    chmodSync(join(directory, 'file'), mode);
-    const editsIf = (isSecure: boolean): number =>
-      new ComposeApp(directory, {}, clusterWith({ isSecure, localNodes: { kind: 'none' } })).edits.length;
-    expect([editsIf(false), editsIf(true)]).toEqual([count, 0]);
   });
 
   test('a writable directory with files is urgent until a service of the cluster mounts it', () => {

@@ -134,19 +134,9 @@ describe('without --protect', () => {
       { source: '/etc/localtime' },
     ];
     const facts = { services: [serviceFacts({ mounts: sources, labelledNode: 'pi-1' })] };
-    const released = new ComposeApp(
-      path,
-      {},
-      {
-        isSecure: true,
-        settings: new Set(),
-        volumes: new Set(),
-        mountSources: new Set(),
-        localNodes: { kind: 'some', name: 'pi-1' },
-      },
-    );
-    const lifecycle = { restart: 'on-failure', rollout: { strategy: 'recreate' } }; // lifecycle.test.ts
-    expect(started(path, facts).service('web')).toEqual({ ...released.service('web'), ...lifecycle });
+    const kept = started(path, facts).service('web');
+    expect(kept.mounts?.map(({ source }) => ({ source }))).toEqual(sources);
+    expect([kept.mountedFiles, Object.values(kept.placement.labels)]).toEqual([undefined, ['pi-1']]);
     expect(protect(path, { './data': directory() }, { facts }).app.service('web')).toMatchObject({
       mountedFiles: [{ target: '/conf' }],
       placement: { labels: {} },
@@ -400,7 +390,10 @@ describe('--protect', () => {
     const name = present(plan.conversions[0], 'it is converted').volume;
     const original = { app: 'app', node: 'pi-1', path: '/srv/share' };
     const volumes = [volumeFacts({ name, owner: 'app', original })];
-    const later = started(path, { volumes, services: [serviceFacts({ volumes: [name] })] });
+    const later = started(path, {
+      volumes,
+      services: [serviceFacts({ volumes: [name], hasReachable: true })],
+    });
     expect(later.manifest).toMatchObject(app.manifest);
     expect(later.service('web')).toEqual(app.service('web'));
     const ofOther = [
@@ -485,9 +478,8 @@ describe('x-orion', () => {
     expect(suggestion('postgres:17', [node, node])).toContain('"db": { sync: true');
     expect(suggestion('postgres:17', [node])).toBeUndefined();
     expect(suggestion('postgres:17', [node, node], { sync: false })).toBeUndefined();
-    for (const weaker of [{ sync: { weakness: 'its file system is zfs' } }, { capabilities: ['level4'] }])
-      expect(suggestion('postgres:17', [node, nodeWith(weaker)])).toBeUndefined();
-    expect(suggestion('postgres:17', [node, node], {})).toBeUndefined();
+    const weaker = nodeWith({ sync: { weakness: 'its file system is zfs' } });
+    expect(suggestion('postgres:17', [node, weaker])).toBeUndefined();
     expect(suggestion('mongo-express', [node, node])).toBeUndefined();
   });
 

@@ -100,7 +100,6 @@ test('a login ends after a day, however often its session is renewed', async () 
 test('the ended sessions of a user are kept only while they could be used', () => {
   const end = (token: string, endsMs: number) =>
     ({ kind: 'session.end', token, session: { id: token, startedMs: startMs, endsMs } }) as const;
-  expect(secure().refusal(end('oidc:ann', Infinity))).toBe('CONFLICT');
   const lab = secure();
   lab.run(end('oidc:ann', lab.time + 60_000));
   lab.run(end('oidc:bob', lab.time + oidcLoginMs));

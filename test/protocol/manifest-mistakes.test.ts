@@ -39,7 +39,6 @@ test.each([
   ['A=1 node a.js', 'command[0]: A=1 … A: "1" under env'],
   ['cd a', 'command[0]: cd … shells … command: [sh, -c, "cd a"]'],
   ['sh -c npm start', 'command[2]: … npm alone … ["sh", "-c", "npm start"]'],
-  ['a \u00a0b', 'command[1]: … (U+00A0) … ordinary space'],
 ])('the command %j is warned of, with the remedy', (command, warning) => {
   expect(warningsOf({ command })).toEqual([like(warning)]);
 });

@@ -98,7 +98,7 @@ test('what is being stopped keeps its port and its room until its end is reporte
   lab.report(id, 'stopping');
   expect(lab.node('node1').status.allocated.cpu).toBe(3);
   expect(lab.refusal(lab.creation('web', 0, 'node1'))).toBe('STALE');
-  lab.report(id, 'exited');
+  lab.report(id, 'exited', { reason: 'STOPPED' });
   expect(lab.state.assignments.get(id)).toBeUndefined();
   expect(lab.node('node1').status.allocated.cpu).toBe(0);
   expect(lab.refusal(lab.creation('web', 0, 'node1'))).toBeUndefined();
@@ -121,7 +121,7 @@ test('a crash that will be restarted keeps its room', () => {
   expect(lab.node('node1').status.allocated.cpu).toBe(0);
 });
 
-test('a stop is refused when the assignment has changed, and deletes at once what does not run', () => {
+test('a stop is refused when the assignment has changed, and its row goes with the reported stop', () => {
   const lab = labWith();
   const id = lab.place('web', 0, 'node1');
   const planned = lab.stopping(id);
@@ -136,8 +136,9 @@ test('a stop is refused when the assignment has changed, and deletes at once wha
       fence: lab.fence,
     }),
   ).toBe('STALE');
-  lab.report(id, 'failed');
+  lab.report(id, 'failed', { reason: 'CRASHED' });
   expect(lab.refusal(lab.stopping(id))).toBeUndefined();
+  lab.report(id, 'exited', { reason: 'STOPPED' });
   expect(lab.state.assignments.size).toBe(0);
 });
 
@@ -286,7 +287,7 @@ test('deleting a service asks its replicas to stop in the same entry; each row g
   expect(lab.state.services.size).toBe(0);
   expect(lab.state.assignments.get(lostId)).toBeUndefined();
   expect(lab.assignment(id).spec.desired).toBe('stopped');
-  lab.report(id, 'exited');
+  lab.report(id, 'exited', { reason: 'STOPPED' });
   expect(lab.state.assignments.size).toBe(0);
 });
 

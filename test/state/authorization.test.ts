@@ -86,7 +86,9 @@ test('a container in the network namespace of a privileged one is privileged, to
   lab.run(applying('shop', existing));
   const adding = (owner: string): string =>
     asDeveloper(lab, applying('shop', { ...existing, more: member({ network: `service:${owner}` }) }));
-  expect(['vpn', 'inner', 'plain'].map(adding)).toEqual(['FORBIDDEN', 'FORBIDDEN', 'OK']);
+  expect(['vpn', 'inner'].map(adding)).toEqual(['FORBIDDEN', 'FORBIDDEN']);
+  const isPrivileged = (name: string): boolean => protectionOf(lab.state, lab.service(name)) !== undefined;
+  expect(['vpn', 'inner', 'plain'].map(isPrivileged)).toEqual([true, true, false]);
   expect(protectionOf(lab.state, lab.service('inner'))).toContain('"vpn"');
 });
 
@@ -128,7 +130,7 @@ test('no command of a developer changes a privileged service', () => {
     applying('shop', {}, { prune: true }),
     setting('script', 'b'),
     secret('2'),
-    { kind: 'service.scale', name: 'web', replicas: 2 },
+    { kind: 'service.scale', name: 'web', replicas: 0 },
     { kind: 'service.rollout', name: 'web', action: 'pause' },
     ...(['undo', 'restart', 'stop', 'delete'] as const).map(
       (action) => ({ kind: `service.${action}`, name: 'web' }) as const,
@@ -190,13 +192,14 @@ test('a developer cannot move a privileged service by another member of its app'
   ]);
 });
 
-test('settings named orion-… need admin, unless developers had them before', () => {
+test('settings named orion-… need admin', () => {
   const lab = secure();
   for (const name of ['orion-notes', 'orion-mounts', 'orion-proxy']) lab.run(setting(name, '/data'));
   const names = ['orion-mounts', 'orion-new', 'orion-notes', 'orion-acme', 'orion-dns', 'orion'];
   expect(names.filter((name) => asDeveloper(lab, setting(name, '/')) !== 'OK')).toEqual([
     'orion-mounts',
     'orion-new',
+    'orion-notes',
   ]);
   for (const name of ['orion-mounts', 'orion-proxy'])
     expect(asDeveloper(lab, { kind: 'setting.delete', name })).toBe('FORBIDDEN');

@@ -76,9 +76,9 @@ test('the first image of a revision is the pin of later replicas, and each node 
   expect(nextPin(lab)).toEqual(good);
 });
 
-test('a new revision resolves the tag again, and an undo and restarts return to the pin', () => {
+test('a pull resolves the tag again, and an undo and restarts return to the pin', () => {
   const { lab } = deployed();
-  lab.run(version('2'));
+  lab.run({ kind: 'service.restart', name: 'web', pull: true });
   expect(lab.assignment(start(lab, { id: 'bad' })).spec.pin).toBeUndefined();
   for (const [at, kind] of (['service.undo', 'service.restart', 'service.restart'] as const).entries()) {
     lab.run({ kind, name: 'web' });
@@ -93,14 +93,6 @@ test('a service without an image cannot be restarted with a pull', () => {
   const lab = cluster();
   lab.run(applyingProcess('shop', { web: {} }));
   expect(lab.refusal({ kind: 'service.restart', name: 'web', pull: true })).toBe('CONFLICT');
-});
-
-test('a restart does not keep an image that has never completed a rollout', () => {
-  const lab = cluster();
-  lab.run(version('1'));
-  start(lab, { id: 'bad' });
-  lab.run({ kind: 'service.restart', name: 'web' });
-  expect(nextPin(lab)).toBeUndefined();
 });
 
 test('`pull: always` is not pinned', () => {

@@ -112,6 +112,7 @@ test('a node that returns drops what runs elsewhere by now', () => {
   const { lab, id } = labWithReplica();
   lab.nodeState('node1', 'down');
   const replacement = lab.place('web', 0, 'node2');
+  lab.report(replacement, 'running');
   lab.register('node1', { running: [id] });
   expect([...lab.state.assignments.values()].map((row) => row.metadata.name)).toEqual([replacement]);
 });
@@ -143,7 +144,7 @@ test.each([
   const { lab, id } = labWithReplica();
   lab.nodeState('node1', 'down');
   lab.run(applying('shop', { web: { args: ['new'] } }));
-  if (isReplaced) lab.place('web', 0, 'node2');
+  if (isReplaced) lab.report(lab.place('web', 0, 'node2'), 'running');
   lab.register('node1', { running: [id] });
   expect(lab.state.assignments.get(id)?.status.state).toBe(state);
 });
@@ -155,12 +156,14 @@ test('a lost replica is not revived by a report: its node registers first', () =
   expect(lab.assignment(id).status.state).toBe('lost');
 });
 
-test('what should stop and is not running any more when the node registers is gone', () => {
+test('what should stop stays until its agent confirms that, also after a registration', () => {
   const { lab, id } = labWithReplica();
   lab.run(lab.stopping(id));
   lab.register('node1', { running: [id] });
   expect(lab.state.assignments.size).toBe(1);
   lab.register('node1', { running: [] });
+  expect(lab.state.assignments.size).toBe(1);
+  lab.report(id, 'exited', { sequence: 1, reason: 'STOPPED' });
   expect(lab.state.assignments.size).toBe(0);
 });
 

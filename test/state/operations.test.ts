@@ -180,8 +180,8 @@ describe('the rows of operations', () => {
       },
     });
     write(lab, { kind: 'service.delete', name: 'absent' }, originOf('b'));
-    const message = expect.stringContaining('absent') as string;
-    expect(lab.state.operation('b')).toMatchObject({ code: 'NOT_FOUND', status: 404, message });
+    const reason = ['not-found', 'Service', 'absent'];
+    expect(lab.state.operation('b')).toMatchObject({ code: 'NOT_FOUND', status: 404, reason });
   });
 
   test('are no changes of objects, and none is made for what no user asked', () => {

@@ -87,14 +87,13 @@ test("no certificate is ordered while a user's own proxy has the ports of routes
     ),
   );
   const certificate = { spec: { hosts: ['wiki.example.org'], issuer: 'acme' } } as Certificate;
-  const isHeldWith = (...problems: string[]): boolean => {
-    const proxy = { routePorts: { http: 80, https: 443 }, problems };
+  const isHeldWith = (...ports: number[]): boolean => {
+    const held = ports.map((port) => ({ port, protocol: 'tcp' as const, holder: 'nginx' }));
+    const proxy = { routePorts: { http: 80, https: 443 }, held };
     lab.run({ kind: 'node.proxy', fence: lab.fence, node: 'pi-1', proxy, engineNetworks: ['front'] });
     return isBehindOwnProxy(certificate, lab.state);
   };
-  expect(
-    isHeldWith('routes cannot listen on TCP port 80 on this machine: another program listens there.'),
-  ).toBe(true);
+  expect(isHeldWith(80)).toBe(true);
   expect(isHeldWith()).toBe(false);
 });
 

@@ -17,6 +17,7 @@ test('entries apply strictly in order, each once', () => {
 
 test('every entry advances the applied index, also those that change nothing', () => {
   const lab = new Lab();
+  lab.state.takeDirty();
   lab.noop();
   expect(lab.refusal({ kind: 'setting.delete', name: 'absent' })).toBe('NOT_FOUND');
   expect(lab.state.appliedIndex).toBe(3);
@@ -106,6 +107,7 @@ test('every command of a controller or of the gateway is refused in another term
 
 test('what a flush takes is each changed row once, as it is now, and deletions', () => {
   const lab = new Lab();
+  lab.state.takeDirty();
   lab.run({ kind: 'setting.put', name: 'a', data: '1' });
   lab.run({ kind: 'setting.put', name: 'a', data: '2' });
   lab.run({ kind: 'setting.put', name: 'b', data: '1' });

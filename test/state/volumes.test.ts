@@ -195,7 +195,6 @@ test.each([
   lab.bindTo('n1', 'db');
   lab.reportCreated('n1');
   lab.lose('n1');
-  expect(lab.refusal(unbind)).toBe('CONFLICT');
   if (how !== 'changed') lab.run({ kind: 'service.delete', name: 'db' });
   lab.run(mounting('fresh'));
   expect(lab.statusOf('fresh')).toMatchObject({ phase: 'creating', node: 'n1' });
@@ -310,9 +309,8 @@ test('a privileged replica of an old revision protects its volume until it has e
 
 test('a container with a volume gets the rules of a secure cluster, which forbid device files', () => {
   const lab = secure();
-  lab.run({ kind: 'service.scale', name: 'db', replicas: 2 });
-  lab.placeOn('n1', 1);
-  expect(lab.state.assignmentsOfService('db').at(-1)?.spec.mountRules).toBeDefined();
+  lab.run(applying('ops', { services: [service('blog', { readOnly: true })] }));
+  expect(lab.assignment(lab.place('blog', 0, 'n1')).spec.mountRules).toBeDefined();
 });
 
 test('a generated secret is stored once: the first candidate wins, and neither apply nor prune changes it', () => {

@@ -22,7 +22,7 @@ function setting(name: string, data: string, index: number): Setting {
     uid: name,
     labels: {},
     annotations: {},
-    generation: 1,
+    generation: index,
     createdAt: time,
     updatedAt: time,
   };
@@ -266,6 +266,7 @@ test('a state tells its past: objects and tables as they were, created, changed 
 
 test('an entry that changes nothing is no change, and one that does costs one row more', () => {
   const lab = new Lab();
+  lab.state.takeDirty();
   lab.run({ kind: 'setting.put', name: 'a', data: '1' });
   expect([...lab.state.takeDirty().keys()]).toEqual(['setting/a', 'changes/0000000000000002']);
   lab.run({ kind: 'setting.put', name: 'a', data: '1' });

@@ -163,7 +163,7 @@ export class Build {
     this.#relay(waiting, report?.output ?? '');
   }
 
-  /** B6. */
+  /** Whether only previews wait for the build (B6). */
   #runsAsPreview(waiting: Waiting): boolean {
     const { view } = this.#host;
     return waiting.every(({ spec }) => {

@@ -4,10 +4,10 @@ import { type Loss, lossesOf, lossesText, variablesFor } from '../../importing/l
 import type { CommitContent } from '../../model/command.ts';
 import type { CommitPlan } from '../../model/commit-plan.ts';
 import { gitLimits } from './limits.ts';
-import { plainText } from './plain-text.ts';
 import type { Target } from './schema.ts';
 import type { Scope } from './scope.ts';
 import { consentId, deploymentOf } from './state/deployments.ts';
+import { plainText } from './state/plain-text.ts';
 
 /** Undefined if the commit needs no consent. The data of a preview is disposable. */
 export function consentFor(

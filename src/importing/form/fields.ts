@@ -63,7 +63,8 @@ export function defaultName({ source, image, url, template, compose }: AppForm):
       .split(/[/:]/)
       .at(-1),
     template,
-    compose: (/^name: *["']?([\w-]+)/m.exec(compose) ?? /^services:\s+([\w-]+):/m.exec(compose))?.[1],
+    compose: (/^name: *["']?([\w-]+)/m.exec(compose.trim()) ??
+      /^services:\s+([\w-]+):/m.exec(compose.trim()))?.[1],
   }[source];
   return title ? nameFrom(title) : '';
 }

@@ -2,14 +2,11 @@
 // reconciler uses them to report progress, and apply to start revisions and record their outcome.
 
 import type { ConditionUpdate } from '../conditions.ts';
-import type { Condition } from '../metadata.ts';
+import type { Condition, Setback } from '../metadata.ts';
 import type { Service } from '../objects.ts';
 import type { RevisionRow } from '../records.ts';
 
 export const progressingType = 'Progressing';
-
-/** Why a rollout fails or is late. */
-export type Setback = Pick<Condition, 'message' | 'cause'>;
 
 export const conditionOf = ({ status }: Service, type: string): Condition | undefined =>
   status.conditions.find((one) => one.type === type);

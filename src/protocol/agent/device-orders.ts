@@ -33,7 +33,7 @@ export const deviceOrderSchema = volumeEpochSchema.extend({
       port: z.int().optional(),
       sizeBytes: z.int(),
       isBound: z.boolean(),
-      /** M7. */
+      /** Its image has every synced write after a power cut (M7 of mirrors.ts). */
       isWriteThrough: z.literal(true).optional(),
     })
     .optional(),

@@ -49,7 +49,7 @@ export const toProxySchema = z.discriminatedUnion('type', [
     /** The agent's build, as {@link linkVersionOf} gives it, and the path of its proxy program: see L3. */
     version: z.string(),
     program: z.string(),
-    /** L4. */
+    /** A further socket for the proxy to listen on (L4). */
     socket: z.string().optional(),
     /** Present while the agent exports by OTLP. It then accepts `requests`. */
     otel: otelSelectionSchema.optional(),

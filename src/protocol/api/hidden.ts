@@ -1,2 +1,3 @@
-/** What the API returns in the place of a value that the caller may not see. */
+// What the API returns in the place of a value that the caller may not see.
+
 export const hiddenText = '(hidden)';

@@ -79,7 +79,7 @@ function raise(older: OlderState, last: Pick<Applicable, 'index' | 'time'>): Row
   return new Map(rows.map(([key, row]) => [key, withVersionOf(older.rows.get(key), row)]));
 }
 
-/** M4. */
+/** `row` with the resourceVersion that it had before (M4). */
 function withVersionOf(before: Row | undefined, row: Row): Row {
   const resourceVersion = before && metadataOf(before)?.resourceVersion;
   if (resourceVersion === undefined) return row;

@@ -5,13 +5,14 @@
 //     whenever it opens, so it gets a temporary directory of links to the files of the state.
 // D3. The superblock records that a directory was accepted, which spares later starts that work.
 
-import { mkdtemp, readdir, rm, symlink } from 'node:fs/promises';
+import { mkdtemp, readdir, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import type { Genesis } from '../../../raft/types.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { beginsTooOld, oldestLevel, oldestRelease } from '../../model/level.ts';
 import { version } from '../../model/version.ts';
+import { removeTree } from '../../platform/fs/remove-tree.ts';
 import { crashesReader } from './crash-probe.ts';
 import { inspectLog } from './inspect.ts';
 import { nodeDisk } from './node-disk.ts';
@@ -77,7 +78,7 @@ async function readThroughLinks(state: string): Promise<number | 'empty' | 'unkn
       await database.close();
     }
   } finally {
-    await rm(path, { recursive: true });
+    await removeTree(path);
   }
 }
 

@@ -6,8 +6,8 @@ import { rolloutOf } from '../../../model/services/rollout.ts';
 import { hasSameRevision } from '../../../server/state/apply/revision.ts';
 import type { View } from '../../../server/state/view.ts';
 import { gitLimits } from '../limits.ts';
-import { plainText } from '../plain-text.ts';
 import type { Deployment, Repository } from '../schema.ts';
+import { plainText } from './plain-text.ts';
 
 type Rows = Pick<View, 'assignmentsOfService' | 'revisionsOf'>;
 type Result = { readonly state: 'deployed' } | { readonly state: 'failed'; readonly message: string };

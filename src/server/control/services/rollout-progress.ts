@@ -19,9 +19,9 @@
 
 import { limits } from '../../../lib/limits.ts';
 import { rememberLast } from '../../../lib/remember-last.ts';
+import type { Setback } from '../../../model/metadata.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
-import type { Setback } from '../../../model/services/progress.ts';
 import { isLive, isReady, messageOfReplica } from '../../../model/services/replica.ts';
 import { type RolloutRules, rolloutRules } from '../../../model/services/rollout-policy.ts';
 import type { View } from '../../state/view.ts';

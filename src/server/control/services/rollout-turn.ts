@@ -8,8 +8,9 @@
 
 import { verdictUnder } from '../../../model/holds/admission.ts';
 import { holdOfService } from '../../../model/holds/hold.ts';
+import type { Setback } from '../../../model/metadata.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
-import { conditionOf, isRevert, progressingType, type Setback } from '../../../model/services/progress.ts';
+import { conditionOf, isRevert, progressingType } from '../../../model/services/progress.ts';
 import { isBeforeUpdate, originOf, revertTarget } from '../../../model/services/revert.ts';
 import { isRevertBarred } from '../../state/later-images.ts';
 import { rowsOf } from '../../state/rows.ts';

@@ -4,6 +4,7 @@
 
 import { type ConditionUpdate, restated } from '../../../model/conditions.ts';
 import { holdOfService } from '../../../model/holds/hold.ts';
+import type { Setback } from '../../../model/metadata.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
 import { spreadType, spreadWarning } from '../../../model/scheduling/spread.ts';
 import { dependencyFailed, dependencyMissing } from '../../../model/services/dependencies.ts';
@@ -14,7 +15,6 @@ import {
   revertOf,
   rolledOut,
   rollingOut,
-  type Setback,
   stoppedAs,
   suspendedBy,
 } from '../../../model/services/progress.ts';

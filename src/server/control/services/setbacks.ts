@@ -1,8 +1,8 @@
 // Words why a rollout fails or is late.
 
+import type { Setback } from '../../../model/metadata.ts';
 import type { Cause } from '../../../model/metadata.ts';
 import type { Assignment } from '../../../model/objects.ts';
-import type { Setback } from '../../../model/services/progress.ts';
 import { isUnknown, lastLinesHeading, messageOfReplica } from '../../../model/services/replica.ts';
 import type { View } from '../../state/view.ts';
 

@@ -7,11 +7,12 @@
 import { unreachable } from '../../../lib/assert.ts';
 import type { ApplyResult, RolloutAction } from '../../../model/command.ts';
 import { firstLevel } from '../../../model/level.ts';
+import type { Setback } from '../../../model/metadata.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
 import type { Reason } from '../../../model/refusals/reason.ts';
 import { gpuCountOf } from '../../../model/scheduling/gpus.ts';
-import { revertOf, type Setback } from '../../../model/services/progress.ts';
+import { revertOf } from '../../../model/services/progress.ts';
 import { holdsSlot, isLive, isReady } from '../../../model/services/replica.ts';
 import { isGood, revertTarget } from '../../../model/services/revert.ts';
 import { rolloutRules } from '../../../model/services/rollout-policy.ts';
