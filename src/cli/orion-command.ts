@@ -5,6 +5,7 @@ import { Command, Option } from 'clipanion';
 import type { OrionClient } from '../client/index.ts';
 import { isOrionError, messageOf, OrionError } from '../lib/errors.ts';
 import { collectionOf, type ObjectKind } from '../model/kinds.ts';
+import { version } from '../model/version.ts';
 import { ProblemError } from '../protocol/api/problem.ts';
 import type { NamedCluster } from '../views/federation/clusters.ts';
 import type { VolumeNames } from '../views/volumes/volume-names.ts';
@@ -121,8 +122,8 @@ export abstract class ClientCommand extends OrionCommand {
   protected clusters: readonly NamedCluster[] = [];
   /** Set by commands that deploy, whose traces start at this time. */
   protected readonly startedMs: number | undefined;
-  /** Set by commands that act for another program, so that the audit names it. */
-  protected readonly userAgent: string | undefined;
+  /** The audit records it. A command that acts for another program names that. */
+  protected readonly userAgent: string = `orion/${version}`;
   #access: ClusterAccess | undefined;
   #hasSuggested = false;
 

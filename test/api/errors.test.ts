@@ -11,6 +11,15 @@ import { app, json, logged, peer, problemIn, put, useApi } from './harness.ts';
 useApi();
 
 describe('errors', () => {
+  test('a command line from before the previous release is refused, and changes nothing', async () => {
+    const putAs = (agent: string) => put('motd', { data: 'x' }, { 'user-agent': agent });
+    expect(problemIn(await putAs('orion/0.4.9'))).toEqual([409, 'LEVEL_TOO_LOW']);
+    expect(peer.proposed).toEqual([]);
+    peer.answer = () => refused('CONFLICT');
+    for (const agent of ['orion/0.5.0', 'orion/0.10.0', 'curl/0.1.0'])
+      expect(problemIn(await putAs(agent))).toEqual([409, 'CONFLICT']);
+  });
+
   test.each<[ErrorCode, number]>([
     ['CONFLICT', 409],
     ['STALE', 409],

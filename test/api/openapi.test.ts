@@ -97,7 +97,7 @@ describe('the OpenAPI document', () => {
     const { code } = openApiDocument(routeTable).components.schemas.Problem!['properties'] as {
       code: { enum: ErrorCode[] };
     };
-    const inside = new Set(['USAGE', 'LEVEL_TOO_LOW', 'STALE']); // of the command line, and of controllers
+    const inside = new Set(['USAGE', 'STALE']); // of the command line, and of controllers
     const all = (Object.keys(errorMeanings) as ErrorCode[]).filter(
       (one) => errorMeanings[one].status !== 500 && !inside.has(one),
     );

@@ -46,7 +46,7 @@ export class FakeApi {
         const isProbe = method === 'GET' && url === '/api/cluster';
         // The client's own question whether somebody is there is not what a test asks about.
         if (!isProbe) api.asked.push({ method, url, body });
-        const given = answers[`${method} ${url}`];
+        const given = answers[`${method} ${url}`] ?? defaults[`${method} ${url}`];
         const canned = isProbe ? probed(given) : (given ?? fallbackFor(`${method} ${url}`));
         const status = canned.status ?? 200;
         response.statusCode = status;
@@ -71,6 +71,13 @@ const fallbackFor = (request: string): Canned =>
   Object.values(kinds).some(({ plural }) => request.split('?')[0] === `GET /api/${plural}`)
     ? { body: { items: [], resourceVersion: '7' } }
     : problem(404, 'NOT_FOUND', `no ${request.split(' ')[1]} here`);
+
+const defaults: Readonly<Record<string, Canned>> = {
+  'GET /api/security': { body: { mode: 'open' } },
+  'GET /api/whoami': { body: { role: 'admin' } },
+  'GET /api/isolation': { body: { isStrict: false, notices: [] } },
+  'GET /api/apps': { body: { items: [] } },
+};
 
 const level = { active: supportedLevel, supported: supportedLevel };
 

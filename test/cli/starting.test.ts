@@ -37,6 +37,9 @@ async function started(
   const api = await FakeApi.start({
     'GET /api/nodes': nodes([withContainers]),
     'POST /api/apply': applied,
+    'GET /api/apps/web': {
+      body: { metadata: { name: 'web' }, status: { obstacles: [], losses: [], volumes: [] } },
+    },
     ...answers,
   });
   const { exitCode, stderr } = await orion(['start', ...args, '--no-wait', '--peers', api.url]);
@@ -57,7 +60,10 @@ test('an image runs under its name, at the port that is asked for', async () => 
     '-e',
     'A=b=c',
   ]);
-  expect([exitCode, stderr]).toEqual([0, 'service/web runs the image me/web:3\n']);
+  expect([exitCode, stderr]).toEqual([
+    0,
+    expect.stringMatching(/^service\/web runs the image me\/web:3\nweb survives/),
+  ]);
   expect(specs).toMatchObject([
     {
       image: 'me/web:3',
@@ -114,7 +120,6 @@ test.each([
   const { stderr, api } = await started([file, '--name', 'shop', '--yes'], {
     'GET /api/services': nodes([owned('shop-web'), ...others.map((name) => owned(name, { stopped: true }))]),
     'GET /api/jobs': nodes([job]),
-    'GET /api/security': { body: { mode: 'open' } },
     ...Object.fromEntries(
       ['volumes', 'routes', 'secrets', 'settings', 'assignments'].map((one) => [
         `GET /api/${one}`,

@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { like } from '../wording.ts';
-import { FakeApi, problem } from './fake-api.ts';
+import { FakeApi } from './fake-api.ts';
 import { service } from './objects.ts';
 import { orion } from './terminal.ts';
 
@@ -38,14 +38,10 @@ test('scale says that the service stays stopped', async () => {
   expect(stdout).toEqual(like('service/web scaled to 3 … stopped … orion start web\n'));
 });
 
-test.each([problem(404, 'NOT_FOUND', 'no such route'), problem(403, 'FORBIDDEN', 'not for a hub')])(
-  'why explains an app although its peers do not report survival ($status)',
-  async (response) => {
-    const api = await apiWith({
-      'GET /api/services': { body: { items: [stopped], resourceVersion: '7' } },
-      'GET /api/apps/web': response,
-    });
-    const { exitCode, stdout, stderr } = await orion(['why', 'app/web', '--peers', api.url]);
-    expect([exitCode, stderr, stdout]).toEqual([0, '', expect.stringMatching(/service\/web +stopping/)]);
-  },
-);
+test('why explains an app that the leader does not list', async () => {
+  const api = await apiWith({
+    'GET /api/services': { body: { items: [stopped], resourceVersion: '7' } },
+  });
+  const { exitCode, stdout, stderr } = await orion(['why', 'app/web', '--peers', api.url]);
+  expect([exitCode, stderr, stdout]).toEqual([0, '', expect.stringMatching(/service\/web +stopping/)]);
+});

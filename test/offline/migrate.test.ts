@@ -39,17 +39,18 @@ function migrateWith(lab: Lab, level: number, bodies: readonly CommandBody[]): M
 const put = (name: string): CommandBody => ({ kind: 'setting.put', name, data: 'x' });
 const secondWriter: CommandBody = { kind: 'service.scale', name: 'db', replicas: 2 };
 
+const stalePlan = ({ fence }: Lab): CommandBody => ({
+  kind: 'node.state',
+  fence,
+  node: 'pi-1',
+  resourceVersion: '0',
+  state: 'down',
+  reason: 'Silent',
+});
+
 test('a stale plan is dropped, and the requests around it are applied', () => {
   const lab = newLab();
-  const plan = {
-    kind: 'node.state',
-    fence: lab.fence,
-    node: 'pi-1',
-    resourceVersion: '0',
-    state: 'down',
-    reason: 'Silent',
-  } as const;
-  const { rows } = migrateWith(lab, 4, [put('a'), plan, put('b')]);
+  const { rows } = migrateWith(lab, 4, [put('a'), stalePlan(lab), put('b')]);
   expect(levelIn(rows)).toBe(oldestLevel);
   expect(rows.get(rowKey('node', 'pi-1'))).toMatchObject({ status: { state: 'ready' } });
   expect(['a', 'b'].map((name) => rows.has(rowKey('setting', name)))).toEqual([true, true]);
@@ -84,6 +85,13 @@ test('a precondition holds although the migration has changed its object', () =>
 test('a request that no level would have accepted is left out', () => {
   const { rows } = migrateWith(newLab(), 2, [{ kind: 'service.delete', name: 'none' }, put('a')]);
   expect(rows.has(rowKey('setting', 'a'))).toBe(true);
+});
+
+test('the deletion of a node that is up is left out, unless a dropped plan may have declared it down', () => {
+  const lab = newLab();
+  const deletion = { kind: 'node.delete', name: 'pi-1' } as const;
+  expect(migrateWith(lab, 2, [deletion]).rows.has(rowKey('node', 'pi-1'))).toBe(true);
+  expect(() => migrateWith(lab, 2, [stalePlan(lab), deletion])).toThrow(/killed just after a request/);
 });
 
 test('any other refusal fails the migration, since the request may have been acknowledged', () => {

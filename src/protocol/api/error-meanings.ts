@@ -49,8 +49,8 @@ export const errorMeanings: Readonly<Record<ErrorCode, ErrorMeaning>> = {
   },
   LEVEL_TOO_LOW: {
     status: 409,
-    title: 'Some peers are too old',
-    help: 'Upgrade orion on the listed peers, then retry.',
+    title: 'A program is too old',
+    help: 'Upgrade the older one. A release runs beside its predecessor only.',
   },
   MISSING_ARCHIVE: {
     status: 409,

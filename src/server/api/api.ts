@@ -36,6 +36,7 @@ import type { Handler } from './handle.ts';
 import { LargeWrites } from './large-writes.ts';
 import { type ServingLimits, servingLimits } from './limits.ts';
 import { admitLinked, isLinked, createLinkedListener, type ServeLinked } from './linked.ts';
+import { assertRecentClient } from './older-clients.ts';
 import { PluginRequests } from './plugin-requests.ts';
 import { acceptBodies } from './request.ts';
 import { applyRoutes } from './resources/apply.ts';
@@ -272,6 +273,7 @@ function guardRoutes(
     clients.take(socket);
     const { route } = request.routeOptions.config;
     assertHeaders(request.method, request.raw.rawHeaders, { mayCompress: route?.acceptsGzip === true });
+    assertRecentClient(request.headers['user-agent']);
     if (route?.anyHost !== true && !permitted(request.raw)) return done(unknownHere()); // H2
     if (origins.share(request, reply)) return;
     if (!request.is404) return done();

@@ -3,7 +3,8 @@
 // M1. A plan of the leader that is stale now is dropped. The new leader plans again.
 // M2. No acknowledged request is dropped. If today's rules refuse several writers on one volume or directory, the request is applied,
 //     and the services that it changed are stopped.
-// M3. A request is left out only if the old rules have certainly refused it, too. In every other case the migration fails.
+// M3. A request is left out only if the old rules have certainly refused it, too. In every other case the migration fails. After a
+//     dropped plan, the rows may differ from those that the old rules saw, so fewer refusals are certain.
 // M4. The migration changes no resourceVersion, so the preconditions of those requests still hold.
 
 import { OrionError } from '../../lib/errors.ts';
@@ -39,20 +40,28 @@ export function migrate(older: OlderState, tail: readonly Applicable[] = []): Mi
   const level = levelIn(older.rows);
   const state = stateOf({ ...older, rows: raise(older, tail.at(-1) ?? older) });
   const stopped = new Set<string>();
+  let reason: readonly unknown[] = [];
+  let hasDroppedPlan = false;
   const run: typeof runCommand = (overlay, command, term) => {
     const result = runCommand(overlay, command, term);
-    if (level >= oneWriterLevel || result.kind !== 'refused' || !isAboutWriters(result.reason)) return result;
+    reason = result.kind === 'refused' ? result.reason : [];
+    if (level >= oneWriterLevel || !isAboutWriters(reason)) return result;
     for (const name of stopChanged(overlay)) stopped.add(name); // M2
     return { kind: 'done' };
   };
   for (const entry of tail) {
+    reason = [];
     const { result } = state.apply(entry, run);
     if (entry.payload.kind !== 'command' || result?.kind !== 'refused') continue;
     const { command } = entry.payload;
-    if ('fence' in command) continue; // M1
-    const reason = command.origin && state.operation(command.origin.operation)?.reason;
+    if ('fence' in command) {
+      hasDroppedPlan = true; // M1
+      continue;
+    }
     const wasRefused =
-      isRefusedAtAnyLevel(command, result.code) || (level >= oneWriterLevel && isAboutWriters(reason));
+      isRefusedAtAnyLevel(command, result.code) ||
+      (level >= oneWriterLevel && isAboutWriters(reason)) ||
+      (!hasDroppedPlan && unchangedReasons.has(reason[0]));
     if (!wasRefused) throw cannotMigrate(command, result.message); // M3
   }
   return { rows: rowsOf(state), stopped: [...stopped] };
@@ -100,7 +109,7 @@ function metadataOf(row: Row): ObjectRow['metadata'] | undefined {
 const oneWriterLevel = 4;
 
 /** These checks of services come last, so the overlay has all writes of the request. */
-const isAboutWriters = ([name, kind]: readonly unknown[] = []): boolean =>
+const isAboutWriters = ([name, kind]: readonly unknown[]): boolean =>
   name === 'directory-shared' || (name === 'many-writers' && kind === 'Service');
 
 function stopChanged(overlay: Overlay): readonly string[] {
@@ -116,6 +125,21 @@ function stopChanged(overlay: Overlay): readonly string[] {
 const isRefusedAtAnyLevel = (command: Command, code: string): boolean =>
   ['NOT_FOUND', 'IDEMPOTENCY_EXPIRED', 'IDEMPOTENCY_MISMATCH'].includes(code) ||
   (code === 'PRECONDITION_FAILED' && !('ifMatch' in command));
+
+/** Every level that has the request refuses it for the same rows. */
+const unchangedReasons: ReadonlySet<unknown> = new Set([
+  'invitation-expired',
+  'invitation-unknown',
+  'invitation-used',
+  'no-canary',
+  'no-rollout',
+  'node-not-down',
+  'run-ended',
+  'service-autoscales',
+  'service-listed-twice',
+  'service-on-every-node',
+  'token-exists',
+]);
 
 function cannotMigrate({ kind, origin }: Command, why: string): OrionError {
   const request = origin === undefined ? kind : `${origin.method} ${origin.path}`;

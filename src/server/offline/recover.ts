@@ -87,7 +87,7 @@ export async function recoverStorage(open: OpenStorage, facts: RecoveryFacts): P
     if (storage.state.snapshot === undefined) await flushNothing(storage);
     const source = await storage.state.openSnapshot();
     try {
-      const inherited = { hash: source.snapshot.hash, chunks: () => chunksOf(source) };
+      const inherited = { hash: source.snapshot.hash, chunks: () => chunksOf(source), hasFiles: true };
       return await beginAlone(storage, facts, { inherited, time, stopped: [] });
     } finally {
       await source.close();

@@ -70,7 +70,7 @@ export function errorsOf(route: Route): readonly ErrorCode[] {
   const codes = [
     ...(['FORBIDDEN', 'LOCKED'] as const),
     ...(route.access === 'public' ? [] : (['UNAUTHENTICATED'] as const)),
-    ...(['TIMEOUT', 'HEADERS_TOO_LARGE', 'RATE_LIMITED'] as const),
+    ...(['TIMEOUT', 'HEADERS_TOO_LARGE', 'RATE_LIMITED', 'LEVEL_TOO_LOW'] as const),
     // A peer sends these when it has too many connections, or stops.
     ...(['BUSY', 'NO_LEADER'] as const),
     ...(route.anyQuery === true ? [] : (['MALFORMED'] as const)),

@@ -1,0 +1,56 @@
+// The contents of a directory, as a kill of its process leaves them.
+
+import { createHook } from 'node:async_hooks';
+import { createHash } from 'node:crypto';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+/** By relative path. A directory has null. */
+export type Image = ReadonlyMap<string, Buffer | null>;
+
+export function imageOf(directory: string, below = ''): Image {
+  const entries = readdirSync(join(directory, below), { withFileTypes: true }).flatMap((entry) => {
+    const path = join(below, entry.name);
+    if (entry.isDirectory()) return [[path, null] as const, ...imageOf(directory, path)];
+    return entry.isFile() ? [[path, readFileSync(join(directory, path))] as const] : [];
+  });
+  return new Map(entries);
+}
+
+export function writeImage(image: Image, directory: string): void {
+  mkdirSync(directory);
+  for (const [path, bytes] of image) {
+    if (bytes === null) mkdirSync(join(directory, path));
+    else writeFileSync(join(directory, path), bytes);
+  }
+}
+
+/** For each path, a digest of its bytes. */
+export const digestsOf = (image: Image): Record<string, string> =>
+  Object.fromEntries(
+    [...image].map(([path, bytes]) => [
+      path,
+      bytes === null ? '' : createHash('sha256').update(bytes).digest('hex'),
+    ]),
+  );
+
+/** The distinct images of `directory` after each operation on a file or on LevelDB, while `work` runs. */
+export async function imagesDuring(
+  directory: string,
+  work: () => Promise<unknown>,
+): Promise<readonly Image[]> {
+  const images = new Map<string, Image>();
+  const pending = new Set<number>();
+  const hook = createHook({
+    init: (id, type) => void (/^FSREQ|level/i.test(type) && pending.add(id)),
+    before(id) {
+      // While another operation runs, the files could change as they are read.
+      if (!pending.delete(id) || pending.size > 0) return;
+      const image = imageOf(directory);
+      images.set(JSON.stringify(digestsOf(image)), image);
+    },
+    destroy: (id) => void pending.delete(id),
+  }).enable();
+  await work().finally(() => hook.disable());
+  return [...images.values()];
+}
