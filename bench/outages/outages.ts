@@ -6,7 +6,7 @@ import { resolve } from 'node:path';
 import { namespaceObstacle } from '../../test/chaos/network/namespaces.ts';
 import { linksBetween, linksFrom } from '../../test/chaos/network/network.ts';
 import { mainFile } from '../../test/e2e/program.ts';
-import { buildOf, releasedCommit } from '../../test/released/build.ts';
+import { buildOf, previousRelease, releasedCommits } from '../../test/released/build.ts';
 import { median } from '../median.ts';
 import { etcd } from './etcd.ts';
 import { orion } from './orion.ts';
@@ -62,7 +62,7 @@ export async function benchLoss(
   const others =
     mainFiles.length > 0
       ? mainFiles.map((file) => orion(file, resolve(file)))
-      : [orion('release', (await buildOf(releasedCommit)).mainFile)];
+      : [orion('release', (await buildOf(releasedCommits[previousRelease])).mainFile)];
   return compare(
     [orion('this build', mainFile), ...others],
     { [`${percent} % loss`]: loss(percent) },

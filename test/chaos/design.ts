@@ -4,7 +4,7 @@ import { present } from '../../src/lib/assert.ts';
 import { canMountTmpfs } from '../e2e/mounts.ts';
 import { canTrace } from '../e2e/strace.ts';
 import { canDelay } from '../hosts/delay.ts';
-import { isInHistory, releasedCommit } from '../released/build.ts';
+import { isInHistory, previousRelease, releasedCommits } from '../released/build.ts';
 import { type CheckName, checks } from './checks/checks.ts';
 import type { Need } from './faults/fault.ts';
 import { type FaultName, faults, type Step } from './faults/plan.ts';
@@ -34,7 +34,7 @@ export function designOf({ scenario, seed, network, step }: Choices): Design {
   const drawn = present(scenario.setups[seed % scenario.setups.length], 'a scenario has a setup');
   const setup = drawn === 'named' && !hasNamespaces ? 'open' : drawn;
   const base = { ...scenario, seed, network, step, setup };
-  if (setup === 'released' && !isInHistory(releasedCommit)) {
+  if (setup === 'released' && !isInHistory(releasedCommits[previousRelease])) {
     const omitted = ['upgrade (needs the git history of the last release)'];
     return { ...base, faults: [], omitted, skipped: omitted };
   }
@@ -80,14 +80,13 @@ export const hasApplication = ({ agents, volumeSteps, hasAlerts }: Design): bool
 
 /** The checks for which the traffic of a run must leave evidence. */
 export function checksOf(design: Design): CheckName[] {
-  const { setup, watchers, volumeSteps } = design;
+  const { watchers, volumeSteps } = design;
   const applies: Partial<Record<CheckName, boolean>> = {
-    queues: setup !== 'released',
     volumes: volumeSteps !== undefined,
     address: design.hasSharedAddress === true,
     alerts: design.hasAlerts === true,
     spec: hasApplication(design),
-    once: hasApplication(design) && setup !== 'released',
+    once: hasApplication(design),
     watches: watchers > 0,
   };
   return (Object.keys(checks) as CheckName[]).filter((name) => applies[name] ?? true);

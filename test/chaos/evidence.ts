@@ -85,18 +85,18 @@ export async function settledServices(
   return seen;
 }
 
-async function observeServices(fleet: Fleet, { port, isBasic }: Application): Promise<Entry> {
+async function observeServices(fleet: Fleet, { port }: Application): Promise<Entry> {
   const web = await fleet.insist<Service>({ path: '/api/services/web' });
   const connections = new Connections();
   const ask = async ({ host }: Daemon): Promise<string> =>
     (await connections.send(await host.reach(`http://${host.address}:${port}`), { path: '/' })).text;
-  const answers = isBasic ? [] : await Promise.all(fleet.agents.map(ask));
+  const answers = await Promise.all(fleet.agents.map(ask));
   connections.destroy();
   const processes = fleet.agents
     .flatMap(({ program }) => pidsWritingBelow(program.dataDir))
     .flatMap(replicaOf);
   const stored = { version: web.spec.env['VERSION'] as string, replicas: web.spec.replicas };
-  return { kind: 'services', stored, processes, answers, hasSingleton: !isBasic };
+  return { kind: 'services', stored, processes, answers };
 }
 
 function replicaOf(pid: number): string[] {

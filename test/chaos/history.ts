@@ -109,7 +109,7 @@ type FinalObservation =
   | { kind: 'audit'; isComplete: boolean; writes: Record<string, number> }
   | { kind: 'state'; peer: string; source: 'memory' | 'disk'; index: number; hash: string }
   /** `processes`: as the operating system lists them. `answers`: of the proxy of each node. */
-  | { kind: 'services'; stored: Spec; processes: string[]; answers: string[]; hasSingleton: boolean }
+  | { kind: 'services'; stored: Spec; processes: string[]; answers: string[] }
   | { kind: 'result'; token: string; state: string }
   | { kind: 'execution'; token: string }
   | (Span & { kind: 'singleton'; process: string })

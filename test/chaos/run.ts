@@ -8,7 +8,7 @@ import { messageOf } from '../../src/lib/errors.ts';
 import { Prng } from '../../src/lib/prng.ts';
 import { removeTestDirectory } from '../e2e/leftovers.ts';
 import { freePorts } from '../e2e/ports.ts';
-import { buildOf, releasedCommit } from '../released/build.ts';
+import { buildOf, previousRelease, releasedCommits } from '../released/build.ts';
 import { Site } from './address/site.ts';
 import { Alerting } from './alerts/alerting.ts';
 import type { Bounds } from './checks/liveness.ts';
@@ -65,7 +65,6 @@ export async function runChaos(options: RunOptions): Promise<History> {
     pulses: join(folder, 'pulses'),
     executions: join(folder, 'executions'),
     port,
-    isBasic: options.setup === 'released',
   };
   const run = new Run(options, folder, application);
   await run.perform();
@@ -123,7 +122,8 @@ class Run {
 
   async #startFleet(): Promise<Fleet> {
     const { setup, peers, agents, faults, partners, bounds, signal } = this.#options;
-    const { mainFile } = setup === 'released' ? await buildOf(releasedCommit) : this.#options;
+    const { mainFile } =
+      setup === 'released' ? await buildOf(releasedCommits[previousRelease]) : this.#options;
     const used = new Set([...faults, ...partners]);
     const hasDisks = [...used].some((name) => catalogue[name].needs?.includes('tmpfs'));
     const machines = new Machines(this.#directory, {
@@ -214,12 +214,10 @@ class Run {
   }
 
   #workloadsOf(client: number): WorkloadName[] {
-    const { isBasic } = this.#application;
     const hasAgents = hasApplication(this.#options);
-    const names: WorkloadName[] = ['registers', 'set', 'repeats', 'watches'];
-    if (!isBasic) names.push('queues');
+    const names: WorkloadName[] = ['registers', 'set', 'repeats', 'watches', 'queues'];
     if (hasAgents && client === 0) names.push('applies');
-    if (hasAgents && client === 1 && !isBasic) names.push('requests', 'jobs');
+    if (hasAgents && client === 1) names.push('requests', 'jobs');
     return names;
   }
 
@@ -249,21 +247,18 @@ class Run {
 
   async #collect(fleet: Fleet, clients: readonly ClientProcess[]): Promise<void> {
     const { history } = this;
-    const { isBasic } = this.#application;
     for (const client of clients) client.send('stop');
     await fleet.until('the clients have finished', () => clients.every(({ isIdle }) => isIdle));
     await collectSettings(fleet, history);
     await collectWatches(fleet, history, this.#options.watchers);
-    if (!isBasic) {
-      await fleet.until(
-        'the queue is empty',
-        async () => (await fleet.call<{ items: unknown[] }>({ path: '/api/queues' })).items.length === 0,
-      );
-      history.push({ kind: 'drained' });
-    }
+    await fleet.until(
+      'the queue is empty',
+      async () => (await fleet.call<{ items: unknown[] }>({ path: '/api/queues' })).items.length === 0,
+    );
+    history.push({ kind: 'drained' });
     await Promise.all(clients.map((client) => client.close()));
     if (hasApplication(this.#options)) history.push(await settledServices(fleet, history, this.#application));
-    if (hasApplication(this.#options) && !isBasic) await collectRuns(fleet, history);
+    if (hasApplication(this.#options)) await collectRuns(fleet, history);
     await collectStates(fleet, history);
   }
 }

@@ -27,7 +27,7 @@ const allowedSkips: readonly AllowedSkip[] = [
     when: (suite) => suite.startsWith('apps-podman'),
   },
   {
-    test: /git history|^test\/e2e\/lock\.test\.ts: agents of the first release|^test\/e2e\/proxy-takeover\.test\.ts: (a proxy of release|with --proxy-as)/,
+    test: /git history|^test\/e2e\/proxy-takeover\.test\.ts: (a proxy of release|with --proxy-as)/,
     reason: 'earlier releases are built from the git history, which this checkout lacks',
     when: () => !Object.values(releasedCommits).every(isInHistory),
   },

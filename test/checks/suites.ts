@@ -286,6 +286,7 @@ export const groups: readonly Group[] = [
     machines('machines-release', 'release'),
     // This one and `kernel` fail if an agent gets no CPU for a few seconds.
     machines('machines-previous', 'previous', allCores),
+    machines('machines-older', 'older', allCores),
     needing('compose docker', machines('machines-protect', 'protect protect-podman')),
     needing('docker', machines('machines-everyday', 'everyday firewalls')),
     machines('machines-networks', 'networks'),

@@ -63,7 +63,7 @@ test('an image that fails is retried with a back-off, is reported once, and dela
   let nowMs = 0;
   const controller = new PrefetchController({
     view: world.lab.state,
-    propose: async (body) => world.run(body),
+    propose: async (_term, body) => ({ result: world.run(body) }),
     isConnected: () => true,
     ask: async ({ replica: { service } }) => (
       asked.push(service),

@@ -35,7 +35,7 @@ class VolumeWorld extends DataWorld {
 }
 
 /** Several replicas may share a volume that they only read. */
-const reading = { volumes: [{ volume: 'data', target: '/data', readOnly: true }] };
+const reading: Partial<ServiceSpec> = { volumes: [{ volume: 'data', target: '/data', readOnly: true }] };
 
 test('a service stays with its volume through a rollout, a drain and an outage', async () => {
   const world = new VolumeWorld();

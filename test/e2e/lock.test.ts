@@ -7,7 +7,6 @@ import { expect, onTestFinished, test } from 'vitest';
 import { OrionClient } from '../../src/client/index.ts';
 import type { Assignment } from '../../src/model/objects.ts';
 import { orion, type Outcome } from '../cli/terminal.ts';
-import { buildOf, isInHistory, releasedCommit } from '../released/build.ts';
 import { Cluster, type ClusterOptions } from './cluster.ts';
 import { request } from './http.ts';
 import { steadyLoad } from './steady-load.ts';
@@ -180,25 +179,3 @@ test('machines that are cut off are told how to come back, and change nothing', 
   await secure.putSetting('motd', 'hello');
   expect((await secure.cluster()).term).toBe(term);
 });
-
-test.skipIf(!isInHistory(releasedCommit))(
-  'agents of the first release get their certificates once they are upgraded',
-  async () => {
-    const { cluster, orionCluster } = await startOpen({ peers: 1, agents: 1 });
-    const old = cluster.addAgent();
-    const { mainFile } = old;
-    old.mainFile = (await buildOf(releasedCommit)).mainFile;
-    old.start();
-    await cluster.ready();
-    const begun = await orionCluster('lock');
-    expect(begun.stderr).toContain(`agent/${old.id} (runs an earlier release: upgrade it)`);
-    expect((await orionCluster('lock', '--finish')).stderr).toContain(`agent/${old.id}`);
-    await old.kill('SIGTERM');
-    old.mainFile = mainFile;
-    old.start();
-    await cluster.until('it has its certificate', async () =>
-      (await orionCluster('status')).stdout.includes('all machines have certificates'),
-    );
-    expect(await orionCluster('lock', '--finish')).toMatchObject({ exitCode: 0 });
-  },
-);

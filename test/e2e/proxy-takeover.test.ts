@@ -16,6 +16,7 @@ import { soleSocketOf } from '../../src/platform/net/sole-socket.ts';
 import { findProxies, type ProxyProcess } from '../../src/platform/process/proxy-processes.ts';
 import { assigned, gateway, isPidAlive, killServices, script, temporaryDirectory } from '../agent/rig.ts';
 import { type Build, buildOf, currentBuild, isInHistory, releasedCommits } from '../released/build.ts';
+import { announcedBy } from '../releases.ts';
 import { freePort } from '../transport/free-port.ts';
 import { canRunAs, daemon, nobody } from './other-users.ts';
 import { projectRoot } from './program.ts';
@@ -36,6 +37,7 @@ async function startNode() {
   const dataDir = join(directory, 'agent');
   const leader = await gateway();
   leader.clusterId = `cluster-${randomHex(4)}`;
+  leader.capabilities = announcedBy['0.5.0']; // An agent of 0.2.0 looks for each of its names.
   const [port, dnsPort] = [await freePort(), await freePort()];
   const protocols = ['tcp', 'udp'] as const;
   const greet = leader.greet;
@@ -181,14 +183,13 @@ test('a proxy restores its deleted socket, and the next agent uses it', async ()
 });
 
 describe.skipIf(!isInHistory(commit))('a proxy of release 0.2.0', () => {
-  test('hands over after an upgrade in place, and takes over again after a step back', async () => {
+  test('hands over after an upgrade in place', async () => {
     const [node, released] = [await startNode(), await buildOf(commit)];
     await node.run(released);
     await expectSeamless(node, () => node.run(currentBuild));
     await until('the proxy listens at the new socket', () =>
       node.proxies().some(({ path, isReachable }) => isReachable && !path.startsWith('/tmp/orion-proxy-')),
     );
-    await expectSeamless(node, () => node.run(released));
     await node.rollOut();
   });
 

@@ -7,7 +7,7 @@ import { supportedLevel } from '../../src/model/level.ts';
 import { restoreBackup } from '../../src/server/offline/restore.ts';
 import { findProgram } from '../agent/containers/engine.ts';
 import { journey } from '../journey.ts';
-import { currentBuild, isRelease } from '../released/build.ts';
+import { currentBuild, isRelease, previousRelease } from '../released/build.ts';
 import { type Contents, contentsOf } from '../released/contents.ts';
 import { home, takeHome, unpack } from '../released/home.ts';
 import { eventually } from '../released/installed.ts';
@@ -63,10 +63,11 @@ describe.each(releases)('the machines of %s', (release) => {
     beforeEach(open);
     afterEach(close);
 
-    test('the state is read whole, and its log leads to the same hash', async () => {
-      expect(await stateIn('pi-1/peer')).toEqual(expected.last);
-      expect(await stateIn('pi-1/peer', { fromLog: true })).toEqual(expected.last);
-    });
+    // released/migrations.test.ts has the older ones.
+    if (release === previousRelease)
+      test('the state is read whole', async () => {
+        expect(await stateIn('pi-1/peer')).toEqual(expected.last);
+      });
 
     test('the backup and the recovery key become a cluster with the same data', async () => {
       const { id, directory } = site.first;
@@ -91,6 +92,7 @@ describe.each(releases)('the machines of %s', (release) => {
       afterAll(close);
 
       step('the peers have all data', async () => {
+        if (site.isOlder) await site.migrate();
         await site.startPeers(currentBuild);
         await expectContents();
       });

@@ -71,6 +71,20 @@ export async function formCluster(flags = ''): Promise<void> {
   await first.type(`orion node label ${second.name} disk=ssd`);
 }
 
+/** Migrates the data of an older release, as docs/operations/upgrading.md says. `orion`: the command of this build. */
+export async function migrate(
+  orion: string,
+  beforeJoin = async (_line: string): Promise<void> => {},
+): Promise<void> {
+  await onAll((machine) => machine.root('systemctl stop orion-peer'));
+  const recovered = await first.type(`${orion} cluster recover --yes`);
+  const joinOf = (output: string): string => joinLine(output).replace('orion', orion);
+  const line = joinOf(await second.type(joinOf(recovered)));
+  await beforeJoin(line);
+  await third.type(line);
+  await untilThreeVote();
+}
+
 export const untilThreeVote = (): Promise<unknown> =>
   until('three peers vote', async () => {
     const { leader, peers } = JSON.parse(await first.type('orion cluster status -o json')) as ClusterView;

@@ -22,7 +22,7 @@ import {
   stopServers,
 } from './machine.ts';
 import { networks } from './networks.ts';
-import { previous } from './previous.ts';
+import { older, previous } from './previous.ts';
 import { protect } from './protect.ts';
 import { releaseGit, releaseGitRestored } from './release-git.ts';
 import { releaseInstall } from './release-install.ts';
@@ -55,7 +55,7 @@ async function play(title: string, scenario: Scenario): Promise<void> {
 await control('build');
 const isOnlyCompose =
   positionals.length > 0 &&
-  positionals.every((one) => /^(previous|protect|everyday|firewalls|networks)/.test(one));
+  positionals.every((one) => /^(previous|older|protect|everyday|firewalls|networks)/.test(one));
 // These supply their own files.
 if (['getting-started', 'kernel'].includes(positionals.join()))
   mkdirSync(registryDirectory, { recursive: true });
@@ -76,6 +76,7 @@ try {
     upgrade,
     release,
     previous,
+    older,
     protect: protect('docker'),
     'protect-podman': protect('podman'),
     everyday,

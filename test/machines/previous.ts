@@ -1,18 +1,18 @@
-// The scenario `previous`: an installed cluster of the previous release upgrades to this build while its apps are in use.
+// Installed clusters of earlier releases get this build while their apps are in use: the scenarios `previous` and `older`.
 
 import assert from 'node:assert/strict';
 import { supportedLevel } from '../../src/model/level.ts';
 import { version } from '../../src/model/version.ts';
 import type { ClusterView } from '../../src/protocol/api/api.ts';
 import { until } from '../e2e/until.ts';
-import { previousRelease, releasedLevels } from '../released/build.ts';
+import { olderRelease, previousRelease, type Release, releasedLevels } from '../released/build.ts';
 import { startApp, visitApp } from './compose-app.ts';
-import { first, importDatabaseImage, onAll, second, third, untilDoctorIsContent } from './fleet.ts';
+import { first, importDatabaseImage, migrate, onAll, second, third, untilDoctorIsContent } from './fleet.ts';
 import { control } from './machine.ts';
 import { installLineIn, releaseFile } from './release-install.ts';
 import { installed, startSteady, underLoad } from './release-upgrade.ts';
 import type { Scenario } from './scenarios.ts';
-import { supplyPreviousInstaller, supplyReleaseFiles } from './supplies.ts';
+import { supplyInstaller, supplyReleaseFiles } from './supplies.ts';
 import * as ledger from './volume.ts';
 
 const untilLevel = (wanted: number): Promise<unknown> =>
@@ -26,15 +26,15 @@ const processesOfReplicas = (): Promise<string[]> =>
     machine.root(`pgrep -f '[c]reateServer'; podman ps --format '{{.Names}} {{.Pid}}' | sort`),
   );
 
-export const previous: Scenario = () => ({
-  [`release ${previousRelease} is installed`]: async () => {
-    await Promise.all([supplyPreviousInstaller(), supplyReleaseFiles()]);
+const stepsToInstall = (release: Release): ReturnType<Scenario> => ({
+  [`release ${release} is installed`]: async () => {
+    await Promise.all([supplyInstaller(release), supplyReleaseFiles()]);
     await control('wipe', '1', '2', '3');
     await control('up', '1', '2', '3');
     await onAll(importDatabaseImage);
-    const founded = await first.type('/share/previous/*.run cluster init');
+    const founded = await first.type(`/share/${release}/*.run cluster init`);
     await third.type(installLineIn(await second.type(installLineIn(founded))));
-    await untilLevel(releasedLevels[previousRelease]);
+    await untilLevel(releasedLevels[release]);
   },
 
   'it runs a process on each machine, a Compose app, and PostgreSQL with automatic failover': async () => {
@@ -42,6 +42,36 @@ export const previous: Scenario = () => ({
     await startApp();
     await ledger.start();
   },
+});
+
+export const older: Scenario = () => ({
+  ...stepsToInstall(olderRelease),
+
+  'upgrade --cluster leaves every machine at its build, and says why': async () => {
+    const before = [await installed(), await processesOfReplicas()];
+    const { isOk, stderr } = await underLoad(() =>
+      first.attempt(`orion upgrade --cluster ${releaseFile('tar.gz')}`),
+    );
+    process.stdout.write(`${stderr}\n`);
+    assert.equal(isOk, false);
+    assert.ok(stderr.includes(`Upgrade the cluster to orion ${previousRelease} first`), stderr);
+    assert.deepEqual([await installed(), await processesOfReplicas()], before);
+    await untilLevel(releasedLevels[olderRelease]);
+    await ledger.ledgerWriter.assertNothingLost();
+  },
+
+  'a migration of one peer and two joins lose no row': async () => {
+    const rows = await visitApp(first);
+    await migrate(releaseFile('run'));
+    await untilLevel(supportedLevel);
+    for (const path of (await installed()).join('\n').split('\n')) assert.ok(path.includes(version), path);
+    await ledger.ledgerWriter.assertNothingLost();
+    assert.ok((await visitApp(third)) > rows, 'the app has kept its rows');
+  },
+});
+
+export const previous: Scenario = () => ({
+  ...stepsToInstall(previousRelease),
 
   'upgrade --cluster fails no request, restarts no replica, and loses no row': async () => {
     const before = await processesOfReplicas();

@@ -15,6 +15,7 @@ import {
   first,
   formCluster,
   installBuild,
+  migrate,
   onAll,
   provision,
   rebootDatabaseMachine,
@@ -24,7 +25,6 @@ import {
   third,
   untilDoctorIsContent,
   untilResponds,
-  untilThreeVote,
 } from './fleet.ts';
 import type { Machine } from './machine.ts';
 import * as ledger from './volume.ts';
@@ -180,37 +180,20 @@ export const upgrade: Scenario = (writer) => {
         everywhere,
       ]);
     },
-    'the new build works with the old units': async () => {
-      await installBuild(second, 'current');
-      await second.root('systemctl restart orion-peer orion-agent');
-      await until('the agent runs the new build', async () => !('builds' in (await faultsOf(second))));
-      await writer.assertNothingLost();
+    'upgrade refuses its data': async () => {
+      await onAll((machine) => installBuild(machine, 'current'));
+      assert.match((await second.attempt('orion upgrade')).stderr, /orion cluster recover --yes/);
+      assert.equal(await second.root('systemctl is-active orion-peer'), 'active');
     },
-    'upgrade follows no link of a service': async () => {
-      await installBuild(third, 'current');
+    'a migration restarts no replica, keeps the settings, and follows no link of a service': async () => {
       const data = dataOf(third);
       await third.root(`mkdir -m 700 /etc/private; touch /etc/private/key; cd ${data}
         runuser -u orion -- sh -ec 'ln -s /etc/private service-home; ln -s /etc/private peer/planted; ln -s /etc/private agent/planted'`);
-      assert.match((await third.attempt('orion upgrade')).stderr, /home is a link to \/etc\/private/);
-      await third.root(`rm ${data}/service-home`);
-      await third.type('orion upgrade');
+      await migrate('orion', async (line) => {
+        assert.match((await third.attempt(line)).stderr, /home is a link to \/etc\/private/);
+        await third.root(`rm ${data}/service-home`);
+      });
       assert.equal(await third.root('stat -c %U /etc/private /etc/private/key'), 'root\nroot');
-    },
-    'an interrupted upgrade is repeated': async () => {
-      await untilThreeVote();
-      // It is killed once it has stopped the peer.
-      await second.root(`printf '#!/bin/sh\\n/bin/systemctl "$@" || exit\\n[ "$1" != stop ] || kill -9 $PPID\\n' > /usr/local/sbin/systemctl
-        chmod +x /usr/local/sbin/systemctl`);
-      assert.equal((await second.attempt('orion upgrade')).isOk, false);
-      assert.equal(
-        await second.root('rm /usr/local/sbin/systemctl; systemctl is-active orion-peer || true'),
-        'inactive',
-      );
-      await second.type('orion upgrade');
-    },
-    'the upgrade restarts no replica, and keeps the settings': async () => {
-      await installBuild(first, 'current');
-      await first.type('orion upgrade');
       await untilDoctorIsContent();
       await writer.assertNothingLost();
       await untilResponds(3_001, 'hello');

@@ -18,7 +18,7 @@ import { makeRelease } from '../../src/tooling/release/release.ts';
 import { guestbookDirectory, guestbookImages } from '../apps/guestbook.ts';
 import { packImage } from '../apps/images.ts';
 import { projectRoot } from '../e2e/program.ts';
-import { previousRelease, releasedCommits } from '../released/build.ts';
+import { type Release, releasedCommits } from '../released/build.ts';
 import { directory, hostAddress, run, share } from './machine.ts';
 
 export const registryPort = 4_873;
@@ -108,10 +108,10 @@ async function supplyRelease(): Promise<void> {
   await supplyOrion(await builtCheckout(releasedCommits['0.2.0']), 'released');
 }
 
-/** The installer of the previous release, made by its own tools, in /share/previous. */
-export async function supplyPreviousInstaller(): Promise<void> {
-  const checkout = await builtCheckout(releasedCommits[previousRelease]);
-  const options = ['--arch', process.arch, '--only', 'run', '--out', join(share, 'previous')];
+/** The installer of a release, made by its own tools, in /share/VERSION. */
+export async function supplyInstaller(release: Release): Promise<void> {
+  const checkout = await builtCheckout(releasedCommits[release]);
+  const options = ['--arch', process.arch, '--only', 'run', '--out', join(share, release)];
   await run(process.execPath, ['dist/src/tooling/release/main.js', ...options], checkout);
 }
 

@@ -34,8 +34,8 @@ export const isRelease = (version: string): version is Release => Object.hasOwn(
 /** The newest release. */
 export const previousRelease: Release = '0.5.0';
 
-/** The first release. */
-export const releasedCommit = releasedCommits['0.1.0'];
+/** The one before it, beside which this build does not run. */
+export const olderRelease: Release = '0.4.0';
 
 /** What the build needs of a commit. */
 const parts = ['.', ':!test', ':!bench', ':!docs'];

@@ -9,11 +9,13 @@ import { join } from 'node:path';
 export type Image = ReadonlyMap<string, Buffer | null>;
 
 export function imageOf(directory: string, below = ''): Image {
-  const entries = readdirSync(join(directory, below), { withFileTypes: true }).flatMap((entry) => {
-    const path = join(below, entry.name);
-    if (entry.isDirectory()) return [[path, null] as const, ...imageOf(directory, path)];
-    return entry.isFile() ? [[path, readFileSync(join(directory, path))] as const] : [];
-  });
+  const entries = readdirSync(join(directory, below), { withFileTypes: true }).flatMap(
+    (entry): (readonly [string, Buffer | null])[] => {
+      const path = join(below, entry.name);
+      if (entry.isDirectory()) return [[path, null] as const, ...imageOf(directory, path)];
+      return entry.isFile() ? [[path, readFileSync(join(directory, path))] as const] : [];
+    },
+  );
   return new Map(entries);
 }
 

@@ -61,6 +61,10 @@ export class Machine {
     );
   }
 
+  get isRunning(): boolean {
+    return [...this.#programs.values()].some(({ running }) => running);
+  }
+
   /** With SIGUSR2, an agent also stops its replicas and leaves the proxy. */
   async stopUnit(unit: Unit, signal: NodeJS.Signals = 'SIGTERM'): Promise<void> {
     await this.#programs.get(unit)?.kill(signal);
@@ -133,10 +137,15 @@ export const patience = { timeoutMs: 30_000, deadlineMs: 60_000 };
 export const clientFor = (access: Access & { readonly cluster?: string }): OrionClient =>
   new OrionClient({ ...access, ...patience });
 
-/** What `orion ARGS` of `build` prints. `root`: the home with the context of `init`. */
-export async function orionOf(build: Build, root: string, ...args: readonly string[]): Promise<string> {
-  const options = { env: { PATH: process.env['PATH'], HOME: root }, cwd: root, timeout: 120_000 };
-  return (await promisify(execFile)(process.execPath, [build.mainFile, ...args], options)).stdout;
+/** What `orion ARGS` of a build prints. `root`: the home with the context of `init`. `engine`: a socket. */
+export async function orionOf(
+  { mainFile, engine }: Build & { readonly engine?: string | undefined },
+  root: string,
+  ...args: readonly string[]
+): Promise<string> {
+  const socket = engine && { CONTAINER_HOST: `unix://${engine}`, DOCKER_HOST: `unix://${engine}` };
+  const options = { env: { PATH: process.env['PATH'], HOME: root, ...socket }, cwd: root, timeout: 120_000 };
+  return (await promisify(execFile)(process.execPath, [mainFile, ...args], options)).stdout;
 }
 
 /** With a `body`, the request is a POST. */
@@ -144,7 +153,11 @@ export async function send(
   url: string,
   options: RequestOptions,
   body?: string,
-): Promise<{ readonly status: number | undefined; readonly body: Buffer }> {
+): Promise<{
+  readonly status: number | undefined;
+  readonly body: Buffer;
+  readonly cookies: readonly string[];
+}> {
   const method = body === undefined ? 'GET' : 'POST';
   const signal = AbortSignal.timeout(patience.timeoutMs);
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
@@ -152,5 +165,9 @@ export async function send(
       .on('error', reject)
       .end(body);
   });
-  return { status: response.statusCode, body: await buffer(response) };
+  return {
+    status: response.statusCode,
+    body: await buffer(response),
+    cookies: response.headers['set-cookie'] ?? [],
+  };
 }

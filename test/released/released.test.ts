@@ -1,5 +1,5 @@
-// What each release stored opens in this build with everything in it: data directories of a peer that was stopped and of one that was
-// killed, the directory of an agent, and a backup. make.ts wrote them with the release itself.
+// What each release stored works in this build: data directories of a peer that was stopped and of one that was killed, the directory of
+// an agent, and a backup. make.ts wrote them with the release itself. migrations.test.ts compares each row of the older ones.
 
 import { cpSync, readFileSync, rmSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
@@ -7,7 +7,7 @@ import { asPeerId } from '../../raft/types.ts';
 import { type Assignment, OrionClient } from '../../src/client/index.ts';
 import type { Collection } from '../../src/model/kinds.ts';
 import type { AgentIdentity } from '../../src/protocol/agent/agent-directory.ts';
-import { replay } from '../../src/server/offline/replay.ts';
+import { recover } from '../../src/server/offline/recover.ts';
 import { restoreBackup } from '../../src/server/offline/restore.ts';
 import type { Row } from '../../src/server/state/row.ts';
 import { openStorage, type Storage } from '../../src/server/storage/open.ts';
@@ -53,10 +53,7 @@ async function expectHeld(client: OrionClient, { at, objects, revisions, operati
     expect(items).toEqual(objects[collection]);
   }
   for (const [service, kept] of Object.entries(revisions)) {
-    // Releases before 0.4.0 did not show the index of a revision.
-    const hasIndex = kept.every((row) => 'index' in row);
-    const { items: rows } = await client.revisions(service);
-    expect(hasIndex ? rows : rows.map(({ index: _index, ...row }) => row)).toEqual(kept);
+    expect((await client.revisions(service)).items).toEqual(kept);
   }
   const { items } = await client.audit({ limit: 500 });
   expect(items.filter(({ index }) => index <= Number(at))).toEqual(operations);
@@ -73,15 +70,12 @@ describe.each(releases)('what orion %s stored', (version) => {
   });
   afterEach(() => leave());
 
-  /** Opens a copy of a data directory, without its state if only the log is to tell. */
-  async function withCopy<T>(
-    directory: string,
-    isLogAlone: boolean,
-    look: (storage: Storage) => Promise<T>,
-  ): Promise<T> {
+  const isPrevious = version === previousRelease;
+
+  /** Opens a copy of a data directory. */
+  async function withCopy<T>(directory: string, look: (storage: Storage) => Promise<T>): Promise<T> {
     const copy = home.path('copy');
     cpSync(home.path(directory), copy, { recursive: true });
-    if (isLogAlone) rmSync(`${copy}/state`, { recursive: true });
     const storage = await openStorage({ directory: copy, peerId: asPeerId(home.peerId) });
     try {
       return await look(storage);
@@ -103,31 +97,32 @@ describe.each(releases)('what orion %s stored', (version) => {
     }
   }
 
-  test('the state is read whole, and its log leads to the same state', async () => {
-    const read = await withCopy('peer', false, async ({ state }) => {
-      const { snapshot, rows, discarded } = await state.load();
-      expect(discarded).toBe(false);
-      expect(objectsIn(rows.values())).toEqual(objectsOf(expected.stopped));
-      return snapshot;
-    });
-    expect(read).toMatchObject(expected.last);
-    const applied = await withCopy('peer', true, async (storage) => {
-      await replay(storage);
-      return storage.state.snapshot;
-    });
-    expect(applied).toMatchObject(expected.last);
-  });
+  const migrate = (directory: string): Promise<unknown> =>
+    recover({ configFile: home.configFile, id: home.peerId, dataDir: home.path(directory), apply: true });
 
-  test('a peer that was killed has what was in its log alone', async () => {
-    const at = Number(expected.killed.at);
-    const flushed = await withCopy('killed', false, async ({ state }) => state.snapshot?.index);
-    expect(flushed).toBeLessThan(at);
-    await whileRuns('killed', (client) => expectHeld(client, expected.killed));
-  });
+  if (isPrevious)
+    test('the state is read whole', async () => {
+      const read = await withCopy('peer', async ({ state }) => {
+        const { snapshot, rows, discarded } = await state.load();
+        expect(discarded).toBe(false);
+        expect(objectsIn(rows.values())).toEqual(objectsOf(expected.stopped));
+        return snapshot;
+      });
+      expect(read).toMatchObject(expected.last);
+    });
+
+  if (isPrevious)
+    test('a peer that was killed has what was in its log alone', async () => {
+      const at = Number(expected.killed.at);
+      const flushed = await withCopy('killed', async ({ state }) => state.snapshot?.index);
+      expect(flushed).toBeLessThan(at);
+      await whileRuns('killed', (client) => expectHeld(client, expected.killed));
+    });
 
   test('a peer and an agent go on where they were', async () => {
+    if (!isPrevious) await migrate('peer');
     await whileRuns('peer', async (client) => {
-      await expectHeld(client, expected.stopped);
+      if (isPrevious) await expectHeld(client, expected.stopped);
       const manifest = readFileSync(home.path('orion.json'), 'utf8');
       const { changes } = await client.apply(manifest, { format: 'json' });
       expect(changes.map(({ action }) => action)).toEqual(changes.map(() => 'unchanged'));
@@ -172,10 +167,11 @@ describe.each(releases)('what orion %s stored', (version) => {
       dataDir: home.path('restored'),
     });
     expect(restored.header.version.split('+')[0]).toBe(version);
-    await withCopy('restored', false, async ({ state }) => {
-      const { rows } = await state.load();
-      expect(objectsIn(rows.values())).toEqual(objectsOf(expected.stopped));
-    });
+    if (isPrevious)
+      await withCopy('restored', async ({ state }) => {
+        const { rows } = await state.load();
+        expect(objectsIn(rows.values())).toEqual(objectsOf(expected.stopped));
+      });
     await whileRuns('restored', async (client) => {
       expect((await client.listAll('settings')).items).toEqual(expected.stopped.objects.settings);
     });

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import type { OrionClient } from '../../src/client/index.ts';
 import { present } from '../../src/lib/assert.ts';
 import type { TestEngine } from '../agent/containers/engine.ts';
-import type { Build, Release } from './build.ts';
+import { type Build, currentBuild, previousRelease, type Release } from './build.ts';
 import { home, host } from './home.ts';
 import {
   type Access,
@@ -27,6 +27,8 @@ interface RouteRequest {
 
 const plugin = '\n[[plugin]]\nname = "sink"\ncommand = ["sh", "-c", "cat > /dev/null"]\n';
 
+const exists = ({ directory }: Machine): boolean => existsSync(directory);
+
 export class Site {
   readonly root: string;
   readonly release: Release;
@@ -42,6 +44,7 @@ export class Site {
   /** Verify the certificates of routes. A stored cluster has none, since its certificates may have expired. */
   routeAuthorities: string[] | undefined;
   #httpsPort = 443;
+  #isMigrated = false;
   #client: OrionClient | undefined;
 
   constructor(root: string, release: Release, engine?: TestEngine) {
@@ -91,12 +94,23 @@ export class Site {
     await this.startAgents(build);
   }
 
+  /** Its data needs a migration. */
+  get isOlder(): boolean {
+    return this.release !== previousRelease;
+  }
+
+  /** Makes the first machine, and that of the other cluster, the only peers of their clusters, with data of this build. */
+  async migrate(): Promise<void> {
+    for (const { directory } of [this.first, this.cabin].filter(exists))
+      await this.orion(currentBuild, 'cluster', 'recover', '--yes', '--data-dir', directory);
+    this.#isMigrated = true;
+  }
+
   /** Starts the peers of the machines that exist. */
   async startPeers(build: Build): Promise<void> {
     await this.servers.start(this.path('git'));
-    const exists = ({ directory }: Machine): boolean => existsSync(directory);
     this.machines = this.machines.filter(exists);
-    const all = [...this.machines, this.cabin].filter(exists);
+    const all = [...(this.#isMigrated ? [this.first] : this.machines), this.cabin].filter(exists);
     await Promise.all(all.map((machine) => machine.startUnit('peer', build)));
   }
 

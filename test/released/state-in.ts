@@ -3,21 +3,15 @@
 import { cpSync, rmSync } from 'node:fs';
 import { asPeerId } from '../../raft/types.ts';
 import { assert, present } from '../../src/lib/assert.ts';
-import { replay } from '../../src/server/offline/replay.ts';
 import { openStorage } from '../../src/server/storage/open.ts';
 import { home } from './home.ts';
 
-/** The last entry in the state, and its hash: as the peer wrote them down, or with `fromLog` as this build applies the whole log. */
-export async function stateIn(
-  directory: string,
-  { fromLog = false } = {},
-): Promise<{ readonly index: number; readonly hash: string }> {
+/** The last entry in the state, and its hash. */
+export async function stateIn(directory: string): Promise<{ readonly index: number; readonly hash: string }> {
   const copy = home.path('copy');
   cpSync(home.path(directory), copy, { recursive: true });
-  if (fromLog) rmSync(`${copy}/state`, { recursive: true });
   const storage = await openStorage({ directory: copy, peerId: asPeerId(home.peerId) });
-  if (fromLog) await replay(storage);
-  else assert(!(await storage.state.load()).discarded, 'the state is intact');
+  assert(!(await storage.state.load()).discarded, 'the state is intact');
   const { index, hash } = present(storage.state.snapshot, 'it was flushed');
   await storage.close();
   rmSync(copy, { recursive: true });

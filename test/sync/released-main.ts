@@ -7,6 +7,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { supportedLevel } from '../../src/model/level.ts';
 import type { Volume } from '../../src/model/objects.ts';
+import { recover } from '../../src/server/offline/recover.ts';
 import { currentBuild, isRelease } from '../released/build.ts';
 import { unpack } from '../released/home.ts';
 import { enterNamespaces, type Step } from './fleet.ts';
@@ -30,7 +31,9 @@ const identityOf = ({ metadata, spec, status }: Volume): unknown => [
 ];
 
 const steps: Record<string, Step[1]> = {
-  async 'the volume continues on its owner with every row, and the mirror keeps its image'() {
+  async 'after a migration, the volume continues on its owner with every row, and the mirror keeps its image'() {
+    const { dataDir, id } = pair.peer;
+    await recover({ configFile: join(pair.directory, 'cluster.toml'), id, dataDir, apply: true });
     await pair.start();
     const { volume, owner, mirror } = await pair.untilMirrored();
     assert.deepEqual(identityOf(volume), identityOf(expected.volume));

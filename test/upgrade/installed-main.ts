@@ -1,5 +1,4 @@
-// Three machines that a release has set up and filled (released/samples) become machines of this build, one at a time:
-//   installed-main.js VERSION
+// Three machines that the previous release has set up and filled (released/samples) become machines of this build, one at a time.
 // main.ts runs this in namespaces of its own, since the machines serve routes at ports 80 and 443.
 //
 // It prints a line for each test: `passed: WHAT`, `failed: WHAT` or `skipped: WHAT`.
@@ -20,7 +19,6 @@ import {
   type Build,
   buildOf,
   currentBuild,
-  isRelease,
   previousRelease,
   releasedCommits,
   releasedLevels,
@@ -34,13 +32,11 @@ import { headerIn } from './states.ts';
 
 const write = (line: string): boolean => process.stdout.write(`${line.replaceAll('\n', ' ')}\n`);
 
-const release = process.argv[2] ?? '';
-assert.ok(isRelease(release), 'the argument is a released version');
-const released = await buildOf(releasedCommits[release]);
-const releasedLevel = releasedLevels[release];
+const released = await buildOf(releasedCommits[previousRelease]);
+const releasedLevel = releasedLevels[previousRelease];
 const engine = noContainers() === undefined ? await TestEngine.start() : undefined;
 if (engine === undefined) write(`skipped: containers and images: ${noContainers()}`);
-const site = new Site(mkdtempSync(join(tmpdir(), 'orion-upgrade-')), release, engine);
+const site = new Site(mkdtempSync(join(tmpdir(), 'orion-upgrade-')), previousRelease, engine);
 const uses = usesOf(site);
 let before: { readonly contents: Contents; readonly replicas: readonly string[] };
 
@@ -85,14 +81,12 @@ async function upgrade(): Promise<void> {
       await lead(second);
       await assertIntact(releasedLevel);
     },
-    ...(release === previousRelease && {
-      'it returns to the release, and leads': async () => {
-        await restart(second, released);
-        await lead(second);
-        await assertIntact(releasedLevel);
-      },
-      'it is upgraded again': () => switchTo(currentBuild, second, releasedLevel),
-    }),
+    'it returns to the release, and leads': async () => {
+      await restart(second, released);
+      await lead(second);
+      await assertIntact(releasedLevel);
+    },
+    'it is upgraded again': () => switchTo(currentBuild, second, releasedLevel),
     'the last machine is upgraded, and the level is that of this build': () =>
       switchTo(currentBuild, last, supportedLevel),
     'the proxy is replaced, and has served every request': async () => {

@@ -1,23 +1,23 @@
-// A cluster of the released build that becomes one of this build, box by box and under load, with one step back in between:
-// what docs/operations/upgrading.md tells a user to do.
+// A cluster that begins under an older release, and becomes one of the previous release and then of this build, box by box and under
+// load, with one step back in between. It then gains a peer, and one loses its state: neither may apply the first entries of the log.
 //
 // U1. Writers and watchers work through the client library the whole time, half of them with that of the release: no write fails,
 //     none is lost, and no watcher misses one.
 // U2. After each step all peers hold the same state, whatever build they run, and every replica is the same process as before.
 
-import { readdirSync, writeFileSync } from 'node:fs';
+import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { OrionClient } from '../../src/client/index.ts';
 import { present } from '../../src/lib/assert.ts';
 import { messageOf } from '../../src/lib/errors.ts';
-import { firstLevel, supportedLevel } from '../../src/model/level.ts';
+import { oldestLevel, supportedLevel } from '../../src/model/level.ts';
 import type { Setting } from '../../src/model/objects.ts';
 import { Cluster } from '../e2e/cluster.ts';
 import { request } from '../e2e/http.ts';
 import type { Peer } from '../e2e/peer.ts';
 import type { Program } from '../e2e/program.ts';
 import { Watcher } from '../e2e/services.ts';
-import { type Build, currentBuild } from '../released/build.ts';
+import { type Build, currentBuild, olderRelease, previousRelease } from '../released/build.ts';
 import { OldPrograms } from './old-programs.ts';
 import { statesAtOneIndex } from './states.ts';
 import { SettingsWatcher, Writers } from './writers.ts';
@@ -32,6 +32,12 @@ console.log('hello from', process.pid);
 http.createServer((request, response) => response.end(String(process.pid))).listen(Number(process.env.PORT), '127.0.0.1');
 `;
 
+interface Builds {
+  readonly older: Build;
+  /** The previous release. */
+  readonly released: Build;
+}
+
 interface UpgradeReport {
   readonly writes: number;
   /** Between two acknowledged writes, of all writers together. */
@@ -39,20 +45,18 @@ interface UpgradeReport {
 }
 
 /** `tell` gets a line for each test: `passed: WHAT`, `failed: WHAT` or `skipped: WHAT`. */
-export async function runUpgrade(released: Build, tell: (line: string) => void): Promise<UpgradeReport> {
-  const cluster = await Cluster.start({ peers: 3, agents: 2, mainFile: released.mainFile });
+export async function runUpgrade(builds: Builds, tell: (line: string) => void): Promise<UpgradeReport> {
+  const cluster = await Cluster.start({ peers: 3, agents: 2, mainFile: builds.older.mainFile });
   try {
-    return await new Upgrade(cluster, released, tell).run();
+    return await new Upgrade(cluster, builds, tell).run();
   } finally {
     await cluster.stop();
   }
 }
 
-/** A machine: its peer and, on most, its agent. */
-type Box = readonly [peer: Peer, ...agents: Program[]];
-
 class Upgrade {
   readonly #cluster: Cluster;
+  readonly #older: Build;
   readonly #released: Build;
   readonly #old: OldPrograms;
   readonly #tell: (line: string) => void;
@@ -61,7 +65,8 @@ class Upgrade {
   #manifest = '';
   #pids: readonly number[] = [];
 
-  constructor(cluster: Cluster, released: Build, tell: (line: string) => void) {
+  constructor(cluster: Cluster, { older, released }: Builds, tell: (line: string) => void) {
+    this.#older = older;
     this.#cluster = cluster;
     this.#released = released;
     this.#old = new OldPrograms(released, cluster);
@@ -124,8 +129,9 @@ class Upgrade {
       { name: 'spare', script: talkingScript, ports, files: [{ setting: 'greeting', path: 'greeting.txt' }] },
     ]);
     writeFileSync(this.#manifest, JSON.stringify(manifest));
-    await this.#old.run('setting', 'set', 'greeting', 'grüß dich');
-    await this.#old.run('apply', '-f', this.#manifest);
+    const older = new OldPrograms(this.#older, cluster);
+    await older.run('setting', 'set', 'greeting', 'grüß dich');
+    await older.run('apply', '-f', this.#manifest);
     await cluster.untilRuns('spare', 1);
     await cluster.untilRuns('web', 4);
     this.#pids = cluster.servicePids();
@@ -133,10 +139,18 @@ class Upgrade {
 
   async #upgrade(writers: Writers): Promise<void> {
     const cluster = this.#cluster;
+    const [one, other] = cluster.agents as [Program, Program];
+    await this.#step(`${olderRelease}, before the upgrades`, writers, () => Promise.resolve());
+    await this.#step(`this build refuses a directory of ${olderRelease}`, writers, async () => {
+      const [peer] = (await cluster.followers()) as [Peer];
+      await this.#expectRefusal(peer, currentBuild, `Upgrade the cluster to orion ${previousRelease} first`);
+    });
+    await this.#step(`all run ${previousRelease}`, writers, async () => {
+      await this.#run([...cluster.peers, one, other], this.#released);
+      await this.#expectLevel(oldestLevel);
+    });
     const leader = await cluster.leader();
     const [first, second] = (await cluster.followers()) as [Peer, Peer];
-    const [one, other] = cluster.agents as [Program, Program];
-    await this.#step('the release, before the upgrade', writers, () => Promise.resolve());
     await this.#step(`${first.id} and ${one.id} are upgraded`, writers, () =>
       this.#run([first, one], currentBuild),
     );
@@ -154,17 +168,27 @@ class Upgrade {
     await this.#step(`${second.id} and ${other.id} are upgraded`, writers, () =>
       this.#run([second, other], currentBuild),
     );
-    await this.#expectLevel(firstLevel);
+    await this.#expectLevel(oldestLevel);
     await this.#step(`${leader.id}, which leads, is upgraded`, writers, () =>
       this.#run([leader], currentBuild),
     );
     await this.#expectLevel(supportedLevel);
     await this.#step(`the release does not start on the directory of ${second.id}`, writers, () =>
-      this.#refuseRelease(second),
+      this.#expectRefusal(second, this.#released, 'this version of orion knows formats up to'),
     );
     await this.#step('the command line of the release, after the upgrade', writers, () =>
       this.#useOldPrograms(),
     );
+    await this.#step(`a peer and an agent of ${olderRelease} are refused`, writers, () =>
+      this.#refuseOlder(),
+    );
+    await this.#step('a new peer joins', writers, () => this.#addPeer());
+    await this.#step(`${first.id} loses its state directory`, writers, async () => {
+      await first.kill('SIGKILL');
+      rmSync(join(first.dataDir, 'state'), { recursive: true });
+      first.start();
+      await cluster.ready();
+    });
   }
 
   /** Does `act`, and holds the cluster to what must be so after each step. */
@@ -197,7 +221,11 @@ class Upgrade {
   }
 
   /** Ends the programs of a box one after the other, and starts each again, on its own directory, with `build`. */
-  async #run(box: Box, { mainFile }: Build, signal: NodeJS.Signals = 'SIGTERM'): Promise<void> {
+  async #run(
+    box: readonly Program[],
+    { mainFile }: Build,
+    signal: NodeJS.Signals = 'SIGTERM',
+  ): Promise<void> {
     for (const program of box) {
       await program.kill(signal);
       program.mainFile = mainFile;
@@ -212,9 +240,9 @@ class Upgrade {
     }
   }
 
-  /** Every upgraded peer tells that the cluster works at `level`, or soon will. */
+  /** Every peer tells that the cluster works at `level`, or soon will. */
   async #expectLevel(level: number): Promise<void> {
-    for (const peer of this.#cluster.peers.filter(({ mainFile }) => mainFile === currentBuild.mainFile)) {
+    for (const peer of this.#cluster.peers) {
       await this.#cluster.until(`${peer.id} is at level ${level}`, async () => {
         const view = await this.#cluster.clusterView(peer);
         if (view.level?.active === level) return true;
@@ -223,24 +251,72 @@ class Upgrade {
     }
   }
 
-  /** There is no way back once the level was raised: the release says so, and leaves the directory to this build. */
-  async #refuseRelease(peer: Peer): Promise<void> {
+  /** `build` does not start on the directory of `peer`, says `cause`, and leaves it to the build that wrote it. */
+  async #expectRefusal(peer: Peer, build: Build, cause: string): Promise<void> {
     await peer.kill('SIGTERM');
-    peer.mainFile = this.#released.mainFile;
+    const { mainFile } = peer;
+    peer.mainFile = build.mainFile;
     const told = peer.log().length;
     peer.start();
     const end = await peer.exited;
     const log = peer.log().slice(told);
-    this.#expect('the release ends with an error', end === 'exit code 1' ? [] : [end]);
-    this.#expect(
-      'it names the cause',
-      log.includes('this version of orion knows formats up to') ? [] : [log],
-    );
-    await this.#run([peer], currentBuild);
+    this.#expect('it ends with an error', end === 'exit code 1' ? [] : [end]);
+    this.#expect('it names the cause', log.includes(cause) ? [] : [log]);
+    await this.#run([peer], { ...build, mainFile });
     const damaged = readdirSync(peer.dataDir, { recursive: true, encoding: 'utf8' }).filter((name) =>
       /\.(damaged|replaced)$/.test(name),
     );
     this.#expect('the directory is whole', damaged);
+  }
+
+  async #refuseOlder(): Promise<void> {
+    const cluster = this.#cluster;
+    const programs = [await cluster.addPeer(), cluster.addAgent()];
+    // They never become members.
+    cluster.peers.pop();
+    cluster.agents.pop();
+    const [peer, agent] = programs as [Peer, Program];
+    try {
+      for (const program of programs) {
+        program.mainFile = this.#older.mainFile;
+        program.start();
+      }
+      await cluster.until('the agent says why', () =>
+        agent.log().includes(`needs ${previousRelease} or later`),
+      );
+      await cluster.until('the peer waits', async () => (await request(`${peer.api}/readyz`)).status === 503);
+      const refusal = await this.#add(peer).then(() => 'it was added', messageOf);
+      this.#expect('the peer is refused', refusal.includes(previousRelease) ? [] : [refusal]);
+      const nodes = (await cluster.list('nodes')).map(({ metadata }) => metadata.name);
+      this.#expect(
+        'the agent has no node',
+        nodes.filter((name) => name === agent.id),
+      );
+    } finally {
+      for (const program of programs) await program.kill('SIGKILL');
+      rmSync(peer.dataDir, { recursive: true, force: true });
+    }
+  }
+
+  #add({ id, api, raft }: Peer): Promise<string> {
+    return new OldPrograms(currentBuild, this.#cluster).run(
+      'cluster',
+      'add',
+      id,
+      '--api',
+      api,
+      '--raft',
+      raft,
+      '--yes',
+    );
+  }
+
+  async #addPeer(): Promise<void> {
+    const peer = await this.#cluster.addPeer();
+    peer.start();
+    await this.#cluster.until('it waits', async () => (await request(`${peer.api}/readyz`)).status === 503);
+    await this.#add(peer);
+    await this.#cluster.ready();
   }
 
   async #lead(peer: Peer): Promise<void> {

@@ -109,7 +109,6 @@ const services = (fields: Partial<EntryOf<'services'>> = {}): Entry => ({
   stored: spec,
   processes: ['web v2', 'singleton'],
   answers: ['v2'],
-  hasSingleton: true,
   ...fields,
 });
 

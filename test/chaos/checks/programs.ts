@@ -9,11 +9,8 @@ const overlapMsMax = 2_000;
 /** After healing, exactly the last acknowledged spec is stored, runs, and answers on every node. */
 export function* spec(history: History): Iterable<string> {
   const { version, replicas } = only(history, 'apply').findLast(isOk)?.spec ?? firstSpec;
-  for (const { stored, processes, answers, hasSingleton } of only(history, 'services')) {
-    const wanted = [
-      ...(hasSingleton ? ['singleton'] : []),
-      ...Array<string>(replicas).fill(`web ${version}`),
-    ].join(', ');
+  for (const { stored, processes, answers } of only(history, 'services')) {
+    const wanted = ['singleton', ...Array<string>(replicas).fill(`web ${version}`)].join(', ');
     const found = processes.toSorted().join(', ');
     if (stored.version !== version || stored.replicas !== replicas) {
       yield `the last apply was ${replicas} × ${version}, and the cluster has ${stored.replicas} × ${stored.version}`;

@@ -13,16 +13,11 @@ export interface Application {
   readonly executions: string;
   /** The published port. */
   readonly port: number;
-  /** Only the web service, without a proxy: all that the last release can run. */
-  readonly isBasic: boolean;
 }
 
 export const firstSpec: Spec = { version: 'first', replicas: 2 };
 
-export function manifestOf(
-  { pulses, executions, port, isBasic }: Application,
-  { version, replicas }: Spec,
-): object {
+export function manifestOf({ pulses, executions, port }: Application, { version, replicas }: Spec): object {
   const path = join(projectRoot, 'dist/test/chaos/traffic');
   const program = { path, runtime: 'node', entry: 'service-main.js' };
   const web = { ...program, name: 'web', replicas, env: { VERSION: version }, ports: [{ name: 'http' }] };
@@ -32,7 +27,7 @@ export function manifestOf(
     env: { OUT: executions },
     keep: 100,
   };
-  const full = {
+  const spec = {
     services: [
       { ...web, ports: [{ name: 'http', publish: port }], rollout: { healthySeconds: 1 } },
       {
@@ -52,7 +47,7 @@ export function manifestOf(
     apiVersion: 'orion/v1',
     kind: 'Config',
     metadata: { name: 'chaos' },
-    spec: isBasic ? { services: [web] } : full,
+    spec,
   };
 }
 

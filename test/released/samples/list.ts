@@ -5,7 +5,9 @@ import { patience } from '../installed.ts';
 import type { Site } from '../site.ts';
 import { alerts } from './alerts.ts';
 import { archives } from './archives.ts';
+import { attic } from './attic.ts';
 import { basics } from './basics.ts';
+import { devices } from './devices.ts';
 import { disks } from './disks.ts';
 import { failover } from './failover.ts';
 import { federation } from './federation.ts';
@@ -24,9 +26,9 @@ import { volumes } from './volumes.ts';
  * import in 0.4.0. `failover` is last, so that its node gets no data of the others.
  */
 const rounds = [
-  [basics, disks],
+  [basics, disks, devices],
   [alerts, git, models, federation, telemetry, volumes, archives, thin, synchronous, protection, updates],
-  [failover],
+  [failover, attic],
 ];
 
 /** A stored cluster was written with an engine. */
@@ -47,6 +49,10 @@ export async function probeSamples(site: Site): Promise<void> {
 }
 
 export const usesOf = (site: Site): [string, (site: Site) => Promise<void>][] =>
-  samplesOf(site).flatMap(({ uses, usesOfEngine }) =>
-    Object.entries({ ...uses, ...(site.engine !== undefined && usesOfEngine) }),
+  samplesOf(site).flatMap(({ uses, usesOfEngine, freshUses }) =>
+    Object.entries({
+      ...uses,
+      ...(site.engine !== undefined && usesOfEngine),
+      ...(!site.isStored && freshUses),
+    }),
   );

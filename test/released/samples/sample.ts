@@ -21,6 +21,8 @@ export interface Sample {
   readonly uses: Uses;
   /** Those that need a container engine, which a stored cluster does not have. */
   readonly usesOfEngine?: Uses;
+  /** Those of data that expires, as it does in a stored cluster. */
+  readonly freshUses?: Uses;
 }
 
 export const sh = (line: string): readonly string[] => ['/bin/sh', '-c', line];
