@@ -1,4 +1,4 @@
-// A cluster of its own, whose second machine has taken over from the first. It then got a witness, an adopted container, a default
+// A cluster of its own, with an adopted container. Its second machine has taken over from the first. It then got a witness, a default
 // target and a recovery sheet.
 
 import assert from 'node:assert/strict';
@@ -11,7 +11,6 @@ import { supportedLevel } from '../../../src/model/level.ts';
 import { isWitness } from '../../../src/model/scheduling/witness.ts';
 import { image } from '../../agent/containers/engine.ts';
 import { type Build, currentBuild } from '../build.ts';
-import { host } from '../home.ts';
 import { accessTo, clientFor, eventually, invitationIn, Machine, orionOf } from '../installed.ts';
 import type { Site } from '../site.ts';
 import type { Sample } from './sample.ts';
@@ -35,7 +34,7 @@ class Attic {
       new Machine({
         root,
         id: `attic-${number}`,
-        address: `${host}:${16_070 + number}`,
+        address: `127.84.1.${number}:16060`,
         engine: this.#engine,
       });
     [this.lost, this.survivor, this.witness] = [machine(1), machine(2), machine(3)];
@@ -43,7 +42,7 @@ class Attic {
   }
 
   get client(): OrionClient {
-    return clientFor(accessTo(this.root, [this.survivor]));
+    return clientFor(accessTo(this.root, [this.lost, this.survivor]));
   }
 
   orion(build: Build, ...args: readonly string[]): Promise<string> {
@@ -99,24 +98,16 @@ export const attic: Sample = {
     return it.during(async () => {
       const founded = await lost.start(build, ['init', '--name', 'attic']);
       site.write('attic/key', present(/\w{7}(-\w{7}){7}/.exec(founded)?.[0], 'it prints a recovery key'));
-      await survivor.start(build, ['join', invitationIn(founded)]);
       await eventually(
-        'both have the state',
-        async () => (await it.client.listAll('nodes')).items.length === 2,
+        'its node is ready',
+        async () => (await it.client.get('nodes', lost.id)).status.state === 'ready',
       );
-      await powerOff(lost);
-      await eventually('the survivor takes over', () =>
-        it.orion(build, 'cluster', 'takeover', '--yes', '--data-dir', survivor.directory),
-      );
-
       const mount = `${join(it.root, 'letters')}:/letters`;
       present(site.engine, 'the sample has an engine').podman(
         'run',
         '-d',
         '--name',
         'letters',
-        '--restart',
-        'always',
         '--stop-timeout',
         '1',
         '-v',
@@ -125,7 +116,18 @@ export const attic: Sample = {
         'sleep',
         '86400',
       );
-      await it.orion(build, 'adopt', '--yes');
+      const adopted = await it.orion(build, 'adopt', '--yes');
+      assert.match(adopted, /^letters +adopt/m);
+
+      await survivor.start(build, ['join', invitationIn(founded)]);
+      await eventually(
+        'the second has a copy',
+        async () => (await it.client.get('volumes', await it.volume())).status.copies?.[0],
+      );
+      await powerOff(lost);
+      await eventually('the survivor takes over', () =>
+        it.orion(build, 'cluster', 'takeover', '--yes', '--data-dir', survivor.directory),
+      );
       await witness.start(build, ['join', (await it.orion(build, 'cluster', 'invite', '--witness')).trim()]);
 
       await it.orion(build, 'target', 'add', 'usb', join(it.root, 'usb'), '--default', '--node', survivor.id);
@@ -145,7 +147,7 @@ export const attic: Sample = {
         );
         assert.ok(isWitness(await client.get('nodes', witness.id)));
         const { metadata, spec, status } = await client.get('volumes', await it.volume());
-        assert.deepEqual([spec.backup?.to, status.original?.node], ['usb', survivor.id]);
+        assert.deepEqual([spec.backup?.to, status.original?.node], ['usb', lost.id]);
         assert.equal(letterOn(survivor, metadata.name), letter);
         const report = await it.orion(currentBuild, 'cluster', 'status');
         assert.match(report, /attic-1 was lost in a takeover/);
