@@ -36,7 +36,6 @@ export class LeaderClock {
   /** The leader's wall clock minus this node's uptime. */
   #baseMs: number | undefined;
 
-  /** Leaders of 0.3.0 send no time. */
   onLeaderTime(wallMs: number | undefined): void {
     this.#baseMs = wallMs === undefined ? undefined : wallMs - uptimeMs();
   }

@@ -7,7 +7,7 @@
 // L3. What apply writes into rows depends on the active level, never on the build: peers of different builds that apply the same log
 //     must have equal state hashes. New commands, row fields and behaviour of apply belong to a new level.
 // L4. A state at a level above 1 is stored in a format that older builds refuse (`formatAt`).
-// L5. Data below `oldestLevel` is migrated offline (src/server/offline/migrate.ts). Peers, agents and clients below it are refused.
+// L5. Data below `oldestLevel` is migrated offline (src/server/offline/migrate.ts). Peers, agents and command lines below it are refused.
 
 /** The highest level that this build supports. */
 export const supportedLevel = 6;

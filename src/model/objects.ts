@@ -431,12 +431,7 @@ const nodeSchema = z.strictObject({
         .describe('Features that its agent cannot offer, because it is not root.'),
       git: z.boolean().optional().describe('Whether git is installed, for followed repositories.'),
       sync: syncSupportSchema.optional().describe('Whether it can have synchronous volumes.'),
-      isolationProblem: z
-        .string()
-        .optional()
-        .describe(
-          'Why it cannot enforce strict isolation. An agent before 0.5.0 cannot, and reports nothing.',
-        ),
+      isolationProblem: z.string().optional().describe('Why it cannot enforce strict isolation.'),
       isStrict: z
         .literal(true)
         .optional()

@@ -89,7 +89,7 @@ export class Relay {
       const replica = this.#options.local.replica(id);
       if (replica?.wasReady !== true) throw new Error('this replica is not ready on this machine'); // R1
       if (!this.#opens(replica.service, key))
-        throw new Error('strict isolation admits only the proxies of 0.5.0 or later to this service'); // R4
+        throw new Error('strict isolation admits only proxies with the key of this service'); // R4
       this.#watch(raw);
       if (port === slotsPort) {
         handleRelay(socket);

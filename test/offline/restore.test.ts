@@ -1,15 +1,19 @@
 import { randomBytes } from 'node:crypto';
 import { chownSync, existsSync, statSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
+import { recordLimits } from '../../src/lib/limits.ts';
 import type { Command } from '../../src/model/command.ts';
+import { writeBackup } from '../../src/protocol/backup.ts';
+import { inheritRows } from '../../src/server/offline/carry-over.ts';
 import { recover } from '../../src/server/offline/recover.ts';
-import { restoreBackup } from '../../src/server/offline/restore.ts';
+import { checkBackup, restoreBackup } from '../../src/server/offline/restore.ts';
 import { decodeBundle } from '../../src/server/state/row-codec.ts';
 import { keyOf } from '../../src/server/state/row.ts';
 import { State } from '../../src/server/state/state.ts';
 import { archiveOf } from '../archives/rig.ts';
-import { hashOfRows } from '../state/lab.ts';
+import { applying, hashOfRows, Lab, rowsOf } from '../state/lab.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
 import { backupOf, look, makeDirectory, originOf, startMs, writeConfig } from './fixtures.ts';
 
@@ -166,4 +170,17 @@ test('a file that is not there, a peer that is not listed: said, with nothing ma
   const stranger = { ...missing, backupFile: join(directory, 'home.backup'), id: 'pi-9' };
   await expect(restoreBackup(stranger)).rejects.toMatchObject({ code: 'CONFIG_INVALID' });
   expect(existsSync(dataDir)).toBe(false);
+});
+
+test('a backup is read whose service is large enough to be stored in two rows', async () => {
+  const lab = new Lab();
+  const env = { LARGE: 'x'.repeat(recordLimits.splitSpecBytesMin) };
+  lab.run(applying('shop', { web: { runtime: 'container', image: 'web', env } }));
+  const rows = rowsOf(lab.state);
+  expect([...rows.values()].map(({ kind }) => kind)).toContain('Head');
+  const { hash, chunks } = inheritRows(rows);
+  const { header } = await restore(backup);
+  const backupFile = join(directory, 'large.backup');
+  await writeFile(backupFile, writeBackup({ ...header, hash }, chunks()));
+  expect(await checkBackup({ backupFile })).toMatchObject({ hasContainers: true });
 });

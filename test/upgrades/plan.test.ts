@@ -32,7 +32,7 @@ function fleet() {
     cluster: { self: 'a', peers, commitIndex: 9, alarms: [] },
     reports,
     level: 3,
-    releases: [release, { ...release, digest: 'old', level: 2 }],
+    releases: [release, { ...release, digest: 'old', level: 2 }, { ...release, digest: 'far', level: 5 }],
     last,
     ageMs,
     replicasOf: () => [replica],
@@ -134,6 +134,7 @@ test('a request that cannot succeed is refused with its cause', () => {
   expect(() => at.start({ undo: true })).toThrow('no upgrade to undo');
   expect(() => at.start({ digests: ['x', 'y'] })).toThrow('orion release upload');
   expect(() => at.start({ digests: ['old'] })).toThrow('cannot open feature level 3');
+  expect(() => at.start({ digests: ['far'] })).toThrow('upgrade to each release in turn');
   expect(() => at.start({ digests: ['x'], skip: ['d'] })).toThrow('no machine d');
   at.reports.set('b', { build: '1', arch: 'arm64', state: 'idle' }).set('nas', undefined).delete('c');
   expect(() => at.start()).toThrow(

@@ -73,7 +73,7 @@ const messageSchema = z.discriminatedUnion('kind', [
         generation: generationSchema,
         doubt: doubtSchema.optional(),
         replacedEpoch: z.int().optional(),
-        /** See ancestry.ts. Absent before 0.5.0. */
+        /** See ancestry.ts. */
         ancestors: z.array(z.string().max(128)).max(copierLimits.ancestorsMax).optional(),
         keep: keepSchema.optional(),
         version: versionIdSchema.optional(),

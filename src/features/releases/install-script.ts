@@ -1,7 +1,7 @@
 // The script that an install line runs (src/cli/install/install-line.ts), with its own URL in `$0` and the arguments of
 // `orion cluster join` in `$@`. The line has the script's digest, and the script has those of the tarballs, so neither download
 // needs a trusted connection. Only the verified program sends the token, to a peer with the CA that the token names.
-// `$URLS` has the script's URL on each peer, unless the line is from 0.3.0.
+// `$URLS` has the script's URL on each peer.
 
 import type { Release } from '../../model/objects.ts';
 

@@ -5,7 +5,7 @@ import type { Clock } from '../../lib/clock.ts';
 import { updateLimits } from './limits.ts';
 import type { Checked } from './schema.ts';
 
-/** An earlier client knows no continuation, and shows this. */
+/** For a client that does not follow the continuation. */
 const unfinished =
   'all images in time: the registries are slow, and `orion get updates` will show the result';
 

@@ -4,8 +4,8 @@
 // B2. Only `admin` changes a target or its secrets, or controls a service that uses them: restic runs as root, starts programs for
 //     `sftp:` and `rclone:`, and writes to local paths. The secrets also open the backups of privileged services.
 // B3. The secrets of a target, and a target that a volume names, cannot be deleted. Deleting a target never deletes a backup.
-// B4. From level 4, a target has an identity (src/features/volume-backups/target-survey.ts). Only a user or a new location replaces it.
-// B5. From level 5, one target may be the default (src/features/volumes/apply-default-target.ts).
+// B4. A target has an identity (src/features/volume-backups/target-survey.ts). Only a user or a new location replaces it.
+// B5. One target may be the default (src/features/volumes/apply-default-target.ts).
 
 import { z } from 'zod';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
@@ -108,7 +108,7 @@ const testTargetBodySchema = z.strictObject({
   isNew: z
     .boolean()
     .optional()
-    .describe('It was just added: its location must not have backups with another password. Needs level 5.'),
+    .describe('It was just added: its location must not have backups with another password.'),
   node: nameSchema.optional().describe('For a target without an identity: the only node that sees it.'),
 });
 

@@ -40,7 +40,7 @@ export function trustOf({ authorities, formerAuthorities = [], crosses }: Securi
 }
 
 /**
- * Newest CA first, because clients of earlier releases read only eight certificates. The cross-signed certificate of each CA precedes its
+ * Newest CA first. The cross-signed certificate of each CA precedes its
  * self-signed one, because OpenSSL follows the first match.
  */
 function chainOf(roots: readonly string[], crosses: readonly string[]): readonly string[] {

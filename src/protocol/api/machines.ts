@@ -153,7 +153,7 @@ export const securityResponseSchema = z.strictObject({
       z.strictObject({
         fingerprint: z.string().describe('SHA-256 of its certificate, in hex'),
         expires: timestampSchema,
-        certificate: z.string().exactOptional().describe('PEM'),
+        certificate: z.string().describe('PEM'),
       }),
     )
     .readonly()

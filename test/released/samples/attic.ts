@@ -9,9 +9,9 @@ import type { OrionClient } from '../../../src/client/index.ts';
 import { present } from '../../../src/lib/assert.ts';
 import { supportedLevel } from '../../../src/model/level.ts';
 import { isWitness } from '../../../src/model/scheduling/witness.ts';
-import { image } from '../../agent/containers/engine.ts';
 import { type Build, currentBuild } from '../build.ts';
 import { accessTo, clientFor, eventually, invitationIn, Machine, orionOf } from '../installed.ts';
+import { registryImage } from '../servers.ts';
 import type { Site } from '../site.ts';
 import type { Sample } from './sample.ts';
 import { soon } from './volumes.ts';
@@ -112,7 +112,7 @@ export const attic: Sample = {
         '1',
         '-v',
         mount,
-        image,
+        registryImage, // The cluster would store any other image, and so would this repository.
         'sleep',
         '86400',
       );

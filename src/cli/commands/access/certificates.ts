@@ -119,10 +119,7 @@ async function awaitsLocalCertificate(client: OrionClient): Promise<boolean> {
 function clusterCas({ authorities }: SecurityResponse): readonly string[] {
   if (authorities.length === 0)
     throw new OrionError('NOT_FOUND', 'an insecure cluster has no CA: `orion cluster lock` creates one');
-  return authorities.map(({ certificate }) => {
-    if (certificate !== undefined) return certificate;
-    throw new OrionError('CONFLICT', 'this peer is too old to export the cluster CA: upgrade it first');
-  });
+  return authorities.map(({ certificate }) => certificate);
 }
 
 function localCas({ localAuthorities }: SecurityResponse): readonly string[] {

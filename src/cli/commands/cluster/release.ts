@@ -13,7 +13,7 @@ export class ReleaseUploadCommand extends OutputCommand {
     description: 'Store release tarballs on the peers, for installing machines.',
     details:
       '`orion cluster invite --install` offers those of the build that the cluster runs. The upload changes no machine. It needs the role admin.',
-    examples: [['Let arm64 machines join', '$0 release upload orion-0.5.0-linux-arm64.tar.gz']] as [
+    examples: [['Let arm64 machines join', '$0 release upload orion-0.6.0-linux-arm64.tar.gz']] as [
       string,
       string,
     ][],

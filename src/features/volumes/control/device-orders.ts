@@ -4,7 +4,7 @@
 //
 // O1. A resync ruins the mirror's image until it ends. So a mirror learns of its peer only while that serves
 //     the volume. The last report of a dead owner lasts until its session times out, so a resync begins only
-//     while its node is `ready`, too. From 0.5.0 on, the mirror also waits for the owner's connection, and
+//     while its node is `ready`, too. The mirror also waits for the owner's connection, and
 //     the owner for a fresh copy (refresh.ts).
 // O2. After a restore of the cluster, nodes get no orders, and change nothing, until the disks have decided
 //     about the owner.
