@@ -106,8 +106,6 @@ export interface Recovery {
   readonly begun: { readonly index: number; readonly epoch: number } | undefined;
   /** Present for the data of a release before the previous one. */
   readonly migration?: {
-    /** The feature level of that data. */
-    readonly level: number;
     /** Once it is migrated: the copy of the old directory. */
     readonly kept?: string;
     /** Services that the last requests had given several writers on one volume or directory. */

@@ -100,7 +100,7 @@ describe.each(Object.entries(olderFixtures))('%s', (archive, paths) => {
       if (isInstalled && image.has('before-migration.partial')) continue;
       if (existsSync(dataDir)) rmSync(dataDir, { recursive: true });
       writeImage(image, dataDir);
-      await migrate(dataDir);
+      expect((await migrate(dataDir)).migration?.kept).toBeDefined();
       expect(comparable(await heldBy(dataDir), cut), `image ${at} of ${images.length}`).toEqual(expected);
     }
   });

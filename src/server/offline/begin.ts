@@ -17,7 +17,7 @@ import type { Storage } from '../storage/open.ts';
 import { carryOver, type Inherited } from './carry-over.ts';
 
 /** The gap between the highest index found and the first index of the new log. */
-const versionJump = 2 ** 32;
+export const versionJump = 2 ** 32;
 
 export interface Beginning {
   readonly genesis: Genesis;

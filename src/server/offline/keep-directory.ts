@@ -7,6 +7,7 @@ import { fsyncDirectory } from '../../platform/fs/durable-file.ts';
 import { removeTree } from '../../platform/fs/remove-tree.ts';
 import { onDisk } from '../storage/faults.ts';
 import { lockDirectory } from '../storage/lock.ts';
+import { versionJump } from './begin.ts';
 
 const prefix = 'before-migration';
 
@@ -33,6 +34,14 @@ export async function keepDirectory(directory: string, lastIndex: number): Promi
     await lock.release();
   }
   return kept;
+}
+
+/** The copy of a migration, if nothing but recoveries have happened since: its command may have been interrupted. */
+export async function findKeptDirectory(directory: string, lastIndex: number): Promise<string | undefined> {
+  const isLatest = (name: string): boolean =>
+    name.startsWith(prefix) && (lastIndex - Number(name.slice(prefix.length + 1))) % versionJump === 0;
+  const name = (await readdir(directory)).find(isLatest);
+  return name && join(directory, name);
 }
 
 async function copyEntries({

@@ -24,7 +24,7 @@ import { peekAtLevel } from '../storage/older-data.ts';
 import { type Storage, withStorage } from '../storage/open.ts';
 import { bootstrapFrom } from './begin.ts';
 import { type Inherited, inheritRows } from './carry-over.ts';
-import { keepDirectory } from './keep-directory.ts';
+import { findKeptDirectory, keepDirectory } from './keep-directory.ts';
 import { migrate, type Migrated } from './migrate.ts';
 import { keepingOwner } from './owner.ts';
 import { replay } from './replay.ts';
@@ -50,17 +50,21 @@ async function recoverDirectory(options: RecoverOptions): Promise<Recovery> {
   const { dataDir: directory } = options;
   const level = await peekAtLevel(directory);
   const isMigration = typeof level === 'number' && level < oldestLevel && options.lost === undefined;
-  if (!options.apply) return { found, begun: undefined, ...(isMigration && { migration: { level } }) }; // Y1
+  if (!options.apply) return { found, begun: undefined, ...(isMigration && { migration: {} }) }; // Y1
   const open: OpenStorage = (work) => withStorage({ directory, peerId, isMigration }, work);
   const facts = { ...options, epoch: found.epoch + 1, self: listed, listed: config.peers };
-  if (!isMigration) return { found, begun: await recoverStorage(open, facts) };
+  if (!isMigration) {
+    const kept = options.lost === undefined ? await findKeptDirectory(directory, found.lastIndex) : undefined;
+    const begun = await recoverStorage(open, { ...facts, hasFiles: kept !== undefined });
+    return { found, begun, ...(kept !== undefined && { migration: { kept } }) }; // Y4
+  }
   const kept = await keepDirectory(directory, found.lastIndex);
   return open(async (storage) => {
     const { rows, stopped, time } = await migrateStorage(storage);
     await storage.log.raiseEpoch(facts.epoch); // Y2
     const inherited = { ...inheritRows(rows), hasFiles: true };
     const begun = await beginAlone(storage, facts, { inherited, time, stopped });
-    return { found, begun, migration: { level, kept, stopped } };
+    return { found, begun, migration: { kept, stopped } };
   });
 }
 
@@ -70,13 +74,15 @@ interface RecoveryFacts extends Pick<RecoverOptions, 'dataDir' | 'lost'> {
   readonly epoch: number;
   readonly self: ListedPeer;
   readonly listed: readonly ListedPeer[];
+  /** See {@link Inherited}. */
+  readonly hasFiles?: boolean;
 }
 
 type ListedPeer = Readonly<Record<'id' | 'api' | 'raft', string>>;
 
 /** The changes of {@link recover} to current data, on any disk. */
 export async function recoverStorage(open: OpenStorage, facts: RecoveryFacts): Promise<Recovery['begun']> {
-  const { dataDir, lost, epoch, self, listed } = facts;
+  const { dataDir, lost, epoch, self, listed, hasFiles = false } = facts;
   await open(async (storage) => {
     await storage.log.raiseEpoch(epoch); // Y2
     if (lost === undefined) return;
@@ -87,7 +93,7 @@ export async function recoverStorage(open: OpenStorage, facts: RecoveryFacts): P
     if (storage.state.snapshot === undefined) await flushNothing(storage);
     const source = await storage.state.openSnapshot();
     try {
-      const inherited = { hash: source.snapshot.hash, chunks: () => chunksOf(source), hasFiles: true };
+      const inherited = { hash: source.snapshot.hash, chunks: () => chunksOf(source), hasFiles };
       return await beginAlone(storage, facts, { inherited, time, stopped: [] });
     } finally {
       await source.close();

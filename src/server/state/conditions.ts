@@ -3,6 +3,7 @@
 import type { ConditionUpdate } from '../../model/conditions.ts';
 import type { Condition } from '../../model/metadata.ts';
 import { byCodeUnits } from './row.ts';
+import { same } from './same.ts';
 
 /**
  * `conditions` with `updates` replaced or added by type. An unchanged status keeps its `lastTransitionTime`.
@@ -25,8 +26,9 @@ export function withConditions(
   return [...byType.values()].sort((a, b) => byCodeUnits(a.type, b.type));
 }
 
-const matches = (condition: Condition, { type, status, reason, message }: ConditionUpdate): boolean =>
+const matches = (condition: Condition, { type, status, reason, message, cause }: ConditionUpdate): boolean =>
   condition.type === type &&
   condition.status === status &&
   condition.reason === reason &&
-  condition.message === message;
+  condition.message === message &&
+  same(condition.cause, cause);

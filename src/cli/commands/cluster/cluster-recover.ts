@@ -94,10 +94,10 @@ function outcomeOf({ found, begun }: Recovery): string {
 
 function describeMigration({ migration }: Recovery): string {
   if (migration === undefined) return '';
-  const { level, kept, stopped = [] } = migration;
-  if (kept === undefined) return `level       ${level}: --yes migrates this data\n`;
+  const { kept, stopped = [] } = migration;
+  if (kept === undefined) return 'This data is of an older release: --yes migrates it.\n';
   return [
-    `The data of feature level ${level} is migrated. ${kept} has it as it was: delete that once all is well.\n`,
+    `The data is migrated. ${kept} has it as it was: delete that once all is well.\n`,
     ...stopped.map(
       (name) =>
         `service/${name} is stopped, because its last change may have given it several writers on one volume or directory. Check its replicas, then run: orion start service/${name}\n`,

@@ -1,8 +1,8 @@
 // The lines of a recovery sheet that orion reads, in a form that survives paper, editors and a typist.
 //
 // F1. A line is `Label: value  [CHK]`. The check covers label and value, so a typo is reported with its line.
-// F2. A value has no white space and only ASCII: other characters are written as in URLs. So it may be wrapped anywhere, and no
-//     encoding changes it. It ends at its check, an empty line or the next label.
+// F2. A value has no white space and only ASCII: other characters are written as in URLs. So it may be wrapped anywhere, and
+//     typed on any keyboard. It ends at its check, an empty line or the next label.
 // F3. A value without a check is taken as it is. That is how a user fills a blank, or changes a value.
 
 import { OrionError } from '../../../lib/errors.ts';

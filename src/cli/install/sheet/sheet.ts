@@ -4,7 +4,7 @@ import { readFileSync, statSync } from 'node:fs';
 import { parseCredentials } from '../../../../agent/volume-backups/credentials.ts';
 import { messageOf, OrionError } from '../../../lib/errors.ts';
 import { MiB } from '../../../lib/limits.ts';
-import { decodeText } from '../../../lib/text-encoding.ts';
+import { tryDecodeText } from '../../../lib/text-encoding.ts';
 import { parseRecoveryKey } from '../../../platform/pki/recovery-key.ts';
 import { stateRepository } from '../../../platform/pki/sealed-backup.ts';
 import { checkedLine, type Field, fieldLine, lineError, readFields } from './fields.ts';
@@ -111,7 +111,12 @@ export function readSheet(file: string): Sheet | undefined {
     throw new OrionError('USAGE', `${file} cannot be read: ${messageOf(error)}`);
   }
   if (bytes.indexOf('ORIONBAK') === 0) return undefined;
-  const text = decodeText(bytes, file);
+  const text = tryDecodeText(bytes);
+  if (text === undefined)
+    throw new OrionError(
+      'USAGE',
+      `${file} is neither a backup nor text in UTF-8: if it is a recovery sheet, save it as UTF-8`,
+    );
   return /recovery sheet|^\s*(repository|target)\s*:/im.test(text) ? parseSheet(text, file) : undefined;
 }
 

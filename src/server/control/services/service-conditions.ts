@@ -21,6 +21,7 @@ import {
 import { isLive, isUnknown } from '../../../model/services/replica.ts';
 import { hasFailed } from '../../../model/services/rollout.ts';
 import { isAsleep } from '../../../model/services/sleep.ts';
+import { same } from '../../state/same.ts';
 import type { View } from '../../state/view.ts';
 import type { ConditionsCommand } from '../plan.ts';
 import type { Wait } from './dependencies.ts';
@@ -110,13 +111,17 @@ function conditionsCommand(
   return [{ kind: 'service.conditions', service: name, serviceUid: uid, generation, revision, conditions }];
 }
 
-function isUpToDate({ status }: Service, { type, status: value, reason, message }: ConditionUpdate): boolean {
+function isUpToDate(
+  { status }: Service,
+  { type, status: value, reason, message, cause }: ConditionUpdate,
+): boolean {
   return status.conditions.some(
     (condition) =>
       condition.type === type &&
       condition.status === value &&
       condition.reason === reason &&
-      condition.message === message,
+      condition.message === message &&
+      same(condition.cause, cause),
   );
 }
 
