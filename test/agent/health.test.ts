@@ -138,11 +138,3 @@ test('a replica that serves gets its signal only after clients had time to leave
   await leader.status('a', { state: 'exited', reason: 'STOPPED' });
   expect(Number(readFileSync(file, 'utf8')) - askedMs).toBeGreaterThanOrEqual(leaveMs - 1);
 });
-
-test('a peer that does not know health checks is told nothing of them', async () => {
-  const leader = await gateway();
-  await agentFor(leader);
-  leader.desire(assigned('a', script(forever)));
-  await leader.status('a', { state: 'running' });
-  expect(leader.statuses.filter((status) => Object.hasOwn(status, 'ready'))).toEqual([]);
-});

@@ -12,6 +12,14 @@ export const claim = { name: 'db', uid: 'uid-1', epoch: 1 };
 
 type Options = Parameters<typeof agentFor>[1];
 
+const noOrders = (): AgentDown => ({
+  type: 'volumes.orders',
+  version: { epoch: 0, term: 1, version: 0 },
+  wallMs: Date.now(),
+  groups: [],
+  discard: [],
+});
+
 export class VolumeRig {
   readonly leader: FakeGateway;
   readonly dataDir: string;
@@ -19,6 +27,7 @@ export class VolumeRig {
   readonly path: string;
   readonly data: string;
   readonly #options: Options;
+  #hasOrdered = false;
   #agent: { stop(): Promise<void> } | undefined;
 
   private constructor(leader: FakeGateway, dataDir: string, options: Options) {
@@ -29,7 +38,7 @@ export class VolumeRig {
     this.data = join(this.path, 'data');
   }
 
-  /** The fake leader sends no orders unless a test does, so by default the agent hardly waits for them. */
+  /** The fake leader names no volume in its orders unless a test does, so by default the agent hardly waits for that. */
   static async start(options: Options = { timing: { ...quick, volumeOrdersMs: 100 } }): Promise<VolumeRig> {
     const dataDir = temporaryDirectory();
     const rig = new VolumeRig(await gateway(), dataDir, options);
@@ -45,7 +54,10 @@ export class VolumeRig {
   async restart(meanwhile = (): void => {}): Promise<void> {
     await this.#agent?.stop();
     meanwhile();
-    this.leader.greet = (socket) => this.leader.welcome(socket);
+    this.leader.greet = (socket) => {
+      this.leader.welcome(socket);
+      if (!this.#hasOrdered) this.leader.say(socket, noOrders());
+    };
     const hellos = this.leader.hellos.length;
     this.#agent = await agentFor(this.leader, { ...this.#options, dataDir: this.dataDir });
     await until('the agent has connected', () => this.leader.hellos.length > hellos);
@@ -53,6 +65,7 @@ export class VolumeRig {
 
   /** Like a real leader, it repeats the orders if the agent reconnects, as a starved one does. A restarted agent gets none. */
   order(orders: AgentDown): void {
+    this.#hasOrdered = true;
     this.leader.greet = (socket) => {
       this.leader.welcome(socket);
       this.leader.say(socket, orders);

@@ -428,7 +428,7 @@ test('what is wrong in a *.json is told as JSON, with line and column', async ()
   const broken = await orion(['apply', '-f', 'a.json']);
   expect([broken.exitCode, broken.stderr]).toEqual([
     1,
-    like('error: a.json: … not valid JSON.\na.json:3: column 26: … key in double quotes …\n'),
+    like('error: a.json: … not valid JSON.\na.json:3: column 26: property name expected\n'),
   ]);
   writeFileSync('a.json', manifest('A', '}}'));
   expect((await orion(['apply', '-f', 'a.json'])).stderr).toContain('a.json:2: metadata.name: ');

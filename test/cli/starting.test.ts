@@ -127,6 +127,8 @@ test.each([
       ]),
     ),
     'POST /api/apps/shop/start': applied,
+    'POST /api/apply?dryRun=true': applied,
+    'PUT /api/settings/pasted-compose-shop': { body: {} },
   });
   expect(api.asked.some(({ url }) => url === '/api/apps/shop/start')).toBe(startsApp);
   expect(stderr.includes('the jobs of shop stay stopped like old')).toBe(!startsApp);

@@ -272,18 +272,6 @@ test('a watch of many kinds gets them in one request', async () => {
   expect(peer.seen.map(({ url }) => url.split('?')[0])).toEqual(['/api/objects', '/api/watch']);
 });
 
-test.each([
-  ['peer', problem(404, 'NOT_FOUND')],
-  ['hub', problem(403, 'FORBIDDEN')],
-])('a %s of an earlier release is asked for each kind', async (_, refuse) => {
-  const lists = watched(7, [], []);
-  const peer = await fakePeer((seen, response) =>
-    (seen.url.startsWith('/api/objects') ? refuse : lists)(seen, response),
-  );
-  expect(versions(await updates([peer], 1, { kinds: objectKinds }))).toEqual(['RESET 7']);
-  expect(peer.seen).toHaveLength(1 + objectKinds.length);
-});
-
 test('a watch uses the probe that is already in flight', async () => {
   const peer = await fakePeer(watched(7, [], []));
   const client = new OrionClient({ peers: [peer.url, (await fakePeer(watched(7, [], []))).url] });

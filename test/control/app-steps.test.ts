@@ -186,4 +186,5 @@ test('sharing a directory is no rename if both are listed, or one only reads', a
   await world.deployApp({ db: { mounts: [mount] } });
   await world.deployApp({ reader: { mounts: [{ ...mount, readOnly: true }] } });
   await world.deployApp({ db: { mounts: [mount] }, second: { mounts: [mount] } });
+  expect(world.lab.service('second').spec).not.toHaveProperty('renamed');
 });

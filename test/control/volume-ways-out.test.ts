@@ -5,7 +5,7 @@ import { chooseAutomatically } from '../../src/features/volumes/control/failover
 import { groupIn } from '../../src/features/volumes/control/groups.ts';
 import type { CommandBody } from '../../src/model/command.ts';
 import { like } from '../wording.ts';
-import { CopyWorld, mounting } from './copy-world.ts';
+import { type CopyWorld, mounting } from './copy-world.ts';
 import { mount } from './data-world.ts';
 import { HintWorld } from './hint-world.ts';
 

@@ -55,6 +55,7 @@ test('an agent of the previous release is served', async () => {
   const agent = await new FakeAgent({ [capabilitiesHeader]: announcedBy['0.5.0'] }).open();
   agent.say(hello('n1'));
   await agent.next('welcome');
+  expect(peer.proposed).toMatchObject([{ kind: 'node.register', node: 'n1' }]);
 });
 
 test.each(['0.1.0', '0.4.0'] as const)('an agent of %s is refused in words', async (release) => {

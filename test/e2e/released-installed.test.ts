@@ -64,10 +64,12 @@ describe.each(releases)('the machines of %s', (release) => {
     afterEach(close);
 
     // released/migrations.test.ts has the older ones.
-    if (release === previousRelease)
-      test('the state is read whole', async () => {
-        expect(await stateIn('pi-1/peer')).toEqual(expected.last);
-      });
+    test.each(release === previousRelease ? ['pi-1/peer'] : [])(
+      'the state of %s is read whole',
+      async (path) => {
+        expect(await stateIn(path)).toEqual(expected.last);
+      },
+    );
 
     test('the backup and the recovery key become a cluster with the same data', async () => {
       const { id, directory } = site.first;

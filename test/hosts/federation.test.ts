@@ -114,7 +114,7 @@ spec:
 async function rotate(site: Site): Promise<string> {
   const { cluster } = site;
   const { authorities } = JSON.parse(await run(site, 'cert rotate -o json')) as SecurityResponse;
-  const ca = authorities.at(-1)!.certificate!;
+  const ca = authorities.at(-1)!.certificate;
   const { publicKey } = new X509Certificate(ca);
   for (const { id, dataDir } of [...cluster.agents, ...cluster.peers]) {
     // The test continues with the identity of the last peer.

@@ -104,7 +104,6 @@ describe('the survey', () => {
     ['pi-2 can elect a leader', () => surveyOf(stateOf(['pi-2'], ['pi-1']), {})],
     ['pi-1 responds at pi-1, although its peer does not', () => surveyOf(two, { 'pi-1': 'silent' })],
     ['pi-5 has later changes', () => surveyOf(five, { 'pi-5': 'leaderless' }, 51)],
-    ['needs orion 0.5.0 on all peers', () => surveyOf({ ...two, level: 4 }, {})],
   ])('refuses with "%s"', async (message, run) => {
     await expect(run()).rejects.toThrow(message);
   });

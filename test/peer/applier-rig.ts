@@ -13,7 +13,7 @@ import { emptyStateImage, MemoryStateStore } from '../storage/memory-state-store
 
 export const codec = createCommandCodec();
 
-export const levelRow = [levelKey, { kind: 'Level', level: supportedLevel }] as const;
+const levelRow = [levelKey, { kind: 'Level', level: supportedLevel }] as const;
 
 export const snapshot: Snapshot = {
   index: asIndex(1),

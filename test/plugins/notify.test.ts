@@ -9,7 +9,7 @@ import type { Channel, Notice } from '../../src/features/plugins/notify/channel.
 import { Outbox } from '../../src/features/plugins/notify/outbox.ts';
 import { webhookChannel } from '../../src/features/plugins/notify/webhook.ts';
 import type { WebhookConfig } from '../../src/platform/config/plugins.ts';
-import { mainFile } from '../e2e/program.ts';
+import { helperPath } from '../../src/platform/helper-programs.ts';
 import { selfSigned } from '../proxy/http/self-signed.ts';
 import { seen } from '../state/lab.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
@@ -99,7 +99,7 @@ test('a warning is reported again after its recovery was, so that the last messa
 async function mail(port: number, env: Readonly<Record<string, string>> = {}): Promise<unknown> {
   const account = { user: 'me', password: 'pw', from: 'a@example.org', to: ['b@example.org'] };
   const email = { host: 'localhost', port, tls: 'starttls', repeatSeconds: 0, ...account };
-  const child = spawn(process.execPath, [join(mainFile, '../plugins/notify/main.js')], {
+  const child = spawn(process.execPath, [helperPath('notifier')], {
     env: { ...env, ORION_CLUSTER: 'home', ORION_NOTIFY: JSON.stringify({ email }) },
   });
   const events = [notice('gone'), notice('lost', '2')];

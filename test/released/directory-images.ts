@@ -3,20 +3,19 @@
 import { createHook } from 'node:async_hooks';
 import { createHash } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 
 /** By relative path. A directory has null. */
 export type Image = ReadonlyMap<string, Buffer | null>;
 
-export function imageOf(directory: string, below = ''): Image {
-  const entries = readdirSync(join(directory, below), { withFileTypes: true }).flatMap(
-    (entry): (readonly [string, Buffer | null])[] => {
-      const path = join(below, entry.name);
-      if (entry.isDirectory()) return [[path, null] as const, ...imageOf(directory, path)];
-      return entry.isFile() ? [[path, readFileSync(join(directory, path))] as const] : [];
-    },
-  );
-  return new Map(entries);
+export function imageOf(directory: string): Image {
+  const image = new Map<string, Buffer | null>();
+  for (const entry of readdirSync(directory, { recursive: true, withFileTypes: true })) {
+    const path = join(entry.parentPath, entry.name);
+    if (entry.isDirectory()) image.set(relative(directory, path), null);
+    if (entry.isFile()) image.set(relative(directory, path), readFileSync(path));
+  }
+  return image;
 }
 
 export function writeImage(image: Image, directory: string): void {

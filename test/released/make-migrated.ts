@@ -7,6 +7,12 @@ import { pathToFileURL } from 'node:url';
 import { brotliCompressSync, constants } from 'node:zlib';
 import { asPeerId } from '../../raft/types.ts';
 import { assert, present } from '../../src/lib/assert.ts';
+import type * as kindsModule from '../../src/model/kinds.ts';
+import type * as replayModule from '../../src/server/offline/replay.ts';
+import type * as restoreModule from '../../src/server/offline/restore.ts';
+import type * as rowModule from '../../src/server/state/row.ts';
+import type * as stateModule from '../../src/server/state/state.ts';
+import type * as openModule from '../../src/server/storage/open.ts';
 import { buildOf, previousRelease, releasedCommits, releasedLevels } from './build.ts';
 import { home, takeHome, unpack } from './home.ts';
 import { type Held, heldIn, migratedFile, olderFixtures } from './migrated.ts';
@@ -14,15 +20,12 @@ import { type Held, heldIn, migratedFile, olderFixtures } from './migrated.ts';
 const { mainFile } = await buildOf(releasedCommits[previousRelease]);
 const load = <Module>(path: string): Promise<Module> =>
   import(pathToFileURL(join(dirname(mainFile), path)).href);
-const { kinds } = await load<typeof import('../../src/model/kinds.ts')>('model/kinds.js');
-const { replay } =
-  await load<typeof import('../../src/server/offline/replay.ts')>('server/offline/replay.js');
-const { restoreBackup } =
-  await load<typeof import('../../src/server/offline/restore.ts')>('server/offline/restore.js');
-const { keyOf } = await load<typeof import('../../src/server/state/row.ts')>('server/state/row.js');
-const { State } = await load<typeof import('../../src/server/state/state.ts')>('server/state/state.js');
-const { withStorage } =
-  await load<typeof import('../../src/server/storage/open.ts')>('server/storage/open.js');
+const { kinds } = await load<typeof kindsModule>('model/kinds.js');
+const { replay } = await load<typeof replayModule>('server/offline/replay.js');
+const { restoreBackup } = await load<typeof restoreModule>('server/offline/restore.js');
+const { keyOf } = await load<typeof rowModule>('server/state/row.js');
+const { State } = await load<typeof stateModule>('server/state/state.js');
+const { withStorage } = await load<typeof openModule>('server/storage/open.js');
 
 async function record(archive: string, path: string): Promise<Held> {
   const directory = home.path(`${path}.copy`);

@@ -37,12 +37,12 @@ interface AnyState {
 }
 
 /** These hold the history of changes and requests, or the parts of objects. */
-const otherKinds = ['Changes', 'Operations', 'Head', 'Spec'];
+const otherKinds = new Set(['Changes', 'Operations', 'Head', 'Spec']);
 
 /** All objects and records. A resourceVersion is left out, since a migration is no entry of the log. */
 export function heldIn(state: AnyState, tables: readonly TableName[], keyOf: (row: Row) => string): Held {
   const objects = tables.flatMap((table) => [...state.table(table).values()]);
-  const records = [...state.rows()].filter((row) => !('metadata' in row) && !otherKinds.includes(row.kind));
+  const records = [...state.rows()].filter((row) => !('metadata' in row) && !otherKinds.has(row.kind));
   const entries = [
     ...objects.map((one) => [
       `${one.kind}/${one.metadata.name}`,

@@ -100,24 +100,28 @@ describe.each(releases)('what orion %s stored', (version) => {
   const migrate = (directory: string): Promise<unknown> =>
     recover({ configFile: home.configFile, id: home.peerId, dataDir: home.path(directory), apply: true });
 
-  if (isPrevious)
-    test('the state is read whole', async () => {
-      const read = await withCopy('peer', async ({ state }) => {
-        const { snapshot, rows, discarded } = await state.load();
-        expect(discarded).toBe(false);
-        expect(objectsIn(rows.values())).toEqual(objectsOf(expected.stopped));
-        return snapshot;
-      });
-      expect(read).toMatchObject(expected.last);
-    });
+  /** The name of a directory, if this build opens it as it is. */
+  const ifPrevious = (directory: string): string[] => (isPrevious ? [directory] : []);
 
-  if (isPrevious)
-    test('a peer that was killed has what was in its log alone', async () => {
-      const at = Number(expected.killed.at);
-      const flushed = await withCopy('killed', async ({ state }) => state.snapshot?.index);
-      expect(flushed).toBeLessThan(at);
-      await whileRuns('killed', (client) => expectHeld(client, expected.killed));
+  test.each(ifPrevious('peer'))('the state is read whole', async (directory) => {
+    const read = await withCopy(directory, async ({ state }) => {
+      const { snapshot, rows, discarded } = await state.load();
+      expect(discarded).toBe(false);
+      expect(objectsIn(rows.values())).toEqual(objectsOf(expected.stopped));
+      return snapshot;
     });
+    expect(read).toMatchObject(expected.last);
+  });
+
+  test.each(ifPrevious('killed'))(
+    'a peer that was killed has what was in its log alone',
+    async (directory) => {
+      const at = Number(expected.killed.at);
+      const flushed = await withCopy(directory, async ({ state }) => state.snapshot?.index);
+      expect(flushed).toBeLessThan(at);
+      await whileRuns(directory, (client) => expectHeld(client, expected.killed));
+    },
+  );
 
   test('a peer and an agent go on where they were', async () => {
     if (!isPrevious) await migrate('peer');

@@ -112,7 +112,7 @@ function beginKeeping(overlay: Overlay, app: AppMembers): void {
   });
 }
 
-export function stopApp(overlay: Overlay, app: AppMembers): void {
+function stopApp(overlay: Overlay, app: AppMembers): void {
   patchActiveUpdate(overlay, app, ({ spec }) => ({
     step: 'stopping',
     resumes: spec.stopped !== true || undefined,
@@ -140,8 +140,7 @@ function switchImage(overlay: Overlay, app: AppMembers, service: Service): void 
   const { name, tag } = partsOfImage(exact);
   const image = tag === parseImageName(spec.image).version ? spec.image : `${name}:${tag}`;
   const current = currentOf(overlay, service);
-  const names = afterUpdate(current, spec.image);
-  const replaced = names;
+  const replaced = afterUpdate(current, spec.image);
   const revision = status.revision + 1;
   const pin = { ...pinOfUpdate(exact), nodes: {} };
   beginRevision(

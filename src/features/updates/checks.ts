@@ -77,11 +77,10 @@ export class RegistryChecks {
     const findings = targets.map(({ service, group }) =>
       findingForPolicy(rowsOf(view), group, service, lookups),
     );
-    const toRecord = findingToRecord;
     const changed = findings.flatMap((finding) => {
       const service = view.services.get(finding.service);
       if (service === undefined || updateMode(rowsOf(view), service) === 'off') return [];
-      return toRecord(service, finding) ?? [];
+      return findingToRecord(service, finding) ?? [];
     });
     if (changed.length > 0) await propose(term, { kind: 'update.found', fence: { term }, findings: changed });
     return { findings, notes: notesIn(latest) };

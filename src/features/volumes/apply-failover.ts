@@ -106,7 +106,7 @@ function failOverAutomatically(overlay: Overlay, command: CommandOf<'volume.auto
   );
   if (givesUpSynced) return stale('only a user gives up synced writes'); // M3 of mirrors.ts
   if (!(isFenced || isLossless(command))) return stale('the owner may still run the services');
-  const extent = `, ${'up to about'} ${secondsText(command.lostSeconds)} of them`;
+  const extent = `, up to about ${secondsText(command.lostSeconds)} of them`;
   const obstacle = failOver(overlay, command, { reason: 'VolumeFailedOver', cause: 'automatically', extent });
   return obstacle === undefined ? { kind: 'done' } : stale(obstacle);
 }
@@ -127,14 +127,13 @@ function recover(overlay: Overlay, command: CommandOf<'volume.recover'>): ApplyR
 /** Returns the obstacle, if there is one, and then changes nothing. */
 function failOver(
   overlay: Overlay,
-  planned: Failover,
+  failover: Failover,
   {
     reason,
     cause,
     extent = '',
   }: { readonly reason: string; readonly cause: string; readonly extent?: string },
 ): Reason | undefined {
-  const failover = planned;
   const obstacle = obstacleToFailover(overlay, failover);
   if (obstacle !== undefined) return obstacle;
   const { to, newerOn } = failover;

@@ -83,7 +83,12 @@ export function stackFactsOf(
       [proxy?.port ?? [], proxy?.dns === undefined ? [] : (portIn(proxy.dns) ?? 53)].flat(),
     ),
     held: live.flatMap(({ metadata, status }) =>
-      (status.proxy?.held ?? []).map((one) => ({ ...one, node: metadata.name })),
+      (status.proxy?.held ?? []).map(({ port, protocol, holder }) => ({
+        port,
+        protocol,
+        holder,
+        node: metadata.name,
+      })),
     ),
     networks: live.flatMap(({ metadata, status }) =>
       (status.engineNetworks ?? []).map((name) => ({ name, node: metadata.name })),

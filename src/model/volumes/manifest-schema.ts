@@ -65,8 +65,6 @@ export function withoutStoredFields(written: unknown): unknown {
   return spec?.noBackup === true || spec?.backup?.isDefault === true ? settingsOf(spec) : written;
 }
 
-export type ListedVolume = z.infer<typeof listedVolumeSchema>;
-
 function checkSettings(spec: VolumeSettings, context: z.RefinementCtx): void {
   const add = (path: (string | number)[], message: string | undefined): void => {
     if (message !== undefined) context.addIssue({ code: 'custom', path, message });

@@ -19,7 +19,7 @@ import { same } from '../state/same.ts';
 import { emptyStateHash } from '../state/state-hash.ts';
 import { type Applicable, State } from '../state/state.ts';
 
-export type Rows = ReadonlyMap<RowKey, Row>;
+type Rows = ReadonlyMap<RowKey, Row>;
 
 export interface OlderState {
   readonly clusterId: string;

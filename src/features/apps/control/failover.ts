@@ -154,11 +154,10 @@ function settingObstacles(
   { view }: SurvivalFacts,
 ): readonly Obstacle[] {
   const { node, volumes, users } = group;
-  const isDisposable = (one: Volume): boolean => isExpendable(one);
   const hint = `${volumes.some(isCache) ? 'remove `cache: true`, and ' : ''}set \`copies: 1\` and \`failover: auto\``;
-  if (volumes.every(isDisposable))
+  if (volumes.every(isExpendable))
     return [{ kind: 'cache', message: `${volumesHave(volumes)} \`copies: 0\`, and would start empty`, hint }];
-  const uncopied = volumes.filter((one) => !isCopied(one) && !isDisposable(one));
+  const uncopied = volumes.filter((one) => !isCopied(one) && !isExpendable(one));
   const manual = decidingVolumes(volumes).filter((one) => isCopied(one) && !failsOverByItself(one.spec));
   const obstacles: Obstacle[] = [];
   if (uncopied.length > 0)

@@ -272,8 +272,7 @@ function absorbDefaults(
   written: ManifestService,
   isRevised: boolean,
 ): ManifestService {
-  const { [composeDefaultsLabel]: defaults, ...others } = written.labels;
-  const labels = others;
+  const { [composeDefaultsLabel]: defaults, ...labels } = written.labels;
   if (existing === undefined || isRevised) return { ...written, labels };
   const absorb = (spec: ServiceSpec): ServiceSpec =>
     absorbNetworks(overlay, existing, { ...written, spec: absorbStopMark(overlay, existing, spec) });

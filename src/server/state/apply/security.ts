@@ -239,12 +239,11 @@ export function replaceCa(overlay: Overlay, command: CommandOf<'security.rotate'
   const refusal = refusalForOldTokens(overlay, cluster);
   if (refusal !== undefined) return refusal;
   const secret = { generation, sealed, index: overlay.index };
-  const crossesMax = rotationsMax;
   security.put({
     ...cluster,
     authorities: [...cluster.authorities, authority],
     authorityKey,
-    crosses: [...cluster.crosses, cross].slice(-crossesMax),
+    crosses: [...cluster.crosses, cross].slice(-rotationsMax),
     secrets: [...cluster.secrets, secret].slice(-limits.clusterSecretsMax),
   });
   return done;
