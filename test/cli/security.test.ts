@@ -17,8 +17,8 @@ const day = (date: string): string => `${date}T00:00:00.000Z`;
 const locked: SecurityResponse = {
   mode: 'locked',
   authorities: [
-    { fingerprint: 'aa'.repeat(32), expires: day('2035-01-01') },
-    { fingerprint: 'bb'.repeat(32), expires: day('2036-01-01') },
+    { certificate: 'PEM', fingerprint: 'aa'.repeat(32), expires: day('2035-01-01') },
+    { certificate: 'PEM', fingerprint: 'bb'.repeat(32), expires: day('2036-01-01') },
   ],
   machines: [
     { role: 'agent', name: 'pi-2', since: day('2026-01-01'), expires: day('2026-04-01'), renewed: false },
