@@ -52,9 +52,13 @@ export const older: Scenario = () => ({
     const { isOk, stderr } = await underLoad(() =>
       first.attempt(`orion upgrade --cluster ${releaseFile('tar.gz')}`),
     );
-    process.stdout.write(`${stderr}\n`);
     assert.equal(isOk, false);
-    assert.ok(stderr.includes(`Upgrade the cluster to orion ${previousRelease} first`), stderr);
+    assert.match(stderr, /journalctl -u orion-upgrade.*it runs \S+ again/);
+    const journals = await onAll((machine) => machine.root('journalctl -u orion-upgrade'));
+    assert.ok(
+      journals.join().includes(`Upgrade the cluster to orion ${previousRelease} first`),
+      journals.join(),
+    );
     assert.deepEqual([await installed(), await processesOfReplicas()], before);
     await untilLevel(releasedLevels[olderRelease]);
     await ledger.ledgerWriter.assertNothingLost();
