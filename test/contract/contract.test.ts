@@ -103,29 +103,33 @@ journey('a cluster gives every response of its document', (step) => {
     },
   );
 
-  step('clients that are slow, say too much in their headers, or have too many connections', async () => {
-    const api = await anyApi();
-    const patienceMs = 2 * servingLimits.headerReadMs; // longer than a peer waits for the head of a request
-    const slow = contract.answering(408).map(async (name) => {
-      const text = await exchange(api, `${name.toUpperCase()} HTTP/1.1\r\nhost: `, { patienceMs });
-      return { name, text };
-    });
-    for (const name of contract.answering(431)) {
-      const headers = { 'x-large': 'x'.repeat(servingLimits.headerBytesMax) };
-      await contract.expect(api, name, '431 HEADERS_TOO_LARGE', { headers });
-    }
-    const at = { cluster, contract, api };
-    const greedy = await connections(api, servingLimits.connectionsPerClientMax, '127.0.0.2');
-    await untilRefused(at, '127.0.0.2', '429 RATE_LIMITED');
-    const timedOut = await Promise.all(slow); // Their end would free connections.
-    const rest = servingLimits.connectionsMax - servingLimits.connectionsPerClientMax;
-    const others = await connections(api, rest, '127.0.0.3');
-    await untilRefused(at, '127.0.0.4', '503 BUSY');
-    for (const socket of [...greedy, ...others]) socket.destroy();
-    // Last, because validating all at once blocks this process, and would make its other requests slow, too.
-    for (const { name, text } of timedOut)
-      expect(contract.judge(name, parseAnswer(text))).toBe('408 TIMEOUT');
-  });
+  step(
+    'clients that are slow or too old, say too much in their headers, or have too many connections',
+    async () => {
+      const api = await anyApi();
+      const patienceMs = 2 * servingLimits.headerReadMs; // longer than a peer waits for the head of a request
+      const slow = contract.answering(408).map(async (name) => {
+        const text = await exchange(api, `${name.toUpperCase()} HTTP/1.1\r\nhost: `, { patienceMs });
+        return { name, text };
+      });
+      for (const name of contract.answering(431)) {
+        const headers = { 'x-large': 'x'.repeat(servingLimits.headerBytesMax) };
+        await contract.expect(api, name, '431 HEADERS_TOO_LARGE', { headers });
+        await contract.expect(api, name, '409 LEVEL_TOO_LOW', { headers: { 'user-agent': 'orion/0.4.0' } });
+      }
+      const at = { cluster, contract, api };
+      const greedy = await connections(api, servingLimits.connectionsPerClientMax, '127.0.0.2');
+      await untilRefused(at, '127.0.0.2', '429 RATE_LIMITED');
+      const timedOut = await Promise.all(slow); // Their end would free connections.
+      const rest = servingLimits.connectionsMax - servingLimits.connectionsPerClientMax;
+      const others = await connections(api, rest, '127.0.0.3');
+      await untilRefused(at, '127.0.0.4', '503 BUSY');
+      for (const socket of [...greedy, ...others]) socket.destroy();
+      // Last, because validating all at once blocks this process, and would make its other requests slow, too.
+      for (const { name, text } of timedOut)
+        expect(contract.judge(name, parseAnswer(text))).toBe('408 TIMEOUT');
+    },
+  );
 
   step('what is not there: paths, methods, objects', async () => {
     const api = await anyApi();
