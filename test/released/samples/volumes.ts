@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { appendFileSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { present } from '../../../src/lib/assert.ts';
-import type { Volume } from '../../../src/model/objects.ts';
+import type { Backup, Volume } from '../../../src/model/objects.ts';
 import type { HistoryEntry } from '../../../src/model/volumes/history-schema.ts';
 import { currentBuild } from '../build.ts';
 import { eventually, orionOf } from '../installed.ts';
@@ -64,6 +64,10 @@ async function restore(site: Site, kind: HistoryEntry['kind']): Promise<string> 
   return notesOf(site, await site.client.volume('db').restore({ at: id, as: `from-${kind}`, ...soon() }));
 }
 
+/** The backup of a volume starts one of the state, too. Whichever is earlier may stay incomplete. */
+const newestBackup = async ({ client }: Site): Promise<Backup | undefined> =>
+  (await client.listAll('backups')).items.find(({ status }) => status.isNewest);
+
 export const volumes: Sample = {
   level: 3,
 
@@ -81,7 +85,7 @@ export const volumes: Sample = {
     await client.volume('db').backup(soon());
     await client.startBackup();
     await eventually('the backup of the state is complete', async () => {
-      assert.equal((await client.listAll('backups')).items.at(-1)?.status.state, 'complete');
+      assert.equal((await newestBackup(site))?.status.state, 'complete');
       return true;
     });
   },
@@ -112,7 +116,7 @@ export const volumes: Sample = {
       const orion = (...args: string[]): Promise<string> =>
         orionOf(currentBuild, site.path('elsewhere'), ...args, '--key', site.path('recovery.key'));
       await orion('cluster', 'fetch-backup', site.path('nas'), 'fetched.backup');
-      const backup = (await site.client.listAll('backups')).items.at(-1);
+      const backup = await newestBackup(site);
       const onVoter = backup?.status.copies.find(({ kind }) => kind === 'peer')?.location;
       const where = ['--config', site.path('pi-1/cluster.toml'), '--id', 'pi-1'];
       for (const [at, file] of ['fetched.backup', present(onVoter, 'a voter has a copy')].entries())
