@@ -3,6 +3,7 @@
 // A number on standard input makes them report that many restarts per second from then on.
 
 import { WebSocket } from 'ws';
+import { announcedCapabilities, capabilitiesHeader } from '../src/model/capabilities.ts';
 import {
   agentProtocolVersion,
   type AgentDown,
@@ -33,7 +34,10 @@ class SimulatedAgent {
 
   connect(url = this.#peers[this.#next % this.#peers.length] ?? ''): void {
     this.#next += 1;
-    const socket = new WebSocket(`${url.replace(/^http/, 'ws')}/ws`, { perMessageDeflate: false });
+    const socket = new WebSocket(`${url.replace(/^http/, 'ws')}/ws`, {
+      perMessageDeflate: false,
+      headers: { [capabilitiesHeader]: announcedCapabilities },
+    });
     let leader: string | null = null;
     const send = (message: AgentUp): void => socket.send(JSON.stringify(message));
     socket.on('open', () => send(this.#hello()));

@@ -163,7 +163,7 @@ export class Cluster {
     }
   }
 
-  /** Waits for the highest feature level. The leader raises it soon after the start, and then reconnects the agents. */
+  /** Waits for the highest feature level. A cluster of the previous release gets it once all its programs are replaced. */
   async atHighestLevel(): Promise<void> {
     await this.until('the highest level is active', async () => {
       const { level } = (await this.get<ClusterView>('/api/cluster')).body;

@@ -4,6 +4,7 @@ import { X509Certificate } from 'node:crypto';
 import { lookup } from 'node:dns';
 import { expect, onTestFinished, test } from 'vitest';
 import { WebSocket } from 'ws';
+import { announcedCapabilities, capabilitiesHeader } from '../../../../src/model/capabilities.ts';
 import { ProxyCredentials } from '../../agent/network/proxy-credentials.ts';
 import { OrionClient } from '../../src/client/index.ts';
 import { messageOf } from '../../src/lib/errors.ts';
@@ -60,7 +61,10 @@ test('strangers, foreign certificates and agents that act for others are refused
       const socket =
         security === undefined
           ? new WebSocket(`${api.replace('http', 'ws')}/ws`)
-          : openWebSocket({ target: api, security }, '/ws', { lookup });
+          : openWebSocket({ target: api, security }, '/ws', {
+              lookup,
+              headers: { [capabilitiesHeader]: announcedCapabilities },
+            });
       socket.on('error', (error) => resolve(messageOf(error)));
       socket.on('message', (data: Buffer) => resolve(data.toString()));
       socket.on('close', (code) => resolve(`closed without a word: ${code}`));

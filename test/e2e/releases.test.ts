@@ -14,6 +14,7 @@ import { caIn } from '../../src/cli/connection/credentials.ts';
 import { prepareInstaller } from '../../src/cli/install/install-line.ts';
 import { readReleaseFile, uploadRelease } from '../../src/cli/install/release-files.ts';
 import { OrionClient } from '../../src/client/index.ts';
+import { supportedLevel } from '../../src/model/level.ts';
 import { readBackup } from '../../src/protocol/backup.ts';
 import { journey } from '../journey.ts';
 import type { Cluster } from './cluster.ts';
@@ -42,7 +43,7 @@ const scratch = (): string => fs.mkdtempSync(join(cluster.directory, 'scratch-')
 function release({ build = running, arch = process.arch, ballastBytes = 100_000 } = {}) {
   const directory = join(scratch(), 'orion');
   const files = {
-    'release.json': JSON.stringify({ version: '0.3.0', build, level: 3, arch, node: '22.0.0' }),
+    'release.json': JSON.stringify({ version: '9.0.0', build, level: supportedLevel, arch, node: '22.0.0' }),
     'bin/orion': '#!/bin/sh\ntouch ~/ran; echo "$@"\n',
     ballast: randomBytes(ballastBytes),
   };

@@ -549,13 +549,7 @@ test('a peer refuses forged takeovers, ignores replayed ones, and gives way for 
       signal: new AbortController().signal,
       onFatal: () => {},
     });
-  const untilReady = () =>
-    until(
-      'the peer is ready',
-      async () =>
-        JSON.parse((await call('/api/cluster', undefined, own)).body).level.active >= 5 &&
-        (await call('/readyz')).status === 200,
-    );
+  const untilReady = () => until('the peer is ready', async () => (await call('/readyz')).status === 200);
   let running = await start();
   onTestFinished(() => running.stop());
   await untilReady();

@@ -126,10 +126,16 @@ export class Cuts {
         async () => (await pair.client.cluster()).level?.active === supportedLevel,
       );
       await upgradeAgent('owner');
-      await this.#untilWarned(/mirror may lack the last synced writes.*agent of .* is too old/);
+    };
+    const cutBoth = async (): Promise<void> => {
+      const roles = await pair.untilMirrored();
+      assert.doesNotMatch(String(roles.volume.status.warnings), weakerPromise);
+      await this.#cutAfterCommit(roles, 'mirror', ['owner', 'mirror'], 0);
+      await this.#heal();
+      await this.assertNothingLost();
     };
     const upgradeSecond = async (): Promise<void> => {
-      await upgradeAgent('mirror');
+      for (const role of ['mirror', 'owner'] as const) await upgradeAgent(role); // The cut may have swapped them.
       const { owner } = await pair.untilMirrored();
       await pair.until('the owner drops flushes', () =>
         owner.run('grep through /sys/block/drbd*/queue/write_cache'),
@@ -137,8 +143,8 @@ export class Cuts {
     };
     return [
       [`the peer and the owner are upgraded from ${previousRelease}`, upgradeFirst],
-      ['after a power cut of both, the old mirror waits, and keeps its data', () => this.#cutWeakMirror()],
-      ['the mirror is upgraded, and the owner drops flushes in the same link', upgradeSecond],
+      ['a power cut of both loses nothing while the mirror is not upgraded', cutBoth],
+      ['both are upgraded, and the owner drops flushes in the same link', upgradeSecond],
     ];
   }
 

@@ -39,7 +39,6 @@ test.skipIf(rclone === undefined || systemRestic === undefined)(
     const orion = (...args: string[]): Promise<string> => orionOf(currentBuild, old.root, ...args);
     const [key = ''] = /\w{7}(-\w{7}){7}/.exec(await old.machine.start(currentBuild, ['init'])) ?? [];
     const client = clientFor(accessTo(old.root, [old.machine]));
-    await until('it has level 5', async () => ((await client.cluster()).level?.active ?? 1) >= 5);
     await client.putSecret('restic-key', 'only for volumes');
     await client.putSecret('nas-s3', s3Credentials);
     mkdirSync(at('app'));
