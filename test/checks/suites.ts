@@ -71,6 +71,9 @@ export const landingTier: readonly Suite[] = [
 
 const group = (name: string, suites: readonly Suite[]): Group => ({ name, suites });
 
+/** These suites share the folder in which released data is unpacked (test/released/home.ts). */
+const withFixtures = (suite: Suite): Suite => ({ ...suite, lock: 'released' });
+
 /** These suites share the disks of their machines. */
 const onMachines = (suite: Suite) =>
   needing('debootstrap podman postgres redis restic', {
@@ -149,7 +152,9 @@ export const groups: readonly Group[] = [
     needing('podman postgres restic', tests('postgres-backup', filesIn('hosts', 'postgres-backup'))),
     withCores(
       1,
-      tests('storage', ['test/bitflip/', 'test/crash/', ...filesIn('storage', 'state-crash state-damage')]),
+      withFixtures(
+        tests('storage', ['test/bitflip/', 'test/crash/', ...filesIn('storage', 'state-crash state-damage')]),
+      ),
     ),
     withSizes({ SEEDS: [275, 675] }, simVolumes('$SEEDS')),
     simLeases(120),
@@ -276,7 +281,10 @@ export const groups: readonly Group[] = [
       ...tests('release-platforms', filesIn('release', 'arm64 containers kube-apiserver')),
       usesRegistry: true,
     }),
-    needing('restic', tests('releases', filesIn('e2e', 'released-installed releases upgrades'))),
+    needing(
+      'restic',
+      withFixtures(tests('releases', filesIn('e2e', 'released-installed releases upgrades'))),
+    ),
     // Alone: next to other suites, an agent may need over 10 s to restart, and loses its replicas.
     needing('podman restic', {
       ...program('upgrade-older', 'upgrade/main.js --older', allCores),

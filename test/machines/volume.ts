@@ -31,6 +31,9 @@ const untilCopied = (): Promise<unknown> =>
   untilVolume('has a copy', ({ copies, epoch }) => copies?.[0]?.epoch === epoch);
 
 export async function start(): Promise<void> {
+  // An earlier scenario may have written to another cluster.
+  await ledgerWriter.stop();
+  ledgerWriter.acknowledged.length = 0;
   await first.type(`orion node cordon ${first.name} && orion node cordon ${third.name}`);
   await apply(service, { volumes: [volume] });
   await first.type(`orion node uncordon ${first.name} && orion node uncordon ${third.name}`);
