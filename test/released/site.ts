@@ -106,11 +106,16 @@ export class Site {
     this.#isMigrated = true;
   }
 
+  /** A migration leaves one. */
+  get peers(): Site['machines'] {
+    return this.#isMigrated ? [this.first] : this.machines;
+  }
+
   /** Starts the peers of the machines that exist. */
   async startPeers(build: Build): Promise<void> {
     await this.servers.start(this.path('git'));
     this.machines = this.machines.filter(exists);
-    const all = [...(this.#isMigrated ? [this.first] : this.machines), this.cabin].filter(exists);
+    const all = [...this.peers, this.cabin].filter(exists);
     await Promise.all(all.map((machine) => machine.startUnit('peer', build)));
   }
 

@@ -80,7 +80,7 @@ export const archives: Sample = {
       const blobs = images.items.flatMap(({ spec }) => spec.variants.flatMap(blobsOf));
       assert.deepEqual([images.items.length, releases.items.length], [site.engine === undefined ? 1 : 2, 1]);
       for (const { digest } of [...blobs, ...releases.items.map(({ spec }) => spec)]) {
-        for (const machine of site.machines) {
+        for (const machine of site.peers) {
           await eventually(`${machine.id} has ${digest}`, async () => {
             return digestOf(await site.download(machine, `/api/archives/${digest}/content`)) === digest;
           });
