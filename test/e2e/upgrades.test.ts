@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto';
 import { expect, onTestFinished, test } from 'vitest';
 import { caIn } from '../../src/cli/connection/credentials.ts';
 import { OrionClient } from '../../src/client/index.ts';
+import { supportedLevel } from '../../src/model/level.ts';
 import { startLocked, tokenFor } from './locked.ts';
 import { until } from './until.ts';
 
@@ -17,7 +18,13 @@ test('an upgrade needs admin and installed machines', async () => {
   const developer = clientOf((await admin.createToken({ name: 'dev', role: 'developer' })).token);
   const tarball = Buffer.from('never unpacked');
   const digest = `sha256:${createHash('sha256').update(tarball).digest('hex')}`;
-  const release = { version: '9.0.0', build: '9.0.0+1', level: 9, arch: 'x64', node: '24.0.0' } as const;
+  const release = {
+    version: '9.0.0',
+    build: '9.0.0+1',
+    level: supportedLevel + 1,
+    arch: 'x64',
+    node: '24.0.0',
+  } as const;
   await admin.uploadRelease({ ...release, digest, bytes: tarball.length }, async function* () {
     yield tarball;
   });
