@@ -20,6 +20,7 @@ import { benchModels } from './models.ts';
 import { benchLoss, benchOutages } from './outages/outages.ts';
 import { benchPlug } from './plug/plug.ts';
 import { benchPm2, benchPm2Start } from './pm2.ts';
+import { benchPorts } from './ports/ports.ts';
 import { benchProxy } from './proxy.ts';
 import { benchPurge } from './purge.ts';
 import { benchPush } from './push.ts';
@@ -93,6 +94,7 @@ const benches: Readonly<
     usage: 'pm2-start [ROUNDS] [BUILD...]',
     run: () => benchPm2Start(count(5), process.argv.slice(4)),
   },
+  ports: { usage: 'ports [PAIRS] [SECONDS]', run: () => benchPorts(count(3), count(2, 4)) },
   proxy: {
     usage: 'proxy [ROUNDS] [SECONDS] [PROXY OR BUILD...]',
     run: () => benchProxy(count(3), count(5, 4), process.argv.slice(5)),

@@ -59,16 +59,26 @@ function sampleProcess(directory: string): ProcessSample {
   };
 }
 
+const sampleProcesses = ({ proc }: Machine): readonly ProcessSample[] =>
+  readdirSync(proc)
+    .filter(Number)
+    .map((pid) => sampleProcess(`${proc}/${pid}`));
+
 async function sampleMachine(machine: Machine): Promise<Sample> {
   const diskStats = await shell('cat "/sys/dev/block/$(mountpoint -d "$1")/stat"', machine.disk);
   return {
     lastPid: Number(await machine.run('sh', '-c', 'echo $$')),
     cpuMs: machine.cgroup.cpuMs,
     writtenBytes: Number(diskStats.trim().split(/ +/)[6]) * 512,
-    processes: readdirSync(machine.proc)
-      .filter(Number)
-      .map((pid) => sampleProcess(`${machine.proc}/${pid}`)),
+    processes: sampleProcesses(machine),
   };
+}
+
+/** The CPU time so far of the peers, agents, proxies and copiers that run on `machines`. */
+export function orionCpuMs(machines: readonly Machine[]): number {
+  return sum(machines.flatMap(sampleProcesses), ({ program = '', ownMs }) =>
+    ['peer', 'agent', 'proxy', 'copier'].includes(program) ? ownMs : 0,
+  );
 }
 
 export async function measureCost(machines: readonly Machine[], seconds: number): Promise<Cost> {

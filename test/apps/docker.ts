@@ -37,6 +37,13 @@ export const dockerdCommand = [
   packages,
 ] as const;
 
+/** Docker's CLI, which needs the same C library. */
+export const dockerCommand = [
+  ...'unshare --mount --propagation=slave sh -ec'.split(' '),
+  'mount -t overlay -o "lowerdir=$0/usr:/usr" none /usr; exec docker "$@"',
+  packages,
+] as const;
+
 export class TestDocker {
   readonly directory: string;
   readonly socket: string;
