@@ -80,7 +80,7 @@ export const everyday: Scenario = () => ({
     await third.type(`echo y | script -qec '${next}' /dev/null`); // At a terminal.
     await untilThreeVote();
   },
-  'a Compose app works once its port is open': deployBehindFirewall,
+  ...deployBehindFirewall,
   'blocked ports are named by get nodes, why and an alert': async () => {
     await apply(diary, { alerts, volumes: [{ name: 'diary' }] });
     await onAll((machine) => machine.root('ufw prepend reject 9000:9100/tcp'));

@@ -1,11 +1,12 @@
 // Real firewalls on the machines, and the scenario `firewalls`: Podman behind firewalld, and then behind ufw.
 
 import assert from 'node:assert/strict';
-import { guestbookPort, visitsIn } from '../apps/guestbook.ts';
+import { visitsIn } from '../apps/guestbook.ts';
 import { until } from '../e2e/until.ts';
 import { deployApp, visitApp } from './compose-app.ts';
 import { installEngines } from './engines.ts';
 import {
+  apply,
   faultsOf,
   first,
   formCluster,
@@ -14,9 +15,11 @@ import {
   provision,
   second,
   untilDoctorIsContent,
+  untilResponds,
 } from './fleet.ts';
 import { control, type Machine } from './machine.ts';
 import type { Scenario } from './scenarios.ts';
+import type { Steps } from './steps.ts';
 
 const enable = { ufw: 'ufw --force enable', firewalld: 'systemctl start firewalld; firewall-cmd --state' };
 
@@ -49,21 +52,37 @@ export async function untilAppWorks(entries: readonly Pick<Machine, 'address'>[]
   });
 }
 
-/** Runs the commands that doctor prints for the published port of the app. */
-async function openAppPort(machine: Machine): Promise<void> {
-  const commands = await until(`doctor names the port of the app on ${machine.name}`, async () => {
+const processPort = 3_001;
+
+/** The proxy serves the port of a process, so a firewall must admit it. */
+const hello = {
+  name: 'hello',
+  command: ['sh', '-c', 'echo hello > index.html; exec busybox httpd -f -p $PORT'],
+  ports: [{ name: 'http', publish: processPort }],
+};
+
+/** Runs the commands that doctor prints for the published port of the process. */
+async function openProcessPort(machine: Machine): Promise<void> {
+  const commands = await until(`doctor names the port of the process on ${machine.name}`, async () => {
     const { stdout } = await machine.attempt('orion doctor');
-    return stdout.match(new RegExp(`sudo .*${guestbookPort}/tcp.*`, 'g')) ?? assert.fail(stdout);
+    return stdout.match(new RegExp(`sudo .*${processPort}/tcp.*`, 'g')) ?? assert.fail(stdout);
   });
   await machine.type(commands.join(' && '));
+  await untilResponds(processPort, 'hello', [machine]);
 }
 
-export async function deployBehindFirewall(): Promise<void> {
-  await deployApp();
-  await onAll(openAppPort);
-  await untilAppWorks();
-  await untilDoctorIsContent();
-}
+export const deployBehindFirewall: Steps = {
+  'a Compose app works without a rule for its port': async () => {
+    await deployApp();
+    await untilAppWorks();
+    await untilDoctorIsContent();
+  },
+  'a process responds once its port is open': async () => {
+    await apply(hello);
+    await onAll(openProcessPort);
+    await untilDoctorIsContent();
+  },
+};
 
 /** The exit status also covers the speed of the host's disk. */
 export async function fixFirewall(machine: Machine): Promise<void> {
@@ -79,7 +98,7 @@ export const firewalls: Scenario = () => ({
     await installFirewall('firewalld');
   },
   'init and join add the rules': () => formCluster('--yes'),
-  'a Compose app works once its port is open': deployBehindFirewall,
+  ...deployBehindFirewall,
   'ports that firewalld rejects are named, and doctor opens them': async () => {
     await second.root(`firewall-cmd --remove-port=8060/tcp
       firewall-cmd --add-rich-rule='rule port port=7060 protocol=tcp reject'`);
@@ -96,7 +115,7 @@ export const firewalls: Scenario = () => ({
     await second.root('systemctl disable -q --now firewalld');
     await installFirewall('ufw', [second]);
     await fixFirewall(second);
-    await openAppPort(second);
+    await openProcessPort(second);
     await untilAppWorks();
   },
 });
