@@ -1,5 +1,5 @@
 // Installs orion on three machines with a real systemd, and runs an Express app, PostgreSQL and a Compose app on them:
-//   npm run test:machines [-- fresh | upgrade | release | previous | protect | protect-podman | everyday | firewalls | networks | getting-started | kernel] [--keep]
+//   npm run test:machines [-- fresh | upgrade | release | previous | protect | protect-podman | everyday | firewalls | networks | ports | getting-started | kernel] [--keep]
 // Needs root, and the Debian packages debootstrap and postgresql; test/checks/suites.ts says what else `.ci/install` must add for a scenario.
 // `--keep` leaves the machines on, for test/machines/machines.sh.
 // Ends with a line "N passed, N failed", and exits with status 1 after a failure.
@@ -22,6 +22,7 @@ import {
   stopServers,
 } from './machine.ts';
 import { networks } from './networks.ts';
+import { ports } from './ports.ts';
 import { older, previous } from './previous.ts';
 import { protect } from './protect.ts';
 import { releaseGit, releaseGitRestored } from './release-git.ts';
@@ -55,7 +56,7 @@ async function play(title: string, scenario: Scenario): Promise<void> {
 await control('build');
 const isOnlyCompose =
   positionals.length > 0 &&
-  positionals.every((one) => /^(previous|older|protect|everyday|firewalls|networks)/.test(one));
+  positionals.every((one) => /^(previous|older|protect|everyday|firewalls|networks|ports)/.test(one));
 // These supply their own files.
 if (['getting-started', 'kernel'].includes(positionals.join()))
   mkdirSync(registryDirectory, { recursive: true });
@@ -82,6 +83,7 @@ try {
     everyday,
     firewalls,
     networks,
+    ports,
     'getting-started': gettingStarted,
     kernel,
   })) {

@@ -11,7 +11,7 @@ import { systemRestic } from '../volumes/backup-tools.ts';
 import type { RealApp } from './app.ts';
 import { installDocker } from './lab.ts';
 
-export const statusOf = async ({ name }: RealApp): Promise<AppView['status']> =>
+export const statusOf = async ({ name }: Pick<RealApp, 'name'>): Promise<AppView['status']> =>
   (JSON.parse(await first.type(`orion get app ${name} -o json`)) as AppView).status;
 
 /** They have Docker, restic and orion's program, but are no cluster yet. */
@@ -41,7 +41,7 @@ export async function startCluster(): Promise<void> {
 }
 
 /** The app must run on one of `candidates`. */
-export const untilSurvives = (app: RealApp, candidates: readonly Machine[]): Promise<unknown> =>
+export const untilSurvives = (app: Pick<RealApp, 'name'>, candidates: readonly Machine[]): Promise<unknown> =>
   until(`${app.name} would survive the loss of its machine`, async () => {
     const status = await statusOf(app);
     const isPlaced = candidates.some(({ name }) => status.nodes.join() === name);
