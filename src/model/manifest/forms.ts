@@ -371,6 +371,7 @@ const nestedKeys: ReadonlySet<string> = new Set([
   'name',
   'port',
   'publish',
+  'count',
   'protocol',
   'proxyProtocol',
   'address',

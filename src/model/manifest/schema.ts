@@ -104,6 +104,7 @@ const manifestActionsSchema = z
 export const manifestPortSchema = z.strictObject({
   ...stored.ports.element.shape,
   publish: describedAs(publishedPortSchema.shape.port, publishedPortSchema.shape.port),
+  count: publishedPortSchema.shape.count,
   protocol: z.enum(['tcp', 'udp']).optional().describe('Protocol of this port. Absent: tcp.'),
   address: publishedPortSchema.shape.address,
   proxyProtocol: describedAs(stored.ports.element.shape.proxyProtocol, z.boolean().optional()),

@@ -1,6 +1,7 @@
 // The fields that each runtime requires and accepts, and the default runtime.
 
 import { isRaw, type Raw } from '../documents/raw.ts';
+import { rangeObstacle } from '../network/port-ranges.ts';
 import type { RuntimeName } from '../services/runtime-names.ts';
 import { dockerfileIssues } from './dockerfile.ts';
 import { hasModelUrl, withoutProgram } from './model-rules.ts';
@@ -39,6 +40,8 @@ export function workloadIssues(service: Raw): readonly RuleIssue[] {
       const message = `${runtime === 'static' ? 'static sites' : 'UDP ports'} do not support it: remove it`;
       issues.push({ path: ['ports', at, 'proxyProtocol'], message });
     }
+    const obstacle = rangeObstacle(service, port);
+    if (obstacle !== undefined) issues.push({ path: ['ports', at, 'count'], message: obstacle });
     if (port['target'] === undefined || runtime === 'container') continue;
     const message = 'only containers have their own ports: use port or publish';
     issues.push({ path: ['ports', at, 'target'], message });

@@ -9,7 +9,7 @@ import { parseYamlSetting, validOrUndefined } from '../documents/yaml-setting.ts
 import { nameSchema } from '../name-schema.ts';
 import { canonicalAddress } from './listening-address.ts';
 import { middlewaresSchema } from './middlewares.ts';
-import { portSchema } from './published-port-schema.ts';
+import { portCountSchema, portSchema } from './published-port-schema.ts';
 import { hostsSetting } from './setting-names.ts';
 import { networkNameSchema } from './shared-network-schema.ts';
 
@@ -40,6 +40,8 @@ const proxySchema = z.strictObject({
 const keptPortSchema = z.strictObject({
   app: nameSchema,
   port: portSchema,
+  /** The number of ports in a range that begins at `port`. */
+  count: portCountSchema.optional(),
   protocol: z.literal('udp').optional(),
   address: z
     .string()

@@ -5,11 +5,17 @@ import { canonicalAddress } from './listening-address.ts';
 
 export const portSchema = z.int().min(1).max(65_535);
 
+/** The number of ports in a range (port-ranges.ts). */
+export const portCountSchema = z.int().min(2).max(65_535);
+
 /** One row of `publish` in a stored service. At least one field is set. */
 export const publishedPortSchema = z.strictObject({
   port: portSchema
     .optional()
     .describe('Port of every node that is forwarded to ready replicas. Absent: none.'),
+  count: portCountSchema
+    .optional()
+    .describe('Number of consecutive ports that are published, from the first on. Absent: 1.'),
   protocol: z.literal('udp').optional().describe('Protocol of this port. Absent: TCP.'),
   address: z
     .string()

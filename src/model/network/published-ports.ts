@@ -7,6 +7,7 @@
 
 import type { ServiceSpec } from '../objects.ts';
 import { canonicalAddress } from './listening-address.ts';
+import { includesPort, type Listening, rangeObstacle } from './port-ranges.ts';
 
 type Stored = Pick<ServiceSpec, 'ports' | 'publish'>;
 
@@ -18,6 +19,8 @@ interface Written {
   readonly target?: number | undefined;
   /** On every node. */
   readonly publish?: number | undefined;
+  /** The number of ports in a range that begins at `publish` and at `target`. Absent: 1. */
+  readonly count?: number | undefined;
   readonly protocol?: 'tcp' | 'udp' | undefined;
   /** Restricts `publish` to one address. */
   readonly address?: string | undefined;
@@ -31,9 +34,19 @@ export type ServicePort = Written & { readonly protocol: 'tcp' | 'udp' };
 export const servicePorts = ({ ports, publish }: Stored): readonly ServicePort[] =>
   ports.map(({ name, port, target, proxyProtocol }) => {
     const published = publish !== undefined && Object.hasOwn(publish, name) ? publish[name] : undefined;
-    const { port: number, protocol = 'tcp', address } = published ?? {};
-    return { name, port, target, publish: number, protocol, address, proxyProtocol };
+    const { port: number, count, protocol = 'tcp', address } = published ?? {};
+    return { name, port, target, publish: number, count, protocol, address, proxyProtocol };
   });
+
+/** The ports that every node listens on for `ports`. */
+export const listeningOf = (ports: readonly Omit<Written, 'name'>[]): readonly Listening[] =>
+  ports.flatMap(({ publish: port, count, protocol, address }) =>
+    port === undefined ? [] : [{ port, count, protocol, address }],
+  );
+
+/** Whether `number` is the published port, or is in the published range. */
+export const publishes = ({ publish, count }: Pick<Written, 'publish' | 'count'>, number: number): boolean =>
+  publish !== undefined && includesPort({ port: publish, count }, number);
 
 /** The names of the ports that expect the PROXY protocol. Undefined if there are none. */
 export function proxyProtocolPorts({ ports }: Pick<Stored, 'ports'>): string[] | undefined {
@@ -43,9 +56,10 @@ export function proxyProtocolPorts({ ports }: Pick<Stored, 'ports'>): string[] |
 
 /** The stored form, which omits defaults. */
 export function storedPorts(written: readonly Written[]): Stored {
-  const published = written.flatMap(({ name, publish: port, protocol, address }) => {
+  const published = written.flatMap(({ name, publish: port, count, protocol, address }) => {
     const own = {
       ...(port !== undefined && { port }),
+      ...(port !== undefined && count !== undefined && { count }),
       ...(protocol === 'udp' && { protocol }),
       ...(port !== undefined && address !== undefined && { address: canonicalAddress(address) ?? address }),
     };
@@ -70,6 +84,7 @@ const writtenPort = ({
   port,
   target,
   publish,
+  count,
   protocol,
   address,
   proxyProtocol,
@@ -79,6 +94,7 @@ const writtenPort = ({
   ...(target !== undefined && { target }),
   ...(proxyProtocol === true && { proxyProtocol }),
   ...(publish !== undefined && { publish }),
+  ...(count !== undefined && { count }),
   ...(protocol === 'udp' && { protocol }),
   ...(address !== undefined && { address }),
 });
@@ -86,19 +102,23 @@ const writtenPort = ({
 /**
  * The published ports of a service that returns to `earlier`. Ports keep what is published `now`, and
  * returning ports regain their earlier number unless it `isTaken` by another service. A port on which the
- * replicas of `earlier` listen themselves is not published.
+ * replicas of `earlier` listen themselves is not published, nor is a range that they cannot serve.
  */
 export function publishedAgain(
-  now: Stored,
-  earlier: Stored,
-  isTaken: (port: ServicePort) => boolean,
+  now: ServiceSpec,
+  earlier: ServiceSpec,
+  isTaken: (port: Listening) => boolean,
 ): Stored['publish'] {
   const known = new Map(servicePorts(now).map((one) => [one.name, one]));
-  const fixed = new Set(earlier.ports.map(({ port }) => port));
+  const fixed = earlier.ports.flatMap(({ port }) => port ?? []);
+  const returned = { ...earlier, replicas: now.replicas, everyNode: now.everyNode };
   const ports = servicePorts(earlier).map((before) => {
-    const { publish, protocol, address } = known.get(before.name) ?? before;
-    const isOpen = !fixed.has(publish) && (known.has(before.name) || !isTaken(before));
-    return { name: before.name, protocol, address, publish: isOpen ? publish : undefined };
+    const { publish, count, protocol, address } = known.get(before.name) ?? before;
+    const isOpen =
+      !fixed.some((port) => publishes({ publish, count }, port)) &&
+      rangeObstacle(returned, { ...before, publish, count, address }) === undefined &&
+      (known.has(before.name) || !listeningOf([before]).some(isTaken));
+    return { name: before.name, count, protocol, address, publish: isOpen ? publish : undefined };
   });
   return storedPorts(ports).publish;
 }

@@ -60,6 +60,8 @@ export const coreRefusals = {
     `The load decides how many replicas the service "${name}" has: change min and max of its \`scale\`, or remove that.`,
   'service-on-every-node': (name: string) =>
     `The service "${name}" runs once on every node: to scale it, replace everyNode by replicas in its manifest.`,
+  'service-publishes-range': (name: string) =>
+    `The service "${name}" publishes a range of ports, which leads to one container: to scale it, list single ports instead.`,
   'model-external': (name: string) => `The model "${name}" runs outside the cluster, and has no replicas.`,
   'revision-current': (name: string, revision: number) =>
     `The service "${name}" is at revision ${revision}: restart it instead.`,

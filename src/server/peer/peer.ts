@@ -10,6 +10,7 @@ import { asStoreId, type Configuration, type Member } from '../../../raft/types.
 import { assert, unreachable } from '../../lib/assert.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
+import { levelNeededBy } from '../../model/command-level.ts';
 import { type Command, type CommandBody, commandSchemaVersion, type Origin } from '../../model/command.ts';
 import { isWitnessNamed } from '../../model/scheduling/witness.ts';
 import { gaveWayText, type SignedTakeover } from '../../model/takeover.ts';
@@ -31,6 +32,7 @@ import { changeMembers } from './membership/members.ts';
 import type { PeerOptions } from './peer-options.ts';
 import { statsOf } from './peer-stats.ts';
 import {
+  assertLevel,
   assertReadable,
   assertServing,
   assertWritable,
@@ -194,7 +196,15 @@ export class Peer implements ControlPlane {
     withinMs: number = limits.requestMs,
   ): Promise<Applied> {
     assertWritable(this.#life);
-    return this.#writer.write(this.#encode(body, origin), withinMs);
+    const need = levelNeededBy(body);
+    if (need === undefined || need.level <= this.#state.level)
+      return this.#writer.write(this.#encode(body, origin), withinMs);
+    // A peer that is catching up may not have applied the new level yet.
+    const { clock } = this.#options;
+    const deadlineMs = clock.monotonicMs() + withinMs;
+    await this.readBarrier(withinMs);
+    assertLevel(need, this.cluster());
+    return this.#writer.write(this.#encode(body, origin), deadlineMs - clock.monotonicMs());
   }
 
   async proposeAsLeader(term: number, body: CommandBody): Promise<Applied> {
@@ -216,6 +226,8 @@ export class Peer implements ControlPlane {
 
   async dryRun(body: CommandBody, withinMs?: number, role?: Origin['role']): Promise<DryRun> {
     await this.readBarrier(withinMs);
+    const need = levelNeededBy(body);
+    if (need !== undefined) assertLevel(need, this.cluster());
     const status = this.#life.core?.status;
     return this.#state.dryRun(body, { term: status?.term ?? 0, time: this.#options.clock.wallMs() }, role);
   }

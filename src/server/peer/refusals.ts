@@ -4,6 +4,9 @@
 import type { StoreId } from '../../../raft/types.ts';
 import { unreachable } from '../../lib/assert.ts';
 import { OrionError } from '../../lib/errors.ts';
+import type { LevelNeed } from '../../model/command-level.ts';
+import { firstLevel } from '../../model/level.ts';
+import type { ClusterView } from '../../protocol/api/api.ts';
 import type { Lifecycle } from './lifecycle.ts';
 import { countQuorum } from './quorum.ts';
 import { busy } from './writer.ts';
@@ -22,6 +25,24 @@ export function assertServing(life: Lifecycle): void {
   // A removed peer never learns of a new leader: it refuses requests at once instead of waiting for one.
   if (life.isRemoved) throw new OrionError('NO_LEADER', removedReason);
   assertReadable(life);
+}
+
+/** Throws LEVEL_TOO_LOW while the cluster is below the needed level, and names the peers that hold it back. */
+export function assertLevel(
+  { level, feature }: LevelNeed,
+  cluster: Pick<ClusterView, 'level' | 'peers'>,
+): void {
+  const active = cluster.level?.active ?? firstLevel;
+  if (active >= level) return;
+  const behind = cluster.peers.filter((peer) => (peer.level ?? 0) < level).map(({ id }) => id);
+  const hint =
+    behind.length === 0
+      ? 'the level rises when the upgrade is complete, so try again then'
+      : `upgrade orion on ${behind.join(', ')}`;
+  throw new OrionError(
+    'LEVEL_TOO_LOW',
+    `${feature} needs feature level ${level}, and the cluster is at ${active}: ${hint}.`,
+  );
 }
 
 /** Throws NO_QUORUM while nothing can be committed, or while the states of the peers differ without a majority for one of them. */

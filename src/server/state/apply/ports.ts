@@ -3,8 +3,8 @@
 
 import type { Issue } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
-import { addressesOverlap } from '../../../model/network/listening-address.ts';
-import { publishedAgain, servicePorts } from '../../../model/network/published-ports.ts';
+import { type Listening, portsCollide, sharedPort } from '../../../model/network/port-ranges.ts';
+import { listeningOf, publishedAgain, servicePorts } from '../../../model/network/published-ports.ts';
 import { canShare } from '../../../model/network/shared-networks.ts';
 import type { Service, ServiceSpec } from '../../../model/objects.ts';
 import type { Overlay } from '../overlay.ts';
@@ -13,11 +13,7 @@ import type { Outcome } from './outcome.ts';
 /** On every node. Agents can serve routes on other ports, which the cluster does not know. */
 const routePorts = { plain: 80, tls: 443 } as const;
 
-interface Claim {
-  /** Such as `tcp/3000`. */
-  readonly key: string;
-  /** Absent: all. */
-  readonly address?: string | undefined;
+interface Claim extends Listening {
   readonly kind: 'published' | 'fixed' | 'routes';
   readonly service: string;
   /** Path in the request. Undefined for an existing object. */
@@ -26,13 +22,16 @@ interface Claim {
 
 /** The port conflicts of the services and routes in a request. */
 export function portIssues({ services, routes }: Outcome): readonly Issue[] {
-  const byKey = new Map<string, Claim[]>();
+  const singles = new Map<number, Claim[]>();
+  const ranges: Claim[] = [];
   const issues: Issue[] = [];
   const claim = (one: Claim): void => {
-    const earlier = byKey.get(one.key) ?? [];
-    const other = earlier.find(({ address }) => addressesOverlap(address, one.address));
+    const earlier = one.count === undefined ? (singles.get(one.port) ?? []) : [...singles.values()].flat();
+    const collides = (other: Claim): boolean => portsCollide(one, other);
+    const other = earlier.find(collides) ?? ranges.find(collides);
     if (other === undefined) {
-      if (one.kind !== 'fixed') byKey.set(one.key, [...earlier, one]);
+      if (one.count !== undefined) ranges.push(one);
+      else if (one.kind !== 'fixed') singles.set(one.port, [...earlier, one]);
       return;
     }
     // Report the later claim of the request, never an existing one.
@@ -40,7 +39,7 @@ export function portIssues({ services, routes }: Outcome): readonly Issue[] {
     else if (other.path !== undefined) issues.push({ path: other.path, message: messageFor(other, one) });
   };
   for (const one of routeClaims(routes)) claim(one);
-  const isExclusive = byKey.size > 0 || services.some(({ spec }) => spec.publish !== undefined);
+  const isExclusive = singles.size > 0 || services.some(({ spec }) => spec.publish !== undefined);
   if (!isExclusive) return [];
   const claims = services.flatMap(serviceClaims);
   for (const one of claims) if (one.kind === 'published') claim(one);
@@ -49,15 +48,15 @@ export function portIssues({ services, routes }: Outcome): readonly Issue[] {
 }
 
 function serviceClaims({ name, spec, path }: Outcome['services'][number]): readonly Claim[] {
-  return servicePorts(spec).flatMap(({ port, publish, protocol, address }, at) => {
+  return servicePorts(spec).flatMap(({ port, publish, count, protocol, address }, at) => {
     const placeOf = (field: string): string | undefined =>
       path === undefined ? undefined : `${path}${path === '' ? '' : '.'}ports[${at}].${field}`;
     const claims: Claim[] = [];
-    const add = (kind: Claim['kind'], number: number, field: string, only?: string): void => {
-      claims.push({ key: `${protocol}/${number}`, address: only, kind, service: name, path: placeOf(field) });
+    const add = (kind: Claim['kind'], field: string, listening: Listening): void => {
+      claims.push({ ...listening, protocol, kind, service: name, path: placeOf(field) });
     };
-    if (publish !== undefined) add('published', publish, 'publish', address);
-    if (port !== undefined) add('fixed', port, 'port');
+    if (publish !== undefined) add('published', 'publish', { port: publish, count, address });
+    if (port !== undefined) add('fixed', 'port', { port });
     return claims;
   });
 }
@@ -71,13 +70,13 @@ function routeClaims(routes: Outcome['routes']): readonly Claim[] {
     { port: routePorts.plain, route: first(routes) },
     { port: routePorts.tls, route: first(routes.filter(({ spec }) => spec.tls !== 'off')) },
   ].flatMap(({ port, route }) =>
-    route === undefined ? [] : [{ key: `tcp/${port}`, kind: 'routes', service: '', path: route.path }],
+    route === undefined ? [] : [{ port, kind: 'routes', service: '', path: route.path }],
   );
 }
 
 /** Why `one` cannot have its port. */
 function messageFor(one: Claim, other: Claim): string {
-  const port = one.key.replace('tcp/', '').replace(/^udp\/(\d+)$/, '$1 (UDP)');
+  const port = `${sharedPort(one, other)}${one.protocol === 'udp' ? ' (UDP)' : ''}`;
   if (one.kind === 'routes') {
     const verb = other.kind === 'fixed' ? 'has as its fixed port' : 'publishes';
     return `routes are served on port ${port}, which the service "${other.service}" ${verb}: change it there first`;
@@ -105,14 +104,9 @@ export function withCurrentNetworking(overlay: Overlay, service: Service, target
   const taken = overlay
     .services()
     .filter(({ metadata }) => metadata.name !== service.metadata.name)
-    .flatMap(({ spec }) => servicePorts(spec));
+    .flatMap(({ spec }) => listeningOf(servicePorts(spec)));
   const publish = publishedAgain(service.spec, earlier, (port) =>
-    taken.some(
-      (other) =>
-        other.protocol === port.protocol &&
-        other.publish === port.publish &&
-        addressesOverlap(other.address, port.address),
-    ),
+    taken.some((other) => portsCollide(port, other)),
   );
   return { ...rest, ...(publish !== undefined && { publish }) };
 }

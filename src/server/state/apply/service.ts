@@ -4,6 +4,7 @@ import { appNameOf } from '../../../model/apps.ts';
 import type { ApplyResult } from '../../../model/command.ts';
 import { verdictUnder } from '../../../model/holds/admission.ts';
 import { holdOfService } from '../../../model/holds/hold.ts';
+import { servicePorts } from '../../../model/network/published-ports.ts';
 import type { Service, ServiceSpec } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
 import { isExternalModel } from '../../../model/services/models.ts';
@@ -45,6 +46,8 @@ export function scaleService(overlay: Overlay, command: CommandOf<'service.scale
   if (service.spec.scale !== undefined) return refused('CONFLICT', ['service-autoscales', command.name]);
   if (service.spec.everyNode === true) return refused('CONFLICT', ['service-on-every-node', command.name]);
   if (isExternalModel(service.spec)) return refused('CONFLICT', ['model-external', command.name]);
+  if (command.replicas > 1 && servicePorts(service.spec).some(({ count }) => count !== undefined))
+    return refused('CONFLICT', ['service-publishes-range', command.name]);
   const scaled: Service = { ...service, spec: { ...service.spec, replicas: command.replicas } };
   overlay.put('service', scaled);
   syncCurrentRevision(overlay, scaled);
