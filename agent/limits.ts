@@ -14,6 +14,15 @@ export const agentLimits = {
   namesVerifyMs: 30_000,
   /** Interval between checks of the firewall rules and the data paths of containers. */
   dataPathCheckMs: 10_000,
+  /** The datagrams of one probe of the way to another node, the wait for each, and the probes that follow a change while one fails. */
+  wayProbes: 4,
+  wayProbeMs: 250,
+  wayProbesEarly: 8,
+  /** How long the previous node of a container still gets the packets of its connections. */
+  portHandoverMs: 30_000,
+  /** Interval between scans for the ports of a container on the node's network, while it is this young. */
+  listenerScanMs: 1_000,
+  youngListenerMs: 60_000,
   /** The connections that strict isolation remembers to have refused, for how long, and how many of them a replica names. */
   refusalsMax: 1_024,
   refusalSeconds: 3_600,

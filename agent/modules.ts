@@ -94,7 +94,7 @@ export function createModules(host: ModuleHost, core: CoreNeeds) {
     network,
     network.address,
     new Redirects(host),
-    new DataPaths(host),
+    new DataPaths({ ...host, onRuleset: (ruleset) => network.kernel?.onRuleset(ruleset) }),
     isolations,
     tunnels,
     hooks,

@@ -1,7 +1,8 @@
 // Keeps TCP connections alive through a planned move. Neighbours send all packets to the new holder from its first announcement, and
 // it would reset the connections that it does not know. So for a while:
 //
-// - The new holder passes the packets of connections whose SYN it has not seen to the previous holder.
+// - The new holder passes the packets of connections whose SYN it has not seen to the previous holder. One that comes back is for a
+//   container of this node (R3 of ../network/published/rules.ts).
 // - The previous holder accepts them by a local route, and responds to clients directly. It never names the address in ARP.
 //
 // Both need nftables. What a killed agent leaves behind does not affect other machines, and the next agent removes it.
@@ -10,15 +11,12 @@
 
 import { readFile } from 'node:fs/promises';
 import { addressOfHex } from '../../src/platform/net/interfaces.ts';
-import { ip, loadRules } from '../network/tools.ts';
+import { passedTtl } from '../network/published/marks.ts';
+import { ip, replaceTable } from '../network/tools.ts';
 import type { Link } from './link.ts';
 
 const tableOf = (family: 'netdev' | 'arp', address: string): string =>
-  `table ${family} orion_address_${address.replaceAll('.', '_')}`;
-
-/** Without `body`, only deletes it. */
-const replaceTable = (table: string, body?: string): Promise<void> =>
-  loadRules(`add ${table}\ndelete ${table}\n${body === undefined ? '' : `${table} {\n${body}\n}\n`}`);
+  `${family} orion_address_${address.replaceAll('.', '_')}`;
 
 /** On the new holder, before it adds the address to `device`. If the set is full, new connections go to `previous`, too. */
 export function startForwarding(
@@ -31,7 +29,7 @@ export function startForwarding(
      chain ingress {
        type filter hook ingress device "${device}" priority 0;
        ip daddr ${address} tcp flags & (syn | ack) == syn add @own { ip saddr . tcp sport . tcp dport }
-       ip daddr ${address} ip saddr . tcp sport . tcp dport != @own fwd ip to ${previous} device "${link.device}"
+       ip daddr ${address} ip ttl > ${passedTtl} ip saddr . tcp sport . tcp dport != @own fwd ip to ${previous} device "${link.device}"
      }`,
   );
 }

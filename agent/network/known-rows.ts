@@ -10,11 +10,13 @@ import { messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
 import type { Log } from '../../src/lib/log.ts';
 import {
+  keptPortsKey,
   membersKey,
   namesKey,
   type NetworkRowOf,
   type NetworkRows,
   networksKey,
+  portsKey,
   segmentsKey,
 } from '../../src/model/network/network-rows.ts';
 import { addressName } from '../../src/model/network/shared-address.ts';
@@ -77,6 +79,26 @@ export class KnownRows {
     return this.#rows.get(`service/${name}`) as NetworkRowOf['service'] | undefined;
   }
 
+  /** By name. */
+  get services(): ReadonlyMap<string, NetworkRowOf['service']> {
+    const keys = [...this.#rows.keys()].filter((key) => key.startsWith('service/')).sort();
+    return new Map(
+      keys.map((key) => [key.slice('service/'.length), this.#rows.get(key) as NetworkRowOf['service']]),
+    );
+  }
+
+  get hasRoutes(): boolean {
+    return [...this.#rows.keys()].some((key) => /^(route|certificate)\//.test(key));
+  }
+
+  get kept(): NetworkRowOf['kept'] | undefined {
+    return this.#rows.get(keptPortsKey) as NetworkRowOf['kept'] | undefined;
+  }
+
+  get ports(): NetworkRowOf['ports'] | undefined {
+    return this.#rows.get(portsKey) as NetworkRowOf['ports'] | undefined;
+  }
+
   model(service: string): NetworkRowOf['model'] | undefined {
     return this.#rows.get(`model/${service}`) as NetworkRowOf['model'] | undefined;
   }
@@ -117,8 +139,7 @@ export class KnownRows {
   /** The ports of the services that get a name, by service. Undefined while the cluster does not use names. */
   get named(): ReadonlyMap<string, NetworkRowOf['service']['ports']> | undefined {
     if (!this.#rows.has(namesKey)) return undefined;
-    const names = [...this.#rows.keys()].flatMap((key) => /^service\/(.+)/.exec(key)?.[1] ?? []);
-    return new Map(names.map((name) => [name, this.service(name)?.ports ?? []]));
+    return new Map([...this.services].map(([name, { ports }]) => [name, ports]));
   }
 
   /** Returns false if only replicas or the usage of models have changed. */
@@ -148,7 +169,10 @@ export class KnownRows {
   #hasSamePorts(key: string, row: NetworkRows[string]): boolean {
     const before = this.#rows.get(key);
     if (before === undefined || row === null || !('replicas' in before) || !('replicas' in row)) return false;
-    return JSON.stringify(before.ports) === JSON.stringify(row.ports);
+    const [one, other] = [before, row].map(({ ports, isSingle, waitsForReady, home }) =>
+      JSON.stringify([ports, isSingle, waitsForReady, home]),
+    );
+    return one === other;
   }
 
   #saveWithin(delayMs: number): void {

@@ -38,6 +38,8 @@ import { ServiceRoutes } from './names/service-routes.ts';
 import { chooseProxyPorts, type ProxyPorts } from './ports.ts';
 import { ProxyLink, proxyProgram } from './proxy-link.ts';
 import { proxyLogOf, proxySocket, releasedSocketOf } from './proxy-socket.ts';
+import { recordGuarded } from './published/guarded.ts';
+import { KernelPorts } from './published/kernel-ports.ts';
 import { StrictIsolation } from './strict/strict-isolation.ts';
 
 type NetworkMessage = Extract<AgentDown, { type: 'network' | 'network.secrets' }>;
@@ -62,6 +64,8 @@ const logPollMs = 60_000;
 export class Network implements Lifecycle {
   readonly address: SharedAddress;
   readonly strict: StrictIsolation;
+  /** Undefined if this agent leaves the machine's network alone. */
+  readonly kernel: KernelPorts | undefined;
   readonly #options: NetworkOptions;
   readonly #ports: ProxyPorts;
   readonly #rows: KnownRows;
@@ -86,6 +90,7 @@ export class Network implements Lifecycle {
   #busy: readonly string[] = [];
   #told = '';
   #reportedNetworks = '';
+  #reportedPorts = '';
   #isSending = false;
   #isAwaitingCertificate = false;
   /** Rows still arrive during a shutdown, and must not attach this node to the proxy again. */
@@ -120,6 +125,9 @@ export class Network implements Lifecycle {
     });
     this.#routes = new ServiceRoutes(options, () => this.#rows.segments !== undefined);
     this.strict = new StrictIsolation(options, this.#routes, () => this.#sendReport());
+    recordGuarded(directory, this.#rows.services);
+    this.kernel =
+      options.names && new KernelPorts({ ...options, rows: this.#rows, onChange: () => this.#onKernel() });
     this.#unsubscribe = [
       credentials.onChange(() => this.#link.refresh()),
       options.proxyCredentials.onChange(() => {
@@ -141,6 +149,7 @@ export class Network implements Lifecycle {
   /** Starts from the rows that an earlier agent saved. */
   start(): void {
     this.#decide();
+    this.kernel?.start();
   }
 
   /** Lets the leader send only the rows that this agent lacks. */
@@ -196,6 +205,7 @@ export class Network implements Lifecycle {
       this.#link.send({ type: 'rows', version: told, complete, rows });
       this.#decide();
       this.address.onRows();
+      this.kernel?.request();
     } else {
       const box = this.#options.credentials.current?.box.publicKey ?? '';
       const isNew = this.#secrets.replace(message.secrets, box);
@@ -234,8 +244,23 @@ export class Network implements Lifecycle {
 
   onStatus({ state }: Status): void {
     this.#sendReplicasSoon();
+    this.kernel?.request();
     if (state === 'running') this.#options.names?.onReplicaStart();
     if (this.#rows.sharedNetworks !== undefined) this.#routes.update();
+  }
+
+  #onKernel(): void {
+    this.#sendReplicasSoon();
+    if (this.#kernelState !== this.#reportedPorts) this.#sendReport();
+  }
+
+  get #kernelState(): string {
+    return JSON.stringify([this.kernel?.facts, this.kernel?.problems]);
+  }
+
+  #replicasMessage(): ToProxy {
+    const { serving } = this.#options.supervisor();
+    return { type: 'replicas', replicas: [...(this.kernel?.withDirect(serving) ?? serving)] };
   }
 
   /** N2. Changes within one turn are sent together. */
@@ -244,7 +269,7 @@ export class Network implements Lifecycle {
     this.#isSending = true;
     setImmediate(() => {
       this.#isSending = false;
-      const message: ToProxy = { type: 'replicas', replicas: [...this.#options.supervisor().serving] };
+      const message = this.#replicasMessage();
       const text = JSON.stringify(message);
       if (text === this.#told) return;
       this.#told = text;
@@ -265,7 +290,12 @@ export class Network implements Lifecycle {
   /** Call when the agent stops together with its services. */
   async leave(): Promise<void> {
     this.#hasLeft = true;
-    await Promise.all([this.#leaveProxy(), this.#options.names?.leave(), this.strict.leave()]);
+    await Promise.all([
+      this.#leaveProxy(),
+      this.#options.names?.leave(),
+      this.strict.leave(),
+      this.kernel?.leave(),
+    ]);
   }
 
   async #leaveProxy(): Promise<void> {
@@ -286,6 +316,7 @@ export class Network implements Lifecycle {
     this.#link.close();
     this.#rows.close();
     this.strict.close();
+    this.kernel?.close();
     this.#options.names?.close();
   }
 
@@ -322,7 +353,7 @@ export class Network implements Lifecycle {
 
   #greeting(): ToProxy[] {
     const { version: told, all } = this.#rows;
-    const replicas: ToProxy = { type: 'replicas', replicas: [...this.#options.supervisor().serving] };
+    const replicas = this.#replicasMessage();
     this.#told = JSON.stringify(replicas);
     return [
       this.#attachment(),
@@ -379,6 +410,7 @@ export class Network implements Lifecycle {
     if (message.type !== 'listening') return void this.#options.send(message);
     const { port, dns, routePorts, problems, held = [], build = null } = message;
     this.#busy = message.busy ?? [];
+    this.kernel?.onProxy(message.open);
     if (port !== undefined && this.#isolation !== undefined) saveRelayPort(this.#options.directory, port);
     this.#report(
       {
@@ -400,11 +432,17 @@ export class Network implements Lifecycle {
 
   #sendReport(): void {
     const { names, send } = this.#options;
-    const problems = [this.strict.problem ?? [], names?.problem ?? [], this.#proxy.problems ?? []]
+    const problems = [
+      this.strict.problem ?? [],
+      names?.problem ?? [],
+      this.#proxy.problems ?? [],
+      this.kernel?.problems ?? [],
+    ]
       .flat()
       .slice(0, limits.proxyProblemsMax)
       .map((one) => one.slice(0, limits.proxyProblemChars));
-    const proxy = { ...this.#proxy, ...(problems.length > 0 && { problems }) };
+    this.#reportedPorts = this.#kernelState;
+    const proxy = { ...this.#proxy, ...this.kernel?.facts, ...(problems.length > 0 && { problems }) };
     const engineNetworks = [...this.#options.runtimes.container.networks.joinable];
     this.#reportedNetworks = String(engineNetworks);
     send({ type: 'proxy', proxy, build: this.#build, ...(engineNetworks.length > 0 && { engineNetworks }) });

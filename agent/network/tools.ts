@@ -23,6 +23,12 @@ export const nft = (...args: readonly string[]): Promise<void> => configure('nft
 /** Runs an nftables script as one transaction. */
 export const loadRules = (script: string): Promise<void> => configure('nft', ['-f', '-'], { input: script });
 
+/** In one transaction. `table` includes its family. Without `body`, only deletes it; declaring it first lets that succeed. */
+export const replaceTable = (table: string, body?: string): Promise<void> =>
+  loadRules(
+    `table ${table}\ndelete table ${table}\n${body === undefined ? '' : `table ${table} {\n${body}\n}\n`}`,
+  );
+
 /** Rejects with a message for the user. */
 export async function configure(
   program: keyof typeof packages,

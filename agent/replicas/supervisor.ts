@@ -116,7 +116,7 @@ export interface Place {
 
 export type LiveReplica = RunningReplica & Place;
 
-type ServingReplica = Extract<ToProxy, { type: 'replicas' }>['replicas'][number];
+export type ServingReplica = Extract<ToProxy, { type: 'replicas' }>['replicas'][number];
 
 interface SupervisorOptions extends Pick<
   SharedParts,
@@ -277,7 +277,9 @@ export class Supervisor {
       const isReady = state === 'running' && ready !== false;
       const proxyProtocol = proxyProtocolPorts(workload);
       const marksOutside = (workload.level !== undefined && sharesLoopback(workload)) || undefined;
-      return [{ id, service, index, revision, isReady, ports, proxyProtocol, marksOutside, address }];
+      const startedAt = state === 'running' ? unit.status.startedAt : undefined;
+      const facts = { isReady, ports, proxyProtocol, marksOutside, address, startedAt };
+      return [{ id, service, index, revision, ...facts }];
     });
   }
 

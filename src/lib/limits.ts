@@ -216,6 +216,8 @@ export const proxyLimits = {
   trialMs: 1_000,
   /** For the first bytes of a connection that may speak HTTP, in milliseconds: in other protocols, servers may speak first. */
   firstBytesMs: 50,
+  /** How long after its start a container that is not ready gets clients from the proxy. Until then, they wait. */
+  listenWithinMs: 5_000,
   /** Between two tries to listen on a port that is in use, in milliseconds. */
   listenRetryMs: 5_000,
   /** How long routes wait for a user's own proxy to restart before they take its ports, in milliseconds. */

@@ -26,6 +26,8 @@ export interface Wanted {
   readonly port?: string | undefined;
   /** The id of the client's previous replica, which is chosen if it is still available. */
   readonly preferred?: string | undefined;
+  /** The client has come to a published port, which stays open while the only container fails its check. */
+  readonly isPublished?: boolean | undefined;
   /** Ids of the replicas already tried. */
   readonly except?: ReadonlySet<string> | undefined;
 }

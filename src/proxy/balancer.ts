@@ -8,6 +8,7 @@
 // B4. If all are ejected, the one whose ejection ends first is tried anyway.
 // B5. The replicas of a sleeping service get no requests: they are about to stop (D2 of demand.ts).
 // B6. A replica on a suspect machine (reachability.ts) is the last choice.
+// B7. A published port also leads to a service's only container while that is not ready, once it has had time to listen.
 
 import type { Duplex } from 'node:stream';
 import type { Clock } from '../lib/clock.ts';
@@ -54,14 +55,14 @@ export class Balancer implements Backends {
     options.local.onChange(() => this.#replicas.clear());
   }
 
-  choose({ service, port, preferred, except }: Wanted): Backend | undefined {
+  choose({ service, port, preferred, isPublished, except }: Wanted): Backend | undefined {
     const nowMs = this.#options.clock.monotonicMs();
     let chosen: Replica | undefined;
     let fewest = Infinity;
     let equals = 0;
     let last: Replica | undefined; // B4
     let lastMs = Infinity;
-    for (const replica of this.replicasOf(service)) {
+    for (const replica of isPublished === true ? this.#runningOf(service) : this.replicasOf(service)) {
       if (except?.has(replica.id) === true) continue;
       if (port !== undefined && replica.ports[port] === undefined) continue;
       if (this.isSuspect(replica)) {
@@ -85,7 +86,7 @@ export class Balancer implements Backends {
   }
 
   isOffered({ id, service }: Backend): boolean {
-    return this.replicasOf(service).some((replica) => replica.id === id);
+    return this.#runningOf(service).some((replica) => replica.id === id);
   }
 
   shouldLeave(backend: Backend, wanted: Wanted): boolean {
@@ -122,7 +123,7 @@ export class Balancer implements Backends {
     port: string | undefined,
     open: (replica: Replica, name: string, shouldLeave: () => boolean) => Promise<Opened>,
   ): Promise<Opened> {
-    const replica = this.replicasOf(backend.service).find(({ id }) => id === backend.id);
+    const replica = this.#runningOf(backend.service).find(({ id }) => id === backend.id);
     const name = port ?? this.#options.table.get('service', backend.service)?.ports[0]?.name;
     if (replica === undefined || name === undefined) throw new Error('this replica is gone');
     try {
@@ -188,6 +189,19 @@ export class Balancer implements Backends {
       this.#replicas.set(service, replicas);
     }
     return replicas;
+  }
+
+  /** B7. */
+  #runningOf(service: string): readonly Replica[] {
+    const { table, local } = this.#options;
+    const ready = this.replicasOf(service);
+    if (ready.length > 0) return ready;
+    const { isSingle, waitsForReady, unready } = table.get('service', service) ?? {};
+    if (isSingle !== true || waitsForReady === true) return ready;
+    const remote = unready === undefined || local.isKnown(unready.node) ? [] : [{ ...unready, service }];
+    return [...local.replicasOf(service), ...remote].filter(
+      ({ startedAt = '' }) => Date.now() - Date.parse(startedAt) >= proxyLimits.listenWithinMs,
+    );
   }
 
   /** B1. If the rows list no replica, falls back to those that local agents report as ready. */

@@ -8,7 +8,7 @@
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { proxyLimits } from '../lib/limits.ts';
-import type { Backends } from './backends.ts';
+import type { Backends, Wanted } from './backends.ts';
 import { firstToSpeak, speechOf } from './first-bytes.ts';
 import { type Flow, flowOf } from './flow.ts';
 import type { WaitingRoom } from './http/waiting-room.ts';
@@ -70,35 +70,32 @@ export class Connections {
     const { service } = target;
     const { backends, waiting } = this.#options;
     const flow = flowOf('opaque', service, socket);
+    const wanted = { ...target, isPublished: flow.origin !== 'cluster' };
     const sinceMs = performance.now();
     for (;;) {
       const refused = new Set<string>();
-      const connected = await this.#tryReplicas(target, flow, refused);
+      const connected = await this.#tryReplicas(wanted, flow, refused);
       if (connected !== undefined) {
         waiting.found(service);
         return connected;
       }
       const againMs = performance.now() + (refused.size > 0 ? proxyLimits.tryAgainMs : 0);
       const mayServe = (): boolean =>
-        socket.destroyed || (performance.now() >= againMs && backends.choose(target) !== undefined);
+        socket.destroyed || (performance.now() >= againMs && backends.choose(wanted) !== undefined);
       const isWorthIt = await waiting.until(service, mayServe, sinceMs);
       if (!isWorthIt || socket.destroyed) return undefined;
     }
   }
 
   /** Adds the replicas that refuse the connection to `except`. */
-  async #tryReplicas(
-    { service, port }: Target,
-    flow: Flow,
-    except: Set<string>,
-  ): Promise<Connected | undefined> {
+  async #tryReplicas(wanted: Wanted, flow: Flow, except: Set<string>): Promise<Connected | undefined> {
     const { backends } = this.#options;
     while (except.size < proxyLimits.triesMax) {
-      const backend = backends.choose({ service, port, except });
+      const backend = backends.choose({ ...wanted, except });
       if (backend === undefined) return undefined;
       const end = backends.begin(backend);
       try {
-        const replica = await backends.open(backend, port, flow);
+        const replica = await backends.open(backend, wanted.port, flow);
         return { replica, end: () => end('served') };
       } catch {
         end('failed');

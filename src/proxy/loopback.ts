@@ -5,6 +5,8 @@
 //     name the client.
 // K3. Every proxy closes its idle HTTP connections to a replica that is not ready. The remaining ones have open requests, for which
 //     the agent delays a stop (agent/replicas/draining.ts).
+// K4. A client from the internet comes from its stand-in (src/model/network/stand-ins.ts) if the agent has given these to the machine.
+//     The connection then goes to a container's own address, since the engine's port would replace the source.
 
 import type { Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
@@ -61,16 +63,19 @@ export class Loopback {
     const port = portOf(replica, name);
     if (isExposedPort(name)) return this.#connect(this.#addressOf(replica), port, undefined, flow);
     const isOutside = this.#isOutside(replica, flow);
+    const direct = this.#directTo(replica, name, flow);
+    const way = direct ?? { host: '127.0.0.1', port, source: isOutside ? outsideSource : undefined };
     let socket: Socket;
     try {
-      socket = await this.#connect('127.0.0.1', port, isOutside ? outsideSource : undefined, flow);
+      socket = await this.#connect(way.host, way.port, way.source, flow);
     } catch (error) {
+      if (way.host !== '127.0.0.1') throw error;
       const source = isOutside ? ownIpv6Address() : undefined;
       socket = await this.#connect('::1', port, source, flow).catch(() => {
         throw error;
       });
-      if (isOutside && source === undefined && flow.kind === 'opaque') {
-        socket.destroy(); // K2
+      if (direct !== undefined || (isOutside && source === undefined && flow.kind === 'opaque')) {
+        socket.destroy(); // K2, K4
         this.#refused.add(replica.id);
         this.onChange?.();
         throw error;
@@ -87,7 +92,21 @@ export class Loopback {
   openDatagrams(replica: Replica, name: string, flow: Flow, reader: DatagramReader): Promise<Datagrams> {
     const port = portOf(replica, name);
     if (isExposedPort(name)) return openDatagrams(port, '0.0.0.0', reader, this.#addressOf(replica));
+    const direct = this.#directTo(replica, name, flow);
+    if (direct !== undefined) return openDatagrams(direct.port, direct.source, reader, direct.host);
     return openDatagrams(port, this.#isOutside(replica, flow) ? outsideSource : '127.0.0.1', reader);
+  }
+
+  /** K4. */
+  #directTo(
+    replica: Replica,
+    name: string,
+    { standIn: source }: Flow,
+  ): { readonly host: string; readonly port: number; readonly source: string } | undefined {
+    const direct = source && this.#local.replica(replica.id)?.direct;
+    if (!source || !direct) return undefined;
+    if (direct.host === undefined) throw new Error('the address of its container is not known yet');
+    return { host: direct.host, port: portOf(direct, name), source };
   }
 
   /** The engine does not publish a port that only the image exposes. */
@@ -125,7 +144,7 @@ export class Loopback {
   }
 }
 
-function portOf({ ports }: Replica, name: string): number {
+function portOf({ ports }: Pick<Replica, 'ports'>, name: string): number {
   const port = Object.hasOwn(ports, name) ? ports[name] : undefined;
   if (port === undefined) throw new Error(`the replica has no port "${name}"`);
   return port;

@@ -13,7 +13,7 @@
 
 import { limits, proxyLimits } from '../lib/limits.ts';
 import { wildcardOf } from '../model/network/listening-address.ts';
-import type { HeldPort } from '../model/network/network-rows.ts';
+import type { HeldPort } from '../model/network/port-facts-schema.ts';
 import { isRoutedAddress } from '../model/network/service-address.ts';
 import { describeHolder, listenersOn } from '../platform/net/port-holder.ts';
 
@@ -111,6 +111,13 @@ export class Ports<Take, Listener extends ListeningSocket> {
         socket === undefined || result !== 'open' ? [] : [[key, socket] as const],
       ),
     );
+  }
+
+  /** The sockets that other machines can reach, as `PROTOCOL ADDRESS PORT`. */
+  get exposed(): readonly string[] {
+    return [...this.sockets.keys()]
+      .filter((key) => !isRoutedAddress(key) && !/^(127\.|::1 )/.test(key))
+      .map((key) => `${this.#options.protocol.toLowerCase()} ${key}`);
   }
 
   /** The socket that listens at `address`, or for all addresses. */
@@ -244,7 +251,7 @@ export class Ports<Take, Listener extends ListeningSocket> {
           listening.holder = holder;
           listening.problem = explainListening({ error, address, port, owner, protocol, holder });
         }
-        if (result !== undefined || listening.problem !== undefined) onChange();
+        onChange();
       },
     });
     listening.socket = socket;

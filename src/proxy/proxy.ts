@@ -35,13 +35,15 @@ import { RelaySecurity } from './relay-security.ts';
 import { Relay } from './relay.ts';
 import { type Handover, handOver, type Heir, type Sockets, type Told } from './replacement.ts';
 import { RequestFeed } from './request-feed.ts';
+import { admits } from './restricted-ports.ts';
 import { routePortsOf } from './route-ports.ts';
 import { serveSharedApi } from './shared-api.ts';
+import { reset } from './splice.ts';
 import { NetworkTable } from './table.ts';
 import { isOpenOnIpv6, tcpPorts } from './tcp-ports.ts';
 import { TrafficCounter } from './traffic-counter.ts';
 import { UdpClients } from './udp-clients.ts';
-import { udpPorts } from './udp-ports.ts';
+import { endsOf, udpPorts } from './udp-ports.ts';
 import { warmUp } from './warm-up.ts';
 
 interface ProxyOptions {
@@ -166,14 +168,17 @@ export class Proxy implements Heir {
             this.#tcp.claim({
               ...place,
               owner: `service ${target.service}`,
-              take: (socket) => connections.take(socket, target),
+              take: (socket) =>
+                admits(table, target, socket) ? connections.take(socket, target) : reset(socket),
             }),
           ),
         udp: (place, target) =>
           this.#udp.claim({
             ...place,
             owner: `service ${target.service}`,
-            take: (datagram, client) => this.#datagrams.take(datagram, client, target),
+            take: (datagram, client) => {
+              if (admits(table, target, endsOf(client))) this.#datagrams.take(datagram, client, target);
+            },
           }),
       },
     });
@@ -464,6 +469,7 @@ export class Proxy implements Heir {
         ...this.#names.problems,
         ...this.#loopback.problems,
       ],
+      open: [...this.#tcp.exposed, ...this.#udp.exposed],
       held: [...this.#tcp.held, ...this.#udp.held].slice(0, limits.proxyProblemsMax),
     };
   }

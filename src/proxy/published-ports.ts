@@ -3,12 +3,12 @@
 //
 // P1. The ports follow the rows. A removed port accepts nothing more, and its connections stay open.
 // P2. While other machines may not connect, only loopback addresses are opened, whatever `address` a port has.
-// P3. A port that this machine keeps for an app leads only there (kept-ports.ts).
+// P3. A port that this machine keeps for an app leads only there (port-places.ts).
 
 import { isLoopback } from '../lib/address.ts';
 import { keptPortsKey, type NetworkRowOf, parseNetworkKey } from '../model/network/network-rows.ts';
+import { isKept, type KeptPort, keptPortsOn, placesOf } from '../model/network/port-places.ts';
 import { addressOfService, routedAddressOf } from '../model/network/service-address.ts';
-import { isKept, type KeptPort, keptPortsOn } from './kept-ports.ts';
 import type { Place } from './ports.ts';
 import type { NetworkTable } from './table.ts';
 
@@ -51,7 +51,7 @@ export class PublishedPorts {
   }
 
   get kept(): readonly KeptPort[] {
-    return keptPortsOn(this.#options.table, this.#nodes);
+    return keptPortsOn(this.#options.table.get('kept', 'ports'), this.#nodes);
   }
 
   /** `nodes`: those of this machine. */
@@ -103,24 +103,17 @@ export class PublishedPorts {
     else this.#claimed.delete(service);
   }
 
-  #placesOf(service: string, { name, protocol, port, publish, only }: ServicePort): Place[] {
+  #placesOf(service: string, row: ServicePort): Place[] {
+    const { protocol, port } = row;
     const { kept } = this;
     const hosts = [addressOfService(service), ...(this.#isRouted ? [routedAddressOf(service)] : [])];
     // A listener at any of these would keep the engine from the port.
     const ofEngine = kept.filter(({ target }) => target === undefined);
-    const published: readonly Pick<KeptPort, 'port' | 'address'>[] = only
-      ? [only]
-      : publish === undefined
-        ? []
-        : [{ port: publish }];
     return [
       ...hosts
         .filter((address) => !isKept(ofEngine, { protocol, port, address }))
         .map((host) => ({ host, port })),
-      ...[
-        ...published.filter((one) => !isKept(kept, { protocol, ...one })), // P3
-        ...kept.filter(({ target }) => target?.service === service && target.port === name),
-      ].flatMap((one) => this.#opened(one)),
+      ...placesOf(service, row, kept).flatMap((one) => this.#opened(one)), // P3
     ];
   }
 

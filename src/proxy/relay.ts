@@ -1,7 +1,7 @@
 // The port through which other machines' proxies reach local replicas, which may listen only on loopback.
 //
 // R1. A connection names a replica and one of its ports (preamble.ts). Only replicas of nodes that are attached here are reached, and only
-//     those that are ready, or were until they began to leave.
+//     those that are ready, or were until they began to leave, or that the rows offer unready (B7 of balancer.ts).
 // R2. In a secure cluster, only the cluster's current nodes may connect (src/platform/pki/tls-listener.ts limits the handshakes).
 // R3. Connections from a dead machine are reset, so that replicas release their locks and sessions.
 // R4. Under strict isolation, the replica of a closed service needs the cluster's key. Containers can connect to this port, and an older
@@ -87,7 +87,9 @@ export class Relay {
     try {
       const { replica: id, port, flow, isUdp, key } = await hearRelay(socket);
       const replica = this.#options.local.replica(id);
-      if (replica?.wasReady !== true) throw new Error('this replica is not ready on this machine'); // R1
+      const isOffered = this.#options.table.get('service', replica?.service ?? '')?.unready?.id === id;
+      if (replica === undefined || !(replica.wasReady || isOffered))
+        throw new Error('this replica is not ready on this machine'); // R1
       if (!this.#opens(replica.service, key))
         throw new Error('strict isolation admits only proxies with the key of this service'); // R4
       this.#watch(raw);

@@ -1,7 +1,7 @@
 // The ports that a proxy keeps for routes. It gives up one that no route needs if a service publishes it, or if a user's own proxy
 // on a shared network may want it back. It never has one that its machine keeps for an app.
 
-import { isKept, type KeptPort } from './kept-ports.ts';
+import { isKept, type KeptPort } from '../model/network/port-places.ts';
 import type { NetworkTable } from './table.ts';
 
 interface RoutePorts {

@@ -10,7 +10,7 @@ import { flowOf } from './flow.ts';
 import type { WaitingRoom } from './http/waiting-room.ts';
 import type { Target } from './published-ports.ts';
 import type { TrafficCounter } from './traffic-counter.ts';
-import type { DatagramClient } from './udp-ports.ts';
+import { type DatagramClient, endsOf } from './udp-ports.ts';
 
 interface UdpClientsOptions {
   readonly backends: Pick<Balancer, 'choose' | 'begin' | 'openDatagrams' | 'shouldLeave' | 'onSuspicion'>;
@@ -66,9 +66,11 @@ export class UdpClients {
 
   async #connect(key: string, session: Session, client: DatagramClient, target: Target): Promise<void> {
     const { backends, waiting, traffic } = this.#options;
-    const isSettled = (): boolean => session.isOver || backends.choose(target) !== undefined;
+    const flow = flowOf('opaque', target.service, endsOf(client));
+    const wanted = { ...target, isPublished: flow.origin !== 'cluster' };
+    const isSettled = (): boolean => session.isOver || backends.choose(wanted) !== undefined;
     if (!isSettled()) await waiting.until(target.service, isSettled);
-    const backend = backends.choose(target);
+    const backend = backends.choose(wanted);
     if (backend === undefined || session.isOver) return this.#end(key, session);
     waiting.found(target.service);
     const end = backends.begin(backend);
@@ -83,8 +85,6 @@ export class UdpClients {
       traffic.add(target.service, { bytesIn: 0, bytesOut: datagram.length });
       client.answer(datagram);
     };
-    const [localAddress = ''] = client.to.split(' ');
-    const flow = flowOf('opaque', target.service, { remoteAddress: client.address, localAddress });
     try {
       const datagrams = await backends.openDatagrams(backend, target.port, flow, { onDatagram, onClose });
       if (session.isOver) return datagrams.close();

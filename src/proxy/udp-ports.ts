@@ -4,6 +4,7 @@ import { createSocket, type Socket } from 'node:dgram';
 import { isIPv6 } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { wildcardOf } from '../model/network/listening-address.ts';
+import type { Ends } from '../platform/net/proxy-protocol.ts';
 import { type Opening, Ports } from './ports.ts';
 
 /** Where a datagram came from. */
@@ -15,6 +16,11 @@ export interface DatagramClient {
   /** Replies from that address. */
   answer(datagram: Buffer): void;
 }
+
+export const endsOf = ({ address, to }: DatagramClient): Ends => ({
+  remoteAddress: address,
+  localAddress: to.slice(0, to.indexOf(' ')),
+});
 
 export type TakeDatagram = (datagram: Buffer, client: DatagramClient) => void;
 export type UdpPorts = Ports<TakeDatagram, Socket>;

@@ -15,11 +15,12 @@ import { z } from 'zod';
 import { parseJson } from '../../../src/lib/json.ts';
 import type { Engine } from '../../../src/platform/engine/engine.ts';
 import { replaceFile } from '../../../src/platform/fs/durable-file.ts';
+import type { Tables } from '../../../src/platform/net/iptables.ts';
 import { readOr } from '../../../src/platform/process/proc-files.ts';
 import { bootId } from '../../runtimes/process/process-table.ts';
 import { configure } from '../tools.ts';
 import type { BridgePort, EngineRules, Loss } from './bridge-ports.ts';
-import type { Ruleset, Tables } from './ruleset.ts';
+import type { Ruleset } from './ruleset.ts';
 
 const copySchema = z.object({
   daemon: z.string(),

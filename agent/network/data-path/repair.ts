@@ -14,7 +14,10 @@ import { DockerRules } from './docker-rules.ts';
 import { PodmanRules } from './podman-rules.ts';
 import { filtersOf, readRuleset, type Ruleset } from './ruleset.ts';
 
-export type RepairHost = Pick<ModuleHost, 'runtimes' | 'names' | 'agentId' | 'directory' | 'log'>;
+export interface RepairHost extends Pick<ModuleHost, 'runtimes' | 'names' | 'agentId' | 'directory' | 'log'> {
+  /** Gets the firewall each time that it is read. */
+  readonly onRuleset: (ruleset: Ruleset) => void;
+}
 
 export interface FirewallState {
   /** Changes when the firewall may treat containers differently. */
@@ -44,6 +47,7 @@ export class FirewallRepair {
     const { engine } = runtimes.container;
     const rules: EngineRules = (await engine.isPodman()) ? this.#podman : this.#docker;
     const ruleset = await readRuleset();
+    this.#host.onRuleset(ruleset);
     const state = { filters: filtersOf(ruleset), faults: new Map<string, string>() };
     if (isDeepStrictEqual([ruleset, known], this.#intact)) return state;
     this.#intact = undefined;

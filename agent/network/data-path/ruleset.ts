@@ -1,9 +1,7 @@
 // Reads the firewall of the machine, without its counters.
 
+import { parseIptables, splitTables, type Tables } from '../../../src/platform/net/iptables.ts';
 import { outputOf } from '../tools.ts';
-
-/** The lines of each table, by its name. */
-export type Tables = Readonly<Record<string, readonly string[]>>;
 
 export interface Ruleset {
   /** As iptables-save writes them. With its legacy backend, nft does not see these. */
@@ -29,22 +27,10 @@ export async function readRuleset(): Promise<Ruleset> {
   };
 }
 
-export const parseIptables = (saved: string): Tables =>
-  splitTables(saved.replaceAll(/^(#.*|COMMIT)$| \[\d+:\d+\]$/gm, ''), /^\*(.+)/m);
-
 /** The rules that may block traffic, without most of those that an engine changes with each container. */
 export function filtersOf({ iptables, nftables }: Ruleset): string {
   const native = Object.entries(nftables).filter(([name]) => !/ (nat|raw|netavark)$/.test(name));
   return [...(iptables['filter'] ?? []), ...native.flatMap(([, lines]) => lines)]
     .filter((line) => !/NETAVARK|CNI-|docker0|orion[\da-f]{10}/.test(line))
     .join('\n');
-}
-
-const linesOf = (body = ''): readonly string[] => body.split('\n').filter((line) => line !== '');
-
-function splitTables(text: string, heading: RegExp): Tables {
-  const [, ...parts] = text.split(heading);
-  return Object.fromEntries(
-    parts.flatMap((name, at) => (at % 2 === 0 ? [[name, linesOf(parts[at + 1])]] : [])),
-  );
 }

@@ -6,7 +6,7 @@
 import { resolve } from 'node:path';
 import { fnv1a } from '../../../src/lib/fnv.ts';
 import { routedRange } from '../../../src/model/network/service-address.ts';
-import { ip, loadRules, nft } from '../tools.ts';
+import { ip, nft, replaceTable } from '../tools.ts';
 import { type Hosts, updateSharedHosts } from './hosts-file.ts';
 
 export class MachineNames {
@@ -28,7 +28,7 @@ export class MachineNames {
   /** Also restores what another program has removed. */
   async route(rules: string): Promise<void> {
     if (rules !== this.#rules || !(await succeeds(nft('list', 'chain', 'ip', this.#mark, 'guard')))) {
-      await this.#replaceTable(`table ip ${this.#mark} {${rules}}`);
+      await replaceTable(`ip ${this.#mark}`, rules);
       this.#rules = rules;
     }
     await ip('route', 'replace', ...this.#route);
@@ -45,12 +45,7 @@ export class MachineNames {
     this.#rules = undefined;
     // Neither survives a reboot.
     await succeeds(ip('route', 'delete', ...this.#route));
-    await succeeds(this.#replaceTable(''));
-  }
-
-  /** In one transaction. Declaring the table first lets its deletion succeed. */
-  #replaceTable(table: string): Promise<void> {
-    return loadRules(`table ip ${this.#mark}\ndelete table ip ${this.#mark}\n${table}\n`);
+    await succeeds(replaceTable(`ip ${this.#mark}`));
   }
 }
 

@@ -1,7 +1,8 @@
 // The nftables rules of strict isolation (src/model/network/segments.ts). They follow from the cluster's rows alone, so they are in
 // place before a bridge exists, and no address of a container appears in them.
 //
-// - Nothing is forwarded to the bridge of an app but replies, so the address of a container is of no use on another bridge.
+// - Nothing is forwarded to the bridge of an app but replies, and what orion has translated (../published/rules.ts). So the address of
+//   a container is of no use on another bridge.
 // - The address of a closed service accepts only this machine, and the bridges of the segments that share a network with it.
 // - An internal segment reaches those addresses, too, and nothing else. A link leads nowhere.
 // - No container reaches the loopback addresses, which engines open to bridges for their published ports.
@@ -15,6 +16,7 @@ import type { SegmentsRow } from '../../../src/model/network/segment-schema.ts';
 import { routedAddressOf, routedRange } from '../../../src/model/network/service-address.ts';
 import { agentLimits } from '../../limits.ts';
 import { bridgeOf, networksOf, partsOf } from '../../runtimes/containers/app-bridges.ts';
+import { isCarried } from '../published/marks.ts';
 
 interface StrictRules {
   /** The body of a table of the family `inet`. Of two such tables, the one with the lower priority records the refusals. */
@@ -77,7 +79,7 @@ set ${refusedSet} {
   size ${agentLimits.refusalsMax}; timeout ${agentLimits.refusalSeconds}s
 }
 chain refuse {
-  ip daddr ${routedRange} update @${refusedSet} { ip saddr . ip daddr }
+  ct original ip daddr ${routedRange} update @${refusedSet} { ip saddr . ct original ip daddr }
   meta l4proto tcp reject with tcp reset
   reject
 }
@@ -100,12 +102,20 @@ chain untranslated {
   type filter hook input priority ${priority + 110}
   iifname @sealed ip daddr ${routedRange} ip saddr != ${routedRange} drop
 }
+chain named {
+  ct direction reply accept
+  iifname . ct original ip daddr @allowed accept
+  ct original ip daddr @closed goto refuse
+  iifname @sealed goto refuse
+}
 chain forward {
   type filter hook forward priority ${priority}
+  ${isCarried} ct original ip daddr ${routedRange} goto named
   iifname . oifname @within accept
   iifname @sealed goto refuse
   oifname @sealed drop
   oifname != @bridges accept
   ct direction reply accept
+  ${isCarried} accept
   drop
 }`;

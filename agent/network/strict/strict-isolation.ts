@@ -14,7 +14,7 @@ import type { ModuleHost } from '../../module.ts';
 import { bridgeOf, networksOf } from '../../runtimes/containers/app-bridges.ts';
 import { findIsolationProblem } from '../isolation-support.ts';
 import type { ServiceRoutes } from '../names/service-routes.ts';
-import { loadRules, outputOf } from '../tools.ts';
+import { outputOf, replaceTable } from '../tools.ts';
 import { Updater } from '../updater.ts';
 import { HeldTable } from './held-table.ts';
 import { refusalsIn } from './refusals.ts';
@@ -132,7 +132,7 @@ export class StrictIsolation {
     const isSame = body === this.#body;
     if (!isSame || (await this.#readRefused(this.#plain)) === undefined) {
       this.#body = undefined;
-      await this.#replacePlain(`table inet ${this.#plain} {\n${body}\n}`);
+      await replaceTable(`inet ${this.#plain}`, body);
     }
     const refused =
       isSame && this.#problem === undefined ? await this.#readRefused(this.#held.name) : undefined;
@@ -149,7 +149,7 @@ export class StrictIsolation {
     this.#body = undefined;
     this.#segments = [];
     this.#host.runtimes.container.setRefusals(new Map());
-    await this.#replacePlain('');
+    await replaceTable(`inet ${this.#plain}`);
     this.#held.remove();
     this.#isInstalled = false;
   }
@@ -157,10 +157,5 @@ export class StrictIsolation {
   /** Undefined if the table is missing. */
   #readRefused(table: string): Promise<string | undefined> {
     return outputOf('nft', 'list', 'set', 'inet', table, refusedSet).catch(() => undefined);
-  }
-
-  /** In one transaction. Declaring the table first lets its deletion succeed. */
-  #replacePlain(table: string): Promise<void> {
-    return loadRules(`table inet ${this.#plain}\ndelete table inet ${this.#plain}\n${table}\n`);
   }
 }

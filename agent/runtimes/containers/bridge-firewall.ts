@@ -1,9 +1,10 @@
 // Closes the bridge of an app to other machines and other networks, with one nftables table for each bridge.
 //
 // Engines turn on IP forwarding. Podman then lets any machine of the LAN reach every port of a container, given a route to its address.
-// Docker before 28 does so for ports that are published on loopback. The proxy is not affected: its connections are not forwarded.
+// Docker before 28 does so for ports that are published on loopback. The ports that orion publishes stay open.
 
 import { messageOf } from '../../../src/lib/errors.ts';
+import { isCarried } from '../../network/published/marks.ts';
 import { loadRules } from '../../network/tools.ts';
 
 /** Idempotent. Returns a warning for the user if it fails. */
@@ -42,6 +43,7 @@ const tableOf = (bridge: string): string => `${deletionOf(bridge)}
 table inet ${bridge} {
   chain forward {
     type filter hook forward priority -1
+    ${isCarried} accept
     oifname "${bridge}" iifname != "${bridge}" ct state new drop
   }
 }`;

@@ -1,6 +1,6 @@
-// Which replicas see the source address that the proxy connects from (K1 of src/proxy/loopback.ts).
+// Which replicas see their clients, and which see the source address that the proxy connects from (K1 of src/proxy/loopback.ts).
 
-import type { Workload } from '../objects.ts';
+import type { ServiceSpec, Workload } from '../objects.ts';
 
 /** A container on a bridge sees its gateway instead, and engines forward only connections from 127.0.0.1 to it. */
 export function sharesLoopback({
@@ -13,3 +13,10 @@ export function sharesLoopback({
   if (container?.network !== undefined) return container.network === 'host';
   return app === undefined && ports.every(({ target }) => target === undefined);
 }
+
+/** Whether the kernel can carry its published ports: it has one container on a bridge, so there is nothing to balance or to wake. */
+export const hasOneContainer = (spec: ServiceSpec): boolean =>
+  spec.replicas === 1 &&
+  spec.scale === undefined &&
+  spec.container?.network === undefined &&
+  !sharesLoopback(spec);

@@ -3,13 +3,14 @@
 //
 // N1. All nodes get the same rows, so a change is serialised once. Restricted data is in secrets, sealed for each
 //     agent.
-// N2. A replica is in the rows while it is ready. It is removed before it gets its stop signal.
+// N2. A replica is in the `replicas` of its row while it is ready. It is removed before it gets its stop signal.
 
 import { z } from 'zod';
 import { limits } from '../../lib/limits.ts';
 import { keyLimitsSchema } from '../security/key-limits.ts';
 import { modelSchema } from '../services/model-schema.ts';
 import { addressSpecSchema, addressStatusSchema } from './address-schema.ts';
+import { portFactsSchema } from './port-facts-schema.ts';
 import { portSchema } from './published-port-schema.ts';
 import { routeSpecSchema } from './route-schema.ts';
 import { segmentsRowSchema } from './segment-schema.ts';
@@ -17,6 +18,18 @@ import { sharedNetworksRowSchema } from './shared-network-schema.ts';
 
 /** UDP only for ports that specify it in `publish`. */
 const protocolSchema = z.enum(['tcp', 'udp']);
+
+const replicaSchema = z.strictObject({
+  /** Name of its assignment. */
+  id: z.string(),
+  index: z.int(),
+  revision: z.int(),
+  node: z.string(),
+  /** Ports on its node, by name. They may be bound to loopback only. */
+  ports: z.record(z.string(), z.int()),
+  /** Those that expect the PROXY protocol. */
+  proxyProtocol: z.array(z.string()).optional(),
+});
 
 export const networkRowSchemas = {
   /** A service with ports, or one that another app sees on a shared network. */
@@ -31,6 +44,9 @@ export const networkRowSchemas = {
         publish: z.int().optional(),
         /** Published at one address. It replaces `publish`. */
         only: z.strictObject({ address: z.string(), port: z.int() }).optional(),
+        /** Of a published port: its number in the container, and the length of its range. */
+        target: z.int().optional(),
+        count: z.int().optional(),
         /** Its other numbers (`target` and the fixed `port`), which lead to `port` on machines that have names. */
         aliases: z.array(z.int()).optional(),
       }),
@@ -47,19 +63,15 @@ export const networkRowSchemas = {
     /** `rollout.drainSeconds`, unless it is the default. */
     drainSeconds: z.int().optional(),
     /** Those that are ready, by index. */
-    replicas: z.array(
-      z.strictObject({
-        /** Name of its assignment. */
-        id: z.string(),
-        index: z.int(),
-        revision: z.int(),
-        node: z.string(),
-        /** Ports on its node, by name. They may be bound to loopback only. */
-        ports: z.record(z.string(), z.int()),
-        /** Those that expect the PROXY protocol. */
-        proxyProtocol: z.array(z.string()).optional(),
-      }),
-    ),
+    replicas: z.array(replicaSchema),
+    /** It has one container on a bridge, so the kernel carries its published ports (agent/network/published/plan.ts). */
+    isSingle: z.literal(true).optional(),
+    /** That container, if it runs and no replica is ready. A failing check closes no published port. */
+    unready: replicaSchema.extend({ startedAt: z.string() }).optional(),
+    /** Only a ready container gets clients, because an update can be reverted until then. */
+    waitsForReady: z.literal(true).optional(),
+    /** The node on which its app was adopted (R2 of restrictions.ts). */
+    home: z.string().optional(),
   }),
   /** {@link networksKey}: the networks that apps share (shared-networks.ts). */
   networks: sharedNetworksRowSchema,
@@ -70,12 +82,15 @@ export const networkRowSchemas = {
         node: z.string(),
         protocol: protocolSchema,
         port: z.int(),
+        count: z.int().optional(),
         address: z.string().optional(),
         /** A service, and the name of its port. Absent: orion does not run the app. */
         target: z.strictObject({ service: z.string(), port: z.string() }).optional(),
       }),
     ),
   }),
+  /** {@link portsKey}: what each node has reported, also one that is down. The kernel carries ports while this row exists. */
+  ports: z.strictObject({ nodes: z.record(z.string(), portFactsSchema) }),
   /** {@link segmentsKey}: who may reach whom, while isolation is strict (segments.ts). */
   segments: segmentsRowSchema,
   /** The `model` of a service. `created` is in seconds since 1970. */
@@ -154,18 +169,6 @@ export const networkRowsSchema = z.custom<NetworkRows>(
   (value) => typeof value === 'object' && value !== null,
 );
 
-export const heldPortsSchema = z
-  .array(
-    z.strictObject({
-      port: portSchema.describe('Its number.'),
-      protocol: z.enum(['tcp', 'udp']).describe('Its protocol.'),
-      holder: z.string().max(limits.proxyProblemChars).describe('The other program.'),
-    }),
-  )
-  .max(limits.proxyProblemsMax);
-
-export type HeldPort = z.infer<typeof heldPortsSchema>[number];
-
 /** The address and problems of a node's proxy. */
 export const nodeProxySchema = z.strictObject({
   port: portSchema
@@ -188,9 +191,7 @@ export const nodeProxySchema = z.strictObject({
     .max(limits.proxyProblemsMax)
     .optional()
     .describe('What it cannot serve, and how to fix that. Absent: nothing.'),
-  held: heldPortsSchema
-    .optional()
-    .describe('The ports among these problems on which another program listens.'),
+  ...portFactsSchema.shape,
 });
 
 /** Absent fields: there is no proxy. */
@@ -205,6 +206,8 @@ export const namesKey = 'feature/names' satisfies NetworkKey;
 export const networksKey = 'networks/all' satisfies NetworkKey;
 
 export const keptPortsKey = 'kept/ports' satisfies NetworkKey;
+
+export const portsKey = 'ports/all' satisfies NetworkKey;
 
 export const segmentsKey = 'segments/all' satisfies NetworkKey;
 

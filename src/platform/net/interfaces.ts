@@ -2,8 +2,8 @@
 
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
 import { endianness, type NetworkInterfaceInfo, networkInterfaces } from 'node:os';
+import { readOr } from '../process/proc-files.ts';
 
 const suffix = ':orion';
 const labelCharsMax = 15;
@@ -29,18 +29,25 @@ export function addressOfHex(hex: string): string {
   return (endianness() === 'LE' ? bytes.toReversed() : bytes).join('.');
 }
 
-/** The preferred one first. Empty on systems other than Linux. */
-export function defaultRoutes(): readonly { readonly device: string; readonly router: string }[] {
-  try {
-    return readFileSync('/proc/net/route', 'utf8')
-      .split('\n')
-      .map((line) => line.split('\t'))
-      .filter(([, , , , , , , mask]) => mask === '00000000')
-      .map(([device = '', , router = '']) => ({ device, router: addressOfHex(router) }));
-  } catch {
-    return [];
-  }
-}
+/** The fields of each IPv4 route in the main table. Empty on systems other than Linux. */
+const routesOf = (pid: number | 'self'): readonly string[][] =>
+  readOr(`/proc/${pid}/net/route`)
+    .split('\n')
+    .slice(1, -1)
+    .map((line) => line.split('\t'));
+
+/** The preferred one first. `pid`: a process in another network namespace. */
+export const defaultRoutes = (
+  pid: number | 'self' = 'self',
+): readonly { readonly device: string; readonly router: string }[] =>
+  routesOf(pid)
+    .filter(([, , , , , , , mask]) => mask === '00000000')
+    .map(([device = '', , router = '']) => ({ device, router: addressOfHex(router) }));
+
+/** The interfaces that have a route, also while their link is down. */
+export const routedDevices = (): readonly string[] => [
+  ...new Set(routesOf('self').map(([device = '']) => device)),
+];
 
 /** The address from which this machine would reach an IPv4 address, by all its routing tables. Undefined without a route. Sends nothing. */
 export async function sourceAddressTo(address: string): Promise<string | undefined> {

@@ -17,8 +17,8 @@
 import { z } from 'zod';
 import { usageReportSchema } from '../../features/llm/schema.ts';
 import { nameSchema } from '../../model/name-schema.ts';
-import { heldPortsSchema } from '../../model/network/network-rows.ts';
 import { networkRowsSchema } from '../../model/network/network-rows.ts';
+import { heldPortsSchema } from '../../model/network/port-facts-schema.ts';
 import { deliveredSecretSchema, setVersionSchema } from './assigned-schema.ts';
 import { otelSelectionSchema, requestBatchSchema } from './otel.ts';
 import { demandSchema, trafficSchema } from './traffic.ts';
@@ -86,6 +86,12 @@ export const toProxySchema = z.discriminatedUnion('type', [
         marksOutside: z.literal(true).optional(),
         /** Of its container, for the ports that only its image exposes. */
         address: z.string().optional(),
+        /** Since when it runs. Absent: it does not. */
+        startedAt: z.string().optional(),
+        /** Where it sees a stand-in as the source (K4 of proxy/loopback.ts). Absent: nowhere. `host` is absent until it is known. */
+        direct: z
+          .strictObject({ host: z.string().optional(), ports: z.record(z.string(), z.int()) })
+          .optional(),
       }),
     ),
   }),
@@ -110,6 +116,8 @@ export const fromProxySchema = z.discriminatedUnion('type', [
     /** What it cannot serve, and why: one sentence for each. */
     problems: z.array(z.string()),
     held: heldPortsSchema.optional(),
+    /** Its sockets for other machines, such as `tcp any 80` or `udp 192.168.1.5 53`. The kernel carries only these ports. */
+    open: z.array(z.string()).optional(),
     /** The ids of replicas that are not ready, but have open requests. */
     busy: z.array(z.string()).optional(),
     /** Proxies of release 0.2.0 send neither. */

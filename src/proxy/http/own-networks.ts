@@ -26,13 +26,13 @@ export function ownRangesOf(interfaces: Interfaces, nodeAddresses: readonly stri
   return [...nodeAddresses, ...ofInterfaces];
 }
 
-/** It reads the interfaces only when it is asked. */
-export function ownNetworksMatcher(table: NetworkTable): (address: string) => boolean {
+/** It reads the interfaces only when it is asked. Without `table`, other nodes do not count. */
+export function ownNetworksMatcher(table?: NetworkTable): (address: string) => boolean {
   let isOwn = addressMatcher([]);
   let staleAtMs = -Infinity;
   return (address) => {
     if (performance.now() >= staleAtMs) {
-      const nodes = table.entries('node').map(([, node]) => node.address);
+      const nodes = table?.entries('node').map(([, node]) => node.address) ?? [];
       isOwn = addressMatcher(ownRangesOf(networkInterfaces(), nodes));
       staleAtMs = performance.now() + freshMs;
     }

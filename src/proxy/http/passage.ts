@@ -63,6 +63,7 @@ export abstract class Passage<Connection> {
       service,
       port: route.port,
       preferred,
+      isPublished: this.exchange.client.published !== undefined && !this.exchange.client.isHop,
       except: this.#except,
     });
     if (backend === undefined) return false;

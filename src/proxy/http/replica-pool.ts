@@ -85,5 +85,5 @@ export class ReplicaPool {
 }
 
 /** Requests with the same key may share a connection. */
-export const keyOf = ({ id }: Backend, port: string | undefined, { kind, origin }: Flow): string =>
-  `${id}/${port ?? ''}/${kind}/${origin}`;
+export const keyOf = ({ id }: Backend, port: string | undefined, { kind, origin, standIn }: Flow): string =>
+  `${id}/${port ?? ''}/${kind}/${standIn ?? origin}`;

@@ -10,7 +10,7 @@
 import type { Clock } from '../../lib/clock.ts';
 import { limits } from '../../lib/limits.ts';
 import type { Pacer } from '../../lib/pacer.ts';
-import { type NetworkKey, networksKey, segmentsKey } from '../../model/network/network-rows.ts';
+import { type NetworkKey, networksKey, portsKey, segmentsKey } from '../../model/network/network-rows.ts';
 import { proxySetting } from '../../model/network/setting-names.ts';
 import type { AgentDown, SetVersion } from '../../protocol/agent/agent.ts';
 import { digestOfRows } from '../../protocol/agent/network-digest.ts';
@@ -81,12 +81,13 @@ export class NetworkFeed {
   /** Checks the rows that depend on the members or the cluster's keys, which change without an object. */
   poll(): void {
     if (this.#rows === undefined) return;
-    const { settings } = this.#options.controlPlane.view;
+    const { settings, level } = this.#options.controlPlane.view;
     // An app also stops being privileged when the last replica of such a revision ends.
     for (const key of ['api/peers', 'keys/all', networksKey] as const)
       if (this.#rows.has(key)) this.#touched.add(key);
     if (!this.#rows.has('trust/proxies') && settings.get(proxySetting) !== undefined)
       this.#touched.add('trust/proxies');
+    if (!this.#rows.has(portsKey) && level >= 6) this.#touched.add(portsKey);
     this.#touchMembers();
     if (this.#touched.size > 0) this.#pumpLater();
   }

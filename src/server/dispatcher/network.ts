@@ -4,6 +4,7 @@ import { groupBy } from '../../lib/group-by.ts';
 import { appNameOf } from '../../model/apps.ts';
 import { validOrUndefined } from '../../model/documents/yaml-setting.ts';
 import { jobNameOf } from '../../model/jobs/jobs.ts';
+import { hasOneContainer } from '../../model/network/client-source.ts';
 import { dnsSetting, localZones } from '../../model/network/dns-zones.ts';
 import { hostsIn, keptPortsOf } from '../../model/network/hosts.ts';
 import type { NetworkKey, NetworkKind, NetworkRowOf } from '../../model/network/network-rows.ts';
@@ -13,6 +14,7 @@ import {
   namesKey,
   networksKey,
   parseNetworkKey,
+  portsKey,
   segmentsKey,
 } from '../../model/network/network-rows.ts';
 import { isPrivateRoute, privateClients } from '../../model/network/private-hosts.ts';
@@ -30,9 +32,10 @@ import { mountsSetting } from '../../model/security/privileges.ts';
 import { isReserving } from '../../model/security/secret-uses.ts';
 import { wakeSecondsOf } from '../../model/services/models.ts';
 import { resultOf } from '../../model/services/progress.ts';
-import { isReady } from '../../model/services/replica.ts';
+import { isLive, isReady } from '../../model/services/replica.ts';
 import { isAsleep, isOnDemand } from '../../model/services/sleep.ts';
-import { mayComeFrom } from '../../model/volumes/conversion.ts';
+import { activeUpdate, isHeldByUpdate } from '../../model/services/updates.ts';
+import { adoptedLabel, mayComeFrom } from '../../model/volumes/conversion.ts';
 import type { Assigned } from '../../protocol/agent/agent.ts';
 import { same } from '../state/same.ts';
 import { secretUsesOf } from '../state/secret-users.ts';
@@ -60,6 +63,7 @@ export function networkKeys(view: View): readonly NetworkKey[] {
     namesKey,
     networksKey,
     keptPortsKey,
+    portsKey,
     segmentsKey,
     'trust/proxies',
     'api/peers',
@@ -135,7 +139,7 @@ function ownKeysOf({ before, after }: RowChange): readonly NetworkKey[] {
     case 'Job':
       return namesKeys({ before, after });
     case 'Assignment':
-      return [before, after].some((one) => isLost(one) || isOffered(one))
+      return [before, after].some((one) => isLost(one) || isRunning(one))
         ? [`service/${object.spec.service}`]
         : [];
     case 'Route':
@@ -149,7 +153,7 @@ function ownKeysOf({ before, after }: RowChange): readonly NetworkKey[] {
     case 'Address':
       return [`address/${object.metadata.name}`, 'api/peers'];
     case 'Node':
-      return [`node/${object.metadata.name}`];
+      return [`node/${object.metadata.name}`, portsKey];
     case 'Setting':
       if (object.metadata.name === proxySetting) return ['trust/proxies'];
       if (object.metadata.name === hostsSetting) return [keptPortsKey];
@@ -176,6 +180,8 @@ export function networkRow(
       return sharingIn(view)?.row;
     case 'kept':
       return keptRow(view);
+    case 'ports':
+      return portsRow(view);
     case 'segments':
       return segmentsRowOf(view);
     case 'model':
@@ -246,10 +252,10 @@ const released = ({ name, protocol }: PortRow, position: number): PortRow => ({
 /** Compose publishes no port of a container whose networks are all internal. */
 const isSealed = ({ spec }: Service, view: View): boolean => isStrict(view) && isOnlyInternal(spec);
 
-const unpublished = ({ publish: _publish, only: _only, ...port }: PortRow): PortRow => port;
+const unpublished = ({ publish: _publish, only: _only, count: _count, ...port }: PortRow): PortRow => port;
 
 function portRow(
-  { name, protocol, target, port: fixed, publish, address }: ServicePort,
+  { name, protocol, target, port: fixed, publish, address, count }: ServicePort,
   port: number,
 ): PortRow {
   const aliases = [...new Set([target, fixed])]
@@ -261,6 +267,8 @@ function portRow(
     port,
     ...(publish !== undefined &&
       (address === undefined ? { publish } : { only: { address, port: publish } })),
+    ...(publish !== undefined && target !== undefined && { target }),
+    ...(count !== undefined && { count }),
     ...(aliases.length > 0 && { aliases }),
   };
 }
@@ -295,6 +303,7 @@ function serviceRow(name: string, view: View): NetworkRowOf['service'] | undefin
   const isRecovering =
     !replicas.some(isOffered) &&
     replicas.some((one) => isLost(one) && one.spec.revision === service.status.revision);
+  const home = service.metadata.labels[adoptedLabel];
   const ports = isSealed(service, view) ? portsOf(service).map(unpublished) : portsOf(service);
   return {
     ports: withExposed(isReleased ? ports.map(released) : ports, isSeen ? replicas : []),
@@ -306,7 +315,17 @@ function serviceRow(name: string, view: View): NetworkRowOf['service'] | undefin
       .filter(isOffered)
       .toSorted((a, b) => a.spec.index - b.spec.index)
       .map(replicaRow),
+    ...(hasOneContainer(service.spec) && singleFields(service, replicas)),
+    ...(home !== undefined && { home }),
   };
+}
+
+function singleFields(service: Service, replicas: readonly Assignment[]): Partial<NetworkRowOf['service']> {
+  if (isHeldByUpdate(service) && activeUpdate(service)?.noReturn === undefined)
+    return { isSingle: true, waitsForReady: true };
+  const [newest] = replicas.filter(isRunning).toSorted((a, b) => b.spec.revision - a.spec.revision);
+  if (newest === undefined || replicas.some(isOffered)) return { isSingle: true };
+  return { isSingle: true, unready: { ...replicaRow(newest), startedAt: newest.status.startedAt ?? '' } };
 }
 
 function modelRow(service: Service | undefined): NetworkRowOf['model'] | undefined {
@@ -340,6 +359,12 @@ export function isAwaited({ before, after }: RowChange): boolean {
 const isOffered = (object: RowChange['after']): object is Assignment =>
   object?.kind === 'Assignment' && isReady(object) && object.spec.evicted !== true;
 
+const isRunning = (object: RowChange['after']): boolean =>
+  object?.kind === 'Assignment' &&
+  isLive(object) &&
+  object.status.state === 'running' &&
+  object.spec.evicted !== true;
+
 const isLost = (object: RowChange['after']): boolean =>
   object?.kind === 'Assignment' && object.status.state === 'lost';
 
@@ -367,6 +392,16 @@ function nodeRow(name: string, view: View): NetworkRowOf['node'] | undefined {
   return { address, port: proxy.port };
 }
 
+function portsRow(view: View): NetworkRowOf['ports'] | undefined {
+  if (view.level < 6) return undefined;
+  const nodes = [...view.nodes.values()].flatMap(({ metadata, status }) => {
+    const { held, firewall, guarded, listening } = status.proxy ?? {};
+    const facts = { held, firewall, guarded, listening: status.state === 'down' ? undefined : listening };
+    return Object.values(facts).some(Boolean) ? [[metadata.name, facts] as const] : [];
+  });
+  return { nodes: Object.fromEntries(nodes.toSorted(([a], [b]) => (a < b ? -1 : 1))) };
+}
+
 function zoneRow(name: string, view: View): NetworkRowOf['zone'] | undefined {
   const text = view.settings.get(dnsSetting)?.spec.data ?? '';
   const found = localZones(text).find(({ zone }) => zone === name);
@@ -391,7 +426,8 @@ function keptRow(view: View): NetworkRowOf['kept'] | undefined {
   const kept = keptPortsOf(hostsIn(view.settings.get(hostsSetting)?.spec.data));
   if (kept.length === 0) return undefined;
   const apps = groupBy([...view.services.values()], appNameOf);
-  const ports = kept.flatMap(({ node, app, port, protocol = 'tcp' as const, address, publish = port }) => {
+  const ports = kept.flatMap((entry) => {
+    const { node, app, port, count, protocol = 'tcp' as const, address, publish = port } = entry;
     const served = (apps.get(app) ?? [])
       .filter(
         (one) => one.spec.stopped !== true && !isSealed(one, view) && mayComeFrom(node, one.metadata.labels),
@@ -402,7 +438,7 @@ function keptRow(view: View): NetworkRowOf['kept'] | undefined {
           .map((one) => ({ address: one.address, target: { service: metadata.name, port: one.name } })),
       );
     return (served.length > 0 ? served : [{ address }]).map((one) =>
-      Object.assign({ node, protocol, port }, one),
+      Object.assign({ node, protocol, port, count }, one),
     );
   });
   return { ports };

@@ -8,8 +8,8 @@ import {
   rulesOfDocker,
 } from '../../../agent/network/data-path/docker-rules.ts';
 import { PodmanRules, withoutRules } from '../../../agent/network/data-path/podman-rules.ts';
-import { parseIptables, type Tables } from '../../../agent/network/data-path/ruleset.ts';
 import { type Engine, EngineError } from '../../../src/platform/engine/engine.ts';
+import { parseIptables, type Tables } from '../../../src/platform/net/iptables.ts';
 
 const saved = `# A comment
 *filter

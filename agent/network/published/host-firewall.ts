@@ -1,0 +1,66 @@
+// Fits the ports that the kernel carries into the firewall of the machine, as Docker fits its own.
+//
+// H1. One rule of iptables accepts what orion has translated. With Docker, it is the first after DOCKER-USER. Otherwise it is the last
+//     of FORWARD, so it overrides only the policy. firewalld accepts translated connections by itself.
+// H2. A Docker with `"iptables": false` serves its ports by a program, behind the chain INPUT. So orion leaves them to its proxy.
+
+import type { Tables } from '../../../src/platform/net/iptables.ts';
+import type { Ruleset } from '../data-path/ruleset.ts';
+import { configure } from '../tools.ts';
+import { carriedMark } from './marks.ts';
+
+const acceptance = `-m connmark --mark ${carriedMark}/${carriedMark} -m comment --comment orion -j ACCEPT`;
+
+/** The chain after DOCKER-USER, from Docker 28 on and before. */
+const dockerChains = ['DOCKER-FORWARD', 'DOCKER-ISOLATION-STAGE-1'];
+
+const hasChain = ({ filter = [] }: Tables, chain: string): boolean =>
+  filter.some((line) => line.startsWith(`:${chain} `));
+
+/** H2: false for such a Docker, and after a flush. */
+export const hasDockerRules = ({ iptables, nftables }: Ruleset): boolean =>
+  hasChain(iptables, 'DOCKER') || 'ip docker-bridges' in nftables;
+
+/** H1: the lines for iptables-restore that put the rule in its place, or remove it. Empty if nothing is to do. */
+export function acceptanceChanges(iptables: Tables, isWanted: boolean): readonly string[] {
+  const { filter = [] } = iptables;
+  const present = filter.filter((line) => line.endsWith(acceptance));
+  const removals = present.map((line) => line.replace(/^-A/, '-D'));
+  if (!isWanted || filter.length === 0) return removals;
+  const docker = dockerChains.find((chain) => filter.includes(`-A FORWARD -j ${chain}`));
+  const rules = filter.filter((line) => line.startsWith(`-A ${docker ?? 'FORWARD'} `));
+  if (present.length === 1 && rules.at(docker === undefined ? -1 : 0) === present[0]) return [];
+  return [...removals, docker === undefined ? `-A FORWARD ${acceptance}` : `-I ${docker} 1 ${acceptance}`];
+}
+
+export async function placeAcceptance(iptables: Tables, isWanted: boolean): Promise<void> {
+  const changes = acceptanceChanges(iptables, isWanted);
+  if (changes.length === 0) return;
+  const input = `*filter\n${changes.join('\n')}\nCOMMIT\n`;
+  await configure('iptables-restore', ['--noflush', '--wait'], { input });
+}
+
+/** The tables that iptables does not show. */
+const nativeTables = ({ nftables }: Ruleset): readonly (readonly [name: string, text: string])[] =>
+  Object.entries(nftables)
+    .filter(
+      ([name]) =>
+        !/^ip6? (filter|nat|raw|mangle)$/.test(name) || !/chain [A-Z]+ /.test(String(nftables[name])),
+    )
+    .map(([name, lines]) => [name, lines.join('\n')]);
+
+/** Whether packets from one bridge of containers to another may be dropped despite H1, as Podman does from version 4.6 on. */
+export const separatesBridges = (ruleset: Ruleset): boolean =>
+  (ruleset.iptables['filter'] ?? []).some((line) => /^-A NETAVARK_ISOLATION_1 -i /.test(line)) ||
+  nativeTables(ruleset).some(
+    ([name, text]) =>
+      name === 'ip docker-bridges' ||
+      /hook forward .*policy drop|iifname .* jump NETAVARK-ISOLATION/.test(text),
+  );
+
+/** Whether a firewall that iptables does not show, such as firewalld, may refuse connections to the machine. */
+export const filtersInputNatively = (ruleset: Ruleset): boolean =>
+  nativeTables(ruleset).some(
+    ([name, text]) =>
+      !name.endsWith(' netavark') && /hook input /.test(text) && /\b(drop|reject)\b/.test(text),
+  );

@@ -1,0 +1,13 @@
+// How the rules of published ports (rules.ts) label their traffic, for the other rules of the machine.
+
+/** A bit of the mark of a connection that they have translated. Tailscale, netavark and Kubernetes use lower ones. */
+export const carriedMark = '0x2000000';
+
+/** Its client is on this machine, or in one of its containers. */
+export const localMark = '0x4000000';
+
+/** A match of nftables. */
+export const isCarried = `ct mark & ${carriedMark} != 0`;
+
+/** The TTL of a packet that another node has passed on. */
+export const passedTtl = 8;

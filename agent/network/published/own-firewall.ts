@@ -1,0 +1,47 @@
+// Follows what the firewall of this machine does to the ports of containers, for its own rules and for the other nodes.
+//
+// O1. The last rules still count until the engine has its chains: after a boot, the other nodes must not open a port meanwhile.
+// O2. Rules that a flush has removed count until the chain has rules again, or the agent restarts. Docker's own ports stay closed then,
+//     too (D4 of ../data-path/docker-rules.ts).
+
+import type { Firewall } from '../../../src/model/network/port-facts-schema.ts';
+import { firewallOf, forwardChainOf } from '../../../src/platform/net/iptables.ts';
+import type { Ruleset } from '../data-path/ruleset.ts';
+import { hasDockerRules } from './host-firewall.ts';
+
+interface Sight {
+  readonly ruleset: Ruleset;
+  /** Undefined while no engine responds. */
+  readonly engine: 'docker' | 'podman' | 'rootless' | undefined;
+  readonly lan: Pick<Firewall, 'device' | 'address'>;
+  readonly wasFlushed: boolean;
+}
+
+export class OwnFirewall {
+  /** The rules that the kernel has. */
+  live: Firewall | undefined;
+  /** Those that count. */
+  reported: Firewall | undefined;
+  /** The engine serves its ports by a program, so orion leaves them to its proxy (H2 of host-firewall.ts). */
+  isProxied = false;
+  #hadDockerRules = false;
+  #keepsFormer = false;
+
+  constructor(saved: Firewall | undefined) {
+    this.reported = saved;
+  }
+
+  see({ ruleset, engine, lan, wasFlushed }: Sight): void {
+    const isIntact = hasDockerRules(ruleset);
+    this.#hadDockerRules ||= isIntact;
+    this.#keepsFormer ||= wasFlushed;
+    if (engine === undefined) return; // O1
+    this.isProxied = engine === 'rootless' || (engine === 'docker' && !this.#hadDockerRules);
+    const chain = this.isProxied ? 'INPUT' : forwardChainOf(ruleset.iptables);
+    const isLost = engine === 'docker' && !this.isProxied && !isIntact;
+    this.live = isLost ? undefined : firewallOf(ruleset.iptables, chain, lan);
+    this.#keepsFormer =
+      (this.#keepsFormer || isLost) && this.live === undefined && this.reported !== undefined; // O2
+    if (!this.#keepsFormer) this.reported = this.live;
+  }
+}

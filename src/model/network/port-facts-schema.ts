@@ -1,0 +1,61 @@
+// What a node reports about its ports, so that the other nodes can serve them as it does (agent/network/published/).
+
+import { z } from 'zod';
+import { limits } from '../../lib/limits.ts';
+import { nameSchema } from '../name-schema.ts';
+import { portSchema } from './published-port-schema.ts';
+
+export const portFactLimits = {
+  rulesMax: 512,
+  ruleChars: 300,
+  listeningMax: 256,
+  guardedMax: 1_024,
+} as const;
+
+const protocolSchema = z.enum(['tcp', 'udp']).describe('Its protocol.');
+
+export const heldPortsSchema = z
+  .array(
+    z.strictObject({
+      port: portSchema.describe('Its number.'),
+      protocol: protocolSchema,
+      holder: z.string().max(limits.proxyProblemChars).describe('The other program.'),
+    }),
+  )
+  .max(limits.proxyProblemsMax);
+
+const firewallSchema = z.strictObject({
+  chain: z.enum(['DOCKER-USER', 'FORWARD', 'INPUT']).describe("The chain that filters its engine's ports."),
+  rules: z
+    .array(z.string().max(portFactLimits.ruleChars))
+    .max(portFactLimits.rulesMax)
+    .describe('That chain, and those to which it leads, as iptables-save writes them.'),
+  dropsOthers: z.literal(true).optional().describe('The policy of the chain is DROP.'),
+  device: z.string().max(64).describe('The interface on which its clients arrive.'),
+  address: z.string().max(64).describe('Its address there.'),
+});
+
+export const portFactsSchema = z.strictObject({
+  held: heldPortsSchema.optional().describe('The ports among the problems on which another program listens.'),
+  firewall: firewallSchema.optional().describe('Its own rules for the ports of containers. Absent: none.'),
+  guarded: z
+    .array(nameSchema)
+    .max(portFactLimits.guardedMax)
+    .optional()
+    .describe('Services from before release 0.6.0 whose ports stay with its proxy, behind its firewall.'),
+  listening: z
+    .array(
+      z.strictObject({
+        service: nameSchema.describe('Its service.'),
+        protocol: protocolSchema,
+        port: portSchema.describe('Its number.'),
+      }),
+    )
+    .max(portFactLimits.listeningMax)
+    .optional()
+    .describe("The ports of its containers on the node's network, to which the shared address leads."),
+});
+
+export type HeldPort = z.infer<typeof heldPortsSchema>[number];
+export type Firewall = z.infer<typeof firewallSchema>;
+export type PortFacts = z.infer<typeof portFactsSchema>;
