@@ -62,7 +62,7 @@ export const clusterFactsSchema = z.object({
   volumes: z.array(z.string()),
   /** The directories of nodes that the app mounts. */
   mountSources: z.array(z.string()),
-  /** The published and fixed ports of all services. */
+  /** The published and fixed ports of all services. `stacks` has the whole of a range. */
   takenPorts: z.array(z.int()).optional(),
   stacks: stackFactsSchema.optional(),
   data: dataFactsSchema.optional(),

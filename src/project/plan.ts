@@ -209,14 +209,10 @@ async function started(program: Program, { app, cluster, publish }: PlanRequest)
 }
 
 /** Unlike a process, a container is reachable from other machines only at a published port. So a web server gets one. */
-function defaultPort(
-  program: Program,
-  app: string,
-  { takenPorts = [] }: ClusterFacts,
-): PublishedPort | undefined {
+function defaultPort(program: Program, app: string, cluster: ClusterFacts): PublishedPort | undefined {
   const { port } = program;
   if (!isContainer(program) || port === undefined || (port !== 'PORT' && !isHttpPort(port))) return undefined;
-  return { outer: defaultPortOf(app, takenPorts), inner: undefined };
+  return { outer: defaultPortOf(app, cluster), inner: undefined };
 }
 
 /** An empty manifest would prune the app (D3). */

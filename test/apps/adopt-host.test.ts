@@ -85,6 +85,20 @@ describe.skipIf(!canRunApps)('the projects of an engine', () => {
     },
   );
 
+  test('a long range is one item of a written file', async () => {
+    run('turn', '-p30000-30019:10000-10019/udp', '-p30100-30101:80-81', '--expose=7000-7099', image);
+    const { services } = parse((await projectOf('turn')).text ?? '') as {
+      services: { turn: { ports: string[]; expose: string[] } };
+    };
+    // Podman names the address of all interfaces.
+    expect(services.turn.ports.map((one) => one.replace('0.0.0.0:', '')).toSorted()).toEqual([
+      '30000-30019:10000-10019/udp',
+      '30100:80',
+      '30101:81',
+    ]);
+    expect(services.turn.expose).toEqual(isDocker ? ['7000-7099/tcp'] : expect.anything());
+  });
+
   test('a written file has no defaults of the image or the engine, and only its owner reads it', async () => {
     run('Plain', '-eTHEME=dark', '-vplain-data:/state', image);
     const project = await projectOf('plain');

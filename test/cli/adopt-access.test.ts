@@ -11,6 +11,7 @@ import { planAdoption } from '../../src/cli/commands/adopt/plan.ts';
 import { assumedCluster } from '../../src/cli/commands/adopt/subjects.ts';
 import { assumedSite, type Site } from '../../src/cli/commands/adopt/survival.ts';
 import { present } from '../../src/lib/assert.ts';
+import { limits } from '../../src/lib/limits.ts';
 import { type Host, parseHosts } from '../../src/model/network/hosts.ts';
 import type { StackFacts } from '../../src/model/network/stack-facts.ts';
 import { checkSetting } from '../../src/model/reserved-settings.ts';
@@ -437,6 +438,52 @@ describe('the setting orion-middlewares', () => {
   ])('refuses %s, and defines nothing if an earlier release has stored that', (text) => {
     expect(() => checkSetting('orion-middlewares', text)).toThrow('is not valid');
     expect(planOf([site('wiki', 'a@file')], { middlewares: text }).routesOf('wiki')).toEqual([]);
+  });
+});
+
+describe('a range of ports', () => {
+  const bound = (length: number, address = '', step = 1): Container['ports'] =>
+    Array.from({ length }, (_, at) => {
+      const port = 10_000 + at * step;
+      return { address, published: port, target: port, protocol: 'udp' };
+    });
+  const turn = (ports: Container['ports'] = bound(10_001)): HostProject =>
+    running(project('turn', { ports: ['10000-20000:10000-20000/udp'] }), { ports });
+  const staying = (found: HostProject): HostProject => ({ ...found, obstacles: ['it has --rm'] });
+  const range = { port: 10_000, count: 10_001, protocol: 'udp' } as const;
+
+  test('is adopted as one port', () => {
+    const { rows, host, fieldOf } = planOf([turn()]);
+    expect([rows['turn'], host.ports]).toEqual([expect.stringMatching(/^adopt \| yes/), []]);
+    expect(fieldOf('turn', 'ports')).toMatchObject([{ publish: 10_000, count: 10_001 }]);
+  });
+
+  test.for([undefined, '127.0.0.1'])('at %s is kept as one entry for a project that stays', (address) => {
+    const { host } = planOf([staying(turn(bound(10_001, address)))]);
+    expect(host.ports).toEqual([{ app: 'turn', ...range, address }]);
+    const later = planOf([project('dns', { ports: ['15000:53/udp'] })], {
+      hosts: textWith({}, 'other', host),
+    });
+    expect(later.rows['dns']).toMatch(/^adopt .*belongs to turn, so it gets 8000/);
+  });
+
+  test.for([
+    ['scattered ports', bound(20_000, '', 2), 6],
+    ['a range during an upgrade', bound(10_001), 5],
+  ] as const)('a project that stays with %s leaves the setting usable', ([, ports, level]) => {
+    const wiki = running(project('wiki', {}), {
+      ports: [{ address: '', published: 81, target: 80, protocol: 'tcp' }],
+    });
+    const { host } = planOf([staying(turn(ports)), staying(wiki)], { level });
+    expect(host.ports[0]).toEqual({ app: 'wiki', port: 81 });
+    expect(textWith({}, 'pi-1', host)?.length).toBeLessThan(limits.settingBytesMax / 3);
+    expect(host.ports.some(({ count }) => count !== undefined)).toBe(false);
+  });
+
+  test('that is taken gets no other numbers, so its project stays', () => {
+    const { rows, host } = planOf([turn()], { ports: [{ ...range, service: 'old', app: 'old' }] });
+    expect(rows['turn']).toMatch(/^leave .*old has ports in 10000-20000\/udp/);
+    expect(host.ports).toEqual([{ app: 'turn', ...range }]);
   });
 });
 

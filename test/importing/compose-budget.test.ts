@@ -55,7 +55,7 @@ test.each<[string, object, Record<string, string>?]>([
   ],
   ['comments', { ...servicesOf(50, (at) => ({ volumes: [`n0:/${at}`] })), volumes: { n0: { name: long } } }],
   ['exposed ports', servicesOf(4, () => ({ expose: ['1-512'] }))],
-  ['published ports', servicesOf(20, (at) => ({ ports: [`${at + 1}00-${at + 1}99:100-199`] }))],
+  ['published ports', servicesOf(20, (at) => ({ ports: [`127.0.0.1:${at + 1}00-${at + 1}99:100-199`] }))],
   [
     'shared networks',
     {
@@ -74,7 +74,6 @@ test.each<[string, object, Record<string, string>?]>([
       ...times<Label>(200, (at) => [`middlewares.m${at}.chain.middlewares`, `m${at + 1}`]),
     ]),
   ],
-  ['ranges of ports', servicesOf(1, () => ({ expose: ['1-60000'] }))],
   [
     'routes',
     servicesOf(1, () => ({

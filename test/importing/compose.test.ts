@@ -119,10 +119,10 @@ test('a container is left out with the one whose network it joins', () => {
   expect([app.names, app.edits.length, app.service('web').dependsOn]).toEqual([['app-web'], 4, undefined]);
 });
 
-test('a port that two services publish, and a very large range, need an edit', () => {
+test('a port that two services publish, and a very large range on loopback, need an edit', () => {
   const app = appOf({
     a: { ports: ['80:80', '80:80', '80:80/udp'] },
-    b: { ports: ['80:81', '10000-20000:10000-20000'] },
+    b: { ports: ['80:81', '127.0.0.1:10000-20000:10000-20000'] },
   });
   expect(app.service('a').ports.map(({ name }) => name)).toEqual(['tcp-80', 'udp-80']);
   expect([app.service('b').ports, app.edits.length]).toEqual([[], 2]);

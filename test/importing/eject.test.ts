@@ -109,6 +109,13 @@ test.for([
   expect(override).toMatch(new RegExp(`ports: !override\\s+- "?${port}`));
 });
 
+test('a range is written as one', () => {
+  const { override } = eject(web('ports: ["30000-40000:10000-20000/udp"]'), {
+    movedPorts: [{ app: 'shop', port: 10_000, count: 10_001, protocol: 'udp', publish: 30_000 }],
+  });
+  expect(override).toMatch(/ports: !override\s+- "?10000-20000:10000-20000\/udp"?\n/);
+});
+
 test('several replicas with a published port become one', () => {
   expect(eject(web('scale: 2\n    ports: ["8080:80"]')).whyWritten).toContain('only one container');
 });

@@ -62,6 +62,13 @@ test.each<[string, string, Partial<StackFacts>, string]>([
   ],
   ['a range', '127.0.0.1:7000-7001:70-71', { ports: [rival(7_001)] }, '"127.0.0.1:7002-7003:70-71"'],
   [
+    'the range of another app',
+    '8080:80',
+    { ports: [{ ...rival(8_000), count: 100 }] },
+    'blog-web … "8100:80"',
+  ],
+  ['a long range', '7000-7099:7000-7099', { ports: [rival(7_050)] }, '7000-7099 … "7100-7199:7000-7099"'],
+  [
     'routes',
     '80:80',
     { routes: [{ name: 'blog-test', app: 'blog', hasTls: false }] },
@@ -74,6 +81,52 @@ test.each<[string, string, Partial<StackFacts>, string]>([
   expect(() => new ComposeApp(directory, {}, clusterWith(facts))).toThrow(
     expect.objectContaining({ message: like(`${directory}/compose.yaml:5 … ${words} …`) }),
   );
+});
+
+const rangeOf = (service: object, facts: Partial<StackFacts> = {}): ComposeApp =>
+  appOf({ turn: service }, {}, clusterWith(facts));
+
+test('a long range is one port, and nothing else of its project is in it', () => {
+  const range = '30000-40000:10000-20000/udp';
+  const app = appOf({
+    turn: { ports: [range, '30005:10005/udp', '30005:80'] },
+    other: { ports: ['40000:53/udp'] },
+  });
+  expect(app.service('turn').publish).toEqual({
+    'udp-30000': { port: 30_000, count: 10_001, protocol: 'udp' },
+    'tcp-30005': { port: 30_005 },
+  });
+  expect(app.service('turn').ports[0]).toEqual({ name: 'udp-30000', target: 10_000 });
+  expect(app.edits).toEqual([like('… 40000/udp, which turn already publishes.')]);
+});
+
+const listed = Array.from({ length: 17 }, (_, at) => ({
+  ...rival(7_000 + at),
+  app: 'app',
+  service: 'app-turn',
+}));
+const moved = 'pi-1: { ports: [{ app: app, port: 7003, publish: 9000 }] }';
+
+test.each<[string, object, Partial<StackFacts>, number]>([
+  ['of 17 ports', {}, {}, 1],
+  ['of 16 ports', { ports: ['7000-7015:7000-7015'] }, {}, 16],
+  ['on an address of the LAN', { ports: ['192.0.2.1:7000-7016:7000-7016'] }, {}, 1],
+  ['on loopback', { ports: ['127.0.0.1:7000-7016:7000-7016'] }, {}, 17],
+  ['on IPv6', { ports: ['[::]:7000-7016:7000-7016'] }, {}, 17],
+  ['of two replicas', { scale: 2 }, {}, 17],
+  ['on every node', { 'x-orion': { everyNode: true } }, {}, 17],
+  ['during an upgrade', {}, { level: 5 }, 17],
+  ['that an earlier release has listed', {}, { ports: listed }, 17],
+  ['of which an adoption has moved a port', {}, { hosts: moved }, 17],
+])('a range %s', (_, service, facts, entries) => {
+  const app = rangeOf({ ports: ['7000-7016:7000-7016'], ...service }, facts);
+  expect([app.service('turn').ports.length, app.edits]).toEqual([entries, []]);
+});
+
+test('a range that can be neither one port nor single ones says why', () => {
+  expect(rangeOf({ ports: ['10000-20000:10000-20000/udp'] }, { level: 5 }).edits).toEqual([
+    like('… at most 512 single ports, and a range needs feature level 6 …'),
+  ]);
 });
 
 test('a port of the peers or of another program needs an edit, unless the app has it already', () => {

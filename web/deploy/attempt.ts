@@ -143,6 +143,7 @@ async function propose(form: AppForm, isSecure: boolean): Promise<Proposal> {
           isAdmin: may('admin'),
           routes: [...objects.Route.values()],
           peers: cluster.peers,
+          level: cluster.level?.active,
         },
       }),
   });

@@ -5,10 +5,10 @@ import type { StackSource } from '../../model/network/stack-facts.ts';
 import { listItems } from './endpoints.ts';
 
 export async function readStackSource(client: OrionClient, isSecure: boolean): Promise<StackSource> {
-  const [{ peers }, routes, caller] = await Promise.all([
+  const [{ peers, level }, routes, caller] = await Promise.all([
     client.cluster(),
     listItems(client, 'routes'),
     isSecure ? client.whoami() : { role: 'admin' },
   ]);
-  return { isAdmin: caller.role === 'admin', routes, peers };
+  return { isAdmin: caller.role === 'admin', routes, peers, level: level?.active };
 }

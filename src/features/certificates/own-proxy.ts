@@ -2,6 +2,7 @@
 
 import { acmeSetting, parseAcmeOptions } from '../../model/network/acme-options.ts';
 import { hostsIn } from '../../model/network/hosts.ts';
+import { includesPort, type Span } from '../../model/network/port-ranges.ts';
 import { hostsSetting } from '../../model/network/setting-names.ts';
 import type { Certificate, Node } from '../../model/objects.ts';
 import type { View } from '../../server/state/view.ts';
@@ -26,12 +27,12 @@ export function isBehindOwnProxy({ spec }: Certificate, view: Pick<View, 'settin
 }
 
 /** Also true while orion's proxy is still starting. */
-function lacksRoutePorts(node: Node, kept: readonly { readonly port: number }[]): boolean {
+function lacksRoutePorts(node: Node, kept: readonly Span[]): boolean {
   const ports = node.status.proxy?.routePorts;
   return (
     ports === undefined ||
-    [...(node.status.proxy?.held ?? []), ...kept].some(
-      ({ port }) => port === ports.http || port === ports.https,
+    [...(node.status.proxy?.held ?? []), ...kept].some((one) =>
+      [ports.http, ports.https].some((port) => port !== undefined && includesPort(one, port)),
     )
   );
 }

@@ -48,6 +48,7 @@ export const stackSourceIn = (
   isAdmin: role === 'admin' || peer.view.security.cluster?.mode !== 'locked',
   routes: [...peer.view.table('route').values()],
   peers: peer.cluster().peers,
+  level: peer.view.level,
 });
 
 /** Resolves once a majority has the archives. Throws as `POST /api/apply` does. */

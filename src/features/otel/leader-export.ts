@@ -5,7 +5,7 @@
 
 import { addressOfUrl, isLoopback } from '../../lib/address.ts';
 import { eventLimits } from '../../lib/limits.ts';
-import { servicePorts } from '../../model/network/published-ports.ts';
+import { publishes, servicePorts } from '../../model/network/published-ports.ts';
 import { routeFor } from '../../model/network/route-choice.ts';
 import { addressOfService, hostOfService, routedAddressOf } from '../../model/network/service-address.ts';
 import type { Event, Setting } from '../../model/objects.ts';
@@ -154,7 +154,7 @@ export function ownReceivers(view: View, endpoint: string): readonly string[] {
       ({ metadata: { name }, spec }) =>
         route?.spec.service === name ||
         [hostOfService(name), addressOfService(name), routedAddressOf(name)].includes(host) ||
-        (isNode && servicePorts(spec).some((one) => one.publish === port || one.port === port)),
+        (isNode && servicePorts(spec).some((one) => publishes(one, port) || one.port === port)),
     )
     .map(({ metadata }) => metadata.name);
 }

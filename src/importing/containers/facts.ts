@@ -23,8 +23,10 @@ export function portsOf(container: Inspected): readonly Binding[] {
   const fixed = requestedPortsOf(container).filter(({ published }) => /^[1-9]\d*$/.test(published));
   const actual = listed(container.NetworkSettings.Ports);
   if (actual.length === 0) return requestedPortsOf(container);
+  const keyOf = ({ port, published }: Binding): string => `${published}:${port}`;
+  const known = new Set(fixed.map(keyOf));
   const chosen = actual
-    .filter((one) => !fixed.some(({ port, published }) => port === one.port && published === one.published))
+    .filter((one) => !known.has(keyOf(one)))
     .map(({ address, published, port }) => ({
       address: ['0.0.0.0', '::'].includes(address) ? '' : address,
       published,

@@ -2,6 +2,7 @@
 //
 // S1. Each setting that the engine reports is written, or has its default, or is named by `unknownSettingsOf`.
 
+import { folded, spanText } from '../../model/network/port-ranges.ts';
 import { entrypointOf, portsOf, variablesIn, variablesOf } from './facts.ts';
 import { type Container, type Host, isSame, isUnset, type RestartPolicy, restarts } from './inspected.ts';
 
@@ -164,20 +165,39 @@ const annotationsOf = ({ HostConfig }: Container): Keys =>
     Object.entries(HostConfig['Annotations'] ?? {}).filter(([name]) => !ofPodman.test(name)),
   );
 
+/** The engine lists each port of a range. */
 function portKeysOf(container: Container): Keys {
-  const ports = portsOf(container);
-  const ofImage = Object.keys(container.image?.Config?.ExposedPorts ?? {});
+  const bindings = portsOf(container);
+  const listed = new Set([
+    ...Object.keys(container.image?.Config?.ExposedPorts ?? {}),
+    ...bindings.map(({ port }) => port),
+  ]);
+  const exposed = Object.keys(container.Config.ExposedPorts ?? {}).filter((one) => !listed.has(one));
+  const ports = folded(
+    bindings.map(({ address, published, port }) => Object.assign(partsOf(port), { address, published })),
+    // A binding without a fixed number is of a kind of its own.
+    ({ address, published, port, suffix }) =>
+      `${address} ${suffix} ${Number(published) > 0 ? Number(published) - port : `any ${port}`}`,
+  );
   return {
-    ports: ports.map(({ address, published, port }) =>
-      [address.includes(':') ? `[${address}]` : address, published, port.replace(/\/tcp$/, '')]
+    ports: ports.map(({ address, published, port, count, suffix }) =>
+      [
+        address.includes(':') ? `[${address}]` : address,
+        count === undefined ? published : spanText({ port: Number(published), count }),
+        spanText({ port, count }) + suffix.replace('/tcp', ''),
+      ]
         .join(':')
         .replace(/^:+/, ''),
     ),
-    expose: Object.keys(container.Config.ExposedPorts ?? {}).filter(
-      (one) => !ofImage.includes(one) && !ports.some(({ port }) => port === one),
-    ),
+    expose: folded(exposed.map(partsOf), ({ suffix }) => suffix).map((one) => spanText(one) + one.suffix),
   };
 }
+
+/** Of `80/tcp`. */
+const partsOf = (text: string): { readonly port: number; readonly suffix: string } => ({
+  port: Number.parseInt(text, 10),
+  suffix: text.replace(/^\d+/, ''),
+});
 
 const durationOf = (ns = 0): string | undefined =>
   ns === 0 ? undefined : ns % 1e9 === 0 ? `${ns / 1e9}s` : `${ns / 1e6}ms`;

@@ -3,6 +3,7 @@
 import { fnv1a } from '../../lib/fnv.ts';
 import { isRaw } from '../../model/documents/raw.ts';
 import type { KeptPort } from '../../model/network/hosts.ts';
+import { spanText } from '../../model/network/port-ranges.ts';
 import type { ServiceSpec } from '../../model/objects.ts';
 import { checkDefaults, startSecondsDefault } from '../../model/services/health.ts';
 
@@ -130,9 +131,9 @@ function healthcheckOf(spec: ServiceSpec): object | undefined {
 /** `kept`: ports that get their number from before an adoption back. */
 export const portsOf = ({ ports, publish }: ServiceSpec, kept: readonly KeptPort[] = []): readonly string[] =>
   ports.flatMap(({ name, port: fixed, target }) => {
-    const { port = fixed, protocol = 'tcp', address } = publish?.[name] ?? {};
+    const { port = fixed, count, protocol = 'tcp', address } = publish?.[name] ?? {};
     if (port === undefined || target === undefined) return [];
     const host = address === undefined ? '' : `${address.includes(':') ? `[${address}]` : address}:`;
     const before = kept.find((one) => one.publish === port && (one.protocol ?? 'tcp') === protocol);
-    return `${host}${before?.port ?? port}:${target}/${protocol}`;
+    return `${host}${spanText({ port: before?.port ?? port, count })}:${spanText({ port: target, count })}/${protocol}`;
   });

@@ -33,7 +33,7 @@ const numberOf = (port: ServicePort | undefined): number | undefined => port?.ta
 const isHttp = (port: ServicePort): boolean => schemeOf(port) === 'http';
 
 /** For an app of one service. A web app without a host name gets a published port, but a database does not. */
-export function setPort(service: WrittenService, form: AppForm, { takenPorts = [] }: ClusterFacts): void {
+export function setPort(service: WrittenService, form: AppForm, cluster: ClusterFacts): void {
   const [detected] = service.ports ?? [];
   const number = portIn(form, 'port') ?? numberOf(detected) ?? portOfImage(service.image ?? '');
   const asked = portIn(form, 'publish');
@@ -45,7 +45,7 @@ export function setPort(service: WrittenService, form: AppForm, { takenPorts = [
   const isContainer = (service.image ?? service.dockerfile) !== undefined;
   const inner = number === undefined ? {} : isContainer ? { target: number } : { port: number };
   const name = schemeOf({ name: '', protocol: 'tcp', ...inner });
-  const publish = asked ?? (hasHost || name === 'tcp' ? undefined : defaultPortOf(service.name, takenPorts));
+  const publish = asked ?? (hasHost || name === 'tcp' ? undefined : defaultPortOf(service.name, cluster));
   service.ports = [{ name, protocol: 'tcp', ...inner, ...(publish !== undefined && { publish }) }];
 }
 

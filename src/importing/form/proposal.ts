@@ -6,6 +6,7 @@ import { present } from '../../lib/assert.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { type RandomRecipe, randomSecret } from '../../lib/random-secret.ts';
 import type { ClusterFacts, StoredValue, UnsetUse } from '../../model/commit-plan.ts';
+import { publishedNumbers } from '../../model/network/published-ports.ts';
 import { Passwords } from '../../model/templates/passwords.ts';
 import { templates } from '../../model/templates/templates.ts';
 import type { RepositoryPlan } from '../../protocol/api/deploy.ts';
@@ -82,7 +83,10 @@ const notesOn = (
 ): readonly string[] => [
   ...ports
     .filter(({ publish, address }) => publish !== undefined && address === undefined)
-    .map(({ publish }) => `Every machine will serve ${name} on port ${publish}.`),
+    .map(
+      (port) =>
+        `Every machine will serve ${name} on ${port.count === undefined ? 'port' : 'ports'} ${publishedNumbers(port)}.`,
+    ),
   ...mounts
     .filter(({ volume = '' }) => volumes.includes(volume))
     .map(({ volume }) => `The volume ${volume} exists, and keeps its data.`),

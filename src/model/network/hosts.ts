@@ -47,7 +47,7 @@ const keptPortSchema = z.strictObject({
     .string()
     .refine((text) => canonicalAddress(text) === text, 'write an IP address in its shortest form')
     .optional(),
-  /** The port that the app has on every node instead, because `port` was taken. */
+  /** The port that the app has on every node instead, or the first of them, because `port` was taken. */
   publish: portSchema.optional(),
   /** The app has only `publish`, because it has never had `port` on this node. */
   keeps: z.literal(false).optional(),

@@ -30,6 +30,7 @@ export interface Reachable {
   readonly ports: readonly {
     readonly target?: number | undefined;
     readonly publish?: number | undefined;
+    readonly count?: number | undefined;
     readonly address?: string | undefined;
     readonly protocol?: string | undefined;
   }[];

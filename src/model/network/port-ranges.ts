@@ -4,12 +4,20 @@
 // This file does not load zod, because the CLI uses it at startup.
 
 import { isLoopback } from '../../lib/address.ts';
+import { groupBy } from '../../lib/group-by.ts';
 import { addressesOverlap } from './listening-address.ts';
 
 /** The feature level that a range needs. */
 export const rangeLevel = 6;
 
+/** An import lists a range of up to this many ports as single ones, which every kind of service can have. */
+export const singlePortsMax = 16;
+
 const portMax = 65_535;
+/** Agents give the ports from here on to replicas. */
+const firstOfReplicas = 20_000;
+/** Where a search for a free port continues once it has reached those. */
+const firstUnusual = 8_000;
 
 /** The ports `[port, port + count)`. */
 export interface Span {
@@ -46,6 +54,43 @@ export function sharedPort(a: Listening, b: Listening): number | undefined {
 }
 
 export const portsCollide = (a: Listening, b: Listening): boolean => sharedPort(a, b) !== undefined;
+
+/** The first `count` free ports from `port` on. It prefers lower ones to those of replicas. Undefined if there are none. */
+export function firstFree({ port, count }: Span, taken: readonly Span[]): number | undefined {
+  const sorted = taken.toSorted((a, b) => a.port - b.port);
+  const from = (start: number): number =>
+    sorted.reduce(
+      (next, one) => (one.port <= lastOf({ port: next, count }) ? Math.max(next, lastOf(one) + 1) : next),
+      start,
+    );
+  const found = [from(port), from(firstUnusual)];
+  const endsBelow = (limit: number) => (first: number) => lastOf({ port: first, count }) < limit;
+  return found.find(endsBelow(firstOfReplicas)) ?? found.find(endsBelow(portMax + 1));
+}
+
+/**
+ * Replaces each run of more than {@link singlePortsMax} consecutive ports by its first one with a `count`. Only ports with the same
+ * `kindOf` form a run. The order stays.
+ */
+export function folded<Port extends Span>(
+  ports: readonly Port[],
+  kindOf: (port: Port) => string,
+): readonly (Port & Span)[] {
+  const replaced = new Map<Port, readonly Port[]>();
+  const singles = ports.filter(({ count }) => count === undefined);
+  for (const group of groupBy(singles, kindOf).values()) {
+    const runs: Port[][] = [];
+    for (const one of group.toSorted((a, b) => a.port - b.port)) {
+      const run = runs.at(-1);
+      if (run?.at(-1)?.port === one.port - 1) run.push(one);
+      else runs.push([one]);
+    }
+    for (const run of runs.filter(({ length }) => length > singlePortsMax))
+      for (const [at, one] of run.entries())
+        replaced.set(one, at === 0 ? [{ ...one, count: run.length }] : []);
+  }
+  return ports.flatMap((one) => replaced.get(one) ?? [one]);
+}
 
 /** Whether a range can be published at `address`. Undefined stands for all addresses. */
 export const takesRange = (address: string | undefined): boolean =>

@@ -7,7 +7,7 @@
 
 import type { ServiceSpec } from '../objects.ts';
 import { canonicalAddress } from './listening-address.ts';
-import { includesPort, type Listening, rangeObstacle } from './port-ranges.ts';
+import { includesPort, type Listening, rangeObstacle, spanText } from './port-ranges.ts';
 
 type Stored = Pick<ServiceSpec, 'ports' | 'publish'>;
 
@@ -47,6 +47,13 @@ export const listeningOf = (ports: readonly Omit<Written, 'name'>[]): readonly L
 /** Whether `number` is the published port, or is in the published range. */
 export const publishes = ({ publish, count }: Pick<Written, 'publish' | 'count'>, number: number): boolean =>
   publish !== undefined && includesPort({ port: publish, count }, number);
+
+/** Such as `8080` or `10000-20000`. Undefined if it is not published. */
+export const publishedNumbers = ({
+  publish,
+  count,
+}: Pick<Written, 'publish' | 'count'>): string | undefined =>
+  publish === undefined ? undefined : spanText({ port: publish, count });
 
 /** The names of the ports that expect the PROXY protocol. Undefined if there are none. */
 export function proxyProtocolPorts({ ports }: Pick<Stored, 'ports'>): string[] | undefined {

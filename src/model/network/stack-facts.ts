@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { appNameOf } from '../apps.ts';
+import { oldestLevel, supportedLevel } from '../level.ts';
 import type { Node, Route, Service, Setting } from '../objects.ts';
 import { servicePorts } from './published-ports.ts';
 import { isolationSetting, isStrictText } from './segments.ts';
@@ -11,10 +12,14 @@ import { networkKeyOf, networkNamesOf } from './shared-networks.ts';
 export const stackFactsSchema = z.object({
   /** The caller may join the networks of engines. */
   isAdmin: z.boolean(),
+  /** The active feature level. Absent: that of release 0.5.0. */
+  level: z.int().optional(),
   /** Those that services publish, or have as their fixed port. */
   ports: z.array(
     z.object({
       port: z.int(),
+      /** The number of ports in a range that begins at `port`. */
+      count: z.int().optional(),
       protocol: z.enum(['tcp', 'udp']),
       address: z.string().optional(),
       service: z.string(),
@@ -48,6 +53,8 @@ export type StackFacts = z.infer<typeof stackFactsSchema>;
 export interface StackSource {
   readonly isAdmin: boolean;
   readonly routes: readonly Route[];
+  /** Default: the highest that this build supports. */
+  readonly level?: number | undefined;
   /** Default: those of an installed machine. */
   readonly peers?: readonly { readonly api: string; readonly raft: string }[] | undefined;
 }
@@ -55,7 +62,7 @@ export interface StackSource {
 const installedPeer = { api: ':6060', raft: ':7060' };
 
 export function stackFactsOf(
-  { isAdmin, routes, peers = [installedPeer] }: StackSource,
+  { isAdmin, routes, level = supportedLevel, peers = [installedPeer] }: StackSource,
   services: readonly Service[],
   nodes: readonly Node[],
   settings: readonly Setting[] = [],
@@ -65,6 +72,7 @@ export function stackFactsOf(
     settings.find(({ metadata }) => metadata.name === name)?.spec.data;
   return {
     isAdmin,
+    level,
     proxyOptions: textOf(proxySetting),
     hosts: textOf(hostsSetting),
     middlewares: textOf(middlewaresSetting),
@@ -96,6 +104,10 @@ export function stackFactsOf(
   };
 }
 
+/** The level that an import may use. Without facts, it writes for a current cluster. */
+export const levelIn = (facts: StackFacts | undefined): number =>
+  facts === undefined ? supportedLevel : (facts.level ?? oldestLevel);
+
 function joinsOf(services: readonly Service[]): StackFacts['joins'] {
   const joins = services.flatMap((service) =>
     (service.spec.networks ?? []).map(({ name, internal }) => {
@@ -114,9 +126,10 @@ function joinsOf(services: readonly Service[]): StackFacts['joins'] {
 
 function portsOf(service: Service): StackFacts['ports'] {
   const ports: StackFacts['ports'] = [];
-  for (const { publish, port, protocol, address } of servicePorts(service.spec)) {
+  for (const { publish, count, port, protocol, address } of servicePorts(service.spec)) {
     const user = { protocol, service: service.metadata.name, app: appNameOf(service) };
-    if (publish !== undefined) ports.push({ ...user, port: publish, ...(address && { address }) });
+    if (publish !== undefined)
+      ports.push({ ...user, port: publish, ...(count && { count }), ...(address && { address }) });
     if (port !== undefined) ports.push({ ...user, port });
   }
   return ports;

@@ -61,8 +61,9 @@ export class Endpoints {
     return host && originOf(scheme, host, this.#entry?.status.proxy?.routePorts?.[scheme]) + path;
   }
 
-  /** Undefined unless the port is published, and a node is ready. */
+  /** Undefined unless the port is published, and a node is ready. A range has no URL. */
   ofPort(port: ServicePort): string | undefined {
+    if (port.count !== undefined) return undefined;
     const host = port.address === undefined || isWildcard(port.address) ? this.#host : port.address;
     return port.publish === undefined ? undefined : host && originOf(schemeOf(port), host, port.publish);
   }

@@ -1,7 +1,7 @@
 // Explains why a URL fails: the route or service that it reaches, and the problems on the way. Computed from API objects, like why.ts.
 
 import { addressesOverlap, canonicalAddress } from '../../model/network/listening-address.ts';
-import { servicePorts } from '../../model/network/published-ports.ts';
+import { publishes, servicePorts } from '../../model/network/published-ports.ts';
 import { routeFor } from '../../model/network/route-choice.ts';
 import { coversHost } from '../../model/network/route-names.ts';
 import type { Certificate, Node, Route, Service } from '../../model/objects.ts';
@@ -73,7 +73,7 @@ function publishedAt(port: number, host: string, services: readonly Service[]): 
   const address = canonicalAddress(host.replaceAll(/[[\]]/g, ''));
   return services.find(({ spec }) =>
     servicePorts(spec).some(
-      (one) => one.publish === port && one.protocol === 'tcp' && addressesOverlap(one.address, address),
+      (one) => publishes(one, port) && one.protocol === 'tcp' && addressesOverlap(one.address, address),
     ),
   );
 }

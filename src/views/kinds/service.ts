@@ -1,7 +1,7 @@
 // The view of services. In the terminal UI a row unfolds to its replicas.
 
 import { appNameOf } from '../../model/apps.ts';
-import { servicePorts } from '../../model/network/published-ports.ts';
+import { publishedNumbers, servicePorts } from '../../model/network/published-ports.ts';
 import type { Assignment, Service, ServiceSpec } from '../../model/objects.ts';
 import { spreadWarning } from '../../model/scheduling/spread.ts';
 import { bindingLines } from '../../model/services/binding.ts';
@@ -203,9 +203,9 @@ function updateLines(service: Service): readonly string[] {
 const publishedText = (spec: ServiceSpec): string =>
   servicePorts(spec)
     .filter(({ publish }) => publish !== undefined)
-    .map(({ name, publish, protocol, address }) => {
-      const kind = protocol === 'udp' ? 'UDP port' : 'port';
-      return `${name} on ${kind} ${publish} of ${address ?? 'every node'}`;
+    .map(({ name, publish, count, protocol, address }) => {
+      const kind = `${protocol === 'udp' ? 'UDP ' : ''}${count === undefined ? 'port' : 'ports'}`;
+      return `${name} on ${kind} ${publishedNumbers({ publish, count })} of ${address ?? 'every node'}`;
     })
     .join('\n');
 

@@ -4,6 +4,7 @@ import { existsSync, realpathSync } from 'node:fs';
 import type { OrionClient } from '../../../client/index.ts';
 import { isOrionError } from '../../../lib/errors.ts';
 import { hostsIn, keptPortsOf } from '../../../model/network/hosts.ts';
+import { includesPort } from '../../../model/network/port-ranges.ts';
 import { hostsSetting } from '../../../model/network/setting-names.ts';
 import type { Node } from '../../../model/objects.ts';
 import { missingDevices } from '../../../model/scheduling/devices.ts';
@@ -72,7 +73,9 @@ async function readOthers(
     return {
       spareBytes: survey?.spareBytes ?? Infinity,
       gpus: status.capacity.gpus?.length ?? 0,
-      keepsWebPorts: kept.some(({ node, port }) => node === metadata.name && [80, 443].includes(port)),
+      keepsWebPorts: kept.some(
+        (one) => one.node === metadata.name && [80, 443].some((port) => includesPort(one, port)),
+      ),
       hasDevice: (source) => missingDevices({ devices: [{ source }] }, status.devices).length === 0,
       hasPath: (path) => {
         const { kind = 'missing' } = survey?.findings.get(path) ?? {};

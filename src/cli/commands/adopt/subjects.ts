@@ -5,6 +5,7 @@ import type { Cluster } from '../../../importing/compose/translate/app.ts';
 import { validName } from '../../../importing/compose/translate/names.ts';
 import { editsOf } from '../../../importing/draft.ts';
 import { isOrionError } from '../../../lib/errors.ts';
+import { supportedLevel } from '../../../model/level.ts';
 import type { HostProject } from './host/projects.ts';
 import { diskOf } from './host/written-file.ts';
 import { type Begun, presentIn } from './journal.ts';
@@ -19,6 +20,7 @@ export const assumedCluster: Cluster = {
   localNodes: { kind: 'some', name: 'this-machine' },
   stacks: {
     isAdmin: true,
+    level: supportedLevel,
     ports: [],
     routes: [],
     peerPorts: [6060, 7060],

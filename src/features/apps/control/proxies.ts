@@ -8,6 +8,7 @@ import {
   proxyKindOf,
   type Reachable,
 } from '../../../model/network/own-proxies.ts';
+import { includesPort } from '../../../model/network/port-ranges.ts';
 import { servicePorts } from '../../../model/network/published-ports.ts';
 import { hostsSetting } from '../../../model/network/setting-names.ts';
 import { joinsEngine, networkNamesOf } from '../../../model/network/shared-networks.ts';
@@ -41,7 +42,7 @@ export function frontsIn(view: View): (app: string, services: readonly Service[]
   const isServed = ({ spec }: Route): boolean =>
     workersOf(view.nodes.values()).some(
       ({ metadata }) =>
-        !kept.some(({ node, port }) => node === metadata.name && port === (spec.tls === 'off' ? 80 : 443)),
+        !kept.some((one) => one.node === metadata.name && includesPort(one, spec.tls === 'off' ? 80 : 443)),
     );
   const routed = new Set([...view.table('route').values()].filter(isServed).map(({ spec }) => spec.service));
   const reachableOf = (service: Service): Reachable => ({

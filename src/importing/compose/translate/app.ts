@@ -48,6 +48,8 @@ export interface Port {
   readonly name: string;
   readonly target: number;
   readonly publish?: number;
+  /** The number of ports in a range. */
+  readonly count?: number;
   readonly address?: string;
   readonly protocol?: 'udp';
 }

@@ -3,13 +3,20 @@
 import { OrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
 import { keptPortsOf } from '../../../model/network/hosts.ts';
-import { addressesOverlap } from '../../../model/network/listening-address.ts';
+import {
+  firstFree,
+  includesPort,
+  portsCollide,
+  type Span,
+  spanText,
+} from '../../../model/network/port-ranges.ts';
 import { schemeOf } from '../../../model/network/port-schemes.ts';
+import { listeningOf, publishedNumbers, publishes } from '../../../model/network/published-ports.ts';
 import type { StackFacts } from '../../../model/network/stack-facts.ts';
 import { costOfSearch } from '../load/budget.ts';
 import type { Field } from '../load/field.ts';
 import { type App, hostsOf, type Member, type Port } from './app.ts';
-import { itemOfPort } from './ports.ts';
+import { itemOfPort, listeningAt } from './ports.ts';
 
 interface Conflict {
   /** Such as `the service x uses it`. */
@@ -30,8 +37,10 @@ export function serviceOnRoutePorts(app: App, hasTls = true): StackFacts['ports'
   const ports = app.cluster?.stacks?.ports ?? [];
   app.project.model.spend(costOfSearch(ports.length));
   return ports.find(
-    ({ port, protocol, app: owner }) =>
-      owner !== app.name && protocol === 'tcp' && (port === 80 || (hasTls && port === 443)),
+    (one) =>
+      one.app !== app.name &&
+      one.protocol === 'tcp' &&
+      (includesPort(one, 80) || (hasTls && includesPort(one, 443))),
   );
 }
 
@@ -40,12 +49,13 @@ export function checkPortConflicts(app: App): void {
   const facts = app.cluster?.stacks;
   if (facts === undefined) return;
   const members = [...app.members.values()];
-  const taken = new Set([
-    ...members.flatMap(({ ports }) => ports.flatMap(({ publish }) => publish ?? [])),
-    ...[...facts.ports, ...facts.held, ...keptPortsOf(hostsOf(app))].map(({ port }) => port),
-    ...facts.peerPorts,
-    ...facts.proxyPorts,
-  ]);
+  const taken: Span[] = [
+    ...members.flatMap(({ ports }) => listeningOf(ports)),
+    ...facts.ports,
+    ...facts.held,
+    ...keptPortsOf(hostsOf(app)),
+    ...[...facts.peerPorts, ...facts.proxyPorts].map((port) => ({ port })),
+  ];
   const refusals: string[] = [];
   for (const member of members) {
     for (const [item, ports] of byItem(member)) {
@@ -56,8 +66,8 @@ export function checkPortConflicts(app: App): void {
       });
       if (found === undefined) continue;
       const { port, cause, release, isRefused } = found;
-      const hints = [`Write "${replacementOf(ports, taken, app)}"`, routeHint(member, port, app), release];
-      const number = `${port.publish}${port.protocol === undefined ? '' : '/udp'}`;
+      const hints = [replacementHint(ports, taken, app), routeHint(member, port, app), release];
+      const number = `${publishedNumbers(port)}${port.protocol === undefined ? '' : '/udp'}`;
       const { message } = item.error(
         `port ${number} is taken: ${cause}. ${hints.filter(Boolean).join(', or ')}`,
       );
@@ -82,21 +92,20 @@ function byItem({ ports }: Member): ReadonlyMap<Field, readonly Published[]> {
 const isServed = ({ publish }: Published, { name }: App, { ports }: StackFacts): boolean =>
   ports.some(({ port, app }) => port === publish && app === name);
 
-function conflictOf(
-  { publish, address, protocol }: Published,
-  app: App,
-  facts: StackFacts,
-): Conflict | undefined {
+function conflictOf(port: Published, app: App, facts: StackFacts): Conflict | undefined {
+  const { publish, address, protocol } = port;
+  const wanted = listeningAt(port);
   const isTcp = protocol === undefined;
-  const users = facts.ports.filter((one) => one.port === publish && one.protocol === (protocol ?? 'tcp'));
-  const occupant = users.find((one) => one.app !== app.name && addressesOverlap(one.address, address));
+  const hasTcp = (number: number): boolean => isTcp && publishes(port, number);
+  const users = facts.ports.filter((one) => portsCollide(one, { ...wanted, address: undefined }));
+  const occupant = users.find((one) => one.app !== app.name && portsCollide(one, wanted));
   if (occupant !== undefined) {
     const cause = `the service ${occupant.service} of the app ${occupant.app} uses it`;
     return { cause, release: `free it with: orion delete service ${occupant.service}`, isRefused: true };
   }
-  const isOfRoutes = isTcp && (publish === 80 || publish === 443);
+  const isOfRoutes = hasTcp(80) || hasTcp(443);
   const routes = facts.routes.filter(
-    (one) => isOfRoutes && one.app !== app.name && (publish === 80 || one.hasTls),
+    (one) => isOfRoutes && one.app !== app.name && (hasTcp(80) || one.hasTls),
   );
   if (routes.length > 0) {
     const apps = [...new Set(routes.map((one) => one.app))].slice(0, appsShownMax).join(', ');
@@ -108,20 +117,13 @@ function conflictOf(
       isRefused: true,
     };
   }
-  if (isTcp && facts.peerPorts.includes(publish))
-    return { cause: "orion's peers listen there", isRefused: false };
-  const kept = keptPortsOf(hostsOf(app)).find(
-    (one) =>
-      one.app !== app.name &&
-      one.port === publish &&
-      one.protocol === protocol &&
-      addressesOverlap(one.address, address),
-  );
+  if (facts.peerPorts.some(hasTcp)) return { cause: "orion's peers listen there", isRefused: false };
+  const kept = keptPortsOf(hostsOf(app)).find((one) => one.app !== app.name && portsCollide(one, wanted));
   if (kept !== undefined) {
     const release = `if ${kept.app} is gone, run orion adopt on ${kept.node} again`;
     return { cause: `${kept.node} keeps it for ${kept.app}`, release, isRefused: false };
   }
-  const held = facts.held.find((one) => one.port === publish && one.protocol === (protocol ?? 'tcp'));
+  const held = facts.held.find((one) => publishes(port, one.port) && one.protocol === (protocol ?? 'tcp'));
   const isOrions =
     users.length > 0 || facts.proxyPorts.includes(publish) || (isOfRoutes && facts.routes.length > 0);
   const local = isTcp && address === undefined && !isOrions ? app.cluster?.listenerOn?.(publish) : undefined;
@@ -138,24 +140,27 @@ function conflictOf(
 export const nextPortAfter = (taken: number): number =>
   taken < 1_024 ? taken + 8_000 : taken < 19_000 ? taken + 1 : 10_000;
 
-/** The item in its short form, with the next free ports. Adds these to `taken`. */
-function replacementOf(ports: readonly Published[], taken: Set<number>, { cluster }: App): string {
-  const { publish = 0, target = 0, address, protocol } = ports[0] ?? {};
-  const rangeFrom = (first: number): readonly number[] => ports.map((_, at) => first + at);
-  const isTaken = (port: number): boolean => taken.has(port) || cluster?.listenerOn?.(port) !== undefined;
-  let first = nextPortAfter(publish);
-  while (rangeFrom(first).some(isTaken)) first += 1;
-  for (const port of rangeFrom(first)) taken.add(port);
-  const written = (from: number): string =>
-    ports.length === 1 ? `${from}` : `${from}-${from + ports.length - 1}`;
-  const host = address === undefined ? '' : `${address.includes(':') ? `[${address}]` : address}:`;
-  return `${host}${written(first)}:${written(target)}${protocol === undefined ? '' : '/udp'}`;
+/** Names the item in its short form, with the next free ports. Adds these to `taken`. */
+function replacementHint(ports: readonly Published[], taken: Span[], { cluster }: App): string {
+  const { publish = 0, target = 0, count = ports.length, address, protocol } = ports[0] ?? {};
+  const isHeld = (port: number): boolean => cluster?.listenerOn?.(port) !== undefined;
+  for (;;) {
+    const first = firstFree({ port: nextPortAfter(publish), count }, taken);
+    if (first === undefined) return 'Publish fewer ports';
+    // Each question reads the tables of the kernel, so only the first port of a range is asked for.
+    const held = ports.map((_, at) => first + at).find(isHeld);
+    taken.push(held === undefined ? { port: first, count } : { port: held });
+    if (held !== undefined) continue;
+    const host = address === undefined ? '' : `${address.includes(':') ? `[${address}]` : address}:`;
+    const [outer, inner] = [first, target].map((port) => spanText({ port, count }));
+    return `Write "${host}${outer}:${inner}${protocol === undefined ? '' : '/udp'}"`;
+  }
 }
 
 /** A route listens on all addresses, so it cannot replace a port that is bound to one. */
 function routeHint({ draft, ports }: Member, port: Published, app: App): string | undefined {
-  const isHttp = schemeOf({ protocol: 'tcp', ...port }) === 'http';
-  const isProxy = ports.some(({ publish }) => publish === 443);
+  const isHttp = port.count === undefined && schemeOf({ protocol: 'tcp', ...port }) === 'http';
+  const isProxy = ports.some((one) => publishes(one, 443));
   if (!isHttp || isProxy || port.address !== undefined) return undefined;
   if (app.cluster?.isSecure !== true || serviceOnRoutePorts(app) !== undefined) return undefined;
   return `replace it by a route: x-orion: { host: ${draft.name}.home.arpa, port: ${port.target} }`;

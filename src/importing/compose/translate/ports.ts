@@ -1,19 +1,31 @@
 // `ports` and `expose`. Their names never begin with `http`, so the proxy passes their bytes on unchanged.
 
-import { movedPortsOf } from '../../../model/network/hosts.ts';
-import { addressesOverlap, canonicalAddress } from '../../../model/network/listening-address.ts';
+import { type KeptPort, movedPortsOf } from '../../../model/network/hosts.ts';
+import { canonicalAddress } from '../../../model/network/listening-address.ts';
+import {
+  includesPort,
+  lastOf,
+  type Listening,
+  portsCollide,
+  rangeLevel,
+  rangeObstacle,
+  singlePortsMax,
+  type Span,
+} from '../../../model/network/port-ranges.ts';
+import { listeningOf, publishedNumbers } from '../../../model/network/published-ports.ts';
+import { levelIn } from '../../../model/network/stack-facts.ts';
 import { costOfSearch } from '../load/budget.ts';
 import type { Field } from '../load/field.ts';
 import { type App, hostsOf, type Member, payForPortSearch, type Port } from './app.ts';
 
-/** Of one service. Each port costs a socket on every node. */
+/** Of one service. Each port can cost a socket on every node, and a range counts as one. */
 const portsMax = 512;
 
 /** The item of `ports` that each published port comes from. */
 export const itemOfPort = new WeakMap<Port, Field>();
 
 export function setPorts(member: Member, app: App): void {
-  const { service, draft, container } = member;
+  const { service, draft, container, ports } = member;
   const [published, exposed] = [service.get('ports'), service.get('expose')];
   if (container['network'] !== undefined) {
     const all = [published, exposed].flatMap((list) => list?.items() ?? []);
@@ -23,77 +35,123 @@ export function setPorts(member: Member, app: App): void {
   for (const item of published?.items() ?? []) addPublished(member, app, item);
   for (const item of exposed?.items() ?? []) {
     const [range = '', protocol = 'tcp'] = item.text().split('/');
-    const targets = numbersOf(item.part(range));
-    if (member.ports.length + targets.length <= portsMax && isProtocol(protocol))
-      for (const target of targets) portAt(member, target, protocol);
+    const targets = spanOf(item.part(range));
+    if (ports.length + targets.count <= portsMax && isProtocol(protocol))
+      for (const target of numbersIn(targets)) portAt(member, target, protocol);
     else draft.note(`Left out: expose: ${item.text()}. The containers of this app reach every port anyway.`);
   }
 }
 
 const isProtocol = (text: string): text is 'tcp' | 'udp' => text === 'tcp' || text === 'udp';
 
+/** A port or a range before it has a name. */
+type Unnamed = Omit<Port, 'name'> & { readonly publish: number };
+
 function addPublished(member: Member, app: App, item: Field): void {
-  const { draft, ports } = member;
+  const { draft } = member;
   const target = item.get('target');
   if (target === undefined) throw item.error('it needs a "target": the port in the container');
-  const targets = numbersOf(target);
+  const targets = spanOf(target);
   const outer = item.get('published');
-  const numbers = outer === undefined || /^0?$/.test(outer.text()) ? [] : numbersOf(outer);
-  if (targets.length > 1 && numbers.length > 0 && numbers.length !== targets.length) {
+  const numbers = outer === undefined || /^0?$/.test(outer.text()) ? undefined : spanOf(outer);
+  if (targets.count > 1 && numbers !== undefined && numbers.count !== targets.count) {
     throw item.error('its two ranges of ports differ in length');
   }
   const protocol = item.get('protocol')?.text().toLowerCase() ?? 'tcp';
   const address = addressOf(item.get('host_ip'));
   const written = `${target.text()}/${protocol}`;
-  if (ports.length + targets.length > portsMax || !isProtocol(protocol)) {
-    return draft.todo(
-      `Left out: the ports ${written}. orion publishes TCP and UDP, up to ${portsMax} ports for a service: use container.network: host.`,
-    );
-  }
-  if (numbers.length === 0) {
+  const leaveOut = (why: string): void => draft.todo(`Left out: the ports ${written}. ${why}.`);
+  const tooMany = `A service has at most ${portsMax} single ports`;
+  const fits = (count: number): boolean => member.ports.length + count <= portsMax;
+  if (!isProtocol(protocol)) return leaveOut('orion publishes TCP and UDP: use network_mode: host');
+  if (numbers === undefined) {
+    if (!fits(targets.count)) return leaveOut(`${tooMany}: name the ports of the host, too`);
     draft.say(
       `Compose publishes ${written} on a random port. Here only the cluster reaches it: add publish to open it.`,
       'ports',
     );
-    return targets.forEach((one) => portAt(member, one, protocol));
+    return numbersIn(targets).forEach((one) => portAt(member, one, protocol));
   }
-  if (numbers.length > targets.length) draft.note(`Of ${outer?.text()}, it gets the first port.`, 'ports');
+  const portOf = (offset: number): Unnamed => ({
+    target: targets.port + offset,
+    publish: numbers.port + offset,
+    ...(address !== undefined && { address }),
+    ...protocolOf(protocol),
+  });
+  const range = { ...portOf(0), count: targets.count };
+  const obstacle = range.count > singlePortsMax ? obstacleToRange(member, app, range) : '';
+  if (!fits(obstacle === undefined ? 1 : range.count))
+    return leaveOut(obstacle ? `${tooMany}, and ${obstacle}` : `${tooMany}: use network_mode: host`);
+  if (numbers.count > targets.count) draft.note(`Of ${outer?.text()}, it gets the first port.`, 'ports');
   if (address !== undefined && !/^(?:127\.|::1?$|0\.0\.0\.0$)/.test(address)) {
     draft.note(`Only the node that has the address ${address} serves ${written}.`, 'ports');
   }
-  const moves = movedPortsOf(hostsOf(app), app.name).filter((one) => (one.protocol ?? 'tcp') === protocol);
-  for (const [at, inner] of targets.entries()) {
-    const moved = moves.find(({ port }) => port === numbers[at]);
-    if (moved !== undefined)
-      draft.note(
-        `Port ${moved.port} was taken, so the setting orion-hosts gives it ${moved.publish}.`,
-        'ports',
-      );
-    const port = {
-      target: inner,
-      publish: moved?.publish ?? numbers[at] ?? 0,
-      ...(address !== undefined && { address }),
-      ...protocolOf(protocol),
-    };
-    const clashes = (other: Port): boolean =>
-      other.publish === port.publish &&
-      other.protocol === port.protocol &&
-      addressesOverlap(other.address, address);
-    payForPortSearch(app);
-    const owner = [...app.members.values()].find((other) => other.ports.some(clashes));
-    if (owner === undefined) {
-      const named = { name: nameFor(ports, `${protocol}-${port.publish}`), ...port };
-      ports.push(named);
-      itemOfPort.set(named, item);
-    } else if (
-      owner !== member ||
-      !ports.some((other) => clashes(other) && other.target === inner && other.address === address)
-    ) {
-      draft.todo(
-        `Left out: port ${port.publish}/${protocol}, which ${owner.title} already publishes.`,
-        'ports',
-      );
-    }
+  const wanted =
+    obstacle === undefined ? [range] : Array.from({ length: range.count }, (_, at) => portOf(at));
+  for (const port of wanted) addPort(member, app, item, withMove(member, app, port));
+}
+
+/** Why the ports of `range` are listed one by one. */
+function obstacleToRange({ service, draft }: Member, app: App, range: Unnamed): string | undefined {
+  const facts = app.cluster?.stacks;
+  if (levelIn(facts) < rangeLevel)
+    return `a range needs feature level ${rangeLevel}: complete the upgrade of the cluster`;
+  const span = { port: range.publish, count: range.count };
+  // An earlier import has listed them, and another form would be a new revision.
+  service.spend(costOfSearch(facts?.ports.length ?? 0));
+  const listed = (facts?.ports ?? []).filter(
+    (one) =>
+      one.service === draft.name &&
+      one.protocol === (range.protocol ?? 'tcp') &&
+      includesPort(span, one.port),
+  );
+  if (listed.length >= range.count) return 'it already has these as single ones';
+  const moved = movesOf(app, range).find((one) => one.count !== range.count && includesPort(span, one.port));
+  if (moved !== undefined) return `the setting orion-hosts gives port ${moved.port} another number`;
+  const replicas = (service.get('deploy')?.get('replicas') ?? service.get('scale'))?.number();
+  return rangeObstacle({ runtime: 'container', replicas, everyNode: draft.get('everyNode') }, range);
+}
+
+const movesOf = (app: App, { protocol }: Unnamed): readonly KeptPort[] =>
+  movedPortsOf(hostsOf(app), app.name).filter((one) => one.protocol === protocol);
+
+function withMove({ draft }: Member, app: App, port: Unnamed): Unnamed {
+  const moved = movesOf(app, port).find((one) => includesPort(one, port.publish));
+  if (moved?.publish === undefined) return port;
+  const publish = moved.publish + port.publish - moved.port;
+  draft.note(`Port ${port.publish} was taken, so the setting orion-hosts gives it ${publish}.`, 'ports');
+  return { ...port, publish };
+}
+
+/** The ports of the nodes that `port` takes. */
+export const listeningAt = ({ publish, count, protocol, address }: Unnamed): Listening => ({
+  port: publish,
+  count,
+  protocol,
+  address,
+});
+
+function addPort(member: Member, app: App, item: Field, port: Unnamed): void {
+  const { draft, ports } = member;
+  const protocol = port.protocol ?? 'tcp';
+  const wanted = listeningAt(port);
+  const clashes = (other: Port): boolean => listeningOf([other]).some((one) => portsCollide(one, wanted));
+  /** Whether `other` already leads all these ports to the same ones of the container. */
+  const covers = ({ publish = 0, count, target, address }: Port): boolean =>
+    address === port.address &&
+    target - publish === port.target - port.publish &&
+    [wanted.port, lastOf(wanted)].every((number) => includesPort({ port: publish, count }, number));
+  payForPortSearch(app);
+  const owner = [...app.members.values()].find((other) => other.ports.some(clashes));
+  if (owner === undefined) {
+    const named = { name: nameFor(ports, `${protocol}-${port.publish}`), ...port };
+    ports.push(named);
+    itemOfPort.set(named, item);
+  } else if (owner !== member || !ports.some((other) => clashes(other) && covers(other))) {
+    draft.todo(
+      `Left out: port ${publishedNumbers(port)}/${protocol}, which ${owner.title} already publishes.`,
+      'ports',
+    );
   }
 }
 
@@ -118,14 +176,16 @@ function nameFor(ports: readonly Port[], wanted: string): string {
 }
 
 /** Of `80` or `8000-8010`. */
-function numbersOf(field: Field): readonly number[] {
+function spanOf(field: Field): Span & { readonly count: number } {
   const [, from, to = from] = /^(\d+)(?:-(\d+))?$/.exec(field.text()) ?? [];
   const [first, last] = [Number(from), Number(to)];
   if (!(first >= 1 && last >= first && last <= 65_535))
     throw field.error(`"${field.text()}" is not a port from 1 to 65535, or a range of them`);
-  field.spend({ values: last - first + 1, chars: 0 });
-  return Array.from({ length: last - first + 1 }, (_, at) => first + at);
+  return { port: first, count: last - first + 1 };
 }
+
+const numbersIn = ({ port, count = 1 }: Span): readonly number[] =>
+  Array.from({ length: count }, (_, at) => port + at);
 
 function addressOf(field: Field | undefined): string | undefined {
   const text = field?.text().replace(/^\[(.*)\]$/, '$1') ?? '';

@@ -1,5 +1,6 @@
 // Adds the routes that labels and variables ask for.
 
+import { publishes } from '../../../model/network/published-ports.ts';
 import { type App, type Member, payForPortSearch } from './app.ts';
 import { serviceOnRoutePorts } from './port-conflicts.ts';
 import { portAt } from './ports.ts';
@@ -15,7 +16,7 @@ interface Route {
 /** A member that publishes a port on which nodes would serve routes: the app brings its own proxy. */
 export const proxyOf = ({ members }: App): Member | undefined =>
   [...members.values()].find(({ ports }) =>
-    ports.some(({ publish, protocol }) => protocol === undefined && (publish === 80 || publish === 443)),
+    ports.some((port) => port.protocol === undefined && (publishes(port, 80) || publishes(port, 443))),
   );
 
 /** `target`: the port of `member` that serves it. False if it is left out. */

@@ -25,7 +25,7 @@ export function applyExtension(member: Member, app: App): void {
 }
 
 function targetOf({ ports }: Member, field: Field, wanted: number | undefined): number {
-  const tcp = ports.filter(({ protocol }) => protocol === undefined);
+  const tcp = ports.filter(({ protocol, count }) => protocol === undefined && count === undefined);
   const targets = [...new Set(tcp.map(({ target }) => target))];
   if (wanted === undefined) {
     const [only, ...others] = targets;

@@ -8,7 +8,7 @@ import { importLabel } from '../../../model/metadata.ts';
 import { sharesLoopback } from '../../../model/network/client-source.ts';
 import { mentionsIn } from '../../../model/network/mentions.ts';
 import { isPrivateRoute } from '../../../model/network/private-hosts.ts';
-import { servicePorts } from '../../../model/network/published-ports.ts';
+import { publishedNumbers, servicePorts } from '../../../model/network/published-ports.ts';
 import { isClosed, isOnlyInternal, isRewired, refusalPrefixOf } from '../../../model/network/segments.ts';
 import { hostOfService, routedAddressOf, urlVariableOf } from '../../../model/network/service-address.ts';
 import { canShare, lowerCase } from '../../../model/network/shared-networks.ts';
@@ -98,7 +98,7 @@ const openApps = (services: readonly Service[]): readonly Notice[] =>
   );
 
 function unpublishedPorts(service: Service): Notice | readonly [] {
-  const ports = servicePorts(service.spec).flatMap(({ publish }) => publish ?? []);
+  const ports = servicePorts(service.spec).flatMap((port) => publishedNumbers(port) ?? []);
   if (ports.length === 0 || !isOnlyInternal(service.spec)) return [];
   return notice(
     'unpublished',

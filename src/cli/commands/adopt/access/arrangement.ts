@@ -10,10 +10,12 @@ import {
   keptPortsOf,
   type OwnProxy,
 } from '../../../../model/network/hosts.ts';
+import { includesPort, rangeLevel } from '../../../../model/network/port-ranges.ts';
+import { levelIn } from '../../../../model/network/stack-facts.ts';
 import type { HostProject } from '../host/projects.ts';
 import type { Access, Subject } from '../relations.ts';
 import { type Setting, subjectOf } from '../subjects.ts';
-import { type Move, movesOf, noteOn, portsOf, routePortsOf } from './ports.ts';
+import { keptBy, type Move, movesOf, noteOn, portsOf, routePortsOf } from './ports.ts';
 import { draftedOf, isRunning } from './programs.ts';
 import { entryOf, findProxies, isTunnel, type Proxy, tieTo } from './proxies.ts';
 
@@ -56,7 +58,7 @@ export function arrange(projects: readonly HostProject[], setting: Setting): Arr
 
   const ofCluster = claimsIn(cluster);
   const proxies = findProxies(all, {
-    usesWebPorts: ofCluster.some(({ port }) => port === 80 || port === 443),
+    usesWebPorts: ofCluster.some((one) => includesPort(one, 80) || includesPort(one, 443)),
   });
   // Without its entry, the next start of an app would drop the middlewares of the entry points from its routes.
   const stillRestricts = ({ routes, serves }: OwnProxy): boolean =>
@@ -112,9 +114,12 @@ export function arrange(projects: readonly HostProject[], setting: Setting): Arr
       ...earlier,
       ...onHost,
       ...moves
-        .filter(({ app }) => left.every(({ name }) => name !== app))
+        .filter(({ app, publish }) => publish !== undefined && left.every(({ name }) => name !== app))
         .map(({ owner: _owner, ...kept }) => kept),
-      ...all.filter((one) => left.some(({ name }) => name === one.name) && holdsPorts(one)).flatMap(portsOf),
+      ...keptBy(
+        all.filter((one) => left.some(({ name }) => name === one.name) && holdsPorts(one)),
+        levelIn(cluster.stacks) >= rangeLevel,
+      ),
     ],
   });
   const arranged = withStacks(setting, { hosts: textWith(hosts, node, entryWith([])) });
@@ -135,9 +140,10 @@ export function arrange(projects: readonly HostProject[], setting: Setting): Arr
 }
 
 const claimsIn = ({ stacks }: Cluster): readonly KeptPort[] => [
-  ...(stacks?.ports ?? []).map(({ app, port, protocol, address }) => ({
+  ...(stacks?.ports ?? []).map(({ app, port, count, protocol, address }) => ({
     app,
     port,
+    count,
     address,
     protocol: protocol === 'udp' ? protocol : undefined,
   })),
@@ -153,7 +159,9 @@ function accessOf(
   const own = proxies.find((one) => one.subject.name === subject.name);
   const fronts = proxies.filter(({ served }) => served.some(({ name }) => name === subject.name));
   const { routes, dropped = [] } = own?.traefik ?? {};
+  const ownMoves = moves.filter(({ app }) => app === subject.name);
   const stays = [
+    ...ownMoves.filter(({ publish }) => publish === undefined).map(noteOn),
     ...(own?.stays === undefined ? fronts.flatMap((one) => tieTo(one, subject) ?? []) : [own.stays]),
     ...(typeof routes === 'string'
       ? [`no routes replace it after a loss of this machine, because ${routes}`]
@@ -165,6 +173,6 @@ function accessOf(
   return {
     stays: hasBegun ? [] : stays,
     proxies: fronts.map((one) => one.subject),
-    notes: moves.filter(({ app }) => app === subject.name).map(noteOn),
+    notes: ownMoves.filter(({ publish }) => publish !== undefined).map(noteOn),
   };
 }
