@@ -140,18 +140,6 @@ test('a port of the peers or of another program needs an edit, unless the app ha
   expect(appOf(services, {}, clusterWith({ held, ports })).edits).toEqual([]);
 });
 
-test.each<[object, boolean]>([
-  [{ ports: ['53:53/udp'] }, true],
-  [{ ports: ['2525:25'] }, true],
-  [{ image: 'traefik:3', ports: ['443:443'] }, true],
-  [{ image: 'crowdsecurity/crowdsec' }, true],
-  [{ image: 'nginx', ports: ['80:80'] }, false],
-  [{ image: 'pihole/pihole', network_mode: 'host' }, false],
-  [{ ports: ['127.0.0.1:53:53/udp'] }, false],
-])("%j depends on the client's address: %s", (service, isSaid) => {
-  expect(appOf({ one: service }).summary.join('\n').includes("client's address")).toBe(isSaid);
-});
-
 test('a fixed address needs an edit where something uses it', () => {
   const editsWith = (other: object, image = 'app:1'): readonly string[] =>
     appOf({ ns: { image, networks: { back: { ipv4_address: '172.20.0.2' } } }, other }, { networks }).edits;

@@ -15,7 +15,6 @@ import type { Disk } from './load/disk.ts';
 import { overrideFileIn } from './load/file-names.ts';
 import { type LoadOptions, loadProject, type Project } from './load/project.ts';
 import { type App, type Cluster, type Member, withoutAbsent } from './translate/app.ts';
-import { checkClientAddresses } from './translate/client-addresses.ts';
 import { addContentFiles } from './translate/content-files.ts';
 import { UnsetVariables } from './translate/coolify.ts';
 import { labelsOf, readEnvironment } from './translate/environment.ts';
@@ -151,7 +150,6 @@ function translate(app: App, unset: UnsetVariables): VolumeOptions {
     setNetworks(member, app);
     setReachable(member, app);
     setPorts(member, app);
-    checkClientAddresses(member);
     setLifecycle(member, app, steps);
     setHealth(member, app);
     readEnvironment(member, app);

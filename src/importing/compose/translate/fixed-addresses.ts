@@ -2,8 +2,7 @@
 
 import { routedAddressOf } from '../../../model/network/service-address.ts';
 import { costOfSearch } from '../load/budget.ts';
-import type { App, Member } from './app.ts';
-import { isDnsOrVpn } from './client-addresses.ts';
+import { type App, imageNameOf, type Member } from './app.ts';
 import { networksOf } from './shared-networks.ts';
 
 interface Reference {
@@ -11,6 +10,15 @@ interface Reference {
   readonly title: string | undefined;
   readonly key: string;
 }
+
+const dnsImages = /^(?:pi-?hole|adguardhome|blocky|unbound|dnsmasq|bind9?|coredns|dns-server|pdns-.*)/;
+const dnsPorts = new Set(['53/udp', '853/tcp']);
+const vpnImages = /wireguard|wg-easy|openvpn|dnscrypt|cloudflared/;
+
+/** The clients of these often have their address in a configuration that the file does not show. */
+const isDnsOrVpn = (member: Member): boolean =>
+  [dnsImages, vpnImages].some((images) => images.test(imageNameOf(member))) ||
+  member.ports.some(({ target, protocol = 'tcp' }) => dnsPorts.has(`${target}/${protocol}`));
 
 /** Call once the variables of all members are known. */
 export function checkFixedAddresses(app: App): void {
