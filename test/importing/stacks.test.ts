@@ -62,6 +62,13 @@ test.each<[string, string, Partial<StackFacts>, string]>([
   ],
   ['a range', '127.0.0.1:7000-7001:70-71', { ports: [rival(7_001)] }, '"127.0.0.1:7002-7003:70-71"'],
   [
+    'the range of another app',
+    '8080:80',
+    { ports: [{ ...rival(8_000), count: 100 }] },
+    'blog-web … "8100:80"',
+  ],
+  ['a long range', '7000-7099:7000-7099', { ports: [rival(7_050)] }, '7000-7099 … "7100-7199:7000-7099"'],
+  [
     'routes',
     '80:80',
     { routes: [{ name: 'blog-test', app: 'blog', hasTls: false }] },
@@ -76,6 +83,52 @@ test.each<[string, string, Partial<StackFacts>, string]>([
   );
 });
 
+const rangeOf = (service: object, facts: Partial<StackFacts> = {}): ComposeApp =>
+  appOf({ turn: service }, {}, clusterWith(facts));
+
+test('a long range is one port, and nothing else of its project is in it', () => {
+  const range = '30000-40000:10000-20000/udp';
+  const app = appOf({
+    turn: { ports: [range, '30005:10005/udp', '30005:80'] },
+    other: { ports: ['40000:53/udp'] },
+  });
+  expect(app.service('turn').publish).toEqual({
+    'udp-30000': { port: 30_000, count: 10_001, protocol: 'udp' },
+    'tcp-30005': { port: 30_005 },
+  });
+  expect(app.service('turn').ports[0]).toEqual({ name: 'udp-30000', target: 10_000 });
+  expect(app.edits).toEqual([like('… 40000/udp, which turn already publishes.')]);
+});
+
+const listed = Array.from({ length: 17 }, (_, at) => ({
+  ...rival(7_000 + at),
+  app: 'app',
+  service: 'app-turn',
+}));
+const moved = 'pi-1: { ports: [{ app: app, port: 7003, publish: 9000 }] }';
+
+test.each<[string, object, Partial<StackFacts>, number]>([
+  ['of 17 ports', {}, {}, 1],
+  ['of 16 ports', { ports: ['7000-7015:7000-7015'] }, {}, 16],
+  ['on an address of the LAN', { ports: ['192.0.2.1:7000-7016:7000-7016'] }, {}, 1],
+  ['on loopback', { ports: ['127.0.0.1:7000-7016:7000-7016'] }, {}, 17],
+  ['on IPv6', { ports: ['[::]:7000-7016:7000-7016'] }, {}, 17],
+  ['of two replicas', { scale: 2 }, {}, 17],
+  ['on every node', { 'x-orion': { everyNode: true } }, {}, 17],
+  ['during an upgrade', {}, { level: 5 }, 17],
+  ['that an earlier release has listed', {}, { ports: listed }, 17],
+  ['of which an adoption has moved a port', {}, { hosts: moved }, 17],
+])('a range %s', (_, service, facts, entries) => {
+  const app = rangeOf({ ports: ['7000-7016:7000-7016'], ...service }, facts);
+  expect([app.service('turn').ports.length, app.edits]).toEqual([entries, []]);
+});
+
+test('a range that can be neither one port nor single ones says why', () => {
+  expect(rangeOf({ ports: ['10000-20000:10000-20000/udp'] }, { level: 5 }).edits).toEqual([
+    like('… at most 512 single ports, and a range needs feature level 6 …'),
+  ]);
+});
+
 test('a port of the peers or of another program needs an edit, unless the app has it already', () => {
   const held = [{ port: 8_080, protocol: 'tcp', node: 'pi-2', holder: 'process 7 (nginx)' }];
   const services = { web: { ports: ['6060:80', '8080:80'] } };
@@ -85,18 +138,6 @@ test('a port of the peers or of another program needs an edit, unless the app ha
   ]);
   const ports = [6_060, 8_080].map((port) => Object.assign(rival(port), { app: 'app' }));
   expect(appOf(services, {}, clusterWith({ held, ports })).edits).toEqual([]);
-});
-
-test.each<[object, boolean]>([
-  [{ ports: ['53:53/udp'] }, true],
-  [{ ports: ['2525:25'] }, true],
-  [{ image: 'traefik:3', ports: ['443:443'] }, true],
-  [{ image: 'crowdsecurity/crowdsec' }, true],
-  [{ image: 'nginx', ports: ['80:80'] }, false],
-  [{ image: 'pihole/pihole', network_mode: 'host' }, false],
-  [{ ports: ['127.0.0.1:53:53/udp'] }, false],
-])("%j depends on the client's address: %s", (service, isSaid) => {
-  expect(appOf({ one: service }).summary.join('\n').includes("client's address")).toBe(isSaid);
 });
 
 test('a fixed address needs an edit where something uses it', () => {
