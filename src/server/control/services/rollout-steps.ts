@@ -51,8 +51,8 @@ export interface Steps {
   readonly commands: readonly ControlCommand[];
   /** Replicas that fit no node, and for which no capacity is being freed. */
   readonly obstacles: readonly Obstacle[];
-  /** A replica waits for capacity that others are releasing. */
-  readonly isWaiting: boolean;
+  /** The slots whose replica waits for capacity that others are releasing. */
+  readonly waiting: readonly Slot[];
   /** Nothing is missing, in progress, or left to be replaced. */
   readonly isSteady: boolean;
 }
@@ -61,7 +61,7 @@ export interface Steps {
 interface Step {
   readonly commands: readonly ControlCommand[];
   readonly obstacle?: Obstacle;
-  readonly isWaiting?: true;
+  readonly waiting?: Slot;
 }
 
 const none: Step = { commands: [] };
@@ -73,13 +73,13 @@ export function stepsFor(planning: Planning): Steps {
   const moving = new Set<number>();
   const isEveryNode = service.spec.everyNode === true; // a full node blocks no other
   const obstacles: Obstacle[] = [];
-  let isWaiting = false;
+  const waiting: Slot[] = [];
   /** A replica fit no node, so the following ones would not either. */
   let isFull = false;
   const take = (step: Step): void => {
     commands.push(...step.commands);
     if (step.obstacle !== undefined) obstacles.push(step.obstacle);
-    isWaiting ||= step.isWaiting === true;
+    if (step.waiting !== undefined) waiting.push(step.waiting);
   };
   for (const slot of slots) {
     if (commands.length >= controlLimits.controlCommandsMax) break; // the rest follow once these settle
@@ -96,7 +96,7 @@ export function stepsFor(planning: Planning): Steps {
     } else if (!slot.old.some(isLive)) {
       const isBound = boundNode(service, slot.index) !== undefined; // S7
       const step: Step = isBound || !isFull ? fill(slot, planning) : none;
-      isFull ||= !isBound && !isEveryNode && (step.obstacle !== undefined || step.isWaiting === true);
+      isFull ||= !isBound && !isEveryNode && (step.obstacle !== undefined || step.waiting !== undefined);
       if (isBound || slot.isVacating || step.commands.length > 0) moving.add(slot.index);
       take(step);
     }
@@ -116,8 +116,9 @@ export function stepsFor(planning: Planning): Steps {
     const mayStopServing = others < Math.max(1, rollout.rules.unavailable);
     commands.push(...handOver({ ...planning, mayStop, mayStopServing }));
   }
-  const isSteady = moving.size === 0 && !isWaiting && (left.length === 0 || rollout.hold !== undefined);
-  return { commands, obstacles, isWaiting, isSteady };
+  const isSteady =
+    moving.size === 0 && waiting.length === 0 && (left.length === 0 || rollout.hold !== undefined);
+  return { commands, obstacles, waiting, isSteady };
 }
 
 /** The new replica started on another node before the old one was bound. */
@@ -154,9 +155,9 @@ function fill(slot: Slot, planning: Planning): Step {
   if (blockersOf(index, planning).length > 0) return none; // S5
   const placement = pass.place(service, index, succeeded);
   if (placement.kind === 'placed') return { commands: [creation(service, index, placement.node)] };
-  if (slot.isVacating) return { commands: [], isWaiting: true };
+  if (slot.isVacating) return { commands: [], waiting: slot };
   if (placement.lacksCapacity && outlook(service, slot, planning) !== 'never') {
-    return { commands: [], isWaiting: true };
+    return { commands: [], waiting: slot };
   }
   return { commands: [], obstacle: { index, ...placement } };
 }
@@ -246,7 +247,7 @@ function stopFirst(slot: Slot, live: readonly Assignment[], planning: Planning):
     case 'giveWay':
       return giveWay(nodeBeingFreed(service, slot, planning));
     case 'later':
-      return { commands: [], isWaiting: true };
+      return { commands: [], waiting: slot };
     case 'never':
       return { commands: [], obstacle: { index, ...placement } };
     default:

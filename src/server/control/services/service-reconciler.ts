@@ -153,7 +153,7 @@ function planReplicas(situation: Situation, excess: readonly ControlCommand[]): 
   const planned = {
     commands: [...fallback.commands, ...rolling.commands, ...(move?.commands ?? []), ...spread.commands],
     obstacles: [...rolling.obstacles, ...(move?.obstacle === undefined ? [] : [move.obstacle])],
-    isWaiting: rolling.isWaiting,
+    waiting: rolling.waiting,
   };
   const steps = withPreemption(service, slots, { steps: planned, view, pass });
   const hooks = hookSteps(service, view);
@@ -178,9 +178,12 @@ function planReplicas(situation: Situation, excess: readonly ControlCommand[]): 
   const commands = inOrder(service, { stops, steps: steps.commands, conditions }, retried.length > 0);
   return {
     commands: [...commands, ...hooks.commands],
-    unplaced: steps.obstacles.length > 0 || steps.isWaiting || service.status.fallback !== undefined,
+    unplaced:
+      steps.obstacles.length + steps.waiting.length > 0 ||
+      steps.claim !== undefined ||
+      service.status.fallback !== undefined,
     requeueAtMs,
-    claim: steps.claim ?? (steps.isWaiting ? claimOf(service, slots, { view, pass }) : undefined),
+    claim: steps.claim ?? claimOf(service, steps.waiting, { view, pass }),
   };
 }
 
@@ -234,22 +237,24 @@ function withPreemption(
     return {
       commands: [...steps.commands, ...commands],
       obstacles: [],
-      isWaiting: true,
+      waiting: steps.waiting,
       claim: { service, node },
     };
   }
   return steps;
 }
 
-/** Where the first unplaced replica will find capacity. */
+/** Where the first of the `waiting` replicas will find capacity. */
 function claimOf(
   service: Service,
-  slots: readonly Slot[],
+  waiting: readonly Slot[],
   planning: { readonly view: View; readonly pass: SchedulingPass },
 ): Claim | undefined {
-  const slot = slots.find(({ current }) => current === undefined);
-  const node = slot === undefined ? undefined : nodeBeingFreed(service, slot, planning);
-  return node === undefined ? undefined : { service, node };
+  for (const slot of waiting) {
+    const node = nodeBeingFreed(service, slot, planning);
+    if (node !== undefined) return { service, node };
+  }
+  return undefined;
 }
 
 /** The assignments that leave when replica `index` is placed again. */
