@@ -89,10 +89,10 @@ function canRun(earlier: ServiceSpec, { spec }: Service, rows: Rows): boolean {
   );
 }
 
-/** The number of replicas, and the rules that keep them apart, stay as they are now. */
+/** The number of replicas, the rules that keep them apart, and the priority by which they are preempted stay as they are now. */
 function serviceAt(row: RevisionRow, service: Service, rows: Rows): Service {
-  const { replicas, everyNode, rollout, onIsolation } = service.spec;
-  const { everyNode: _everyNode, dependsOn = [], ...earlier } = row.spec;
+  const { replicas, everyNode, rollout, onIsolation, priority } = service.spec;
+  const { everyNode: _everyNode, priority: _priority, dependsOn = [], ...earlier } = row.spec;
   const existing = dependsOn.filter((name) => rows.get('service', name) !== undefined);
   const volumes = volumeNamesOf(earlier).flatMap((name) => {
     const node = rows.get('volume', name)?.status.node;
@@ -106,6 +106,7 @@ function serviceAt(row: RevisionRow, service: Service, rows: Rows): Service {
       replicas,
       ...(everyNode !== undefined && { everyNode }),
       ...(rollout !== undefined && { rollout }),
+      ...(priority !== undefined && { priority }),
       ...(onIsolation !== undefined && { onIsolation }),
     },
     status: { ...withField(status, 'volumes', volumes), revision: row.revision },
