@@ -10,6 +10,7 @@ import { World } from './world.ts';
 
 function worldOf(...nodes: readonly string[]): World {
   const world = new World();
+  world.settleTicksMax = 500; // To shrink a story that never ends, fast-check runs it many times.
   world.control.start(1);
   for (const node of nodes) world.connect(node);
   return world;
@@ -171,6 +172,19 @@ const stories = {
     ['c', 4, 1, 3],
     ['c', 3, 2, 3],
     ['e', 2, 2, 1],
+  ],
+  'a later slot preempts, while the first one can take no room': [
+    ['d', 2, 4, 0],
+    ['a', 1, 1, 0],
+    ['c', 2, 2, 1],
+    ['d', 4, 3, 1],
+  ],
+  'the last good version had a higher priority': [
+    ['c', 1, 1, 0],
+    ['a', 2, 4, 1],
+    ['d', 1, 1, 1],
+    ['d', 2, 2, 0],
+    ['c', 2, 2, 1],
   ],
 } satisfies Record<string, Ask[]>;
 

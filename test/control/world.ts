@@ -45,6 +45,8 @@ export class World {
   onChanges: (changes: readonly RowChange[]) => void = () => {};
   /** Monotonic milliseconds. */
   now = 1_000;
+  /** `settle` fails after so many ticks. */
+  settleTicksMax: number = 5_000;
   askPlugin: PluginScoresOptions['ask'] = async () => ({});
   readonly pluginEvents: string[] = [];
 
@@ -236,7 +238,7 @@ export class World {
   async settle(): Promise<void> {
     await drained();
     for (let quietTicks = 0, ticks = 0; quietTicks < 60; quietTicks += 1, ticks += 1) {
-      assert(ticks < 5_000, 'the controllers do not come to rest');
+      assert(ticks < this.settleTicksMax, 'the controllers do not come to rest');
       for (let commits = 0; await this.commit(); commits += 1) {
         assert(commits < 5_000, 'the controllers do not stop proposing');
         quietTicks = 0;
