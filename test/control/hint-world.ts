@@ -4,6 +4,7 @@
 import { OperationController } from '../../src/features/volumes/control/operation-controller.ts';
 import { present } from '../../src/lib/assert.ts';
 import type { CommandBody, Origin } from '../../src/model/command.ts';
+import { supportedLevel } from '../../src/model/level.ts';
 import type { Volume } from '../../src/model/objects.ts';
 import { placeOf } from '../../src/model/volumes/places.ts';
 import type { VolumeFault, VolumeState } from '../../src/protocol/agent/volume-orders.ts';
@@ -21,7 +22,8 @@ import { CopyWorld } from './copy-world.ts';
 import { nodes } from './data-world.ts';
 import { drained } from './world.ts';
 
-const snapshot = 'b'.repeat(64);
+/** Agents report the short id, by which the history lists a backup. */
+const snapshot = 'b'.repeat(8);
 
 const isBusy = ({ status }: Volume): boolean =>
   status.operation !== undefined || status.tasks?.some(({ kind }) => kind === 'copy') === true;
@@ -31,7 +33,7 @@ export function clusterWith(voters: readonly string[]): ClusterView {
   const peer = present(demoCluster.peers[0], 'the demo has a peer');
   const peers = voters.map((id) => ({ ...peer, id, api: 'http://127.0.0.1:1', raft: '127.0.0.1:2' }));
   const quorum = { voters: peers.length, need: Math.floor(peers.length / 2) + 1, have: peers.length };
-  return { ...demoCluster, peers, quorum };
+  return { ...demoCluster, peers, quorum, level: { active: supportedLevel, supported: supportedLevel } };
 }
 
 export class HintWorld {
