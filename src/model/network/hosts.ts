@@ -9,7 +9,7 @@ import { parseYamlSetting, validOrUndefined } from '../documents/yaml-setting.ts
 import { nameSchema } from '../name-schema.ts';
 import { canonicalAddress } from './listening-address.ts';
 import { middlewaresSchema } from './middlewares.ts';
-import { portSchema } from './published-port-schema.ts';
+import { portCountSchema, portSchema } from './published-port-schema.ts';
 import { hostsSetting } from './setting-names.ts';
 import { networkNameSchema } from './shared-network-schema.ts';
 
@@ -40,12 +40,14 @@ const proxySchema = z.strictObject({
 const keptPortSchema = z.strictObject({
   app: nameSchema,
   port: portSchema,
+  /** The number of ports in a range that begins at `port`. */
+  count: portCountSchema.optional(),
   protocol: z.literal('udp').optional(),
   address: z
     .string()
     .refine((text) => canonicalAddress(text) === text, 'write an IP address in its shortest form')
     .optional(),
-  /** The port that the app has on every node instead, because `port` was taken. */
+  /** The port that the app has on every node instead, or the first of them, because `port` was taken. */
   publish: portSchema.optional(),
   /** The app has only `publish`, because it has never had `port` on this node. */
   keeps: z.literal(false).optional(),
