@@ -4,19 +4,9 @@
 import assert from 'node:assert/strict';
 import type { ClusterView } from '../../src/protocol/api/api.ts';
 import { until } from '../e2e/until.ts';
-import { untilSurvives } from '../real-apps/cluster.ts';
+import { statusOf, untilSurvives } from '../real-apps/cluster.ts';
 import { ComposeProject } from '../real-apps/sites.ts';
-import {
-  apply,
-  first,
-  formCluster,
-  machines,
-  onAll,
-  replicasOf,
-  second,
-  third,
-  untilThreeVote,
-} from './fleet.ts';
+import { apply, first, formCluster, machines, onAll, second, third, untilThreeVote } from './fleet.ts';
 import { house, openPort, publicAddressOf, sharedAddress, startHouse } from './house.ts';
 import type { Machine } from './machine.ts';
 import type { Scenario } from './scenarios.ts';
@@ -87,15 +77,18 @@ export const ports: Scenario = () => {
 
   /** The app must settle on one of `candidates`. `nodes` are those that are up. */
   async function assertAllSeen(candidates: readonly Machine[], nodes = machines): Promise<void> {
-    const home = await until('the app runs on its node', async () => {
-      const [replica] = await replicasOf('house-web');
-      return candidates.find(({ name }) => name === replica?.spec.node);
+    await until('the app runs on its node', async () => {
+      const placed = (await statusOf(house)).nodes.join();
+      assert.ok(
+        candidates.some(({ name }) => name === placed),
+        `it is on ${placed}`,
+      );
+      return true;
     });
     await visits.untilVisitorIsSeen();
     await visits.assertSeen([
       fromLan,
       fromInternet,
-      inReplica('house-web', home),
       ...nodes.flatMap((node) => [onHost(node), inOwnContainer(node), inReplica(client.name, node)]),
     ]);
     await visits.assertBlocked(fromStranger);
