@@ -36,7 +36,10 @@ async function serve() {
     const socket = createSocket('udp4').on('message', ({ length }, from) =>
       socket.send(`${from.address} ${id} `.padEnd(length), from.port, from.address),
     );
-    await Promise.all([once(server.listen(port, '0.0.0.0'), 'listening'), once(socket.bind(port), 'listening')]);
+    await Promise.all([
+      once(server.listen(port, '0.0.0.0'), 'listening'),
+      once(socket.bind(port), 'listening'),
+    ]);
   }
   setInterval(() => {}, 60_000);
   process.on('SIGTERM', () => {

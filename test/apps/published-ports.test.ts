@@ -45,7 +45,8 @@ journey(
     let [one, two, three]: LabNode[] = [];
     const addresses = () => [...lab.nodes.map(({ box }) => box.address), sharedAddress];
     const laptop = () => lab.stranger.inside;
-    const until = <T>(what: string, check: () => T) => lab.cluster.until(what, async () => (await check(), true), 90_000);
+    const until = <T>(what: string, check: () => T) =>
+      lab.cluster.until(what, async () => (await check(), true), 90_000);
 
     beforeAll(async () => {
       lab = await AppLab.start({ nodes: 3, hasNames: true });
@@ -77,14 +78,20 @@ journey(
 
     /** What the server at each target, such as `tcp:HOST:PORT`, sees as the client's address; `-` without a response. */
     const seenFrom = (client: Namespace, ...targets: readonly string[]) =>
-      client.do(process.execPath, mirrorProgram, 'ask', ...targets).trim().split('\n');
+      client
+        .do(process.execPath, mirrorProgram, 'ask', ...targets)
+        .trim()
+        .split('\n');
     const seenFromContainer = async (service: string, ...targets: readonly string[]) =>
       (await lab.exec(service, `node ${mirrorProgram} ask ${targets.join(' ')}`)).stdout.trim().split('\n');
     const everywhere = (port: number, protocols = ['tcp', 'udp']) =>
       protocols.flatMap((protocol) => addresses().map((address) => `${protocol}:${address}:${port}`));
-    const seenEverywhere = (client: Namespace, port = 8_101) => new Set(seenFrom(client, ...everywhere(port)));
+    const seenEverywhere = (client: Namespace, port = 8_101) =>
+      new Set(seenFrom(client, ...everywhere(port)));
     const untilSeen = (client: Namespace, address: string, port = 8_101) =>
-      until(`${address} is seen at ${port}`, () => expect(seenEverywhere(client, port)).toEqual(new Set([address])));
+      until(`${address} is seen at ${port}`, () =>
+        expect(seenEverywhere(client, port)).toEqual(new Set([address])),
+      );
 
     /** Prints a line for each response. */
     function follow(client: Namespace, ...args: readonly string[]) {
@@ -153,41 +160,49 @@ journey(
       const ready = follow(laptop(), 'serve', '5353');
       await until('the laptop listens', () => expect(ready).toHaveLength(1));
       const targets = Array.from({ length: 20 }, () => `udp:${lab.stranger.address}:5353`);
-      for (const { box } of lab.nodes) expect(new Set(seenFrom(box.inside, ...targets))).toEqual(new Set([box.address]));
+      for (const { box } of lab.nodes)
+        expect(new Set(seenFrom(box.inside, ...targets))).toEqual(new Set([box.address]));
     });
 
     step('a failing check closes nothing, also on loopback', async () => {
       await lab.exec('web', 'echo > /tmp/ill');
-      await until('it is not ready', async () => expect((await lab.cluster.running('web'))[0]?.status.ready).toBe(false));
+      await until('it is not ready', async () =>
+        expect((await lab.cluster.running('web'))[0]?.status.ready).toBe(false),
+      );
       expect(seenEverywhere(visitor)).toEqual(new Set([visitorAddress]));
       for (const { box } of lab.nodes) expect(seenFrom(box.inside, 'tcp:127.0.0.1:8101')).not.toContain('-');
       await lab.exec('web', 'rm /tmp/ill');
       await lab.replicaOf('web');
     });
 
-    step('a UDP client that keeps its port follows a restart and a move, and an open connection ends well', async () => {
-      const flows = addresses().map((address) => follow(visitor, 'repeat', `udp:${address}:8101`));
-      const servers = () => flows.map((lines) => lines.at(-1));
-      const untilAllAtNew = async (before: string | undefined) => {
-        await until('all flows have the new container', () => {
-          expect(new Set(servers()).size).toBe(1);
-          expect(servers()[0]).toMatch(visitorAddress);
-          expect(servers()[0]).not.toBe(before);
-        });
-        return servers()[0];
-      };
-      const first = await untilAllAtNew(undefined);
-      await orion('restart web');
-      const second = await untilAllAtNew(first);
-      await lab.replicaOf('web');
-      const connections = addresses().map((address) => follow(visitor, 'hold', `tcp:${address}:8101`));
-      await until('they are open', () => expect(connections.map(({ length }) => length)).toEqual([1, 1, 1, 1]));
-      await webOn(two, { env: { AT: 'two' } });
-      await untilAllAtNew(second);
-      await untilWebOn(two);
-      await until('they have ended', () => expect(connections.flat()).toHaveLength(8));
-      expect(connections.map((lines) => lines[1])).toEqual(['bye', 'bye', 'bye', 'bye']);
-    });
+    step(
+      'a UDP client that keeps its port follows a restart and a move, and an open connection ends well',
+      async () => {
+        const flows = addresses().map((address) => follow(visitor, 'repeat', `udp:${address}:8101`));
+        const servers = () => flows.map((lines) => lines.at(-1));
+        const untilAllAtNew = async (before: string | undefined) => {
+          await until('all flows have the new container', () => {
+            expect(new Set(servers()).size, String(servers())).toBe(1);
+            expect(servers()[0]).toMatch(visitorAddress);
+            expect(servers()[0]).not.toBe(before);
+          });
+          return servers()[0];
+        };
+        const first = await untilAllAtNew(undefined);
+        await orion('restart web');
+        const second = await untilAllAtNew(first);
+        await lab.replicaOf('web');
+        const connections = addresses().map((address) => follow(visitor, 'hold', `tcp:${address}:8101`));
+        await until('they are open', () =>
+          expect(connections.map(({ length }) => length)).toEqual([1, 1, 1, 1]),
+        );
+        await webOn(two, { env: { AT: 'two' } });
+        await untilAllAtNew(second);
+        await untilWebOn(two);
+        await until('they have ended', () => expect(connections.flat()).toHaveLength(8));
+        expect(connections.map((lines) => lines[1])).toEqual(['bye', 'bye', 'bye', 'bye']);
+      },
+    );
 
     step('where the proxy serves a port, a visitor looks public', async () => {
       const ports = (publish: number, target?: number) =>
@@ -210,7 +225,10 @@ journey(
     step('a node that drops foreign addresses gets its clients through the proxy', async () => {
       const box = present(three, 'there are three nodes').box;
       const rule = `ip saddr != { ${box.address}, ${sharedAddress} } drop`;
-      box.inside.do('nft', `table netdev cloud { chain out { type filter hook egress device eth0 priority 0; ${rule}; }; }`);
+      box.inside.do(
+        'nft',
+        `table netdev cloud { chain out { type filter hook egress device eth0 priority 0; ${rule}; }; }`,
+      );
       const targets = ['tcp', 'udp'].map((protocol) => `${protocol}:${box.address}:8101`);
       await until('the proxy serves it', () =>
         expect(new Set(seenFrom(visitor, ...targets))).toEqual(new Set([standInFor(visitorAddress)])),
@@ -224,17 +242,21 @@ journey(
       await untilSeen(visitor, visitorAddress);
       for (const { box } of lab.nodes) {
         box.inside.do('iptables', '-P', 'FORWARD', 'DROP');
-        for (const protocol of ['tcp', 'udp']) box.inside.do('iptables', '-A', 'INPUT', '-p', protocol, '--dport', '8101', '-j', 'DROP');
+        for (const protocol of ['tcp', 'udp'])
+          box.inside.do('iptables', '-A', 'INPUT', '-p', protocol, '--dport', '8101', '-j', 'DROP');
       }
       await untilSeen(visitor, visitorAddress);
-      for (const { box } of lab.nodes) box.inside.do('sh', '-c', 'iptables -P FORWARD ACCEPT && iptables -F INPUT');
+      for (const { box } of lab.nodes)
+        box.inside.do('sh', '-c', 'iptables -P FORWARD ACCEPT && iptables -F INPUT');
     });
 
     const chain = isDocker ? 'DOCKER-USER' : 'FORWARD';
     const restrict = (node: LabNode | undefined, rule: string, verb = '-I') =>
       node?.box.inside.do('iptables', verb, chain, ...rule.split(' '));
     const problems = async () =>
-      (await lab.cluster.list<Node>('nodes')).flatMap(({ status }) => status.proxy?.problems ?? []).join('\n');
+      (await lab.cluster.list<Node>('nodes'))
+        .flatMap(({ status }) => status.proxy?.problems ?? [])
+        .join('\n');
 
     step("the rules of an app's first machine hold on every node, and through the proxy", async () => {
       const rule = `! -s ${lab.stranger.address} -i eth0 -m conntrack --ctorigdstport 8101 -j DROP`;
@@ -253,16 +275,21 @@ journey(
       await untilSeen(visitor, visitorAddress);
     });
 
-    step('a rule that orion cannot apply closes the port, until the node of the container has it', async () => {
-      const rule = '-m conntrack --ctorigdstport 8101 -m mark --mark 0x7 -j DROP';
-      restrict(one, rule);
-      await untilSeen(laptop(), '-');
-      await until('the nodes say why', async () => expect(await problems()).toMatch(/firewall of pi-1 .* pi-2, .*--mark 0x7/));
-      restrict(two, rule);
-      await untilSeen(laptop(), lab.stranger.address);
-      for (const node of [one, two]) restrict(node, rule, '-D');
-      await until('no problem is left', async () => expect(await problems()).toBe(''));
-    });
+    step(
+      'a rule that orion cannot apply closes the port, until the node of the container has it',
+      async () => {
+        const rule = '-m conntrack --ctorigdstport 8101 -m mark --mark 0x7 -j DROP';
+        restrict(one, rule);
+        await untilSeen(laptop(), '-');
+        await until('the nodes say why', async () =>
+          expect(await problems()).toMatch(/firewall of pi-1 .* pi-2, .*--mark 0x7/),
+        );
+        restrict(two, rule);
+        await untilSeen(laptop(), lab.stranger.address);
+        for (const node of [one, two]) restrict(node, rule, '-D');
+        await until('no problem is left', async () => expect(await problems()).toBe(''));
+      },
+    );
 
     step("the shared address follows a container on its node's network", async () => {
       const targets = ['tcp', 'udp'].map((protocol) => `${protocol}:${sharedAddress}:8123`);
@@ -270,8 +297,12 @@ journey(
       for (const node of [lab.nodes.find((other) => other !== holder), holder]) {
         const service = { name: 'house', ...serving(8_123), ...on(node), container: { network: 'host' } };
         await lab.apply('house', { services: [service] });
-        await until('it has moved', async () => expect((await lab.replicaOf('house')).spec.node).toBe(node?.box.name));
-        await until('it is reached', () => expect(seenFrom(visitor, ...targets)).toEqual([visitorAddress, visitorAddress]));
+        await until('it has moved', async () =>
+          expect((await lab.replicaOf('house')).spec.node).toBe(node?.box.name),
+        );
+        await until('it is reached', () =>
+          expect(seenFrom(visitor, ...targets)).toEqual([visitorAddress, visitorAddress]),
+        );
       }
     });
 
@@ -281,7 +312,9 @@ journey(
       await until('it listens', () => expect(ready).toHaveLength(1));
       const ports = [{ name: 'ssh', target: 80, publish: 2_222 }];
       await lab.apply('git', { services: [{ name: 'git', ...serving(80), ...on(one), ports }] });
-      await until('the node names the conflict', async () => expect(await problems()).toMatch(/git cannot listen on TCP port 2222/));
+      await until('the node names the conflict', async () =>
+        expect(await problems()).toMatch(/git cannot listen on TCP port 2222/),
+      );
       const serverAt = (client: Namespace, node: LabNode | undefined) =>
         client.do(process.execPath, mirrorProgram, 'who', `tcp:${node?.box.address}:2222`).trim();
       await lab.replicaOf('git');

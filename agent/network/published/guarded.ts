@@ -7,12 +7,12 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { restrictionOf } from '../../../src/model/network/firewall-rules.ts';
 import type { NetworkRowOf } from '../../../src/model/network/network-rows.ts';
-import { type Firewall, portFactLimits } from '../../../src/model/network/port-facts-schema.ts';
+import { portFactLimits } from '../../../src/model/network/port-facts-schema.ts';
 import { destinationOf } from '../../../src/model/network/port-places.ts';
-import { firewallOf } from '../../../src/platform/net/iptables.ts';
+import type { Entrance } from '../../../src/platform/net/iptables.ts';
 import { readWhole, writeWhole } from '../../files.ts';
 import type { Ruleset } from '../data-path/ruleset.ts';
-import { filtersInputNatively } from './host-firewall.ts';
+import { inputFirewallOf } from './host-firewall.ts';
 
 type Services = ReadonlyMap<string, NetworkRowOf['service']>;
 
@@ -31,25 +31,19 @@ export function recordGuarded(directory: string, saved: Services): void {
 /** Also forgets the services that were deleted. */
 export function guardedAmong(
   services: Services,
-  {
-    directory,
-    ruleset,
-    lan,
-  }: { directory: string; ruleset: Ruleset; lan: Pick<Firewall, 'device' | 'address'> },
+  { directory, ruleset, entrance }: { directory: string; ruleset: Ruleset; entrance: Entrance },
 ): string[] {
   const listed = readWhole(listIn(directory), listSchema)?.services ?? [];
   const left = listed.filter((name) => services.has(name));
   if (left.length === 0) rmSync(listIn(directory), { force: true });
   else if (left.length < listed.length) writeWhole(listIn(directory), { format: 1, services: left });
   if (left.length === 0) return [];
-  const isOpaque = filtersInputNatively(ruleset);
-  const firewall = firewallOf(ruleset.iptables, 'INPUT', lan);
+  const firewall = inputFirewallOf(ruleset, entrance);
+  if (firewall === undefined) return [];
   const isRestricted = (name: string): boolean =>
     (services.get(name)?.ports ?? [])
       .filter(({ publish, only }) => (publish ?? only) !== undefined)
       .map((port) => destinationOf(name, port, { home: undefined, kept: undefined }))
-      .some(
-        (port) => isOpaque || (firewall !== undefined && restrictionOf(firewall, port, true) !== undefined),
-      );
+      .some((port) => restrictionOf(firewall, port, true) !== undefined);
   return left.filter(isRestricted).slice(0, portFactLimits.guardedMax);
 }

@@ -4,8 +4,15 @@
 //     of FORWARD, so it overrides only the policy. firewalld accepts translated connections by itself.
 // H2. A Docker with `"iptables": false` serves its ports by a program, behind the chain INPUT. So orion leaves them to its proxy.
 
-import type { Tables } from '../../../src/platform/net/iptables.ts';
-import type { Ruleset } from '../data-path/ruleset.ts';
+import type { Firewall, Firewalls } from '../../../src/model/network/port-facts-schema.ts';
+import {
+  defaultEntrance,
+  type Entrance,
+  firewallOf,
+  forwardChainOf,
+  type Tables,
+} from '../../../src/platform/net/iptables.ts';
+import { readRuleset, type Ruleset } from '../data-path/ruleset.ts';
 import { configure } from '../tools.ts';
 import { carriedMark } from './marks.ts';
 
@@ -58,9 +65,24 @@ export const separatesBridges = (ruleset: Ruleset): boolean =>
       /hook forward .*policy drop|iifname .* jump NETAVARK-ISOLATION/.test(text),
   );
 
-/** Whether a firewall that iptables does not show, such as firewalld, may refuse connections to the machine. */
-export const filtersInputNatively = (ruleset: Ruleset): boolean =>
-  nativeTables(ruleset).some(
-    ([name, text]) =>
-      !name.endsWith(' netavark') && /hook input /.test(text) && /\b(drop|reject)\b/.test(text),
-  );
+/** The rules for the ports of the machine's programs. One unknown rule stands for a firewall that iptables does not show, such as firewalld. */
+export function inputFirewallOf(ruleset: Ruleset, entrance: Entrance): Firewall | undefined {
+  const [native] =
+    nativeTables(ruleset).find(
+      ([name, text]) =>
+        !name.endsWith(' netavark') && /hook input /.test(text) && /\b(drop|reject)\b/.test(text),
+    ) ?? [];
+  const filter =
+    native === undefined ? ruleset.iptables['filter'] : [`-A INPUT --nftables ${native} -j DROP`];
+  return firewallOf({ filter: filter ?? [] }, 'INPUT', entrance);
+}
+
+/** For the plan of an adoption. Rejects if the rules cannot be read. */
+export async function readFirewalls(): Promise<Firewalls> {
+  const [ruleset, entrance] = [await readRuleset(), defaultEntrance()];
+  const { iptables } = ruleset;
+  return {
+    forward: firewallOf(iptables, forwardChainOf(iptables), entrance),
+    input: inputFirewallOf(ruleset, entrance),
+  };
+}

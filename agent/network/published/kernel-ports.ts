@@ -10,7 +10,8 @@ import { sharesLoopback } from '../../../src/model/network/client-source.ts';
 import { type PortFacts, portFactLimits } from '../../../src/model/network/port-facts-schema.ts';
 import { proxyProtocolPorts } from '../../../src/model/network/published-ports.ts';
 import { containerBridges } from '../../../src/model/network/service-address.ts';
-import { defaultRoutes, routedDevices } from '../../../src/platform/net/interfaces.ts';
+import { routedDevices } from '../../../src/platform/net/interfaces.ts';
+import { defaultEntrance } from '../../../src/platform/net/iptables.ts';
 import { agentLimits } from '../../limits.ts';
 import type { ModuleHost } from '../../module.ts';
 import { isAttempt } from '../../replicas/attempt.ts';
@@ -196,7 +197,7 @@ export class KernelPorts {
     const { nodeId: node, rows, directory } = this.#options;
     if (this.#open === undefined) return; // K1
     const link = lanOf(rows.nodeAddresses.get(node), rows.nodeAddresses.values());
-    const entrance = link ?? { device: defaultRoutes()[0]?.device ?? '', address: '0.0.0.0' };
+    const entrance = link ?? defaultEntrance();
     const read = (this.#read ??= { ruleset: await readRuleset(), isNew: true });
     const { ruleset, isNew } = read;
     read.isNew = false;
@@ -204,14 +205,14 @@ export class KernelPorts {
     if (isNew) {
       const wasFlushed = !hasTable && Boolean(this.#loaded);
       if (!hasTable) this.#loaded = '';
-      this.#firewall.see({ ruleset, engine: await this.#engineKind(), lan: entrance, wasFlushed });
+      this.#firewall.see({ ruleset, engine: await this.#engineKind(), entrance, wasFlushed });
       this.#checkTimer = this.#checkLater();
     }
     const lan: Lan | undefined = link && { ...link, answers: !this.#firewall.isProxied };
     if (this.#loaded === undefined) await this.#ways.probe(lan); // K1
 
     const taken = this.#scan(link?.address);
-    const guarded = guardedAmong(rows.services, { directory, ruleset, lan: entrance });
+    const guarded = guardedAmong(rows.services, { directory, ruleset, entrance });
     const listening = this.#listeningAmong(taken);
     const { reported: firewall, live } = this.#firewall;
     this.facts = {

@@ -5,15 +5,15 @@
 //     too (D4 of ../data-path/docker-rules.ts).
 
 import type { Firewall } from '../../../src/model/network/port-facts-schema.ts';
-import { firewallOf, forwardChainOf } from '../../../src/platform/net/iptables.ts';
+import { type Entrance, firewallOf, forwardChainOf } from '../../../src/platform/net/iptables.ts';
 import type { Ruleset } from '../data-path/ruleset.ts';
-import { hasDockerRules } from './host-firewall.ts';
+import { hasDockerRules, inputFirewallOf } from './host-firewall.ts';
 
 interface Sight {
   readonly ruleset: Ruleset;
   /** Undefined while no engine responds. */
   readonly engine: 'docker' | 'podman' | 'rootless' | undefined;
-  readonly lan: Pick<Firewall, 'device' | 'address'>;
+  readonly entrance: Entrance;
   readonly wasFlushed: boolean;
 }
 
@@ -31,15 +31,16 @@ export class OwnFirewall {
     this.reported = saved;
   }
 
-  see({ ruleset, engine, lan, wasFlushed }: Sight): void {
+  see({ ruleset, engine, entrance, wasFlushed }: Sight): void {
     const isIntact = hasDockerRules(ruleset);
     this.#hadDockerRules ||= isIntact;
     this.#keepsFormer ||= wasFlushed;
     if (engine === undefined) return; // O1
     this.isProxied = engine === 'rootless' || (engine === 'docker' && !this.#hadDockerRules);
-    const chain = this.isProxied ? 'INPUT' : forwardChainOf(ruleset.iptables);
     const isLost = engine === 'docker' && !this.isProxied && !isIntact;
-    this.live = isLost ? undefined : firewallOf(ruleset.iptables, chain, lan);
+    const { iptables } = ruleset;
+    if (this.isProxied) this.live = inputFirewallOf(ruleset, entrance);
+    else this.live = isLost ? undefined : firewallOf(iptables, forwardChainOf(iptables), entrance);
     this.#keepsFormer =
       (this.#keepsFormer || isLost) && this.live === undefined && this.reported !== undefined; // O2
     if (!this.#keepsFormer) this.reported = this.live;

@@ -119,7 +119,9 @@ function zoneRules(carried: Carried): readonly string[] {
   const { way, protocol } = carried;
   if (protocol !== 'udp') return [];
   const zone = 1 + (fnv1a(`${way.address} ${way.kind === 'host' ? '' : way.port}`) % 0xffff);
-  return destinationsOf(carried).map((match) => `${match} ct original zone set ${zone} accept`);
+  // The proxy serves a packet that has come back (R3), and must not keep its flow.
+  const passable = way.kind === 'node' ? `ip ttl > ${passedTtl}` : '';
+  return destinationsOf(carried).map((match) => `${match} ${passable} ct original zone set ${zone} accept`);
 }
 
 function passChains(carried: readonly Carried[], lan: Lan): string {

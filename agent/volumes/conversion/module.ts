@@ -3,6 +3,8 @@
 import { findOriginals } from '../../../src/protocol/agent/originals.ts';
 import { surveyOriginals } from '../../../src/protocol/agent/survey.ts';
 import type { AgentModule } from '../../module.ts';
+import { mayConfigureNetwork } from '../../network/capabilities.ts';
+import { readFirewalls } from '../../network/published/host-firewall.ts';
 import type { VolumeReconciler } from '../orders/reconciler.ts';
 import { originalsOf } from './containers.ts';
 import { conversions } from './filling.ts';
@@ -16,6 +18,9 @@ export const conversionModule: AgentModule<{ readonly reconciler: VolumeReconcil
   const surroundings = { engine, imageVolumes, nodeId, agentDirectory: directory };
   const surveyor = new Surveyor(surroundings, reconciler);
   reconciler.extend(conversions({ ...surroundings, host: reconciler, log }));
-  serve(surveyOriginals, (body) => surveyor.survey(body));
+  serve(surveyOriginals, async (body) => ({
+    ...(await surveyor.survey(body)),
+    ...(body.readsFirewall === true && mayConfigureNetwork() && { firewalls: await readFirewalls() }),
+  }));
   serve(findOriginals, async ({ apps }) => ({ running: await originalsOf(apps, engine) }));
 };

@@ -5,6 +5,7 @@ import { isLoopback } from '../../lib/address.ts';
 import type { ApiEndpoint } from '../../lib/endpoint.ts';
 import { isOrionError } from '../../lib/errors.ts';
 import type { Http, HttpRequest } from '../../lib/http.ts';
+import { hasOneContainer } from '../../model/network/client-source.ts';
 import { servicePorts } from '../../model/network/published-ports.ts';
 import { addressName } from '../../model/network/shared-address.ts';
 import type { Node, Service, Volume } from '../../model/objects.ts';
@@ -68,6 +69,7 @@ export async function askCluster(
     ]);
     const peer = stats.cluster.peers.find(({ id }) => id === machine.name);
     const node = stats.nodes[machine.name];
+    const { guarded = [] } = status.proxy ?? {};
     return {
       builds: {
         ...(peer !== undefined && { peer: peer.version }),
@@ -79,7 +81,9 @@ export async function askCluster(
       nodes: nodes.items,
       volumes: volumes?.items ?? [],
       published: publishedPorts(
-        services.items,
+        services.items.filter(
+          ({ metadata, spec }) => !hasOneContainer(spec) || guarded.includes(metadata.name),
+        ),
         routes.items.length > 0 ? status.proxy?.routePorts : undefined,
       ),
       openToDevelopers: openToDevelopers([...services.items, ...jobs.items], settings.items[0]?.spec.data),

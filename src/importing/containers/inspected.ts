@@ -96,6 +96,7 @@ export interface Mount {
 }
 
 interface Endpoint {
+  readonly IPAddress?: string;
   readonly Aliases?: Texts;
   readonly Links?: Texts;
   readonly DriverOpts?: TextMap;
@@ -167,6 +168,7 @@ export interface Host {
     readonly LoggingDriver?: string;
     readonly DefaultRuntime?: string;
     readonly CgroupVersion?: string;
+    readonly SecurityOptions?: Texts;
   };
   readonly volumes: readonly Volume[];
   readonly networks: readonly Network[];

@@ -31,8 +31,8 @@ export interface Restriction {
 
 const appContainer = { address: '172.16.131.254', bridge: 'orion0000000000' };
 
-/** iptables allows no loop, but the rules come from another machine. */
-const stepsMax = 10_000;
+/** Of the rules that are followed, and so of the depth. iptables allows no loop, but the rules come from another machine. */
+const stepsMax = 2_000;
 
 /** Undefined if every client passes. `hasPolicy`: the policy of the first chain counts, too. */
 export function restrictionOf(

@@ -35,6 +35,11 @@ const firewallSchema = z.strictObject({
   address: z.string().max(64).describe('Its address there.'),
 });
 
+export const firewallsSchema = z.strictObject({
+  forward: firewallSchema.optional().describe('Its rules for the ports that an engine translates.'),
+  input: firewallSchema.optional().describe('Its rules for the ports of its programs.'),
+});
+
 export const portFactsSchema = z.strictObject({
   held: heldPortsSchema.optional().describe('The ports among the problems on which another program listens.'),
   firewall: firewallSchema.optional().describe('Its own rules for the ports of containers. Absent: none.'),
@@ -58,4 +63,5 @@ export const portFactsSchema = z.strictObject({
 
 export type HeldPort = z.infer<typeof heldPortsSchema>[number];
 export type Firewall = z.infer<typeof firewallSchema>;
+export type Firewalls = z.infer<typeof firewallsSchema>;
 export type PortFacts = z.infer<typeof portFactsSchema>;

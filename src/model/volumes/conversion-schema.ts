@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { nameSchema } from '../name-schema.ts';
+import { firewallsSchema } from '../network/port-facts-schema.ts';
 import { diskNameSchema } from './place-schema.ts';
 import { conversionShape, originalMarksSchema, originalSourceSchema } from './status-schema.ts';
 
@@ -93,6 +94,7 @@ export const surveyBodySchema = z.strictObject({
     .max(conversionLimits.neighboursMax)
     .optional()
     .describe('Also looks at these paths for the originals of earlier conversions.'),
+  readsFirewall: z.boolean().optional().describe('Also reads the firewall of the machine.'),
 });
 
 const findingSchema = z.strictObject({
@@ -175,6 +177,7 @@ export const nodeSurveyShape = {
   spareBytes: z.number().describe('The space for volumes on this node, with that of unfinished conversions.'),
   leftovers: leftoversSchema.optional().describe('What the engine has of `project`.'),
   recognised: z.array(recognisedSchema).optional().describe('For `recognise`.'),
+  firewalls: firewallsSchema.optional().describe('For `readsFirewall`. Absent: the agent may not read it.'),
 };
 
 export const surveySchema = z.strictObject({

@@ -2,6 +2,7 @@
 
 import { hash128 } from '../../lib/hash.ts';
 import { type Firewall, portFactLimits } from '../../model/network/port-facts-schema.ts';
+import { defaultRoutes, ownInterfaces } from './interfaces.ts';
 
 /** The lines of each table, by its name. */
 export type Tables = Readonly<Record<string, readonly string[]>>;
@@ -23,6 +24,15 @@ export function splitTables(text: string, heading: RegExp): Tables {
 export const forwardChainOf = ({ filter = [] }: Tables): Firewall['chain'] =>
   filter.includes('-A FORWARD -j DOCKER-USER') ? 'DOCKER-USER' : 'FORWARD';
 
+/** Where the clients of a machine arrive. */
+export type Entrance = Pick<Firewall, 'device' | 'address'>;
+
+export function defaultEntrance(): Entrance {
+  const { device = '' } = defaultRoutes()[0] ?? {};
+  const { address = '0.0.0.0' } = ownInterfaces()[device]?.find(({ family }) => family === 'IPv4') ?? {};
+  return { device, address };
+}
+
 /** The rules of Podman, Tailscale and orion refuse no client of a LAN. */
 const harmless = /NETAVARK|CNI-|\bts-(input|forward)\b|--comment orion /;
 
@@ -30,7 +40,7 @@ const harmless = /NETAVARK|CNI-|\bts-(input|forward)\b|--comment orion /;
 export function firewallOf(
   { filter = [] }: Tables,
   chain: Firewall['chain'],
-  lan: Pick<Firewall, 'device' | 'address'>,
+  { device, address }: Entrance,
 ): Firewall | undefined {
   const chains = new Set<string>([chain]);
   const all: string[] = [];
@@ -44,5 +54,5 @@ export function firewallOf(
   const fits =
     all.length <= portFactLimits.rulesMax && all.every((one) => one.length <= portFactLimits.ruleChars);
   const rules = fits ? all : [`-A ${chain} --too-many-rules ${hash128(all.join())} -j DROP`];
-  return { chain, rules, ...(dropsOthers && { dropsOthers }), device: lan.device, address: lan.address };
+  return { chain, rules, ...(dropsOthers && { dropsOthers }), device, address };
 }

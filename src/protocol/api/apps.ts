@@ -23,6 +23,7 @@ const obstacle = z.strictObject({
       'no-copy',
       'no-image',
       'proxy',
+      'firewall',
       'rehearsal',
       'cache',
       'stale-copy',
@@ -33,6 +34,7 @@ const obstacle = z.strictObject({
       'quorum: too few voters would be left; node-down: its volumes wait for a failover now; directory, image-volume: data outside volumes; ' +
         'no-node: no other node fits; no-restart: a replica is never started again; no-copy: a volume has no copy; no-image: its next node would need a registry; ' +
         'proxy: it is reached only through an own proxy that would be lost, or would not reach it; ' +
+        'firewall: its next node lacks a firewall rule for one of its ports, and would not serve that; ' +
         'rehearsal: its rehearsal has failed, which prevents no failover; ' +
         'cache: its volumes would start empty; stale-copy: only a user may choose the copy, or a mirror is not current; manual-failover: only the setting is missing; pending: it is still being set up.',
     ),

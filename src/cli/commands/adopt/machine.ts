@@ -1,15 +1,17 @@
 // Finds out what the plan must know about this machine and the others. A cluster's agents know best; without one, it looks for itself.
 
 import { existsSync, realpathSync } from 'node:fs';
+import { networkInterfaces } from 'node:os';
 import type { OrionClient } from '../../../client/index.ts';
 import { isOrionError } from '../../../lib/errors.ts';
+import { containsRange } from '../../../model/network/app-ranges.ts';
 import { hostsIn, keptPortsOf } from '../../../model/network/hosts.ts';
 import { includesPort } from '../../../model/network/port-ranges.ts';
 import { hostsSetting } from '../../../model/network/setting-names.ts';
 import type { Node } from '../../../model/objects.ts';
 import { missingDevices } from '../../../model/scheduling/devices.ts';
 import { isOpenNode } from '../../../model/scheduling/node.ts';
-import { conversionLimits, type Finding } from '../../../model/volumes/conversion-schema.ts';
+import { conversionLimits, type Finding, type Survey } from '../../../model/volumes/conversion-schema.ts';
 import { readDiskSpace } from '../../../platform/fs/disk-space.ts';
 import { fileSystemOf, isNetwork, readMountTable } from '../../../platform/fs/mount-table.ts';
 import { surveyOn } from '../services/protect/survey.ts';
@@ -42,6 +44,7 @@ export async function readMachine(
   const site: Site = {
     ...assumed,
     refusalOf: (path) => own?.findings.get(path)?.refusal,
+    firewall: own?.firewalls && { ...own.firewalls, bridgeOf },
     ...(client && { others: await readOthers(client, localNode, needed, isOnNetwork) }),
   };
   return {
@@ -52,6 +55,11 @@ export async function readMachine(
         : paths.reduce((sum, path) => sum + (sizes.get(path) ?? 0), 0),
   };
 }
+
+const bridgeOf = (address: string): string =>
+  Object.entries(networkInterfaces()).find(([, entries = []]) =>
+    entries.some(({ family, cidr }) => family === 'IPv4' && cidr !== null && containsRange(cidr, address)),
+  )?.[0] ?? '';
 
 async function readOthers(
   client: OrionClient,
@@ -72,6 +80,7 @@ async function readOthers(
     );
     return {
       spareBytes: survey?.spareBytes ?? Infinity,
+      firewall: survey?.firewalls?.forward,
       gpus: status.capacity.gpus?.length ?? 0,
       keepsWebPorts: kept.some(
         (one) => one.node === metadata.name && [80, 443].some((port) => includesPort(one, port)),
@@ -86,15 +95,18 @@ async function readOthers(
   return Promise.all(items.filter((one) => one.metadata.name !== localNode && isOpenNode(one)).map(read));
 }
 
-/** The findings by path. Undefined if the node cannot be asked, as by a user who is no admin. */
+interface Surveyed extends Pick<Survey, 'spareBytes' | 'firewalls'> {
+  /** By path. */
+  readonly findings: ReadonlyMap<string, Finding | undefined>;
+}
+
+/** Undefined if the node cannot be asked, as by a user who is no admin. */
 async function surveyed(
   client: OrionClient,
   node: string,
   places: readonly Place[],
   measures: boolean,
-): Promise<
-  { readonly spareBytes: number; readonly findings: ReadonlyMap<string, Finding | undefined> } | undefined
-> {
+): Promise<Surveyed | undefined> {
   const asked = [...new Map(places.map((one) => [one.path, one])).values()].slice(
     0,
     conversionLimits.originalsMax,
@@ -104,8 +116,11 @@ async function surveyed(
     measures,
   }));
   try {
-    const { spareBytes, findings } = await surveyOn(client, node, { originals });
-    return { spareBytes, findings: new Map(asked.map(({ path }, at) => [path, findings[at]])) };
+    const { spareBytes, findings, firewalls } = await surveyOn(client, node, {
+      originals,
+      readsFirewall: true,
+    });
+    return { spareBytes, firewalls, findings: new Map(asked.map(({ path }, at) => [path, findings[at]])) };
   } catch (error) {
     if (isOrionError(error)) return undefined;
     throw error;

@@ -2,11 +2,13 @@
 
 import type { ServiceDraft } from '../../../importing/draft.ts';
 import type { Neighbours } from '../../../importing/other-users.ts';
+import type { Firewall } from '../../../model/network/port-facts-schema.ts';
 import { requiredPaths } from '../../../model/scheduling/paths.ts';
 import { isWithin } from '../../../model/security/privileges.ts';
 import type { Mount } from '../../../model/services/container-schema.ts';
 import { isSystemPath } from '../../../model/services/system-paths.ts';
 import { formatBytes } from '../../../views/text.ts';
+import { firewallRefusalOf, type HostFirewall, lackingRulesOf } from './access/firewall.ts';
 import { dataOf, type DraftedMount, overlaps, type Place } from './data.ts';
 import type { Subject } from './relations.ts';
 
@@ -19,6 +21,8 @@ export interface OtherMachine {
   readonly hasPath: (path: string) => boolean;
   /** Its own proxy has the web ports, so it serves no routes. */
   readonly keepsWebPorts?: boolean;
+  /** Its rules for the ports of containers. */
+  readonly firewall?: Firewall | undefined;
 }
 
 /** This machine and its surroundings. */
@@ -28,6 +32,8 @@ export interface Site {
   readonly isOnNetwork: (path: string) => boolean;
   /** Why a conversion would refuse the path. */
   readonly refusalOf: (path: string) => string | undefined;
+  /** Undefined if no agent can read it. */
+  readonly firewall?: HostFirewall | undefined;
   readonly others: readonly OtherMachine[];
 }
 
@@ -79,13 +85,14 @@ export class Forecast {
     this.#spare = new Map([site, ...site.others].map((one) => [one, one.spareBytes]));
   }
 
-  /** Why its conversion would be refused, by which time it has been stopped. */
+  /** Why its conversion would be refused, by which time it has been stopped, or would open or close a port. */
   refusalsOf(subject: Subject, neighbours: Neighbours): readonly string[] {
-    const { spareBytes, isOnNetwork, refusalOf } = this.#site;
+    const { spareBytes, isOnNetwork, refusalOf, firewall } = this.#site;
     const copied = copiedOf(subject, neighbours, isOnNetwork);
     const bytes =
       this.#measure(copied.flatMap(({ path, volume }) => (volume === undefined ? [] : path))) ?? 0;
     return [
+      ...[firewallRefusalOf(subject, firewall) ?? []].flat(),
       ...(bytes > Math.max(0, spareBytes)
         ? [`this machine has no space to hold its volumes of ${formatBytes(bytes)} twice`]
         : []),
@@ -99,7 +106,7 @@ export class Forecast {
   outlookOf(subject: Subject, neighbours: Neighbours): Outlook {
     const { others, isOnNetwork } = this.#site;
     const [best] = others
-      .map((other) => ({ other, lacks: lacksOn(other, subject, isOnNetwork) }))
+      .map((other) => ({ other, lacks: lacksOn(other, subject, this.#site) }))
       .sort((a, b) => a.lacks.length - b.lacks.length || this.#spareOn(b.other) - this.#spareOn(a.other));
     const { bytes, ties } = this.#copy(copiedOf(subject, neighbours, isOnNetwork), best?.other);
     const staying = pathsOf(subject).flatMap(({ path, title, isWritable, obstacle }) => {
@@ -167,7 +174,7 @@ export function neededOf(
   ];
 }
 
-function lacksOn(other: OtherMachine, subject: Subject, isOnNetwork: Site['isOnNetwork']): readonly string[] {
+function lacksOn(other: OtherMachine, subject: Subject, { isOnNetwork, firewall }: Site): readonly string[] {
   const services = movingOf(subject);
   const devices = services
     .flatMap((one) => (one.get('devices') ?? []) as readonly (string | { source: string; optional?: true })[])
@@ -184,5 +191,8 @@ function lacksOn(other: OtherMachine, subject: Subject, isOnNetwork: Site['isOnN
       .filter((one) => !other.hasDevice(one))
       .map((one) => `it needs the device ${one}`),
     ...(Math.max(0, ...gpus) > other.gpus ? ['it needs a GPU'] : []),
+    ...lackingRulesOf(subject, firewall?.forward, other.firewall).map(
+      (rule) => `its port needs this firewall rule on another machine, too: ${rule}`,
+    ),
   ];
 }

@@ -1,6 +1,7 @@
 // Finds the rules that ufw and firewalld lack, for `orion doctor`, `orion cluster init` and `orion cluster join`.
 //
-// The published ports of services are only reported: a firewall may be all that keeps a database from the internet.
+// The ports that the proxy serves are only reported: a firewall may be all that keeps a database from the internet. Those that the kernel
+// carries need no rule.
 
 import { defaultPorts } from '../../../model/network/default-ports.ts';
 import { good, type Result, warning, wrong } from '../finding.ts';
@@ -85,7 +86,7 @@ export async function offerRules(host: Host, { say, agrees }: Dialogue): Promise
   if (!(await agrees())) return missing.length === 0;
   for (const command of [...missing, ...narrowing]) system.run(...command);
   say(
-    `the rules were added to ${name}. Ports that services publish stay closed: \`orion doctor\` shows how to open them`,
+    `the rules were added to ${name}. Routes and the ports of processes stay closed: \`orion doctor\` shows how to open them`,
   );
   return true;
 }

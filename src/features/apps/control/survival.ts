@@ -20,6 +20,7 @@ import { HolderPlanner } from '../../volumes/control/holders.ts';
 import { losesNothing } from '../../volumes/control/mirror-status.ts';
 import { willBind } from './directories.ts';
 import type { SurvivalFacts } from './facts.ts';
+import { firewallObstacles } from './firewalls.ts';
 import { fitsOn, misfitsOn, openNodes } from './misfits.ts';
 import { type Outcome, planNodeLoss } from './node-loss.ts';
 import { type Front, frontsIn, localProxyObstacle, obstaclesBehind } from './proxies.ts';
@@ -228,20 +229,22 @@ function lossOf(
   const { units } = app;
   const own = units.flatMap((unit) => outcomes?.get(unit) ?? []);
   const rehearsed = own.length > 0 ? rehearsalObstacles(app) : [];
+  const to = sortedUnique(own.flatMap((one) => one.to));
   const found = [
     ...quorum,
     ...own.flatMap((one) => one.obstacles),
     ...proxyObstacles(app, node, survey, outcomes),
+    ...firewallObstacles(app.services, to, facts.view),
     ...rehearsed,
   ];
   const volumes = units.flatMap((unit) => unit.volumes).filter(({ status }) => status.node === node);
   const obstacles = ordered(withSizeOnce(found, volumes, facts));
-  const isStuck = quorum.length > 0 || own.some(({ to }) => to.length === 0);
+  const isStuck = quorum.length > 0 || own.some((one) => one.to.length === 0);
   return {
     node,
     survives: survivalWith(obstacles),
     ...dataLossOf(volumes, obstacles, facts),
-    to: isStuck ? [] : sortedUnique(own.flatMap(({ to }) => to)),
+    to: isStuck ? [] : to,
     obstacles,
   };
 }
@@ -281,6 +284,7 @@ const kindOrder: readonly Obstacle['kind'][] = [
   'no-copy',
   'no-restart',
   'proxy',
+  'firewall',
   'rehearsal',
   'quorum',
   'no-image',

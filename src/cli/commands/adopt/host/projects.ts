@@ -47,6 +47,8 @@ interface HostContainer {
   readonly imageId: string;
   readonly labels: Readonly<Record<string, string>>;
   readonly networks: readonly string[];
+  /** On those networks, while it runs. */
+  readonly addresses?: readonly string[];
   readonly mounts: readonly {
     readonly type: string;
     readonly source: string;
@@ -87,6 +89,7 @@ export interface HostProject extends ProjectFile {
   readonly containers: readonly HostContainer[];
   /** Where Compose was run, which may have been in another container. */
   readonly directory: string | undefined;
+  readonly isRootless?: boolean;
   readonly unsaved: readonly Unsaved[];
   readonly localImages: readonly string[];
   readonly doubtfulImages: ReturnType<typeof doubtfulImagesOf>;
@@ -117,6 +120,7 @@ export async function readProjects(engine: Engine, env: Environment): Promise<re
       name,
       containers: containers.map(summaryOf),
       directory,
+      isRootless: host.info.SecurityOptions?.includes('name=rootless') === true,
       obstacles,
       unsaved,
       localImages: localImagesOf(group),
@@ -199,6 +203,9 @@ const summaryOf = (container: Container): HostContainer => ({
   imageId: container.Image,
   labels: container.Config.Labels ?? {},
   networks: networksOf(container),
+  addresses: Object.values(container.NetworkSettings.Networks ?? {}).flatMap(
+    ({ IPAddress }) => IPAddress || [],
+  ),
   mounts: mountsOf(container).map(({ Type, Source, Name, Destination, RW }) => ({
     type: Type,
     source: Source,

@@ -1,0 +1,207 @@
+// The decisions behind the ports that the kernel carries. test/apps/published-ports.test.ts has them on real engines.
+
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { guardedAmong, recordGuarded } from '../../agent/network/published/guarded.ts';
+import { acceptanceChanges, separatesBridges } from '../../agent/network/published/host-firewall.ts';
+import { OwnFirewall } from '../../agent/network/published/own-firewall.ts';
+import { type Circumstances, type Container, planOf } from '../../agent/network/published/plan.ts';
+import { spansOf } from '../../src/model/network/address-spans.ts';
+import type { NetworkRowOf } from '../../src/model/network/network-rows.ts';
+import type { Firewall } from '../../src/model/network/port-facts-schema.ts';
+
+type ServiceRow = NetworkRowOf['service'];
+
+const entrance = { device: 'eth0', address: '10.0.0.1' };
+const replicaOn = (node: string, revision = 1) => ({
+  id: `web-${node}`,
+  index: 0,
+  revision,
+  node,
+  ports: {},
+});
+const web = (more: Partial<ServiceRow> = {}): ServiceRow => ({
+  ports: [{ name: 'tcp-80', protocol: 'tcp', port: 80, publish: 80, target: 8_080 }],
+  replicas: [],
+  isSingle: true,
+  ...more,
+});
+const container = (condition: Container['condition'], address = '172.16.131.254'): Container => ({
+  service: 'web',
+  revision: 2,
+  condition,
+  address,
+  ports: { 'tcp-80': 8_080 },
+  proxyProtocol: [],
+});
+
+/** On the node `a`, of three. `b` holds the shared address. */
+function plan(row: ServiceRow, more: Partial<Circumstances> = {}, rows: Partial<Circumstances['rows']> = {}) {
+  return planOf({
+    node: 'a',
+    rows: {
+      services: new Map([['web', row]]),
+      kept: undefined,
+      ports: { nodes: {} },
+      address: { address: '10.0.0.10', holder: 'b' } as NetworkRowOf['address'],
+      nodeAddresses: new Map(Object.entries({ a: '10.0.0.1', b: '10.0.0.2', c: '10.0.0.3' })),
+      hasRoutes: false,
+      ...rows,
+    },
+    facts: {},
+    firewall: undefined,
+    open: ['tcp any 80'],
+    taken: [],
+    containers: [],
+    reachable: new Set(['10.0.0.2', '10.0.0.3']),
+    previous: new Map(),
+    ...more,
+  });
+}
+
+const targetOf = (...given: Parameters<typeof plan>) => plan(...given).carried[0]?.way.address;
+
+test('a ready container gets the port, and otherwise one that runs', () => {
+  const elsewhere = web({ replicas: [replicaOn('b')] });
+  expect(targetOf(elsewhere, { containers: [container('ready')] })).toBe('172.16.131.254');
+  expect(targetOf(elsewhere, { containers: [container('unready')] })).toBe('10.0.0.2');
+  expect(targetOf(web(), { containers: [container('stopping', '172.16.0.9'), container('unready')] })).toBe(
+    '172.16.131.254',
+  );
+  expect(targetOf(web({ unready: { ...replicaOn('c'), startedAt: '' } }))).toBe('10.0.0.3');
+});
+
+test('an update that can still be reverted gets no client before it is ready', () => {
+  const row = web({ waitsForReady: true });
+  expect(plan(row, { containers: [container('unready')] }).carried).toEqual([]);
+  expect(targetOf(row, { containers: [container('ready')] })).toBe('172.16.131.254');
+});
+
+test('the proxy keeps a port that is balanced, has a header, or leads to a node without a way', () => {
+  const { isSingle: _, ...balanced } = web();
+  expect(plan(balanced, { containers: [container('ready')] }).carried).toEqual([]);
+  const withHeader = { ...container('ready'), proxyProtocol: ['tcp-80'] };
+  expect(plan(web(), { containers: [withHeader] }).carried).toEqual([]);
+  expect(plan(web({ replicas: [replicaOn('b')] }), { reachable: new Set() }).carried).toEqual([]);
+});
+
+test('a port that another program has, or that a node keeps for another app, is left to it', () => {
+  const containers = [container('ready')];
+  expect(plan(web(), { containers }).carried).toMatchObject([
+    { own: 'all', others: ['10.0.0.2', '10.0.0.3', '10.0.0.10'] },
+  ]);
+  const kept = { ports: [{ node: 'b', protocol: 'tcp', port: 80 } as const] };
+  const ports = { nodes: { c: { held: [{ protocol: 'tcp', port: 80, holder: 'nginx' } as const] } } };
+  expect(plan(web(), { containers }, { kept, ports }).carried).toMatchObject([{ own: 'all', others: [] }]);
+  expect(plan(web(), { containers, open: [] }, { kept, ports }).carried).toEqual([]);
+});
+
+test('a port on loopback is carried nowhere, and one at an address only there', () => {
+  const at = (address: string) =>
+    plan(web({ ports: [{ name: 'tcp-80', protocol: 'tcp', port: 80, only: { address, port: 80 } }] }), {
+      containers: [container('ready')],
+      open: [],
+    }).carried;
+  expect(at('127.0.0.1')).toEqual([]);
+  expect(at('10.0.0.3')).toMatchObject([{ own: [], others: ['10.0.0.3'] }]);
+});
+
+const denying = (match: string) =>
+  ({ chain: 'DOCKER-USER', rules: [`-A DOCKER-USER ${match} -j DROP`], ...entrance }) as Firewall;
+
+test("an entrance applies its own rules, and leaves those of the container's node to that", () => {
+  const ports = { nodes: { b: { firewall: denying('-s 198.51.100.0/24') } } };
+  const facts = { firewall: denying('-s 203.0.113.0/24') };
+  const [carried] = plan(web({ replicas: [replicaOn('b')] }), { facts }, { ports }).carried;
+  expect(carried?.denied).toEqual(spansOf('203.0.113.0/24'));
+});
+
+test('a rule for the number that a port had at home also holds for its new number', () => {
+  const firewall = denying('-s 203.0.113.0/24 -m conntrack --ctorigdstport 79');
+  const kept = {
+    ports: [{ node: 'a', protocol: 'tcp', port: 79, target: { service: 'web', port: 'tcp-80' } } as const],
+  };
+  const given = { containers: [container('ready')], facts: { firewall }, firewall };
+  const carried = plan(web({ home: 'a' }), given, { kept }).carried.find(({ port }) => port === 80);
+  expect(carried?.denied).toEqual(spansOf('203.0.113.0/24'));
+});
+
+test("the shared address leads to a node's listener, unless orion uses that port", () => {
+  const listening = [80, 443, 8_123].map((port) => ({ service: 'house', protocol: 'tcp' as const, port }));
+  const { carried } = plan(web(), {}, { ports: { nodes: { c: { listening } } }, hasRoutes: true });
+  expect(carried).toMatchObject([{ port: 8_123, way: { kind: 'node', address: '10.0.0.3' } }]);
+});
+
+const rulesetOf = (filter: readonly string[], nftables = {}) => ({ iptables: { filter }, nftables, own: [] });
+const docker = [':DOCKER -', '-A FORWARD -j DOCKER-USER', '-A FORWARD -j DOCKER-FORWARD'];
+
+test('the rule that accepts carried connections follows those of the user, and exists once', () => {
+  const [appended = ''] = acceptanceChanges({ filter: [':FORWARD DROP'] }, true);
+  expect(appended).toMatch(/^-A FORWARD .* -j ACCEPT$/);
+  expect(acceptanceChanges({ filter: ['-A FORWARD -j ufw', appended] }, true)).toEqual([]);
+  expect(acceptanceChanges({ filter: [appended, '-A FORWARD -j ufw'] }, true)).toEqual([
+    appended.replace('-A', '-D'),
+    appended,
+  ]);
+  expect(acceptanceChanges({ filter: [appended, ...docker] }, true)).toEqual([
+    appended.replace('-A', '-D'),
+    appended.replace('-A FORWARD', '-I DOCKER-FORWARD 1'),
+  ]);
+  expect(acceptanceChanges({ filter: [appended] }, false)).toEqual([appended.replace('-A', '-D')]);
+});
+
+test('a table that drops forwarded packets separates the bridges, but that of iptables does not', () => {
+  const table = (chain: string) => [
+    `chain ${chain} {`,
+    'type filter hook forward priority filter; policy drop;',
+  ];
+  expect(separatesBridges(rulesetOf([], { 'ip filter': table('FORWARD') }))).toBe(false);
+  expect(separatesBridges(rulesetOf([], { 'ip filter': table('forward') }))).toBe(true);
+});
+
+test('rules that a flush has removed still count, and those that the user has removed do not', () => {
+  const restricted = [...docker, '-A DOCKER-USER -s 203.0.113.0/24 -j DROP'];
+  const firewall = new OwnFirewall(undefined);
+  const see = (filter: readonly string[], wasFlushed = false) => {
+    firewall.see({ ruleset: rulesetOf(filter), engine: 'docker', entrance, wasFlushed });
+    return [firewall.live !== undefined, firewall.reported !== undefined];
+  };
+  expect([see(restricted), see([], true), see(docker), see(restricted), see(docker)]).toEqual([
+    [true, true],
+    [false, true],
+    [false, true],
+    [true, true],
+    [false, false],
+  ]);
+  expect(firewall.isProxied).toBe(false);
+});
+
+test('a Docker that leaves iptables alone keeps its ports behind the chain INPUT', () => {
+  const firewall = new OwnFirewall(undefined);
+  firewall.see({ ruleset: rulesetOf([':INPUT DROP']), engine: 'docker', entrance, wasFlushed: false });
+  expect(firewall).toMatchObject({ isProxied: true, reported: { chain: 'INPUT' } });
+});
+
+test('an upgrade leaves the ports that a firewall restricts behind it', () => {
+  const directory = mkdtempSync(join(tmpdir(), 'orion-guarded-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const at = (publish: number) => web({ ports: [{ name: 'a', protocol: 'tcp', port: publish, publish }] });
+  const before = new Map(Object.entries({ web: at(80), db: at(5_432) }));
+  const now = new Map([...before, ['later', at(6_379)]]);
+  recordGuarded(directory, before);
+  recordGuarded(directory, now);
+  const guarded = (ruleset: ReturnType<typeof rulesetOf>, services = now) =>
+    guardedAmong(services, { directory, ruleset, entrance });
+  const ufw = rulesetOf([':INPUT DROP', '-A INPUT -p tcp -m tcp --dport 80 -j ACCEPT']);
+  expect(guarded(rulesetOf([]))).toEqual([]);
+  expect(guarded(ufw)).toEqual(['db']);
+  expect(
+    guarded(rulesetOf([], { 'inet firewalld': ['type filter hook input priority 10', 'reject'] })),
+  ).toEqual(['web', 'db']);
+  const row = web({ replicas: [replicaOn('b')] });
+  expect(plan(row, { facts: { guarded: ['web'] } }).carried).toEqual([]);
+  expect(guarded(ufw, new Map())).toEqual([]);
+  expect(existsSync(join(directory, 'guarded-ports.json'))).toBe(false);
+});
