@@ -38,6 +38,35 @@ test.each([
   expect(app).toThrow(hint);
 });
 
+const onHost = (service: object): object => ({ network_mode: 'host', ...service });
+const router = { 'traefik.http.routers.a.rule': 'Host(`a.test`)' };
+
+test.each<[string, object]>([
+  ['x-orion', { 'x-orion': { host: 'a.test', port: 8123 } }],
+  ['x-orion and its only listed port', { ports: ['8123:8123', '5353/udp'], 'x-orion': { host: 'a.test' } }],
+  ['labels', { labels: { ...router, 'traefik.http.services.a.loadbalancer.server.port': '8123' } }],
+  ['labels and expose', { labels: router, expose: ['8123', '9000'] }],
+])("a service on the host's network gets a route from %s, and keeps its PORT", (_, service) => {
+  const app = appOf({ house: onHost({ environment: { PORT: '3000' }, ...service }) });
+  expect([app.routes, app.edits]).toMatchObject([
+    [{ host: 'a.test', service: 'app-house', port: 'tcp-8123' }],
+    [],
+  ]);
+  expect(app.service('house')).toMatchObject({
+    ports: [{ name: 'tcp-8123', port: 8123, target: 8123 }],
+    env: { PORT: '3000' },
+    container: { network: 'host' },
+  });
+});
+
+test.each([
+  [80, 'nodes serve routes on port 80'],
+  [8080, 'web has port 8080 of the nodes'],
+])("a route to port %i of the host's network is left out", (port, why) => {
+  const app = appOf({ house: onHost({ 'x-orion': { host: 'a.test', port } }), web: { ports: ['8080:80'] } });
+  expect([app.service('house').ports, app.edits]).toEqual([[], [expect.stringContaining(why)]]);
+});
+
 const compose = `
 x-orion:
   failover: auto

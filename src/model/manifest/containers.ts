@@ -104,7 +104,8 @@ function networkIssues(service: Raw, { isTogether }: Surroundings): readonly Rul
     if (names.indexOf(name) < at) add(['networks', at], 'this network is listed twice');
   if (network === 'none' && ports.length > 0) add(['ports'], 'a container without a network has no ports');
   for (const [at, port] of (network === 'host' ? ports : []).entries()) {
-    if (!isRaw(port) || port['target'] === undefined) continue;
+    // A `target` that repeats `port` says that the program has chosen the number, and so needs no variable.
+    if (!isRaw(port) || port['target'] === undefined || port['target'] === port['port']) continue;
     add(
       ['ports', at, 'target'],
       'on the network of its node, a program listens on `port`: write that instead',

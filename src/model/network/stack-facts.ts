@@ -22,6 +22,8 @@ export const stackFactsSchema = z.object({
       count: z.int().optional(),
       protocol: z.enum(['tcp', 'udp']),
       address: z.string().optional(),
+      /** Only the node of a replica has it. */
+      isFixed: z.literal(true).optional(),
       service: z.string(),
       app: z.string(),
     }),
@@ -130,7 +132,7 @@ function portsOf(service: Service): StackFacts['ports'] {
     const user = { protocol, service: service.metadata.name, app: appNameOf(service) };
     if (publish !== undefined)
       ports.push({ ...user, port: publish, ...(count && { count }), ...(address && { address }) });
-    if (port !== undefined) ports.push({ ...user, port });
+    if (port !== undefined) ports.push({ ...user, port, isFixed: true });
   }
   return ports;
 }

@@ -47,6 +47,8 @@ export const remoteCluster = (cluster: ClusterFacts): Cluster => ({
 export interface Port {
   readonly name: string;
   readonly target: number;
+  /** On the network of its node: the same as `target`. */
+  readonly port?: number;
   readonly publish?: number;
   /** The number of ports in a range. */
   readonly count?: number;
@@ -132,6 +134,8 @@ export const imageNameOf = ({ service }: Member): string => shortNameOf(service.
 
 /** Whether its services may have shares, SELinux labels and mount propagation. */
 export const mayUseMountOptions = ({ cluster }: App): boolean => cluster?.stacks?.isAdmin !== false;
+
+export const isOnHost = ({ container }: Member): boolean => container['network'] === 'host';
 
 export const hostsOf = ({ cluster }: App): Hosts => hostsIn(cluster?.stacks?.hosts);
 

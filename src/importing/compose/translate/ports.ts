@@ -16,7 +16,7 @@ import { listeningOf, publishedNumbers } from '../../../model/network/published-
 import { levelIn } from '../../../model/network/stack-facts.ts';
 import { costOfSearch } from '../load/budget.ts';
 import type { Field } from '../load/field.ts';
-import { type App, hostsOf, type Member, payForPortSearch, type Port } from './app.ts';
+import { type App, hostsOf, isOnHost, type Member, payForPortSearch, type Port } from './app.ts';
 
 /** Of one service. Each port can cost a socket on every node, and a range counts as one. */
 const portsMax = 512;
@@ -156,12 +156,30 @@ function addPort(member: Member, app: App, item: Field, port: Unnamed): void {
 }
 
 /** The name of a port of `member` that leads to `target`. Adds an unpublished one if there is none. */
-export function portAt({ ports, service }: Member, target: number, protocol: 'tcp' | 'udp' = 'tcp'): string {
+export function portAt(member: Member, target: number, protocol: 'tcp' | 'udp' = 'tcp'): string {
+  const { ports, service } = member;
   service.spend(costOfSearch(2 * ports.length)); // For the target, and for a free name.
   const known = ports.find((port) => port.target === target && (port.protocol ?? 'tcp') === protocol);
   const name = known?.name ?? nameFor(ports, `${protocol}-${target}`);
-  if (known === undefined) ports.push({ name, target, ...protocolOf(protocol) });
+  if (known === undefined)
+    ports.push({ name, target, ...(isOnHost(member) && { port: target }), ...protocolOf(protocol) });
   return name;
+}
+
+/** The TCP ports that the file names for its program, without ranges. On the network of the host, only a route declares one. */
+export function listedTargetsOf(member: Member): readonly number[] {
+  const { service, ports } = member;
+  if (!isOnHost(member)) {
+    const single = ports.filter(({ protocol, count }) => protocol === undefined && count === undefined);
+    return [...new Set(single.map(({ target }) => target))];
+  }
+  const written = [
+    ...(service.get('ports')?.items() ?? []).map(
+      (item) => `${item.get('target')?.text()}/${item.get('protocol')?.text() ?? 'tcp'}`,
+    ),
+    ...(service.get('expose')?.texts() ?? []),
+  ];
+  return [...new Set(written.flatMap((text) => /^([1-9]\d*)(?:\/tcp)?$/i.exec(text)?.[1] ?? []).map(Number))];
 }
 
 const protocolOf = (protocol: 'tcp' | 'udp'): Pick<Port, 'protocol'> =>

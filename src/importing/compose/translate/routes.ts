@@ -1,7 +1,9 @@
 // Adds the routes that labels and variables ask for.
 
+import { includesPort } from '../../../model/network/port-ranges.ts';
 import { publishes } from '../../../model/network/published-ports.ts';
-import { type App, type Member, payForPortSearch } from './app.ts';
+import { levelIn } from '../../../model/network/stack-facts.ts';
+import { type App, isOnHost, type Member, payForPortSearch } from './app.ts';
 import { serviceOnRoutePorts } from './port-conflicts.ts';
 import { portAt } from './ports.ts';
 import { isBehindProxy } from './shared-networks.ts';
@@ -18,6 +20,30 @@ export const proxyOf = ({ members }: App): Member | undefined =>
   [...members.values()].find(({ ports }) =>
     ports.some((port) => port.protocol === undefined && (publishes(port, 80) || publishes(port, 443))),
   );
+
+/** Peers of earlier levels refuse a `target` on the network of the node. */
+const hostRouteLevel = 6;
+
+/** Why `target` cannot become a fixed port of `member`, which is on the network of its node. */
+function obstacleOnHost({ name, cluster, members }: App, member: Member, target: number): string | undefined {
+  if (levelIn(cluster?.stacks) < hostRouteLevel)
+    return `a route to the network of the host needs feature level ${hostRouteLevel}`;
+  if (target === 80 || target === 443)
+    return `nodes serve routes on port ${target}: let the program listen on another one`;
+  const neighbour = [...members.values()].find(
+    (one) =>
+      one !== member &&
+      one.ports.some(
+        (port) => port.protocol === undefined && (publishes(port, target) || port.port === target),
+      ),
+  );
+  // Two apps may have the same fixed port, on different nodes.
+  const rival = cluster?.stacks?.ports.find(
+    (one) => one.app !== name && one.isFixed !== true && one.protocol === 'tcp' && includesPort(one, target),
+  );
+  const user = neighbour?.title ?? (rival && `the service ${rival.service}`);
+  return user && `${user} has port ${target} of the nodes: give one of the two another port`;
+}
 
 /** `target`: the port of `member` that serves it. False if it is left out. */
 export function addRoute(
@@ -40,7 +66,7 @@ export function addRoute(
   };
   const { network } = member.container;
   const owner =
-    network === undefined
+    network === undefined || isOnHost(member)
       ? member
       : [...members.values()].find(({ draft }) => network === `service:${draft.name}`);
   const proxy = proxyOf(app);
@@ -51,8 +77,10 @@ export function addRoute(
       `the service ${occupant.service} of the app ${occupant.app} uses port ${occupant.port}. Let that proxy forward to ${member.draft.name}.orion:${target}, with expose: ["${target}"], or free the port with: orion delete service ${occupant.service}`,
     );
   }
-  if (owner === undefined || owner.container['network'] !== undefined)
+  if (owner === undefined || (owner.container['network'] !== undefined && !isOnHost(owner)))
     return leaveOut('it is not on the network of the app');
+  const obstacle = isOnHost(owner) ? obstacleOnHost(app, owner, target) : undefined;
+  if (obstacle !== undefined) return leaveOut(obstacle);
   if (options.tls !== undefined && cluster?.isSecure === false)
     return leaveOut('TLS needs a secure cluster: orion cluster lock');
   if (options['auth'] !== undefined && cluster?.isSecure === false)

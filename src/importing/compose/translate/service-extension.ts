@@ -4,6 +4,7 @@ import { hostProblem } from '../../../model/manifest/route-rules.ts';
 import { extensionOf, serviceExtensionSchema } from '../extension.ts';
 import type { Field } from '../load/field.ts';
 import type { App, Member } from './app.ts';
+import { listedTargetsOf } from './ports.ts';
 import { addRoute } from './routes.ts';
 
 /** Call it before other routes add ports. Throws INVALID, with file and line. */
@@ -24,17 +25,18 @@ export function applyExtension(member: Member, app: App): void {
   }
 }
 
-function targetOf({ ports }: Member, field: Field, wanted: number | undefined): number {
-  const tcp = ports.filter(({ protocol, count }) => protocol === undefined && count === undefined);
-  const targets = [...new Set(tcp.map(({ target }) => target))];
+function targetOf(member: Member, field: Field, wanted: number | undefined): number {
+  const targets = listedTargetsOf(member);
   if (wanted === undefined) {
     const [only, ...others] = targets;
     if (only !== undefined && others.length === 0) return only;
     const choice = only === undefined ? 'on which its container listens' : `one of ${targets.join(', ')}`;
     throw field.error(`add "port", ${choice}`);
   }
-  const published = tcp.find(({ publish }) => publish === wanted);
-  if (published === undefined || targets.includes(wanted)) return wanted;
+  const published = member.ports.find(
+    ({ publish, protocol }) => publish === wanted && protocol === undefined,
+  );
+  if (published === undefined || [...targets, published.target].includes(wanted)) return wanted;
   throw (field.get('port') ?? field).error(
     `${wanted} is the port on the nodes: write ${published.target}, the port in the container`,
   );

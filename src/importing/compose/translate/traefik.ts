@@ -18,7 +18,7 @@ import { middlewaresSetting } from '../../../model/network/setting-names.ts';
 import { costOfSearch } from '../load/budget.ts';
 import type { App, Member } from './app.ts';
 import { serviceOnRoutePorts } from './port-conflicts.ts';
-import { portAt } from './ports.ts';
+import { listedTargetsOf, portAt } from './ports.ts';
 import { addRoute, proxyOf } from './routes.ts';
 import { isBehindProxy, ownProxiesOf, proxyNetworksOf, sharedNetworksOf } from './shared-networks.ts';
 import { type Groups, groupsBelow, isSecure, isWeb, type Labels, listIn } from './traefik-labels.ts';
@@ -250,7 +250,7 @@ const mayOverlap = (some: Router['matches'], others: Router['matches']): boolean
 
 /** The port of the container, or why there is none. */
 function targetOf(
-  { ports }: Member,
+  member: Member,
   services: Groups,
   service: string | undefined,
   entrance: Entrance,
@@ -265,9 +265,7 @@ function targetOf(
   const settings = services.get(name ?? '');
   const scheme = settings?.get('loadbalancer.server.scheme') ?? 'http';
   if (scheme !== 'http') return `routes reach services by http, not ${scheme}.`;
-  const lowest = Math.min(
-    ...ports.filter(({ protocol }) => protocol === undefined).map(({ target }) => target),
-  );
+  const lowest = Math.min(...listedTargetsOf(member));
   const port = Number(settings?.get('loadbalancer.server.port') ?? entrance.port ?? lowest);
   return Number.isInteger(port) && port > 0 ? port : 'the file does not name its port: add it to expose.';
 }
