@@ -85,6 +85,7 @@ const plain = web('init: true');
 
 test.for([
   [plain, undefined],
+  [web('x-orion: { host: a.test, port: 80, timeoutSeconds: 600 }'), undefined],
   [web('use_api_socket: true'), 'its file has "use_api_socket"'],
   [`${plain}---\n${web('use_api_socket: true')}`, 'its file has "use_api_socket"'],
   [`${plain}include: [/etc/other.yaml]`, 'its file refers to /etc/other.yaml'],

@@ -5,10 +5,12 @@ import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { previewOf } from '../../src/features/git/preview-plan.ts';
 import { composeSchema } from '../../src/importing/compose/editor-schema.ts';
+import { remoteCluster } from '../../src/importing/compose/translate/app.ts';
 import { emptyForm } from '../../src/importing/form/fields.ts';
 import { proposalOf } from '../../src/importing/form/proposal.ts';
 import type { CommandBody, Manifest } from '../../src/model/command.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
+import { manifestRouteSchema } from '../../src/model/manifest/route-schema.ts';
 import { planCommit } from '../../src/project/plan.ts';
 import { asDeveloper, secure } from '../state/roles.ts';
 import { appOf, ComposeApp } from './compose-app.ts';
@@ -31,11 +33,82 @@ test.each([
   ['{ host: a.test, port: 8080 }', 'write 80'],
   ['{ host: "https://a.test/", port: 80 }', 'write a.test'],
   ['{ host: a.test, prot: 80 }', 'unknown key "prot"'],
+  ['{ host: a.test, port: 80, url: "http://b.test" }', 'unknown key "url"'],
+  ['{ allow: [10.0.0.0/8] }', 'add "host"'],
+  ['{ host: a.test, port: 80, allow: "${LAN}" }', '10.0.0.0/8'],
+  ['{ host: a.test, port: 80, timeoutSeconds: long }', 'expected a number'],
+  ['{ host: a.test, port: 80, bodyMax: 10 parsecs }', 'a size is'],
+  ['{ host: a.test, port: 80, path: api }', 'write /api'],
+  ['{ host: a.test, port: 80, tls: false }', 'write off'],
+  ['{ host: a.test, port: 80, headers: { Connection: close } }', 'nodes set this header'],
+  ['{ host: a.test, port: 80, errorPage: down.html }', 'there is no file down.html'],
+  ['{ host: a.test, port: 80, forwardAuth: { path: /check } }', 'exactly one of service and url'],
+  ['{ host: a.test, port: 80, forwardAuth: { service: sso, port: 9091 } }', 'such as tcp-9091'],
+  ['{ host: a.test, port: 80, canary: { service: web, percent: 5 } }', 'name another one'],
+  ['{ host: [a.test, b.test], port: 80, name: site }', 'remove "name"'],
 ])('%s is refused with its line and a hint', (extension, hint) => {
   const text = `services:\n  web:\n    image: web\n    ports: ["8080:80", "90"]\n    x-orion: ${extension}`;
   const app = (): unknown => new ComposeApp(folderWith({ 'compose.yaml': text }));
   expect(app).toThrow('compose.yaml:5');
   expect(app).toThrow(hint);
+});
+
+test('x-orion takes every field of a route to a service', () => {
+  const page = '<h1>Back soon</h1>';
+  const same = {
+    path: '/files',
+    strip: true,
+    timeoutSeconds: 600,
+    auth: 'users',
+    headers: { 'X-Robots-Tag': 'none' },
+    requestHeaders: { 'X-Tenant': '7' },
+    sticky: true,
+    compress: true,
+    maintenance: true,
+  };
+  const written = {
+    ...same,
+    name: 'files',
+    host: 'a.test',
+    port: 80,
+    tls: 'wildcard',
+    allow: '10.0.0.0/8',
+    bodyMax: '10Mi',
+    errorPage: 'down.html',
+    forwardAuth: { service: 'sso', path: '/check', copyHeaders: 'Remote-User' },
+    canary: { service: 'next', percent: 5 },
+  };
+  const others = ['service', 'url', 'verify', 'ca', 'models', 'public', 'dashboard', 'redirect'];
+  expect([...Object.keys(written), ...others].toSorted()).toEqual(
+    Object.keys(manifestRouteSchema.shape).toSorted(),
+  );
+  const services = {
+    web: { image: 'web', ports: ['8080:80'], 'x-orion': written },
+    next: { image: 'web' },
+    sso: { image: 'sso', expose: ['9091'] },
+  };
+  const app = new ComposeApp(folderWith({ 'compose.yaml': JSON.stringify({ services }), 'down.html': page }));
+  const spec = {
+    ...same,
+    host: 'a.test',
+    service: 'app-web',
+    port: 'tcp-8080',
+    tls: 'wildcard',
+    allow: ['10.0.0.0/8'],
+    bodyMax: 10 * 2 ** 20,
+    errorPage: page,
+    forwardAuth: { service: 'app-sso', port: 'tcp-9091', path: '/check', copyHeaders: ['Remote-User'] },
+    canary: { service: 'app-next', percent: 5 },
+  };
+  expect([app.manifest.routes, app.edits]).toEqual([[{ name: 'files', spec }], []]);
+  expect(app.service('next').ports).toEqual([{ name: 'tcp-8080', target: 80 }]);
+  expect(new Ajv({ strict: false }).compile(composeSchema())({ services })).toBe(true);
+});
+
+test('with tls: off, an insecure cluster gets the route', () => {
+  const insecure = remoteCluster({ isSecure: false, settings: [], volumes: [], mountSources: [] });
+  const app = appOf({ web: { 'x-orion': { host: 'a.test', port: 80, tls: 'off' } } }, {}, insecure);
+  expect([app.routes, app.edits]).toMatchObject([[{ host: 'a.test', tls: 'off' }], []]);
 });
 
 const onHost = (service: object): object => ({ network_mode: 'host', ...service });
@@ -77,7 +150,7 @@ services:
     image: web
     environment: [URL=https://shop.home.arpa]
     volumes: [data:/data, cache:/cache]
-    x-orion: { host: shop.home.arpa, port: "\${PORT:-80}" }
+    x-orion: { host: shop.home.arpa, port: "\${PORT:-80}", timeoutSeconds: 600, allow: [10.0.0.0/8] }
 volumes: { data: {}, cache: {} }
 `;
 
@@ -163,7 +236,7 @@ test.each([
 ])('x-orion of a %s file applies within the role of the caller', async (_, read) => {
   const manifests = await read();
   expect(manifests[0]).toMatchObject({
-    routes: [{ spec: { host: 'shop.home.arpa', tls: 'auto' } }],
+    routes: [{ spec: { host: 'shop.home.arpa', tls: 'auto', timeoutSeconds: 600, allow: ['10.0.0.0/8'] } }],
     sections: {
       volumes: [
         { name: 'shop-data', failover: { afterSeconds: 60 }, backup: { to: 'nas' } },

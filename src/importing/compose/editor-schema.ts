@@ -24,7 +24,7 @@ function schemaOf(schema: z.ZodType, description: string): FileSchema {
   return widened({ ...embeddable(json), description });
 }
 
-/** Also accepts a string for any scalar, since it may be quoted or come from a variable, and null for any key. */
+/** Also accepts a string for any scalar, since it may be quoted or come from a variable, an item for its list, and null for any key. */
 function widened({ format: _format, description, ...schema }: FileSchema): FileSchema {
   const { type, properties, additionalProperties: values, items, anyOf } = schema;
   const text = { type: 'string', pattern: textPatterns[String(type)] ?? String.raw`\$` };
@@ -35,7 +35,8 @@ function widened({ format: _format, description, ...schema }: FileSchema): FileS
     ...(typeof values === 'object' && { additionalProperties: widened(values) }),
     ...(items && { items: widened(items) }),
   };
-  const forms = anyOf?.map(widened) ?? (type === 'object' || type === 'array' ? [own] : [own, text]);
+  const others = type === 'array' ? [own.items ?? []].flat() : type === 'object' ? [] : [text];
+  const forms = anyOf?.map(widened) ?? [own, ...others];
   return { ...(description !== undefined && { description }), anyOf: [...forms, { type: 'null' }] };
 }
 

@@ -2,9 +2,15 @@
 
 import { z } from 'zod';
 import { issueMessage } from '../../model/documents/issue-message.ts';
+import { goesWithService } from '../../model/manifest/route-rules.ts';
+import { manifestRouteSchema } from '../../model/manifest/route-schema.ts';
+import { routeFileFields } from '../../model/manifest/routes.ts';
+import { describedAs } from '../../model/manifest/values.ts';
+import { nameSchema } from '../../model/name-schema.ts';
+import { portSchema } from '../../model/network/published-port-schema.ts';
 import { writtenUpdateSchema } from '../../model/services/update-schema.ts';
 import { listedVolumeSchema } from '../../model/volumes/manifest-schema.ts';
-import type { Field } from './load/field.ts';
+import { type Field, withPart } from './load/field.ts';
 
 const { name: _name, external: _external, ...volumeShape } = listedVolumeSchema.shape;
 
@@ -46,12 +52,35 @@ export const projectExtensionSchema = z.strictObject({
 
 export type ProjectExtension = z.input<typeof projectExtensionSchema>;
 
+const ofRoute = manifestRouteSchema.shape;
+
+/** The fields of a route to a service. */
+const routeShape = Object.fromEntries(
+  Object.entries(ofRoute).filter(([field]) => goesWithService(field)),
+) as Partial<typeof ofRoute> as Pick<typeof ofRoute, 'name' | 'path' | 'canary'>;
+
+export const routeFields: ReadonlySet<string> = new Set(Object.keys(routeShape));
+
 export const serviceExtensionSchema = z.strictObject({
+  ...routeShape,
   host: z
     .union([z.string(), z.array(z.string()).min(1)], { error: 'must be a host name, or a list of them' })
     .optional()
-    .describe('Host name of a route with `tls: auto`, or several.'),
-  port: z.int().min(1).max(65_535).optional().describe('Port in the container. Default: its only one.'),
+    .describe('Host name of a route, or several.'),
+  port: portSchema.optional().describe('Port in the container. Default: its only one.'),
+  tls: describedAs(ofRoute.tls, nameSchema.default('auto')),
+  forwardAuth: describedAs(
+    ofRoute.forwardAuth,
+    ofRoute.forwardAuth
+      .unwrap()
+      .extend({
+        port: z
+          .union([portSchema, nameSchema], { error: 'must be the number or the name of a port' })
+          .optional()
+          .describe('For a service of this file, the port in its container. Otherwise, the name of a port.'),
+      })
+      .optional(),
+  ),
   everyNode: z.boolean().optional().describe('Runs it on each node, outside the private network of its app.'),
   optional: optionalSchema,
   reachable: reachableSchema,
@@ -71,13 +100,40 @@ export function extensionOf<Schema extends z.ZodType>(
   const value = typed(field, z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' }));
   const [issue] = schema.safeParse(value).error?.issues ?? [];
   if (issue === undefined) return value as z.input<Schema>;
-  const holder = issue.path.reduce<Field>((at, key) => partOf(at, key) ?? at, field);
+  const holder = fieldAt(field, issue.path);
   if (issue.code !== 'unrecognized_keys') throw holder.error(issueMessage(issue));
   const [key = ''] = issue.keys;
   throw (partOf(holder, key) ?? holder).error(
     `unknown key "${key}": \`orion schema compose\` lists the keys`,
   );
 }
+
+/** As {@link extensionOf}, with the texts of the files that the fields of its route name. */
+export function serviceExtensionOf(
+  field: Field | undefined,
+): z.input<typeof serviceExtensionSchema> | undefined {
+  if (field === undefined) return undefined;
+  field.accept();
+  let whole = field;
+  for (const { within, field: key, format, mark } of routeFileFields) {
+    const holder = within === undefined ? whole : partOf(whole, within);
+    const path = holder && partOf(holder, key);
+    if (holder === undefined || typeof path?.content !== 'string' || path.content.includes(mark)) continue;
+    const { disk } = path.place.origin;
+    const file = path.filePath();
+    if (disk.kind === 'pasted' || !disk.isFile(file))
+      throw path.error(`there is no file ${path.text()}: write its path, or the ${format} itself`);
+    const text = disk.textOf(file);
+    if (!text.includes(mark)) throw path.error(`the file ${path.text()} holds no ${format}`);
+    const filled = withPart(holder, key, path.with(text));
+    whole = within === undefined ? filled : withPart(whole, within, filled);
+  }
+  return extensionOf(whole, serviceExtensionSchema);
+}
+
+/** The part of `field` at `path`, or the nearest one that exists. */
+export const fieldAt = (field: Field, path: readonly PropertyKey[]): Field =>
+  path.reduce<Field>((at, key) => partOf(at, key) ?? at, field);
 
 function partOf({ content }: Field, key: PropertyKey): Field | undefined {
   if (Array.isArray(content)) return content[Number(key)];
@@ -88,7 +144,10 @@ type JsonSchema = z.core.JSONSchema.JSONSchema;
 
 const schemaIn = (part: unknown): JsonSchema => (typeof part === 'object' ? { ...part } : {});
 
-/** Every scalar of a Compose file is a text (F1 of field.ts). One that has the wrong form is left to the schema. */
+/**
+ * Every scalar of a Compose file is a text (F1 of field.ts). One that has the wrong form is left to the schema. As in a manifest,
+ * a single item stands for its list.
+ */
 function typed(field: Field, schema: JsonSchema): unknown {
   const forms = schema.anyOf ?? [schema];
   const formOf = (...types: string[]): JsonSchema | undefined =>
@@ -103,5 +162,8 @@ function typed(field: Field, schema: JsonSchema): unknown {
     return Object.fromEntries(given.map(([key, part]) => [key, typed(part, schemaOf(key))]));
   }
   if (formOf('boolean') !== undefined) return field.flag();
-  return formOf('integer', 'number') === undefined ? field.text() : field.number();
+  if (schema.type === 'array') return [typed(field, schemaIn(schema.items))];
+  const isText =
+    formOf('integer', 'number') === undefined || (formOf('string') !== undefined && /\D/.test(field.text()));
+  return isText ? field.text() : field.number();
 }

@@ -66,6 +66,9 @@ export function clientAddressProblem(range: string): string | undefined {
 
 const targets = ['service', 'url', 'models', 'dashboard', 'redirect'] as const;
 
+/** These concern the server of a `url`. */
+const verificationFields = ['verify', 'ca'] as const;
+
 /** Fields that only some targets support. The dashboard has its own login, whose tokens no other server may see. */
 const targetsByField: Readonly<Record<string, readonly (typeof targets)[number][]>> = {
   port: ['service'],
@@ -79,6 +82,11 @@ const targetsByField: Readonly<Record<string, readonly (typeof targets)[number][
   auth: ['service', 'url', 'redirect'],
   forwardAuth: ['service', 'url', 'redirect'],
 };
+
+/** Whether a route that leads to a service can have `field`, besides `service` itself. */
+export const goesWithService = (field: string): boolean =>
+  ![...targets, ...verificationFields].some((one) => one === field) &&
+  (targetsByField[field]?.includes('service') ?? true);
 
 type Report = (field: string | undefined, message: string) => void;
 
@@ -117,7 +125,7 @@ function checkTarget(route: Raw, add: Report): void {
 function checkVerification(server: Raw, add: Report): void {
   const { url, verify, ca } = server;
   const isHttps = typeof url === 'string' && /^https:/i.test(url);
-  for (const field of ['verify', 'ca'])
+  for (const field of verificationFields)
     if (server[field] !== undefined && !isHttps)
       add(field, 'only allowed with a url that begins with https://');
   if (verify === false && ca !== undefined) add('ca', 'has no effect with verify: false; remove one of them');

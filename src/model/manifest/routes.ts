@@ -40,7 +40,7 @@ export const writtenRoute = ({ name, spec }: ManifestRoute): object =>
   name === nameOfRoute(spec) ? spec : { name, ...spec };
 
 /** Fields that hold either a text, which contains `mark`, or the path of a file with it. */
-const fileFields = [
+export const routeFileFields = [
   { within: undefined, field: 'errorPage', format: 'HTML', mark: '<' },
   { within: undefined, field: 'ca', format: 'PEM', mark: '-----BEGIN' },
   { within: 'forwardAuth', field: 'ca', format: 'PEM', mark: '-----BEGIN' },
@@ -52,7 +52,7 @@ export function resolveRouteFiles(
   readFile: ((path: string) => string) | undefined,
 ): readonly Issue[] {
   return routesOf(document.value).flatMap((route, at) =>
-    fileFields.flatMap(({ within, field, format, mark }) => {
+    routeFileFields.flatMap(({ within, field, format, mark }) => {
       const owner = within !== undefined && isRaw(route) ? route[within] : route;
       const file = isRaw(owner) ? owner[field] : undefined;
       if (typeof file !== 'string' || file.includes(mark)) return [];

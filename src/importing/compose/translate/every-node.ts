@@ -1,6 +1,6 @@
 // `x-orion.everyNode`: a service with one replica on each node, outside the placement and the private network of its app.
 
-import { extensionOf, serviceExtensionSchema } from '../extension.ts';
+import { serviceExtensionOf } from '../extension.ts';
 import { type App, imageNameOf, type Member } from './app.ts';
 import { joinedTitle, namespaceKeys } from './members.ts';
 
@@ -24,7 +24,7 @@ export const isOnEveryNode = ({ draft }: Member): boolean => draft.get('everyNod
 export function setEveryNode(member: Member, app: App): void {
   const { title, service, draft } = member;
   const field = service.get('x-orion');
-  const written = extensionOf(field, serviceExtensionSchema)?.everyNode;
+  const written = serviceExtensionOf(field)?.everyNode;
   const known = app.storage.serviceNamed(draft.name);
   if (written !== true && known?.everyNode !== true && !isMonitor(member)) return;
   const partner = namespacePartnerOf(member, app);

@@ -21,6 +21,14 @@ export const proxyOf = ({ members }: App): Member | undefined =>
     ports.some((port) => port.protocol === undefined && (publishes(port, 80) || publishes(port, 443))),
   );
 
+/** The member that has the ports of `member`: itself, or the one whose network it joins. Undefined if that has no network. */
+export function listenerOf({ members }: App, member: Member): Member | undefined {
+  const owner =
+    [...members.values()].find(({ draft }) => member.container['network'] === `service:${draft.name}`) ??
+    member;
+  return owner.container['network'] === undefined || isOnHost(owner) ? owner : undefined;
+}
+
 /** Peers of earlier levels refuse a `target` on the network of the node. */
 const hostRouteLevel = 6;
 
@@ -52,7 +60,7 @@ export function addRoute(
   target: number,
   { host, path, ...options }: Route,
 ): boolean {
-  const { routes, cluster, findings, members } = app;
+  const { routes, cluster, findings } = app;
   const place = `${host ?? '*'}${path}`;
   // Many hosts may share the options of one router.
   member.service.spend({ values: 1 + routes.length, chars: place.length + JSON.stringify(options).length });
@@ -64,11 +72,7 @@ export function addRoute(
     );
     return false;
   };
-  const { network } = member.container;
-  const owner =
-    network === undefined || isOnHost(member)
-      ? member
-      : [...members.values()].find(({ draft }) => network === `service:${draft.name}`);
+  const owner = listenerOf(app, member);
   const proxy = proxyOf(app);
   if (proxy !== undefined) return leaveOut(`${proxy.title} publishes port 80 or 443`);
   const occupant = serviceOnRoutePorts(app, options.tls !== undefined);
@@ -77,8 +81,7 @@ export function addRoute(
       `the service ${occupant.service} of the app ${occupant.app} uses port ${occupant.port}. Let that proxy forward to ${member.draft.name}.orion:${target}, with expose: ["${target}"], or free the port with: orion delete service ${occupant.service}`,
     );
   }
-  if (owner === undefined || (owner.container['network'] !== undefined && !isOnHost(owner)))
-    return leaveOut('it is not on the network of the app');
+  if (owner === undefined) return leaveOut('it is not on the network of the app');
   const obstacle = isOnHost(owner) ? obstacleOnHost(app, owner, target) : undefined;
   if (obstacle !== undefined) return leaveOut(obstacle);
   if (options.tls !== undefined && cluster?.isSecure === false)
