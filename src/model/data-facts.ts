@@ -5,6 +5,7 @@ import { z } from 'zod';
 import { appNameOf } from './apps.ts';
 import { oldestLevel } from './level.ts';
 import { importLabel } from './metadata.ts';
+import { defaultAddressIn } from './network/default-address.ts';
 import type { Node, Service, Volume } from './objects.ts';
 import { activeBindings, keptVolumesOf } from './services/binding.ts';
 import { hasOneReplica } from './services/image-volumes.ts';
@@ -45,6 +46,8 @@ const serviceFactsSchema = z.object({
   isProtected: z.boolean(),
   isFailoverImplied: z.literal(true).optional(),
   adoptedOn: z.string().optional(),
+  /** Of its published ports that name none, if it came from an engine. */
+  defaultAddress: z.string().optional(),
   optionalDevices: z.array(z.string()).optional(),
   sharesGpu: z.literal(true).optional(),
   everyNode: z.literal(true).optional(),
@@ -126,6 +129,7 @@ function serviceFactsOf(service: Service): ServiceFacts {
   const [binding] = activeBindings(service);
   const labelledNode = spec.placement.labels?.[nodeLabel];
   const node = binding?.node ?? status.volumes?.[0]?.node ?? labelledNode;
+  const defaultAddress = defaultAddressIn(metadata.labels);
   return {
     name: metadata.name,
     app: appNameOf(service),
@@ -139,6 +143,7 @@ function serviceFactsOf(service: Service): ServiceFacts {
     isProtected: protectLabel in metadata.labels,
     ...(impliedFailoverLabel in metadata.labels && { isFailoverImplied: true }),
     ...(adoptedLabel in metadata.labels && { adoptedOn: metadata.labels[adoptedLabel] }),
+    ...(defaultAddress !== undefined && { defaultAddress }),
     ...(spec.devices && {
       optionalDevices: spec.devices.filter(({ optional }) => optional).map(({ source }) => source),
     }),

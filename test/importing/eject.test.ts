@@ -55,17 +55,18 @@ test('a file that would show a password is not kept', () => {
 
 type App = Parameters<typeof ejectedProject>[0];
 
+const contents = {
+  image: 'nginx',
+  isImageLocal: false,
+  hasImageCheck: false,
+  env: {},
+  binds: [],
+  inlineFiles: [],
+};
+
 function eject(started: string, { edited = started, ...changed }: Partial<App> & { edited?: string } = {}) {
   const { kept, services } = start(started);
   assert(kept !== undefined, 'it is kept');
-  const contents = {
-    image: 'nginx',
-    isImageLocal: false,
-    hasImageCheck: false,
-    env: {},
-    binds: [],
-    inlineFiles: [],
-  };
   const { files, ...project } = ejectedProject({
     name: 'shop',
     services: services.map(({ name, spec }) =>
@@ -108,6 +109,17 @@ test.for([
   const movedPorts = [{ app: 'shop', port: 8080, publish: 8081, keeps }];
   const { override } = eject(web('ports: ["8081:80"]'), { edited: web('ports: ["8080:80"]'), movedPorts });
   expect(override).toMatch(new RegExp(`ports: !override\\s+- "?${port}`));
+});
+
+test('an address that came from the engine is written out', () => {
+  const [service] = start(web('ports: ["127.0.0.1:8080:80"]')).services;
+  assert(service !== undefined, 'it is imported');
+  const services = [{ ...service, ...contents, devices: undefined, hasDefaultAddress: true }];
+  const { override } = eject(web('ports: ["127.0.0.1:8080:80"]'), {
+    edited: web('ports: ["8080:80"]'),
+    services,
+  });
+  expect(override).toMatch(/ports: !override\s+- "?127\.0\.0\.1:8080:80/);
 });
 
 test('a range is written as one', () => {

@@ -84,6 +84,7 @@ export function convertCompose(
     cluster,
     adapts,
     engineInternals: options.engineInternals ?? [],
+    defaultAddresses: options.defaultAddresses ?? {},
     unset,
     findings,
     members: withoutUpdaters(membersOf(project, findings), { adapts, storage }, findings),

@@ -19,6 +19,7 @@ import { Findings } from '../draft.ts';
 import { stoppedIn } from './compose-file.ts';
 import {
   canonicalImage,
+  defaultAddressOf,
   entrypointOf,
   isAnonymous,
   mountsOf,
@@ -77,8 +78,10 @@ export function compareProject(
       );
     for (const container of containers) {
       const image = container.image?.Config ?? {};
+      const usual = defaultAddressOf(container, group.host);
       const wanted = new Map([
         ...factsOfService(member, project, image),
+        ...(service.get('ports')?.items() ?? []).flatMap((item) => portsOfItem(item, usual)),
         ...labelFacts([...Object.entries(image.Labels ?? {}), ...labelsOf(service, { project, unset })]),
       ]);
       const actual = new Map(factsOfContainer(container, group, wanted));
@@ -155,7 +158,9 @@ function factsOfContainer(
     ...mounts,
     ...Object.keys(HostConfig.Tmpfs ?? {}).map((target) => mountFact(target, 'tmpfs')),
     ...settingFactsOf(container),
-    ...portsOf(container).map(({ address, published, port }) => portFact(address, published, port)),
+    ...portsOf(container, group.host).map(({ address, published, port }) =>
+      portFact(address, published, port),
+    ),
     ['the network mode', owner === undefined ? mode : serviceOf(owner)],
     ...networksOf(container).map((name): Fact => [`the network ${name}`, 'joined']),
   ];
@@ -209,7 +214,6 @@ function factsOfService(member: Member, project: Project, image: Config): readon
     ...mountsOfService(service, project),
     ...(service.get('tmpfs')?.texts() ?? []).map((one) => mountFact(one.replace(/:.*/, ''), 'tmpfs')),
     ...filesOf(service, project).flatMap(([target, file]) => (file ? [mountFact(target, file, true)] : [])),
-    ...(service.get('ports')?.items() ?? []).flatMap(portsOfItem),
     ['the network mode', mode === 'bridge' ? undefined : (joinedTitle(project, mode ?? '') ?? mode)],
     ...networks.map((network): Fact => [`the network ${network}`, 'joined']),
   ];
@@ -243,9 +247,10 @@ const mountsOfService = (service: Field, project: Project): readonly Fact[] =>
     return fact(volumeText(engineNameOf(project, definition, source.text()), options, subpath));
   });
 
-function portsOfItem(item: Field): readonly Fact[] {
+/** `usual`: the address of a port that names none. */
+function portsOfItem(item: Field, usual: string): readonly Fact[] {
   const textOf = (key: string): string => item.get(key)?.text() ?? '';
-  const [address, published] = [textOf('host_ip').replace(/^\[(.*)\]$/, '$1'), textOf('published')];
+  const [address, published] = [textOf('host_ip').replace(/^\[(.*)\]$/, '$1') || usual, textOf('published')];
   const [first = 0, last = first] = textOf('target').split('-').map(Number);
   const protocol = textOf('protocol').toLowerCase() || 'tcp';
   return Array.from({ length: Math.min(last - first + 1, 2 ** 16) }, (_, at) => {

@@ -1,5 +1,7 @@
 // The parts of a container that are both compared with a file and written to one, in the same form for Docker and Podman.
 
+import { bindingOption, restrictedTo } from '../../model/network/default-address.ts';
+import { canonicalAddress } from '../../model/network/listening-address.ts';
 import type { Config, Container, Host, Inspected, Mount } from './inspected.ts';
 
 interface Binding {
@@ -18,19 +20,54 @@ const listed = (bindings: Inspected['HostConfig']['PortBindings']): readonly Bin
 
 const requestedPortsOf = ({ HostConfig }: Inspected): readonly Binding[] => listed(HostConfig.PortBindings);
 
-/** With the numbers that the engine has chosen, at which clients find it today. */
-export function portsOf(container: Inspected): readonly Binding[] {
-  const fixed = requestedPortsOf(container).filter(({ published }) => /^[1-9]\d*$/.test(published));
+/** The bindings of a running container for which it has named no address. */
+function impliedOf(container: Inspected): readonly Binding[] {
+  const keyOf = ({ address, port }: Binding): string => `${canonicalAddress(address)} ${port}`;
+  const named = new Set(
+    requestedPortsOf(container)
+      .filter(({ address }) => address !== '')
+      .map(keyOf),
+  );
+  // Some engines add :: to a port that names 0.0.0.0.
+  const isNamed = (one: Binding): boolean =>
+    named.has(keyOf(one)) || (one.address === '::' && named.has(keyOf({ ...one, address: '0.0.0.0' })));
+  return listed(container.NetworkSettings.Ports).filter((one) => !isNamed(one));
+}
+
+/**
+ * The address of its ports that name none. Empty for all, which an engine reports as 0.0.0.0 and ::. Without such a binding, the
+ * network that is its gateway decides.
+ */
+export function defaultAddressOf(container: Inspected, { networks }: Host): string {
+  const bound = impliedOf(container).map(({ address }) => restrictedTo(address));
+  if (bound.length > 0) return bound.includes(undefined) ? '' : (bound[0] ?? '');
+  const joined = container.NetworkSettings.Networks ?? {};
+  const [gateway] = networks
+    .filter(({ Name, Internal }) => Object.hasOwn(joined, Name) && Internal !== true)
+    .toSorted((a, b) => (a.Name < b.Name ? -1 : 1));
+  return restrictedTo(gateway?.Options?.[bindingOption]) ?? '';
+}
+
+/** With the addresses and numbers that the engine has chosen, at which clients find it today. */
+export function portsOf(container: Inspected, host: Host): readonly Binding[] {
+  const usual = defaultAddressOf(container, host);
+  const requested = requestedPortsOf(container).map(({ address, published, port }) => ({
+    address: address || usual,
+    published,
+    port,
+  }));
   const actual = listed(container.NetworkSettings.Ports);
-  if (actual.length === 0) return requestedPortsOf(container);
+  if (actual.length === 0) return requested;
+  const fixed = requested.filter(({ published }) => /^[1-9]\d*$/.test(published));
   const keyOf = ({ port, published }: Binding): string => `${published}:${port}`;
   const known = new Set(fixed.map(keyOf));
+  const implied = new Set(impliedOf(container).map(keyOf));
   const chosen = actual
     .filter((one) => !known.has(keyOf(one)))
-    .map(({ address, published, port }) => ({
-      address: ['0.0.0.0', '::'].includes(address) ? '' : address,
-      published,
-      port,
+    .map((one) => ({
+      address: implied.has(keyOf(one)) ? usual : one.address,
+      published: one.published,
+      port: one.port,
     }));
   return [...fixed, ...new Map(chosen.map((one) => [JSON.stringify(one), one])).values()];
 }

@@ -113,7 +113,7 @@ export function settingsOf(container: Container, host: Host): Keys {
     environment: ownOf(variablesOf(container, host), variablesIn(container.image?.Config)),
     labels: labelsOf(container),
     annotations: annotationsOf(container),
-    ...portKeysOf(container),
+    ...portKeysOf(container, host),
     healthcheck: healthOf(container),
     // A negative timeout never ends.
     stop_grace_period: grace === null || grace === 10 ? undefined : grace < 0 ? '24h' : `${grace}s`,
@@ -166,8 +166,8 @@ const annotationsOf = ({ HostConfig }: Container): Keys =>
   );
 
 /** The engine lists each port of a range. */
-function portKeysOf(container: Container): Keys {
-  const bindings = portsOf(container);
+function portKeysOf(container: Container, host: Host): Keys {
+  const bindings = portsOf(container, host);
   const listed = new Set([
     ...Object.keys(container.image?.Config?.ExposedPorts ?? {}),
     ...bindings.map(({ port }) => port),

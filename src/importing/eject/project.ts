@@ -20,6 +20,8 @@ export interface EjectedService extends Storage {
   readonly isImageLocal: boolean;
   /** The HEALTHCHECK of its image is known to apply. */
   readonly hasImageCheck: boolean;
+  /** Its ports have an address that its file does not show. */
+  readonly hasDefaultAddress?: boolean;
   readonly env: Readonly<Record<string, string>>;
   /** Those of `spec` that it gets. */
   readonly devices: Storage['spec']['devices'];
@@ -83,7 +85,7 @@ export function ejectedProject(app: EjectedApp): EjectedProject {
       ...byTitle((one) => ({
         ...(!isWritten && overOwn(one, own)),
         ...overrideOf(one),
-        ...(hasMoved(one) && { ports: portsOf(one.spec, keptPorts) }),
+        ...((hasMoved(one) || one.hasDefaultAddress === true) && { ports: portsOf(one.spec, keptPorts) }),
         networks: networks.of(one, isWritten),
       })),
       ...(!isWritten && Object.fromEntries(own.unused.map((title) => [title, null]))),

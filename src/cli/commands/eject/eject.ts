@@ -9,6 +9,7 @@ import type { OrionClient } from '../../../client/index.ts';
 import { ejectedProject, type EjectedService } from '../../../importing/eject/project.ts';
 import { OrionError } from '../../../lib/errors.ts';
 import { type AppMembers, appNameOf, volumesOfApp } from '../../../model/apps.ts';
+import { defaultAddressIn } from '../../../model/network/default-address.ts';
 import type { Service, Volume } from '../../../model/objects.ts';
 import { hasOneReplica } from '../../../model/services/image-volumes.ts';
 import { isReserving } from '../../../model/services/replica.ts';
@@ -217,6 +218,7 @@ async function copyServices(app: AppMembers, copying: Copying): Promise<Copied> 
       image: copied.image,
       isImageLocal: copied.file !== undefined,
       ...(await copyFiles(own, spec, copying)),
+      hasDefaultAddress: defaultAddressIn(metadata.labels) !== undefined && spec.publish !== undefined,
       env: own.env,
       devices: devicesHere(spec),
       hasImageCheck: replicas.some(

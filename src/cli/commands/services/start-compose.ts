@@ -4,7 +4,7 @@ import type { OrionClient } from '../../../client/index.ts';
 import { whyNoSource } from '../../../importing/anonymous-volumes.ts';
 import type { ComposeDraft } from '../../../importing/compose/compose.ts';
 import type { LoadOptions } from '../../../importing/compose/load/project.ts';
-import type { Cluster } from '../../../importing/compose/translate/app.ts';
+import type { Cluster, Port } from '../../../importing/compose/translate/app.ts';
 import type { Protection } from '../../../importing/compose/translate/storage.ts';
 import { lossesText, variablesFor } from '../../../importing/losses.ts';
 import type { Neighbours } from '../../../importing/other-users.ts';
@@ -13,10 +13,14 @@ import { OrionError } from '../../../lib/errors.ts';
 import type { Manifest } from '../../../model/command.ts';
 import { clusterSizeOf, dataFactsOf, nodeLabel } from '../../../model/data-facts.ts';
 import { asService } from '../../../model/jobs/jobs.ts';
+import type { EngineAddresses } from '../../../model/network/default-address.ts';
 import { stackFactsOf } from '../../../model/network/stack-facts.ts';
 import type { Node, Volume } from '../../../model/objects.ts';
 import { workersOf } from '../../../model/scheduling/witness.ts';
 import { imageMountsOf } from '../../../model/services/image-volumes.ts';
+import { readDefaultAddresses } from '../../../platform/engine/default-addresses.ts';
+import { engineSocket } from '../../../platform/engine/engine-socket.ts';
+import { Engine } from '../../../platform/engine/engine.ts';
 import { describeHolder } from '../../../platform/net/port-holder.ts';
 import { lineOf } from '../../../project/other-tools/command-line.ts';
 import { importCompose } from '../../../project/other-tools/compose/compose.ts';
@@ -74,6 +78,7 @@ export class ComposeStart {
   readonly #terminal: Terminal;
   #state: ClusterState;
   #protection: Protection;
+  #engineAddresses: EngineAddresses | undefined;
   #home: Home | undefined;
   #plan: ProtectionPlan | undefined;
 
@@ -92,7 +97,9 @@ export class ComposeStart {
   }
 
   static async read(client: OrionClient, request: ComposeRequest, terminal: Terminal): Promise<ComposeStart> {
-    return new ComposeStart(client, request, terminal, await readCluster(client));
+    const start = new ComposeStart(client, request, terminal, await readCluster(client));
+    await start.#readEngine();
+    return start;
   }
 
   /** The same command with `--protect`. */
@@ -236,7 +243,27 @@ export class ComposeStart {
   #import(decided: Partial<Protection>): ComposeDraft {
     this.#protection = { ...this.#protection, ...decided };
     const { paths, options } = this.#request;
-    return importCompose(paths, options, { ...this.#state.cluster, protection: this.#protection });
+    return importCompose(paths, options, {
+      ...this.#state.cluster,
+      engineAddresses: this.#engineAddresses,
+      protection: this.#protection,
+    });
+  }
+
+  /** The ports of a new service are only as open as Compose would make them on this machine. An adoption knows that already. */
+  async #readEngine(): Promise<void> {
+    const { cluster, localNode } = this.#state;
+    const known = new Set(cluster.data?.services.map(({ name }) => name));
+    const opensPorts = this.draft.services
+      .filter(({ name }) => !known.has(name))
+      .flatMap((service) => (service.get('ports') as readonly Port[] | undefined) ?? [])
+      .some(({ publish, address }) => publish !== undefined && address === undefined);
+    if (!opensPorts || localNode === undefined || this.#request.options.defaultAddresses !== undefined)
+      return;
+    this.#engineAddresses = await readDefaultAddresses(
+      new Engine(() => engineSocket(this.#terminal.context.env)),
+    );
+    if (this.#engineAddresses !== undefined) this.draft = this.#import({});
   }
 
   /** Waits for a conversion that an earlier command has begun. */

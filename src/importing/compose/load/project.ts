@@ -32,6 +32,8 @@ export interface LoadOptions {
   readonly adapts?: boolean | undefined;
   /** The names of the networks that the engine of an adopted project has as internal. Later starts keep this. */
   readonly engineInternals?: readonly string[] | undefined;
+  /** By service: the address to which that engine binds its ports that name none, unless that is all. Later starts keep this. */
+  readonly defaultAddresses?: Readonly<Record<string, string>> | undefined;
 }
 
 export interface Project extends Dialect {

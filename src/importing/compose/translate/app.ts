@@ -3,6 +3,7 @@
 import type { RandomRecipe } from '../../../lib/random-secret.ts';
 import type { ClusterFacts, StoredValue } from '../../../model/commit-plan.ts';
 import type { DataFacts } from '../../../model/data-facts.ts';
+import type { EngineAddresses } from '../../../model/network/default-address.ts';
 import { type Hosts, hostsIn } from '../../../model/network/hosts.ts';
 import type { StackFacts } from '../../../model/network/stack-facts.ts';
 import type { Findings, ServiceDraft } from '../../draft.ts';
@@ -26,6 +27,8 @@ export interface Cluster {
   readonly stacks?: StackFacts | undefined;
   /** The program that listens on a TCP port of this machine, if that is a node. */
   readonly listenerOn?: ((port: number) => string | undefined) | undefined;
+  /** Those of this machine's engine, if that is a node. */
+  readonly engineAddresses?: EngineAddresses | undefined;
   /** Which of its nodes run on this machine, and so have the files next to the Compose file. */
   readonly localNodes: { readonly kind: 'all' | 'none' } | { readonly kind: 'some'; readonly name: string };
   readonly data?: DataFacts | undefined;
@@ -104,6 +107,8 @@ export interface App {
   readonly adapts: boolean;
   /** See `LoadOptions.engineInternals`. */
   readonly engineInternals: readonly string[];
+  /** See `LoadOptions.defaultAddresses`. */
+  readonly defaultAddresses: Readonly<Record<string, string>>;
   readonly unset: Unset;
   /** By title. */
   readonly members: ReadonlyMap<string, Member>;

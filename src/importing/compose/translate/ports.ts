@@ -17,6 +17,7 @@ import { levelIn } from '../../../model/network/stack-facts.ts';
 import { costOfSearch } from '../load/budget.ts';
 import type { Field } from '../load/field.ts';
 import { type App, hostsOf, isOnHost, type Member, payForPortSearch, type Port } from './app.ts';
+import { setDefaultAddress } from './default-address.ts';
 
 /** Of one service. Each port can cost a socket on every node, and a range counts as one. */
 const portsMax = 512;
@@ -32,7 +33,8 @@ export function setPorts(member: Member, app: App): void {
     if (all.length > 0) draft.note('Left out: its ports, because it has no network of its own.');
     return all.forEach((item) => item.accept());
   }
-  for (const item of published?.items() ?? []) addPublished(member, app, item);
+  const usual = setDefaultAddress(member, app);
+  for (const item of published?.items() ?? []) addPublished(member, app, item, usual);
   for (const item of exposed?.items() ?? []) {
     const [range = '', protocol = 'tcp'] = item.text().split('/');
     const targets = spanOf(item.part(range));
@@ -47,7 +49,8 @@ const isProtocol = (text: string): text is 'tcp' | 'udp' => text === 'tcp' || te
 /** A port or a range before it has a name. */
 type Unnamed = Omit<Port, 'name'> & { readonly publish: number };
 
-function addPublished(member: Member, app: App, item: Field): void {
+/** `usual`: the address of a port that names none. */
+function addPublished(member: Member, app: App, item: Field, usual: string | undefined): void {
   const { draft } = member;
   const target = item.get('target');
   if (target === undefined) throw item.error('it needs a "target": the port in the container');
@@ -58,7 +61,8 @@ function addPublished(member: Member, app: App, item: Field): void {
     throw item.error('its two ranges of ports differ in length');
   }
   const protocol = item.get('protocol')?.text().toLowerCase() ?? 'tcp';
-  const address = addressOf(item.get('host_ip'));
+  const named = addressOf(item.get('host_ip'));
+  const address = named ?? usual;
   const written = `${target.text()}/${protocol}`;
   const leaveOut = (why: string): void => draft.todo(`Left out: the ports ${written}. ${why}.`);
   const tooMany = `A service has at most ${portsMax} single ports`;
@@ -83,6 +87,11 @@ function addPublished(member: Member, app: App, item: Field): void {
   if (!fits(obstacle === undefined ? 1 : range.count))
     return leaveOut(obstacle ? `${tooMany}, and ${obstacle}` : `${tooMany}: use network_mode: host`);
   if (numbers.count > targets.count) draft.note(`Of ${outer?.text()}, it gets the first port.`, 'ports');
+  if (address !== named)
+    draft.say(
+      `Its ports without an address are open only at ${address}, the default address that Docker has for them. To open one, write 0.0.0.0: before it.`,
+      'ports',
+    );
   if (address !== undefined && !/^(?:127\.|::1?$|0\.0\.0\.0$)/.test(address)) {
     draft.note(`Only the node that has the address ${address} serves ${written}.`, 'ports');
   }
@@ -92,7 +101,11 @@ function addPublished(member: Member, app: App, item: Field): void {
 }
 
 /** Why the ports of `range` are listed one by one. */
-function obstacleToRange({ service, draft }: Member, app: App, range: Unnamed): string | undefined {
+function obstacleToRange(
+  { service, draft }: Member,
+  app: App,
+  range: Unnamed & { readonly count: number },
+): string | undefined {
   const facts = app.cluster?.stacks;
   if (levelIn(facts) < rangeLevel)
     return `a range needs feature level ${rangeLevel}: complete the upgrade of the cluster`;

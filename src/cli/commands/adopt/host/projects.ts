@@ -12,11 +12,18 @@ import {
   stoppedIn,
 } from '../../../../importing/containers/compose-file.ts';
 import { type Comparison, compareProject } from '../../../../importing/containers/differences.ts';
-import { mountsOf, networksOf, portsOf, variablesIn } from '../../../../importing/containers/facts.ts';
+import {
+  defaultAddressOf,
+  mountsOf,
+  networksOf,
+  portsOf,
+  variablesIn,
+} from '../../../../importing/containers/facts.ts';
 import {
   composeLabelOf,
   type Container,
   type Group,
+  type Host,
   isRunning,
   nameOf,
   type RestartPolicy,
@@ -113,9 +120,9 @@ export async function readProjects(engine: Engine, env: Environment): Promise<re
     const restarted = file.source === 'file' ? stoppedIn(group) : [];
     projects.push({
       ...file,
-      options: { ...file.options, engineInternals },
+      options: { ...file.options, engineInternals, defaultAddresses: defaultAddressesOf(group) },
       name,
-      containers: containers.map(summaryOf),
+      containers: containers.map((one) => summaryOf(one, host)),
       directory,
       obstacles,
       unsaved,
@@ -126,6 +133,13 @@ export async function readProjects(engine: Engine, env: Environment): Promise<re
   }
   return projects.toSorted((a, b) => (a.name < b.name ? -1 : 1));
 }
+
+const defaultAddressesOf = ({ containers, host }: Group): LoadOptions['defaultAddresses'] =>
+  Object.fromEntries(
+    containers
+      .map((one) => [serviceOf(one), defaultAddressOf(one, host)] as const)
+      .filter(([, address]) => address !== ''),
+  );
 
 /** That of a running container counts first. */
 const labelOf = (containers: readonly Container[], name: string): string | undefined =>
@@ -185,7 +199,7 @@ function compared(paths: readonly string[], options: LoadOptions, group: Group):
   }
 }
 
-const summaryOf = (container: Container): HostContainer => ({
+const summaryOf = (container: Container, host: Host): HostContainer => ({
   id: container.Id,
   name: nameOf(container),
   service: serviceOf(container),
@@ -206,7 +220,7 @@ const summaryOf = (container: Container): HostContainer => ({
     target: Destination,
     readOnly: !RW,
   })),
-  ports: portsOf(container).map(({ address, published, port }) => ({
+  ports: portsOf(container, host).map(({ address, published, port }) => ({
     address,
     published: Number.parseInt(published, 10) || 0,
     target: Number.parseInt(port, 10),
