@@ -18,11 +18,17 @@ export const agentLimits = {
   wayProbes: 4,
   wayProbeMs: 250,
   wayProbesEarly: 8,
+  /** The probes in a row that must fail before a way counts as closed, which resets the connections that take it. */
+  wayFailuresMax: 4,
+  /** How long the report that a container is ready waits for the rules of its ports. */
+  carriedWaitMs: 5_000,
   /** How long the previous node of a container still gets the packets of its connections. */
   portHandoverMs: 30_000,
   /** Interval between scans for the ports of a container on the node's network, while it is this young. */
   listenerScanMs: 1_000,
   youngListenerMs: 60_000,
+  /** How long a socket with an ephemeral port must exist to count as a server. Searches for devices wait for up to 10 s. */
+  listenerSettleMs: 15_000,
   /** The connections that strict isolation remembers to have refused, for how long, and how many of them a replica names. */
   refusalsMax: 1_024,
   refusalSeconds: 3_600,

@@ -26,7 +26,9 @@ export function createReplicas(host: ModuleHost, modules: Modules, start: number
     for (const module of lifecycles) module.onStatus?.(status, assigned);
     masking.status(status, assigned, (masked) => {
       if (assigned !== undefined) maskedLogs.onReport(assigned, masked.message);
-      send(masked);
+      const carried = network.kernel?.untilCarried(masked, assigned);
+      if (carried === undefined) send(masked);
+      else void carried.then(() => send(masked));
     });
   };
   const ofSteps = { ports: new PortBook(), healthFiles: new HealthFiles(directory, log) };

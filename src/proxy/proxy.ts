@@ -11,6 +11,7 @@ import { Prng } from '../lib/prng.ts';
 import { until } from '../lib/until.ts';
 import { version as release } from '../model/version.ts';
 import { buildOf } from '../platform/build.ts';
+import type { Ends } from '../platform/net/proxy-protocol.ts';
 import { type FromProxy, linkVersionOf, type ToProxy } from '../protocol/agent/proxy-link.ts';
 import { AccessLog } from './access-log.ts';
 import { Balancer } from './balancer.ts';
@@ -29,7 +30,7 @@ import { KeyAdmission } from './llm/keys/key-admission.ts';
 import { type Attachment, LocalNodes } from './local-nodes.ts';
 import type { Loopback } from './loopback.ts';
 import { OpenedSecrets } from './opened-secrets.ts';
-import { PublishedPorts } from './published-ports.ts';
+import { PublishedPorts, type Target } from './published-ports.ts';
 import { chooseRelayPort, freeRelayPort } from './relay-port.ts';
 import { RelaySecurity } from './relay-security.ts';
 import { Relay } from './relay.ts';
@@ -160,6 +161,8 @@ export class Proxy implements Heir {
       http: this.#http,
     });
     this.#datagrams = new UdpClients({ backends, waiting: this.#waitingRoom(), traffic: this.#traffic });
+    const isAdmitted = (target: Target, client: Ends): boolean =>
+      admits(table, this.#published.nodes, target, client);
     this.#published = new PublishedPorts({
       table,
       claim: {
@@ -169,7 +172,7 @@ export class Proxy implements Heir {
               ...place,
               owner: `service ${target.service}`,
               take: (socket) =>
-                admits(table, target, socket) ? connections.take(socket, target) : reset(socket),
+                isAdmitted(target, socket) ? connections.take(socket, target) : reset(socket),
             }),
           ),
         udp: (place, target) =>
@@ -177,7 +180,7 @@ export class Proxy implements Heir {
             ...place,
             owner: `service ${target.service}`,
             take: (datagram, client) => {
-              if (admits(table, target, endsOf(client))) this.#datagrams.take(datagram, client, target);
+              if (isAdmitted(target, endsOf(client))) this.#datagrams.take(datagram, client, target);
             },
           }),
       },

@@ -50,6 +50,11 @@ export class PublishedPorts {
     return this.#isRouted;
   }
 
+  /** Those of this machine. */
+  get nodes(): readonly string[] {
+    return this.#nodes;
+  }
+
   get kept(): readonly KeptPort[] {
     return keptPortsOn(this.#options.table.get('kept', 'ports'), this.#nodes);
   }

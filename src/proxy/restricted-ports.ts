@@ -3,6 +3,7 @@
 
 import { isIPv4 } from 'node:net';
 import { includesAddress } from '../model/network/address-spans.ts';
+import type { Restriction } from '../model/network/firewall-rules.ts';
 import { destinationOf } from '../model/network/port-places.ts';
 import { restrictionsOf } from '../model/network/restrictions.ts';
 import type { Ends } from '../platform/net/proxy-protocol.ts';
@@ -11,24 +12,39 @@ import { plainAddress } from './http/address-ranges.ts';
 import type { Target } from './published-ports.ts';
 import type { NetworkTable } from './table.ts';
 
-export function admits(table: NetworkTable, { service, port }: Target, client: Ends): boolean {
-  const facts = table.get('ports', 'all')?.nodes ?? {};
-  const filtering = Object.keys(facts).filter((node) => facts[node]?.firewall !== undefined);
-  const row = filtering.length === 0 ? undefined : table.get('service', service);
-  const published = row?.ports.find(({ name }) => name === port);
-  if (row === undefined || published === undefined) return true;
-  const { isSingle, home, replicas, unready } = row;
-  const running = [...replicas, unready ?? []].flat().map(({ node }) => node);
-  // A client that waits for the container may get it on any node.
-  const nodes = isSingle !== true ? [] : running.length > 0 ? running : filtering;
-  const destination = destinationOf(service, published, { home, kept: table.get('kept', 'ports') });
-  const restrictions = restrictionsOf((node) => facts[node], { service, home, nodes }, destination);
-  if (restrictions.length === 0 || flowOf('opaque', service, client).origin !== 'outside') return true;
+/** `own`: the nodes of this machine. */
+export function admits(table: NetworkTable, own: readonly string[], target: Target, client: Ends): boolean {
+  const restrictions = restrictionsFor(table, own, target);
+  if (restrictions.length === 0 || flowOf('opaque', target.service, client).origin !== 'outside') return true;
   const address = plainAddress(client.remoteAddress ?? '');
   return (
     isIPv4(address) &&
     restrictions.every(
-      ({ denied, unknownRule }) => unknownRule === undefined && !includesAddress(denied, address),
+      ({ denied, unknownRules }) => unknownRules.length === 0 && !includesAddress(denied, address),
     )
   );
+}
+
+function restrictionsFor(
+  table: NetworkTable,
+  own: readonly string[],
+  { service, port }: Target,
+): readonly Restriction[] {
+  const facts = table.get('ports', 'all')?.nodes ?? {};
+  const filtering = Object.keys(facts).filter((node) => facts[node]?.firewall !== undefined);
+  const row = filtering.length === 0 ? undefined : table.get('service', service);
+  const published = row?.ports.find(({ name }) => name === port);
+  if (row === undefined || published === undefined) return [];
+  const { isSingle = false, home, replicas, unready } = row;
+  const running = [...replicas, unready ?? []].flat().map(({ node }) => node);
+  const isContainer = isSingle || published.target !== undefined;
+  // A client that waits for a container may get it on any node.
+  const nodes = !isContainer ? [] : running.length > 0 ? [...own, ...running] : filtering;
+  const destination = destinationOf(service, published, { home, kept: table.get('kept', 'ports') });
+  return restrictionsOf((node) => facts[node], { service, home, nodes }, destination).flatMap((one) => {
+    if (own.includes(one.node) && facts[one.node]?.firewall?.chain === 'INPUT') return []; // The client has passed it.
+    // Only the proxy can serve several replicas, so a rule that it cannot apply would close them on every node.
+    if (isSingle || one.node === home) return one;
+    return one.denied.length > 0 ? { denied: one.denied, unknownRules: [] } : [];
+  });
 }

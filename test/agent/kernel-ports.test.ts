@@ -14,7 +14,11 @@ import type { Firewall } from '../../src/model/network/port-facts-schema.ts';
 
 type ServiceRow = NetworkRowOf['service'];
 
-const entrance = { device: 'eth0', address: '10.0.0.1' };
+const links = [
+  { device: 'ens10', address: '10.0.0.1', clients: '10.0.0.1/24' },
+  { device: 'eth0', address: '203.0.113.1', clients: '0.0.0.0/0' },
+];
+const addresses = { a: '10.0.0.1', b: '10.0.0.2', c: '10.0.0.3' };
 const replicaOn = (node: string, revision = 1) => ({
   id: `web-${node}`,
   index: 0,
@@ -44,9 +48,8 @@ function plan(row: ServiceRow, more: Partial<Circumstances> = {}, rows: Partial<
     rows: {
       services: new Map([['web', row]]),
       kept: undefined,
-      ports: { nodes: {} },
+      ports: { addresses, nodes: {} },
       address: { address: '10.0.0.10', holder: 'b' } as NetworkRowOf['address'],
-      nodeAddresses: new Map(Object.entries({ a: '10.0.0.1', b: '10.0.0.2', c: '10.0.0.3' })),
       hasRoutes: false,
       ...rows,
     },
@@ -73,10 +76,12 @@ test('a ready container gets the port, and otherwise one that runs', () => {
   expect(targetOf(web({ unready: { ...replicaOn('c'), startedAt: '' } }))).toBe('10.0.0.3');
 });
 
-test('an update that can still be reverted gets no client before it is ready', () => {
+test('an update that can still be reverted gets no client before the leader knows that it is ready', () => {
   const row = web({ waitsForReady: true });
-  expect(plan(row, { containers: [container('unready')] }).carried).toEqual([]);
-  expect(targetOf(row, { containers: [container('ready')] })).toBe('172.16.131.254');
+  for (const condition of ['unready', 'ready'] as const)
+    expect(plan(row, { containers: [container(condition)] }).carried).toEqual([]);
+  const listed = { ...row, replicas: [replicaOn('a')] };
+  expect(targetOf(listed, { containers: [container('ready')] })).toBe('172.16.131.254');
 });
 
 test('the proxy keeps a port that is balanced, has a header, or leads to a node without a way', () => {
@@ -93,7 +98,10 @@ test('a port that another program has, or that a node keeps for another app, is 
     { own: 'all', others: ['10.0.0.2', '10.0.0.3', '10.0.0.10'] },
   ]);
   const kept = { ports: [{ node: 'b', protocol: 'tcp', port: 80 } as const] };
-  const ports = { nodes: { c: { held: [{ protocol: 'tcp', port: 80, holder: 'nginx' } as const] } } };
+  const ports = {
+    addresses,
+    nodes: { c: { held: [{ protocol: 'tcp', port: 80, holder: 'nginx' } as const] } },
+  };
   expect(plan(web(), { containers }, { kept, ports }).carried).toMatchObject([{ own: 'all', others: [] }]);
   expect(plan(web(), { containers, open: [] }, { kept, ports }).carried).toEqual([]);
 });
@@ -109,13 +117,38 @@ test('a port on loopback is carried nowhere, and one at an address only there', 
 });
 
 const denying = (match: string) =>
-  ({ chain: 'DOCKER-USER', rules: [`-A DOCKER-USER ${match} -j DROP`], ...entrance }) as Firewall;
+  ({ chain: 'DOCKER-USER', rules: [`-A DOCKER-USER ${match} -j DROP`], links }) as Firewall;
 
 test("an entrance applies its own rules, and leaves those of the container's node to that", () => {
-  const ports = { nodes: { b: { firewall: denying('-s 198.51.100.0/24') } } };
+  const ports = { addresses, nodes: { b: { firewall: denying('-s 198.51.100.0/24') } } };
   const facts = { firewall: denying('-s 203.0.113.0/24') };
   const [carried] = plan(web({ replicas: [replicaOn('b')] }), { facts }, { ports }).carried;
   expect(carried?.denied).toEqual(spansOf('203.0.113.0/24'));
+});
+
+test("a rule for a node's own address also holds at the others", () => {
+  const firewall = denying('-m conntrack --ctorigdst 10.0.0.1');
+  const [carried] = plan(web(), { containers: [container('ready')], facts: { firewall }, firewall }).carried;
+  expect(carried).toMatchObject({ denied: [], deniedOnLan: spansOf('10.0.0.0/24') });
+});
+
+test("the container's node needs each rule of the home that only a kernel can apply, under its own interface name", () => {
+  const withSets = (device: string, ...sets: readonly string[]): Firewall => ({
+    chain: 'DOCKER-USER',
+    rules: sets.map((set) => `-A DOCKER-USER -i ${device} -m set --match-set ${set} src -j DROP`),
+    links: [{ device, address: '10.0.0.1', clients: '0.0.0.0/0' }],
+  });
+  const ports = { addresses, nodes: { b: { firewall: withSets('eth0', 'bans', 'strangers') } } };
+  const planWith = (firewall: Firewall) =>
+    plan(web({ home: 'b' }), { containers: [container('ready')], facts: { firewall }, firewall }, { ports });
+  expect(planWith(withSets('end0', 'bans'))).toMatchObject({
+    carried: [],
+    problems: [expect.stringMatching(/strangers/)],
+  });
+  expect(planWith(withSets('end0', 'bans', 'strangers'))).toMatchObject({
+    carried: [{ port: 80 }],
+    problems: [],
+  });
 });
 
 test('a rule for the number that a port had at home also holds for its new number', () => {
@@ -130,7 +163,7 @@ test('a rule for the number that a port had at home also holds for its new numbe
 
 test("the shared address leads to a node's listener, unless orion uses that port", () => {
   const listening = [80, 443, 8_123].map((port) => ({ service: 'house', protocol: 'tcp' as const, port }));
-  const { carried } = plan(web(), {}, { ports: { nodes: { c: { listening } } }, hasRoutes: true });
+  const { carried } = plan(web(), {}, { ports: { addresses, nodes: { c: { listening } } }, hasRoutes: true });
   expect(carried).toMatchObject([{ port: 8_123, way: { kind: 'node', address: '10.0.0.3' } }]);
 });
 
@@ -165,7 +198,7 @@ test('rules that a flush has removed still count, and those that the user has re
   const restricted = [...docker, '-A DOCKER-USER -s 203.0.113.0/24 -j DROP'];
   const firewall = new OwnFirewall(undefined);
   const see = (filter: readonly string[], wasFlushed = false) => {
-    firewall.see({ ruleset: rulesetOf(filter), engine: 'docker', entrance, wasFlushed });
+    firewall.see({ ruleset: rulesetOf(filter), engine: 'docker', links, wasFlushed });
     return [firewall.live !== undefined, firewall.reported !== undefined];
   };
   expect([see(restricted), see([], true), see(docker), see(restricted), see(docker)]).toEqual([
@@ -180,7 +213,7 @@ test('rules that a flush has removed still count, and those that the user has re
 
 test('a Docker that leaves iptables alone keeps its ports behind the chain INPUT', () => {
   const firewall = new OwnFirewall(undefined);
-  firewall.see({ ruleset: rulesetOf([':INPUT DROP']), engine: 'docker', entrance, wasFlushed: false });
+  firewall.see({ ruleset: rulesetOf([':INPUT DROP']), engine: 'docker', links, wasFlushed: false });
   expect(firewall).toMatchObject({ isProxied: true, reported: { chain: 'INPUT' } });
 });
 
@@ -193,15 +226,23 @@ test('an upgrade leaves the ports that a firewall restricts behind it', () => {
   recordGuarded(directory, before);
   recordGuarded(directory, now);
   const guarded = (ruleset: ReturnType<typeof rulesetOf>, services = now) =>
-    guardedAmong(services, { directory, ruleset, entrance });
+    guardedAmong(services, { directory, ruleset, links });
   const ufw = rulesetOf([':INPUT DROP', '-A INPUT -p tcp -m tcp --dport 80 -j ACCEPT']);
   expect(guarded(rulesetOf([]))).toEqual([]);
   expect(guarded(ufw)).toEqual(['db']);
+  expect(guarded(rulesetOf([':INPUT DROP', '-A INPUT -i ens10 -j ACCEPT']))).toEqual(['web', 'db']);
   expect(
     guarded(rulesetOf([], { 'inet firewalld': ['type filter hook input priority 10', 'reject'] })),
   ).toEqual(['web', 'db']);
   const row = web({ replicas: [replicaOn('b')] });
   expect(plan(row, { facts: { guarded: ['web'] } }).carried).toEqual([]);
+  const ports = { addresses, nodes: { b: { guarded: ['web'] } } };
+  const { carried } = plan(
+    web(),
+    { containers: [container('ready')], facts: { guarded: ['web'] } },
+    { ports },
+  );
+  expect(carried).toMatchObject([{ own: [], others: ['10.0.0.3'] }]);
   expect(guarded(ufw, new Map())).toEqual([]);
   expect(existsSync(join(directory, 'guarded-ports.json'))).toBe(false);
 });

@@ -291,6 +291,24 @@ journey(
       },
     );
 
+    step('the rules of the node that a client calls hold, also for several replicas', async () => {
+      const rule = `-s ${visitorAddress} -j DROP`;
+      const ports = [{ name: 'tcp', target: 80, publish: 8_102 }];
+      await lab.apply('pair', {
+        services: [{ name: 'pair', ...serving(80), ...on(two), replicas: 2, ports }],
+      });
+      const at = (node: LabNode | undefined) =>
+        [8_101, 8_102].map((port) => `tcp:${node?.box.address}:${port}`);
+      const served = [visitorAddress, standInFor(visitorAddress)];
+      await until('both are served', () => expect(seenFrom(visitor, ...at(three))).toEqual(served));
+      restrict(three, rule);
+      await until('it is refused', () => expect(seenFrom(visitor, ...at(three))).toEqual(['-', '-']));
+      expect(seenFrom(visitor, ...at(one))).toEqual(served);
+      restrict(three, rule, '-D');
+      await lab.apply('pair', { services: [] });
+      await untilSeen(visitor, visitorAddress);
+    });
+
     step("the shared address follows a container on its node's network", async () => {
       const targets = ['tcp', 'udp'].map((protocol) => `${protocol}:${sharedAddress}:8123`);
       const holder = lab.nodes.find(({ box }) => hasAddress(box));

@@ -15,17 +15,20 @@ import { type Destination, restrictionOf } from '../../src/model/network/firewal
 import { firewallOf, forwardChainOf, parseIptables } from '../../src/platform/net/iptables.ts';
 
 const clients = { laptop: '192.168.1.20', visitor: '203.0.113.7', banned: '198.51.100.9' };
+const links = [
+  { device: 'tailscale0', address: '100.64.0.5', clients: '100.64.0.0/10' },
+  { device: 'eth0', address: '192.168.1.5', clients: '0.0.0.0/0' },
+];
 const web: Destination = { protocol: 'tcp', port: 8_101, target: 80 };
 
 /** The clients that are refused, or the unknown rule. */
 function verdictOf(saved: string, destination = web, hasPolicy = false) {
   const tables = parseIptables(`*filter\n${saved.replaceAll(/^ +/gm, '')}\nCOMMIT\n`);
-  const firewall = firewallOf(tables, forwardChainOf(tables), { device: 'eth0', address: '192.168.1.5' });
-  const { denied = [], unknownRule } = (firewall && restrictionOf(firewall, destination, hasPolicy)) ?? {};
-  return (
-    unknownRule ??
-    Object.entries(clients).flatMap(([name, address]) => (includesAddress(denied, address) ? name : []))
-  );
+  const firewall = firewallOf(tables, forwardChainOf(tables), links);
+  const { denied = [], unknownRules = [] } =
+    (firewall && restrictionOf(firewall, destination, hasPolicy)) ?? {};
+  if (unknownRules.length > 0) return unknownRules.join('; ');
+  return Object.entries(clients).flatMap(([name, address]) => (includesAddress(denied, address) ? name : []));
 }
 
 const ofDocker = (...rules: readonly string[]) =>
@@ -63,11 +66,11 @@ test.each([
   [['-m set --match-set foreign src -j DROP'], '-A DOCKER-USER -m set --match-set foreign src -j DROP'],
   [
     ['-m set --match-set friends src -j RETURN', '-j DROP'],
-    '-A DOCKER-USER -m set --match-set friends src -j RETURN',
+    '-A DOCKER-USER -m set --match-set friends src -j RETURN; -A DOCKER-USER -j DROP',
   ],
   [
     ['-m set --match-set foreign src -j other', '-A other -j DROP'],
-    '-A DOCKER-USER -m set --match-set foreign src -j other',
+    '-A DOCKER-USER -m set --match-set foreign src -j other; -A other -j DROP',
   ],
   [['-m set --match-set friends src -j RETURN', '-i wg0 -j DROP'], []],
 ])('the rules %j refuse %j', (rules, expected) => {
@@ -82,6 +85,14 @@ test("a rule for the address or the bridge of a container does not hold for orio
     ).toEqual(['visitor']);
     expect(verdictOf(rules)).toEqual([]);
   }
+});
+
+test('a client arrives on the interface of its network', () => {
+  const filter = ['-A DOCKER-USER -i eth0 -j DROP'];
+  const firewall = firewallOf({ filter }, 'DOCKER-USER', links);
+  expect(firewall && restrictionOf(firewall, web, false)?.denied).toEqual(
+    complement(spansOf('100.64.0.0/10')),
+  );
 });
 
 test('a rule for a part of a range is unknown', () => {
@@ -105,7 +116,7 @@ test('without Docker, the policy counts only where it is asked for', () => {
 test('too many rules, and rules that loop, are unknown', () => {
   const bans = Array.from({ length: 600 }, (_, at) => `-s ${addressText(at + 1)}/32 -j DROP`);
   expect(verdictOf(ofDocker(...bans))).toMatch('--too-many-rules');
-  expect(verdictOf(ofDocker('-j a', '-A a -j a', '-A a -s 10.0.0.0/8 -j DROP'))).toBe('-A a -j a');
+  expect(verdictOf(ofDocker('-j a', '-A a -j a', '-A a -s 10.0.0.0/8 -j DROP'))).toMatch('-A a -j a');
 });
 
 test('sets of addresses agree with a test of each address', () => {

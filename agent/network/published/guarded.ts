@@ -7,9 +7,8 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { restrictionOf } from '../../../src/model/network/firewall-rules.ts';
 import type { NetworkRowOf } from '../../../src/model/network/network-rows.ts';
-import { portFactLimits } from '../../../src/model/network/port-facts-schema.ts';
+import { type Firewall, portFactLimits } from '../../../src/model/network/port-facts-schema.ts';
 import { destinationOf } from '../../../src/model/network/port-places.ts';
-import type { Entrance } from '../../../src/platform/net/iptables.ts';
 import { readWhole, writeWhole } from '../../files.ts';
 import type { Ruleset } from '../data-path/ruleset.ts';
 import { inputFirewallOf } from './host-firewall.ts';
@@ -31,14 +30,14 @@ export function recordGuarded(directory: string, saved: Services): void {
 /** Also forgets the services that were deleted. */
 export function guardedAmong(
   services: Services,
-  { directory, ruleset, entrance }: { directory: string; ruleset: Ruleset; entrance: Entrance },
+  { directory, ruleset, links }: { directory: string; ruleset: Ruleset; links: Firewall['links'] },
 ): string[] {
   const listed = readWhole(listIn(directory), listSchema)?.services ?? [];
   const left = listed.filter((name) => services.has(name));
   if (left.length === 0) rmSync(listIn(directory), { force: true });
   else if (left.length < listed.length) writeWhole(listIn(directory), { format: 1, services: left });
   if (left.length === 0) return [];
-  const firewall = inputFirewallOf(ruleset, entrance);
+  const firewall = inputFirewallOf(ruleset, links);
   if (firewall === undefined) return [];
   const isRestricted = (name: string): boolean =>
     (services.get(name)?.ports ?? [])

@@ -5,13 +5,7 @@
 // H2. A Docker with `"iptables": false` serves its ports by a program, behind the chain INPUT. So orion leaves them to its proxy.
 
 import type { Firewall, Firewalls } from '../../../src/model/network/port-facts-schema.ts';
-import {
-  defaultEntrance,
-  type Entrance,
-  firewallOf,
-  forwardChainOf,
-  type Tables,
-} from '../../../src/platform/net/iptables.ts';
+import { ownLinks, firewallOf, forwardChainOf, type Tables } from '../../../src/platform/net/iptables.ts';
 import { readRuleset, type Ruleset } from '../data-path/ruleset.ts';
 import { configure } from '../tools.ts';
 import { carriedMark } from './marks.ts';
@@ -66,7 +60,7 @@ export const separatesBridges = (ruleset: Ruleset): boolean =>
   );
 
 /** The rules for the ports of the machine's programs. One unknown rule stands for a firewall that iptables does not show, such as firewalld. */
-export function inputFirewallOf(ruleset: Ruleset, entrance: Entrance): Firewall | undefined {
+export function inputFirewallOf(ruleset: Ruleset, links: Firewall['links']): Firewall | undefined {
   const [native] =
     nativeTables(ruleset).find(
       ([name, text]) =>
@@ -74,15 +68,15 @@ export function inputFirewallOf(ruleset: Ruleset, entrance: Entrance): Firewall 
     ) ?? [];
   const filter =
     native === undefined ? ruleset.iptables['filter'] : [`-A INPUT --nftables ${native} -j DROP`];
-  return firewallOf({ filter: filter ?? [] }, 'INPUT', entrance);
+  return firewallOf({ filter: filter ?? [] }, 'INPUT', links);
 }
 
 /** For the plan of an adoption. Rejects if the rules cannot be read. */
 export async function readFirewalls(): Promise<Firewalls> {
-  const [ruleset, entrance] = [await readRuleset(), defaultEntrance()];
+  const [ruleset, links] = [await readRuleset(), ownLinks()];
   const { iptables } = ruleset;
   return {
-    forward: firewallOf(iptables, forwardChainOf(iptables), entrance),
-    input: inputFirewallOf(ruleset, entrance),
+    forward: firewallOf(iptables, forwardChainOf(iptables), links),
+    input: inputFirewallOf(ruleset, links),
   };
 }

@@ -3,18 +3,23 @@
 // K1. The table stays when the agent stops, as containers and the proxy do. The next agent changes it only once it knows as much.
 // K2. The firewall is read periodically, and whatever another program has removed is restored.
 // K3. If the table cannot be loaded, it is removed, and the proxy serves the ports.
+// K4. The leader hears that a container is ready once its rules are loaded, since the other nodes then send its clients here.
 
 import { isDeepStrictEqual } from 'node:util';
+import { unrefClock } from '../../../src/lib/clock.ts';
 import { messageOf } from '../../../src/lib/errors.ts';
+import { sleep } from '../../../src/lib/until.ts';
 import { sharesLoopback } from '../../../src/model/network/client-source.ts';
 import { type PortFacts, portFactLimits } from '../../../src/model/network/port-facts-schema.ts';
 import { proxyProtocolPorts } from '../../../src/model/network/published-ports.ts';
 import { containerBridges } from '../../../src/model/network/service-address.ts';
 import { routedDevices } from '../../../src/platform/net/interfaces.ts';
-import { defaultEntrance } from '../../../src/platform/net/iptables.ts';
+import { ownLinks } from '../../../src/platform/net/iptables.ts';
+import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import { agentLimits } from '../../limits.ts';
 import type { ModuleHost } from '../../module.ts';
 import { isAttempt } from '../../replicas/attempt.ts';
+import type { Status } from '../../replicas/status.ts';
 import type { ServingReplica, Supervisor } from '../../replicas/supervisor.ts';
 import { hasOwnNetwork, innerPorts } from '../../runtimes/containers/container-network.ts';
 import { markOf } from '../../runtimes/process/process-table.ts';
@@ -85,6 +90,14 @@ export class KernelPorts {
 
   request(): void {
     if (this.#state === 'active') this.#updater.request();
+  }
+
+  /** K4. Undefined if the status need not wait. The leader drops one that a later status has overtaken. */
+  untilCarried({ state, ready }: Status, assigned: Assigned | undefined): Promise<unknown> | undefined {
+    const row = assigned && this.#options.rows.service(assigned.service);
+    if (row?.isSingle !== true || row.waitsForReady === true || state !== 'running' || ready === false)
+      return undefined;
+    return Promise.race([this.#updater.done, sleep(agentLimits.carriedWaitMs, { clock: unrefClock })]);
   }
 
   /** `open`: the sockets of the proxy. */
@@ -188,6 +201,7 @@ export class KernelPorts {
       isPublished: kept !== undefined || rows.some((row) => row.ports.some((one) => one.publish ?? one.only)),
       isCarried:
         rows.some(({ isSingle, home }) => isSingle ?? home) ||
+        rows.some((row) => row.ports.some(({ target }) => target)) ||
         this.#onHostNetwork.length > 0 ||
         Object.values(ports.nodes).some(({ listening }) => listening),
     };
@@ -196,8 +210,9 @@ export class KernelPorts {
   async #carry(): Promise<void> {
     const { nodeId: node, rows, directory } = this.#options;
     if (this.#open === undefined) return; // K1
-    const link = lanOf(rows.nodeAddresses.get(node), rows.nodeAddresses.values());
-    const entrance = link ?? defaultEntrance();
+    const addresses = rows.ports?.addresses ?? {};
+    const link = lanOf(addresses[node], Object.values(addresses));
+    const links = ownLinks();
     const read = (this.#read ??= { ruleset: await readRuleset(), isNew: true });
     const { ruleset, isNew } = read;
     read.isNew = false;
@@ -205,15 +220,17 @@ export class KernelPorts {
     if (isNew) {
       const wasFlushed = !hasTable && Boolean(this.#loaded);
       if (!hasTable) this.#loaded = '';
-      this.#firewall.see({ ruleset, engine: await this.#engineKind(), entrance, wasFlushed });
+      this.#firewall.see({ ruleset, engine: await this.#engineKind(), links, wasFlushed });
       this.#checkTimer = this.#checkLater();
     }
     const lan: Lan | undefined = link && { ...link, answers: !this.#firewall.isProxied };
     if (this.#loaded === undefined) await this.#ways.probe(lan); // K1
 
-    const taken = this.#scan(link?.address);
-    const guarded = guardedAmong(rows.services, { directory, ruleset, entrance });
-    const listening = this.#listeningAmong(taken);
+    const taken = this.#scan();
+    const guarded = guardedAmong(rows.services, { directory, ruleset, links });
+    const listening = this.#listeningAmong(
+      taken.filter(({ host }) => [undefined, link?.address].includes(host)),
+    );
     const { reported: firewall, live } = this.#firewall;
     this.facts = {
       ...(firewall !== undefined && { firewall }),
@@ -249,7 +266,7 @@ export class KernelPorts {
 
   /** Also removes what an earlier agent has left. */
   async #remove(): Promise<void> {
-    this.facts = {};
+    if (this.#state !== 'leaving') this.facts = {}; // Its apps keep its firewall on other nodes.
     this.problems = [];
     this.#read = undefined;
     this.#ways.follow(undefined, false);
@@ -285,7 +302,7 @@ export class KernelPorts {
   }
 
   /** A container that has just started is about to listen, so it is scanned more often. */
-  #scan(address: string | undefined): readonly Listener[] {
+  #scan(): readonly Listener[] {
     const { rows, supervisor } = this.#options;
     const ids = this.#onHostNetwork.map(({ assigned }) => assigned.assignmentId);
     const isYoung = supervisor().statuses.some(
@@ -295,7 +312,7 @@ export class KernelPorts {
     clearTimeout(this.#scanTimer);
     if (isYoung) this.#scanTimer = setTimeout(() => this.request(), agentLimits.listenerScanMs).unref();
     const hasRange = [...rows.services.values()].some(({ ports }) => ports.some(({ count }) => count));
-    return ids.length > 0 || hasRange ? this.#listeners.scan(address) : [];
+    return ids.length > 0 || hasRange ? this.#listeners.scan() : [];
   }
 
   #listeningAmong(listeners: readonly Listener[]): NonNullable<PortFacts['listening']> {
@@ -315,5 +332,5 @@ export class KernelPorts {
   }
 }
 
-const isBridged = ({ workload }: Running[number]['assigned']): boolean =>
+const isBridged = ({ workload }: Assigned): boolean =>
   workload.runtime === 'container' && hasOwnNetwork(workload);

@@ -5,7 +5,7 @@
 //     too (D4 of ../data-path/docker-rules.ts).
 
 import type { Firewall } from '../../../src/model/network/port-facts-schema.ts';
-import { type Entrance, firewallOf, forwardChainOf } from '../../../src/platform/net/iptables.ts';
+import { firewallOf, forwardChainOf } from '../../../src/platform/net/iptables.ts';
 import type { Ruleset } from '../data-path/ruleset.ts';
 import { hasDockerRules, inputFirewallOf } from './host-firewall.ts';
 
@@ -13,7 +13,7 @@ interface Sight {
   readonly ruleset: Ruleset;
   /** Undefined while no engine responds. */
   readonly engine: 'docker' | 'podman' | 'rootless' | undefined;
-  readonly entrance: Entrance;
+  readonly links: Firewall['links'];
   readonly wasFlushed: boolean;
 }
 
@@ -24,14 +24,15 @@ export class OwnFirewall {
   reported: Firewall | undefined;
   /** The engine serves its ports by a program, so orion leaves them to its proxy (H2 of host-firewall.ts). */
   isProxied = false;
-  #hadDockerRules = false;
+  #hadDockerRules: boolean;
   #keepsFormer = false;
 
   constructor(saved: Firewall | undefined) {
     this.reported = saved;
+    this.#hadDockerRules = saved?.chain === 'DOCKER-USER';
   }
 
-  see({ ruleset, engine, entrance, wasFlushed }: Sight): void {
+  see({ ruleset, engine, links, wasFlushed }: Sight): void {
     const isIntact = hasDockerRules(ruleset);
     this.#hadDockerRules ||= isIntact;
     this.#keepsFormer ||= wasFlushed;
@@ -39,8 +40,8 @@ export class OwnFirewall {
     this.isProxied = engine === 'rootless' || (engine === 'docker' && !this.#hadDockerRules);
     const isLost = engine === 'docker' && !this.isProxied && !isIntact;
     const { iptables } = ruleset;
-    if (this.isProxied) this.live = inputFirewallOf(ruleset, entrance);
-    else this.live = isLost ? undefined : firewallOf(iptables, forwardChainOf(iptables), entrance);
+    if (this.isProxied) this.live = inputFirewallOf(ruleset, links);
+    else this.live = isLost ? undefined : firewallOf(iptables, forwardChainOf(iptables), links);
     this.#keepsFormer =
       (this.#keepsFormer || isLost) && this.live === undefined && this.reported !== undefined; // O2
     if (!this.#keepsFormer) this.reported = this.live;

@@ -44,7 +44,7 @@ export interface Container {
 
 export interface Circumstances {
   readonly node: string;
-  readonly rows: Pick<KnownRows, 'services' | 'kept' | 'ports' | 'address' | 'nodeAddresses' | 'hasRoutes'>;
+  readonly rows: Pick<KnownRows, 'services' | 'kept' | 'ports' | 'address' | 'hasRoutes'>;
   /** What this node reports, which is newer than the rows. */
   readonly facts: PortFacts;
   /** The rules that its kernel has now. */
@@ -85,6 +85,8 @@ export interface Carried {
   readonly others: readonly string[];
   /** The clients that the firewall of the container's node would not refuse by itself. */
   readonly denied: Spans;
+  /** With those that it would. Its rules may name its own address or interface, and a client on the LAN can call others. */
+  readonly deniedOnLan: Spans;
   readonly way: Way;
 }
 
@@ -113,7 +115,7 @@ export function planOf(given: Circumstances): Plan {
   for (const [service, row] of given.rows.services) {
     const location = row.isSingle === true ? locate(service, row, given) : undefined;
     if (location === undefined) continue;
-    const address = typeof location === 'string' ? given.rows.nodeAddresses.get(location) : undefined;
+    const address = typeof location === 'string' ? addressesIn(given).get(location) : undefined;
     if (address !== undefined) remote.set(service, address);
     if (typeof location !== 'string' && location.condition === 'ready') named.push(namedOf(row, location));
     for (const port of row.ports) {
@@ -131,9 +133,14 @@ function locate(service: string, row: ServiceRow, { node, containers }: Circumst
     newestOf(containers.filter((one) => one.service === service && one.condition === condition));
   const elsewhere = (replicas: ServiceRow['replicas']): string | undefined =>
     newestOf(replicas.filter((one) => one.node !== node))?.node;
-  const ready = local('ready') ?? elsewhere(row.replicas);
-  if (ready !== undefined || row.waitsForReady === true) return ready;
-  return local('unready') ?? elsewhere([row.unready ?? []].flat()) ?? local('stopping');
+  if (row.waitsForReady === true && row.replicas.length === 0) return undefined;
+  return (
+    local('ready') ??
+    elsewhere(row.replicas) ??
+    local('unready') ??
+    elsewhere([row.unready ?? []].flat()) ??
+    local('stopping')
+  );
 }
 
 const newestOf = <T extends { readonly revision: number }>(all: readonly T[]): T | undefined =>
@@ -164,62 +171,83 @@ interface Publication {
 const factsOn = (name: string, { node, facts, rows }: Circumstances): PortFacts | undefined =>
   name === node ? facts : rows.ports?.nodes[name];
 
+/** By node. */
+const addressesIn = ({ rows }: Circumstances): ReadonlyMap<string, string> =>
+  new Map(Object.entries(rows.ports?.addresses ?? {}).filter(([, address]) => isIPv4(address)));
+
 /** Returns a problem if a firewall closes the port here. */
 function carry(publication: Publication, given: Circumstances): readonly Carried[] | string {
-  const { service, row, port, location } = publication;
+  const { port, location } = publication;
   const { node, rows } = given;
   const places = new Map(
-    [...new Set([node, ...rows.nodeAddresses.keys()])].map((one) => [one, placesOn(one, publication, given)]),
+    [...new Set([node, ...addressesIn(given).keys()])].map((one) => [one, placesOn(one, publication, given)]),
   );
   const numbers = new Set([...places.values()].flat().map((place) => place.port));
   if (numbers.size === 0) return [];
 
-  const isLocal = typeof location !== 'string';
-  const { home } = row;
-  const { homePort, ...destination } = destinationOf(service, port, { home, kept: rows.kept });
-  const restrictions = restrictionsOf(
-    (one) => factsOn(one, given),
-    { service, home, nodes: [node, isLocal ? node : location] },
-    { ...destination, homePort },
-  );
-  const there = isLocal ? { ...given.facts, firewall: given.firewall } : factsOn(location, given);
-  const applied = restrictionOn(there, service, destination);
-  const unmet = unmetAmong(restrictions, applied);
-  if (unmet !== undefined)
-    return `service ${service} cannot listen on ${port.protocol.toUpperCase()} port ${destination.port} on this machine: the firewall of ${unmet.node} restricts that port, and ${isLocal ? node : location}, which runs the service, lacks the rule. Add it there: ${unmet.unknownRule}`;
-  const denied = union(
-    ...restrictions.map((one) => one.denied).filter((one) => !isDeepStrictEqual(one, applied?.denied)),
-  );
-
   const way = wayOf(publication, places, given);
+  const denials = denialsOf(publication, way !== undefined, given);
+  if (typeof denials === 'string') return denials;
   if (way === undefined) return [];
+  const isLocal = typeof location !== 'string';
   return [...numbers].flatMap((number): readonly Carried[] => {
     const { protocol, count = 1 } = port;
-    const placesAt = (one: string | undefined): readonly PortPlace[] =>
-      (places.get(one ?? '') ?? []).filter((place) => place.port === number);
-    const isGuarded = given.facts.guarded?.includes(service) === true;
-    const own = isGuarded ? [] : ownAddresses(protocol, placesAt(node), given);
+    const placesAt = (one: string): readonly PortPlace[] =>
+      (places.get(one) ?? []).filter((place) => place.port === number);
+    const own = ownAddresses(protocol, placesAt(node), given);
     // An entrance serves the shared address like its own. The container's node serves whatever the holder passes on.
-    const shared = rows.address?.address;
-    const servesShared = isLocal
-      ? covers(placesAt(rows.address?.holder ?? node), shared)
-      : !isGuarded && covers(placesAt(node), shared);
-    const ofNodes = [...(isLocal ? rows.nodeAddresses : [])]
-      .filter(([one, address]) => one !== node && covers(placesAt(one), address))
+    const { address: shared, holder = node } = rows.address ?? {};
+    const entrances = isLocal ? [...addressesIn(given)].filter(([one]) => one !== node) : [];
+    if (shared !== undefined) entrances.push([isLocal ? holder : node, shared]);
+    const others = entrances
+      .filter(([one, address]) => covers(placesAt(one), address))
       .map(([, address]) => address);
-    const others = [...new Set([...ofNodes, ...(servesShared && shared !== undefined ? [shared] : [])])];
     const except = given.taken
       .filter((one) => one.protocol === protocol && one.port > number && one.port < number + count)
       .map((one) => one.port);
     return own.length + others.length === 0
       ? []
-      : [{ protocol, port: number, count, except, own, others, denied, way }];
+      : [{ protocol, port: number, count, except, own, others, ...denials, way }];
   });
 }
 
-/** Without those that another program has there. */
+/** Returns a problem if a rule cannot be applied (W3 of restrictions.ts). `hasWay`: false if the proxy would serve the port. */
+function denialsOf(
+  { service, row: { home }, port, location }: Publication,
+  hasWay: boolean,
+  given: Circumstances,
+): Pick<Carried, 'denied' | 'deniedOnLan'> | string {
+  const { node, rows, facts, firewall } = given;
+  const host = typeof location === 'string' ? location : node;
+  const { homePort, ...destination } = destinationOf(service, port, { home, kept: rows.kept });
+  const restrictions = restrictionsOf(
+    (one) => factsOn(one, given),
+    { service, home, nodes: [node, host] },
+    { ...destination, homePort },
+  );
+  const applied = restrictionOn(
+    host === node ? { ...facts, firewall } : factsOn(host, given),
+    service,
+    destination,
+  );
+  const refusal = `service ${service} cannot listen on ${port.protocol.toUpperCase()} port ${destination.port} on this machine`;
+  const unmet = unmetAmong(restrictions, applied);
+  if (unmet !== undefined)
+    return `${refusal}: the firewall of ${unmet.node} restricts that port, and ${host}, which runs the service, does not. Add these rules there: ${unmet.rules}`;
+  const unknown = hasWay ? undefined : unmetAmong(restrictions, undefined);
+  if (unknown !== undefined)
+    return `${refusal}: its proxy would have to serve that port, and cannot apply these firewall rules of ${unknown.node}: ${unknown.rules}`;
+  const all = restrictions.map((one) => one.denied);
+  return {
+    denied: union(...all.filter((one) => !isDeepStrictEqual(one, applied?.denied))),
+    deniedOnLan: union(...all),
+  };
+}
+
+/** Without those that another program has there. None if they stay behind its firewall (guarded.ts). */
 function placesOn(node: string, { service, port }: Publication, given: Circumstances): readonly PortPlace[] {
-  const held = factsOn(node, given)?.held ?? [];
+  const { held = [], guarded = [] } = factsOn(node, given) ?? {};
+  if (guarded.includes(service)) return [];
   return placesOf(service, port, keptPortsOn(given.rows.kept, [node]))
     .filter(({ address = '0.0.0.0' }) => isIPv4(address) && !isLoopback(address))
     .filter(
@@ -258,11 +286,10 @@ function wayOf(
     const way = { kind: 'container', address: location.address, port: target } as const;
     return given.reachable.has(previous) ? { ...way, previous } : way;
   }
-  const address = given.rows.nodeAddresses.get(location) ?? '';
+  const address = addressesIn(given).get(location) ?? '';
   const replica = [...row.replicas, row.unready].find((one) => one?.node === location);
   if (!given.reachable.has(address) || replica?.proxyProtocol?.includes(port.name) === true) return undefined;
-  const isGuarded = factsOn(location, given)?.guarded?.includes(service) === true;
-  const there = isGuarded ? undefined : places.get(location)?.find((one) => covers([one], address));
+  const there = places.get(location)?.find((one) => covers([one], address));
   return { kind: 'node', address, port: there?.port };
 }
 
@@ -281,7 +308,7 @@ function ofHostNetworks(given: Circumstances): readonly Carried[] {
     ),
     ...(rows.hasRoutes ? [80, 443] : []).map((port) => ({ node, protocol: 'tcp' as const, port })),
   ];
-  const listeners = [...rows.nodeAddresses]
+  const listeners = [...addressesIn(given)]
     .flatMap(([name, address]) =>
       (factsOn(name, given)?.listening ?? []).map((one) => ({ listener: one, name, address })),
     )
@@ -291,6 +318,18 @@ function ofHostNetworks(given: Circumstances): readonly Carried[] {
     used.push({ node, protocol, port });
     if (name !== node && !reachable.has(address)) return [];
     const way: Way = name === node ? { kind: 'host', address } : { kind: 'node', address, port };
-    return [{ protocol, port, count: 1, except: [], own: [shared], others: [shared], denied: [], way }];
+    return [
+      {
+        protocol,
+        port,
+        count: 1,
+        except: [],
+        own: [shared],
+        others: [shared],
+        denied: [],
+        deniedOnLan: [],
+        way,
+      },
+    ];
   });
 }

@@ -12,6 +12,8 @@ export class Ways {
   readonly #updater = new Updater(() => this.#update());
   /** By service: the last other node that had its container, and when it last had it. */
   readonly #former = new Map<string, { readonly address: string; atMs: number | undefined }>();
+  /** By address: the probes in a row that a reachable node has not answered. */
+  #failures: ReadonlyMap<string, number> = new Map();
   #lan: Lan | undefined;
   /** A node that has just started gets its rules within moments, so a few early probes follow each change. */
   #earlyProbes = 0;
@@ -33,7 +35,7 @@ export class Ways {
   onPlan(remote: ReadonlyMap<string, string>): void {
     for (const [service, former] of this.#former) if (!remote.has(service)) former.atMs ??= performance.now();
     for (const [service, address] of remote) {
-      // Its node must have its rules by now.
+      // That node has its rules by now, so `follow` probes again.
       if (this.#former.get(service)?.address !== address && !this.reachable.has(address))
         this.#lan = undefined;
       this.#former.set(service, { address, atMs: undefined });
@@ -50,7 +52,11 @@ export class Ways {
 
   /** A probe that cannot be sent finds no way. */
   async probe(lan: Lan | undefined): Promise<void> {
-    this.reachable = (lan && (await probeWays(lan).catch(() => undefined))) ?? new Set();
+    const answered = (lan && (await probeWays(lan).catch(() => undefined))) ?? new Set<string>();
+    const silent = (lan?.neighbours ?? []).filter((one) => this.reachable.has(one) && !answered.has(one));
+    const counts = silent.map((one) => [one, (this.#failures.get(one) ?? 0) + 1] as const);
+    this.#failures = new Map(counts.filter(([, count]) => count < agentLimits.wayFailuresMax));
+    this.reachable = new Set([...answered, ...this.#failures.keys()]);
   }
 
   close(): void {
@@ -63,8 +69,9 @@ export class Ways {
     await this.probe(this.#lan);
     if (!isDeepStrictEqual(before, this.reachable)) this.#onChange();
     clearTimeout(this.#timer);
-    if (this.reachable.size >= (this.#lan?.neighbours.length ?? 0) || this.#earlyProbes === 0) return;
-    this.#earlyProbes -= 1;
+    const isEarly = this.#earlyProbes > 0 && this.reachable.size < (this.#lan?.neighbours.length ?? 0);
+    if (isEarly) this.#earlyProbes -= 1;
+    else if (this.#failures.size === 0) return;
     this.#timer = setTimeout(() => this.#updater.request(), agentLimits.wayProbeMs).unref();
   }
 }

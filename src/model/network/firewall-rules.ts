@@ -1,13 +1,22 @@
 // Works out which clients the iptables rules of a machine refuse at the published port of a container. Other nodes then refuse the
 // same ones (restrictions.ts).
 //
-// F1. The rules are followed for the first packet of a connection that arrives on the machine's LAN interface, from all sources at once.
-// F2. A match that depends on anything else, such as an ipset, a country or a rate, is unknown. If the result may depend on such a rule,
-//     it names that rule.
+// F1. The rules are followed for the first packet of a connection, from all sources at once. A client arrives on the interface of its
+//     network, or else on that of the default route, and calls the machine's address there.
+// F2. A match that depends on anything else, such as an ipset, a country or a rate, is unknown. A denial that depends on one is
+//     returned as the rules that make it up.
 
 import { groupBy } from '../../lib/group-by.ts';
-import { allAddresses, complement, includesAddress, intersection } from './address-spans.ts';
-import { type Spans, spansOf, union, without } from './address-spans.ts';
+import {
+  allAddresses,
+  complement,
+  includesAddress,
+  intersection,
+  type Spans,
+  spansOf,
+  union,
+  without,
+} from './address-spans.ts';
 import type { Firewall } from './port-facts-schema.ts';
 
 /** A published port, or a range of them, and the container that it leads to. */
@@ -26,13 +35,13 @@ export interface Restriction {
   /** The clients that are certainly refused. */
   readonly denied: Spans;
   /** F2. */
-  readonly unknownRule?: string | undefined;
+  readonly unknownRules: readonly string[];
 }
 
 const appContainer = { address: '172.16.131.254', bridge: 'orion0000000000' };
 
-/** Of the rules that are followed, and so of the depth. iptables allows no loop, but the rules come from another machine. */
-const stepsMax = 2_000;
+/** Of the jumps that are followed. iptables allows no loop, but the rules come from another machine. */
+const stepsMax = 512;
 
 /** Undefined if every client passes. `hasPolicy`: the policy of the first chain counts, too. */
 export function restrictionOf(
@@ -42,44 +51,45 @@ export function restrictionOf(
 ): Restriction | undefined {
   const chains = groupBy(firewall.rules, (rule) => rule.split(' ')[1] ?? '');
   let denied: Spans = [];
-  let [unknownDenial, unknownException]: (string | undefined)[] = [];
+  const unknownRules = new Set<string>();
+  /** The unknown rules so far that may have let a client pass. */
+  const exceptions = new Set<string>();
   let steps = 0;
 
-  /** Returns the sources that leave the chain without a verdict. `via`: the unknown rule that has led there. */
-  const follow = (chain: string, sources: Spans, via: string | undefined): Spans => {
+  /** Returns the sources that leave the chain without a verdict. `via`: the unknown rules that have led there. */
+  const follow = (chain: string, sources: Spans, via: readonly string[]): Spans => {
     let [left, returned] = [sources, [] as Spans];
     for (const rule of chains.get(chain) ?? []) {
       const { from, isUnknown, action, isGoto } = readRule(rule, firewall, destination);
       const matching = intersection(left, from);
       if (matching.length === 0) continue;
-      steps += 1;
-      const unknown = via ?? (isUnknown ? rule : undefined);
-      const isDenial = action === 'DROP' || action === 'REJECT';
-      if (steps > stepsMax) unknownDenial ??= rule;
-      else if (chains.has(action)) {
-        const back = follow(action, matching, unknown);
-        if (unknown !== undefined) continue;
-        left = union(without(left, matching), isGoto ? [] : back);
-        if (isGoto) returned = union(returned, back);
-      } else if (action === 'NFQUEUE' || (isDenial && unknown !== undefined))
-        unknownDenial ??= unknown ?? rule;
-      else if (!isDenial && action !== 'ACCEPT' && action !== 'RETURN') continue;
-      else if (unknown !== undefined) unknownException ??= unknown;
-      else {
-        left = without(left, matching);
-        if (isDenial) denied = union(denied, matching);
-        if (action === 'RETURN') returned = union(returned, matching);
-      }
+      const doubts = isUnknown || action === 'NFQUEUE' ? [...via, rule] : via;
+      let back: Spans = [];
+      if (chains.has(action)) {
+        steps += 1;
+        if (steps > stepsMax) unknownRules.add(rule);
+        else back = follow(action, matching, doubts);
+      } else if (['DROP', 'REJECT', 'NFQUEUE'].includes(action)) {
+        if (doubts.length + exceptions.size === 0) denied = union(denied, matching);
+        else for (const one of [...exceptions, ...doubts, rule]) unknownRules.add(one);
+      } else if (action === 'ACCEPT' || action === 'RETURN') {
+        for (const one of doubts) exceptions.add(one);
+        if (action === 'RETURN') back = matching;
+      } else continue;
+      if (doubts.length > 0) continue;
+      const leavesChain = isGoto || action === 'RETURN';
+      left = union(without(left, matching), leavesChain ? [] : back);
+      if (leavesChain) returned = union(returned, back);
     }
     return union(left, returned);
   };
 
-  const undecided = follow(firewall.chain, allAddresses, undefined);
-  if (hasPolicy && firewall.dropsOthers === true) denied = union(denied, undecided);
-  if (denied.length > 0 && unknownException !== undefined)
-    return { denied: [], unknownRule: unknownException };
-  if (unknownDenial !== undefined) return { denied, unknownRule: unknownDenial };
-  return denied.length > 0 ? { denied } : undefined;
+  const undecided = follow(firewall.chain, allAddresses, []);
+  if (hasPolicy && firewall.dropsOthers === true && undecided.length > 0) {
+    if (exceptions.size === 0) denied = union(denied, undecided);
+    else for (const one of [...exceptions, `-A ${firewall.chain} -j DROP`]) unknownRules.add(one);
+  }
+  return denied.length + unknownRules.size === 0 ? undefined : { denied, unknownRules: [...unknownRules] };
 }
 
 interface Reading {
@@ -96,15 +106,11 @@ function readRule(rule: string, firewall: Firewall, destination: Destination): R
     /^-A \S+(.*?)(?: -([jg]) (\S+).*)?$/.exec(rule.replace(/ --comment ("(\\.|[^"\\])*"|\S+)/, '')) ?? [];
   let [from, isUnknown] = [allAddresses, false];
   for (const [, not, option = '', value = ''] of matches.matchAll(/ (! )?(-\S+)((?: [^-! ]\S*)*)/g)) {
-    const word = value.trim();
     if (option === '-m') continue;
-    if ((option === '-s' || option === '--src-range') && isPlain(word)) {
-      from = intersection(from, not === undefined ? spansOf(word) : complement(spansOf(word)));
-      continue;
-    }
-    const isMatch = matchOf(option, word, firewall, destination);
-    if (isMatch === undefined) isUnknown = true;
-    else if (isMatch === (not !== undefined)) from = [];
+    const match = matchOf(option, value.trim(), firewall, destination);
+    const sources = typeof match === 'boolean' ? (match ? allAddresses : []) : match;
+    if (sources === undefined) isUnknown = true;
+    else from = intersection(from, not === undefined ? sources : complement(sources));
   }
   return { from, isUnknown, action, isGoto: jump === 'g' };
 }
@@ -112,27 +118,42 @@ function readRule(rule: string, firewall: Firewall, destination: Destination): R
 /** iptables also takes a mask that is no prefix. */
 const isPlain = (addresses: string): boolean => /^[\d.]+(\/\d+|-[\d.]+)?$/.test(addresses);
 
-/** Undefined if that is unknown (F2). In the chain INPUT, a packet is not translated: a program of the engine serves the port. */
+/** F1: the clients that arrive on the links that pass `test`. */
+function clientsOn(links: Firewall['links'], test: (link: Firewall['links'][number]) => boolean): Spans {
+  const all = links.map(({ clients }) => spansOf(clients));
+  return union(
+    ...links.map((link, at) => (test(link) ? without(all[at] ?? [], union(...all.slice(0, at))) : [])),
+  );
+}
+
+/**
+ * The sources that match, or whether all do. Undefined if that is unknown (F2). In the chain INPUT, a packet is not translated: a
+ * program serves the port.
+ */
 function matchOf(
   option: string,
   value: string,
-  { chain, device, address }: Firewall,
+  { chain, links }: Firewall,
   { protocol, port, target, count = 1, container = appContainer }: Destination,
-): boolean | undefined {
+): Spans | boolean | undefined {
   const isForwarded = chain !== 'INPUT';
-  const isAmong = (range: string): boolean | undefined =>
-    isPlain(value) ? includesAddress(spansOf(value), range) : undefined;
+  const range = isPlain(value) ? spansOf(value) : undefined;
+  const callers = (): Spans | undefined =>
+    range && clientsOn(links, ({ address }) => includesAddress(range, address));
   switch (option) {
+    case '-s':
+    case '--src-range':
+      return range;
     case '-p':
       return value === protocol || value === 'all';
     case '-i':
-      return isDevice(value, device);
+      return clientsOn(links, ({ device }) => isDevice(value, device));
     case '-o':
       return isDevice(value, container.bridge);
     case '-d':
-      return isAmong(isForwarded ? container.address : address);
+      return isForwarded ? range && includesAddress(range, container.address) : callers();
     case '--ctorigdst':
-      return isAmong(address);
+      return callers();
     case '--dport':
     case '--dports':
       return hasPorts(value, isForwarded ? target : port, count);

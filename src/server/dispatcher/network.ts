@@ -20,6 +20,7 @@ import {
 import { isPrivateRoute, privateClients } from '../../model/network/private-hosts.ts';
 import { parseProxyOptions } from '../../model/network/proxy-options.ts';
 import { proxyProtocolPorts, type ServicePort, servicePorts } from '../../model/network/published-ports.ts';
+import { reportedFacts } from '../../model/network/restrictions.ts';
 import { isolationSetting, isOnlyInternal } from '../../model/network/segments.ts';
 import { portOnAddress, urlOfService } from '../../model/network/service-address.ts';
 import { hostsSetting, proxySetting } from '../../model/network/setting-names.ts';
@@ -102,6 +103,13 @@ function networksKeys({ before, after }: RowChange): readonly NetworkKey[] {
   return isSame ? [] : [networksKey];
 }
 
+/** The row reads every service, and most changes of a node do not concern it. */
+function portsKeys({ before, after }: RowChange): readonly NetworkKey[] {
+  if (before?.kind !== 'Node' || after?.kind !== 'Node') return [portsKey];
+  const fields = ['proxy', 'address', 'state', 'removing'] as const;
+  return fields.every((field) => before.status[field] === after.status[field]) ? [] : [portsKey];
+}
+
 /** Names change the machines, so an upgrade alone must not turn them on. A service or job of level 3 does. */
 function usesNames(view: View): boolean {
   for (const { metadata } of view.services.values()) {
@@ -134,6 +142,7 @@ function ownKeysOf({ before, after }: RowChange): readonly NetworkKey[] {
         ...[before, after].flatMap(modelKeys),
         ...namesKeys({ before, after }),
         ...networksKeys({ before, after }),
+        ...(object.status.homeFirewall === undefined ? [] : ([portsKey] as const)),
         ...(before?.spec === after?.spec ? [] : ([keptPortsKey] as const)),
       ];
     case 'Job':
@@ -153,7 +162,7 @@ function ownKeysOf({ before, after }: RowChange): readonly NetworkKey[] {
     case 'Address':
       return [`address/${object.metadata.name}`, 'api/peers'];
     case 'Node':
-      return [`node/${object.metadata.name}`, portsKey];
+      return [`node/${object.metadata.name}`, ...portsKeys({ before, after })];
     case 'Setting':
       if (object.metadata.name === proxySetting) return ['trust/proxies'];
       if (object.metadata.name === hostsSetting) return [keptPortsKey];
@@ -321,7 +330,8 @@ function serviceRow(name: string, view: View): NetworkRowOf['service'] | undefin
 }
 
 function singleFields(service: Service, replicas: readonly Assignment[]): Partial<NetworkRowOf['service']> {
-  if (isHeldByUpdate(service) && activeUpdate(service)?.noReturn === undefined)
+  const { noReturn, isUndo } = activeUpdate(service) ?? {};
+  if (isHeldByUpdate(service) && noReturn === undefined && isUndo !== true)
     return { isSingle: true, waitsForReady: true };
   const [newest] = replicas.filter(isRunning).toSorted((a, b) => b.spec.revision - a.spec.revision);
   if (newest === undefined || replicas.some(isOffered)) return { isSingle: true };
@@ -394,13 +404,18 @@ function nodeRow(name: string, view: View): NetworkRowOf['node'] | undefined {
 
 function portsRow(view: View): NetworkRowOf['ports'] | undefined {
   if (view.level < 6) return undefined;
-  const nodes = [...view.nodes.values()].flatMap(({ metadata, status }) => {
-    const { held, firewall, guarded, listening } = status.proxy ?? {};
-    const facts = { held, firewall, guarded, listening: status.state === 'down' ? undefined : listening };
-    return Object.values(facts).some(Boolean) ? [[metadata.name, facts] as const] : [];
-  });
-  return { nodes: Object.fromEntries(nodes.toSorted(([a], [b]) => (a < b ? -1 : 1))) };
+  const addresses = [...view.nodes.values()].flatMap(({ metadata, status: { address, state, removing } }) =>
+    state === 'down' || removing ? [] : [[metadata.name, address] as const],
+  );
+  const facts = [...reportedFacts(view.nodes.values(), view.services.values())];
+  return {
+    addresses: sortedRecord(addresses),
+    nodes: sortedRecord(facts.filter(([, one]) => Object.values(one).some(Boolean))),
+  };
 }
+
+const sortedRecord = <T>(entries: readonly (readonly [string, T])[]): Record<string, T> =>
+  Object.fromEntries(entries.toSorted(([a], [b]) => (a < b ? -1 : 1)));
 
 function zoneRow(name: string, view: View): NetworkRowOf['zone'] | undefined {
   const text = view.settings.get(dnsSetting)?.spec.data ?? '';

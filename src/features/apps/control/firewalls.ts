@@ -1,8 +1,14 @@
-// An adopted app whose port only its first machine's firewall can restrict is not served elsewhere (R3 of
+// An adopted app whose port only its first machine's firewall can restrict is not served elsewhere (W3 of
 // src/model/network/restrictions.ts).
 
+import type { PortFacts } from '../../../model/network/port-facts-schema.ts';
 import { servicePorts } from '../../../model/network/published-ports.ts';
-import { restrictionOn, restrictionsOf, unmetAmong } from '../../../model/network/restrictions.ts';
+import {
+  reportedFacts,
+  restrictionOn,
+  restrictionsOf,
+  unmetAmong,
+} from '../../../model/network/restrictions.ts';
 import type { Service } from '../../../model/objects.ts';
 import { adoptedLabel } from '../../../model/volumes/conversion.ts';
 import type { Obstacle } from '../../../protocol/api/apps.ts';
@@ -14,7 +20,8 @@ export function firewallObstacles(
   nodes: readonly string[],
   view: Pick<View, 'nodes'>,
 ): readonly Obstacle[] {
-  const factsOf = (node: string): Parameters<typeof restrictionOn>[0] => view.nodes.get(node)?.status.proxy;
+  const facts = reportedFacts(view.nodes.values(), services);
+  const factsOf = (node: string): PortFacts | undefined => facts.get(node);
   return services.flatMap(({ metadata: { name: service, labels }, spec }) =>
     servicePorts(spec).flatMap(({ protocol, publish: port, target, count }) => {
       if (port === undefined) return [];
@@ -30,7 +37,7 @@ export function firewallObstacles(
         return {
           kind: 'firewall',
           message: `${node} would not serve its port ${port}, because it lacks a firewall rule of ${unmet.node}`,
-          hint: `add it there: ${unmet.unknownRule}`,
+          hint: `add it there: ${unmet.rules}`,
         };
       });
     }),

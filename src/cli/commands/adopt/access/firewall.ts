@@ -5,6 +5,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { isLoopback } from '../../../../lib/address.ts';
 import { type Destination, restrictionOf } from '../../../../model/network/firewall-rules.ts';
 import type { Firewall, Firewalls } from '../../../../model/network/port-facts-schema.ts';
+import { unmetAmong } from '../../../../model/network/restrictions.ts';
 import type { Subject } from '../relations.ts';
 
 export interface HostFirewall extends Firewalls {
@@ -49,9 +50,9 @@ export function lackingRulesOf(
   other: Firewall | undefined,
 ): readonly string[] {
   const rules = destinationsOf(subject).flatMap((destination) => {
-    const rule = own && restrictionOf(own, destination, true)?.unknownRule;
-    const there = other && restrictionOf(other, destination, false)?.unknownRule;
-    return rule === undefined || rule === there ? [] : rule;
+    const required = own && restrictionOf(own, destination, true);
+    const applied = other && restrictionOf(other, destination, false);
+    return (required && unmetAmong([{ node: '', ...required }], applied)?.rules) ?? [];
   });
   return [...new Set(rules)];
 }

@@ -12,11 +12,18 @@ import {
   stoppedIn,
 } from '../../../../importing/containers/compose-file.ts';
 import { type Comparison, compareProject } from '../../../../importing/containers/differences.ts';
-import { mountsOf, networksOf, portsOf, variablesIn } from '../../../../importing/containers/facts.ts';
+import {
+  defaultAddressOf,
+  mountsOf,
+  networksOf,
+  portsOf,
+  variablesIn,
+} from '../../../../importing/containers/facts.ts';
 import {
   composeLabelOf,
   type Container,
   type Group,
+  type Host,
   isRunning,
   nameOf,
   type RestartPolicy,
@@ -116,9 +123,9 @@ export async function readProjects(engine: Engine, env: Environment): Promise<re
     const restarted = file.source === 'file' ? stoppedIn(group) : [];
     projects.push({
       ...file,
-      options: { ...file.options, engineInternals },
+      options: { ...file.options, engineInternals, defaultAddresses: defaultAddressesOf(group) },
       name,
-      containers: containers.map(summaryOf),
+      containers: containers.map((one) => summaryOf(one, host)),
       directory,
       isRootless: host.info.SecurityOptions?.includes('name=rootless') === true,
       obstacles,
@@ -130,6 +137,13 @@ export async function readProjects(engine: Engine, env: Environment): Promise<re
   }
   return projects.toSorted((a, b) => (a.name < b.name ? -1 : 1));
 }
+
+const defaultAddressesOf = ({ containers, host }: Group): LoadOptions['defaultAddresses'] =>
+  Object.fromEntries(
+    containers
+      .map((one) => [serviceOf(one), defaultAddressOf(one, host)] as const)
+      .filter(([, address]) => address !== ''),
+  );
 
 /** That of a running container counts first. */
 const labelOf = (containers: readonly Container[], name: string): string | undefined =>
@@ -189,7 +203,7 @@ function compared(paths: readonly string[], options: LoadOptions, group: Group):
   }
 }
 
-const summaryOf = (container: Container): HostContainer => ({
+const summaryOf = (container: Container, host: Host): HostContainer => ({
   id: container.Id,
   name: nameOf(container),
   service: serviceOf(container),
@@ -213,7 +227,7 @@ const summaryOf = (container: Container): HostContainer => ({
     target: Destination,
     readOnly: !RW,
   })),
-  ports: portsOf(container).map(({ address, published, port }) => ({
+  ports: portsOf(container, host).map(({ address, published, port }) => ({
     address,
     published: Number.parseInt(published, 10) || 0,
     target: Number.parseInt(port, 10),
