@@ -65,6 +65,22 @@ const stories = fc.record({
 
 type Story = typeof stories extends fc.Arbitrary<infer Value> ? Value : never;
 
+/** A user binds the directory to a node that is down, away from the volumes. */
+const boundToLostNode: Story = {
+  volumes: ['onlyBackedUp', 'cache'],
+  directory: 'db',
+  together: false,
+  hasJob: true,
+  isGrowing: false,
+  ownerFault: 'draining',
+  otherFaults: ['unlabelled', 'down'],
+  guess: 'unbind db --to n3',
+  choices: [3, 9, 5, 1, 11, 10, 11, 0, 3, 11, 5, 3, 10, 0],
+};
+
+/** Without and with another node that could run the app. */
+const examples: [Story][] = [[boundToLostNode], [{ ...boundToLostNode, otherFaults: [undefined, 'down'] }]];
+
 const labels = { fit: 'yes' };
 const isRead = (command: string): boolean => /^(why|describe|get|volume history) /.test(command);
 
@@ -133,9 +149,10 @@ class User {
   commandsIn(text: string): readonly string[] {
     const owner = this.#it.world.row('v0').status.node;
     const node = nodes.find((one) => one !== owner && !this.#faults.has(one));
+    const outside = new Set(['volume import', 'doctor']); // They need the user's source, or a shell on the node.
     return [...text.matchAll(/(?<!and then )`orion ([^`]+)`/g)]
       .map(([, command = '']) => command.replace('SERVICE', 'db').replace('NODE', node ?? 'NODE'))
-      .filter((command) => !command.includes('NODE') && command !== 'volume import'); // Only the user has its source.
+      .filter((command) => !command.includes('NODE') && !outside.has(command));
   }
 
   /** Runs all commands in `text` that only read, and one of the others. False if there is no such command. */
@@ -246,6 +263,6 @@ test('every hint is accepted, and the hints lead out', { timeout: 30_000 + numRu
         await it.close();
       }
     }),
-    { numRuns, endOnFailure: true },
+    { numRuns: numRuns + examples.length, examples, endOnFailure: true },
   );
 });

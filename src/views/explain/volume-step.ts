@@ -62,8 +62,11 @@ export function lostHomeOf(service: Service, objects: Objects): Record<'node' | 
   const node = home.metadata.name;
   const { outage, warnings = [] } = volumes.find(({ status }) => status.node === node)?.status ?? {};
   const hint = warnings[0]?.split(`${outage}: `)[1];
+  if (hint !== undefined) return { node, next: `Bring ${node} back. Otherwise, ${hint}.` };
   const check = `Check the power and the network of ${node}, and run \`orion doctor\` on it.`;
-  return { node, next: hint === undefined ? check : `Bring ${node} back. Otherwise, ${hint}.` };
+  // If the node has only a directory, the volumes on other nodes may need a step, too.
+  const step = outage === undefined ? stepWithVolumes(service, objects) : undefined;
+  return { node, next: step === undefined ? check : `${check} Otherwise, ${step}` };
 }
 
 /** For a service that fits no node. Undefined if its volumes are not the cause. */
