@@ -10,11 +10,15 @@
 // P6. The routed address of a service serves only that same address as a source. The machine's own clients have it
 //     (agent/network/names/rules.ts), and the kernel drops it on packets from elsewhere.
 // P7. A claim with `delaysTakeover` takes another program's port only after it has been free for a while, so that program can restart.
+// P8. A program that has a port only on a bridge of containers or VMs, as Podman's DNS server has 53, is in no client's way.
 
+import { networkInterfaces } from 'node:os';
+import { virtualInterface } from '../lib/address.ts';
 import { limits, proxyLimits } from '../lib/limits.ts';
 import { wildcardOf } from '../model/network/listening-address.ts';
 import type { HeldPort } from '../model/network/port-facts-schema.ts';
 import { isRoutedAddress } from '../model/network/service-address.ts';
+import { defaultRoutes } from '../platform/net/interfaces.ts';
 import { describeHolder, listenersOn } from '../platform/net/port-holder.ts';
 
 export interface Place {
@@ -247,6 +251,7 @@ export class Ports<Take, Listener extends ListeningSocket> {
           if (typeof result === 'object' && result.code === code) return;
           const owner = this.#claimAt(address, port)?.owner ?? '';
           listening.result = { code };
+          if (code === 'EADDRINUSE' && isOfBridge(address)) return; // P8
           const holder = code === 'EADDRINUSE' ? holderOf(port, protocol) : undefined;
           listening.holder = holder;
           listening.problem = explainListening({ error, address, port, owner, protocol, holder });
@@ -279,6 +284,14 @@ interface Refused {
   readonly protocol: 'TCP' | 'UDP';
   readonly holder: string | undefined;
 }
+
+const isOfBridge = (address: string): boolean =>
+  Object.entries(networkInterfaces()).some(
+    ([name, entries = []]) =>
+      virtualInterface.test(name) &&
+      name !== defaultRoutes()[0]?.device &&
+      entries.some((one) => one.address === address),
+  );
 
 const holderOf = (port: number, protocol: Refused['protocol']): string =>
   ((protocol === 'TCP' ? describeHolder(port) : undefined) ?? 'another program').slice(
