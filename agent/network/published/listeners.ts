@@ -1,13 +1,18 @@
 // The ports on which the programs of this machine listen, and which replica has each.
 
+import { isLoopback } from '../../../src/lib/address.ts';
+import { isRoutedAddress } from '../../../src/model/network/service-address.ts';
 import { namesIn } from '../../../src/platform/fs/directories.ts';
 import { addressOfHex } from '../../../src/platform/net/interfaces.ts';
 import { linkOr, readOr } from '../../../src/platform/process/proc-files.ts';
+import { agentLimits } from '../../limits.ts';
 import { readMark } from '../../runtimes/process/process-table.ts';
 
 export interface Listener {
   readonly protocol: 'tcp' | 'udp';
   readonly port: number;
+  /** Undefined: all addresses. */
+  readonly host: string | undefined;
   readonly inode: string;
 }
 
@@ -18,26 +23,34 @@ const firstEphemeral = 32_768;
 const states = { tcp: '0A', udp: '07' } as const;
 
 export class Listeners {
-  /** Those of the last scan. */
-  #seen: ReadonlySet<string> = new Set();
+  /** When each was first seen, by its inode. Undefined before the first scan. */
+  #sinceMs: ReadonlyMap<string, number> | undefined;
   /** The mark of the process that has a socket, by its inode. */
   #marks: ReadonlyMap<string, string | undefined> = new Map();
   #wanted = '';
 
-  /** Those that serve `address`. One with an ephemeral port counts from the second scan on. */
-  scan(address: string | undefined): readonly Listener[] {
+  /** Those that other machines can reach over IPv4. A new one with an ephemeral port counts once it has stayed for a while. */
+  scan(): readonly Listener[] {
     const all = (['tcp', 'udp'] as const).flatMap((protocol) => {
       const table = readOr(`/proc/net/${protocol}`) + readOr(`/proc/net/${protocol}6`);
-      const sockets = table.matchAll(
-        new RegExp(`: (\\w+):(\\w{4}) \\S+ ${states[protocol]}(?: +\\S+){5} +(\\d+)`, 'g'),
+      const socket = new RegExp(
+        `: (\\w{8}|0{32}):(\\w{4}) \\S+ ${states[protocol]}(?: +\\S+){5} +(\\d+)`,
+        'g',
       );
-      return [...sockets]
-        .filter(([, host = '']) => /^0+$/.test(host) || addressOfHex(host) === address)
-        .map(([, , port = '', inode = '']) => ({ protocol, port: Number.parseInt(port, 16), inode }));
+      return [...table.matchAll(socket)]
+        .map(([, hex = '', port = '', inode = '']) => {
+          const host = /^0+$/.test(hex) ? undefined : addressOfHex(hex);
+          return { protocol, port: Number.parseInt(port, 16), host, inode };
+        })
+        .filter(({ host = '' }) => !isLoopback(host) && !isRoutedAddress(host));
     });
-    const before = this.#seen;
-    this.#seen = new Set(all.map(({ inode }) => inode));
-    return all.filter(({ port, inode }) => port < firstEphemeral || before.has(inode));
+    const [before, nowMs] = [this.#sinceMs, performance.now()];
+    const sinceOf = (inode: string): number =>
+      before === undefined ? -Infinity : (before.get(inode) ?? nowMs);
+    this.#sinceMs = new Map(all.map(({ inode }) => [inode, sinceOf(inode)]));
+    return all.filter(
+      ({ port, inode }) => port < firstEphemeral || nowMs - sinceOf(inode) >= agentLimits.listenerSettleMs,
+    );
   }
 
   /** The mark of each one's replica (process-table.ts), by its inode. It reads the processes only if a socket is new. */

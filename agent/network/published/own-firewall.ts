@@ -7,13 +7,13 @@
 import type { Firewall } from '../../../src/model/network/port-facts-schema.ts';
 import { firewallOf, forwardChainOf } from '../../../src/platform/net/iptables.ts';
 import type { Ruleset } from '../data-path/ruleset.ts';
-import { hasDockerRules } from './host-firewall.ts';
+import { hasDockerRules, inputFirewallOf } from './host-firewall.ts';
 
 interface Sight {
   readonly ruleset: Ruleset;
   /** Undefined while no engine responds. */
   readonly engine: 'docker' | 'podman' | 'rootless' | undefined;
-  readonly lan: Pick<Firewall, 'device' | 'address'>;
+  readonly links: Firewall['links'];
   readonly wasFlushed: boolean;
 }
 
@@ -24,22 +24,24 @@ export class OwnFirewall {
   reported: Firewall | undefined;
   /** The engine serves its ports by a program, so orion leaves them to its proxy (H2 of host-firewall.ts). */
   isProxied = false;
-  #hadDockerRules = false;
+  #hadDockerRules: boolean;
   #keepsFormer = false;
 
   constructor(saved: Firewall | undefined) {
     this.reported = saved;
+    this.#hadDockerRules = saved?.chain === 'DOCKER-USER';
   }
 
-  see({ ruleset, engine, lan, wasFlushed }: Sight): void {
+  see({ ruleset, engine, links, wasFlushed }: Sight): void {
     const isIntact = hasDockerRules(ruleset);
     this.#hadDockerRules ||= isIntact;
     this.#keepsFormer ||= wasFlushed;
     if (engine === undefined) return; // O1
     this.isProxied = engine === 'rootless' || (engine === 'docker' && !this.#hadDockerRules);
-    const chain = this.isProxied ? 'INPUT' : forwardChainOf(ruleset.iptables);
     const isLost = engine === 'docker' && !this.isProxied && !isIntact;
-    this.live = isLost ? undefined : firewallOf(ruleset.iptables, chain, lan);
+    const { iptables } = ruleset;
+    if (this.isProxied) this.live = inputFirewallOf(ruleset, links);
+    else this.live = isLost ? undefined : firewallOf(iptables, forwardChainOf(iptables), links);
     this.#keepsFormer =
       (this.#keepsFormer || isLost) && this.live === undefined && this.reported !== undefined; // O2
     if (!this.#keepsFormer) this.reported = this.live;

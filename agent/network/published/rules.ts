@@ -10,7 +10,7 @@
 
 import { fnv1a } from '../../../src/lib/fnv.ts';
 import { groupBy } from '../../../src/lib/group-by.ts';
-import { addressText } from '../../../src/model/network/address-spans.ts';
+import { addressText, type Spans } from '../../../src/model/network/address-spans.ts';
 import { routedRange } from '../../../src/model/network/service-address.ts';
 import { carriedMark, localMark, passedTtl } from './marks.ts';
 import type { Carried, Named, Plan } from './plan.ts';
@@ -74,7 +74,7 @@ const destinationsOf = ({ own, others }: Pick<Carried, 'own' | 'others'>): reado
   ...(others.length > 0 ? [`ip daddr ${setOf(others)} fib daddr type != local`] : []),
 ];
 
-const denialOf = ({ denied }: Carried, match: string): readonly string[] =>
+const denialOf = (denied: Spans, match: string): readonly string[] =>
   denied.length === 0
     ? []
     : [`${match} ip saddr ${setOf(denied.map((span) => span.map(addressText).join('-')))} drop`];
@@ -97,18 +97,21 @@ function outsideRules(carried: Carried): readonly string[] {
     way.kind === 'host'
       ? translation(carried, way.address, port)
       : `${marking(carriedMark)} ${translation(carried, way.address, way.port)}`;
-  return destinationsOf(carried).flatMap((match) => [...denialOf(carried, match), `${match} ${action}`]);
+  return destinationsOf(carried).flatMap((match) => [
+    ...denialOf(carried.denied, match),
+    `${match} ${action}`,
+  ]);
 }
 
 /** R1. A bridge does not send a packet back to the container that it came from, so the proxy serves a container that calls itself. */
 function insideRules(carried: Carried, { separatesBridges }: Surroundings): readonly string[] {
-  const { way, protocol, count, own } = carried;
+  const { way, count, own } = carried;
   if (way.kind === 'host') return outsideRules(carried);
   if (way.port === undefined) return [];
   const client = separatesBridges ? 'fib saddr type local' : `ip saddr != ${way.address}`;
   const action = `${marking(carriedMark, localMark)} ${translation(carried, way.address, way.port)}`;
   // Another machine's programs may listen within a range, and this one does not know where.
-  const others = protocol === 'tcp' && count > 1 ? [] : carried.others;
+  const others = count > 1 ? [] : carried.others;
   return destinationsOf({ own, others }).map(
     (match) => `${match} ${way.kind === 'container' ? client : ''} ${action}`,
   );
@@ -119,7 +122,9 @@ function zoneRules(carried: Carried): readonly string[] {
   const { way, protocol } = carried;
   if (protocol !== 'udp') return [];
   const zone = 1 + (fnv1a(`${way.address} ${way.kind === 'host' ? '' : way.port}`) % 0xffff);
-  return destinationsOf(carried).map((match) => `${match} ct original zone set ${zone} accept`);
+  // The proxy serves a packet that has come back (R3), and must not keep its flow.
+  const passable = way.kind === 'node' ? `ip ttl > ${passedTtl}` : '';
+  return destinationsOf(carried).map((match) => `${match} ${passable} ct original zone set ${zone} accept`);
 }
 
 function passChains(carried: readonly Carried[], lan: Lan): string {
@@ -128,15 +133,18 @@ function passChains(carried: readonly Carried[], lan: Lan): string {
     `ip saddr != ${to} ip ttl > ${ttl} ip ttl set ${ttl + 1} dup to ${to} device "${lan.device}" drop`;
   const rules = (one: Carried): readonly string[] => {
     const { way, own, others } = one;
-    if (way.kind === 'container' && way.previous !== undefined && one.protocol === 'tcp') {
-      const action = `tcp flags & syn == 0 ${pass(way.previous, returnedTtl)}`;
-      return destinationsOf(one).map((match) => `${match} ${action}`); // R6
+    if (way.kind === 'container') {
+      const previous = one.protocol === 'tcp' ? way.previous : undefined;
+      return destinationsOf(one).flatMap((match) => [
+        ...denialOf(one.deniedOnLan, match),
+        ...(previous === undefined ? [] : [`${match} tcp flags & syn == 0 ${pass(previous, returnedTtl)}`]), // R6
+      ]);
     }
     if (way.kind !== 'node') return [];
     const addresses = [...(own === 'all' || own.includes(lan.address) ? [lan.address] : []), ...others];
     if (addresses.length === 0) return [];
     const match = `ip daddr ${setOf(addresses)}`;
-    return [...denialOf(one, match), `${match} ${pass(way.address, passedTtl)}`];
+    return [...denialOf(one.deniedOnLan, match), `${match} ${pass(way.address, passedTtl)}`];
   };
   return `
 ${dispatch('pass', carried, rules, { hasErrors: true })}

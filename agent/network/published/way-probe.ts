@@ -8,6 +8,7 @@
 
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
+import { isIPv4 } from 'node:net';
 import { parseRange } from '../../../src/model/network/app-ranges.ts';
 import { defaultPorts } from '../../../src/model/network/default-ports.ts';
 import { defaultRoutes, ownInterfaces } from '../../../src/platform/net/interfaces.ts';
@@ -36,11 +37,13 @@ export function lanOf(
 ): Omit<Lan, 'answers'> | undefined {
   const [link] = Object.entries(ownInterfaces()).flatMap(([label, entries = []]) =>
     entries
-      .filter((one) => one.address === address && !one.internal)
+      .filter((one) => one.address === address && one.family === 'IPv4' && !one.internal)
       .map((one) => ({ device: label.replace(/:.*/, ''), address: one.address, netmask: one.netmask })),
   );
   if (link === undefined) return undefined;
-  const neighbours = [...new Set(nodes)].filter((one) => one !== address && isOnLink(link, one)).sort();
+  const neighbours = [...new Set(nodes)]
+    .filter((one) => one !== address && isIPv4(one) && isOnLink(link, one))
+    .sort();
   return { ...link, router: defaultRoutes()[0]?.router ?? '0.0.0.0', neighbours };
 }
 

@@ -14,7 +14,9 @@ export const allAddresses: Spans = [[0, addressLast]];
 export function spansOf(text: string): Spans {
   const [from = '', to] = text.split('-');
   const { first, bits } = parseRange(from);
-  return [[first, to === undefined ? first + 2 ** (32 - bits) - 1 : parseRange(to).first]];
+  if (to !== undefined) return [[first, parseRange(to).first]];
+  const size = 2 ** (32 - bits);
+  return [[first - (first % size), first - (first % size) + size - 1]];
 }
 
 export function complement(spans: Spans): Spans {

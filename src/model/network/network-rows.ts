@@ -68,9 +68,9 @@ export const networkRowSchemas = {
     isSingle: z.literal(true).optional(),
     /** That container, if it runs and no replica is ready. A failing check closes no published port. */
     unready: replicaSchema.extend({ startedAt: z.string() }).optional(),
-    /** Only a ready container gets clients, because an update can be reverted until then. */
+    /** Only a container among `replicas` gets clients, because an update can be reverted until then. */
     waitsForReady: z.literal(true).optional(),
-    /** The node on which its app was adopted (R2 of restrictions.ts). */
+    /** The node on which its app was adopted (W2 of restrictions.ts). */
     home: z.string().optional(),
   }),
   /** {@link networksKey}: the networks that apps share (shared-networks.ts). */
@@ -89,8 +89,13 @@ export const networkRowSchemas = {
       }),
     ),
   }),
-  /** {@link portsKey}: what each node has reported, also one that is down. The kernel carries ports while this row exists. */
-  ports: z.strictObject({ nodes: z.record(z.string(), portFactsSchema) }),
+  /** {@link portsKey}. The kernel carries ports while this row exists. */
+  ports: z.strictObject({
+    /** Of the nodes that are up, also while their proxies restart. */
+    addresses: z.record(z.string(), z.string()),
+    /** What each has reported, also one that is down. */
+    nodes: z.record(z.string(), portFactsSchema),
+  }),
   /** {@link segmentsKey}: who may reach whom, while isolation is strict (segments.ts). */
   segments: segmentsRowSchema,
   /** The `model` of a service. `created` is in seconds since 1970. */

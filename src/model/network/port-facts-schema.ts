@@ -8,6 +8,7 @@ import { portSchema } from './published-port-schema.ts';
 export const portFactLimits = {
   rulesMax: 512,
   ruleChars: 300,
+  linksMax: 16,
   listeningMax: 256,
   guardedMax: 1_024,
 } as const;
@@ -24,15 +25,28 @@ export const heldPortsSchema = z
   )
   .max(limits.proxyProblemsMax);
 
-const firewallSchema = z.strictObject({
+export const firewallSchema = z.strictObject({
   chain: z.enum(['DOCKER-USER', 'FORWARD', 'INPUT']).describe("The chain that filters its engine's ports."),
   rules: z
     .array(z.string().max(portFactLimits.ruleChars))
     .max(portFactLimits.rulesMax)
     .describe('That chain, and those to which it leads, as iptables-save writes them.'),
   dropsOthers: z.literal(true).optional().describe('The policy of the chain is DROP.'),
-  device: z.string().max(64).describe('The interface on which its clients arrive.'),
-  address: z.string().max(64).describe('Its address there.'),
+  links: z
+    .array(
+      z.strictObject({
+        device: z.string().max(64).describe('An interface.'),
+        address: z.ipv4().describe("The machine's address there."),
+        clients: z.cidrv4().describe('The clients that arrive there, unless an earlier link has them.'),
+      }),
+    )
+    .max(portFactLimits.linksMax)
+    .describe('Where its clients arrive.'),
+});
+
+export const firewallsSchema = z.strictObject({
+  forward: firewallSchema.optional().describe('Its rules for the ports that an engine translates.'),
+  input: firewallSchema.optional().describe('Its rules for the ports of its programs.'),
 });
 
 export const portFactsSchema = z.strictObject({
@@ -58,4 +72,5 @@ export const portFactsSchema = z.strictObject({
 
 export type HeldPort = z.infer<typeof heldPortsSchema>[number];
 export type Firewall = z.infer<typeof firewallSchema>;
+export type Firewalls = z.infer<typeof firewallsSchema>;
 export type PortFacts = z.infer<typeof portFactsSchema>;

@@ -1,10 +1,12 @@
 // Whose firewall applies to a published port. No node may become a way around the rules of another.
 //
-// R1. The rules of the node that runs the only container of a service apply, through whichever node a client comes.
-// R2. The rules of the node on which an app was adopted apply wherever it runs, as they were last reported. There, the policy of the
-//     chain FORWARD counts, too, since it had closed the ports of Podman.
-// R3. A rule that only its own kernel can apply (F2 of firewall-rules.ts) closes the port, unless the container's node has it, too.
+// W1. A client must pass the rules of the node that it calls, and of those that run the service's containers.
+// W2. The rules of the node on which an app was adopted apply wherever it runs, as they were last reported. Only there, the chain INPUT
+//     and the policy of a chain count, since they had closed the ports of the original.
+// W3. A rule that only a kernel can apply (F2 of firewall-rules.ts) closes the port, unless the container's node has it, too.
 
+import type { Node, Service } from '../objects.ts';
+import { adoptedLabel } from '../volumes/conversion.ts';
 import { type Destination, type Restriction, restrictionOf } from './firewall-rules.ts';
 import type { Firewall, PortFacts } from './port-facts-schema.ts';
 
@@ -15,7 +17,7 @@ export interface NodeRestriction extends Restriction {
 /** A cache: a proxy asks for each connection. */
 const known = new WeakMap<Firewall, Map<string, Restriction | undefined>>();
 
-/** What the firewall of a node does to a port of `service`. `isHome`: R2. */
+/** What the firewall of a node does to a port of `service`. `isHome`: W2. */
 export function restrictionOn(
   { firewall, guarded }: PortFacts = {},
   service: string,
@@ -23,15 +25,15 @@ export function restrictionOn(
   isHome = false,
 ): Restriction | undefined {
   if (firewall === undefined || guarded?.includes(service) === true) return undefined;
+  if (firewall.chain === 'INPUT' && !isHome) return undefined;
   const results = known.get(firewall) ?? new Map<string, Restriction | undefined>();
   known.set(firewall, results);
-  const hasPolicy = isHome || firewall.chain === 'INPUT';
-  const key = JSON.stringify([destination, hasPolicy]);
-  if (!results.has(key)) results.set(key, restrictionOf(firewall, destination, hasPolicy));
+  const key = JSON.stringify([destination, isHome]);
+  if (!results.has(key)) results.set(key, restrictionOf(firewall, destination, isHome));
   return results.get(key);
 }
 
-/** `nodes`: those whose rules apply besides R2. The home knows the port by the number that it had there. */
+/** `nodes`: those whose rules apply besides W2. The home knows the port by the number that it had there. */
 export function restrictionsOf(
   factsOf: (node: string) => PortFacts | undefined,
   { service, home, nodes }: { service: string; home: string | undefined; nodes: readonly string[] },
@@ -45,9 +47,41 @@ export function restrictionsOf(
   });
 }
 
-/** R3. `applied`: what the kernel of the container's node does by itself. */
-export const unmetAmong = (
+/** Machines name their interfaces differently. */
+const withoutDevice = (rule: string): string => rule.replace(/ -i \S+/, ' -i');
+
+/** W3: a node, and its rules that are missing. `applied`: what the kernel of the container's node does by itself. */
+export function unmetAmong(
   restrictions: readonly NodeRestriction[],
   applied: Restriction | undefined,
-): NodeRestriction | undefined =>
-  restrictions.find(({ unknownRule }) => unknownRule !== undefined && unknownRule !== applied?.unknownRule);
+): { readonly node: string; readonly rules: string } | undefined {
+  const present = new Set(applied?.unknownRules.map(withoutDevice));
+  return restrictions
+    .map(({ node, unknownRules }) => ({
+      node,
+      rules: unknownRules.filter((rule) => !present.has(withoutDevice(rule))).join('; '),
+    }))
+    .find(({ rules }) => rules !== '');
+}
+
+/** By node. Once its home has been removed, a service has the rules that it had there (W2). */
+export function reportedFacts(
+  nodes: Iterable<Node>,
+  services: Iterable<Service>,
+): ReadonlyMap<string, PortFacts> {
+  const facts = new Map<string, PortFacts>();
+  for (const { metadata, status } of services) {
+    const [home, firewall] = [metadata.labels[adoptedLabel], status.homeFirewall];
+    if (home !== undefined && firewall !== undefined) facts.set(home, { firewall });
+  }
+  for (const { metadata, status } of nodes) {
+    const { held, firewall, guarded, listening } = status.proxy ?? {};
+    facts.set(metadata.name, {
+      held,
+      firewall,
+      guarded,
+      listening: status.state === 'down' ? undefined : listening,
+    });
+  }
+  return facts;
+}

@@ -28,6 +28,7 @@ import { failsOverEarly, isUnreachable, unreachableReason } from '../../../model
 import { type OpenLease, openLeaseOf } from '../../../model/services/leases.ts';
 import { isEnded, isInterrupted, isTrial, isUnknown } from '../../../model/services/replica.ts';
 import { takenOverReason } from '../../../model/taken-over.ts';
+import { adoptedLabel } from '../../../model/volumes/conversion.ts';
 import { withConditions } from '../conditions.ts';
 import type { Overlay } from '../overlay.ts';
 import { withField } from '../with-field.ts';
@@ -256,8 +257,24 @@ function beginRemoval(overlay: Overlay, node: Node, volumes: readonly Volume[]):
   });
 }
 
+/** The ports of the apps that were adopted there stay as restricted as they were (W2 of src/model/network/restrictions.ts). */
+function keepFirewall(overlay: Overlay, { metadata, status }: Node): void {
+  const homeFirewall = status.proxy?.firewall;
+  for (const service of overlay.services()) {
+    const { homeFirewall: before, ...rest } = service.status;
+    if (service.metadata.labels[adoptedLabel] !== metadata.name || (before ?? homeFirewall) === undefined)
+      continue;
+    const isGuarded = status.proxy?.guarded?.includes(service.metadata.name) === true;
+    overlay.put('service', {
+      ...service,
+      status: { ...rest, ...(homeFirewall && !isGuarded && { homeFirewall }) },
+    });
+  }
+}
+
 function deleteRow(overlay: Overlay, node: Node): void {
   overlay.delete(node);
+  keepFirewall(overlay, node);
   for (const assignment of overlay.assignmentsOfNode(node.metadata.name)) {
     if (assignment.status.state !== 'lost') continue;
     if (isAttempt(assignment) || !isUnknown(assignment)) overlay.delete(assignment);

@@ -12,11 +12,18 @@ import {
   stoppedIn,
 } from '../../../../importing/containers/compose-file.ts';
 import { type Comparison, compareProject } from '../../../../importing/containers/differences.ts';
-import { mountsOf, networksOf, portsOf, variablesIn } from '../../../../importing/containers/facts.ts';
+import {
+  defaultAddressOf,
+  mountsOf,
+  networksOf,
+  portsOf,
+  variablesIn,
+} from '../../../../importing/containers/facts.ts';
 import {
   composeLabelOf,
   type Container,
   type Group,
+  type Host,
   isRunning,
   nameOf,
   type RestartPolicy,
@@ -47,6 +54,8 @@ interface HostContainer {
   readonly imageId: string;
   readonly labels: Readonly<Record<string, string>>;
   readonly networks: readonly string[];
+  /** On those networks, while it runs. */
+  readonly addresses?: readonly string[];
   readonly mounts: readonly {
     readonly type: string;
     readonly source: string;
@@ -87,6 +96,7 @@ export interface HostProject extends ProjectFile {
   readonly containers: readonly HostContainer[];
   /** Where Compose was run, which may have been in another container. */
   readonly directory: string | undefined;
+  readonly isRootless?: boolean;
   readonly unsaved: readonly Unsaved[];
   readonly localImages: readonly string[];
   readonly doubtfulImages: ReturnType<typeof doubtfulImagesOf>;
@@ -113,10 +123,11 @@ export async function readProjects(engine: Engine, env: Environment): Promise<re
     const restarted = file.source === 'file' ? stoppedIn(group) : [];
     projects.push({
       ...file,
-      options: { ...file.options, engineInternals },
+      options: { ...file.options, engineInternals, defaultAddresses: defaultAddressesOf(group) },
       name,
-      containers: containers.map(summaryOf),
+      containers: containers.map((one) => summaryOf(one, host)),
       directory,
+      isRootless: host.info.SecurityOptions?.includes('name=rootless') === true,
       obstacles,
       unsaved,
       localImages: localImagesOf(group),
@@ -126,6 +137,13 @@ export async function readProjects(engine: Engine, env: Environment): Promise<re
   }
   return projects.toSorted((a, b) => (a.name < b.name ? -1 : 1));
 }
+
+const defaultAddressesOf = ({ containers, host }: Group): LoadOptions['defaultAddresses'] =>
+  Object.fromEntries(
+    containers
+      .map((one) => [serviceOf(one), defaultAddressOf(one, host)] as const)
+      .filter(([, address]) => address !== ''),
+  );
 
 /** That of a running container counts first. */
 const labelOf = (containers: readonly Container[], name: string): string | undefined =>
@@ -185,7 +203,7 @@ function compared(paths: readonly string[], options: LoadOptions, group: Group):
   }
 }
 
-const summaryOf = (container: Container): HostContainer => ({
+const summaryOf = (container: Container, host: Host): HostContainer => ({
   id: container.Id,
   name: nameOf(container),
   service: serviceOf(container),
@@ -199,6 +217,9 @@ const summaryOf = (container: Container): HostContainer => ({
   imageId: container.Image,
   labels: container.Config.Labels ?? {},
   networks: networksOf(container),
+  addresses: Object.values(container.NetworkSettings.Networks ?? {}).flatMap(
+    ({ IPAddress }) => IPAddress || [],
+  ),
   mounts: mountsOf(container).map(({ Type, Source, Name, Destination, RW }) => ({
     type: Type,
     source: Source,
@@ -206,7 +227,7 @@ const summaryOf = (container: Container): HostContainer => ({
     target: Destination,
     readOnly: !RW,
   })),
-  ports: portsOf(container).map(({ address, published, port }) => ({
+  ports: portsOf(container, host).map(({ address, published, port }) => ({
     address,
     published: Number.parseInt(published, 10) || 0,
     target: Number.parseInt(port, 10),
