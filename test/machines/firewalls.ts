@@ -57,7 +57,8 @@ const processPort = 3_001;
 /** The proxy serves the port of a process, so a firewall must admit it. */
 const hello = {
   name: 'hello',
-  command: ['sh', '-c', 'echo hello > index.html; exec busybox httpd -f -p $PORT'],
+  path: '/',
+  command: ['sh', '-c', 'cd && echo hello > index.html && exec busybox httpd -f -p $PORT'],
   ports: [{ name: 'http', publish: processPort }],
 };
 
