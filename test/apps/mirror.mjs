@@ -28,9 +28,9 @@ async function serve() {
       socket.on('error', () => {});
       socket.once('data', (request) => {
         const line = `${socket.remoteAddress} ${id} `;
-        if (String(request) !== 'hold') return void socket.end(line.padEnd(Number(request)));
-        held.add(socket);
-        socket.write(`${line}\n`);
+        if (String(request) === 'hold') held.add(socket);
+        if (held.has(socket)) socket.write(`${line}\n`);
+        else socket.end(line.padEnd(Number(request)));
       });
     });
     const socket = createSocket('udp4').on('message', ({ length }, from) =>

@@ -45,7 +45,7 @@ journey(
     let [one, two, three]: LabNode[] = [];
     const addresses = () => [...lab.nodes.map(({ box }) => box.address), sharedAddress];
     const laptop = () => lab.stranger.inside;
-    const until = <T>(what: string, check: () => T) =>
+    const until = (what: string, check: () => unknown) =>
       lab.cluster.until(what, async () => (await check(), true), 90_000);
 
     beforeAll(async () => {
@@ -182,7 +182,7 @@ journey(
         const servers = () => flows.map((lines) => lines.at(-1));
         const untilAllAtNew = async (before: string | undefined) => {
           await until('all flows have the new container', () => {
-            expect(new Set(servers()).size, String(servers())).toBe(1);
+            expect([...new Set(servers())]).toHaveLength(1);
             expect(servers()[0]).toMatch(visitorAddress);
             expect(servers()[0]).not.toBe(before);
           });
@@ -262,8 +262,12 @@ journey(
       const rule = `! -s ${lab.stranger.address} -i eth0 -m conntrack --ctorigdstport 8101 -j DROP`;
       restrict(one, rule);
       await webOn(two, { env: { AT: 'two' }, labels: { [adoptedLabel]: 'pi-1' } });
-      await untilSeen(visitor, '-');
-      expect(seenEverywhere(laptop())).toEqual(new Set([lab.stranger.address]));
+      await until('only the laptop is served', () =>
+        expect([visitor, laptop()].map((client) => seenEverywhere(client))).toEqual([
+          new Set(['-']),
+          new Set([lab.stranger.address]),
+        ]),
+      );
       // A packet with a low TTL is not passed on.
       visitor.do('sh', '-c', 'echo 5 > /proc/sys/net/ipv4/ip_default_ttl');
       expect(seenEverywhere(visitor)).toEqual(new Set(['-']));

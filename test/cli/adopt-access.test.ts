@@ -13,6 +13,7 @@ import { assumedSite, type Site } from '../../src/cli/commands/adopt/survival.ts
 import { present } from '../../src/lib/assert.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { type Host, parseHosts } from '../../src/model/network/hosts.ts';
+import type { Firewall, Firewalls } from '../../src/model/network/port-facts-schema.ts';
 import type { StackFacts } from '../../src/model/network/stack-facts.ts';
 import { checkSetting } from '../../src/model/reserved-settings.ts';
 
@@ -548,4 +549,45 @@ test.for([
   const assumed = assumedSite({ spareBytes: Infinity, isOnNetwork: () => false });
   const others = assumed.others.map((one) => Object.assign(one, { keepsWebPorts }));
   expect(planOf([traefik(), site('blog')], {}, {}, { ...assumed, others }).rows['blog']).toMatch(row);
+});
+
+describe('the firewall of the machine', () => {
+  const links = [{ device: 'eth0', address: '192.168.1.5', clients: '0.0.0.0/0' }];
+  const rules = (chain: Firewall['chain'], match: string): Firewall => ({
+    chain,
+    rules: [`-A ${chain} ${match} -j DROP`],
+    links,
+  });
+
+  function rowWith(
+    own: Firewalls,
+    { ofOthers = undefined as Firewall | undefined, isRootless = false } = {},
+  ) {
+    const ports = [{ address: '', published: 8080, target: 80, protocol: 'tcp' }];
+    const wiki = running(project('wiki', { ports: ['8080:80'] }), { ports, addresses: ['172.18.0.2'] });
+    const assumed = assumedSite({ spareBytes: Infinity, isOnNetwork: () => false });
+    const others = assumed.others.map((one) => Object.assign(one, { firewall: ofOthers }));
+    const firewall = { ...own, bridgeOf: () => 'br-0123456789ab' };
+    return planOf([{ ...wiki, isRootless }], {}, {}, { ...assumed, others, firewall }).rows['wiki'];
+  }
+
+  test('costs no survival if other nodes can apply its rules', () => {
+    expect(rowWith({ forward: rules('DOCKER-USER', '! -s 192.168.1.0/24') })).toMatch(/^adopt \| yes/);
+  });
+
+  test('must otherwise be the same on another machine', () => {
+    const forward = rules('DOCKER-USER', '-m set --match-set strangers src');
+    expect(rowWith({ forward })).toMatch(/^adopt \| no \| .*--match-set strangers/);
+    expect(rowWith({ forward }, { ofOthers: forward })).toMatch(/^adopt \| yes/);
+  });
+
+  test.each(['-d 172.18.0.2/32', '-o br-0123456789ab'])('keeps a project whose rule has %s', (match) => {
+    expect(rowWith({ forward: rules('DOCKER-USER', match) })).toMatch(/^leave .*--ctorigdstport 8080/);
+  });
+
+  test('keeps a project of a rootless engine whose port it closes', () => {
+    const input = rules('INPUT', '-p tcp --dport 8080');
+    expect(rowWith({ input }, { isRootless: true })).toMatch(/^leave .*rootless/);
+    expect(rowWith({ input })).toMatch(/^adopt \| yes/);
+  });
 });

@@ -9,8 +9,11 @@ import { planAppLoss, surveyApps } from '../../src/features/apps/control/surviva
 import { PrefetchController } from '../../src/features/prefetch/controller.ts';
 import { present } from '../../src/lib/assert.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
+import { portsKey } from '../../src/model/network/network-rows.ts';
+import { adoptedLabel } from '../../src/model/volumes/conversion.ts';
 import type { AppView } from '../../src/protocol/api/apps.ts';
 import { planLoss } from '../../src/server/control/scheduler/loss.ts';
+import { networkRow } from '../../src/server/dispatcher/network.ts';
 import { unusedImages } from '../../src/server/state/used-images.ts';
 import { survivalLine } from '../../src/views/apps/survival-line.ts';
 import { blocksFailover } from '../../src/views/apps/survival.ts';
@@ -124,6 +127,33 @@ test('an app that only a proxy under Compose reaches survives neither its own no
     services: { web: { ...onEdge, ports: [{ name: 'tcp', target: 80, publish: 8080 }] } },
   });
   expect(shopIn(world).status.obstacles.map(({ kind }) => kind)).not.toContain('proxy');
+});
+
+test('an adopted app needs the firewall rules of its first machine, also once that is removed', async () => {
+  const web = { labels: { [adoptedLabel]: 'n3' }, ports: [{ name: 'tcp', target: 80, publish: 8080 }] };
+  const world = await worldWith({ together: true, services: { web } });
+  const report = (node: string, match: string): void => {
+    const links = [{ device: 'eth0', address: '10.0.0.1', clients: '0.0.0.0/0' }];
+    const firewall = { chain: 'DOCKER-USER' as const, rules: [`-A DOCKER-USER ${match} -j DROP`], links };
+    world.run({ kind: 'node.proxy', fence: { term: world.lab.term }, node, proxy: { firewall } });
+  };
+  const unknown = '-m set --match-set strangers src';
+  report('n3', '! -s 10.0.0.0/24');
+  expect(summaryOf(shopIn(world))).toBe('yes:');
+  report('n3', unknown);
+  expect(summaryOf(shopIn(world))).toBe('no: firewall');
+
+  world.kill('n3');
+  await world.pass(11);
+  expect(world.run({ kind: 'node.delete', name: 'n3', force: true })).toMatchObject({ kind: 'deleted' });
+  await world.pass(60);
+  expect(world.lab.state.nodes.get('n3')).toBeUndefined();
+  expect(networkRow(portsKey, world.lab.state)).toMatchObject({
+    nodes: { n3: { firewall: { rules: [expect.stringContaining(unknown)] } } },
+  });
+  expect(summaryOf(shopIn(world))).toMatch('firewall');
+  for (const node of ['n1', 'n2']) report(node, unknown);
+  expect(summaryOf(shopIn(world))).not.toMatch('firewall');
 });
 
 test('a route is no way in if every node keeps its port for a proxy', async () => {

@@ -42,7 +42,7 @@ export class ContainerAddresses {
         own.find(({ gateway }) => gateway === one.gateway) ??
         own.find(({ network }) => isAppNetwork(network)) ??
         own[0];
-      return port === undefined ? [] : { ...one, address: port.address };
+      return port === undefined ? [] : Object.assign({ address: port.address }, one);
     });
     this.#listed = new Set(found.map(({ key }) => key));
     this.#addresses = new Map(found.map((one) => [one.id, one]));

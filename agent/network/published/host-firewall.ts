@@ -52,7 +52,7 @@ const nativeTables = ({ nftables }: Ruleset): readonly (readonly [name: string, 
 
 /** Whether packets from one bridge of containers to another may be dropped despite H1, as Podman does from version 4.6 on. */
 export const separatesBridges = (ruleset: Ruleset): boolean =>
-  (ruleset.iptables['filter'] ?? []).some((line) => /^-A NETAVARK_ISOLATION_1 -i /.test(line)) ||
+  (ruleset.iptables['filter'] ?? []).some((line) => line.startsWith('-A NETAVARK_ISOLATION_1 -i ')) ||
   nativeTables(ruleset).some(
     ([name, text]) =>
       name === 'ip docker-bridges' ||

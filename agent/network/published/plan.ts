@@ -60,7 +60,7 @@ export interface Circumstances {
   readonly previous: ReadonlyMap<string, string>;
 }
 
-export type Way =
+type Way =
   /** `previous` finishes the connections that it has. */
   | {
       readonly kind: 'container';

@@ -97,10 +97,9 @@ function outsideRules(carried: Carried): readonly string[] {
     way.kind === 'host'
       ? translation(carried, way.address, port)
       : `${marking(carriedMark)} ${translation(carried, way.address, way.port)}`;
-  return destinationsOf(carried).flatMap((match) => [
-    ...denialOf(carried.denied, match),
-    `${match} ${action}`,
-  ]);
+  return destinationsOf(carried).flatMap((match) =>
+    denialOf(carried.denied, match).concat(`${match} ${action}`),
+  );
 }
 
 /** R1. A bridge does not send a packet back to the container that it came from, so the proxy serves a container that calls itself. */
@@ -135,10 +134,10 @@ function passChains(carried: readonly Carried[], lan: Lan): string {
     const { way, own, others } = one;
     if (way.kind === 'container') {
       const previous = one.protocol === 'tcp' ? way.previous : undefined;
-      return destinationsOf(one).flatMap((match) => [
-        ...denialOf(one.deniedOnLan, match),
-        ...(previous === undefined ? [] : [`${match} tcp flags & syn == 0 ${pass(previous, returnedTtl)}`]), // R6
-      ]);
+      const returning = previous === undefined ? [] : [`tcp flags & syn == 0 ${pass(previous, returnedTtl)}`]; // R6
+      return destinationsOf(one).flatMap((match) =>
+        denialOf(one.deniedOnLan, match).concat(returning.map((action) => `${match} ${action}`)),
+      );
     }
     if (way.kind !== 'node') return [];
     const addresses = [...(own === 'all' || own.includes(lan.address) ? [lan.address] : []), ...others];
@@ -176,8 +175,6 @@ function namedChains(all: readonly Named[]): string {
 const chainOf = (name: string, rules: readonly string[]): string =>
   `chain ${name} {\n  ${rules.join('\n  ')}\n}`;
 
-const protocolNumbers = { tcp: 6, udp: 17 } as const;
-
 /** A chain that finds the rules of a packet's port with one lookup, and then tries each range. `hasErrors`: R5. */
 function dispatch(
   name: string,
@@ -185,28 +182,31 @@ function dispatch(
   rulesFor: (one: Carried) => readonly string[],
   { hasErrors = false } = {},
 ): string {
-  const groups = [...groupBy(carried, ({ protocol, port, count }) => `${name}_${protocol}_${port}_${count}`)]
-    .map(([chain, all]) => ({ chain, all, rules: all.flatMap(rulesFor) }))
-    .flatMap(({ chain, all: [first], rules }) =>
-      first && rules.length > 0 ? { chain, rules, ...first } : [],
-    );
-  const lookups = (['tcp', 'udp'] as const).flatMap((protocol) => {
-    const own = groups.filter((one) => one.protocol === protocol);
-    const singles = own
-      .filter(({ count }) => count === 1)
-      .map(({ port, chain }) => `${port} : jump ${chain}`);
-    // The quoted IP header follows the 8 bytes of ICMP, and has no options.
-    const quoted = `icmp type destination-unreachable @th,136,8 ${protocolNumbers[protocol]} `;
-    const fields = [['', `${protocol} dport`], ...(hasErrors ? [[quoted, '@th,224,16']] : [])];
-    return fields.flatMap(([guard = '', field = '']) => [
-      ...(singles.length > 0 ? [`${guard}${field} vmap ${setOf(singles)}`] : []),
-      ...own
-        .filter(({ count }) => count > 1)
-        .map(({ port, count, except, chain }) => {
-          const exception = except.length > 0 ? `${field} != ${setOf(except)}` : '';
-          return `${guard}${field} ${port}-${port + count - 1} ${exception} jump ${chain}`;
-        }),
-    ]);
-  });
-  return [...groups.map(({ chain, rules }) => chainOf(chain, rules)), chainOf(name, lookups)].join('\n');
+  const nameOf = ({ protocol, port, count }: Carried): string => `${name}_${protocol}_${port}_${count}`;
+  const groups = groupBy(
+    carried.filter((one) => rulesFor(one).length > 0),
+    nameOf,
+  );
+  const ports = [...groups.values()].flatMap((group) => group.slice(0, 1));
+  const lookupsOf = (protocol: Carried['protocol'], field: string, guard = ''): readonly string[] => {
+    const own = ports.filter((one) => one.protocol === protocol);
+    const singles = own.filter(({ count }) => count === 1).map((one) => `${one.port} : jump ${nameOf(one)}`);
+    const ranges = own
+      .filter(({ count }) => count > 1)
+      .map((one) => {
+        const exception = one.except.length > 0 ? `${field} != ${setOf(one.except)}` : '';
+        return `${guard} ${field} ${one.port}-${one.port + one.count - 1} ${exception} jump ${nameOf(one)}`;
+      });
+    return singles.length > 0 ? [`${guard} ${field} vmap ${setOf(singles)}`, ...ranges] : ranges;
+  };
+  // The quoted IP header follows the 8 bytes of ICMP, and has no options.
+  const quotes = 'icmp type destination-unreachable @th,136,8';
+  const lookups = [
+    ...lookupsOf('tcp', 'tcp dport'),
+    ...lookupsOf('udp', 'udp dport'),
+    ...(hasErrors ? lookupsOf('tcp', '@th,224,16', `${quotes} 6`) : []),
+    ...(hasErrors ? lookupsOf('udp', '@th,224,16', `${quotes} 17`) : []),
+  ];
+  const chains = [...groups].map(([chain, group]) => chainOf(chain, group.flatMap(rulesFor)));
+  return [...chains, chainOf(name, lookups)].join('\n');
 }

@@ -80,10 +80,10 @@ export async function probeWays({ address, router, neighbours }: Lan): Promise<R
   const answered = new Set<string>();
   if (neighbours.length === 0) return answered;
   const socket = createSocket('udp4').unref();
-  let wake = (): void => {};
+  let wake: (() => void) | undefined;
   socket.on('message', (_datagram, from) => {
     if (neighbours.includes(from.address)) answered.add(from.address);
-    if (answered.size === neighbours.length) wake();
+    if (answered.size === neighbours.length) wake?.();
   });
   try {
     await once(socket.bind(0, address), 'listening');

@@ -3,7 +3,7 @@
 import { parseRange } from './app-ranges.ts';
 
 /** The first and the last address, as numbers. */
-export type Span = readonly [first: number, last: number];
+type Span = readonly [first: number, last: number];
 export type Spans = readonly Span[];
 
 const addressLast = 2 ** 32 - 1;

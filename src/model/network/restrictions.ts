@@ -43,7 +43,7 @@ export function restrictionsOf(
   return [...new Set([...(home === undefined ? [] : [home]), ...nodes])].flatMap((node) => {
     const there = { protocol, port: node === home ? homePort : port, target, count };
     const restriction = restrictionOn(factsOf(node), service, there, node === home);
-    return restriction === undefined ? [] : { node, ...restriction };
+    return restriction === undefined ? [] : Object.assign({ node }, restriction);
   });
 }
 
