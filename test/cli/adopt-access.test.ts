@@ -148,7 +148,7 @@ describe('a proxy', () => {
       project('shop', { ports: ['8080:80'] }),
       project('rows', { image: 'redis:7' }),
     ]);
-    expect(rows['gate']).toBe("leave | no | it is a proxy, which would no longer see its clients' addresses");
+    expect(rows['gate']).toBe('leave | no | it is a proxy with published ports');
     for (const name of ['blog', 'local', 'git'])
       expect(rows[name]).toMatch(
         /^adopt \| no \| it is reached only through gate, which stays.* on another node, gate cannot reach it/,

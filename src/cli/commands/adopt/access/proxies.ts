@@ -1,6 +1,6 @@
 // Finds the proxies and tunnels of a machine, the projects behind them, and which of both must stay under Compose.
 //
-// X1. A proxy stays if it would no longer see its clients' addresses, or the containers that it forwards to.
+// X1. A proxy stays if it has published ports, or would no longer see the containers that it forwards to.
 // X2. A project stays if its proxy knows it by something that its app would not have.
 //
 // A tunnel, and a Caddy in the host's network, are adopted. nginx, HAProxy and Apache are reloaded after each conversion.
@@ -109,7 +109,7 @@ function reasonToStay(
   { usesWebPorts }: Limits,
 ): string | undefined {
   if (programs.some((one) => !isTunnel(one) && one.ports.some(isPublic)))
-    return "it is a proxy, which would no longer see its clients' addresses";
+    return 'it is a proxy with published ports';
   if (programs.some(({ image }) => proxyKindOf(image) === 'engine'))
     return 'it is a proxy that finds containers through the engine, and so only on one node';
   if (usesWebPorts && programs.some((one) => !isTunnel(one) && one.network === 'host'))
