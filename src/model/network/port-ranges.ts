@@ -93,7 +93,7 @@ export function folded<Port extends Span>(
 }
 
 /** Whether a range can be published at `address`. Undefined stands for all addresses. */
-export const takesRange = (address: string | undefined): boolean =>
+const takesRange = (address: string | undefined): boolean =>
   address === undefined || !(address.includes(':') || isLoopback(address));
 
 /** The fields of a service that decide. They are unknown because a manifest is checked before its types are. */

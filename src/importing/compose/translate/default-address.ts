@@ -38,10 +38,10 @@ function forNewService(network: JoinedNetwork | string | undefined, app: App): s
 const peek = ({ content }: Field, key: string): Field | undefined =>
   content instanceof Map ? content.get(key) : undefined;
 
+const priorityOf = ({ options }: JoinedNetwork): number => Number(peek(options, 'gw_priority')?.content ?? 0);
+
 /** Docker publishes on the network that is the container's gateway: by priority, and then by name. */
 function gatewayOf(member: Member, app: App): JoinedNetwork | undefined {
-  const priorityOf = ({ options }: JoinedNetwork): number =>
-    Number(peek(options, 'gw_priority')?.content ?? 0);
   return joinedNetworksOf(member, app)
     .filter((one) => isBridge(one) && !one.isInternal)
     .toSorted((a, b) => priorityOf(b) - priorityOf(a) || (a.name < b.name ? -1 : 1))[0];
