@@ -15,6 +15,7 @@ import {
 import { conditionSchema, objectHead, timestampSchema } from './metadata.ts';
 import { nameSchema } from './name-schema.ts';
 import { nodeProxySchema } from './network/network-rows.ts';
+import { firewallSchema } from './network/port-facts-schema.ts';
 import { portSchema, publishedPortSchema } from './network/published-port-schema.ts';
 import { routeSpecSchema } from './network/route-schema.ts';
 import { reachableSchema } from './network/segment-schema.ts';
@@ -342,6 +343,9 @@ export const serviceSchema = z.strictObject({
       bindings: bindingsSchema,
       appNode: appNodeSchema,
       networkNames: networkNamesSchema,
+      homeFirewall: firewallSchema
+        .optional()
+        .describe('The rules for its ports on the node where it was adopted, once that has been removed.'),
       pushedImage: pushedImageSchema,
       prefetched: prefetchedSchema,
       volumes: placedVolumesSchema,

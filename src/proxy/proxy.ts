@@ -11,6 +11,7 @@ import { Prng } from '../lib/prng.ts';
 import { until } from '../lib/until.ts';
 import { version as release } from '../model/version.ts';
 import { buildOf } from '../platform/build.ts';
+import type { Ends } from '../platform/net/proxy-protocol.ts';
 import { type FromProxy, linkVersionOf, type ToProxy } from '../protocol/agent/proxy-link.ts';
 import { AccessLog } from './access-log.ts';
 import { Balancer } from './balancer.ts';
@@ -29,19 +30,21 @@ import { KeyAdmission } from './llm/keys/key-admission.ts';
 import { type Attachment, LocalNodes } from './local-nodes.ts';
 import type { Loopback } from './loopback.ts';
 import { OpenedSecrets } from './opened-secrets.ts';
-import { PublishedPorts } from './published-ports.ts';
+import { PublishedPorts, type Target } from './published-ports.ts';
 import { chooseRelayPort, freeRelayPort } from './relay-port.ts';
 import { RelaySecurity } from './relay-security.ts';
 import { Relay } from './relay.ts';
 import { type Handover, handOver, type Heir, type Sockets, type Told } from './replacement.ts';
 import { RequestFeed } from './request-feed.ts';
+import { admits } from './restricted-ports.ts';
 import { routePortsOf } from './route-ports.ts';
 import { serveSharedApi } from './shared-api.ts';
+import { reset } from './splice.ts';
 import { NetworkTable } from './table.ts';
 import { isOpenOnIpv6, tcpPorts } from './tcp-ports.ts';
 import { TrafficCounter } from './traffic-counter.ts';
 import { UdpClients } from './udp-clients.ts';
-import { udpPorts } from './udp-ports.ts';
+import { endsOf, udpPorts } from './udp-ports.ts';
 import { warmUp } from './warm-up.ts';
 
 interface ProxyOptions {
@@ -158,6 +161,8 @@ export class Proxy implements Heir {
       http: this.#http,
     });
     this.#datagrams = new UdpClients({ backends, waiting: this.#waitingRoom(), traffic: this.#traffic });
+    const isAdmitted = (target: Target, client: Ends): boolean =>
+      admits(table, this.#published.nodes, target, client);
     this.#published = new PublishedPorts({
       table,
       claim: {
@@ -166,14 +171,17 @@ export class Proxy implements Heir {
             this.#tcp.claim({
               ...place,
               owner: `service ${target.service}`,
-              take: (socket) => connections.take(socket, target),
+              take: (socket) =>
+                isAdmitted(target, socket) ? connections.take(socket, target) : reset(socket),
             }),
           ),
         udp: (place, target) =>
           this.#udp.claim({
             ...place,
             owner: `service ${target.service}`,
-            take: (datagram, client) => this.#datagrams.take(datagram, client, target),
+            take: (datagram, client) => {
+              if (isAdmitted(target, endsOf(client))) this.#datagrams.take(datagram, client, target);
+            },
           }),
       },
     });
@@ -464,6 +472,7 @@ export class Proxy implements Heir {
         ...this.#names.problems,
         ...this.#loopback.problems,
       ],
+      open: [...this.#tcp.exposed, ...this.#udp.exposed],
       held: [...this.#tcp.held, ...this.#udp.held].slice(0, limits.proxyProblemsMax),
     };
   }
