@@ -291,7 +291,12 @@ journey(
         restrict(two, rule);
         await untilSeen(laptop(), lab.stranger.address);
         for (const node of [one, two]) restrict(node, rule, '-D');
-        await until('no problem is left', async () => expect(await problems()).toBe(''));
+        await until('no rule and no problem is left', async () => {
+          const nodes = await lab.cluster.list<Node>('nodes');
+          expect(nodes.flatMap(({ status: { proxy } }) => proxy?.firewall ?? proxy?.problems ?? [])).toEqual(
+            [],
+          );
+        });
       },
     );
 

@@ -9,6 +9,7 @@ import type { CommandBody } from '../../src/model/command.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import { listUpdates } from '../../src/model/services/updates.ts';
 import type { TrialService } from '../../src/protocol/agent/backup-orders.ts';
+import { networkRow } from '../../src/server/dispatcher/network.ts';
 import { applyingApp, appText, type Members } from './app-world.ts';
 import { mounting } from './copy-world.ts';
 import { mount } from './data-world.ts';
@@ -199,6 +200,30 @@ describe('after a failure', () => {
     world.run(world.lab.reporting(replica?.metadata.name ?? '', 'running', { ready: true }));
     expect([await world.finish(), world.volume().epoch]).toEqual(['failed', 1]);
     expect(world.update().result?.message).toMatch(/stays because db has served again/);
+  });
+
+  test('an updated app that is not ready gets no client at its published port, also while it is stopped', async () => {
+    const world = await running(
+      shop({}, { ports: [reachable('sql', 5432)], health: { ready: { http: '/' } } }),
+    );
+    const row = () => networkRow('service/db', world.lab.state);
+    world.start();
+    while (world.update().run?.step !== 'keeping') await world.pass(1);
+    world.readiness = () => false;
+    await world.pass(5);
+    expect([world.running('db').length, row()]).toMatchObject([1, { waitsForReady: true, replicas: [] }]);
+    const { id = '' } = world.update().run ?? {};
+    world.run({
+      kind: 'update.fail',
+      fence: { term: world.lab.term },
+      id,
+      step: 'starting',
+      message: 'late',
+    });
+    expect(row()).toMatchObject({ waitsForReady: true, replicas: [] });
+    while (world.update().run?.step !== 'starting') await world.pass(1);
+    await world.pass(5);
+    expect(row()).toMatchObject({ unready: { index: 0 } });
   });
 
   test('the data from before a failed update outlasts the next one', async () => {

@@ -330,8 +330,9 @@ function serviceRow(name: string, view: View): NetworkRowOf['service'] | undefin
 }
 
 function singleFields(service: Service, replicas: readonly Assignment[]): Partial<NetworkRowOf['service']> {
-  const { noReturn, isUndo } = activeUpdate(service) ?? {};
-  if (isHeldByUpdate(service) && noReturn === undefined && isUndo !== true)
+  const { step, noReturn, isUndo } = activeUpdate(service) ?? {};
+  const isBack = isUndo === true && step === 'starting';
+  if (isHeldByUpdate(service) && noReturn === undefined && !isBack)
     return { isSingle: true, waitsForReady: true };
   const [newest] = replicas.filter(isRunning).toSorted((a, b) => b.spec.revision - a.spec.revision);
   if (newest === undefined || replicas.some(isOffered)) return { isSingle: true };
