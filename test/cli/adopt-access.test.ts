@@ -202,7 +202,7 @@ describe('a proxy', () => {
       web: expect.stringMatching(/^adopt/),
       gate: expect.stringMatching(/^adopt/),
     });
-    expect(planOf([nginx('allow 172.16.0.0/12')]).rows['web']).toMatch(/^leave .*addresses/);
+    expect(planOf([nginx('allow 172.16.0.0/12')]).rows['web']).toMatch(/^leave .*published ports/);
   });
 
   test('holds back a project that it knows by an address, its only port, or a name that Compose gives', () => {

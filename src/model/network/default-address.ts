@@ -18,7 +18,7 @@ export interface EngineAddresses {
 export const restrictedTo = (address: unknown): string | undefined =>
   typeof address !== 'string' || address === '0.0.0.0' ? undefined : canonicalAddress(address);
 
-/** B1. */
+/** On a service whose default address came from an engine (B1). */
 export const defaultAddressLabel = 'orion/default-address';
 
 /** The value of a label cannot have colons. */
