@@ -191,7 +191,7 @@ export class Balancer implements Backends {
     return replicas;
   }
 
-  /** B7. */
+  /** Those that get the clients of a published port (B7). */
   #runningOf(service: string): readonly Replica[] {
     const { table, local } = this.#options;
     const ready = this.replicasOf(service);

@@ -97,7 +97,7 @@ export class Loopback {
     return openDatagrams(port, this.#isOutside(replica, flow) ? outsideSource : '127.0.0.1', reader);
   }
 
-  /** K4. */
+  /** The way for a client that has a stand-in, if the replica would see that (K4). */
   #directTo(
     replica: Replica,
     name: string,

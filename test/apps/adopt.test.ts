@@ -153,11 +153,7 @@ describe.skipIf(!canRunApps)('orion adopt', () => {
     });
 
     test('a project that no client has reached returns to Compose', async () => {
-      const directory = await up('never', {
-        web: { ...serving(8102), depends_on: ['gate'] },
-        gate: { ...web, command: 'sleep 1000', healthcheck },
-        a: side,
-      });
+      const directory = await up('never', { web: { ...serving(8102), healthcheck }, a: side });
       const { exitCode, stderr } = await attempt('adopt', '--yes', '--timeout=5s', directory);
       expect([exitCode, stderr]).toEqual([1, expect.stringContaining('not adopted, and as before: never')]);
       expect(['never-web-1', 'never-a-1'].map(stateOf)).toEqual(['running always', 'running always']);
@@ -186,15 +182,6 @@ describe.skipIf(!canRunApps)('orion adopt', () => {
       const { stdout } = await lab.node.box.run('sh', ['-c', 'echo y | script -qec "$0" /dev/null', line]);
       expect(stdout).toMatch(/Clients may have written to half[^]*as before: half/);
       expect([stateOf('half-web-1'), await rowsAt(8103)]).toEqual(['running always', 'half']);
-    });
-
-    test('the published port of a container that never becomes ready counts as reached', async () => {
-      const directory = await up('sick', { web: { ...serving(8112), healthcheck } });
-      const { stderr } = await attempt('adopt', '--yes', '--timeout=15s', directory);
-      expect([stderr, stateOf('sick-web-1')]).toEqual([
-        expect.stringContaining('MAY NOT BE RUNNING: sick'),
-        'exited no',
-      ]);
     });
 
     test('a conversion that cannot continue is undone', async () => {

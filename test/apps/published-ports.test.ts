@@ -239,6 +239,10 @@ journey(
 
     step('the rules return after a flush, and a policy of the firewall closes nothing', async () => {
       for (const { box } of lab.nodes) box.inside.do('nft', 'flush ruleset');
+      for (const { box } of isDocker ? lab.nodes : [])
+        await until('Docker has its chains', () =>
+          box.inside.do('iptables', '-C', 'FORWARD', '-j', 'DOCKER-USER'),
+        );
       await untilSeen(visitor, visitorAddress);
       for (const { box } of lab.nodes) {
         box.inside.do('iptables', '-P', 'FORWARD', 'DROP');

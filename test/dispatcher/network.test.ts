@@ -179,8 +179,8 @@ test('a row has the own numbers of each port, and no `publish` that an older pro
   peer.write({ after: serviceWith('web', { ports, publish }) });
   expect(networkRow('service/web', peer.view)).toEqual({
     ports: [
-      { name: 'a', protocol: 'tcp', port: 8_080, only: publish.a, aliases: [80] },
-      { name: 'b', protocol: 'tcp', port: 18_001, only: publish.b, aliases: [81, 9_000] },
+      { name: 'a', protocol: 'tcp', port: 8_080, only: publish.a, target: 80, aliases: [80] },
+      { name: 'b', protocol: 'tcp', port: 18_001, only: publish.b, target: 81, aliases: [81, 9_000] },
       { name: 'c', protocol: 'tcp', port: 18_002 },
     ],
     replicas: [],
@@ -239,6 +239,7 @@ test("the dashboard's peers follow the members", () => {
   expect(sent()).toEqual([
     {
       'route/hello': route.spec,
+      'ports/all': { addresses: {}, nodes: {} },
       'api/peers': { urls: peer.peerApis() },
     },
   ]);

@@ -43,7 +43,10 @@ test('an option that is no address is refused', () => {
 
 const engineWith = (networks: Readonly<Record<string, string | undefined>>): Cluster => ({
   ...empty,
-  engineAddresses: { byNetwork: new Map(Object.entries(networks)), ofNewNetworks: '127.0.0.1' },
+  engineAddresses: {
+    networks: Object.entries(networks).map(([name, address]) => ({ name, address })),
+    ofNewNetworks: '127.0.0.1',
+  },
 });
 
 test.each<[string, object, Record<string, string | undefined>, string | undefined]>([

@@ -259,7 +259,7 @@ function placesOn(node: string, { service, port }: Publication, given: Circumsta
 const covers = (places: readonly PortPlace[], address: string | undefined): boolean =>
   places.some((one) => [undefined, '0.0.0.0', address].includes(one.address));
 
-/** P2. */
+/** The addresses at which the proxy has these places open (P2). */
 function ownAddresses(
   protocol: Protocol,
   places: readonly PortPlace[],

@@ -1,5 +1,6 @@
 // Adds surveys and conversions to the volumes of this node (src/model/volumes/conversion.ts).
 
+import { readDefaultAddresses } from '../../../src/platform/engine/default-addresses.ts';
 import { findOriginals } from '../../../src/protocol/agent/originals.ts';
 import { surveyOriginals } from '../../../src/protocol/agent/survey.ts';
 import type { AgentModule } from '../../module.ts';
@@ -20,6 +21,7 @@ export const conversionModule: AgentModule<{ readonly reconciler: VolumeReconcil
   reconciler.extend(conversions({ ...surroundings, host: reconciler, log }));
   serve(surveyOriginals, async (body) => ({
     ...(await surveyor.survey(body)),
+    ...(body.readsAddresses === true && { engineAddresses: await readDefaultAddresses(engine) }),
     ...(body.readsFirewall === true && mayConfigureNetwork() && { firewalls: await readFirewalls() }),
   }));
   serve(findOriginals, async ({ apps }) => ({ running: await originalsOf(apps, engine) }));

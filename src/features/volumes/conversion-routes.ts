@@ -75,7 +75,7 @@ export const conversionRoutes = ({ agents, states, spareBytesOf }: ConversionPar
     });
     // An agent reconnects after each election.
     if (found === undefined) throw new OrionError('BUSY', `The agent of ${name} has not responded.`);
-    const { findings, isMeasuring, spareBytes, leftovers, recognised, firewalls } = found;
+    const { findings, isMeasuring, spareBytes, leftovers, recognised, engineAddresses, firewalls } = found;
     const otherNodes = workersOf(view.nodes.values()).flatMap(({ metadata }) =>
       metadata.name === name ? [] : metadata.name,
     );
@@ -93,6 +93,7 @@ export const conversionRoutes = ({ agents, states, spareBytesOf }: ConversionPar
       disks,
       leftovers,
       recognised,
+      engineAddresses,
       firewalls,
     });
   }),

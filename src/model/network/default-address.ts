@@ -9,9 +9,8 @@ export const bindingOption = 'com.docker.network.bridge.host_binding_ipv4';
 
 /** What an engine would bind the ports of Compose to. Undefined stands for all addresses. */
 export interface EngineAddresses {
-  /** Has each of its networks. */
-  readonly byNetwork: ReadonlyMap<string, string | undefined>;
-  readonly ofNewNetworks: string | undefined;
+  readonly networks: readonly { readonly name: string; readonly address?: string | undefined }[];
+  readonly ofNewNetworks?: string | undefined;
 }
 
 /** Undefined for all addresses, which an engine names 0.0.0.0 although it also listens on IPv6. */

@@ -34,7 +34,7 @@ export interface Destination {
 export interface Restriction {
   /** The clients that are certainly refused. */
   readonly denied: Spans;
-  /** F2. */
+  /** The rules that may refuse further ones (F2). */
   readonly unknownRules: readonly string[];
 }
 

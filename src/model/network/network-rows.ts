@@ -68,7 +68,7 @@ export const networkRowSchemas = {
     isSingle: z.literal(true).optional(),
     /** That container, if it runs and no replica is ready. A failing check closes no published port. */
     unready: replicaSchema.extend({ startedAt: z.string() }).optional(),
-    /** Only a container among `replicas` gets clients, because an update can be reverted until then. */
+    /** Only a container among `replicas` gets clients, because an update or an adoption can be reverted until then. */
     waitsForReady: z.literal(true).optional(),
     /** The node on which its app was adopted (W2 of restrictions.ts). */
     home: z.string().optional(),

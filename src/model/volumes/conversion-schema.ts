@@ -94,6 +94,7 @@ export const surveyBodySchema = z.strictObject({
     .max(conversionLimits.neighboursMax)
     .optional()
     .describe('Also looks at these paths for the originals of earlier conversions.'),
+  readsAddresses: z.boolean().optional().describe('Also asks the engine for the default addresses of ports.'),
   readsFirewall: z.boolean().optional().describe('Also reads the firewall of the machine.'),
 });
 
@@ -177,6 +178,21 @@ export const nodeSurveyShape = {
   spareBytes: z.number().describe('The space for volumes on this node, with that of unfinished conversions.'),
   leftovers: leftoversSchema.optional().describe('What the engine has of `project`.'),
   recognised: z.array(recognisedSchema).optional().describe('For `recognise`.'),
+  engineAddresses: z
+    .strictObject({
+      networks: z
+        .array(
+          z.strictObject({
+            name: z.string().describe('Its name.'),
+            address: z.string().optional().describe('Absent: all addresses.'),
+          }),
+        )
+        .readonly()
+        .describe("The engine's networks."),
+      ofNewNetworks: z.string().optional().describe('That of a new network. Absent: all addresses.'),
+    })
+    .optional()
+    .describe('For `readsAddresses`: where the engine binds a port that names no address.'),
   firewalls: firewallsSchema.optional().describe('For `readsFirewall`. Absent: the agent may not read it.'),
 };
 

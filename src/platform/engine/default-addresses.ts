@@ -27,7 +27,10 @@ async function askEngine(engine: Engine): Promise<EngineAddresses | undefined> {
   if ((await engine.kind()).podman !== undefined) return undefined; // It has no such option.
   const networks = await engine.ask<readonly Network[]>({ path: '/networks' });
   return {
-    byNetwork: new Map(networks.map(({ Name, Options }) => [Name, restrictedTo(Options?.[bindingOption])])),
+    networks: networks.map(({ Name, Options }) => ({
+      name: Name,
+      address: restrictedTo(Options?.[bindingOption]),
+    })),
     ofNewNetworks: await askForNewNetworks(engine).catch(() =>
       readDaemonFile().then(
         ({ ofNewNetworks }) => ofNewNetworks,
@@ -53,7 +56,7 @@ async function askForNewNetworks(engine: Engine): Promise<string | undefined> {
 async function readDaemonFile(): Promise<EngineAddresses> {
   const file = JSON.parse(await readFile(daemonFile, 'utf8')) as DaemonFile;
   return {
-    byNetwork: new Map([['bridge', restrictedTo(file.ip)]]),
+    networks: [{ name: 'bridge', address: restrictedTo(file.ip) }],
     ofNewNetworks: restrictedTo(file['default-network-opts']?.bridge?.[bindingOption]),
   };
 }

@@ -324,16 +324,26 @@ function serviceRow(name: string, view: View): NetworkRowOf['service'] | undefin
       .filter(isOffered)
       .toSorted((a, b) => a.spec.index - b.spec.index)
       .map(replicaRow),
-    ...(hasOneContainer(service.spec) && singleFields(service, replicas)),
+    ...(hasOneContainer(service.spec) && singleFields(service, replicas, view)),
     ...(home !== undefined && { home }),
   };
 }
 
-function singleFields(service: Service, replicas: readonly Assignment[]): Partial<NetworkRowOf['service']> {
+/** Whether its data may still be given up: by an update that fails, or by an adoption that returns to the original. */
+function isOnProbation(service: Service, view: View): boolean {
+  const { name, labels } = service.metadata;
+  if (adoptedLabel in labels && view.revisionsOf(name).every(({ result }) => result !== 'complete'))
+    return true;
   const { step, noReturn, isUndo } = activeUpdate(service) ?? {};
-  const isBack = isUndo === true && step === 'starting';
-  if (isHeldByUpdate(service) && noReturn === undefined && !isBack)
-    return { isSingle: true, waitsForReady: true };
+  return isHeldByUpdate(service) && noReturn === undefined && !(isUndo === true && step === 'starting');
+}
+
+function singleFields(
+  service: Service,
+  replicas: readonly Assignment[],
+  view: View,
+): Partial<NetworkRowOf['service']> {
+  if (isOnProbation(service, view)) return { isSingle: true, waitsForReady: true };
   const [newest] = replicas.filter(isRunning).toSorted((a, b) => b.spec.revision - a.spec.revision);
   if (newest === undefined || replicas.some(isOffered)) return { isSingle: true };
   return { isSingle: true, unready: { ...replicaRow(newest), startedAt: newest.status.startedAt ?? '' } };

@@ -15,15 +15,15 @@ const replicasOf = ({ metadata }: Service, objects: Objects): readonly Assignmen
 const servicesOf = (app: string, objects: Objects): readonly Service[] =>
   objects.of('Service').filter((one) => appNameOf(one) === app);
 
-/** Routes and names lead only to ready replicas, and a published port to one that runs. The networks of the host and of the engine are always open. */
+/** An app that is being adopted gets clients only once it is ready, except on the networks of the host and of the engine. */
 function isOpen(service: Service, objects: Objects): boolean {
   const { metadata, spec } = service;
   const replicas = replicasOf(service, objects);
   if (spec.container?.network === 'host' || joinsEngine(spec)) return replicas.length > 0;
-  if (servicePorts(spec).some(({ publish }) => publish !== undefined))
-    return replicas.some(({ status }) => status.state === 'running');
   const isServed =
-    spec.networks !== undefined || objects.of('Route').some((route) => route.spec.service === metadata.name);
+    spec.networks !== undefined ||
+    servicePorts(spec).some(({ publish }) => publish !== undefined) ||
+    objects.of('Route').some((route) => route.spec.service === metadata.name);
   return isServed && replicas.some(isReady);
 }
 

@@ -40,7 +40,7 @@ import { findHome, type Home, type Planning, planOn } from './protect/planner.ts
 import { followConversion, readAppStatus } from './protect/progress.ts';
 import { recogniseOriginals } from './protect/stale-originals.ts';
 import { suggestSync } from './protect/suggest-sync.ts';
-import { commentOn, editsOf } from './protect/survey.ts';
+import { commentOn, editsOf, surveyIfPossible } from './protect/survey.ts';
 import { renderPlan } from './protect/table.ts';
 import { readLosses } from './read-losses.ts';
 import { storeValues } from './stored-values.ts';
@@ -135,6 +135,7 @@ export class ComposeStart {
     );
     const known = own?.node ?? this.#state.localNode;
     if (this.draft.data.isProtected) this.#home = await findHome(this.#planning, known);
+    if (known === undefined) await this.#readEngine(this.#home?.node);
     const notes = await this.#recogniseOriginals(this.#home?.node ?? known);
     if (this.#home !== undefined) {
       this.#plan = await this.#planProtection(this.#home);
@@ -250,19 +251,23 @@ export class ComposeStart {
     });
   }
 
-  /** The ports of a new service are only as open as Compose would make them on this machine. An adoption knows that already. */
-  async #readEngine(): Promise<void> {
+  /**
+   * The ports of a new service are only as open as Compose would make them on `node`: this machine, or the one that has the project's
+   * data. An adoption knows that already.
+   */
+  async #readEngine(node = this.#state.localNode): Promise<void> {
     const { cluster, localNode } = this.#state;
     const known = new Set(cluster.data?.services.map(({ name }) => name));
     const opensPorts = this.draft.services
       .filter(({ name }) => !known.has(name))
       .flatMap((service) => (service.get('ports') as readonly Port[] | undefined) ?? [])
       .some(({ publish, address }) => publish !== undefined && address === undefined);
-    if (!opensPorts || localNode === undefined || this.#request.options.defaultAddresses !== undefined)
-      return;
-    this.#engineAddresses = await readDefaultAddresses(
-      new Engine(() => engineSocket(this.#terminal.context.env)),
-    );
+    if (!opensPorts || node === undefined || this.#request.options.defaultAddresses !== undefined) return;
+    this.#engineAddresses =
+      node === localNode
+        ? await readDefaultAddresses(new Engine(() => engineSocket(this.#terminal.context.env)))
+        : (await surveyIfPossible(this.#client, node, { originals: [], readsAddresses: true }))
+            ?.engineAddresses;
     if (this.#engineAddresses !== undefined) this.draft = this.#import({});
   }
 

@@ -29,8 +29,8 @@ export function setDefaultAddress(member: Member, app: App): string | undefined 
 function forNewService(network: JoinedNetwork | string | undefined, app: App): string | undefined {
   const { cluster, storage } = app;
   const name = typeof network === 'object' ? network.name : (network ?? '');
-  const { byNetwork, ofNewNetworks } = cluster?.engineAddresses ?? {};
-  const ofEngine = byNetwork?.has(name) === true ? byNetwork.get(name) : ofNewNetworks;
+  const { networks = [], ofNewNetworks } = cluster?.engineAddresses ?? {};
+  const { address: ofEngine } = networks.find((one) => one.name === name) ?? { address: ofNewNetworks };
   return ofEngine ?? storage.services.map(({ defaultAddress }) => defaultAddress).find(Boolean);
 }
 
