@@ -192,7 +192,7 @@ describe('a proxy', () => {
     );
   });
 
-  test('is not a web server that serves only its own app, unless that admits by address', () => {
+  test('is not a web server that serves only its own app, even if that admits by address', () => {
     const nginx = (rule: string): HostProject =>
       project(
         'web',
@@ -203,7 +203,7 @@ describe('a proxy', () => {
       web: expect.stringMatching(/^adopt/),
       gate: expect.stringMatching(/^adopt/),
     });
-    expect(planOf([nginx('allow 172.16.0.0/12')]).rows['web']).toMatch(/^leave .*published ports/);
+    expect(planOf([nginx('allow 172.16.0.0/12')]).rows['web']).toMatch(/^adopt/);
   });
 
   test('holds back a project that it knows by an address, its only port, or a name that Compose gives', () => {

@@ -9,7 +9,6 @@ import { isLoopback } from '../../../../lib/address.ts';
 import type { OwnProxy } from '../../../../model/network/hosts.ts';
 import { hasSiteLabels, isPublic, proxyKindOf } from '../../../../model/network/own-proxies.ts';
 import { isInCluster, type Subject } from '../relations.ts';
-import { mountedFilesOf } from './mounted-files.ts';
 import { draftedOf, isRunning, type Program, programsOf } from './programs.ts';
 import { readTraefik, type Traefik } from './traefik.ts';
 
@@ -29,13 +28,6 @@ interface Limits {
 
 /** These often serve just their own app. */
 const webServers = /^(?:nginx(?:-unprivileged)?|openresty|httpd)$/;
-const webServerDirectories = ['/etc/nginx', '/usr/local/openresty/nginx/conf', '/usr/local/apache2/conf'];
-const addressRule = /^\s*(?:allow|deny)\s+[\da-f]*[.:]|^\s*Require\s+(?:not\s+)?ip\s/im;
-
-const restrictsByAddress = (program: Program): boolean =>
-  webServerDirectories.some((path) =>
-    [...(mountedFilesOf(program, path)?.values() ?? [])].some((text) => addressRule.test(text)),
-  );
 
 const publishes = ({ ports }: Program, port: number): boolean =>
   ports.some((one) => isPublic(one) && one.publish === port && one.protocol !== 'udp');
@@ -68,7 +60,7 @@ function isProxy(program: Program, others: readonly Program[]): boolean {
   if (kind !== undefined) return true;
   if (!webServers.test(image)) return servesOthers && publishes(program, 443);
   const hasWebPort = network === 'host' || publishes(program, 80) || publishes(program, 443);
-  return (hasWebPort && servesOthers) || (isOpen && restrictsByAddress(program));
+  return hasWebPort && servesOthers;
 }
 
 export function findProxies(all: readonly Subject[], limits: Limits): readonly Proxy[] {
