@@ -5,7 +5,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { guardedAmong, recordGuarded } from '../../agent/network/published/guarded.ts';
-import { acceptanceChanges, separatesBridges } from '../../agent/network/published/host-firewall.ts';
+import {
+  acceptanceChanges,
+  blockingTablesOf,
+  forwardFirewallOf,
+  separatesBridges,
+} from '../../agent/network/published/host-firewall.ts';
 import { OwnFirewall } from '../../agent/network/published/own-firewall.ts';
 import { type Circumstances, type Container, planOf } from '../../agent/network/published/plan.ts';
 import { spansOf } from '../../src/model/network/address-spans.ts';
@@ -192,6 +197,25 @@ test('a table that drops forwarded packets separates the bridges, but that of ip
   ];
   expect(separatesBridges(rulesetOf([], { 'ip filter': table('FORWARD') }))).toBe(false);
   expect(separatesBridges(rulesetOf([], { 'ip filter': table('forward') }))).toBe(true);
+});
+
+test("a table of the user that filters forwarded packets is an unknown rule, and a problem if it does not know orion's", () => {
+  const hook = (policy: string) => [
+    'chain forward {',
+    `type filter hook forward priority filter; policy ${policy};`,
+  ];
+  const input = ['chain input {', 'type filter hook input priority filter; policy drop;'];
+  const seen = (name: string, ...lines: readonly string[]) => {
+    const ruleset = rulesetOf([], { [name]: lines });
+    return [forwardFirewallOf(ruleset, links)?.rules.length ?? 0, blockingTablesOf(ruleset).length];
+  };
+  expect(seen('inet filter', ...input, ...hook('accept'))).toEqual([0, 0]);
+  expect(seen('inet firewalld', ...hook('accept'), 'reject')).toEqual([0, 0]);
+  expect(seen('ip crowdsec', ...hook('accept'), 'jump bans', 'chain bans {', 'ip saddr @bans drop')).toEqual([
+    1, 0,
+  ]);
+  expect(seen('inet filter', ...hook('drop'), 'oifname "br-*" accept')).toEqual([1, 1]);
+  expect(seen('inet filter', ...hook('drop'), 'ct status dnat accept')).toEqual([1, 0]);
 });
 
 test('rules that a flush has removed still count, and those that the user has removed do not', () => {

@@ -297,9 +297,9 @@ journey(
         for (const node of [one, two]) restrict(node, rule, '-D');
         await until('no rule and no problem is left', async () => {
           const nodes = await lab.cluster.list<Node>('nodes');
-          expect(nodes.flatMap(({ status: { proxy } }) => proxy?.firewall ?? proxy?.problems ?? [])).toEqual(
-            [],
-          );
+          expect(
+            nodes.flatMap(({ status: { proxy } }) => proxy?.firewall?.rules ?? proxy?.problems ?? []),
+          ).toEqual([]);
         });
       },
     );

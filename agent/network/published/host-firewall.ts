@@ -5,14 +5,14 @@
 // H2. A Docker with `"iptables": false` serves its ports by a program, behind the chain INPUT. So orion leaves them to its proxy.
 
 import type { Firewall, Firewalls } from '../../../src/model/network/port-facts-schema.ts';
-import { ownLinks, firewallOf, forwardChainOf, type Tables } from '../../../src/platform/net/iptables.ts';
+import { firewallOf, forwardChainOf, ownLinks, type Tables } from '../../../src/platform/net/iptables.ts';
 import { readRuleset, type Ruleset } from '../data-path/ruleset.ts';
 import { configure } from '../tools.ts';
 import { carriedMark } from './marks.ts';
 
 const acceptance = `-m connmark --mark ${carriedMark}/${carriedMark} -m comment --comment orion -j ACCEPT`;
 
-/** The chain after DOCKER-USER, from Docker 28 on and before. */
+/** The chain after DOCKER-USER: the first from Docker 28 on, and the second before. */
 const dockerChains = ['DOCKER-FORWARD', 'DOCKER-ISOLATION-STAGE-1'];
 
 const hasChain = ({ filter = [] }: Tables, chain: string): boolean =>
@@ -59,24 +59,61 @@ export const separatesBridges = (ruleset: Ruleset): boolean =>
       /hook forward .*policy drop|iifname .* jump NETAVARK-ISOLATION/.test(text),
   );
 
-/** The rules for the ports of the machine's programs. One unknown rule stands for a firewall that iptables does not show, such as firewalld. */
-export function inputFirewallOf(ruleset: Ruleset, links: Firewall['links']): Firewall | undefined {
-  const [native] =
-    nativeTables(ruleset).find(
-      ([name, text]) =>
-        !name.endsWith(' netavark') && /hook input /.test(text) && /\b(drop|reject)\b/.test(text),
-    ) ?? [];
-  const filter =
-    native === undefined ? ruleset.iptables['filter'] : [`-A INPUT --nftables ${native} -j DROP`];
-  return firewallOf({ filter: filter ?? [] }, 'INPUT', links);
+/** Those of engines and hypervisors filter only their own bridges. */
+const ofBridges = / (netavark|docker-bridges|libvirt\w*|lx[cd]|incus)$/;
+
+/** The names of the user's own tables that may refuse a packet at `hook`. firewalld passes what is translated. */
+const filteringTables = (ruleset: Ruleset, hook: 'input' | 'forward'): readonly string[] =>
+  nativeTables(ruleset)
+    .filter(
+      ([name]) =>
+        /^(ip|inet) /.test(name) && !ofBridges.test(name) && (hook === 'input' || name !== 'inet firewalld'),
+    )
+    .filter(([, text]) => {
+      const chains = text.split(/^\s*chain /m);
+      const hooked = chains.filter((chain) => chain.includes(`hook ${hook} `));
+      const called = hooked.some((chain) => /\b(jump|goto)\b/.test(chain))
+        ? chains.filter((chain) => !chain.includes(' hook '))
+        : [];
+      return [...hooked, ...called].some((chain) => /\b(drop|reject)\b/.test(chain));
+    })
+    .map(([name]) => name);
+
+/** One unknown rule stands for each table that iptables does not show. */
+function firewallAt(
+  ruleset: Ruleset,
+  chain: Firewall['chain'],
+  links: Firewall['links'],
+): Firewall | undefined {
+  const tables = filteringTables(ruleset, chain === 'INPUT' ? 'input' : 'forward');
+  const unknown = tables.map((name) => `-A ${chain} --nftables-table ${name} -j DROP`);
+  return firewallOf({ filter: [...unknown, ...(ruleset.iptables['filter'] ?? [])] }, chain, links);
 }
+
+/** The rules for the ports of the machine's programs. */
+export const inputFirewallOf = (ruleset: Ruleset, links: Firewall['links']): Firewall | undefined =>
+  firewallAt(ruleset, 'INPUT', links);
+
+/** The rules for the ports that an engine translates. */
+export const forwardFirewallOf = (ruleset: Ruleset, links: Firewall['links']): Firewall | undefined =>
+  firewallAt(ruleset, forwardChainOf(ruleset.iptables), links);
+
+/** A problem for each table of the user that drops forwarded packets by default, and does not know orion's. No rule of orion can override it. */
+export const blockingTablesOf = (ruleset: Ruleset): readonly string[] =>
+  nativeTables(ruleset)
+    .filter(
+      ([name, text]) =>
+        /^(ip|inet) /.test(name) &&
+        /hook forward .*policy drop/.test(text) &&
+        !/dnat|oifname .*orion/.test(text),
+    )
+    .map(
+      ([name]) =>
+        `The nftables table ${name} keeps clients from the ports of containers: add \`ct status dnat accept\` to its forward chain.`,
+    );
 
 /** For the plan of an adoption. Rejects if the rules cannot be read. */
 export async function readFirewalls(): Promise<Firewalls> {
   const [ruleset, links] = [await readRuleset(), ownLinks()];
-  const { iptables } = ruleset;
-  return {
-    forward: firewallOf(iptables, forwardChainOf(iptables), links),
-    input: inputFirewallOf(ruleset, links),
-  };
+  return { forward: forwardFirewallOf(ruleset, links), input: inputFirewallOf(ruleset, links) };
 }

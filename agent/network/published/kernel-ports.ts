@@ -9,36 +9,29 @@ import { isDeepStrictEqual } from 'node:util';
 import { unrefClock } from '../../../src/lib/clock.ts';
 import { messageOf } from '../../../src/lib/errors.ts';
 import { sleep } from '../../../src/lib/until.ts';
-import { sharesLoopback } from '../../../src/model/network/client-source.ts';
-import { type PortFacts, portFactLimits } from '../../../src/model/network/port-facts-schema.ts';
-import { proxyProtocolPorts } from '../../../src/model/network/published-ports.ts';
+import type { PortFacts } from '../../../src/model/network/port-facts-schema.ts';
 import { containerBridges } from '../../../src/model/network/service-address.ts';
 import { routedDevices } from '../../../src/platform/net/interfaces.ts';
-import { ownLinks } from '../../../src/platform/net/iptables.ts';
+import { isDenial, ownLinks } from '../../../src/platform/net/iptables.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import { agentLimits } from '../../limits.ts';
 import type { ModuleHost } from '../../module.ts';
-import { isAttempt } from '../../replicas/attempt.ts';
 import type { Status } from '../../replicas/status.ts';
-import type { ServingReplica, Supervisor } from '../../replicas/supervisor.ts';
-import { hasOwnNetwork, innerPorts } from '../../runtimes/containers/container-network.ts';
-import { markOf } from '../../runtimes/process/process-table.ts';
+import type { ServingReplica } from '../../replicas/supervisor.ts';
 import { readRuleset, type Ruleset } from '../data-path/ruleset.ts';
 import type { KnownRows } from '../known-rows.ts';
 import { replaceTable } from '../tools.ts';
 import { Updater } from '../updater.ts';
-import { ContainerAddresses } from './container-addresses.ts';
 import { guardedAmong } from './guarded.ts';
-import { placeAcceptance, separatesBridges } from './host-firewall.ts';
-import { type Listener, Listeners } from './listeners.ts';
+import { blockingTablesOf, placeAcceptance, separatesBridges } from './host-firewall.ts';
+import { Listeners } from './listeners.ts';
+import { OwnContainers } from './own-containers.ts';
 import { OwnFirewall } from './own-firewall.ts';
-import { type Container, planOf } from './plan.ts';
+import { planOf } from './plan.ts';
 import { rulesOf } from './rules.ts';
 import { routeStandIns } from './stand-in-route.ts';
 import { type Lan, lanOf } from './way-probe.ts';
 import { Ways } from './ways.ts';
-
-type Running = Supervisor['running'];
 
 interface KernelPortsOptions extends Pick<
   ModuleHost,
@@ -57,9 +50,9 @@ export class KernelPorts {
   readonly #options: KernelPortsOptions;
   readonly #table: string;
   readonly #updater = new Updater(() => this.#update());
-  readonly #addresses: ContainerAddresses;
+  readonly #containers: OwnContainers;
   readonly #firewall: OwnFirewall;
-  readonly #listeners = new Listeners();
+  readonly #listeners: Listeners;
   readonly #ways = new Ways(() => this.request());
   /** Undefined until the proxy has reported (K1). */
   #open: readonly string[] | undefined;
@@ -70,14 +63,14 @@ export class KernelPorts {
   #failure: string | undefined;
   #state: 'new' | 'active' | 'leaving' | 'closed' = 'new';
   #checkTimer: NodeJS.Timeout | undefined;
-  #scanTimer: NodeJS.Timeout | undefined;
 
   constructor(options: KernelPortsOptions) {
-    const { nodeId, agentId, runtimes, rows } = options;
+    const { nodeId, agentId, rows } = options;
     const { held: _held, ...saved } = rows.ports?.nodes[nodeId] ?? {};
     this.#options = options;
     this.#table = `ip orion_ports_${agentId.replaceAll(/\W/g, '')}`;
-    this.#addresses = new ContainerAddresses(runtimes.container.engine, agentId);
+    this.#containers = new OwnContainers(options);
+    this.#listeners = new Listeners(options, () => this.request());
     this.#firewall = new OwnFirewall(saved.firewall);
     this.facts = saved;
   }
@@ -113,20 +106,9 @@ export class KernelPorts {
     this.request();
   }
 
-  /** Adds where each one sees a stand-in as the source (K4 of src/proxy/loopback.ts). */
+  /** For the proxy. The machine has stand-ins only while the leader sends the row of ports. */
   withDirect(replicas: readonly ServingReplica[]): readonly ServingReplica[] {
-    const { rows, runtimes } = this.#options;
-    if (rows.ports === undefined) return replicas;
-    const running = new Map(this.#running.map((one) => [one.assigned.assignmentId, one]));
-    const { isRootless } = runtimes.container;
-    const directOf = ({ id, ports }: ServingReplica): ServingReplica['direct'] => {
-      const { assigned, process } = running.get(id) ?? {};
-      if (assigned === undefined) return undefined;
-      if (sharesLoopback(assigned.workload)) return { host: '127.0.0.1', ports };
-      if (isRootless === true) return undefined;
-      return { host: this.#addresses.find(id, process?.pid), ports: innerPorts(assigned.workload, ports) };
-    };
-    return replicas.map((one) => Object.assign({ direct: directOf(one) }, one));
+    return this.#options.rows.ports === undefined ? replicas : this.#containers.withDirect(replicas);
   }
 
   /** Call when the agent stops together with its services. */
@@ -140,7 +122,6 @@ export class KernelPorts {
   close(): void {
     this.#state = 'closed';
     clearTimeout(this.#checkTimer);
-    clearTimeout(this.#scanTimer);
     this.#ways.close();
   }
 
@@ -153,10 +134,8 @@ export class KernelPorts {
     const { isPublished, isCarried } = this.#needs();
     await attempt(routeStandIns(this.#options.agentId, isPublished));
     if (isPublished || isCarried) {
-      const bridged = this.#running.filter(({ assigned }) => isBridged(assigned));
-      const pids = new Map(bridged.map(({ assigned, process }) => [assigned.assignmentId, process.pid]));
       // While the engine does not respond, its containers still run, so an earlier agent's rules stay (K1).
-      const isListed = await this.#addresses.refresh(pids).then(
+      const isListed = await this.#containers.refresh().then(
         () => true,
         () => false,
       );
@@ -184,15 +163,11 @@ export class KernelPorts {
     return setTimeout(check, agentLimits.dataPathCheckMs + agentLimits.firewallSettleMs).unref();
   }
 
-  get #running(): Running {
-    return this.#options.supervisor().running.filter(({ assigned }) => !isAttempt(assigned));
+  get #hasListeners(): boolean {
+    return this.#options.rows.address !== undefined && this.#listeners.services.size > 0;
   }
 
-  get #onHostNetwork(): Running {
-    if (this.#options.rows.address === undefined) return [];
-    return this.#running.filter(({ assigned }) => assigned.workload.container?.network === 'host');
-  }
-
+  /** `isPublished`: the proxy needs stand-ins. `isCarried`: the kernel has work, or other nodes need this one's firewall. */
   #needs(): { readonly isPublished: boolean; readonly isCarried: boolean } {
     const { ports, services, kept } = this.#options.rows;
     if (ports === undefined || this.#state === 'leaving') return { isPublished: false, isCarried: false };
@@ -202,48 +177,50 @@ export class KernelPorts {
       isCarried:
         rows.some(({ isSingle, home }) => isSingle ?? home) ||
         rows.some((row) => row.ports.some(({ target }) => target)) ||
-        this.#onHostNetwork.length > 0 ||
+        this.#hasListeners ||
         Object.values(ports.nodes).some(({ listening }) => listening),
     };
   }
 
   async #carry(): Promise<void> {
     const { nodeId: node, rows, directory } = this.#options;
-    if (this.#open === undefined) return; // K1
+    const open = this.#open;
+    if (open === undefined) return; // K1
+    const { ruleset, isNew } = await this.#readFirewall();
+    const { reported, live, isProxied } = this.#firewall;
     const addresses = rows.ports?.addresses ?? {};
     const link = lanOf(addresses[node], Object.values(addresses));
-    const links = ownLinks();
-    const read = (this.#read ??= { ruleset: await readRuleset(), isNew: true });
-    const { ruleset, isNew } = read;
-    read.isNew = false;
-    const hasTable = ruleset.own.includes(this.#table);
-    if (isNew) {
-      const wasFlushed = !hasTable && Boolean(this.#loaded);
-      if (!hasTable) this.#loaded = '';
-      this.#firewall.see({ ruleset, engine: await this.#engineKind(), links, wasFlushed });
-      this.#checkTimer = this.#checkLater();
-    }
-    const lan: Lan | undefined = link && { ...link, answers: !this.#firewall.isProxied };
+    const lan: Lan | undefined = link && { ...link, answers: !isProxied };
     if (this.#loaded === undefined) await this.#ways.probe(lan); // K1
 
-    const taken = this.#scan();
-    const guarded = guardedAmong(rows.services, { directory, ruleset, links });
-    const listening = this.#listeningAmong(
-      taken.filter(({ host }) => [undefined, link?.address].includes(host)),
-    );
-    const { reported: firewall, live } = this.#firewall;
+    const hasRange = [...rows.services.values()].some(({ ports }) => ports.some(({ count }) => count));
+    const taken = hasRange || this.#hasListeners ? this.#listeners.sockets.scan() : [];
+    const listening = this.#hasListeners ? this.#listeners.among(taken, link?.address) : [];
+    const guarded = guardedAmong(rows.services, { directory, ruleset, links: ownLinks() });
     this.facts = {
-      ...(firewall !== undefined && { firewall }),
+      ...(reported !== undefined && { firewall: reported }),
       ...(guarded.length > 0 && { guarded }),
       ...(listening.length > 0 && { listening }),
     };
     const { reachable, previous } = this.#ways;
-    const state = { facts: this.facts, firewall: live, open: this.#open, containers: this.#containers() };
-    const plan = planOf({ node, rows, ...state, taken, reachable, previous });
+    const containers = isProxied ? [] : this.#containers.all;
+    const plan = planOf({
+      node,
+      rows,
+      facts: this.facts,
+      firewall: live,
+      open,
+      taken,
+      containers,
+      reachable,
+      previous,
+    });
     this.#ways.onPlan(plan.remote);
-    this.problems = plan.problems;
-    // Docker's rules for published ports would not have applied to connections by name.
-    const named = live?.chain === 'DOCKER-USER' ? [] : plan.named;
+    const hasPorts = plan.carried.some(({ way }) => way.kind === 'container');
+    this.problems = [...plan.problems, ...(hasPorts ? blockingTablesOf(ruleset) : [])];
+
+    // The user's rules for published ports must not begin to apply to connections by name.
+    const named = live?.rules.some(isDenial) === true ? [] : plan.named;
     const bridges = [...containerBridges, ...routedDevices().filter((one) => /^br-[\da-f]{12}$/.test(one))];
     const body = rulesOf({ ...plan, named }, { lan, bridges, separatesBridges: separatesBridges(ruleset) });
     try {
@@ -252,6 +229,21 @@ export class KernelPorts {
       await this.#load(body);
       this.#ways.follow(lan, isNew);
     }
+  }
+
+  /** The last ruleset, or a new one if a check is due (K2). `isNew`: no update has had it yet. */
+  async #readFirewall(): Promise<{ readonly ruleset: Ruleset; readonly isNew: boolean }> {
+    const read = (this.#read ??= { ruleset: await readRuleset(), isNew: true });
+    const { ruleset, isNew } = read;
+    read.isNew = false;
+    if (isNew) {
+      const hasTable = ruleset.own.includes(this.#table);
+      const wasFlushed = !hasTable && Boolean(this.#loaded);
+      if (!hasTable) this.#loaded = '';
+      this.#firewall.see({ ruleset, engine: await this.#engineKind(), links: ownLinks(), wasFlushed });
+      this.#checkTimer = this.#checkLater();
+    }
+    return { ruleset, isNew };
   }
 
   async #load(body: string): Promise<void> {
@@ -286,51 +278,4 @@ export class KernelPorts {
       () => undefined,
     );
   }
-
-  #containers(): readonly Container[] {
-    if (this.#firewall.isProxied) return [];
-    const statuses = new Map(this.#options.supervisor().statuses.map((one) => [one.assignmentId, one]));
-    return this.#running.flatMap(({ assigned: { assignmentId, service, revision, workload }, process }) => {
-      const address = this.#addresses.find(assignmentId, process.pid);
-      const { state, ready, ports = {} } = statuses.get(assignmentId) ?? {};
-      if (address === undefined) return [];
-      const isReady = state === 'running' && ready !== false;
-      const condition = isReady ? 'ready' : state === 'stopping' ? 'stopping' : 'unready';
-      const proxyProtocol = proxyProtocolPorts(workload) ?? [];
-      return { service, revision, condition, address, ports: innerPorts(workload, ports), proxyProtocol };
-    });
-  }
-
-  /** A container that has just started is about to listen, so it is scanned more often. */
-  #scan(): readonly Listener[] {
-    const { rows, supervisor } = this.#options;
-    const ids = this.#onHostNetwork.map(({ assigned }) => assigned.assignmentId);
-    const isYoung = supervisor().statuses.some(
-      ({ assignmentId, startedAt = '' }) =>
-        ids.includes(assignmentId) && Date.now() - Date.parse(startedAt) < agentLimits.youngListenerMs,
-    );
-    clearTimeout(this.#scanTimer);
-    if (isYoung) this.#scanTimer = setTimeout(() => this.request(), agentLimits.listenerScanMs).unref();
-    const hasRange = [...rows.services.values()].some(({ ports }) => ports.some(({ count }) => count));
-    return ids.length > 0 || hasRange ? this.#listeners.scan() : [];
-  }
-
-  #listeningAmong(listeners: readonly Listener[]): NonNullable<PortFacts['listening']> {
-    const services = new Map(
-      this.#onHostNetwork.map(({ assigned: { assignmentId, service } }) => [
-        String(markOf(this.#options.agentId, assignmentId)),
-        service,
-      ]),
-    );
-    if (services.size === 0) return [];
-    const marks = this.#listeners.marksOf(listeners, new Set(services.keys()));
-    const found = listeners.flatMap(({ protocol, port, inode }) => {
-      const service = services.get(marks.get(inode) ?? '');
-      return service === undefined ? [] : [[`${protocol} ${port}`, { service, protocol, port }] as const];
-    });
-    return [...new Map(found).values()].sort((a, b) => a.port - b.port).slice(0, portFactLimits.listeningMax);
-  }
 }
-
-const isBridged = ({ workload }: Assigned): boolean =>
-  workload.runtime === 'container' && hasOwnNetwork(workload);

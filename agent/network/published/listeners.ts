@@ -1,75 +1,54 @@
-// The ports on which the programs of this machine listen, and which replica has each.
+// Finds the ports on which the containers on this node's network listen (P4 of plan.ts).
 
-import { isLoopback } from '../../../src/lib/address.ts';
-import { isRoutedAddress } from '../../../src/model/network/service-address.ts';
-import { namesIn } from '../../../src/platform/fs/directories.ts';
-import { addressOfHex } from '../../../src/platform/net/interfaces.ts';
-import { linkOr, readOr } from '../../../src/platform/process/proc-files.ts';
+import { type PortFacts, portFactLimits } from '../../../src/model/network/port-facts-schema.ts';
 import { agentLimits } from '../../limits.ts';
-import { readMark } from '../../runtimes/process/process-table.ts';
+import type { ModuleHost } from '../../module.ts';
+import { isAttempt } from '../../replicas/attempt.ts';
+import { markOf } from '../../runtimes/process/process-table.ts';
+import { type Listener, Sockets } from './sockets.ts';
 
-export interface Listener {
-  readonly protocol: 'tcp' | 'udp';
-  readonly port: number;
-  /** Undefined: all addresses. */
-  readonly host: string | undefined;
-  readonly inode: string;
-}
-
-/** A socket with such a port may be that of a client, which lives for a moment. */
-const firstEphemeral = 32_768;
-
-/** proc(5): the state of a TCP socket that listens, and of a UDP socket that is not connected. */
-const states = { tcp: '0A', udp: '07' } as const;
+type Host = Pick<ModuleHost, 'agentId' | 'supervisor'>;
 
 export class Listeners {
-  /** When each was first seen, by its inode. Undefined before the first scan. */
-  #sinceMs: ReadonlyMap<string, number> | undefined;
-  /** The mark of the process that has a socket, by its inode. */
-  #marks: ReadonlyMap<string, string | undefined> = new Map();
-  #wanted = '';
+  readonly sockets = new Sockets();
+  readonly #host: Host;
+  readonly #onDue: () => void;
+  #timer: NodeJS.Timeout | undefined;
 
-  /** Those that other machines can reach over IPv4. A new one with an ephemeral port counts once it has stayed for a while. */
-  scan(): readonly Listener[] {
-    const all = (['tcp', 'udp'] as const).flatMap((protocol) => {
-      const table = readOr(`/proc/net/${protocol}`) + readOr(`/proc/net/${protocol}6`);
-      const socket = new RegExp(
-        `: (\\w{8}|0{32}):(\\w{4}) \\S+ ${states[protocol]}(?: +\\S+){5} +(\\d+)`,
-        'g',
-      );
-      return [...table.matchAll(socket)]
-        .map(([, hex = '', port = '', inode = '']) => {
-          const host = /^0+$/.test(hex) ? undefined : addressOfHex(hex);
-          return { protocol, port: Number.parseInt(port, 16), host, inode };
-        })
-        .filter(({ host = '' }) => !isLoopback(host) && !isRoutedAddress(host));
-    });
-    const [before, nowMs] = [this.#sinceMs, performance.now()];
-    const sinceOf = (inode: string): number =>
-      before === undefined ? -Infinity : (before.get(inode) ?? nowMs);
-    this.#sinceMs = new Map(all.map(({ inode }) => [inode, sinceOf(inode)]));
-    return all.filter(
-      ({ port, inode }) => port < firstEphemeral || nowMs - sinceOf(inode) >= agentLimits.listenerSettleMs,
-    );
+  /** `onDue`: a container has just started, and may listen by now. */
+  constructor(host: Host, onDue: () => void) {
+    this.#host = host;
+    this.#onDue = onDue;
   }
 
-  /** The mark of each one's replica (process-table.ts), by its inode. It reads the processes only if a socket is new. */
-  marksOf(
-    listeners: readonly Listener[],
-    wanted: ReadonlySet<string>,
-  ): ReadonlyMap<string, string | undefined> {
-    const key = [...wanted].join();
-    if (key === this.#wanted && listeners.every(({ inode }) => this.#marks.has(inode))) return this.#marks;
-    this.#wanted = key;
-    const marks = new Map<string, string | undefined>(listeners.map(({ inode }) => [inode, undefined]));
-    for (const pid of namesIn('/proc').map(Number).filter(Number.isInteger)) {
-      const mark = readMark(pid) ?? '';
-      if (!wanted.has(mark)) continue;
-      for (const descriptor of namesIn(`/proc/${pid}/fd`)) {
-        const inode = /^socket:\[(\d+)\]$/.exec(linkOr(`/proc/${pid}/fd/${descriptor}`))?.[1] ?? '';
-        if (marks.has(inode)) marks.set(inode, mark);
-      }
-    }
-    return (this.#marks = marks);
+  /** The services of those containers, by assignment. */
+  get services(): ReadonlyMap<string, string> {
+    const own = this.#host
+      .supervisor()
+      .running.filter(
+        ({ assigned }) => assigned.workload.container?.network === 'host' && !isAttempt(assigned),
+      );
+    return new Map(own.map(({ assigned }) => [assigned.assignmentId, assigned.service]));
+  }
+
+  /** Those of `all` that belong to them, and serve `address`. */
+  among(all: readonly Listener[], address: string | undefined): NonNullable<PortFacts['listening']> {
+    const { agentId, supervisor } = this.#host;
+    const { services } = this;
+    if (services.size === 0) return [];
+    const isYoung = supervisor().statuses.some(
+      ({ assignmentId, startedAt = '' }) =>
+        services.has(assignmentId) && Date.now() - Date.parse(startedAt) < agentLimits.youngListenerMs,
+    );
+    clearTimeout(this.#timer);
+    if (isYoung) this.#timer = setTimeout(this.#onDue, agentLimits.listenerScanMs).unref();
+    const byMark = new Map([...services].map(([id, service]) => [String(markOf(agentId, id)), service]));
+    const serving = all.filter(({ host = address }) => host === address);
+    const marks = this.sockets.marksOf(serving, new Set(byMark.keys()));
+    const found = serving.flatMap(({ protocol, port, inode }) => {
+      const service = byMark.get(marks.get(inode) ?? '');
+      return service === undefined ? [] : [[`${protocol} ${port}`, { service, protocol, port }] as const];
+    });
+    return [...new Map(found).values()].sort((a, b) => a.port - b.port).slice(0, portFactLimits.listeningMax);
   }
 }

@@ -5,9 +5,8 @@
 //     too (D4 of ../data-path/docker-rules.ts).
 
 import type { Firewall } from '../../../src/model/network/port-facts-schema.ts';
-import { firewallOf, forwardChainOf } from '../../../src/platform/net/iptables.ts';
 import type { Ruleset } from '../data-path/ruleset.ts';
-import { hasDockerRules, inputFirewallOf } from './host-firewall.ts';
+import { forwardFirewallOf, hasDockerRules, inputFirewallOf } from './host-firewall.ts';
 
 interface Sight {
   readonly ruleset: Ruleset;
@@ -39,9 +38,8 @@ export class OwnFirewall {
     if (engine === undefined) return; // O1
     this.isProxied = engine === 'rootless' || (engine === 'docker' && !this.#hadDockerRules);
     const isLost = engine === 'docker' && !this.isProxied && !isIntact;
-    const { iptables } = ruleset;
     if (this.isProxied) this.live = inputFirewallOf(ruleset, links);
-    else this.live = isLost ? undefined : firewallOf(iptables, forwardChainOf(iptables), links);
+    else this.live = isLost ? undefined : forwardFirewallOf(ruleset, links);
     this.#keepsFormer =
       (this.#keepsFormer || isLost) && this.live === undefined && this.reported !== undefined; // O2
     if (!this.#keepsFormer) this.reported = this.live;

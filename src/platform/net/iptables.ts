@@ -49,6 +49,8 @@ const tailscaleRange = '100.64.0.0/10';
 /** The rules of Podman, Tailscale and orion refuse no client of a LAN. */
 const harmless = /NETAVARK|CNI-|\bts-(input|forward)\b|--comment orion /;
 
+export const isDenial = (rule: string): boolean => / -j (DROP|REJECT|NFQUEUE)\b/.test(rule);
+
 /** `chain`, and those to which it leads. Undefined if they refuse nothing. */
 export function firewallOf(
   { filter = [] }: Tables,
@@ -63,7 +65,7 @@ export function firewallOf(
       chains.add(/ -[jg] (\S+)$/.exec(rule)?.[1] ?? chain);
     }
   const dropsOthers = filter.includes(`:${chain} DROP`);
-  if (!dropsOthers && !all.some((rule) => / -j (DROP|REJECT|NFQUEUE)\b/.test(rule))) return undefined;
+  if (!dropsOthers && !all.some(isDenial)) return undefined;
   const fits =
     all.length <= portFactLimits.rulesMax && all.every((one) => one.length <= portFactLimits.ruleChars);
   const rules = fits ? all : [`-A ${chain} --too-many-rules ${hash128(all.join())} -j DROP`];
