@@ -15,7 +15,7 @@ const replicasOf = ({ metadata }: Service, objects: Objects): readonly Assignmen
 const servicesOf = (app: string, objects: Objects): readonly Service[] =>
   objects.of('Service').filter((one) => appNameOf(one) === app);
 
-/** orion's proxy forwards only to ready replicas. The networks of the host and of the engine bypass it. */
+/** An app that is being adopted gets clients only once it is ready, except on the networks of the host and of the engine. */
 function isOpen(service: Service, objects: Objects): boolean {
   const { metadata, spec } = service;
   const replicas = replicasOf(service, objects);

@@ -1,6 +1,6 @@
 // Finds the proxies and tunnels of a machine, the projects behind them, and which of both must stay under Compose.
 //
-// X1. A proxy stays if it would no longer see its clients' addresses, or the containers that it forwards to.
+// X1. A proxy stays if it has published ports, or would no longer see the containers that it forwards to.
 // X2. A project stays if its proxy knows it by something that its app would not have.
 //
 // A tunnel, and a Caddy in the host's network, are adopted. nginx, HAProxy and Apache are reloaded after each conversion.
@@ -9,7 +9,6 @@ import { isLoopback } from '../../../../lib/address.ts';
 import type { OwnProxy } from '../../../../model/network/hosts.ts';
 import { hasSiteLabels, isPublic, proxyKindOf } from '../../../../model/network/own-proxies.ts';
 import { isInCluster, type Subject } from '../relations.ts';
-import { mountedFilesOf } from './mounted-files.ts';
 import { draftedOf, isRunning, type Program, programsOf } from './programs.ts';
 import { readTraefik, type Traefik } from './traefik.ts';
 
@@ -29,13 +28,6 @@ interface Limits {
 
 /** These often serve just their own app. */
 const webServers = /^(?:nginx(?:-unprivileged)?|openresty|httpd)$/;
-const webServerDirectories = ['/etc/nginx', '/usr/local/openresty/nginx/conf', '/usr/local/apache2/conf'];
-const addressRule = /^\s*(?:allow|deny)\s+[\da-f]*[.:]|^\s*Require\s+(?:not\s+)?ip\s/im;
-
-const restrictsByAddress = (program: Program): boolean =>
-  webServerDirectories.some((path) =>
-    [...(mountedFilesOf(program, path)?.values() ?? [])].some((text) => addressRule.test(text)),
-  );
 
 const publishes = ({ ports }: Program, port: number): boolean =>
   ports.some((one) => isPublic(one) && one.publish === port && one.protocol !== 'udp');
@@ -68,7 +60,7 @@ function isProxy(program: Program, others: readonly Program[]): boolean {
   if (kind !== undefined) return true;
   if (!webServers.test(image)) return servesOthers && publishes(program, 443);
   const hasWebPort = network === 'host' || publishes(program, 80) || publishes(program, 443);
-  return (hasWebPort && servesOthers) || (isOpen && restrictsByAddress(program));
+  return hasWebPort && servesOthers;
 }
 
 export function findProxies(all: readonly Subject[], limits: Limits): readonly Proxy[] {
@@ -109,7 +101,7 @@ function reasonToStay(
   { usesWebPorts }: Limits,
 ): string | undefined {
   if (programs.some((one) => !isTunnel(one) && one.ports.some(isPublic)))
-    return "it is a proxy, which would no longer see its clients' addresses";
+    return 'it is a proxy with published ports';
   if (programs.some(({ image }) => proxyKindOf(image) === 'engine'))
     return 'it is a proxy that finds containers through the engine, and so only on one node';
   if (usesWebPorts && programs.some((one) => !isTunnel(one) && one.network === 'host'))
