@@ -118,12 +118,14 @@ function insideRules(carried: Carried, { separatesBridges }: Surroundings): read
 
 /** R4. Only the client's direction has the zone, so responses find their flow without a rule. */
 function zoneRules(carried: Carried): readonly string[] {
-  const { way, protocol } = carried;
+  const { way, protocol, own, others } = carried;
   if (protocol !== 'udp') return [];
   const zone = 1 + (fnv1a(`${way.address} ${way.kind === 'host' ? '' : way.port}`) % 0xffff);
   // The proxy serves a packet that has come back (R3), and must not keep its flow.
   const passable = way.kind === 'node' ? `ip ttl > ${passedTtl}` : '';
-  return destinationsOf(carried).map((match) => `${match} ${passable} ct original zone set ${zone} accept`);
+  // Each packet passes this rule, so it looks up no route if it can do without.
+  const matches = own === 'all' ? destinationsOf(carried) : [`ip daddr ${setOf([...own, ...others])}`];
+  return matches.map((match) => `${match} ${passable} ct original zone set ${zone} accept`);
 }
 
 function passChains(carried: readonly Carried[], lan: Lan): string {
