@@ -119,7 +119,17 @@ async function startOrion(): Promise<void> {
   await deploy(home, 'far', clients, start);
 }
 
-const atAddressOf = ({ address }: Machine): Path => ({ hostOf: (): string => address, run: shell });
+/**
+ * The client uses its ports again within seconds. A container would take a connection through one node for a late packet of one through
+ * the other, so each node is called from its own ports.
+ */
+const atAddressOf = (machine: Machine): Path => ({
+  hostOf: (): string => machine.address,
+  run: (command: string): Promise<string> =>
+    shell(
+      `echo ${machine === other ? '10000 35000' : '35001 60000'} > /proc/sys/net/ipv4/ip_local_port_range; ${command}`,
+    ),
+});
 
 /** From the container on `machine` that has `label`. */
 async function byName(machine: Machine, label: string, hostOf: Path['hostOf']): Promise<Path> {

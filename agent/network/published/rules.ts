@@ -14,7 +14,7 @@ import { addressText, type Spans } from '../../../src/model/network/address-span
 import { routedRange } from '../../../src/model/network/service-address.ts';
 import { carriedMark, localMark, passedTtl } from './marks.ts';
 import type { Carried, Named, Plan } from './plan.ts';
-import { type Lan, probeChains } from './way-probe.ts';
+import { type Lan, probeChains, probeRules } from './way-probe.ts';
 
 export interface Surroundings {
   /** Undefined if the node's address is on none of its interfaces. */
@@ -60,8 +60,11 @@ chain source { type nat hook postrouting priority 95
   masquerade
 }
 ${dispatch('zones', carried, zoneRules, { hasErrors: true })}
-chain zone_prerouting { type filter hook prerouting priority -290; goto zones; }
-chain zone_output { type filter hook output priority -290; ct state untracked accept; goto zones; }
+chain untracked_prerouting { type filter hook prerouting priority -290
+  ${lan === undefined ? '' : probeRules}
+  goto zones
+}
+chain untracked_output { type filter hook output priority -290; ct state untracked accept; goto zones; }
 ${lan === undefined ? '' : passChains(carried, lan) + probeChains(lan)}`;
 }
 

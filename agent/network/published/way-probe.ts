@@ -61,19 +61,19 @@ export function probeChains({ device, address, router, neighbours, answers }: La
 chain probe_out {
   ${each(send)}
 }
-chain probe_postrouting { type filter hook postrouting priority 300
+chain probe_output { type filter hook output priority 300
   udp dport ${port} @th,128,32 ${magic} goto probe_out
 }
 chain probe_in {
   ${answers ? each(answer) : ''}
   ${each(receive)}
   drop
-}
-chain probe_prerouting { type filter hook prerouting priority -350
-  udp dport ${port} @th,128,32 ${magic} goto probe_in
-  udp sport ${port} @th,128,32 ${magic} goto probe_in
 }`;
 }
+
+/** For a chain that precedes connection tracking. */
+export const probeRules = `udp dport ${port} @th,128,32 ${magic} goto probe_in
+  udp sport ${port} @th,128,32 ${magic} goto probe_in`;
 
 /** The neighbours that answer. The rules must be loaded. */
 export async function probeWays({ address, router, neighbours }: Lan): Promise<ReadonlySet<string>> {
