@@ -295,7 +295,7 @@ journey(
 
         await second.agent.kill();
         expect(await lab.fetch(second.box, 'http://db.orion:5432/')).toBe('rows\n'); // Names outlive the agent.
-        await shell(second.box, 'nft delete $(nft list tables | grep orion_)');
+        await shell(second.box, 'nft list tables | grep orion_ | sed "s/^/delete /" | nft -f -');
         expect(await tries(18_000)).toEqual(['closed']);
         expect(await lab.fetch(second.box, 'http://db.orion:18000/')).toBe('rows\n');
         expect(await askUdp(lab.stranger, routedAddressOf('rival'), 18_001)).toBe('');

@@ -136,7 +136,8 @@ export const ports: Scenario = () => {
       await second.root(`iptables -I ${rule}`);
       await visits.assertBlocked(fromLan);
       await second.root(`iptables -D ${rule}`);
-      await visits.assertSeen([fromLan]);
+      // The nodes apply it themselves until the agent has read the firewall again.
+      await until('the rule is lifted', () => visits.assertSeen([fromLan]).then(() => true), flushMs);
     },
     'firewalld and ufw are reloaded': async () => {
       await second.root('firewall-cmd --reload');
