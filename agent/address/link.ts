@@ -10,6 +10,12 @@ export interface Link {
   readonly netmask: string;
 }
 
+/**
+ * With `--own-mac`, this device has the same MAC address on every holder, for routers that tie an IP address to one MAC address. Names that begin with
+ * "orion" are those of container bridges (../network/names/rules.ts).
+ */
+export const macvlan = 'vip-orion';
+
 const bitsOf = (address: string): number =>
   address.split('.').reduce((bits, byte) => (bits << 8) | Number(byte), 0);
 

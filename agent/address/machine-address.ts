@@ -22,13 +22,7 @@ import {
   stopForwarding,
 } from './handover.ts';
 import { holderLimits } from './limits.ts';
-import { isOnLink, type Link, linkFor } from './link.ts';
-
-/**
- * This device has the same MAC address on every holder, for routers that tie an IP address to one MAC address. Names that begin with
- * "orion" are those of container bridges (../network/names/rules.ts).
- */
-const macvlan = 'vip-orion';
+import { isOnLink, type Link, linkFor, macvlan } from './link.ts';
 
 export class MachineAddress {
   readonly #spec: AddressSpec;

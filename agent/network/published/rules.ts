@@ -12,6 +12,7 @@ import { fnv1a } from '../../../src/lib/fnv.ts';
 import { groupBy } from '../../../src/lib/group-by.ts';
 import { addressText, type Spans } from '../../../src/model/network/address-spans.ts';
 import { routedRange } from '../../../src/model/network/service-address.ts';
+import { macvlan } from '../../address/link.ts';
 import { carriedMark, localMark, passedTtl } from './marks.ts';
 import type { Carried, Named, Plan } from './plan.ts';
 import { type Lan, probeChains, probeRules } from './way-probe.ts';
@@ -27,9 +28,6 @@ export interface Surroundings {
 
 /** The TTL of a packet that was passed on a second time (R6). */
 const returnedTtl = 4;
-
-/** With `--own-mac`, packets for the shared address arrive here (agent/address/machine-address.ts). */
-const sharedDevice = 'vip-orion';
 
 /** The body of a table of the family `ip`. Engines translate addresses at priority -100, and the names of services at -120. */
 export function rulesOf({ carried, named }: Pick<Plan, 'carried' | 'named'>, around: Surroundings): string {
@@ -154,7 +152,7 @@ function passChains(carried: readonly Carried[], lan: Lan): string {
 ${dispatch('pass', carried, rules, { hasErrors: true })}
 chain pass_prerouting { type filter hook prerouting priority -150
   ct state established,related accept
-  iifname { "${lan.device}", "${sharedDevice}" } goto pass
+  iifname { "${lan.device}", "${macvlan}" } goto pass
 }`;
 }
 

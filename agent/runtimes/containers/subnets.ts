@@ -1,6 +1,7 @@
 // The IPv4 subnets of the engine's networks, and the creation of a network on which containers can ask for an address.
 
 import { isIPv4 } from 'node:net';
+import { addressText } from '../../../src/model/network/address-spans.ts';
 import { appRanges, parseRange } from '../../../src/model/network/app-ranges.ts';
 import { type Engine, EngineError } from '../../../src/platform/engine/engine.ts';
 import { addressOfHex } from '../../../src/platform/net/interfaces.ts';
@@ -45,16 +46,16 @@ const triesMax = 32;
 export function subnetOf({ IPAM }: NetworkState): Subnet | undefined {
   const { Subnet, Gateway } = IPAM?.Config?.find((one) => isIPv4(one.Subnet?.split('/')[0] ?? '')) ?? {};
   if (Subnet === undefined) return undefined;
-  return { subnet: Subnet, gateway: Gateway || textOf(parseRange(Subnet).first + 1) };
+  return { subnet: Subnet, gateway: Gateway || addressText(parseRange(Subnet).first + 1) };
 }
 
 export const subnetAround = (address: string, bits: number): string =>
-  `${textOf(numberOf(address) & (-1 << (32 - bits)))}/${bits}`;
+  `${addressText(numberOf(address) & (-1 << (32 - bits)))}/${bits}`;
 
 /** Without the addresses of the network and of its broadcasts. */
 export function* addressesFromEnd(subnet: string): Generator<string> {
   const { first, bits } = parseRange(subnet);
-  for (let offset = 2 ** (32 - bits) - 2; offset > 0; offset -= 1) yield textOf(first + offset);
+  for (let offset = 2 ** (32 - bits) - 2; offset > 0; offset -= 1) yield addressText(first + offset);
 }
 
 /**
@@ -72,7 +73,7 @@ export async function createNetwork(
   const createWith = async ({ subnet, gateway }: Subnet): Promise<boolean> => {
     const { first, bits } = parseRange(subnet);
     // Containers that orion does not run get their addresses from the first half.
-    const Config = [{ Subnet: subnet, Gateway: gateway, IPRange: `${textOf(first)}/${bits + 1}` }];
+    const Config = [{ Subnet: subnet, Gateway: gateway, IPRange: `${addressText(first)}/${bits + 1}` }];
     try {
       await create({
         ...body,
@@ -101,7 +102,7 @@ const ownSubnets = (): readonly Subnet[] =>
   appRanges.map(parseRange).flatMap(({ first, bits }) =>
     Array.from({ length: 2 ** (subnetBits - bits) }, (_, at) => {
       const address = first + at * 2 ** (32 - subnetBits);
-      return { subnet: `${textOf(address)}/${subnetBits}`, gateway: textOf(address + 1) };
+      return { subnet: `${addressText(address)}/${subnetBits}`, gateway: addressText(address + 1) };
     }),
   );
 
@@ -134,6 +135,3 @@ export function isRouted(subnet: string, routes: readonly string[]): boolean {
 }
 
 const numberOf = (address: string): number => parseRange(address).first;
-
-const textOf = (address: number): string =>
-  [24, 16, 8, 0].map((shift) => (address >>> shift) & 255).join('.');
