@@ -684,7 +684,7 @@ describe('checks', () => {
     await world.check();
     await world.pass(30);
     expect([world.update().available?.obstacle, world.versions(), noticesOf(world)]).toEqual([
-      'no trial is possible, because db has its data outside of volumes',
+      expect.stringMatching(/^db writes to \S+, which no trial sees/),
       [1],
       ['update-available'],
     ]);

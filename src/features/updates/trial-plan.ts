@@ -4,9 +4,9 @@
 import type { AppMembers } from '../../model/apps.ts';
 import type { Service } from '../../model/objects.ts';
 import { workersOf } from '../../model/scheduling/witness.ts';
-import { activeBindings } from '../../model/services/binding.ts';
 import { partsOfImage, activeUpdate } from '../../model/services/updates.ts';
 import type { VolumeId } from '../../model/services/volume-schema.ts';
+import { unkeptDataOf } from '../../model/services/written-data.ts';
 import type { VolumeGroup } from '../../model/volumes/groups.ts';
 import { isCache } from '../../model/volumes/policy.ts';
 import type { Assigned } from '../../protocol/agent/agent.ts';
@@ -53,12 +53,15 @@ export function obstacleToTrial(app: AppMembers, targets: readonly string[]): st
     : `${left.metadata.name} has no replica, or cannot run in isolation`;
 }
 
-/** Why an update of the app needs a user: its trial would prove nothing. */
+/** Why an update of the app needs a user: its trial would prove nothing, or there would be no way back. */
 export function obstacleToAutomatic(app: AppMembers, targets: readonly string[]): string | undefined {
-  const bound = app.services.find((one) => one.spec.volumes === undefined && activeBindings(one).length > 0);
-  const obstacle =
-    obstacleToTrial(app, targets) ?? (bound && `${bound.metadata.name} has its data outside of volumes`);
-  return obstacle && `no trial is possible, because ${obstacle}`;
+  const obstacle = obstacleToTrial(app, targets);
+  if (obstacle !== undefined) return `no trial is possible, because ${obstacle}`;
+  return [...app.services, ...app.jobs].flatMap((member) =>
+    unkeptDataOf(member).map(
+      ({ name }) => `${member.metadata.name} writes to ${name}, which no trial sees and no undo restores`,
+    ),
+  )[0];
 }
 
 /**

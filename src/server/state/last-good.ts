@@ -9,11 +9,12 @@ import { holdOfService } from '../../model/holds/hold.ts';
 import type { Service, ServiceSpec } from '../../model/objects.ts';
 import type { RevisionRow } from '../../model/records.ts';
 import { secretsOf } from '../../model/security/secret-references.ts';
-import { bindingOf, dataMountsOf, sharedMountsOf } from '../../model/services/binding.ts';
+import { bindingOf, dataMountsOf } from '../../model/services/binding.ts';
 import { commonData } from '../../model/services/recreate.ts';
 import { settingsOf } from '../../model/services/references.ts';
 import { isBeforeUpdate, isGood } from '../../model/services/revert.ts';
 import { mountsVolume, volumeNamesOf } from '../../model/services/volumes.ts';
+import { sharesOf } from '../../model/services/written-data.ts';
 import { withCommit } from './apply/commit.ts';
 import { withPushed } from './apply/stored-images.ts';
 import { dataDependenciesOf } from './later-images.ts';
@@ -50,7 +51,7 @@ export function lastGoodOf(service: Service, rows: Rows): LastGood | undefined {
     isRepeated: repeats(current, row),
     hasNewerData: (index) =>
       hasNewerDependency ||
-      laterWriters.some((writer) => haveSameData(earlier, writer, index)) ||
+      laterWriters.some((writer) => haveSameData(earlier, writer, index, rows)) ||
       unrecorded.some(({ spec }) => (commonData(row.spec, spec) ?? bindingOf(earlier, index)) !== undefined),
   };
 }
@@ -61,9 +62,9 @@ const isLeftToUpdate = (row: RevisionRow, revisions: readonly RevisionRow[]): bo
   (row.hasLaterImage !== true ||
     revisions.some((one) => one.revision > row.revision && one.keptAt !== undefined));
 
-/** All replicas share the volumes and `shared` mounts, and those on one node its directories. An unbound one may start on any node. */
-function haveSameData(service: Service, index: number, other: number): boolean {
-  if (index === other || service.spec.volumes !== undefined || sharedMountsOf(service.spec).length > 0)
+/** All replicas share the volumes and shares, and those on one node its directories. An unbound one may start on any node. */
+function haveSameData(service: Service, index: number, other: number, { level }: Rows): boolean {
+  if (index === other || service.spec.volumes !== undefined || sharesOf(service.spec, level).length > 0)
     return true;
   const [node, otherNode] = [index, other].map((one) => bindingOf(service, one)?.node);
   const areApart = node !== undefined && otherNode !== undefined && node !== otherNode;

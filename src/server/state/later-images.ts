@@ -6,18 +6,13 @@
 import { appNameOf } from '../../model/apps.ts';
 import type { Assignment, Job, Service, ServiceSpec, Workload } from '../../model/objects.ts';
 import type { RevisionRow } from '../../model/records.ts';
-import {
-  dataMountsOf,
-  keptVolumesOf,
-  sharedMountsOf,
-  sharesMount,
-  usesData,
-} from '../../model/services/binding.ts';
+import { dataMountsOf, keptVolumesOf, sharesMount } from '../../model/services/binding.ts';
 import { isStep } from '../../model/services/dependencies.ts';
 import { isHeld, isReserving, type ReplicaReason } from '../../model/services/replica.ts';
 import { isGood, originOf } from '../../model/services/revert.ts';
 import { isSameImage } from '../../model/services/same-image.ts';
 import { volumeNamesOf, writesVolume } from '../../model/services/volumes.ts';
+import { sharesOf, writtenDataOf } from '../../model/services/written-data.ts';
 import { policyOf } from '../../model/volumes/policy.ts';
 import { builtImageName } from './apply/built-images.ts';
 import type { Rows } from './rows.ts';
@@ -36,15 +31,15 @@ const beforeStart: ReadonlySet<string | undefined> = new Set<ReplicaReason>([
 export const mayHaveStarted = (replica: Assignment): boolean =>
   !isHeld(replica) && !beforeStart.has(replica.status.reason);
 
-/** Whether `replica` writes to a volume or directory of the revision `row`. */
-export const writesDataOf = (row: RevisionRow, { spec, status }: Assignment): boolean =>
+/** Whether `replica` writes to a volume, directory or share of the revision `row`. */
+export const writesDataOf = (row: RevisionRow, { spec, status }: Assignment, { level }: Rows): boolean =>
   sharesMount(row.spec, status.data ?? { mounts: dataMountsOf(spec.workload) }) ||
-  sharedMountsOf(row.spec).some((source) => sharedMountsOf(spec.workload).includes(source)) ||
+  sharesOf(row.spec, level).some((name) => sharesOf(spec.workload, level).includes(name)) ||
   volumeNamesOf(row.spec).some((name) => writesVolume(spec.workload, name));
 
 /** As `writesDataOf`, for a replica of the same service, which also gets the volumes of its image. */
-export const writesOwnData = (row: RevisionRow, replica: Assignment): boolean =>
-  writesDataOf(row, replica) ||
+export const writesOwnData = (row: RevisionRow, replica: Assignment, rows: Rows): boolean =>
+  writesDataOf(row, replica, rows) ||
   (replica.status.data !== undefined && keptVolumesOf(row.spec, replica.status.data).length > 0);
 
 /** The names of the other members whose data the service or job `name` may change: all but steps, and those that depend on it. */
@@ -54,21 +49,20 @@ export function dataDependenciesOf(
   rows: Rows,
 ): readonly string[] {
   return (app === undefined ? [] : rows.membersOf(app))
-    .filter((one) => hasData(one) && !isStep(one.spec) && one.spec.dependsOn?.includes(name) !== true)
+    .filter((one) => hasData(one, rows) && !isStep(one.spec) && one.spec.dependsOn?.includes(name) !== true)
     .map(({ metadata }) => metadata.name)
     .filter((other) => other !== name);
 }
 
-const hasData = ({ spec, status }: Service): boolean =>
-  volumeNamesOf(spec).some((name) => writesVolume(spec, name)) ||
-  dataMountsOf(spec).length + sharedMountsOf(spec).length > 0 ||
-  status.bindings?.some((one) => usesData(spec, one)) === true;
+const hasData = (member: Service | Job, { level }: Rows): boolean => writtenDataOf(member, level).length > 0;
 
 /** Whether `member` has data, or may change that of its app. */
 export function reachesData(member: Service | Job, rows: Rows): boolean {
   const { metadata, spec } = member;
   const hasOwnData =
-    member.kind === 'Service' ? hasData(member) : (spec.volumes ?? spec.mounts) !== undefined;
+    member.kind === 'Job' && rows.level < 6
+      ? (spec.volumes ?? spec.mounts) !== undefined
+      : hasData(member, rows);
   return hasOwnData || dataDependenciesOf(metadata.name, spec, rows).length > 0;
 }
 
@@ -103,7 +97,7 @@ export function migratesOwnData(good: RevisionRow, replica: Assignment, rows: Ro
   if (serviceUid !== good.serviceUid || revision <= good.revision) return false;
   if ((own !== undefined && originOf(own) < originOf(good)) || !runsOtherImage(good, replica, rows))
     return false;
-  return writesOwnData(good, replica) || dataDependenciesOf(service, good.spec, rows).length > 0;
+  return writesOwnData(good, replica, rows) || dataDependenciesOf(service, good.spec, rows).length > 0;
 }
 
 /**

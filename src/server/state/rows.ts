@@ -5,7 +5,7 @@ import type { SecurityView, View } from './view.ts';
 
 export interface Rows extends Pick<
   View,
-  'assignmentsOfService' | 'assignmentsOfNode' | 'revisionsOf' | 'membersOf'
+  'level' | 'assignmentsOfService' | 'assignmentsOfNode' | 'revisionsOf' | 'membersOf'
 > {
   readonly security: Pick<SecurityView, 'cluster' | 'secret'>;
   get<Name extends TableName>(table: Name, name: string): RowOf[Name] | undefined;
@@ -14,6 +14,7 @@ export interface Rows extends Pick<
 }
 
 export const rowsOf = (view: View): Rows => ({
+  level: view.level,
   security: view.security,
   get: (table, name) => view.table(table).get(name),
   all: (table) => [...view.table(table).values()],

@@ -7,12 +7,13 @@ import { scopeOfApp } from '../../../model/holds/hold.ts';
 import type { Assignment, Service, Volume } from '../../../model/objects.ts';
 import { isOfPreview } from '../../../model/preview-mark.ts';
 import type { RevisionRow } from '../../../model/records.ts';
-import { activeBindings, sharedMountsOf } from '../../../model/services/binding.ts';
+import { activeBindings } from '../../../model/services/binding.ts';
 import { parseImageName } from '../../../model/services/image-name.ts';
 import { isServing } from '../../../model/services/replica.ts';
 import { isGood, originOf } from '../../../model/services/revert.ts';
 import type { UpdatePolicy } from '../../../model/services/update-schema.ts';
 import { partsOfImage, activeUpdate } from '../../../model/services/updates.ts';
+import { sharesOf, unkeptDataOf } from '../../../model/services/written-data.ts';
 import { usersOf } from '../../../model/volumes/operations.ts';
 import { isCache, policyOf } from '../../../model/volumes/policy.ts';
 import type { Rows } from '../../../server/state/rows.ts';
@@ -130,10 +131,12 @@ export const wasChanged = ({ services }: AppMembers): boolean =>
 /** The reasons why a rollback would miss some data of the app, or would also affect another app. */
 export function rollbackGaps(rows: Rows, app: AppMembers): readonly string[] {
   const volumes = readyVolumes(rows, app);
+  const unkept =
+    rows.level < 6
+      ? app.services.filter((one) => activeBindings(one).length + sharesOf(one.spec, rows.level).length > 0)
+      : [...app.services, ...app.jobs].filter((one) => unkeptDataOf(one).length > 0);
   return [
-    ...app.services
-      .filter((one) => activeBindings(one).length > 0 || sharedMountsOf(one.spec).length > 0)
-      .map(({ metadata }) => `${metadata.name} writes to data that is not in a volume`),
+    ...unkept.map(({ metadata }) => `${metadata.name} writes to data that is not in a volume`),
     ...volumes
       .filter((one) => !keepsBeforeRollout(one) && !isCache(one))
       .map(({ metadata }) => `the volume ${metadata.name} has keepBeforeRollout: 0`),

@@ -27,8 +27,8 @@ export function maybeRecordWriter(overlay: Overlay, replica: Assignment, isLost 
   if (!isLost && (status.startedAt ?? status.exitCode ?? status.data ?? spec.hooks) === undefined) return;
   recordLaterImage(overlay, replica);
   recordInOwnService(overlay, replica);
-  const { app, mounts, volumes } = spec.workload;
-  if (app === undefined || (mounts ?? volumes) === undefined) return;
+  const { app } = spec.workload;
+  if (app === undefined) return;
   for (const member of overlay.membersOf(app))
     if (member.metadata.name !== spec.service) recordInMember(overlay, member, replica);
 }
@@ -39,7 +39,7 @@ function recordInOwnService(overlay: Overlay, replica: Assignment): void {
   const row = revisions.findLast(isGood);
   if (row?.serviceUid !== spec.serviceUid || row.revision >= spec.revision) return;
   if (revisions.some((one) => one.revision === spec.revision && repeats(one, row))) return;
-  if (writesOwnData(row, replica)) addWriters(overlay, row, [spec.index]);
+  if (writesOwnData(row, replica, overlay)) addWriters(overlay, row, [spec.index]);
 }
 
 /** Only a step, or a program with the member's new image, counts. Others, such as a web server in front, migrate nothing. */
@@ -48,7 +48,7 @@ function recordInMember(overlay: Overlay, member: Service, replica: Assignment):
   const revisions = overlay.revisionsOf(member.metadata.name);
   const row = revisions.findLast(isGood);
   const update = row && revisions.find((one) => one.revision > row.revision && !repeats(one, row));
-  if (row === undefined || update === undefined || !writesDataOf(row, replica)) return;
+  if (row === undefined || update === undefined || !writesDataOf(row, replica, overlay)) return;
   const hasNewImage = workload.image === member.spec.image && workload.image !== row.spec.image;
   if (hasNewImage || (isStep(workload) && firstIndexOf(overlay, replica) >= update.index))
     addWriters(overlay, row, indexesOf(member));
@@ -88,7 +88,7 @@ function sharesDataWith(overlay: Overlay, good: RevisionRow, replica: Assignment
   const { service: name, workload } = replica.spec;
   const reached = new Set([name, ...dataDependenciesOf(name, workload, overlay)]);
   return (
-    writesDataOf(good, replica) ||
+    writesDataOf(good, replica, overlay) ||
     dataDependenciesOf(good.service, good.spec, overlay).some((one) => reached.has(one))
   );
 }

@@ -6,9 +6,9 @@
 import { appNamed, appNameOf, membersOf, serviceNameOfMember, volumesOfApp } from '../../../model/apps.ts';
 import type { Job, Node, Service, Volume } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
-import { sharedMountsOf } from '../../../model/services/binding.ts';
 import type { LeftUpdate } from '../../../model/services/image-pin.ts';
 import { isOutlived, lastUpdatedRow } from '../../../model/services/replaced-images.ts';
+import { sharesOf } from '../../../model/services/written-data.ts';
 import { stateLimits } from '../limits.ts';
 import type { Overlay } from '../overlay.ts';
 import { same } from '../same.ts';
@@ -44,7 +44,7 @@ export function leaveUpdates(overlay: Overlay, name: string): void {
     if (row !== undefined) overlay.put('volume', row);
   }
   const bound = new Set(membersOf(app).flatMap(({ status }) => status.bindings?.map(({ node }) => node)));
-  const isOnAllNodes = app.services.some(({ spec }) => sharedMountsOf(spec).length > 0);
+  const isOnAllNodes = app.services.some(({ spec }) => sharesOf(spec, overlay.level).length > 0);
   for (const node of overlay.nodes()) {
     const row = revised(node, isOnAllNodes || bound.has(node.metadata.name));
     if (row !== undefined) overlay.put('node', row);

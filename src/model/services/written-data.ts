@@ -1,0 +1,53 @@
+// What a service or job writes. All of it is data, and updates, reverts, leases and backups ask here.
+//
+// orion copies, keeps and backs up only volumes. So it cannot take back what a program has done to the other kinds.
+
+import { supportedLevel } from '../level.ts';
+import type { Job, Service, ServiceSpec } from '../objects.ts';
+import { dataMountsOf, keptVolumesOf, sharedMountsOf } from './binding.ts';
+import { isSystemPath } from './system-paths.ts';
+import { volumeNamesOf, writesVolume } from './volumes.ts';
+
+export interface WrittenData {
+  /**
+   * `directory` and `image-volume` exist on one node. A `share` may be the same on every node: it is a mount that is `shared` or
+   * optional, or one that the engine makes.
+   */
+  readonly kind: 'volume' | 'directory' | 'image-volume' | 'share';
+  /** The name of a volume, a path on the node, a path in the container, or the device of the engine's share. */
+  readonly name: string;
+}
+
+type Storage = Pick<ServiceSpec, 'mounts' | 'volumes' | 'container'>;
+
+/** All but the volumes of its image, which only a node knows. Apply passes the active `level`. */
+export function dataOfSpec(spec: Storage, level: number = supportedLevel): readonly WrittenData[] {
+  const isData = (path: string): boolean => level < 6 || !isSystemPath(path);
+  const ofEngine = level < 6 ? [] : (spec.container?.shares ?? []).filter(({ readOnly }) => !readOnly);
+  return [
+    ...asData(
+      'volume',
+      volumeNamesOf(spec).filter((name) => writesVolume(spec, name)),
+    ),
+    ...asData('directory', dataMountsOf(spec).filter(isData)),
+    ...asData('share', [...sharedMountsOf(spec).filter(isData), ...ofEngine.map(({ device }) => device)]),
+  ];
+}
+
+export function writtenDataOf(
+  { spec, status }: Service | Job,
+  level: number = supportedLevel,
+): readonly WrittenData[] {
+  const ofImage = (status.bindings ?? []).flatMap((binding) => keptVolumesOf(spec, binding));
+  return [...dataOfSpec(spec, level), ...asData('image-volume', ofImage)];
+}
+
+/** What `member` writes outside of volumes, which no copy, kept data or backup has. */
+export const unkeptDataOf = (member: Service | Job): readonly WrittenData[] =>
+  writtenDataOf(member).filter(({ kind }) => kind !== 'volume');
+
+export const sharesOf = (spec: Storage, level: number = supportedLevel): readonly string[] =>
+  dataOfSpec(spec, level).flatMap(({ kind, name }) => (kind === 'share' ? name : []));
+
+const asData = (kind: WrittenData['kind'], names: readonly string[]): readonly WrittenData[] =>
+  [...new Set(names)].map((name) => ({ kind, name }));
