@@ -75,8 +75,18 @@ export async function carryOut(outcome: Outcome, target: Target): Promise<void> 
       return;
     }
     case 'ask': {
-      const { title, lines, writes } = outcome.question;
+      const { title, lines, writes, options } = outcome.question;
       const detail = lines.map(({ text }) => text).join('\n');
+      if (options !== undefined) {
+        const labels = options.map(({ label }) => label);
+        const chosen = await window.showWarningMessage(
+          `${title} on ${target.name}?`,
+          { modal: true, detail },
+          ...labels,
+        );
+        const next = options.find(({ label }) => label === chosen)?.outcome();
+        return next && carryOut(next, target);
+      }
       if (await confirm(`${title} on ${target.name}?`, detail, title)) await send(writes, target);
       return;
     }

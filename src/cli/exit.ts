@@ -23,6 +23,7 @@ const exitCodes: Readonly<Record<ErrorCode, number>> = {
   PRECONDITION_FAILED: 5,
   IDEMPOTENCY_EXPIRED: 5,
   STALE: 5,
+  CHOICE_REQUIRED: 5,
   CHANGE_IN_PROGRESS: 5,
   ALREADY_MEMBER: 5,
   REMOVED: 5,

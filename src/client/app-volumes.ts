@@ -42,9 +42,10 @@ export class AppVolumesClient {
     group,
     partial,
     withVersion,
+    keepVersion,
     ...options
   }: AppRestoreBody & AppOptions<AppRestoreStarted> = {}): Promise<readonly Volume[]> {
-    return this.#perform('restore', { at, group, partial, withVersion }, options);
+    return this.#perform('restore', { at, group, partial, withVersion, keepVersion }, options);
   }
 
   /** Its moments, newest first. */

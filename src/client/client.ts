@@ -367,8 +367,8 @@ export class OrionClient {
   }
 
   /** Makes a kept revision's spec the newest one; the number of replicas stays. */
-  async undo(name: string, { revision, ...options }: UndoOptions = {}): Promise<Service> {
-    return this.#act('services', name, 'undo', revision === undefined ? {} : { revision }, options);
+  async undo(name: string, { revision, keepData, ...options }: UndoOptions = {}): Promise<Service> {
+    return this.#act('services', name, 'undo', { revision, keepData }, options);
   }
 
   /** Stops all services of an app in one write. */
@@ -389,8 +389,8 @@ export class OrionClient {
   }
 
   /** Undoes its last change. `revision` is the `index` of a revision of any of its services. */
-  async undoApp(name: string, { revision, ...options }: UndoOptions = {}): Promise<ApplyResponse> {
-    return this.#write('POST', `${appPath(name)}/undo`, { revision }, options);
+  async undoApp(name: string, { revision, keepData, ...options }: UndoOptions = {}): Promise<ApplyResponse> {
+    return this.#write('POST', `${appPath(name)}/undo`, { revision, keepData }, options);
   }
 
   /** Sets `failover: auto` for its volumes that have copies and no setting. Later starts of a Compose app keep that. */

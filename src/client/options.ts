@@ -56,6 +56,8 @@ export interface ApplyOptions extends WriteOptions {
 export interface UndoOptions extends WriteOptions {
   /** The revision to roll back to. Default: the previous one. */
   readonly revision?: number | undefined;
+  /** Starts the earlier version on the present data. Without it, that is refused with `CHOICE_REQUIRED` if the images differ. */
+  readonly keepData?: boolean | undefined;
 }
 
 export interface UnbindOptions extends WriteOptions {

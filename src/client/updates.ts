@@ -38,7 +38,10 @@ export class AppUpdatesClient {
   }
 
   /** Returns to the images and the data from before the last change, or of `revision`. Returns the id for {@link wait}. */
-  async undo({ revision, ...options }: { readonly revision?: number } & UpdateOptions = {}): Promise<string> {
+  async undo({
+    revision,
+    ...options
+  }: { readonly revision?: number | undefined } & UpdateOptions = {}): Promise<string> {
     return this.#begin('undo-with-data', { revision }, options);
   }
 

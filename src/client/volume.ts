@@ -53,7 +53,7 @@ interface FileOptions {
 }
 
 interface RestorePathOptions
-  extends FileOptions, Omit<RestoreOptions, 'as' | 'at' | 'withVersion' | 'onProgress'> {
+  extends FileOptions, Omit<RestoreOptions, 'as' | 'at' | 'withVersion' | 'keepVersion' | 'onProgress'> {
   readonly at: string;
   readonly onProgress?: ((restore: PathRestore) => void) | undefined;
 }
@@ -120,8 +120,15 @@ export class VolumeClient {
   }
 
   /** Returns the volume that got the data, which is a new one with `as`. */
-  async restore({ at, as, withVersion, onStart, ...options }: RestoreOptions = {}): Promise<Volume> {
-    const request = this.#post('restore', { at, as, withVersion }, options);
+  async restore({
+    at,
+    as,
+    withVersion,
+    keepVersion,
+    onStart,
+    ...options
+  }: RestoreOptions = {}): Promise<Volume> {
+    const request = this.#post('restore', { at, as, withVersion, keepVersion }, options);
     const { id, volume, entry } = await this.#connection.json<RestoreStarted>(request);
     onStart?.(entry);
     return new VolumeClient(this.#connection, volume).wait({ id, kind: 'restore' }, options);

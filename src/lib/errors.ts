@@ -12,6 +12,8 @@ export const errorCodes = [
   'METHOD_NOT_ALLOWED',
   'TIMEOUT',
   'CONFLICT',
+  // An undo or a restore would put one version on the data of another.
+  'CHOICE_REQUIRED',
   'PRECONDITION_FAILED',
   'IDEMPOTENCY_EXPIRED',
   'IDEMPOTENCY_MISMATCH',

@@ -14,7 +14,10 @@ const contract = new Contract(openApiDocument(routeTable));
 
 type Asking = <Body>(operation: string, outcome: string, ask?: Ask) => Promise<Body>;
 
-export async function followerOf(world: CopyWorld, parts: Partial<TestApiOptions> = {}): Promise<Asking> {
+export async function followerOf(
+  world: Pick<CopyWorld, 'lab'> & Partial<Pick<CopyWorld, 'states'>>,
+  parts: Partial<TestApiOptions> = {},
+): Promise<Asking> {
   const listen = (role: Partial<FakeControlPlane>): Promise<string> => {
     const controlPlane = Object.assign(new FakeControlPlane(), role, {
       view: world.lab.state,
@@ -23,7 +26,7 @@ export async function followerOf(world: CopyWorld, parts: Partial<TestApiOptions
         return result?.kind === 'repeated' ? result : { index: world.lab.state.appliedIndex, result };
       },
     }) as unknown as ControlPlane;
-    const { app } = buildTestApi({ controlPlane, states: world.states, ...parts });
+    const { app } = buildTestApi({ controlPlane, ...(world.states && { states: world.states }), ...parts });
     onTestFinished(() => app.close());
     return app.listen({ host: '127.0.0.1', port: 0 });
   };

@@ -74,9 +74,11 @@ test('the history shows the versions, and an unknown one is restored only withou
 test.each([
   [restoreApp, path],
   ['post /api/volumes/{name}/restore', { name: 'data' }],
-])('%s without the version notes the services whose version differs', async (route, subject) => {
+])('%s needs a choice of the version, and notes the services that keep theirs', async (route, subject) => {
   const { world, ask } = await updated({ db: mounting('data') });
-  await ask(route, '202', { path: subject, body: {} });
+  await ask(route, '409 CHOICE_REQUIRED', { path: subject, body: {} });
+  await ask(route, '422 INVALID', { path: subject, body: { keepVersion: true, withVersion: true } });
+  await ask(route, '202', { path: subject, body: { keepVersion: true } });
   expect(world.row('data').status.operation?.otherVersion).toMatchObject({
     entry: '22222222',
     services: [{ name: 'db' }],

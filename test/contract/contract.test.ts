@@ -485,7 +485,14 @@ journey('a cluster gives every response of its document', (step) => {
     expect(contract.failures).toEqual([]);
     // A bug (test/api/errors.test.ts), a locked cluster (locked.test.ts), and one
     // without room for files (test/archives).
-    const elsewhere = ['INTERNAL', 'LOCKED', 'CLUSTER_UNREACHABLE', 'STORE_FULL', 'UNAUTHENTICATED'] as const;
+    const elsewhere = [
+      'INTERNAL',
+      'LOCKED',
+      'CLUSTER_UNREACHABLE',
+      'STORE_FULL',
+      'UNAUTHENTICATED',
+      'CHOICE_REQUIRED',
+    ] as const;
     // The first needs a quorum that is lost between a read and a write.
     // The second needs a secret that the peer cannot decrypt, and the third a second node.
     const rare = new Set([

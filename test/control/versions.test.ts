@@ -411,7 +411,7 @@ describe('after a later image has failed', () => {
       const manifests = parseManifests(JSON.stringify({ ...file, spec }), 'json');
       await world.submit({ kind: 'manifest.apply', manifests, prune: false });
     }
-    expect(hintOf(world)).toContain('go back with `orion rollout undo web --to-revision 1`');
+    expect(hintOf(world)).toContain('go back with `orion rollout undo web --to-revision 1 --keep-data`');
   });
 
   test('the hint returns to the last good image and to the data from before the first one that ran', async () => {

@@ -25,9 +25,9 @@ function labWith(...commands: readonly CommandBody[]): Lab {
   return lab;
 }
 
-test.for([false, true])(
-  'the hint of a refused undo keeps --with-data if that was asked for: %s',
-  (withData) => {
+test.for(['', ' --with-data', ' --keep-data'] as const)(
+  'the hint of a refused undo keeps the option "%s"',
+  (flag) => {
     const lab = labWith(shop({ web: '1' }), shop({ web: '2' }));
     const origin = {
       actor: 'anonymous',
@@ -41,8 +41,7 @@ test.for([false, true])(
     const app = { name: 'shop', services: [lab.service('web')], jobs: [] };
     const plan = planUndo(app, lab.state, undefined);
     assert('targets' in plan, 'it has an earlier revision');
-    const flag = withData ? ' --with-data' : '';
-    expect(() => assertLastChange(lab.state, app, plan, { withData })).toThrow(
+    expect(() => assertLastChange(lab.state, app, plan, flag)).toThrow(
       `\`orion rollout undo app/shop${flag} --to-revision ${plan.targets[0]?.index}\``,
     );
   },

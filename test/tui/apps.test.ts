@@ -194,7 +194,9 @@ describe('replacing data', () => {
     await driver.respond(demoLeader);
     driver.press('U');
     await driver.respond(demoLeader);
-    expect(requestsOf(driver.press('2', 'y'))).toEqual([['undoApp', 'photos', { revision: 200 }]]);
+    expect(requestsOf(driver.press('2', 'y'))).toEqual([
+      ['undoApp', 'photos', { revision: 200, keepData: true }],
+    ]);
   });
 
   test('by a restore takes the confirmed backup, although the timeline has changed since', async () => {

@@ -3,13 +3,14 @@
 import type { VNode } from 'preact';
 import { writesOf } from '../../src/views/model/dialog.ts';
 import type { Effect } from '../../src/views/model/messages.ts';
-import type { Outcome, Question } from '../../src/views/model/outcome.ts';
+import type { Option, Outcome, Question } from '../../src/views/model/outcome.ts';
 import type { ViewId } from '../../src/views/model/view-ids.ts';
 import { store } from '../live/store.ts';
 import { logsPath, pathOf } from '../paths.ts';
 import { navigate } from '../router.ts';
 import { type Field, Form } from '../ui/form.tsx';
 import { closeDialog, openDialog } from '../ui/modal.tsx';
+import { Close } from '../ui/notices.tsx';
 import { spans } from '../ui/text.tsx';
 import { toast } from '../ui/toast.tsx';
 import { editProgram } from './forms.tsx';
@@ -33,7 +34,13 @@ export function settle(outcome: Outcome | undefined): void {
       break;
     case 'ask':
       outcome.effects?.forEach(perform);
-      openDialog(outcome.question.title, () => <Confirmation question={outcome.question} />);
+      openDialog(outcome.question.title, () =>
+        outcome.question.options === undefined ? (
+          <Confirmation question={outcome.question} />
+        ) : (
+          <Choice options={outcome.question.options} />
+        ),
+      );
       break;
     case 'prompt':
       openDialog(outcome.title, () => <Prompt {...outcome} />);
@@ -49,6 +56,26 @@ export function settle(outcome: Outcome | undefined): void {
       break;
     default: // tables sort and filter themselves
   }
+}
+
+function pick({ outcome }: Option): void {
+  closeDialog();
+  settle(outcome());
+}
+
+function Choice({ options }: { readonly options: readonly Option[] }): VNode {
+  return (
+    <>
+      <p class="row">
+        {options.map((option) => (
+          <button key={option.label} onClick={() => pick(option)}>
+            {option.label}
+          </button>
+        ))}
+      </p>
+      <Close />
+    </>
+  );
 }
 
 function perform(effect: Effect): void {

@@ -2,7 +2,6 @@
 
 import { type AppAction, appActions, type AppForm, roleOf } from '../../src/views/apps/actions.ts';
 import type { AppSubject } from '../../src/views/apps/subject.ts';
-import type { Outcome } from '../../src/views/model/outcome.ts';
 import { deleteKey } from '../../src/views/model/questions.ts';
 import type { Command } from '../actions/commands.ts';
 import { settle } from '../actions/settle.tsx';
@@ -10,8 +9,7 @@ import { appPath } from '../paths.ts';
 import { navigate } from '../router.ts';
 import { may } from '../session/session.ts';
 import { lazy } from '../ui/lazy.tsx';
-import { closeDialog, openDialog } from '../ui/modal.tsx';
-import { Close } from '../ui/notices.tsx';
+import { openDialog } from '../ui/modal.tsx';
 import { openUndo } from './undo.tsx';
 import { openUpdate } from './update.tsx';
 
@@ -43,29 +41,6 @@ function commandOf(action: AppAction, subject: AppSubject): Command | undefined 
   return {
     label,
     ...(key === deleteKey && { isDestructive: true }),
-    run: () => (typeof run === 'string' ? forms[run](subject) : settleChoice(run(subject))),
+    run: () => (typeof run === 'string' ? forms[run](subject) : settle(run(subject))),
   };
-}
-
-function pick(next: Outcome): void {
-  closeDialog();
-  settle(next);
-}
-
-/** Only the actions on apps have options, so the first view does not need this dialog. */
-function settleChoice(outcome: Outcome): void {
-  if (outcome.kind !== 'ask' || outcome.question.options === undefined) return settle(outcome);
-  const { title, options } = outcome.question;
-  openDialog(title, () => (
-    <>
-      <p class="row">
-        {options.map((option) => (
-          <button key={option.label} onClick={() => pick(option.outcome())}>
-            {option.label}
-          </button>
-        ))}
-      </p>
-      <Close />
-    </>
-  ));
 }

@@ -13,6 +13,7 @@ const hints: Readonly<Partial<Record<ErrorCode, string>>> = {
   USAGE: '',
   INVALID: '',
   CONFLICT: '',
+  CHOICE_REQUIRED: '',
   CHANGE_IN_PROGRESS: '',
   ALREADY_MEMBER: '',
   REMOVED: '',

@@ -5,7 +5,7 @@ import { appNamed } from '../../model/apps.ts';
 import type { ApplyResponse } from '../../protocol/api/api.ts';
 import type { BodyName } from '../../protocol/api/request-bodies.ts';
 import { sendJson } from '../../server/api/context.ts';
-import { type Call, handle, type Handler } from '../../server/api/handle.ts';
+import { type BodyOf, type Call, handle, type Handler } from '../../server/api/handle.ts';
 import { idleRoutes, responseOf } from '../../server/api/resources/apply.ts';
 import {
   idempotencyKey,
@@ -15,6 +15,8 @@ import {
   submitting,
 } from '../../server/api/spec/route.ts';
 import { originOf, submit } from '../../server/api/submit.ts';
+import { rowsOf } from '../../server/state/rows.ts';
+import { assertDataFits } from '../../server/state/undo-choice.ts';
 import type { AppCommand } from './schema.ts';
 import { planUndo } from './state/undo-plan.ts';
 import { assertLastChange, undoWarnings } from './undo-gaps.ts';
@@ -30,14 +32,14 @@ const common = {
 const action = <Body extends BodyName>(
   verb: string,
   schema: Body,
-  about: Pick<NamedRoute, 'summary' | 'description'>,
+  about: Pick<NamedRoute, 'summary' | 'description'> & Partial<Pick<NamedRoute, 'errors'>>,
 ): NamedRoute<Body> => ({
   ...common,
-  ...about,
   method: 'post',
   path: `/api/apps/{name}/${verb}`,
   body: { schema, required: false },
   errors: ['NOT_FOUND', 'INVALID', ...submitting],
+  ...about,
 });
 
 export const appActionSpec = {
@@ -54,6 +56,7 @@ export const appActionSpec = {
     summary: 'Undo the last change of an app',
     description:
       'Only the services that it changed go back. `revision` is the `index` of a revision of any service: all return to what they ran then. `warnings` names what stays.',
+    errors: ['NOT_FOUND', 'INVALID', 'CHOICE_REQUIRED', ...submitting],
   }),
   protect: action('protect', 'ProtectBody', {
     summary: 'Let the volumes of an app fail over by themselves',
@@ -85,9 +88,10 @@ export const appActionRoutes: readonly Handler[] = [
   }),
 
   handle(appActionSpec.undo, async (call) => {
-    const command = { kind: 'app.undo', name: call.params.name, ...(await call.readBody()) } as const;
-    const warnings = await checkUndo(call, command);
-    return run(call, command, () => warnings);
+    const { name } = call.params;
+    const { keepData = false, ...wanted } = await call.readBody();
+    const warnings = await checkUndo(call, { name, keepData, ...wanted });
+    return run(call, { kind: 'app.undo', name, ...wanted }, () => warnings);
   }),
 
   handle(appActionSpec.delete, (call) =>
@@ -111,7 +115,7 @@ async function run(
 /** Returns the warnings of an undo. Apply responds to a repeated request, and refuses one that has no plan. */
 async function checkUndo(
   { request, readView }: AppCall,
-  { name, revision }: Extract<AppCommand, { kind: 'app.undo' }>,
+  { name, revision, keepData }: { readonly name: string } & BodyOf<'UndoBody'>,
 ): Promise<readonly string[]> {
   const { operation } = originOf(request);
   const view = await readView();
@@ -119,6 +123,9 @@ async function checkUndo(
   if (app === undefined || view.operation(operation) !== undefined) return [];
   const plan = planUndo(app, view, revision);
   if (!('targets' in plan)) return [];
-  if (revision === undefined) assertLastChange(view, app, plan);
+  if (revision === undefined) assertLastChange(view, app, plan, keepData === true ? ' --keep-data' : '');
+  const subject = `app/${name}${revision === undefined ? '' : ` --to-revision ${revision}`}`;
+  if (keepData !== true)
+    assertDataFits(rowsOf(view), { app: name, ...plan }, { withData: subject, keepData: subject });
   return undoWarnings(view, app, plan);
 }

@@ -33,7 +33,7 @@ export function assertLastChange(
   view: View,
   app: AppMembers,
   { since }: UndoPlan,
-  { withData = false } = {},
+  option: '' | ' --with-data' | ' --keep-data',
 ): void {
   const rows = app.services.flatMap(({ metadata }) => view.revisionsOf(metadata.name));
   const later = appliesSince(view, app, since + 1).find(
@@ -44,7 +44,7 @@ export function assertLastChange(
   throw new OrionError(
     'CONFLICT',
     `The last change of "${app.name}" made no revision (${changesIn(later).map(textOf).join(', ')}): apply the earlier manifest to undo it. ` +
-      `To undo the change before it: \`orion rollout undo app/${app.name}${withData ? ' --with-data' : ''} --to-revision ${before}\`.`,
+      `To undo the change before it: \`orion rollout undo app/${app.name}${option} --to-revision ${before}\`.`,
   );
 }
 

@@ -220,7 +220,8 @@ function giveUp(
   { step, isUndo, failure, noReturn, keptAt }: UpdateRun,
   { message, isRejected, staysStopped }: Omit<CommandOf<'update.fail'>, 'kind' | 'fence' | 'id' | 'step'>,
 ): void {
-  const undo = `\`orion rollout undo app/${app.name}${keptAt === undefined ? '' : ' --with-data'}${undoRevisionFlag(overlay, app)}\``;
+  const withoutData = overlay.level >= 6 && rollbackGaps(overlay, app).length > 0 ? ' --keep-data' : '';
+  const undo = `\`orion rollout undo app/${app.name}${keptAt === undefined ? withoutData : ' --with-data'}${undoRevisionFlag(overlay, app)}\``;
   const images = describeNewImages(app);
   if (step !== 'starting' && staysStopped !== true) startApp(overlay, app);
   if (staysStopped === true) leaveStopped(overlay, app);

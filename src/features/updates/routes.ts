@@ -70,7 +70,7 @@ export const updateSpec = {
     path: '/api/apps/{name}/undo-with-data',
     summary: 'Undo the last change of an app, and restore the data from before it',
     description: 'The app is stopped meanwhile. The data that is replaced stays in the history.',
-    body: { schema: 'UndoBody', required: false },
+    body: { schema: 'DataUndoBody', required: false },
   },
 } as const satisfies Spec;
 
@@ -174,7 +174,7 @@ function planDataUndo(facts: VolumeFacts, name: string, revision: number | undef
   const [rows, app] = [rowsOf(view), appNamedIn(view, name)];
   const plan = planUndo(app, view, revision);
   if (!('targets' in plan)) throw new OrionError('CONFLICT', renderReason(plan));
-  if (revision === undefined) assertLastChange(view, app, plan, { withData: true });
+  if (revision === undefined) assertLastChange(view, app, plan, ' --with-data');
   if (revision === undefined) assertNotRepeatedEdit(view, name, plan);
   const earlier = revision === undefined ? revisionWithData(facts, app, plan.since) : undefined;
   if (earlier !== undefined) {
@@ -186,7 +186,7 @@ function planDataUndo(facts: VolumeFacts, name: string, revision: number | undef
   const refusal = (obstacle: string): OrionError =>
     new OrionError(
       'CONFLICT',
-      `The data of "${name}" cannot be restored: ${obstacle}. \`orion volume history app/${name}\` lists what is left.`,
+      `The data of "${name}" cannot be restored: ${obstacle}. \`orion volume history app/${name}\` lists what is left, and --keep-data undoes only the version.`,
     );
   const dataSince = laterChangeWithData(facts, app, plan.since);
   const laterData =
@@ -205,12 +205,19 @@ function planDataUndo(facts: VolumeFacts, name: string, revision: number | undef
     if (obstacle !== undefined) throw refusal(obstacle);
     return restore;
   });
+  const gaps = rollbackGaps(rows, app);
+  // The earlier version would start on all of the present data, which the user has not chosen.
+  if (restores.length === 0 && gaps.length > 0)
+    throw new OrionError(
+      'CONFLICT',
+      `No data of "${name}" is kept, since ${gaps.join(', and ')}: --keep-data undoes only the version.`,
+    );
   return {
     revision: appRevisionBefore(app, view, plan.since),
     services: plan.targets.map(({ service }) => service),
     volumes: restores.flatMap(({ request }) => Object.keys(request.sources)),
     time: restores[0]?.time,
-    warnings: [...laterData, ...undoWarnings(view, app, plan), ...rollbackGaps(rows, app)],
+    warnings: [...laterData, ...undoWarnings(view, app, plan), ...gaps],
     dataSince,
   };
 }

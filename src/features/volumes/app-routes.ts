@@ -27,7 +27,7 @@ import {
   withoutSource,
 } from './history.ts';
 import { beginOperation } from './operation-routes.ts';
-import { otherVersionField, versionField, withVersions } from './versions/entries.ts';
+import { assertVersionChosen, otherVersionField, versionField, withVersions } from './versions/entries.ts';
 
 type Groups = readonly (readonly Volume[])[];
 
@@ -101,6 +101,10 @@ export const appVolumeRoutes = (parts: HistoryParts): readonly Handler[] => [
       return entry === undefined ? [] : [{ volume, entry }];
     });
     for (const { volume, entry } of restored) assertOwnEntry(request.raw, volume, entry);
+    assertVersionChosen(
+      restored.map(({ entry }) => entry),
+      body,
+    );
     const version =
       body.withVersion === true && (await versionField(parts, call, { restored, isOfGroup: true }));
     const volumes = restored.map(({ volume }) => volume);

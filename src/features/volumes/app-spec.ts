@@ -51,5 +51,6 @@ export const appVolumeSpec = {
       'One commit replaces all volumes, and the data that it replaces is kept. An incomplete moment is refused, unless it is partial and `partial` is set.',
     body: { schema: 'RestoreAppBody', required: false },
     responses: { 202: jsonResponse('AppRestoreStarted', 'it has begun') },
+    errors: [...action.errors, 'CHOICE_REQUIRED'],
   },
 } as const satisfies Spec;

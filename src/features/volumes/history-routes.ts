@@ -33,7 +33,7 @@ import {
 } from './history.ts';
 import { volumeLimits } from './limits.ts';
 import { beginOperation } from './operation-routes.ts';
-import { otherVersionField, versionField, withVersions } from './versions/entries.ts';
+import { assertVersionChosen, otherVersionField, versionField, withVersions } from './versions/entries.ts';
 
 export interface HistoryParts {
   readonly states: VolumeStates;
@@ -101,7 +101,7 @@ export const historyRoutes = (parts: HistoryParts): readonly Handler[] => [
     if (!call.isLeader()) return call.forward();
     await context.controlPlane.readBarrier();
     const volume = volumeWithHistory(parts.states, view, request, params.name);
-    const { at, as, withVersion = false } = await call.readBody();
+    const { at, as, withVersion = false, keepVersion } = await call.readBody();
     if (withVersion && as !== undefined)
       throw new OrionError(
         'INVALID',
@@ -115,6 +115,7 @@ export const historyRoutes = (parts: HistoryParts): readonly Handler[] => [
     else assertWithGroup(volume, entry, { view, states: parts.states });
     const name = as ?? volume.metadata.name;
     const [shown = entry] = await withVersions(parts, view, volume, [entry]);
+    if (as === undefined) assertVersionChosen([shown], { withVersion, keepVersion });
     const version =
       withVersion && (await versionField(parts, call, { restored: [{ volume, entry }], isOfGroup: false }));
     const site = restoreIntentFor(volume, { view, states: parts.states });

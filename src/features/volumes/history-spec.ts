@@ -6,6 +6,7 @@ import {
   jsonResponse,
   nothing,
   type Spec,
+  submitting,
   unavailable,
   upgradeResponses,
 } from '../../server/api/spec/route.ts';
@@ -40,6 +41,7 @@ export const historySpec = {
       'Its users stop only once the data is ready, and the data that it replaces is kept. A copy or kept data is restored on the node that has it, which then has the volume.',
     body: { schema: 'RestoreVolumeBody', required: false },
     responses: { 202: jsonResponse('RestoreStarted', 'it has begun') },
+    errors: ['NOT_FOUND', 'INVALID', 'CHOICE_REQUIRED', ...submitting],
   }),
   import: action('Volume', 'import', {
     access: 'admin',

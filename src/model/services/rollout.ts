@@ -43,6 +43,8 @@ export interface Rollout {
   readonly reverted?: string;
   /** The command that goes back with the data, if a later image has run on it. */
   readonly undoWithData?: string;
+  /** A later revision has run on the data of the last complete one. */
+  readonly hasNewerData?: true;
 }
 
 /** `assignments` must include all with the service's name. Others are ignored. */
@@ -63,6 +65,7 @@ export function rolloutOf(service: Service, assignments: Iterable<Assignment>): 
     old: own.length - wanted.length,
     failed,
     ...(undoWithData !== undefined && { undoWithData }),
+    ...(status.fallback?.hasNewerData === true && { hasNewerData: true }),
   };
 }
 

@@ -21,6 +21,12 @@ const entryVersionSchema = z.strictObject({
       z.strictObject({
         name: memberName,
         message: z.string().describe('A sentence about it.'),
+        isOtherProgram: z
+          .literal(true)
+          .optional()
+          .describe(
+            'Its image differs, or the files of a process. A restore then needs `withVersion` or `keepVersion`.',
+          ),
         stays: z.literal(true).optional().describe('A restore neither creates nor deletes a service or job.'),
       }),
     )
@@ -33,6 +39,11 @@ const withVersion = z
   .describe(
     'Also restores the images, files and plain values that ran on the data. This needs the role that applying them would.',
   );
+
+const keepVersion = z
+  .boolean()
+  .optional()
+  .describe('Starts the current version on the data, although another image ran on it.');
 
 const entryShape = {
   id: z.string().describe('Identifies it among the entries of this volume.'),
@@ -82,6 +93,7 @@ export const restoreBodySchema = z.strictObject({
     ),
   as: nameSchema.optional().describe('Restores into a new volume of this name. Absent: replaces the data.'),
   withVersion,
+  keepVersion,
 });
 
 export const restoreStartedSchema = z.strictObject({
@@ -131,6 +143,7 @@ export const appRestoreBodySchema = z.strictObject({
       'Accepts a partial moment. The volumes that it lacks keep their data, or start empty if their node is lost and they have no copy. If one has later backups, `at` must be an id.',
     ),
   withVersion,
+  keepVersion,
 });
 
 const appWorkShape = {

@@ -39,4 +39,4 @@ export const cannotRun = (member: string, cause: string): string =>
 
 /** The hint for a restore whose version cannot run. */
 export const restoreWithoutVersion = (app: string): string =>
-  `run \`orion stop app/${app}\`, restore without --with-version, and start that version from its file`;
+  `run \`orion stop app/${app}\`, restore with --keep-version, and start that version from its file`;

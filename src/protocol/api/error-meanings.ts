@@ -42,6 +42,11 @@ export const errorMeanings: Readonly<Record<ErrorCode, ErrorMeaning>> = {
   },
   TIMEOUT: { status: 408, title: 'Request timeout', help: 'Retry, and send the whole request at once.' },
   CONFLICT: { status: 409, title: 'Conflict', help: 'Resolve the conflict and retry.' },
+  CHOICE_REQUIRED: {
+    status: 409,
+    title: 'Version and data would differ',
+    help: 'For an undo, set keepData or use undo-with-data. For a restore, set withVersion or keepVersion.',
+  },
   STALE: {
     status: 409,
     title: 'Object has changed',

@@ -30,6 +30,12 @@ import {
   tokenBodySchema,
 } from './tokens.ts';
 
+const undoneRevision = z
+  .int()
+  .min(1)
+  .optional()
+  .describe('a retained revision; absent: the one before the running revision');
+
 export const bodySchemas = {
   Manifest: manifestSchema,
   Manifests: z
@@ -41,12 +47,15 @@ export const bodySchemas = {
   }),
   ScaleBody: z.strictObject({ replicas: z.int().min(0).max(limits.replicasMax) }),
   UndoBody: z.strictObject({
-    revision: z
-      .int()
-      .min(1)
+    revision: undoneRevision,
+    keepData: z
+      .boolean()
       .optional()
-      .describe('a retained revision; absent: the one before the running revision'),
+      .describe(
+        'Starts the earlier version on the present data. Needed if the images differ, and the app has data.',
+      ),
   }),
+  DataUndoBody: z.strictObject({ revision: undoneRevision }),
   RestartBody: z.strictObject({
     pull: z
       .boolean()

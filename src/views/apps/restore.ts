@@ -5,6 +5,7 @@ import type { Volume } from '../../model/objects.ts';
 import type { Moment } from '../../model/volumes/history-schema.ts';
 import { hasReachableCopy, firstEntryOf, momentsOf } from '../../model/volumes/moments.ts';
 import { isExpendable } from '../../model/volumes/policy.ts';
+import type { VersionChoice } from '../../model/volumes/version-choice.ts';
 import {
   asEntry,
   effectsOf,
@@ -26,15 +27,15 @@ export interface Restorable {
   readonly name: string;
   readonly volumes: readonly Volume[];
   readonly readTimeline: (client: OrionClient) => Promise<Timeline>;
-  readonly restore: (client: OrionClient, moment: Moment, withVersion?: true) => Promise<unknown>;
+  readonly restore: (client: OrionClient, moment: Moment, choice: VersionChoice) => Promise<unknown>;
 }
 
 export const dataOfApp = ({ app: { name }, volumes }: AppSubject): Restorable => ({
   name,
   volumes,
   readTimeline: (client) => client.appVolumes(name).history(),
-  restore: (client, { id, isPartial }, withVersion) =>
-    client.appVolumes(name).restore({ at: id, partial: isPartial, withVersion }),
+  restore: (client, { id, isPartial }, choice) =>
+    client.appVolumes(name).restore({ at: id, partial: isPartial, ...choice }),
 });
 
 export const dataOfVolume = (name: string, volumes: readonly Volume[]): Restorable => ({
@@ -44,8 +45,8 @@ export const dataOfVolume = (name: string, volumes: readonly Volume[]): Restorab
     const { entries, warnings } = await client.volume(name).history();
     return { moments: momentsOf(volumes.map((volume) => ({ volume, entries }))), warnings };
   },
-  restore: (client, moment, withVersion) =>
-    client.volume(name).restore({ at: firstEntryOf(moment).id, withVersion }),
+  restore: (client, moment, choice) =>
+    client.volume(name).restore({ at: firstEntryOf(moment).id, ...choice }),
 });
 
 /** Listing backups costs requests to their target, so a timeline is read again only when this changes. */
@@ -67,9 +68,16 @@ export function keyOf(moment: Moment): string {
 /** The confirmations of a restore: only the data, then also the version if another one ran on it. Empty for an incomplete moment. */
 export function restoresOf(moment: Moment, context: RestoreContext): readonly Option[] {
   if (!moment.isComplete && !moment.isPartial) return [];
-  const all = { label: 'Restore all', outcome: () => confirmRestore(moment, context) };
-  const withVersion = { label: 'Restore with version', outcome: () => confirmRestore(moment, context, true) };
-  return hasOtherVersion(asEntry(moment)) ? [all, withVersion] : [all];
+  const option = (label: string, choice: VersionChoice): Option => ({
+    label,
+    outcome: () => confirmRestore(moment, context, choice),
+  });
+  return hasOtherVersion(asEntry(moment))
+    ? [
+        option('Restore only the data', { keepVersion: true }),
+        option('Restore with version', { withVersion: true }),
+      ]
+    : [option('Restore all', {})];
 }
 
 interface RestoreContext {
@@ -79,7 +87,8 @@ interface RestoreContext {
   readonly nowMs: number;
 }
 
-function confirmRestore(moment: Moment, context: RestoreContext, withVersion?: true): Outcome {
+function confirmRestore(moment: Moment, context: RestoreContext, choice: VersionChoice): Outcome {
+  const { withVersion = false } = choice;
   const { name, volumes, restore } = context.data;
   const entry = asEntry(moment);
   const lines = [
@@ -89,11 +98,11 @@ function confirmRestore(moment: Moment, context: RestoreContext, withVersion?: t
     ...(withVersion ? versionChanges(entry) : []).map((change) =>
       line(`It restores the version: ${change}.`),
     ),
-    ...versionWarnings(entry, withVersion === true).map((text) => line(`${text}.`, 'warn')),
+    ...versionWarnings(entry, withVersion).map((text) => line(`${text}.`, 'warn')),
     ...omissionsOf(moment, context).map((text) => line(text, 'warn')),
     line(keptText, 'dim'),
   ];
-  const request = (client: OrionClient): Promise<unknown> => restore(client, moment, withVersion);
+  const request = (client: OrionClient): Promise<unknown> => restore(client, moment, choice);
   const names = volumeNamesIn(context.world);
   return ask(
     names.inText(`Restore ${name}`),

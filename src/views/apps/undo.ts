@@ -1,6 +1,7 @@
 // The ways to undo a change of an app in both UIs, with or without its data. Either can hurt, so no UI preselects one.
 
 import type { OrionClient } from '../../client/client.ts';
+import { writtenDataOf } from '../../model/services/written-data.ts';
 import { fetched } from '../live/failure-text.ts';
 import type { Write } from '../model/messages.ts';
 import { write } from '../model/questions.ts';
@@ -8,10 +9,11 @@ import { ageOf } from '../text.ts';
 import { timeText } from '../time.ts';
 import { volumeNamesIn } from '../volumes/volume-names.ts';
 import type { AppSubject } from './subject.ts';
+import { keptDataText } from './undo-goal.ts';
 
 export interface UndoWay {
   readonly label: string;
-  /** What happens to the data. Undefined for the only way of an app without volumes. */
+  /** What happens to the data. Undefined for the only way of an app without data. */
   readonly effect: string | undefined;
   readonly write: Write;
 }
@@ -27,24 +29,23 @@ export const undoPendingText = 'Looking for the earlier version…';
 /** Without `wanted`, it undoes the last change. Each way goes to the revision of the plan, whatever has changed since. */
 export async function planUndo(
   client: OrionClient,
-  { app: { name }, volumes, world, nowMs }: AppSubject,
+  { app, volumes, world, nowMs }: AppSubject,
   wanted?: number,
 ): Promise<UndoPlan> {
+  const { name } = app;
   const response = await fetched(client.appUpdates(name).planUndo(wanted));
+  const hasData = app.services.some((one) => writtenDataOf(one).length > 0) || volumes.length > 0;
   const versionOnly = (revision: number | undefined): UndoWay => ({
     label: 'Only the version',
-    effect:
-      volumes.length === 0
-        ? undefined
-        : 'The data stays as it is. The earlier version may not read what a newer one has migrated.',
+    effect: hasData ? keptDataText : undefined,
     write: write(
       `undo ${name}`,
-      (own) => own.undoApp(name, { revision }),
+      (own) => own.undoApp(name, { revision, keepData: hasData || undefined }),
       ({ warnings = [] }) => ['returning to its earlier version', ...warnings].join('; '),
     ),
   });
   if ('error' in response) {
-    if (volumes.length === 0) throw new Error(response.error);
+    if (!hasData) throw new Error(response.error);
     return { summary: undefined, warnings: [response.error], ways: [versionOnly(wanted)] };
   }
   const { revision, services, time, warnings, volumes: restored } = response.value;

@@ -54,16 +54,15 @@ export function stepWithNewerData(service: Service, revision: number): string {
   const { name } = service.metadata;
   const why = `Revision ${revision} does not start by itself, because a later one has run on its data and may have migrated it.`;
   const undo = undoWithDataOf(service);
-  if (undo !== undefined)
-    return `${why} Deploy a fix, or go back with \`${undo}\`. Without \`--with-data\`, the earlier image starts on the present data.`;
+  if (undo !== undefined) return `${why} Deploy a fix, or go back with \`${undo}\`.`;
   const volume = status.volumes?.[0]?.name;
   // Another revision of the service alone would wait for the same failed dependency.
   const isBlocked = spec.app !== undefined && status.fallback?.failure === undefined;
   return [
     why,
     isBlocked
-      ? `Deploy a fix, or go back with \`orion rollout undo app/${spec.app}\`.`
-      : `Deploy a fix, try again with \`orion restart ${name}\`, or go back with \`orion rollout undo ${name} --to-revision ${revision}\`.`,
+      ? `Deploy a fix, or go back with \`orion rollout undo app/${spec.app} --keep-data\`.`
+      : `Deploy a fix, try again with \`orion restart ${name}\`, or go back with \`orion rollout undo ${name} --to-revision ${revision} --keep-data\`.`,
     ...(volume === undefined
       ? []
       : [`\`orion volume history ${volume}\` lists the earlier data that you can restore.`]),

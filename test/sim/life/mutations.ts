@@ -55,7 +55,7 @@ export const lifeMutations: readonly LifeMutation[] = [
     source,
     story: '1 numbered: auto-update migrates; undo',
     file: 'src/features/app-actions/undo-gaps.ts',
-    edits: [{ find: "${withData ? ' --with-data' : ''}", replace: '' }],
+    edits: [{ find: '${option}', replace: '' }],
   },
   {
     name: 'a port that a database only declares keeps a failed update from being reverted',

@@ -2,6 +2,7 @@
 
 import { existsSync } from 'node:fs';
 import type { OrionClient } from '../../../client/index.ts';
+import type { UndoOptions } from '../../../client/options.ts';
 import { isOrionError } from '../../../lib/errors.ts';
 import { type AppMember, type AppMembers, serviceNameOfMember } from '../../../model/apps.ts';
 import type { Job, Service } from '../../../model/objects.ts';
@@ -132,9 +133,9 @@ export async function restartApp(
 export async function undoApp(
   client: OrionClient,
   { name }: AppMembers,
-  revision: number | undefined,
+  options: UndoOptions,
 ): Promise<AppOutcome> {
-  const response = await client.undoApp(name, { revision });
+  const response = await client.undoApp(name, options);
   const { services } = await readApp(client, name);
   const undone = services.filter((one) => isChanged(response, one));
   const lines: string[] = [];

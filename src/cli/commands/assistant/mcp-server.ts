@@ -70,7 +70,7 @@ const accepted = (): string => 'Accepted. The tools status and why show the prog
 function writingTools(client: OrionClient): Record<string, Tool> {
   const simple = (
     description: string,
-    verb: 'restart' | 'stop' | 'start' | 'undo' | 'cordon' | 'uncordon' | 'drain' | 'runJob',
+    verb: 'restart' | 'stop' | 'start' | 'cordon' | 'uncordon' | 'drain' | 'runJob',
   ): Tool => tool(description, { name }, (input) => client[verb](input.name).then(accepted));
   return {
     scale: tool(
@@ -81,7 +81,11 @@ function writingTools(client: OrionClient): Record<string, Tool> {
     restart: simple('Replace the replicas of a service in a rollout.', 'restart'),
     stop: simple('Stop all replicas of a service until it is started.', 'stop'),
     start: simple('Start a stopped service.', 'start'),
-    undo: simple('Roll a service back to its previous revision.', 'undo'),
+    undo: tool(
+      'Roll a service back to its previous revision. Set keepData only if the user has chosen to start another image on the present data.',
+      { name, keepData: z.boolean().optional() },
+      (input) => client.undo(input.name, { keepData: input.keepData }).then(accepted),
+    ),
     run: simple('Start a run of a job.', 'runJob'),
     cordon: simple('Keep new replicas off a node.', 'cordon'),
     drain: simple('Move all replicas off a node.', 'drain'),

@@ -157,7 +157,9 @@ function failureHints(failed: readonly (readonly [string, Rollout | undefined])[
     .flatMap(([name, rollout]) => [
       `  logs: orion logs ${name}; why: orion why ${name}`,
       ...(rollout !== undefined && rollout.revision > 1 && rollout.reverted === undefined
-        ? [`  back: ${rollout.undoWithData ?? `orion rollout undo ${name}`}`]
+        ? [
+            `  back: ${rollout.undoWithData ?? `orion rollout undo ${name}${rollout.hasNewerData ? ' --keep-data' : ''}`}`,
+          ]
         : []),
     ])
     .join('\n');

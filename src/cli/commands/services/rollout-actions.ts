@@ -73,7 +73,7 @@ export class RolloutAbortCommand extends RolloutActionCommand {
     category: 'Apps',
     description: 'Abort a rollout: return to the last complete revision.',
     details:
-      'Replicas that still run that revision continue; only the others are replaced. `rollout undo` returns to an earlier revision after a complete rollout.',
+      'Replicas that still run that revision continue; only the others are replaced. `rollout undo` returns to an earlier revision after a complete rollout, or once a new image has run on data.',
     examples: [['Return to the last complete revision', '$0 rollout abort hello']] as [string, string][],
   };
 

@@ -2,11 +2,16 @@
 
 import { Option } from 'clipanion';
 import type { OrionClient } from '../../../client/index.ts';
+import type { UndoOptions } from '../../../client/options.ts';
+import { isOrionError, OrionError } from '../../../lib/errors.ts';
+import { appNamed } from '../../../model/apps.ts';
+import { type AppGoal, appGoalOf } from '../../../views/apps/undo-goal.ts';
 import { ageOf } from '../../../views/text.ts';
 import { timeText } from '../../../views/time.ts';
-import { appNameIn, orApp, readApp } from '../../apps.ts';
+import { appNameIn, orApp, readApp, readMembers } from '../../apps.ts';
 import { parseCount } from '../../arguments.ts';
-import { confirm } from '../../confirm.ts';
+import { confirm, pick } from '../../confirm.ts';
+import { isTerminal } from '../../is-terminal.ts';
 import { objectName } from '../../kinds.ts';
 import { undoApp } from '../apps/actions.ts';
 import { followUpdate } from '../apps/update-follow.ts';
@@ -18,7 +23,7 @@ export class RolloutUndoCommand extends FollowCommand {
     category: 'Apps',
     description: 'Return a service or app to an earlier revision.',
     details:
-      'The service gets a new revision with the earlier spec. A second undo goes back one revision more. The number of replicas does not change. `rollout history` lists the available revisions. In an app, only the services that its last change updated go back; added and deleted services, jobs and routes stay as they are. With --with-data, the app stops, and all its volumes return to the data from before that change; the replaced data stays in the history.',
+      'The service gets a new revision with the earlier spec. A second undo goes back one revision more. The number of replicas does not change. `rollout history` lists the available revisions. In an app, only the services that its last change updated go back; added and deleted services, jobs and routes stay as they are. If the images differ and the app has data, it needs --with-data or --keep-data, or asks on a terminal. With --with-data, the app stops, and all its volumes return to the data from before that change; the replaced data stays in the history.',
     examples: [
       ['Roll back to the previous revision', '$0 rollout undo hello'],
       ['Undo the last change of an app', '$0 rollout undo app/photos'],
@@ -33,6 +38,9 @@ export class RolloutUndoCommand extends FollowCommand {
   });
 
   withData = Option.Boolean('--with-data', false, { description: 'Also restore the volumes of the app' });
+  keepData = Option.Boolean('--keep-data', false, {
+    description: 'Start the earlier images on the present data',
+  });
   yes = Option.Boolean('--yes', false, { description: 'With --with-data: do not ask for confirmation' });
 
   protected override async run(): Promise<void> {
@@ -40,17 +48,61 @@ export class RolloutUndoCommand extends FollowCommand {
     const revision =
       this.toRevision === undefined ? undefined : parseCount(this.toRevision, '--to-revision', 1);
     const client = this.client();
-    if (this.withData) return this.#undoWithData(client, revision);
+    if (this.withData && this.keepData)
+      throw new OrionError('USAGE', '--with-data cannot be combined with --keep-data');
+    if (this.withData) return this.#undoWithData(client, await this.#appGoal(client, revision));
+    const keepData = this.keepData || undefined;
+    const undoService = (options: UndoOptions): Promise<void> => this.#undoService(client, options);
     await orApp(
       client,
       { text: this.name },
-      () => this.#undoService(client, revision),
-      async (app) => this.showAppOutcome(client, await undoApp(client, app, revision)),
+      () =>
+        this.#askIfNeeded(client, undoService, { revision, keepData }, () =>
+          appGoalOf(client, this.name, revision),
+        ),
+      (app) =>
+        this.#askIfNeeded(
+          client,
+          async (options) => this.showAppOutcome(client, await undoApp(client, app, options)),
+          { revision, keepData },
+          async () => ({ app: app.name, revision }),
+        ),
     );
   }
 
-  async #undoWithData(client: OrionClient, wanted: number | undefined): Promise<void> {
-    const { name } = await readApp(client, appNameIn(this.name) ?? this.name);
+  /** Runs `undo`. If the peer wants a choice about the data, the user makes it at the terminal. */
+  async #askIfNeeded(
+    client: OrionClient,
+    undo: (options: UndoOptions) => Promise<void>,
+    options: UndoOptions,
+    goalWithData: () => Promise<AppGoal>,
+  ): Promise<void> {
+    try {
+      return await undo(options);
+    } catch (error) {
+      if (!isOrionError(error, 'CHOICE_REQUIRED') || !isTerminal(this.context.stdin)) throw error;
+    }
+    const withData = await pick(
+      this.context,
+      'The earlier version may not work on data that a later one has migrated.',
+      [
+        ['also restore the data from before the change (--with-data)', true],
+        ['start it on the present data (--keep-data)', false],
+      ],
+    );
+    return withData ? this.#undoWithData(client, await goalWithData()) : undo({ ...options, keepData: true });
+  }
+
+  /** With --with-data, an app wins over a service of the same name. */
+  async #appGoal(client: OrionClient, revision: number | undefined): Promise<AppGoal> {
+    const members = await readMembers(client);
+    const isService = members.some(({ kind, metadata }) => kind === 'Service' && metadata.name === this.name);
+    if (isService && appNamed(this.name, members) === undefined)
+      return appGoalOf(client, this.name, revision);
+    return { app: (await readApp(client, appNameIn(this.name) ?? this.name)).name, revision };
+  }
+
+  async #undoWithData(client: OrionClient, { app: name, revision: wanted }: AppGoal): Promise<void> {
     const updates = client.appUpdates(name);
     const { revision, services, volumes, time, warnings } = await updates.planUndo(wanted);
     this.warn(warnings);
@@ -69,9 +121,9 @@ export class RolloutUndoCommand extends FollowCommand {
     await this.show(result ?? { id }, { table: () => line, names: () => [`app/${name}`] });
   }
 
-  async #undoService(client: OrionClient, revision: number | undefined): Promise<void> {
-    const service = await client.undo(this.name, { revision });
-
+  async #undoService(client: OrionClient, options: UndoOptions): Promise<void> {
+    const service = await client.undo(this.name, options);
+    const { revision } = options;
     const goal = revision === undefined ? 'the revision before' : `revision ${revision}`;
     const outcome = `rolls back to ${goal}, as revision ${service.status.revision}`;
     await this.showOutcome(service, [objectName('service', this.name)], outcome);

@@ -108,7 +108,10 @@ async function restore(
     for (const change of withVersion ? versionChanges(entry) : []) say(`restoring the version: ${change}`);
     for (const warning of versionWarnings(entry, withVersion)) say(`warning: ${warning}`);
   };
-  return client.volume(name).restore({ withVersion: withVersion || undefined, onStart, signal });
+  // Without `withVersion`, other data of its group has decided the version.
+  return client
+    .volume(name)
+    .restore({ ...(withVersion ? { withVersion } : { keepVersion: true }), onStart, signal });
 }
 
 /** Waits for the leader to find out which volumes have survived. Throws CONFLICT if a node stays down. */

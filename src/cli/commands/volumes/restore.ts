@@ -10,6 +10,11 @@ import { assertWhole, chooseEntry, latestIncludedMs } from '../../../model/volum
 import { chooseMoments, hasReachableCopy, firstEntryOf } from '../../../model/volumes/moments.ts';
 import { hasOwnBackup, isExpendable } from '../../../model/volumes/policy.ts';
 import {
+  otherProgramsOf,
+  type VersionChoice,
+  versionChoiceRequired,
+} from '../../../model/volumes/version-choice.ts';
+import {
   asEntry,
   describeEntry,
   effectsOf,
@@ -21,6 +26,7 @@ import {
   versionWarnings,
 } from '../../../views/explain/history-text.ts';
 import { progressText } from '../../../views/explain/volume-text.ts';
+import { pick } from '../../confirm.ts';
 import { isTerminal } from '../../is-terminal.ts';
 import { objectName } from '../../kinds.ts';
 import { LiveLines, progressSteps } from '../../output/live-lines.ts';
@@ -34,7 +40,7 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
     category: 'Volumes',
     description: 'Replace the data of a volume or an app with earlier data.',
     details:
-      'Restores the newest backup by default. --at takes an ID from `volume history`, or selects the newest entry at or before an age (`2h`) or a time (`14:30`, `2026-01-31 14:30`). The services of the volume restart, and the replaced data stays in the history. All volumes of an app are replaced at once, from one moment. If that moment omits a volume that has no `backup` and is not a cache, the restore needs a confirmation or --yes. If another version ran on the data, a warning says so, and --with-version restores its images, files and plain values, too. On a terminal it asks for confirmation, except with --as or --path. With --path, the services keep running, files that were added since stay, and only the replaced files are kept.',
+      'Restores the newest backup by default. --at takes an ID from `volume history`, or selects the newest entry at or before an age (`2h`) or a time (`14:30`, `2026-01-31 14:30`). The services of the volume restart, and the replaced data stays in the history. All volumes of an app are replaced at once, from one moment. If that moment omits a volume that has no `backup` and is not a cache, the restore needs a confirmation or --yes. If another image ran on the data, it needs --with-version or --keep-version, or asks on a terminal. On a terminal it asks for confirmation, except with --as or --path. With --path, the services keep running, files that were added since stay, and only the replaced files are kept.',
     examples: [
       ['Restore the newest backup', '$0 volume restore db'],
       ['Restore all volumes of an app', '$0 volume restore app/photos'],
@@ -50,11 +56,16 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
   withVersion = Option.Boolean('--with-version', false, {
     description: 'Also restore the images, files and values that ran on the data',
   });
+  keepVersion = Option.Boolean('--keep-version', false, {
+    description: 'Start the current images on the restored data',
+  });
   yes = Option.Boolean('--yes', false, { description: 'Do not ask for confirmation' });
 
   protected override run(): Promise<void> {
     if (this.withVersion && (this.as ?? this.only) !== undefined)
       throw new OrionError('USAGE', '--with-version cannot be combined with --as or --path');
+    if (this.withVersion && this.keepVersion)
+      throw new OrionError('USAGE', '--with-version cannot be combined with --keep-version');
     return this.only === undefined ? super.run() : this.#restorePath(this.only);
   }
 
@@ -101,6 +112,9 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
     const wanted = this.at === undefined ? undefined : timeOrId(this.at);
     const asks = as === undefined && !this.yes && isTerminal(this.context.stdin);
     const at = asks ? await this.#confirmed(wanted) : wanted;
+    const mayChoose = as === undefined && !asks && isTerminal(this.context.stdin) && !this.#hasChosen;
+    if (mayChoose)
+      await this.#choose([chooseEntry(name, (await this.client().volume(name).history()).entries, at)]);
     const onStart = (entry: HistoryEntry): void => {
       if (!asks && as === undefined) this.#sayVersion(entry);
       this.say(`restoring ${describeEntry(entry)}`);
@@ -109,7 +123,7 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
     const restored = await this.watch((options) =>
       this.client()
         .volume(name)
-        .restore({ at, as, withVersion: this.withVersion || undefined, onStart, ...options }),
+        .restore({ at, as, ...this.#choice, onStart, ...options }),
     );
     if (restored === undefined) return;
     await this.report(restored, `restored on ${restored.status.node}`);
@@ -135,6 +149,26 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
     return volume?.status;
   }
 
+  get #hasChosen(): boolean {
+    return this.withVersion || this.keepVersion;
+  }
+
+  get #choice(): VersionChoice {
+    return { withVersion: this.withVersion || undefined, keepVersion: this.keepVersion || undefined };
+  }
+
+  /** Sets one of the two options if another program ran on `entries`. Throws CHOICE_REQUIRED without a terminal. */
+  async #choose(entries: readonly HistoryEntry[]): Promise<void> {
+    const differences = otherProgramsOf(entries);
+    if (differences.length === 0 || this.#hasChosen) return;
+    if (!isTerminal(this.context.stdin)) throw versionChoiceRequired(differences);
+    this.withVersion = await pick(this.context, `${differences.join('; ')}.`, [
+      ['also restore that version (--with-version)', true],
+      ['start the current version on that data, which it may migrate (--keep-version)', false],
+    ]);
+    this.keepVersion = !this.withVersion;
+  }
+
   /** Names the differences between the current version and that of `entry`. */
   #sayVersion(entry: HistoryEntry): void {
     const { withVersion } = this;
@@ -143,7 +177,7 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
       this.say(`restoring the version: ${change}`);
     for (const warning of versionWarnings(entry, withVersion)) this.say(`warning: ${warning}`);
     if (entry.version === undefined) this.say('version unknown: the current one will start on this data');
-    else if (!withVersion && hasOtherVersion(entry))
+    else if (!this.#hasChosen && hasOtherVersion(entry))
       this.say('The current version will start on this data. --with-version restores both.');
   }
 
@@ -155,6 +189,7 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
     for (const warning of warnings) this.say(`warning: ${warning}`);
     const entry = chooseEntry(name, entries, at);
     assertWhole(name, entry);
+    await this.#choose([entry]);
     this.#sayVersion(entry);
     const caches = failover?.emptied.filter((one) => one !== name) ?? [];
     const effects = [
@@ -215,11 +250,12 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
       this.say(
         `app/${name} lacks \`together: true\`, so only the volumes that a service ties together share a moment.`,
       );
+    await this.#choose(moments.map(asEntry));
     const unknown = moments.find((one) => this.withVersion && asEntry(one).version === undefined);
     if (unknown !== undefined && moments.length > 1)
       throw new OrionError(
         'CONFLICT',
-        `the version of ${unknown.id} is unknown: restore without --with-version`,
+        `the version of ${unknown.id} is unknown: restore with --keep-version`,
       );
     for (const moment of moments) this.#sayVersion(asEntry(moment));
     const asks = !this.yes && isTerminal(this.context.stdin);
@@ -240,9 +276,9 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
       await this.confirm(`this ${moments.flatMap((one) => effectsOf(one, volumes)).join(', and ')}`);
     }
     // The leader verifies that the newest backup is a safe default, and refuses a time while it cannot list the backups.
-    return moments.map(({ id, entries, isPartial }) => ({
+    return Array.from(moments, ({ id, entries, isPartial }) => ({
       partial: isPartial,
-      withVersion: this.withVersion || undefined,
+      ...this.#choice,
       at: asks && at !== undefined ? id : at,
       group: Object.keys(entries)[0],
     }));

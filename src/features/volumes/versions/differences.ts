@@ -50,7 +50,8 @@ export function versionComparer(
         if (now === undefined)
           return [{ name, message: `${name} ran on this data, and no longer uses it`, stays: true }];
         const message = differenceOf(one, now);
-        return message === undefined ? [] : [{ name, message }];
+        if (message === undefined) return [];
+        return [{ name, message, ...(hasOtherProgram(one, now) && { isOtherProgram: true as const }) }];
       }),
       ...active
         .filter((name) => recorded.every((one) => one.name !== name))

@@ -13,6 +13,7 @@ import {
 import { jobNameOf } from '../../../model/jobs/jobs.ts';
 import type { Volume } from '../../../model/objects.ts';
 import { archivesOf } from '../../../model/services/mounted-files.ts';
+import type { RestoreBody } from '../../../model/volumes/history-schema.ts';
 import type { OtherVersionRequest } from '../../../model/volumes/operation-commands.ts';
 import { usersOf, volumesTiedTo } from '../../../model/volumes/operations.ts';
 import { isExpendable } from '../../../model/volumes/policy.ts';
@@ -21,6 +22,7 @@ import {
   restoreWithoutVersion,
   type VersionChange,
 } from '../../../model/volumes/version-changes.ts';
+import { otherProgramsOf, versionChoiceRequired } from '../../../model/volumes/version-choice.ts';
 import { versionLimits, type VersionRecord } from '../../../model/volumes/version-schema.ts';
 import { parseRecord, versionIdOf } from '../../../model/volumes/versions.ts';
 import { readBackupVersion, readVersion, summarizeVersions } from '../../../protocol/agent/versions.ts';
@@ -82,6 +84,18 @@ export function otherVersionField({ id, kind, version }: Pick<Restorable, 'id' |
     .map(({ name }) => name);
   if (services.length === 0) return {};
   return { otherVersion: { services, ...(kind !== 'copy' && { entry: id }) } };
+}
+
+/** Throws CHOICE_REQUIRED if another program ran on one of `entries`, which are from {@link withVersions}, and the request has no choice. */
+export function assertVersionChosen(
+  entries: readonly Pick<Restorable, 'version'>[],
+  { withVersion, keepVersion }: Pick<RestoreBody, 'withVersion' | 'keepVersion'>,
+): void {
+  if (withVersion === true && keepVersion === true)
+    throw new OrionError('INVALID', '"withVersion" cannot be combined with "keepVersion".');
+  const differences = otherProgramsOf(entries);
+  if (withVersion !== true && keepVersion !== true && differences.length > 0)
+    throw versionChoiceRequired(differences);
 }
 
 interface Restored {
@@ -150,7 +164,7 @@ async function readRecord({ agents, backups }: VersionParts, entry: Restorable):
   const { source, versionId: id } = entry;
   const unknown = new OrionError(
     'CONFLICT',
-    `The version of ${entry.id} is unknown: restore it without --with-version.`,
+    `The version of ${entry.id} is unknown: restore it with --keep-version.`,
   );
   if (id === undefined) throw unknown;
   const node = entry.kind === 'backup' ? (entry.reader ?? '') : entry.node;

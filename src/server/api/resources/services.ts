@@ -2,11 +2,17 @@
 
 import { limits } from '../../../lib/limits.ts';
 import { type RolloutAction, rolloutActions } from '../../../model/command.ts';
+import type { Service } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
+import { isGood } from '../../../model/services/revert.ts';
+import { undoTarget } from '../../../model/services/undo-target.ts';
 import type { RevisionView } from '../../../protocol/api/api.ts';
-import { handle, type Handler } from '../handle.ts';
+import { rowsOf } from '../../state/rows.ts';
+import { assertServiceDataFits } from '../../state/undo-choice.ts';
+import { type Call, handle, type Handler } from '../handle.ts';
 import { invalid, parseWholeNumber } from '../request.ts';
 import { serviceSpec } from '../spec/objects.ts';
+import { originOf } from '../submit.ts';
 import { sendItems } from './list-text.ts';
 import { findObject } from './reading.ts';
 import { handleUpdate } from './writing.ts';
@@ -19,9 +25,13 @@ export const serviceRoutes: readonly Handler[] = [
     return sendItems({ context, reply }, items, { resourceVersion: String(view.appliedIndex) });
   }),
 
-  handleUpdate(serviceSpec.undo, async ({ params: { name }, readFields }) => {
-    const { revision } = await readFields();
-    return { kind: 'service.undo', name, ...parseRevision(revision) };
+  handleUpdate(serviceSpec.undo, async (call) => {
+    const { revision, keepData = false } = await call.readFields();
+    if (typeof keepData !== 'boolean')
+      throw invalid([{ path: 'keepData', message: 'must be true or false' }]);
+    const command = { kind: 'service.undo', name: call.params.name, ...parseRevision(revision) } as const;
+    if (!keepData) await checkReturn(call, (revisions) => undoTarget(revisions, command.revision));
+    return command;
   }),
 
   handleUpdate(serviceSpec.restart, async ({ params: { name }, readFields }) => {
@@ -37,9 +47,13 @@ export const serviceRoutes: readonly Handler[] = [
     }),
   ),
 
-  handleUpdate(serviceSpec.rollout, async ({ params: { name }, readFields }) => {
-    const { action } = await readFields();
-    return { kind: 'service.rollout', name, action: parseAction(action) };
+  handleUpdate(serviceSpec.rollout, async (call) => {
+    const action = parseAction((await call.readFields()).action);
+    if (action === 'abort')
+      await checkReturn(call, (revisions, { spec }) =>
+        spec.rollout?.onFailure === 'revert' ? undefined : revisions.findLast(isGood),
+      );
+    return { kind: 'service.rollout', name: call.params.name, action };
   }),
 
   handleUpdate(serviceSpec.scale, async ({ params: { name }, readFields }) => {
@@ -59,6 +73,18 @@ export const serviceRoutes: readonly Handler[] = [
     ...(await readBody()),
   })),
 ];
+
+/** Throws CHOICE_REQUIRED. Apply responds to a repeated request, and refuses one that has no target. */
+async function checkReturn(
+  { request, params: { name }, readView }: Pick<Call<'{name}'>, 'request' | 'params' | 'readView'>,
+  targetOf: (revisions: readonly RevisionRow[], service: Service) => RevisionRow | undefined,
+): Promise<void> {
+  const view = await readView();
+  const service = view.services.get(name);
+  if (service === undefined || view.operation(originOf(request).operation) !== undefined) return;
+  const target = targetOf(view.revisionsOf(name), service);
+  if (target !== undefined) assertServiceDataFits(rowsOf(view), service, target);
+}
 
 function parseAction(value: unknown): RolloutAction {
   const action = rolloutActions.find((one) => one === value);

@@ -100,6 +100,15 @@ function describeReads(kind: ObjectKind): Reads {
   };
 }
 
+/** Of a route that may start an earlier version. */
+const returningErrors = [
+  'NOT_FOUND',
+  'PRECONDITION_FAILED',
+  'INVALID',
+  'CHOICE_REQUIRED',
+  ...submitting,
+] as const;
+
 export const serviceSpec = {
   delete: deletion('Service', {
     linked: true,
@@ -142,6 +151,7 @@ export const serviceSpec = {
     summary: 'Roll back to an earlier revision',
     description: 'Its spec is rolled out as a new revision. The replica count is unchanged.',
     body: { schema: 'UndoBody', required: false },
+    errors: returningErrors,
   }),
   restart: update('Service', 'restart', {
     linked: true,
@@ -166,6 +176,7 @@ export const serviceSpec = {
     summary: 'Promote, abort, pause or resume a rollout',
     description: 'Fails with CONFLICT if no rollout is in progress.',
     body: { schema: 'RolloutBody', required: true },
+    errors: returningErrors,
   }),
   logs: {
     method: 'get',

@@ -225,12 +225,6 @@ export function absorbStopMark(overlay: Overlay, service: Service, spec: Service
 export const hasSameRevision = (before: ServiceSpec, after: ServiceSpec): boolean =>
   before.placement.gpus === after.placement.gpus && same(workloadOf(before), workloadOf(after));
 
-/** The target of an undo of `service`. Undefined if no earlier revision is kept. */
-export function revisionBefore(overlay: Overlay, service: Service): RevisionRow | undefined {
-  const origin = originOf(overlay, service);
-  return overlay.revisionsOf(service.metadata.name).findLast(({ revision }) => revision < origin);
-}
-
 /** The revision that first had the spec that `service` runs, so that two undos go back two versions. */
 function originOf(overlay: Overlay, service: Service): number {
   return currentOf(overlay, service)?.repeats ?? service.status.revision;

@@ -8,6 +8,7 @@ import { servicePorts } from '../../../model/network/published-ports.ts';
 import type { Service, ServiceSpec } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
 import { isExternalModel } from '../../../model/services/models.ts';
+import { undoTarget } from '../../../model/services/undo-target.ts';
 import { withConditions } from '../conditions.ts';
 import type { Overlay } from '../overlay.ts';
 import { refusedApp } from './app.ts';
@@ -28,7 +29,6 @@ import {
   syncCurrentRevision,
   recordRolloutResult,
   repeatRevision,
-  revisionBefore,
   withStopMark,
 } from './revision.ts';
 import { keepScale } from './scaling.ts';
@@ -61,10 +61,7 @@ export function undoService(overlay: Overlay, command: CommandOf<'service.undo'>
   if (service === undefined) return notFound('Service', command.name);
   const unmet = unmetPrecondition(command, service);
   if (unmet !== undefined) return unmet;
-  const target =
-    command.revision === undefined
-      ? revisionBefore(overlay, service)
-      : overlay.revisionsOf(command.name).find(({ revision }) => revision === command.revision);
+  const target = undoTarget(overlay.revisionsOf(command.name), command.revision);
   if (target === undefined) return noSuchRevision(overlay, command);
   const { revision } = service.status;
   if (target.revision === revision) return refused('CONFLICT', ['revision-current', command.name, revision]);
