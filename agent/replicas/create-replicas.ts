@@ -45,6 +45,7 @@ export function createReplicas(host: ModuleHost, modules: Modules, start: number
     modelNamesOf: (service) => network.modelNamesOf(service),
     isRecovering: (service) => network.isRecovering(service),
     faultOf: (assigned) => reconciler.faultOf(assigned),
+    hasWritten: (assigned) => modules.sources.written.hasWritten(assigned),
     drainSecondsOf: (assigned) => network.drainSecondsOf(assigned),
   });
   reconciler.onFault(() => supervisor.checkFaults());

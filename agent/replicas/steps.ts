@@ -44,6 +44,7 @@ export function replicaSteps(
     keeper.earlyStep,
     holdStep,
     // The old replica has stopped, if it had to.
+    sources.written.step,
     volumes.step,
     keeper.step,
     proxyStep(names, (service) => runtimes.container.networks.has(service)),

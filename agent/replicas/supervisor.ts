@@ -140,6 +140,8 @@ interface SupervisorOptions extends Pick<
   readonly faultOf: (assigned: Assigned) => string | undefined;
   /** The service's `rollout.drainSeconds` while this replica has open requests, otherwise 0. */
   readonly drainSecondsOf: (assigned: Assigned) => number;
+  /** Whether it has data next to its source. */
+  readonly hasWritten: (assigned: Assigned) => boolean;
 }
 
 export class Supervisor {
@@ -872,6 +874,8 @@ export class Supervisor {
     unit.status = withWait(withIsolation(status, replica, unit.desired), this.#waits.reportOf(assignmentId));
     unit.status = withCause(unit.status, unit.restarts.failure, () => this.#lastLines(unit));
     if (unit.data !== undefined) unit.status = { ...unit.status, data: unit.data };
+    if (this.#options.hasWritten(replica.assigned))
+      unit.status = { ...unit.status, data: { mounts: [], imageVolumes: [], ...unit.data, written: true } };
     if (unit.output !== undefined) unit.status = { ...unit.status, ...unit.output };
     // A moved tag is reported before it starts, because a failover must run that image even if no later report arrives.
     const moved = this.#runtimeOf(unit).movedTagOf?.(replica.assigned);

@@ -20,7 +20,9 @@ import { runBuild } from './building.ts';
 import { diskFull, freeBytesIn, withinFreeSpace } from './disk-space.ts';
 import { fetchArchive } from './fetching.ts';
 import { sourceLimits } from './limits.ts';
+import { entriesIn } from './listing.ts';
 import { type Version, Versions } from './versions.ts';
+import { WrittenFiles } from './written-files.ts';
 
 interface Job {
   readonly version: Version;
@@ -37,6 +39,7 @@ const pollMs = 100;
 const growthPollMs = 500;
 
 export class Sources implements Lifecycle {
+  readonly written: WrittenFiles;
   readonly #host: ModuleHost;
   readonly #versions: Versions;
   /** By key. */
@@ -49,11 +52,13 @@ export class Sources implements Lifecycle {
   constructor(host: ModuleHost) {
     this.#host = host;
     this.#versions = new Versions(host.directory, host.log);
+    this.written = new WrittenFiles(host, this.#versions);
     endLeft(host.agentId, `${buildVariable}=`);
   }
 
   /** Call once `assigned` returns the adopted replicas. */
   start(): void {
+    this.written.start();
     this.#versions.settleAll();
     void this.#prune();
     this.#timer = setInterval(() => void this.#prune(), sourceLimits.pruneMs);
@@ -63,6 +68,7 @@ export class Sources implements Lifecycle {
   close(): void {
     clearInterval(this.#timer);
     this.#closing.abort();
+    this.written.close();
   }
 
   /**
@@ -127,7 +133,7 @@ export class Sources implements Lifecycle {
     const files = [archive, this.#host.logs.pathOf(assigned.assignmentId)];
     const endWatch = watchGrowth(files, () => this.#reportProgress(version));
     try {
-      await this.#versions.remove(version);
+      await this.#versions.reset(version);
       const bytes = version.source.bytes * 2; // The archive and its content.
       await this.#freeUpSpace(bytes);
       const within = { directory, signal, problem: diskFull(directory, bytes) };
@@ -142,7 +148,7 @@ export class Sources implements Lifecycle {
     } catch (error) {
       const isFull = isErrno(error, 'ENOSPC', 'EDQUOT', 'DISK_FULL');
       if (isFull) rmSync(archive, { force: true });
-      await this.#versions.remove(version).catch(() => {});
+      await this.#versions.reset(version).catch(() => {});
       const why = isFull ? diskFull(directory, version.source.bytes * 2) : error;
       return `the files of this service cannot be prepared: ${messageOf(why)}`;
     } finally {
@@ -176,7 +182,11 @@ export class Sources implements Lifecycle {
       { kind: 'unpack', directory: versionDirectory, limits },
       createReadStream(archive, { signal }),
     );
-    if (build === undefined) return undefined;
+    const unpacked = await entriesIn(versionDirectory);
+    if (build === undefined) {
+      this.#versions.writeListing(key, unpacked);
+      return undefined;
+    }
     note(`building: ${build}`);
     const startMs = performance.now();
     const logFile = logs.pathOf(assigned.assignmentId);
@@ -192,6 +202,7 @@ export class Sources implements Lifecycle {
     const seconds = Math.round((performance.now() - startMs) / 100) / 10;
     if (!signal.aborted)
       note(`the build ${problem === undefined ? 'is done' : 'has failed'} after ${seconds} s`);
+    if (problem === undefined) this.#versions.writeListing(key, await entriesIn(versionDirectory), unpacked);
     return problem;
   }
 
@@ -213,7 +224,7 @@ export class Sources implements Lifecycle {
 
   /** Removable versions, most recently used first. */
   get #unused(): Versions['kept'] {
-    const needed = new Set(this.#needed.map(({ key }) => key));
+    const needed = new Set([...this.#needed.map(({ key }) => key), ...this.#versions.keysWithData]);
     return this.#versions.kept.filter(({ key }) => !needed.has(key)).toSorted((a, b) => b.usedMs - a.usedMs);
   }
 

@@ -2,6 +2,8 @@
 //
 //   KEY/          the files, as `build` left them
 //   KEY.json      its record, which marks the directory as complete
+//   KEY.listing   its files before a process ran in it
+//   KEY.users     the services whose written files are in it
 //   KEY.tar       its archive, being downloaded or kept for a retry
 //   gone-…        files that are being removed
 //
@@ -9,9 +11,11 @@
 // D2. After a power loss, a record is valid only if the files were synced. They are synced in the background, so no start waits for it.
 // D3. A replica's path is fixed when it is assigned, whether or not the directory exists yet. An agent with another Node may
 //     choose another path, which applies from the replica's next start.
+// D4. A directory with data of a service is never removed. If it must be recreated, it gets another key, from which the data moves.
 
 import * as fs from 'node:fs';
 import { join, relative } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '../../src/lib/errors.ts';
 import { hash128, randomHex } from '../../src/lib/hash.ts';
 import type { Log } from '../../src/lib/log.ts';
@@ -21,12 +25,19 @@ import type { Source } from '../../src/model/services/source-schema.ts';
 import { removeTree } from '../../src/platform/fs/remove-tree.ts';
 import { builtPath } from '../../src/platform/helper-programs.ts';
 import { bulkTool, run } from '../../src/platform/process/run.ts';
-import { sourceRecordSchema, type SourceRecord } from '../../src/protocol/agent/agent-directory.ts';
+import {
+  sourceListingSchema,
+  sourceRecordSchema,
+  type SourceRecord,
+  type SourceUsers,
+  sourceUsersSchema,
+} from '../../src/protocol/agent/agent-directory.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { syncFileSystem } from '../file-systems/operations.ts';
 import { makeDirectory, readWhole, writeWhole } from '../files.ts';
 import { bootId } from '../runtimes/process/process-table.ts';
 import { buildVariablesOf } from './build-variables.ts';
+import { type Entries, entriesIn, type Listing, stampOf } from './listing.ts';
 
 /** The inputs of a version's directory. */
 export interface Version {
@@ -68,6 +79,10 @@ export function placed(agentDirectory: string, assigned: Assigned): Assigned {
 
 const recordSuffix = '.json';
 const archiveSuffix = '.tar';
+const listingSuffix = '.listing';
+const usersSuffix = '.users';
+
+const noUsers: SourceUsers = { format: 1, services: [], given: [], hasData: false, isPreview: false };
 
 /** A complete version. */
 interface Kept {
@@ -147,15 +162,83 @@ export class Versions {
 
   /** Removes the directory, complete or not. Its path is free when this returns, and its disk space when the promise resolves. */
   async remove({ key }: Pick<Version, 'key'>): Promise<void> {
-    await this.#discard([`${key}${recordSuffix}`, key]); // D1: the record first
+    await this.#discard(namesOf(key));
+  }
+
+  /** Like `remove`, for a directory that is not complete. It keeps one in which a process has run (D4). */
+  async reset({ key }: Pick<Version, 'key'>): Promise<void> {
+    if (this.usersOf(key).services.length > 0 && fs.existsSync(this.directoryOf({ key }))) {
+      const aside = randomHex(16);
+      writeWhole(this.#pathOf(aside, usersSuffix), { ...this.usersOf(key), hasData: true });
+      if (this.hasListing(key))
+        fs.linkSync(this.#pathOf(key, listingSuffix), this.#pathOf(aside, listingSuffix));
+      fs.renameSync(this.directoryOf({ key }), this.directoryOf({ key: aside }));
+    }
+    await this.remove({ key });
+  }
+
+  hasListing(key: string): boolean {
+    return fs.existsSync(this.#pathOf(key, listingSuffix));
+  }
+
+  /** `unpacked`: those of the source. */
+  writeListing(key: string, entries: Entries, unpacked: Entries = entries): void {
+    writeWhole(this.#pathOf(key, listingSuffix), {
+      format: 1,
+      stamps: [...entries].map(([path, stats]) => [path, stampOf(stats)]),
+      built: [...entries.keys()].filter((path) => !unpacked.has(path)),
+    });
+  }
+
+  /** The previous release made none. Its files are those that are older than their record, and than a process that `startedAt`. */
+  async listingOf(key: string, startedAt?: string): Promise<Listing> {
+    if (!this.hasListing(key)) {
+      const recordMs = fs.statSync(this.#recordOf(key), { throwIfNoEntry: false })?.birthtimeMs;
+      const readyMs = Math.min(recordMs || Infinity, Date.parse(startedAt ?? '') || Infinity);
+      const entries = [...(await entriesIn(this.directoryOf({ key })))];
+      this.writeListing(key, new Map(entries.filter(([, { mtimeMs }]) => mtimeMs <= readyMs)));
+    }
+    const { stamps, built } = readWhole(this.#pathOf(key, listingSuffix), sourceListingSchema) ?? {};
+    return { stamps: new Map(stamps), built: new Set(built) };
+  }
+
+  usersOf(key: string): SourceUsers {
+    try {
+      return readWhole(this.#pathOf(key, usersSuffix), sourceUsersSchema) ?? noUsers;
+    } catch {
+      return { ...noUsers, hasData: true }; // Damaged, or of a later version: D4
+    }
+  }
+
+  /** Writes only if something changes. */
+  changeUsers(key: string, change: (users: SourceUsers) => Partial<SourceUsers>): void {
+    const before = this.usersOf(key);
+    const after = { ...before, ...change(before) };
+    if (!isDeepStrictEqual(before, after)) writeWhole(this.#pathOf(key, usersSuffix), after);
+  }
+
+  keysUsedBy(service: string): readonly string[] {
+    return this.#usedKeys.filter((key) => this.usersOf(key).services.includes(service));
+  }
+
+  /** D4. The data of a preview ends with it. */
+  get keysWithData(): readonly string[] {
+    return this.#usedKeys.filter((key) => {
+      const { hasData, isPreview } = this.usersOf(key);
+      return hasData && !isPreview;
+    });
+  }
+
+  get #usedKeys(): readonly string[] {
+    const names = fs.readdirSync(this.directory).filter((name) => name.endsWith(usersSuffix));
+    return names.map((name) => name.slice(0, -usersSuffix.length));
   }
 
   /** Removes leftovers of earlier agents, and archives that no replica waits for. `needed` are the versions of assignments. */
   async clear(needed: readonly Version[]): Promise<void> {
-    const wanted = new Set(needed.flatMap((version) => [this.directoryOf(version), this.archiveOf(version)]));
-    const kept = new Set(this.kept.flatMap(({ key }) => [key, `${key}${recordSuffix}`]));
-    const names = fs.readdirSync(this.directory);
-    await this.#discard(names.filter((name) => !kept.has(name) && !wanted.has(join(this.directory, name))));
+    const keys = [...[...needed, ...this.kept].map(({ key }) => key), ...this.keysWithData];
+    const wanted = new Set([...keys.flatMap(namesOf), ...needed.map(({ key }) => `${key}${archiveSuffix}`)]);
+    await this.#discard(fs.readdirSync(this.directory).filter((name) => !wanted.has(name)));
   }
 
   async #discard(names: readonly string[]): Promise<void> {
@@ -199,9 +282,17 @@ export class Versions {
   }
 
   #recordOf(key: string): string {
-    return join(this.directory, `${key}${recordSuffix}`);
+    return this.#pathOf(key, recordSuffix);
+  }
+
+  #pathOf(key: string, suffix: string): string {
+    return join(this.directory, `${key}${suffix}`);
   }
 }
+
+/** The record comes first (D1). */
+const namesOf = (key: string): readonly string[] =>
+  [recordSuffix, usersSuffix, listingSuffix, ''].map((suffix) => `${key}${suffix}`);
 
 /** A record survives a reboot only if its files were synced (D2). */
 const isValid = ({ isSynced, boot }: SourceRecord): boolean => isSynced || boot === bootId;

@@ -4,6 +4,7 @@
 import { once } from 'node:events';
 import { resolve } from 'node:path';
 import { finished, Readable } from 'node:stream';
+import { json } from 'node:stream/consumers';
 import { type ErrorCode, OrionError } from '../../src/lib/errors.ts';
 import { helperPath } from '../../src/platform/helper-programs.ts';
 import { streamHelper } from '../../src/platform/process/call-helper.ts';
@@ -13,6 +14,7 @@ import { unpackArchive } from '../../src/platform/tar/tar.ts';
 import { type SettingFiles, writeFiles } from '../replicas/workload-files.ts';
 import { type SecretFiles, unlinkSecretFiles } from '../secrets/secret-files.ts';
 import { isOnShare, reach, sharesWithin } from '../shares/shares.ts';
+import { linkFiles, unlinkFiles } from '../sources/linking.ts';
 import * as copying from '../tunnels/directory-files.ts';
 import { commandAs, type SystemUser } from './users.ts';
 
@@ -21,6 +23,9 @@ export type FileOperation =
   | { readonly kind: 'writeSettings'; readonly files: SettingFiles }
   | { readonly kind: 'unlinkSecrets'; readonly directory: string; readonly files: SecretFiles }
   | { readonly kind: 'unpack'; readonly directory: string; readonly limits: ArchiveLimits }
+  /** The input of these two is a JSON list of paths. */
+  | { readonly kind: 'linkFiles'; readonly from: string; readonly directory: string }
+  | { readonly kind: 'unlinkFiles'; readonly directory: string }
   /** Those of `orion cp`. `isFolder` outputs `true` or `false`. */
   | { readonly kind: 'isFolder' | 'copyOut' | 'copyIn'; readonly directory: string; readonly path: string };
 
@@ -49,6 +54,12 @@ export async function perform(operation: FileOperation, input: Readable): Promis
       break;
     case 'unpack':
       await unpackArchive(input, operation.directory, operation.limits);
+      break;
+    case 'linkFiles':
+      await linkFiles(operation.from, operation.directory, (await json(input)) as string[]);
+      break;
+    case 'unlinkFiles':
+      await unlinkFiles(operation.directory, (await json(input)) as string[]);
       break;
     case 'unlinkSecrets':
       unlinkSecretFiles(operation.directory, operation.files);

@@ -64,6 +64,51 @@ test.each([
   expect(world.processList()).toEqual(['0@n2:1']);
 });
 
+const processOf = (version: number, fields: Partial<ServiceSpec> = {}): Partial<ServiceSpec> => ({
+  source: { digest: `sha256:${String(version).repeat(64)}`, bytes: 1 },
+  path: '/',
+  ...fields,
+});
+const placement = { strategy: 'binpack' as const, labels: {} };
+const written = { mounts: [], imageVolumes: [], written: true as const };
+
+test('the next revision of a process stays on its node, and data next to its source binds it there', async () => {
+  const world = new DataWorld();
+  const deploy = async (version: number): Promise<void> => {
+    world.run(applying('db', { db: processOf(version) }));
+    await world.settle();
+  };
+  await deploy(1);
+  await world.deploy({ placement, replicas: 3 }, 'neighbour');
+  expect(world.processList('neighbour')).toContain('0@n1:1');
+  world.data = () => written;
+  await deploy(2);
+  expect(world.processList()).toEqual(['0@n1:2']);
+  await world.pullPlug('n1');
+  expect(world.processList()).toEqual([]);
+  expect(world.condition('db', 'Placed')).toMatch(/^False .*data is on n1/);
+  expect(world.errors).toEqual([]);
+});
+
+test('a replica that waits for the files next to its source gets all old ones on its node stopped', async () => {
+  const world = new DataWorld();
+  world.run(applying('db', { db: processOf(1, { replicas: 2, placement }) }));
+  await world.settle();
+  world.run(applying('db', { db: processOf(2, { replicas: 2, placement }) }));
+  await drained();
+  while (await world.commit());
+  const successor = world.rows().find(({ spec }) => spec.revision === 2);
+  const oldOnes = (): readonly string[] =>
+    world.rows().flatMap(({ spec }) => (spec.revision === 1 ? `${spec.node} ${spec.desired}` : []));
+  expect(oldOnes()).toEqual(['n1 running', 'n1 running']);
+  world.run(world.lab.reporting(successor?.metadata.name ?? '', 'starting', { data: written }));
+  await drained();
+  while (await world.commit());
+  expect(oldOnes()).toEqual(['n1 stopped', 'n1 stopped']);
+  await world.settle();
+  expect(world.processList()).toEqual(['0@n1:2', '1@n1:2']);
+});
+
 test('a shared mount at the path of an image volume releases the replica', async () => {
   const world = await running({ image: 'volume:1' });
   world.data = () => ({ mounts: [], imageVolumes: [] });

@@ -1,6 +1,7 @@
 // Bindings: a replica that keeps data on its node starts only there. Apply, the controllers and the clients share these functions.
 //
 // B1. Data is a writable mount that is neither `shared` nor optional, or a VOLUME of the image that no mount or tmpfs covers. Sockets and devices are not data.
+//     A process without a volume also has the data that it writes next to its source.
 // B2. A binding outlives its replica, and the revisions that do not use the data: a scale-up or an undo finds it again. So an index
 //     may have bindings on several nodes, of which one applies to each revision.
 // B3. A released binding is only a preference, until the next replica binds again.
@@ -17,7 +18,7 @@ import { sharesVolume } from './volumes.ts';
 
 type Storage = Pick<
   ServiceSpec,
-  'mounts' | 'volumes' | 'mountedFiles' | 'image' | 'dockerfile' | 'container'
+  'mounts' | 'volumes' | 'mountedFiles' | 'image' | 'dockerfile' | 'container' | 'source'
 >;
 type Bindable = Pick<Service, 'spec' | 'status'>;
 
@@ -60,10 +61,15 @@ export function keptVolumesOf(
 export const sharesMount = (spec: Storage, { mounts }: Pick<ReplicaData, 'mounts'>): boolean =>
   dataMountsOf(spec).some((source) => mounts.includes(source));
 
+/** Whether replicas of `spec` get the files that `data` has next to its source. */
+export const usesWritten = ({ source, dockerfile, volumes }: Storage, { written }: ReplicaData): boolean =>
+  written === true && source !== undefined && (dockerfile ?? volumes) === undefined;
+
 /** A changed mount source counts as the same data: the user has moved it on that node, for example. */
 export const usesData = (spec: Storage, data: ReplicaData): boolean =>
   (data.mounts.length + data.imageVolumes.length > 0 && dataMountsOf(spec).length > 0) ||
-  keptVolumesOf(spec, data).length > 0;
+  keptVolumesOf(spec, data).length > 0 ||
+  usesWritten(spec, data);
 
 /** The binding of replica `index`, if the current revision uses its data (B2). It may be released. */
 export function bindingOf({ spec, status }: Bindable, index: number): Binding | undefined {
@@ -163,6 +169,7 @@ export function bindingLines(service: Service): readonly string[] {
     const causes = [
       ...dataMountsOf(service.spec).map((source) => `the writable mount ${source}`),
       ...keptVolumesOf(service.spec, binding).map((path) => `the image's VOLUME ${path}`),
+      ...(usesWritten(service.spec, binding) ? ['the files that it has written next to its source'] : []),
     ];
     return `replica ${binding.index} is bound to ${binding.node} by ${causes.join(' and ')}`;
   });

@@ -8,6 +8,7 @@ const pathsSchema = z.array(z.string().max(4_096)).max(limits.dataPathsMax);
 export const replicaDataSchema = z.strictObject({
   mounts: pathsSchema.describe('Sources of its writable mounts, except shared ones, sockets and devices.'),
   imageVolumes: pathsSchema.describe('Paths in its container that the image declares as VOLUME.'),
+  written: z.literal(true).optional().describe('It has written data next to its source.'),
 });
 
 const bindingSchema = z.strictObject({

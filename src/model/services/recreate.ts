@@ -27,7 +27,7 @@ export function mustEndFirst(
 ): readonly Assignment[] {
   const { metadata, spec, status } = service;
   if (!isRecreated(service)) {
-    if ((spec.mounts ?? spec.volumes ?? spec.image ?? spec.dockerfile) === undefined) return [];
+    if ((spec.mounts ?? spec.volumes ?? spec.image ?? spec.source) === undefined) return [];
     const isPredecessor = (row: Assignment): boolean =>
       row.spec.index === index && (sharesData(service, row) || holdsPorts(service, row));
     return siblings.filter(

@@ -141,6 +141,23 @@ export const sourceRecordSchema = z.strictObject({
   isSynced: z.boolean(),
 });
 
+/** The files of such a version before a process ran in it, each with its size and time (agent/sources/listing.ts). */
+export const sourceListingSchema = z.strictObject({
+  format: z.literal(1),
+  stamps: z.array(z.tuple([z.string(), z.string()])),
+  built: z.array(z.string()),
+});
+
+/** The services whose written files are in the directory of such a version (agent/sources/written-files.ts). */
+export const sourceUsersSchema = z.strictObject({
+  format: z.literal(1),
+  services: z.array(z.string()),
+  /** The paths of their settings and secrets. */
+  given: z.array(z.string()),
+  hasData: z.boolean(),
+  isPreview: z.boolean(),
+});
+
 /** The container engine that this agent keeps to (agent/runtimes/containers/engine-choice.ts). */
 export const engineRecordSchema = z.strictObject({ format: z.literal(1), socket: z.string() });
 
@@ -185,4 +202,5 @@ export type ReplicaPhase = z.infer<typeof replicaPhaseSchema>;
 export type Replica = z.infer<typeof replicaSchema>;
 export type HealthRecord = z.infer<typeof healthRecordSchema>;
 export type ReplicaRecord = z.infer<typeof replicaRecordSchema>;
+export type SourceUsers = z.infer<typeof sourceUsersSchema>;
 export type SourceRecord = z.infer<typeof sourceRecordSchema>;

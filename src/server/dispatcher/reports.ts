@@ -23,6 +23,13 @@ export interface ReportQueueOptions {
 
 const retryMs = { baseMs: 50, maxMs: 1_000 };
 
+/** Peers of the previous release do not know `written`. */
+function atLevel5({ data, ...report }: AssignmentReport): AssignmentReport {
+  return data === undefined
+    ? report
+    : { ...report, data: { mounts: data.mounts, imageVolumes: data.imageVolumes } };
+}
+
 export class ReportQueue {
   readonly #options: ReportQueueOptions;
   readonly #waiting = new Map<string, AssignmentReport>();
@@ -38,7 +45,7 @@ export class ReportQueue {
     if (!this.#isMine(report.assignmentId)) return; // P1
     const waiting = this.#waiting.get(report.assignmentId);
     if (waiting !== undefined && waiting.sequence >= report.sequence) return;
-    this.#waiting.set(report.assignmentId, report);
+    this.#waiting.set(report.assignmentId, this.#options.view.level >= 6 ? report : atLevel5(report));
     this.#pump();
   }
 

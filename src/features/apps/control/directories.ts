@@ -1,7 +1,7 @@
 // Data outside of volumes, which stays on a lost node (src/model/services/binding.ts).
 
 import type { Service } from '../../../model/objects.ts';
-import { activeBindings, dataMountsOf, keptVolumesOf } from '../../../model/services/binding.ts';
+import { activeBindings, dataMountsOf, keptVolumesOf, usesWritten } from '../../../model/services/binding.ts';
 import type { Obstacle } from '../../../protocol/api/apps.ts';
 import { protectHint } from '../../../views/apps/survival.ts';
 import { isProtectable, isProtected } from './hints.ts';
@@ -34,6 +34,7 @@ export function directoryObstacles(unit: Unit, node: string): readonly Obstacle[
           message: `the image of ${metadata.name} keeps ${path} on ${node}, and it is not copied`,
           hint: imageVolumeHint(member, path),
         })),
+      ...(bindings.some((binding) => usesWritten(spec, binding)) ? [writtenObstacle(member, node)] : []),
     ];
   });
 }
@@ -44,6 +45,12 @@ function imageVolumeHint(member: Service, path: string): string {
   if (member.spec.replicas > 1) return `mount a tmpfs at ${path} if its replicas need no data there`;
   return isProtectable(member) ? protectHint : `mount a volume at ${path}, and ${importHint}`;
 }
+
+const writtenObstacle = ({ metadata }: Service, node: string): Obstacle => ({
+  kind: 'directory',
+  message: `${metadata.name} has written files next to its source on ${node}, and they are not copied`,
+  hint: 'mount a volume, and let the program keep them there',
+});
 
 function directoryHint(member: Service): string {
   if (isProtectable(member)) return protectHint;

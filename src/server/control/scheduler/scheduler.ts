@@ -30,6 +30,8 @@
 //      has this preference only if all would be.
 // D14. Once memory has been measured, the share of its memory that a node would use (load.ts) ranks it before its reservations.
 // D15. The first replica of a new volume prefers a node that also fits the other services that mount it.
+// D16. A process with a source stays on the node of its earlier revision, unless another spreads it better: it may have written files
+//      there that no report has shown yet.
 
 import { groupBy } from '../../../lib/group-by.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
@@ -387,7 +389,10 @@ export class SchedulingPass {
       everyNode === true ||
       (service.spec.app ?? service.status.volumes ?? bindingOf(service, wanted.index)) !== undefined;
     const hasPreference =
-      isScored || prefersImage(search, service) || (namedFiles ?? volumes ?? this.#memory) !== undefined;
+      isScored ||
+      prefersImage(search, service) ||
+      formerNode(service, wanted) !== undefined ||
+      (namedFiles ?? volumes ?? this.#memory) !== undefined;
     return placement.strategy !== 'spread' || hasNode || hasPreference
       ? this.#best(search, search.usable(), service, wanted)
       : this.#withoutReplaced(search, service, wanted, () => search.leastUsed());
@@ -407,14 +412,16 @@ export class SchedulingPass {
       this.#hasImage(service, nameOf(one)),
     );
     const isPacking = service.spec.placement.strategy === 'binpack';
-    return this.#withoutReplaced(search, service, wanted, () =>
-      choose(
+    const former = places.find((one) => nameOf(one) === formerNode(service, wanted));
+    return this.#withoutReplaced(search, service, wanted, () => {
+      const best = choose(
         highestScored(withImage.length > 0 ? withImage : places, score),
         service,
         index,
         loadOn && ((one) => memoryRankOf(one.candidate.standing.node, loadOn(one), isPacking)),
-      ),
-    );
+      );
+      return former && best && bySpread(former, best) <= 0 ? former : best; // D16
+    });
   }
 
   #hasImage(service: Service, node: string): boolean {
@@ -630,6 +637,13 @@ const nameOf = ({ candidate }: Place): string => candidate.standing.name;
 /** Whether the service is down, and so prefers a node that has its image (D13). */
 const prefersImage = (search: Search, { status }: Service): boolean =>
   status.prefetched !== undefined && !search.hasReplicas;
+
+/** D16. */
+function formerNode({ spec, status }: Service, { index, replaced }: Wanted): string | undefined {
+  if (spec.source === undefined || spec.dockerfile !== undefined || spec.runtime === 'static')
+    return undefined;
+  return replaced.find((one) => one.spec.index === index && one.spec.revision !== status.revision)?.spec.node;
+}
 
 const byNode = (assignments: readonly Assignment[]): ReadonlyMap<string, readonly Assignment[]> =>
   groupBy(assignments, ({ spec }) => spec.node);

@@ -15,6 +15,8 @@
 //     the rollout.
 // S8. An old replica that must exit first only because its image is still unknown stops at once, and alone. The rollout
 //     then starts first, so a replica that serves next to it, or returns, stays.
+// S9. The replicas on a node share the files that they write next to their source. Once a new one is ready to take those over, all
+//     old ones on its node stop.
 
 import { unreachable } from '../../../lib/assert.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
@@ -28,7 +30,7 @@ import { type ControlCommand, creation, stopping } from '../plan.ts';
 import type { SchedulingPass } from '../scheduler/scheduler.ts';
 import { handOver, hasHeld, heldCreation } from './handover.ts';
 import type { RolloutProgress } from './rollout-progress.ts';
-import type { Obstacle, Slot } from './slots.ts';
+import { currentOf, type Obstacle, type Slot } from './slots.ts';
 import { outlook, nodeBeingFreed } from './swap-deadlock.ts';
 
 /** The input of every part of a service's plan. */
@@ -116,9 +118,29 @@ export function stepsFor(planning: Planning): Steps {
     const mayStopServing = others < Math.max(1, rollout.rules.unavailable);
     commands.push(...handOver({ ...planning, mayStop, mayStopServing }));
   }
+  if (!planning.hasFailed && rollout.hold !== 'paused') {
+    const stopped = new Set(
+      commands.flatMap((one) => (one.kind === 'assignment.stop' ? one.assignmentId : [])),
+    );
+    const writers = awaitedWriters(planning).filter(({ metadata }) => !stopped.has(metadata.name));
+    take(stops(writers, service, 'stop-first'));
+  }
   const isSteady =
     moving.size === 0 && waiting.length === 0 && (left.length === 0 || rollout.hold !== undefined);
   return { commands, obstacles, waiting, isSteady };
+}
+
+/** S9. */
+function awaitedWriters({ service, slots, view }: Planning): readonly Assignment[] {
+  const nodes = currentOf(slots)
+    .filter(({ status }) => status.data?.written && status.state === 'starting' && status.pid === undefined)
+    .map(({ spec }) => spec.node);
+  if (nodes.length === 0) return [];
+  return view
+    .assignmentsOfService(service.metadata.name)
+    .filter(
+      (one) => isLive(one) && one.spec.revision !== service.status.revision && nodes.includes(one.spec.node),
+    );
 }
 
 /** The new replica started on another node before the old one was bound. */

@@ -4,7 +4,7 @@
 // D2. A report never moves a binding that is in use: only `orion unbind` does.
 // D3. A new revision binds the running replicas whose mounts it turns into data.
 // D4. The bindings of a deleted service stay with their nodes. A new service takes them over if it has the same mount source, or the
-//     same name and image volumes.
+//     same name and image volumes or written files.
 // D5. If some replicas are stranded, `orion unbind` applies only to those: the others keep their bindings.
 // D6. For a member of an app, `orion unbind` applies to all members.
 // D7. `orion unbind` never releases a `ready` volume. Any other has no data yet, and follows the bindings. The
@@ -24,6 +24,7 @@ import {
   normalPath,
   sharesMount,
   usesData,
+  usesWritten,
 } from '../../../model/services/binding.ts';
 import type { Binding, ReplicaData } from '../../../model/services/data-schema.ts';
 import { isReady } from '../../../model/services/replica.ts';
@@ -85,8 +86,19 @@ export function bind(overlay: Overlay, { spec }: Assignment, data: ReplicaData, 
     data.mounts,
   );
   const imageVolumes = union(known?.imageVolumes, data.imageVolumes);
-  const binding: Binding = { index, node, mounts, imageVolumes, ...(!isConfirmed && { unconfirmed: true }) };
-  if (mounts.length + imageVolumes.length === 0) putBindings(overlay, name, [], (one) => one === before);
+  // An app with volumes has said where its data is, and must be able to fail over with it.
+  const members = owner.spec.app === undefined ? [owner] : overlay.membersOf(owner.spec.app);
+  const written = members.some((one) => one.spec.volumes) ? undefined : (known?.written ?? data.written);
+  const binding: Binding = {
+    index,
+    node,
+    mounts,
+    imageVolumes,
+    ...(written && { written }),
+    ...(!isConfirmed && { unconfirmed: true }),
+  };
+  if (mounts.length + imageVolumes.length === 0 && !written)
+    putBindings(overlay, name, [], (one) => one === before);
   else putBindings(overlay, name, [binding], (one) => one.index === index && one.released === true);
 }
 
@@ -216,8 +228,9 @@ function unboundBindings(owner: Service, node: string | undefined): Binding[] {
   const { stopped: _stopped, ...spec } = owner.spec;
   const asked = mounts.length === 0 ? [] : [0, ...indexesOf({ ...owner, spec })];
   return [...new Set([...used.map(({ index }) => index), ...asked])].map((index) => {
-    const imageVolumes = bindingOf(owner, index)?.imageVolumes ?? [];
-    return { index, node, mounts, imageVolumes, unconfirmed: true };
+    const { imageVolumes = [], written } = bindingOf(owner, index) ?? {};
+    const binding: Binding = { index, node, mounts, imageVolumes, unconfirmed: true };
+    return written ? Object.assign(binding, { written }) : binding;
   });
 }
 
@@ -246,11 +259,12 @@ export function leaveData(overlay: Overlay, { metadata: { name }, status }: Serv
 /** D4. The owner `name` was just created. */
 export function takeLeftData(overlay: Overlay, name: string): void {
   const spec = ownerOf(overlay, name)?.spec;
-  if (spec === undefined || (spec.mounts ?? spec.image ?? spec.dockerfile) === undefined) return;
+  if (spec === undefined || (spec.mounts ?? spec.image ?? spec.source) === undefined) return;
   const left = overlay.nodes().flatMap(({ status }) => status.leftData ?? []);
   const own = left.filter(
     ({ service, binding }) =>
-      service === name && (sharesMount(spec, binding) || keptVolumesOf(spec, binding).length > 0),
+      service === name &&
+      (sharesMount(spec, binding) || keptVolumesOf(spec, binding).length > 0 || usesWritten(spec, binding)),
   );
   const renamed = left.findLast(({ binding }) => sharesMount(spec, binding))?.service;
   const taken =
@@ -268,4 +282,7 @@ export function takeLeftData(overlay: Overlay, name: string): void {
   changeLeftData(overlay, (all) => all.filter((one) => !isSpent(one)));
 }
 
-const withoutVolumes = (binding: Binding): Binding => ({ ...binding, imageVolumes: [] });
+const withoutVolumes = ({ written: _written, ...binding }: Binding): Binding => ({
+  ...binding,
+  imageVolumes: [],
+});
