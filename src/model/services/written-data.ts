@@ -4,7 +4,7 @@
 
 import { supportedLevel } from '../level.ts';
 import type { Job, Service, ServiceSpec } from '../objects.ts';
-import { dataMountsOf, keptVolumesOf, sharedMountsOf } from './binding.ts';
+import { dataMountsOf, keptVolumesOf, sharedMountsOf, usesWritten } from './binding.ts';
 import { isSystemPath } from './system-paths.ts';
 import { volumeNamesOf, writesVolume } from './volumes.ts';
 
@@ -39,7 +39,12 @@ export function writtenDataOf(
   level: number = supportedLevel,
 ): readonly WrittenData[] {
   const ofImage = (status.bindings ?? []).flatMap((binding) => keptVolumesOf(spec, binding));
-  return [...dataOfSpec(spec, level), ...asData('image-volume', ofImage)];
+  const hasWritten = status.bindings?.some((binding) => usesWritten(spec, binding)) === true;
+  return [
+    ...dataOfSpec(spec, level),
+    ...asData('image-volume', ofImage),
+    ...asData('directory', hasWritten ? ['the directory of its source'] : []),
+  ];
 }
 
 /** What `member` writes outside of volumes, which no copy, kept data or backup has. */
