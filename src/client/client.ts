@@ -33,7 +33,7 @@ import { keepsNoSecrets } from '../model/security/security.ts';
 import type { Rehearsal } from '../model/services/rehearsal-schema.ts';
 import type { StoredImage } from '../model/services/stored-image.ts';
 import type { SignedTakeover } from '../model/takeover.ts';
-import type { ConvertBody, Survey, SurveyBody } from '../model/volumes/conversion-schema.ts';
+import type { ComposeData, ConvertBody, Survey, SurveyBody } from '../model/volumes/conversion-schema.ts';
 import { loggedAppOf, type LogLine, logSubjectOf } from '../protocol/agent/logs.ts';
 import type { NodeHistory, ServiceUsage, Usage, UsageRange } from '../protocol/agent/usage.ts';
 import type {
@@ -294,6 +294,16 @@ export class OrionClient {
   async survey(node: string, body: SurveyBody): Promise<Survey> {
     const path = `${objectPath('nodes', node)}/survey`;
     return this.#connection.json({ method: 'POST', path, ...jsonBody(body) });
+  }
+
+  /** Finds data of the Compose project `app` that the app would start without. `volumes`: those that it mounts. */
+  async findComposeData(app: string, volumes: readonly string[]): Promise<readonly ComposeData[]> {
+    const request = {
+      method: 'POST',
+      path: `${appPath(app)}/compose-data`,
+      ...jsonBody({ volumes }),
+    } as const;
+    return (await this.#connection.json<{ readonly items: readonly ComposeData[] }>(request)).items;
   }
 
   /** Begins to turn data of a node into volumes of an app. `status.results` of each volume gets the returned id. */

@@ -13,6 +13,8 @@ export interface AnonymousVolumes {
   readonly candidates: readonly Candidate[];
   /** The paths that start empty. */
   readonly rows: readonly Row[];
+  /** Says of each of these paths whose data exists why it is not copied. */
+  readonly stranded: readonly string[];
   /** The services of whose VOLUMEs the node knows nothing, because it has neither their image nor a container. */
   readonly unknown: readonly string[];
 }
@@ -51,6 +53,7 @@ export function anonymousVolumesOf(
 ): AnonymousVolumes {
   const candidates: Candidate[] = [];
   const rows: Row[] = [];
+  const stranded: string[] = [];
   const isInEngine = ({ fromImage }: Path): boolean =>
     facts.services.some(
       ({ name, imagePaths }) => name === fromImage?.service && imagePaths.includes(fromImage.path),
@@ -88,11 +91,14 @@ export function anonymousVolumesOf(
         isVolumeTaken,
         isAnonymous: true,
       });
-    else if (!isVolumeTaken) rows.push({ title, result: `starts empty: ${reason}` });
+    else if (!isVolumeTaken) {
+      rows.push({ title, result: `starts empty: ${reason}` });
+      if (source !== '') stranded.push(`${title} would start empty: ${reason}.`);
+    }
   }
   const unknown = services.filter((_, at) => {
     const { imagePaths, volumes = [] } = leftovers?.services[at] ?? {};
     return imagePaths === undefined && volumes.length === 0;
   });
-  return { candidates, rows, unknown: unknown.map(({ name }) => name) };
+  return { candidates, rows, stranded, unknown: unknown.map(({ name }) => name) };
 }

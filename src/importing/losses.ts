@@ -39,7 +39,7 @@ export interface Change {
   readonly settings: ReadonlyMap<string, Texts>;
   /** An earlier commit was deployed from the same source, even if it has left some programs unchanged. */
   readonly isSuccessor?: boolean;
-  /** The volumes that `--protect` fills, by the path that they replace. */
+  /** The volumes that `orion start` fills, by the path that they replace. */
   readonly converted?: ReadonlyMap<string, string | undefined>;
 }
 

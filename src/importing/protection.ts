@@ -3,8 +3,6 @@
 // P1. Nothing that has data starts empty: it is copied, it stays, or the start is refused.
 // P2. A directory that another app uses stays, since that app would keep using the original (other-users.ts).
 // P3. So does one with hard links to another mounted path, since no link can leave a volume.
-//
-// The surveyed node is the app's if it has one, otherwise this machine, otherwise the only node that has the data.
 
 import { OrionError } from '../lib/errors.ts';
 import type { DataFacts } from '../model/data-facts.ts';
@@ -28,7 +26,10 @@ import { isOfProject, type Neighbours, otherUsersOf, servicesOn } from './other-
 export interface Project {
   readonly name: string;
   readonly directory: string;
-  readonly data: Pick<DataReport, 'paths' | 'engineVolumes' | 'reviewsAll' | 'sent' | 'hasCopies'>;
+  readonly data: Pick<
+    DataReport,
+    'paths' | 'engineVolumes' | 'isProtected' | 'reviewsAll' | 'sent' | 'hasCopies'
+  >;
 }
 
 /** A path, engine volume or image `VOLUME` of the app that may have data on a node. */
@@ -51,6 +52,8 @@ export interface Row {
   readonly title: string;
   readonly bytes?: number | undefined;
   readonly result: string;
+  /** Of a writable path: the result in short, after its title. */
+  readonly note?: string | undefined;
   readonly conversion?: Converted | undefined;
 }
 
@@ -112,8 +115,11 @@ export function candidatesOf({ name, data }: Project, facts: DataFacts): readonl
         source: { kind: 'image', service, path },
       })),
     );
+  const isNew = facts.services.every(({ app }) => app !== name);
+  const isMounted = (volume: string): boolean =>
+    facts.services.some(({ volumes }) => volumes.includes(volume));
   const ofPaths = data.paths
-    .filter(({ isMounted }) => data.reviewsAll || !isMounted)
+    .filter((path) => isNew || data.reviewsAll || (data.isProtected && !path.isMounted))
     .map((path): Candidate => ({
       title: path.title,
       volume: path.volume,
@@ -121,9 +127,10 @@ export function candidatesOf({ name, data }: Project, facts: DataFacts): readonl
       path,
     }));
   return [
-    ...ofEngine.filter(
-      ({ volume, isVolumeTaken }) =>
-        isVolumeTaken !== true || (data.reviewsAll && !isConverted(volume, facts)),
+    ...ofEngine.filter(({ volume, isVolumeTaken }) =>
+      data.reviewsAll
+        ? isVolumeTaken !== true || !isConverted(volume, facts)
+        : isVolumeTaken !== true && !isMounted(volume),
     ),
     ...ofImages.filter(({ volume }) => isFree(volume, name, facts)),
     ...ofPaths,
@@ -133,6 +140,10 @@ export function candidatesOf({ name, data }: Project, facts: DataFacts): readonl
 /** Only these candidates are measured. */
 export const mayBeCopied = ({ path, isVolumeTaken }: Candidate): boolean =>
   path === undefined ? isVolumeTaken !== true : path.isWritable && path.obstacle === undefined;
+
+/** Whether there are files, or may be. */
+export const hasContent = (finding: Finding | undefined): boolean =>
+  finding?.kind === 'file' || (finding?.kind === 'directory' && finding.isEmpty !== true);
 
 /** What a survey must find out. */
 export function surveyBodyOf(
@@ -181,7 +192,13 @@ export function planProtection(candidates: readonly Candidate[], situation: Situ
   return {
     node,
     rows: [
-      ...decided.map(({ title, bytes, result, conversion }) => ({ title, bytes, result, conversion })),
+      ...decided.map(({ title, bytes, result, conversion, note, path, fate }) => ({
+        title,
+        bytes,
+        result,
+        conversion,
+        note: path && fate?.kind === 'volume' ? 'is kept in a volume, and not at that path' : note,
+      })),
       ...(project.data.reviewsAll ? project.data.sent : []).map((title) => ({
         title,
         result: 'travels with the app',
@@ -231,10 +248,10 @@ const missing: Finding = { kind: 'missing' };
 
 const refusal = (text: string): OrionError => new OrionError('CONFLICT', `${text}. Nothing was changed.`);
 
-const stays = (reason: string, { node = 'its node' }: Situation, bytes?: number): Decision => ({
-  bytes,
-  result: `stays on ${node} without a copy: ${reason}`,
-});
+function stays(reason: string, { node = 'its node' }: Situation, bytes?: number): Decision {
+  const result = `stays on ${node} without a copy: ${reason}`;
+  return { bytes, result, note: result };
+}
 
 /** The decision for data that is not copied. Undefined for data that is. */
 function keep(candidate: Candidate, finding: Finding, situation: Situation): Decision | undefined {
@@ -252,14 +269,15 @@ function keep(candidate: Candidate, finding: Finding, situation: Situation): Dec
     return { result: 'network file system: the app runs on nodes that mount it', fate: { kind: 'remote' } };
   if (path?.isWritable === false) return { result: 'read-only: the app runs on nodes that have it' };
   if (finding.kind === 'special') return { result: "socket or device: the app gets its node's own" };
+  const isAway = path !== undefined && !hasContent(finding) && hasFilesElsewhere(path.path);
+  if (isAway && (path.obstacle === undefined || situation.node !== undefined))
+    throw refusal(
+      `${title} has files on this machine, but not on ${node}: copy the project to a node, and start it there`,
+    );
   if (path?.obstacle !== undefined) return stays(path.obstacle, situation);
   const orKeep = path === undefined ? '' : `. To leave it as it is, list it in x-orion.local`;
   if (finding.refusal !== undefined)
     throw refusal(`${title} cannot become a volume: ${finding.refusal}${orKeep}`);
-  if ((finding.kind === 'missing' || finding.isEmpty === true) && path && hasFilesElsewhere(path.path))
-    throw refusal(
-      `${title} has files on this machine, but not on ${node}: copy the project to a node, and start it there`,
-    );
   if (finding.kind === 'missing') {
     if (path?.isMounted === true)
       throw refusal(

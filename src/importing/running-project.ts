@@ -27,6 +27,13 @@ export function runningProject(name: string, facts: DataFacts, labels: readonly 
   );
   return {
     ...project,
-    data: { paths, engineVolumes: new Map(), reviewsAll: true, sent: [], hasCopies: () => true },
+    data: {
+      paths,
+      engineVolumes: new Map(),
+      isProtected: true,
+      reviewsAll: true,
+      sent: [],
+      hasCopies: () => true,
+    },
   };
 }

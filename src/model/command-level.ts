@@ -3,6 +3,7 @@
 
 import type { CommandBody, Manifest } from './command.ts';
 import { rangeLevel } from './network/port-ranges.ts';
+import { imageVolumesLevel } from './services/image-volumes.ts';
 
 export interface LevelNeed {
   readonly level: number;
@@ -17,8 +18,11 @@ export function levelNeededBy(body: CommandBody): LevelNeed | undefined {
 }
 
 function levelOfManifests(manifests: readonly Manifest[]): LevelNeed | undefined {
-  const hasRange = manifests
-    .flatMap(({ services }) => services)
-    .some(({ spec }) => Object.values(spec.publish ?? {}).some(({ count }) => count !== undefined));
+  const specs = manifests.flatMap(({ services }) => services).map(({ spec }) => spec);
+  if (specs.some(({ imageVolumes }) => imageVolumes === 'off'))
+    return { level: imageVolumesLevel, feature: '`imageVolumes: off`' };
+  const hasRange = specs.some(({ publish = {} }) =>
+    Object.values(publish).some(({ count }) => count !== undefined),
+  );
   return hasRange ? { level: rangeLevel, feature: 'A range of ports' } : undefined;
 }

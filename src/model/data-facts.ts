@@ -8,11 +8,11 @@ import { importLabel } from './metadata.ts';
 import { defaultAddressIn } from './network/default-address.ts';
 import type { Node, Service, Volume } from './objects.ts';
 import { activeBindings, keptVolumesOf } from './services/binding.ts';
-import { hasOneReplica } from './services/image-volumes.ts';
+import { hasOneReplica, imageSettingsOf } from './services/image-volumes.ts';
 import { volumeNamesOf } from './services/volumes.ts';
 import { isSmallCluster, tolerantVoters } from './small-cluster.ts';
 import { isTakenOver } from './taken-over.ts';
-import { adoptedLabel, impliedFailoverLabel, protectLabel } from './volumes/conversion.ts';
+import { adoptedLabel, impliedFailoverLabel, protectLabel, unprotectedLabel } from './volumes/conversion.ts';
 import { failsOverByItself } from './volumes/policy.ts';
 
 /** The label with which `orion start` of 0.3.0 kept an app on the node that has its files. Its value is the name of that node. */
@@ -44,6 +44,7 @@ const serviceFactsSchema = z.object({
   /** The node that has its data. */
   node: z.string().optional(),
   isProtected: z.boolean(),
+  declinesProtection: z.literal(true).optional(),
   isFailoverImplied: z.literal(true).optional(),
   adoptedOn: z.string().optional(),
   /** Of its published ports that name none, if it came from an engine. */
@@ -130,6 +131,7 @@ function serviceFactsOf(service: Service): ServiceFacts {
   const labelledNode = spec.placement.labels?.[nodeLabel];
   const node = binding?.node ?? status.volumes?.[0]?.node ?? labelledNode;
   const defaultAddress = defaultAddressIn(metadata.labels);
+  const ofImages = imageSettingsOf(spec);
   return {
     name: metadata.name,
     app: appNameOf(service),
@@ -141,6 +143,7 @@ function serviceFactsOf(service: Service): ServiceFacts {
     ...(typeof labelledNode === 'string' && { labelledNode }),
     ...(typeof node === 'string' && { node }),
     isProtected: protectLabel in metadata.labels,
+    ...(unprotectedLabel in metadata.labels && { declinesProtection: true }),
     ...(impliedFailoverLabel in metadata.labels && { isFailoverImplied: true }),
     ...(adoptedLabel in metadata.labels && { adoptedOn: metadata.labels[adoptedLabel] }),
     ...(defaultAddress !== undefined && { defaultAddress }),
@@ -151,9 +154,7 @@ function serviceFactsOf(service: Service): ServiceFacts {
     ...(spec.everyNode === true && { everyNode: true }),
     restart: spec.container?.retry === false ? 'no' : spec.restart,
     ...(spec.reachable !== undefined && { hasReachable: true }),
-    ...(spec.imageVolumes && {
-      imageVolumes: { isAutomatic: failsOverByItself(spec.imageVolumes) },
-    }),
+    ...(ofImages && { imageVolumes: { isAutomatic: failsOverByItself(ofImages) } }),
   };
 }
 

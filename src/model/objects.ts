@@ -308,9 +308,12 @@ export const serviceSpecSchema = z.strictObject({
     .describe(
       'Whether newer images are reported or applied. Absent: notify, and off for a revision from before 0.4.0.',
     ),
-  imageVolumes: volumeSettingsSchema
+  imageVolumes: z
+    .union([z.literal('off'), volumeSettingsSchema])
     .optional()
-    .describe('Of a container: `spec.imageVolumes` of its manifest. A change creates no revision.'),
+    .describe(
+      'Of a container: `spec.imageVolumes` of its manifest, or the default that it got. Absent: off. A change creates no revision.',
+    ),
 });
 
 export const serviceSchema = z.strictObject({

@@ -69,6 +69,7 @@ const routesByCall: Readonly<Record<(typeof calls)[number]['request'], readonly 
   'backups.sight': backupRoutes,
   'build.order': [],
   'checks.run': [],
+  'compose.find': ['POST /api/apps/{name}/compose-data'],
   'git.list': ['POST /api/repositories/{name}/plan'],
   'git.prepare': [], // A plan ends it after `gitLimits.planMs`.
   'git.report': [],

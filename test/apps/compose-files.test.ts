@@ -1,4 +1,4 @@
-// `orion start` with files next to a Compose file: from a node, from a machine that is not one, and with `--protect`.
+// `orion start` with files next to a Compose file: from a node, from a machine that is not one, and with the data of Compose.
 
 import { cpSync, linkSync, mkdirSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -33,7 +33,7 @@ describe.skipIf(!canRunApps)('files next to a Compose file', () => {
     return directory;
   }
 
-  test('started on a node, an app with a writable directory stays there, and says so', async () => {
+  test('started on a node, an unprotected app with a writable directory stays there, and says so', async () => {
     const { box } = present(lab.nodes[1], 'the lab has two nodes');
     const peers = `http://${lab.stranger.address}:6060`;
     const directory = project('here', './site:/www', 8081);
@@ -45,6 +45,7 @@ describe.skipIf(!canRunApps)('files next to a Compose file', () => {
       mainFile,
       'start',
       '.',
+      '--no-protect',
     ]);
     expect(started).toMatchObject({ exitCode: 0, stdout: expect.stringContaining(':8081') as string });
     const client = new OrionClient({ peers: [(await lab.cluster.leader()).api] });
@@ -56,9 +57,9 @@ describe.skipIf(!canRunApps)('files next to a Compose file', () => {
     expect(started.stderr).toMatch(/here does not survive the loss of pi-2[^]*--protect/);
   });
 
-  test('started elsewhere, a file is sent, and a writable directory needs confirmation', async () => {
+  test('started elsewhere, a file is sent, and a writable directory is refused', async () => {
     const refused = await lab.orionIn(project('directory', './site:/www', 8082), 'start', '.');
-    expect(refused.stderr).toMatch(/EDIT: .*directory\/site .*not a node[^]*--yes/);
+    expect(refused.stderr).toContain('pi-1 and pi-2 each have data'); // The machines of the lab share their files.
     expect(refused.exitCode).not.toBe(0);
     const sent = await lab.orionIn(
       project('file', './site/index.html:/www/index.html:ro', 8083),
@@ -72,7 +73,7 @@ describe.skipIf(!canRunApps)('files next to a Compose file', () => {
     expect((await lab.exec('file-web', 'wget -qO- web')).stdout).toBe('file\n');
   });
 
-  describe('--protect', () => {
+  describe('protection', () => {
     const withVolume = 'localhost/uploads:1';
     beforeAll(() => {
       const files = packBusybox(lab.directory);
@@ -133,9 +134,9 @@ describe.skipIf(!canRunApps)('files next to a Compose file', () => {
         await compose(name, 'up', '-d');
         await compose(name, 'exec', '-T', 'web', 'sh', '-c', 'echo logo > /uploads/a; echo page > /cache/a');
       }
-      await expectRefusal('blog', /docker compose -p blog stop/, '--protect');
+      await expectRefusal('blog', /docker compose -p blog stop/);
       await compose('blog', 'stop');
-      expect(await start('blog', '--protect')).toMatch(/restart: always.* docker compose -p blog down/);
+      expect(await start('blog')).toMatch(/restart: always.* docker compose -p blog down/);
       await compose('blog', 'down');
       expect(await inApp('blog', 'cat /uploads/a /cache/a')).toBe('logo\npage\n');
       expect(await start('blog', '--protect')).not.toMatch(/empty| (created|updated)$/m);
@@ -144,6 +145,49 @@ describe.skipIf(!canRunApps)('files next to a Compose file', () => {
       expect(await start('shop', '--protect')).toMatch(
         /web:\/cache .* starts empty[^]*web:\/uploads .* starts empty/,
       );
+    });
+
+    /** A project that has written to a named volume and to a directory under Compose. */
+    async function usedProject(name: string): Promise<void> {
+      define(name, ['db:/db', './files:/files'], { network_mode: 'none' }, { volumes: { db: {} } });
+      await compose(name, 'up', '-d');
+      await compose(name, 'exec', '-T', 'web', 'sh', '-c', 'echo rows > /db/a; echo photo > /files/a');
+    }
+
+    const mountsOf = async (name: string): Promise<unknown> =>
+      JSON.parse(await outputOf(lab.orion('get', 'service', `${name}-web`, '-o', 'json'))).spec.mounts;
+
+    test('--no-protect takes only the volumes of Compose, is remembered, and --protect converts the rest', async () => {
+      await usedProject('wiki');
+      await expectRefusal('wiki', /docker compose -p wiki stop/, '--no-protect');
+      await compose('wiki', 'down');
+      await start('wiki', '--no-protect');
+      await inApp('wiki', 'echo more >> /db/a; echo more >> /files/a');
+      expect(await start('wiki')).not.toMatch(/ (created|updated)$/m);
+      expect(await mountsOf('wiki')).toMatchObject([{ source: at('wiki/files') }]);
+      await expectRefusal('wiki', /--yes/, '--protect');
+      await start('wiki', '--protect', '--yes');
+      expect(await mountsOf('wiki')).toBeUndefined();
+      expect(await inApp('wiki', 'cat /db/a /files/a')).toBe('rows\nmore\nphoto\nmore\n');
+    });
+
+    test('the data of a node is found from other machines, and a project without data starts quietly', async () => {
+      define('mail', ['db_data:/db'], { network_mode: 'none' }, { volumes: { db_data: {} } });
+      await compose('mail', 'run', '--rm', '-T', 'web', 'sh', '-c', 'echo rows > /db/a');
+      const client = new OrionClient({ peers: [(await lab.cluster.leader()).api] });
+      const search = (): Promise<unknown> => client.findComposeData('mail', ['mail-db-data']);
+      expect(await search()).toEqual([{ node: 'pi-1', containers: [], volumes: ['mail_db_data'] }]);
+      const { box } = present(lab.nodes[1], 'the lab has two nodes');
+      const peers = `ORION_PEERS=http://${lab.stranger.address}:6060`;
+      await outputOf(box.run('env', ['-C', at('mail'), peers, process.execPath, mainFile, 'start', '.']));
+      expect(await inApp('mail', 'cat /db/a')).toBe('rows\n');
+      expect(await search()).toEqual([]);
+
+      define('fresh', ['db:/db', './files:/files'], { image: withVolume }, { volumes: { db: {} } });
+      const output = await start('fresh');
+      expect(output).toContain('./files is kept in a volume');
+      expect(output).not.toMatch(/RESULT|empty/);
+      expect(await mountsOf('fresh')).toBeUndefined();
     });
 
     test('shows the disk of each volume, and uses the one that the file names', async () => {
@@ -161,7 +205,7 @@ describe.skipIf(!canRunApps)('files next to a Compose file', () => {
         expectRefusal(
           'photos',
           /copied from the disk at \S+hdd-pi-1 .* on the agent's disk[^]*To keep .*disk: hdd/,
-          '--protect',
+          '--move',
         ).then(() => true),
       );
       define(
@@ -170,9 +214,7 @@ describe.skipIf(!canRunApps)('files next to a Compose file', () => {
         {},
         { 'x-orion': { volumes: { [library]: { disk: 'hdd' } } } },
       );
-      expect(await start('photos', '--protect', '--yes')).toMatch(
-        /copied into the volume \S+ on the disk hdd/,
-      );
+      expect(await start('photos')).toMatch(/copied into the volume \S+ on the disk hdd/);
       expect(await outputOf(onNode('hdd-pi-1', 'sh', '-c', 'cat orion-volumes/photos-*/data/a'))).toBe(
         'lake\n',
       );
@@ -182,17 +224,14 @@ describe.skipIf(!canRunApps)('files next to a Compose file', () => {
     test('no project starts on an outdated original, and the hint gets the current data', async () => {
       define('notes', ['./data:/data']);
       put('notes/data/rows', 'january\n');
-      await start('notes', '--protect', '--yes');
+      await start('notes');
       await inApp('notes', 'echo june > /data/rows');
       await outputOf(lab.orion('delete', 'app', 'notes', '--yes'));
       cpSync(at('notes'), at('copied'), { recursive: true });
       renameSync(at('notes'), at('journal'));
-      await expectRefusal('copied', /the volume notes-data-/, '--protect', '--yes');
-      await expectRefusal(
-        'journal',
-        /the volume notes-data-.* `orion start compose.yaml --name notes --protect`/,
-      );
-      await start('journal', '--name', 'notes', '--protect');
+      await expectRefusal('copied', /the volume notes-data-/);
+      await expectRefusal('journal', /the volume notes-data-.* `orion start compose.yaml --name notes`/);
+      await start('journal', '--name', 'notes');
       expect(await inApp('notes', 'cat /data/rows')).toBe('june\n');
       define('copied', ['./data:/data'], {}, { 'x-orion': { local: ['./data'] } });
       await start('copied');
@@ -210,9 +249,9 @@ describe.skipIf(!canRunApps)('files next to a Compose file', () => {
       );
       define('viewer', [`${at('link')}:/media:ro`], { network_mode: 'none' });
       await compose('viewer', 'up', '-d');
-      await expectRefusal('fetcher', /media\/tv .* stays .* the container viewer-web-1 uses it/, '--protect');
+      await expectRefusal('fetcher', /media\/tv .* stays .* the container viewer-web-1 uses it/, '--move');
       await compose('viewer', 'down');
-      const plan = await start('fetcher', '--protect', '--yes');
+      const plan = await start('fetcher');
       expect(plan).toMatch(/tv .* copied[^]*downloads .* stays .* hard links in \S+films[^]*films .* stays/);
 
       await expectRefusal('viewer', new RegExp(`the volume fetcher-.* mount ${at('media')} in place of`));

@@ -312,7 +312,7 @@ describe.skipIf(!canRunApps)('volumes of containers', () => {
   test('a VOLUME above or below a mount gets a volume of its own, also in a step, and data in the engine stays there', async () => {
     const rich = { image: richImage, ...idle };
     const old = { name: 'old', ...rich };
-    await lab.apply('nested', { services: [old] });
+    await lab.apply('nested', { imageVolumes: 'off', services: [old] });
     const before = await lab.replicaOf('old');
     await lab.exec('old', 'echo kept > /state/note');
     await lab.apply('nested', {

@@ -160,7 +160,7 @@ test('start tells projects of one name apart, prunes on request, and keeps start
     `services: { ${name}: { image: a, volumes: [data:/data] } }\nvolumes: { data: {} }`;
 
   const first = folderWith({ 'compose.yaml': withData('db') }, 'docker');
-  expect((await start(first)).stderr).toContain('docker-data is new');
+  expect(await start(first)).toMatchObject({ exitCode: 0 });
   for (const name of ['db', 'other']) {
     const second = folderWith({ 'compose.yaml': withData(name) }, 'docker');
     expect((await start(second)).stderr).toMatch(/service\/docker-db exists.*--name docker/);
@@ -169,7 +169,6 @@ test('start tells projects of one name apart, prunes on request, and keeps start
   expect((await start(first)).stderr).toContain('--prune');
   const pruned = await start(first, '--prune');
   expect(servicesIn(pruned)).toBe('service/docker-store created\nservice/docker-db deleted\n');
-  expect(pruned.stderr).not.toContain('is new');
   const moved = folderWith({ 'compose.yaml': 'services: { web: { image: a } }' }, 'docker');
   expect(await start(moved, '--name', 'docker')).toMatchObject({
     exitCode: 0,

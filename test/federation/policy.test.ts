@@ -97,7 +97,7 @@ const pathsByMethod = {
     services/*/logs services/*/revisions services/*/tunnel services/*/usage volumes/*/files volumes/*/path-restores/*`,
   POST: `apply deploy images silences archives/*/copies jobs/*/run jobs/*/unbind
     apps/*/volumes/backup apps/*/volumes/restore apps/*/volumes/test apps/*/undo-with-data apps/*/update updates/check
-    apps/*/protect apps/*/rehearse apps/*/restart apps/*/start apps/*/stop apps/*/undo assistant/chat assistant/facts assistant/prompt
+    apps/*/compose-data apps/*/protect apps/*/rehearse apps/*/restart apps/*/start apps/*/stop apps/*/undo assistant/chat assistant/facts assistant/prompt
     queues/*/batch queues/*/messages queues/*/messages/*/extend queues/*/messages/*/release queues/*/requeue
     repositories/*/pause repositories/*/plan repositories/*/resume repositories/*/retry repositories/*/sync
     services/*/move services/*/restart services/*/rollout services/*/scale

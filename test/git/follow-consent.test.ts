@@ -36,6 +36,19 @@ test('consent covers the losses that were shown, for one deployment', async () =
   expect(rig.shop.status.deployments[0]).not.toHaveProperty('accepted');
 });
 
+test('a Compose file is not deployed beside the data that Compose has on a node', async () => {
+  const rig = new FollowRig();
+  rig.composeData = { containers: [], volumes: ['shop_db'] };
+  expect(await rig.push(app('shop-db'), { basis: 'compose' })).toMatchObject({
+    state: 'failed',
+    message: expect.stringMatching(/on a \(volume shop_db\).*`orion start/),
+  });
+  expect(rig.state.services.size).toBe(0);
+  rig.composeData = { containers: [], volumes: [] };
+  await rig.push(app('shop-db'), { basis: 'compose' });
+  expect(rig.state.services.size).toBe(1);
+});
+
 test('the UIs show that a commit needs consent, and the command that gives it', async () => {
   const rig = atLevel4();
   rig.run(applying('shop', app('photos', { PASSWORD: 'hunter2' })));

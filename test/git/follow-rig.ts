@@ -74,6 +74,8 @@ export class FollowRig {
     })),
     report: vi.fn<GitHost['git']['report']>(async () => ({ kind: 'reported' })),
   };
+  /** What the engine of the node has of a Compose project. */
+  composeData = { containers: [] as string[], volumes: [] as string[] };
   readonly propose = vi.fn<(body: CommandBody, origin?: Origin) => Promise<Applied>>(
     async (body, origin) => ({
       result: this.run(body, origin),
@@ -89,6 +91,7 @@ export class FollowRig {
       proposeAsLeader: (_term, body) => this.propose(body),
     },
     git: this.git,
+    agents: { call: async () => this.composeData } as unknown as GitHost['agents'],
     archives: () => ({
       ensure: async () => undefined,
       sort: async (here) => ({ here, lost: [] }),
@@ -142,10 +145,18 @@ export class FollowRig {
       branch = 'main',
       values = [],
       files = ['orion.yaml'],
-    }: { branch?: string; values?: StoredValue[]; files?: string[] } = {},
+      basis,
+    }: { branch?: string; values?: StoredValue[]; files?: string[]; basis?: 'compose' } = {},
   ): Promise<Deployment | undefined> {
     const id = createHash('sha1').update(String(this.#plans.size)).digest('hex');
-    this.#plans.set(id, { manifests: manifestText('other', spec), archives: [], values, notes: [], files });
+    this.#plans.set(id, {
+      manifests: manifestText('other', spec),
+      archives: [],
+      values,
+      notes: [],
+      files,
+      basis,
+    });
     this.heads.set(branch, id);
     await this.pass();
     return this.shop.status.deployments.find((one) => one.branch === branch);

@@ -128,12 +128,11 @@ test('a port that two services publish, and a very large range on loopback, need
   expect([app.service('b').ports, app.edits.length]).toEqual([[], 2]);
 });
 
-test('a new volume is announced, and urgent while a service mounts the path of an earlier import', () => {
+test('an import announces a new volume, which is urgent while a service mounts the path of an earlier import', () => {
   const summaryIn = (cluster?: Cluster): readonly string[] =>
     appOf({ db: { restart: 'always', volumes: ['data:/data'] } }, { volumes: { data: {} } }, cluster).summary;
-  for (const cluster of [undefined, clusterWith()])
-    expect(summaryIn(cluster)).toEqual([expect.stringMatching(/^The volume app-data .*\/srv\/app\/data/)]);
-  expect(summaryIn(clusterWith({ volumes: new Set(['app-data']) }))).toEqual([]);
+  expect(summaryIn()).toEqual([expect.stringMatching(/^The volume app-data .*\/srv\/app\/data/)]);
+  expect(summaryIn(clusterWith())).toEqual([]);
   expect(summaryIn(clusterWith({ mountSources: new Set(['/srv/app/data']) }))).toEqual([
     expect.stringMatching(/^EDIT: .*\/srv\/app\/data/),
   ]);

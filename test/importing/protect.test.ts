@@ -1,4 +1,4 @@
-// What becomes of the paths and volumes of a Compose project: by default, with `--protect`, and at later starts.
+// What becomes of the paths and volumes of a Compose project: with and without protection, and at later starts.
 
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
@@ -54,7 +54,7 @@ function started(
     mountSources: new Set(data.services.flatMap(({ mounts }) => mounts.map(({ source }) => source))),
     localNodes: { kind: 'some', name: 'pi-1' },
     data,
-    protection: { isAsked: false, localNode: 'pi-1', ...protection },
+    protection: { isAsked: undefined, localNode: 'pi-1', ...protection },
   };
   return new ComposeApp(directory, {}, cluster);
 }
@@ -110,11 +110,30 @@ const directory = (bytes = 1, more: Partial<Finding> = {}): Finding => ({
   ...more,
 });
 
-describe('without --protect', () => {
+test.each<[string, object, Partial<ServiceFacts> | undefined, boolean | undefined, string[]]>([
+  ['a new app', {}, undefined, undefined, ['orion/protect']],
+  ['--no-protect', { protect: true }, undefined, false, ['orion/no-protect']],
+  ['protect: false', { protect: false }, undefined, undefined, ['orion/no-protect']],
+  ['an app that has declined', {}, { declinesProtection: true }, undefined, ['orion/no-protect']],
+  ['--protect later', { protect: false }, { declinesProtection: true }, true, ['orion/protect']],
+  ['a protected app', {}, { isProtected: true }, undefined, ['orion/protect']],
+  ['--no-protect later', {}, { isProtected: true }, false, ['orion/no-protect']],
+  ['an app of release 0.5.0', {}, {}, undefined, []],
+])('the labels record the protection: %s', (_, extension, existing, isAsked, labels) => {
+  const project = projectOf({ web: ['./data:/data'] }, { 'x-orion': extension });
+  const { text } = started(project, { services: existing ? [serviceFacts(existing)] : [] }, { isAsked });
+  expect(text.match(/orion\/(?:no-)?protect\b/g) ?? []).toEqual(labels);
+});
+
+describe('without protection', () => {
   const mounts = { web: ['./data:/data', './conf:/conf:ro', '/etc/localtime:/etc/localtime'] };
 
   test('a new app sends its read-only files, needs no label, and names the data that has no copy', () => {
-    const app = started(projectOf(mounts, {}, { 'conf/a': '1' }));
+    const app = started(
+      projectOf(mounts, {}, { 'conf/a': '1' }),
+      {},
+      { isAsked: false, command: 'orion start compose.yaml --protect' },
+    );
     expect(app.service('web')).toMatchObject({
       mounts: [{ target: '/data' }, { source: '/etc/localtime', shared: true }],
       mountedFiles: [{ target: '/conf' }],
@@ -484,16 +503,16 @@ describe('x-orion', () => {
   });
 
   test('a small cluster gets the wish for failover with the protection, but not for an app of 0.4.0 without --protect', () => {
-    const failoverOf = (extension: object, services: ServiceFacts[], isAsked: boolean): unknown =>
+    const failoverOf = (extension: object, services: ServiceFacts[], isAsked?: true): unknown =>
       started(withExtension(extension), { keepsQuorum: false, isSmall: true, services }, { isAsked }).manifest
         .sections?.volumes?.[0]?.failover;
     const protectedOne = (isAutomatic: boolean): ServiceFacts[] => [
       serviceFacts({ isProtected: true, imageVolumes: { isAutomatic } }),
     ];
-    expect(failoverOf({ protect: true }, [], false)).toEqual(expect.any(Object));
+    expect(failoverOf({}, [])).toEqual(expect.any(Object));
     expect(failoverOf({ failover: 'manual' }, [], true)).toBe('manual');
-    expect(failoverOf({}, protectedOne(true), false)).toEqual(expect.any(Object));
-    expect(failoverOf({}, protectedOne(false), false)).toBeUndefined();
+    expect(failoverOf({}, protectedOne(true))).toEqual(expect.any(Object));
+    expect(failoverOf({}, protectedOne(false))).toBeUndefined();
     expect(failoverOf({}, protectedOne(false), true)).toEqual(expect.any(Object));
   });
 

@@ -12,7 +12,7 @@ const untilLogged = (file: string, lines: number): Promise<readonly string[]> =>
 
 export async function assertLifecycleInReboot(): Promise<void> {
   await second.type(
-    'cp -R /share/shapes/notes ~; cd ~/notes; mkdir log; orion start compose.yaml --timeout 10m',
+    'cp -R /share/shapes/notes ~; cd ~/notes; mkdir log; orion start compose.yaml --no-protect --timeout 10m',
   );
   await untilLogged('worker', 1);
   await untilLogged('once', 1);

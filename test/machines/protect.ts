@@ -92,7 +92,7 @@ export const protect =
         }
       },
       'protection is refused while Compose runs the app': async () => {
-        const { stderr } = await second.attempt('cd ~/photos && orion start compose.yaml --protect --yes');
+        const { stderr } = await second.attempt('cd ~/photos && orion start compose.yaml');
         assert.match(stderr, /docker compose -p photos stop/);
         assert.equal(await first.type('orion get volumes -o name'), '');
       },
@@ -100,11 +100,8 @@ export const protect =
         async () => {
           for (const app of apps) await compose(app, 'stop');
           const before = await checksum();
-          assert.match(await start('photos', '--protect --yes'), /^photos survives .* by itself/);
-          assert.match(
-            await start('documents', '--protect --move --yes'),
-            /^documents survives .* by itself/,
-          );
+          assert.match(await start('photos', ''), /^photos survives .* by itself/);
+          assert.match(await start('documents', '--move --yes'), /^documents survives .* by itself/);
           for (const app of ['photos', 'documents'] as const) {
             await untilHas(app, items[app], [first]);
             await request(third, app, 'orion');
@@ -114,7 +111,7 @@ export const protect =
           await second.root('test ! -e /srv/export');
         },
       'an app that runs without protection says so, and loses no write when it gets it': async () => {
-        assert.match(await start('home', ''), /^home does not survive .*--protect/);
+        assert.match(await start('home', '--no-protect'), /^home does not survive .*--protect/);
         await untilHas('home', items.home, [second]);
         const converting = start('home', '--protect --yes');
         const writing = new AbortController();

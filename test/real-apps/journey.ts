@@ -80,9 +80,7 @@ export function journey(): Steps {
     'after `docker compose stop`, --protect takes them over': async () => {
       await forAllApps((app) => new ComposeProject(second, app).compose('stop'));
       await forAllApps(async ({ name }) => {
-        const output = await second.type(
-          `cd ${name} && orion start compose.yaml --protect --yes --timeout 10m 2>&1`,
-        );
+        const output = await second.type(`cd ${name} && orion start compose.yaml --yes --timeout 10m 2>&1`);
         assert.match(output, new RegExp(`^${name} survives the loss of ${second.name}.* by itself`, 'm'));
       });
       await forAllApps((app) => new ComposeProject(second, app).compose('down'));

@@ -2,6 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
+import { levelNeededBy } from '../../src/model/command-level.ts';
 import type { CommandResult } from '../../src/model/command.ts';
 import { parseManifests, renderManifests } from '../../src/model/manifest/manifest.ts';
 import { singleManifest } from '../../src/model/manifest/single.ts';
@@ -20,8 +21,8 @@ const manifestsOf = (spec: object, owner = 'shop'): ReturnType<typeof parseManif
   );
 
 class ImageLab extends Lab {
-  constructor() {
-    super();
+  constructor(level?: number) {
+    super(undefined, level);
     for (const node of ['n1', 'n2']) this.register(node, { runtimes: ['container'] });
   }
 
@@ -126,11 +127,8 @@ test('settings reach existing and later volumes without a revision, and a listed
   expect(lab.apply({}, { imageVolumes: { backup: { to: 'nas' } } })).toMatchObject({
     issues: [{ path: 'spec.imageVolumes.backup.to' }],
   });
-  lab.apply({}, { imageVolumes: undefined });
-  expect([lab.service('redis').spec.imageVolumes, lab.service('redis').status.revision]).toEqual([
-    undefined,
-    1,
-  ]);
+  lab.apply({}, { imageVolumes: 'off' });
+  expect([lab.service('redis').spec.imageVolumes, lab.service('redis').status.revision]).toEqual(['off', 1]);
   expect(lab.mounts).toHaveLength(2);
 });
 
@@ -210,7 +208,7 @@ test('more replicas are refused, the hint works, and a replica on another node t
 
 test('data in a volume of the engine stays there, also after the service was deleted', () => {
   const lab = new ImageLab();
-  lab.apply({}, { imageVolumes: undefined });
+  lab.apply({}, { imageVolumes: 'off' });
   const id = lab.place('redis', 0, 'n1');
   lab.report(id, 'running', { data: { mounts: [], imageVolumes: ['/data'] } });
   lab.apply();
@@ -218,6 +216,45 @@ test('data in a volume of the engine stays there, also after the service was del
   lab.delete(id);
   lab.apply();
   expect([lab.assignment(lab.start()).spec.asksForVolumes, lab.mounts]).toEqual([undefined, undefined]);
+});
+
+const unset = { imageVolumes: undefined };
+
+test('a new service with one replica gets volumes by default', () => {
+  const lab = new ImageLab();
+  lab.apply({}, unset);
+  lab.start();
+  expect(lab.mounts).toEqual([mount]);
+  expect(lab.apply({}, unset)).toMatchObject({ changes: [{ action: 'unchanged' }] });
+});
+
+test.each([
+  ['off', {}, { imageVolumes: 'off' }, 6],
+  ['two replicas', { replicas: 2 }, unset, 6],
+  ['a service from level 5', {}, unset, 5],
+])('the default does not apply to %s, not even later', (_, fields, spec, level) => {
+  const lab = new ImageLab(level);
+  lab.apply(fields, spec);
+  if (level === 5) lab.raiseLevel(6);
+  expect(lab.apply(fields, unset)).toMatchObject({ changes: [{ action: 'unchanged' }] });
+  lab.apply({}, unset);
+  expect(lab.assignment(lab.place('redis', 0, 'n1')).spec.asksForVolumes).toBeUndefined();
+});
+
+test('`off` needs level 6, and a wrong setting is named', () => {
+  const services = [{ name: 'redis', image: 'redis:7' }];
+  const manifests = manifestsOf({ imageVolumes: 'off', services });
+  expect(levelNeededBy({ kind: 'manifest.apply', manifests, prune: false })).toMatchObject({ level: 6 });
+  for (const [imageVolumes, text] of [
+    [false, 'must be off'],
+    [{ copies: 'two' }, 'copies'],
+    [{ copys: 2 }, 'copys'],
+  ] as const)
+    expect(() => manifestsOf({ imageVolumes, services })).toThrow(
+      expect.objectContaining({
+        issues: [expect.toSatisfy((issue) => JSON.stringify(issue).includes(text))],
+      }),
+    );
 });
 
 test('a path that cannot be mounted is declined with a warning', () => {

@@ -5,10 +5,12 @@ import { type AppForm, emptyForm } from '../../src/importing/form/fields.ts';
 import { formOfSetting } from '../../src/importing/form/kept-form.ts';
 import { type Proposal, proposalOf } from '../../src/importing/form/proposal.ts';
 import { lostBy, overwrittenBy, withChangedValues } from '../../src/importing/form/revision.ts';
+import { OrionError } from '../../src/lib/errors.ts';
 import { appNameOf } from '../../src/model/apps.ts';
 import { clusterFactsOf, type StoredValue } from '../../src/model/commit-plan.ts';
 import { clusterSizeOf } from '../../src/model/data-facts.ts';
 import { pastedFormName } from '../../src/model/pasted-form.ts';
+import { composeDataText } from '../../src/model/volumes/compose-data.ts';
 import type { ApplyResponse } from '../../src/protocol/api/api.ts';
 import { effectOf } from '../editor/review.ts';
 import { store } from '../live/store.ts';
@@ -88,6 +90,7 @@ export class Attempt extends Signal<State> {
 
   async #review(proposal: Proposal, unedited: Proposal | undefined): Promise<Planned> {
     const response = await this.#send(proposal, { dryRun: true });
+    if (this.value.form.source === 'compose') await assertNoComposeData(proposal);
     const planned = { kind: 'planned', proposal, unedited, response } as const;
     if (this.value.deployed?.source !== 'compose') return { ...planned, losses: [] };
     const drift =
@@ -122,6 +125,15 @@ export class Attempt extends Signal<State> {
 
 const exists = ({ kind, name }: StoredValue): boolean =>
   store.world.objects[kind === 'secret' ? 'Secret' : 'Setting'].has(name);
+
+async function assertNoComposeData({ name, manifests }: Proposal): Promise<void> {
+  const mounts = manifests.flatMap(({ spec }) => spec.services).flatMap((one) => one.mounts ?? []);
+  const [found] = await client.findComposeData(
+    name,
+    mounts.flatMap(({ volume }) => volume ?? []),
+  );
+  if (found !== undefined) throw new OrionError('CONFLICT', composeDataText(name, found));
+}
 
 async function propose(form: AppForm, isSecure: boolean): Promise<Proposal> {
   const cluster = store.world.cluster ?? (await client.cluster()); // The first stats come after the objects.

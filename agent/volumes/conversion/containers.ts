@@ -3,6 +3,8 @@
 
 import { posix } from 'node:path';
 import { validName } from '../../../src/importing/compose/translate/names.ts';
+import { isWithin } from '../../../src/model/security/privileges.ts';
+import { isSystemPath } from '../../../src/model/services/system-paths.ts';
 import {
   type ComposeProject,
   conversionLimits,
@@ -10,6 +12,8 @@ import {
   type Leftovers,
 } from '../../../src/model/volumes/conversion-schema.ts';
 import { EngineGone, ignoreMissing } from '../../../src/platform/engine/engine.ts';
+import type { findComposeData } from '../../../src/protocol/agent/compose-data.ts';
+import type { BodyOf, ResultOf } from '../../../src/protocol/agent/declare.ts';
 import { originalLimits, type RunningOriginal } from '../../../src/protocol/agent/originals.ts';
 import { labelNames } from '../../runtimes/containers/container-body.ts';
 import type { ImportEngine, ImportSource, ListedContainer } from '../history/import-source.ts';
@@ -59,6 +63,44 @@ export const originalsOf = async (
     .filter(({ app }) => apps.includes(app))
     .toSorted((a, b) => (a.container < b.container ? -1 : 1))
     .slice(0, originalLimits.containersMax);
+
+/** An app finds a directory outside its project by its path, so that counts only while the container may write there. */
+const hasOwnData = (container: ListedContainer): boolean =>
+  (container.Mounts ?? []).some(
+    ({ Name = '', Source = '', RW }) =>
+      RW !== false &&
+      (Name !== '' ||
+        !Source.startsWith('/') ||
+        isWithin(Source, [labelOf(container, 'project.working_dir') ?? Source]) ||
+        (isRunning(container) && !isSystemPath(Source))),
+  );
+
+const firstOf = (names: readonly string[]): string[] =>
+  names.toSorted().slice(0, conversionLimits.foreignMountsMax);
+
+/** The engine's names are compared in the form that an import gives them. */
+export async function composeDataOf(
+  { app, volumes }: BodyOf<typeof findComposeData>,
+  engine: ImportEngine,
+): Promise<ResultOf<typeof findComposeData>> {
+  const [containers, { Volumes }] = await Promise.all([
+    listForeign(engine),
+    engine
+      .ask<{ readonly Volumes?: readonly { readonly Name: string }[] | null }>({ path: '/volumes' })
+      .catch((error: unknown) => {
+        if (error instanceof EngineGone) return { Volumes: [] };
+        throw error;
+      }),
+  ]);
+  const isOfApp = (one: ListedContainer): boolean => validName(labelOf(one, 'project') ?? '') === app;
+  // The volume `db` of the project `db` is named `db`.
+  const isWanted = (name: string): boolean =>
+    [name, name.replace(/^(.+)_\1$/, '$1')].some((one) => volumes.includes(validName(one)));
+  return {
+    containers: firstOf(containers.filter(isOfApp).filter(hasOwnData).map(nameOf)),
+    volumes: firstOf((Volumes ?? []).map(({ Name }) => Name).filter(isWanted)),
+  };
+}
 
 export interface LocatedMount {
   readonly container: ListedContainer;

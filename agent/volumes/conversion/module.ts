@@ -1,13 +1,14 @@
 // Adds surveys and conversions to the volumes of this node (src/model/volumes/conversion.ts).
 
 import { readDefaultAddresses } from '../../../src/platform/engine/default-addresses.ts';
+import { findComposeData } from '../../../src/protocol/agent/compose-data.ts';
 import { findOriginals } from '../../../src/protocol/agent/originals.ts';
 import { surveyOriginals } from '../../../src/protocol/agent/survey.ts';
 import type { AgentModule } from '../../module.ts';
 import { mayConfigureNetwork } from '../../network/capabilities.ts';
 import { readFirewalls } from '../../network/published/host-firewall.ts';
 import type { VolumeReconciler } from '../orders/reconciler.ts';
-import { originalsOf } from './containers.ts';
+import { composeDataOf, originalsOf } from './containers.ts';
 import { conversions } from './filling.ts';
 import { Surveyor } from './survey.ts';
 
@@ -24,5 +25,6 @@ export const conversionModule: AgentModule<{ readonly reconciler: VolumeReconcil
     ...(body.readsAddresses === true && { engineAddresses: await readDefaultAddresses(engine) }),
     ...(body.readsFirewall === true && mayConfigureNetwork() && { firewalls: await readFirewalls() }),
   }));
+  serve(findComposeData, (body) => composeDataOf(body, engine));
   serve(findOriginals, async ({ apps }) => ({ running: await originalsOf(apps, engine) }));
 };

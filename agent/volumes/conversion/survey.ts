@@ -113,7 +113,8 @@ export class Surveyor {
         fileSystem: { mountPoint: location.mountPoint, places: await this.#placesOn(location) },
       };
     } catch (error) {
-      const isMissing = error instanceof MissingSource || (error instanceof EngineGone && !measures);
+      const isMissing =
+        error instanceof MissingSource || (error instanceof EngineGone && !mayBeOnDisk(original));
       return isMissing ? { kind: 'missing' } : { kind: 'directory', refusal: messageOf(error) };
     }
   }
@@ -164,6 +165,13 @@ export async function unusualPath(path: string, locatePath = locate): Promise<Fi
   const stats = existing === path ? fs.statSync(path) : undefined;
   return stats !== undefined && !stats.isFile() && !stats.isDirectory() ? { kind: 'special' } : undefined;
 }
+
+/** Where Docker and Podman keep their volumes, unless they are configured otherwise. */
+const engineDirectories = ['/var/lib/docker/volumes', '/var/lib/containers/storage/volumes'];
+
+/** Tells an engine that is stopped from a node that has none. */
+const mayBeOnDisk = (source: RequestedOriginal['source']): boolean =>
+  source.kind !== 'docker' || engineDirectories.some((one) => fs.existsSync(join(one, source.volume)));
 
 /** A mount of a part of a volume follows no link out of it. */
 function assertNoLinks(root: string, realRoot: string, inner: readonly string[]): void {

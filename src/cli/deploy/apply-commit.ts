@@ -8,6 +8,7 @@ import { type ClusterFacts, clusterFactsOf } from '../../model/commit-plan.ts';
 import { clusterSizeOf } from '../../model/data-facts.ts';
 import type { Service } from '../../model/objects.ts';
 import { rolloutOf } from '../../model/services/rollout.ts';
+import { composeDataText, volumesIn } from '../../model/volumes/compose-data.ts';
 import type { PlannedCommit } from '../../project/plan.ts';
 import type { ApplyResponse } from '../../protocol/api/api.ts';
 import { printable } from '../../views/text.ts';
@@ -57,12 +58,19 @@ interface ApplyOptions extends Reporting {
   readonly stderr: Writable;
 }
 
-/** Throws `CONFLICT` if the commit would empty a value or replace a mount, unless that `isAccepted`. */
+/** Throws `CONFLICT` if the commit would empty a value, replace a mount or miss data of Compose, unless that `isAccepted`. */
 export async function checkLosses(
   client: OrionClient,
   { plan, files, unset }: PlannedCommit,
   { app, env, say, isAccepted }: Reporting & { readonly app: string; readonly isAccepted: boolean },
 ): Promise<void> {
+  const [found] =
+    plan.basis === 'compose' ? await client.findComposeData(app, volumesIn(files.manifests)) : [];
+  if (found !== undefined) {
+    const text = printable(composeDataText(app, found));
+    if (!isAccepted) throw new OrionError('CONFLICT', `${text} To start without it, push again with -o yes.`);
+    say(`warning: ${text}`);
+  }
   const losses = await readLosses(
     client,
     { app, stored: plan.values, manifests: files.manifests, unset },

@@ -2,12 +2,12 @@
 
 import { type AppMembers, volumesOfApp } from '../../model/apps.ts';
 import type { ApplyResult, ObjectChange } from '../../model/command.ts';
+import { imageSettingsOf } from '../../model/services/image-volumes.ts';
 import { impliedFailoverLabel, protectLabel } from '../../model/volumes/conversion.ts';
 import { automaticFailover, lacksFailoverSetting } from '../../model/volumes/policy.ts';
 import type { VolumeSettings } from '../../model/volumes/spec-schema.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { same } from '../../server/state/same.ts';
-import { withField } from '../../server/state/with-field.ts';
 
 const withFailover = <Settings extends VolumeSettings>(settings: Settings): Settings =>
   lacksFailoverSetting(settings) ? { ...settings, failover: automaticFailover } : settings;
@@ -22,9 +22,7 @@ export function protectApp(overlay: Overlay, app: AppMembers): ApplyResult {
   }
   const isImplied =
     changes.length > 0 ||
-    app.services.some(
-      ({ spec }) => spec.imageVolumes !== undefined && lacksFailoverSetting(spec.imageVolumes),
-    );
+    app.services.flatMap(({ spec }) => imageSettingsOf(spec) ?? []).some(lacksFailoverSetting);
   const labels = {
     [protectLabel]: 'true',
     ...(isImplied && { [impliedFailoverLabel]: 'true' }),
@@ -32,10 +30,11 @@ export function protectApp(overlay: Overlay, app: AppMembers): ApplyResult {
   // The next import of its Compose file recognises the protection by these marks.
   for (const service of app.services.filter(({ spec }) => spec.app !== undefined)) {
     const { metadata, spec } = service;
+    const ofImages = imageSettingsOf(spec);
     const marked = {
       ...service,
       metadata: { ...metadata, labels: { ...metadata.labels, ...labels } },
-      spec: withField(spec, 'imageVolumes', spec.imageVolumes && withFailover(spec.imageVolumes)),
+      spec: ofImages === undefined ? spec : { ...spec, imageVolumes: withFailover(ofImages) },
     };
     if (same(marked, service)) continue;
     overlay.put('service', marked);

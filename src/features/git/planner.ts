@@ -4,6 +4,7 @@ import { OrionError } from '../../lib/errors.ts';
 import { clusterFactsOf } from '../../model/commit-plan.ts';
 import { clusterSizeOf } from '../../model/data-facts.ts';
 import type { RepositoryPlan } from '../../protocol/api/deploy.ts';
+import { assertNoComposeData } from '../../server/dispatcher/compose-data.ts';
 import { stackSourceIn } from './content.ts';
 import { gitLimits } from './limits.ts';
 import { mainHead } from './poll.ts';
@@ -49,6 +50,8 @@ export class RepositoryPlanner {
   async #onNode(node: string, app: string, body: PlanBody, signal: AbortSignal): Promise<RepositoryPlan> {
     const {
       git,
+      agents,
+      bodies,
       registrar,
       peer: { view },
     } = this.#host;
@@ -74,6 +77,12 @@ export class RepositoryPlanner {
     if (prepared.kind === 'failed') throw new GitError(prepared.message);
     if (prepared.kind === 'rejected') throw new OrionError('INVALID', prepared.message);
     const { archives: _archives, ...plan } = prepared.plan;
+    if (plan.basis === 'compose')
+      await assertNoComposeData(
+        { view, agents },
+        app,
+        await bodies.manifests({ text: plan.manifests, format: 'json' }),
+      );
     return { ...plan, branch, commit: prepared.commit };
   }
 }

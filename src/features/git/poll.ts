@@ -5,6 +5,7 @@ import { randomId } from '../../lib/hash.ts';
 import type { DeploymentStart, Origin } from '../../model/command.ts';
 import type { GitFailure, PrepareResult } from '../../protocol/agent/git.ts';
 import { accepted } from '../../server/api/context.ts';
+import { assertNoComposeData } from '../../server/dispatcher/compose-data.ts';
 import { consentFor } from './consent.ts';
 import { contentOf, factsFor } from './content.ts';
 import { keptFiles } from './kept-files.ts';
@@ -143,6 +144,12 @@ async function deploy(scope: Scope, head: Head & Pick<Target, 'owner' | 'preview
   if (prepared.kind === 'rejected') return reject(prepared.message);
   try {
     const content = await contentOf(scope, target, prepared.plan);
+    if (prepared.plan.basis === 'compose' && target.preview !== true)
+      await assertNoComposeData(
+        { view: host.peer.view, agents: host.agents },
+        target.owner,
+        content.manifests,
+      );
     const consent = consentFor(scope, target, prepared.plan, content);
     if (consent !== undefined)
       return await scope.propose({ kind: 'deployment.reject', ...planned, target, ...consent });

@@ -37,7 +37,10 @@ export function previewService(
       namedFiles: spec.namedFiles,
       onIsolation: spec.onIsolation,
       restartWith: spec.restartWith?.map((one) => scope.name(one)),
-      imageVolumes: spec.imageVolumes && { copies: 0, keepBeforeRollout: 0 },
+      imageVolumes:
+        spec.runtime === 'container' && spec.imageVolumes !== 'off'
+          ? { copies: 0, keepBeforeRollout: 0 }
+          : spec.imageVolumes,
       ports,
       publish,
       replicas: isDisabled ? 0 : 1,

@@ -20,6 +20,7 @@ export interface GitHost extends Pick<
   'bodies' | 'registrar' | 'openSecret' | 'clock' | 'random' | 'log'
 > {
   readonly peer: Pick<ControlPlane, 'view' | 'cluster' | 'propose' | 'proposeAsLeader' | 'readBarrier'>;
+  readonly agents: Pick<FeatureHost['agents'], 'call'>;
   readonly git: Pick<GitCalls, 'canUse' | 'list' | 'prepare' | 'report'>;
   readonly archives: () => Pick<Archives, 'ensure' | 'sort' | 'read'>;
 }

@@ -3,7 +3,7 @@
 import type { Issue } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import type { ApplyResult, ObjectChange } from '../../model/command.ts';
-import { imageVolumesFor } from '../../model/services/image-volumes.ts';
+import { imageSettingsOf, imageVolumesFor } from '../../model/services/image-volumes.ts';
 import { rootOf } from '../../server/state/apply/outcome.ts';
 import { type CommandOf, notFound, refused, unmetPrecondition } from '../../server/state/apply/validate.ts';
 import type { SectionApplier } from '../../server/state/feature.ts';
@@ -52,7 +52,7 @@ export const applyTargets: SectionApplier = (overlay, { manifests }) => {
     }
     const backups = [
       ...(sections?.volumes ?? []).map(({ backup }, at) => ({ backup, field: `volumes[${at}]` })),
-      { backup: imageVolumesFor(services).imageVolumes?.backup, field: 'imageVolumes' },
+      { backup: imageSettingsOf(imageVolumesFor(services))?.backup, field: 'imageVolumes' },
     ];
     for (const { backup, field } of backups) {
       if (
@@ -92,7 +92,7 @@ export function deleteTarget(overlay: Overlay, command: CommandOf<'backupTarget.
   const users = usersOf(overlay, name);
   if (users.length > 0) return refused('CONFLICT', ['target-in-use', name, ...users.slice(0, 10)]);
   const service = overlay.services().find(({ spec }) => {
-    const backup = spec.imageVolumes?.backup;
+    const backup = imageSettingsOf(spec)?.backup;
     return typeof backup === 'object' && backup.to === name;
   });
   if (service !== undefined)

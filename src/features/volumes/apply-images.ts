@@ -20,6 +20,7 @@ import {
   hasOneReplica,
   imageMountOf,
   imageMountsOf,
+  imageSettingsOf,
   imageVolumeNameOf,
   uncoveredPaths,
 } from '../../model/services/image-volumes.ts';
@@ -65,7 +66,11 @@ function mountFor(overlay: Overlay, { spec: replica }: Assignment, path: string)
   const known = imageMountsOf(spec).find(({ target }) => target === path);
   if (known !== undefined) return known;
   // The spec may have changed since the replica was placed.
-  if (spec.imageVolumes === undefined || !hasOneReplica(spec) || uncoveredPaths(spec, [path]).length === 0)
+  if (
+    imageSettingsOf(spec) === undefined ||
+    !hasOneReplica(spec) ||
+    uncoveredPaths(spec, [path]).length === 0
+  )
     return undefined;
   const isInEngine = status.bindings?.some(
     ({ imageVolumes, released, node }) =>
@@ -184,7 +189,7 @@ export function recordImageOrigins(overlay: Overlay): void {
       overlay.put('volume', {
         ...volume,
         spec: same(settingsOf(volume.spec), {})
-          ? specFromSettings(spec.imageVolumes ?? {}, volume)
+          ? specFromSettings(imageSettingsOf(spec) ?? {}, volume)
           : volume.spec,
         status: { ...volume.status, fromImage: { service: metadata.name, path } },
       });

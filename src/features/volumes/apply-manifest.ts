@@ -10,7 +10,7 @@ import type { Manifest, ObjectChange } from '../../model/command.ts';
 import { programsIn } from '../../model/jobs/jobs.ts';
 import type { ServiceSpec, Volume } from '../../model/objects.ts';
 import { exactSize } from '../../model/quantity.ts';
-import { imageVolumesIn } from '../../model/services/image-volumes.ts';
+import { imageSettingsOf, imageVolumesIn } from '../../model/services/image-volumes.ts';
 import { volumeNamesOf, writesVolume } from '../../model/services/volumes.ts';
 import { settingsOf } from '../../model/volumes/policy.ts';
 import type { VolumeSettings, VolumeSpec } from '../../model/volumes/spec-schema.ts';
@@ -104,7 +104,7 @@ function settingsIn(
   }
   for (const { owner, services } of manifests) {
     for (const { name, spec } of services) {
-      const { imageVolumes: settings } = spec;
+      const settings = imageSettingsOf(spec);
       // Unchanged settings are skipped, so that editing one service does not reset a volume that its manifest lists.
       if (settings === undefined) continue;
       const isChanged = prune || !same(overlay.get('service', name)?.spec.imageVolumes, settings);

@@ -1,4 +1,4 @@
-// The routes with which `orion start --protect` inspects the data of a node, and turns it into volumes.
+// The routes with which `orion start` inspects the data of a node, and turns it into volumes.
 
 import { OrionError } from '../../lib/errors.ts';
 import { nameSchema } from '../../model/name-schema.ts';
@@ -18,6 +18,7 @@ import {
 } from '../../server/api/spec/route.ts';
 import { originOf } from '../../server/api/submit.ts';
 import type { Agents } from '../../server/dispatcher/agents.ts';
+import { searchComposeData } from '../../server/dispatcher/compose-data.ts';
 import type { View } from '../../server/state/view.ts';
 import { spareBytesOn } from './control/space.ts';
 import type { VolumeStates } from './control/states.ts';
@@ -34,6 +35,19 @@ export const conversionSpec = {
     responses: { 200: jsonResponse('Survey', 'what the node has') },
     errors: ['NOT_FOUND', 'INVALID', 'CONFLICT', ...unavailable],
   }),
+  findComposeData: {
+    method: 'post',
+    path: '/api/apps/{name}/compose-data',
+    access: 'developer',
+    linked: true,
+    tag: 'volumes',
+    summary: 'Find data of a Compose project that an app would start without',
+    description:
+      'It searches the engines of the nodes that are up, and changes nothing. The app need not exist yet.',
+    body: { schema: 'ComposeDataBody', required: true },
+    responses: { 200: jsonResponse('ComposeDataList', 'what the nodes have') },
+    errors: ['INVALID', ...unavailable],
+  },
   convert: {
     method: 'post',
     path: '/api/apps/{name}/convert',
@@ -96,6 +110,12 @@ export const conversionRoutes = ({ agents, states, spareBytesOf }: ConversionPar
       engineAddresses,
       firewalls,
     });
+  }),
+
+  handle(conversionSpec.findComposeData, async ({ reply, params, view, readBody, isLeader, forward }) => {
+    if (!isLeader()) return forward();
+    const { volumes } = await readBody();
+    return sendJson(reply, 200, { items: await searchComposeData({ view, agents }, params.name, volumes) });
   }),
 
   handle(conversionSpec.convert, async ({ request, reply, params: { name }, readBody, commit }) => {

@@ -22,7 +22,13 @@ import { objectHead } from '../../model/metadata.ts';
 import type { Fenced, Preconditions } from '../../model/preconditions.ts';
 import type { Phrase } from '../../model/refusals/template.ts';
 import type { VolumeEpoch, VolumeId } from '../../model/services/volume-schema.ts';
-import { convertBodySchema, surveyBodySchema, surveySchema } from '../../model/volumes/conversion-schema.ts';
+import {
+  composeDataBodySchema,
+  composeDataListSchema,
+  convertBodySchema,
+  surveyBodySchema,
+  surveySchema,
+} from '../../model/volumes/conversion-schema.ts';
 import { usesOriginalLabel } from '../../model/volumes/conversion.ts';
 import { type CopyCommand, copyCommandKinds, failoverBodySchema } from '../../model/volumes/copy-commands.ts';
 import {
@@ -118,10 +124,12 @@ export const volumeModel = {
     RestoreVolumeBody: restoreBodySchema,
     RestoreAppBody: appRestoreBodySchema,
     ImportVolumeBody: importBodySchema,
+    ComposeDataBody: composeDataBodySchema,
     SurveyBody: surveyBodySchema,
     ConvertBody: convertBodySchema,
   },
   responses: {
+    ComposeDataList: composeDataListSchema,
     Survey: surveySchema,
     DownloadLink: downloadLinkSchema.describe('With its grant.'),
     VolumeFiles: volumeFilesSchema,

@@ -7,7 +7,12 @@
 
 import { basename, dirname } from '../../lib/posix-path.ts';
 import type { StoredValue, UnsetUse } from '../../model/commit-plan.ts';
-import { adoptedLabel, impliedFailoverLabel, protectLabel } from '../../model/volumes/conversion.ts';
+import {
+  adoptedLabel,
+  impliedFailoverLabel,
+  protectLabel,
+  unprotectedLabel,
+} from '../../model/volumes/conversion.ts';
 import { Findings, type ManifestDraft } from '../draft.ts';
 import { validated } from '../validation.ts';
 import { costOfText } from './load/budget.ts';
@@ -123,7 +128,6 @@ const dataReportOf = ({ project, storage }: App, listed: VolumeOptions['listed']
   isNew: storage.services.length === 0,
   isProtected: storage.isProtected,
   reviewsAll: storage.reviewsAll,
-  isOpen: !storage.isProtected && storage.extension.protect === undefined,
   paths: storage.paths,
   volumes: new Set([...storage.volumeByKey.values()].filter((volume) => volume !== undefined)),
   converted: storage.volumeByKey,
@@ -191,6 +195,7 @@ function finish(member: Member, labels: ReadonlyMap<string, string>, app: App): 
   setEnvironment(member, app);
   draft.set('container', withoutAbsent({ ...container, labels: withoutAbsent(Object.fromEntries(labels)) }));
   if (app.storage.isProtected) draft.label(protectLabel, 'true');
+  if (app.storage.isDeclined) draft.label(unprotectedLabel, 'true');
   if (app.storage.adoptedOn !== undefined) draft.label(adoptedLabel, app.storage.adoptedOn);
   draft.set('placement', withoutAbsent(placement));
   if (ports.length > 0) draft.set('ports', ports);

@@ -38,7 +38,9 @@ export const projectExtensionSchema = z.strictObject({
   protect: z
     .boolean()
     .optional()
-    .describe('Makes the app survive the loss of its machine, as `orion start --protect` does.'),
+    .describe(
+      '`false` keeps its directories on their node, as `orion start --no-protect` does. Default: true for a new app.',
+    ),
   ...volumeShape,
   volumes: z
     .record(z.string(), volumeSettingsSchema)

@@ -332,7 +332,7 @@ export const manifestSchema = z.strictObject({
       imageVolumes: imageVolumesSchema
         .optional()
         .describe(
-          'Each VOLUME of an image that has no mount becomes a volume with these settings; `{}` for the defaults. Only for services with one replica.',
+          'Each VOLUME of an image that has no mount becomes a volume with these settings, in services with one replica. `off`: it stays in the engine. Default: on for new services.',
         ),
       ...sectionShape,
     })

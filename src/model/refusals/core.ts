@@ -130,7 +130,7 @@ export const coreRefusals = {
   'many-writers': (kind: string, name: string, volume: string) =>
     `Several ${kind === 'Job' ? 'runs or tasks' : 'replicas'} of the ${toNoun(kind)} "${name}" would write to the volume "${volume}" at once, which corrupts the data of most programs, such as databases. Allow only one; ${manyWritersHint(volume)}.`,
   'many-image-writers': (name: string, volume: string, path: string) =>
-    `Several replicas of the service "${name}" would write to the volume "${volume}" at once, which corrupts the data of most programs, such as databases. Allow only one. To give each replica an empty ${path} of its own, run \`orion delete service ${name}\`, and apply its file with several replicas; the volume keeps its data.`,
+    `Several replicas of the service "${name}" would write to the volume "${volume}" at once, which corrupts the data of most programs, such as databases. Allow only one. To give each replica an empty ${path} of its own, run \`orion delete service ${name}\`, and start or apply it again with several replicas; the volume keeps its data.`,
 
   // Jobs.
   'job-unusable': () => 'A job could not run: fix the listed errors.',

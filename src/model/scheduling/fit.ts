@@ -8,6 +8,7 @@ import { asksForIsolation } from '../network/segments.ts';
 import type { Assignment, Node, Resources, Service, ServiceSpec, Workload } from '../objects.ts';
 import { mebibytes } from '../quantity.ts';
 import { boundNode } from '../services/binding.ts';
+import { imageSettingsOf } from '../services/image-volumes.ts';
 import { specBytesOf } from '../services/references.ts';
 import { isReserving } from '../services/replica.ts';
 import { hasVersion, installText, runtimeText } from '../services/runtime-versions.ts';
@@ -112,13 +113,13 @@ function disksNeeded(service: Asking, node?: Node): readonly string[] {
   const names = disks
     .filter(({ exceptOn }) => node === undefined || exceptOn !== node.metadata.name)
     .map(({ name }) => name);
-  const ofImage = service.spec.imageVolumes?.disk;
+  const ofImage = imageSettingsOf(service.spec)?.disk;
   if (ofImage !== undefined && volumes === undefined && (node === undefined || !livesOn(service, node)))
     names.push(ofImage);
   return [...new Set(names)];
 }
 const namesDisks = ({ spec, status }: Asking): boolean =>
-  (status?.disks ?? spec.imageVolumes?.disk) !== undefined;
+  (status?.disks ?? imageSettingsOf(spec)?.disk) !== undefined;
 const hasNamedDisks: FitFilter = {
   name: 'disks',
   concerns: namesDisks,
@@ -441,7 +442,7 @@ export const fitKey = ({ metadata, spec, status }: Asking): string =>
     requiredPaths(spec),
     status?.pushedImage,
     isJob({ metadata, spec }),
-    (spec.volumes ?? spec.app ?? spec.imageVolumes?.disk) && metadata.name,
+    (spec.volumes ?? spec.app ?? imageSettingsOf(spec)?.disk) && metadata.name,
     demandingFields(spec),
   ]);
 

@@ -6,11 +6,15 @@
 import { fnv1a } from '../../lib/fnv.ts';
 import { nameFrom } from '../names.ts';
 import type { ServiceSpec, Volume, Workload } from '../objects.ts';
+import type { VolumeSettings } from '../volumes/spec-schema.ts';
 import { keptVolumesOf, normalPath } from './binding.ts';
 import type { VolumeMount } from './volume-schema.ts';
 
 /** The VOLUMEs for which one replica may ask. Others become volumes of the engine. */
 export const imageVolumeLimits = { pathsMax: 64, pathCharsMax: 1_024 } as const;
+
+/** From this level, `imageVolumes` is on for new services, and can be `off`. */
+export const imageVolumesLevel = 6;
 
 /** Leaves space in a name for the hash. */
 const readableCharsMax = 56;
@@ -29,6 +33,12 @@ export function imageVolumesFor(
   const imageVolumes = members.find(({ spec }) => spec.imageVolumes !== undefined)?.spec.imageVolumes;
   return imageVolumes === undefined ? {} : { imageVolumes };
 }
+
+/** The settings of the volumes for its image. Undefined if it gets none. */
+export const imageSettingsOf = ({
+  imageVolumes,
+}: Pick<ServiceSpec, 'imageVolumes'>): VolumeSettings | undefined =>
+  imageVolumes === 'off' ? undefined : imageVolumes;
 
 export const imageMountOf = (volume: string, path: string): VolumeMount => ({
   volume,

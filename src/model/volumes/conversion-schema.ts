@@ -1,4 +1,4 @@
-// The requests with which `orion start --protect` turns data of a node into volumes (conversion.ts).
+// The requests with which `orion start` turns data of a node into volumes (conversion.ts).
 
 import { z } from 'zod';
 import { nameSchema } from '../name-schema.ts';
@@ -211,6 +211,27 @@ export const surveySchema = z.strictObject({
     .describe('The named disks of this node. Absent: none.'),
 });
 
+export const composeDataBodySchema = z.strictObject({
+  volumes: z
+    .array(nameSchema)
+    .max(conversionLimits.neighboursMax)
+    .describe('The volumes that the app mounts.'),
+});
+
+const foundNamesSchema = z.array(z.string().max(255)).max(conversionLimits.foreignMountsMax);
+
+export const composeDataShape = {
+  containers: foundNamesSchema.describe('Those of the project that have data.'),
+  volumes: foundNamesSchema.describe('The volumes of the engine whose place new volumes would take.'),
+};
+
+export const composeDataListSchema = z.strictObject({
+  items: z
+    .array(z.strictObject({ node: z.string().describe('Its name.'), ...composeDataShape }))
+    .describe('The nodes that have any.'),
+});
+
+export type ComposeData = z.infer<typeof composeDataListSchema>['items'][number];
 export type Converted = z.infer<typeof convertedSchema>;
 export type ConvertBody = z.infer<typeof convertBodySchema>;
 export type SurveyBody = z.infer<typeof surveyBodySchema>;

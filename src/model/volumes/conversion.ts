@@ -1,4 +1,4 @@
-// A *conversion* turns the existing data of an app into volumes, for `orion start --protect`. That data, the
+// A *conversion* turns the existing data of an app into volumes, for `orion start`. That data, the
 // *originals*, are directories and files of a node, and volumes of its container engine. A conversion is an
 // import (operations.ts) whose commit also changes the app's mounts. Apply and the Compose importer share the
 // functions here. Loads without zod.
@@ -17,6 +17,9 @@ import type { VolumeMount } from '../services/volume-schema.ts';
 
 /** On the services of an app that `orion start` protects. */
 export const protectLabel = 'orion/protect';
+
+/** On the services of an app whose user has declined protection. `protectLabel` overrides it. */
+export const unprotectedLabel = 'orion/no-protect';
 
 /** On the services of an app whose `failover: auto` comes from its protection, and not from its file. */
 export const impliedFailoverLabel = 'orion/implied-failover';

@@ -41,7 +41,15 @@ const settingsShape = {
     .describe('With `sync`: the space that both nodes reserve, such as 20Gi. It can grow.'),
 };
 
-export const imageVolumesSchema = z.strictObject(settingsShape).superRefine(checkSettings);
+export const imageVolumesSchema = z.union(
+  [z.literal('off'), z.strictObject(settingsShape).superRefine(checkSettings)],
+  {
+    error: ({ errors }) => {
+      const { path = [], message } = errors[1]?.[0] ?? {};
+      return path.length === 0 ? 'must be off, or the fields of a volume' : `${path.join('.')}: ${message}`;
+    },
+  },
+);
 
 export const listedVolumeSchema = z
   .strictObject({

@@ -159,9 +159,7 @@ export const operationSchema = z.strictObject({
     ),
   since: time.describe('When the step began.'),
   source: dataSourceSchema.optional().describe('Of a restore or an import.'),
-  conversion: conversionSchema
-    .optional()
-    .describe('Of an import by `orion start --protect`, instead of `source`.'),
+  conversion: conversionSchema.optional().describe('Of an import by `orion start`, instead of `source`.'),
   isForDrain: z
     .literal(true)
     .optional()
@@ -332,7 +330,7 @@ export const storedStatusShape = {
     .describe('The VOLUME of an image for which it was made.'),
   leftUpdates: leftUpdatesSchema,
   origin: originSchema.optional().describe('Where the data of this epoch came from. Absent: it was created.'),
-  original: originalSchema.optional().describe('The data with which `orion start --protect` has filled it.'),
+  original: originalSchema.optional().describe('The data with which `orion start` has filled it.'),
   fence: z
     .strictObject({
       id: z.string().describe('Changes whenever the node must acknowledge again.'),

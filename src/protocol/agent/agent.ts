@@ -12,6 +12,7 @@ import type { assignedSchema, deliveredSecretSchema, setVersionSchema } from './
 import { checkBackups, listBackups, sightBackupTarget, uploadState } from './backup-orders.ts';
 import { buildProgress, orderBuild } from './builds.ts';
 import { probeNode, probePorts, runChecks } from './checks.ts';
+import { findComposeData } from './compose-data.ts';
 import { gitCalls } from './git.ts';
 import { exportImageOrder, findImages, prefetchImage } from './images.ts';
 import { keepGroup, keepProgress, keepRequest } from './keeping.ts';
@@ -76,6 +77,7 @@ export const calls = [
   readUsage,
   surveyOriginals,
   findOriginals,
+  findComposeData,
   summarizeVersions,
   readVersion,
   readBackupVersion,

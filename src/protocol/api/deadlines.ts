@@ -29,6 +29,7 @@ export const deadlines: Readonly<Record<string, Deadline>> = {
   'GET /api/apps/{name}': survival,
   'GET /api/nodes/{name}/loss': survival,
   'GET /api/assignments/{name}/metrics': { ms: 11_000 },
+  'POST /api/apps/{name}/compose-data': { ms: 50_000, changesNothing: true },
   'POST /api/nodes/{name}/survey': { ms: 50_000, changesNothing: true },
   // A longer check is continued by another request.
   'POST /api/updates/check': { ms: 245_000, changesNothing: true },

@@ -104,7 +104,7 @@ journey(
       'one click shows its services and why it would not survive, and two show all its logs',
       { timeout },
       async () => {
-        await laptop.orion('start', 'compose.yaml', '--wait');
+        await laptop.orion('start', 'compose.yaml', '--no-protect', '--wait');
         expect(
           await onApp(() =>
             see(panel('If its machine fails'), /library is a directory of pi-\d, and is not copied/),
@@ -297,7 +297,7 @@ journey(
           JSON.stringify({ name: 'wiki', services: { web } }),
         );
         await laptop.orion('target', 'default', 'nas');
-        await laptop.orion('start', 'compose.wiki.yaml', '--wait');
+        await laptop.orion('start', 'compose.wiki.yaml', '--no-protect', '--wait');
         const inWiki = (script: string) => laptop.orion('exec', 'wiki-web', '--', 'sh', '-c', script);
         const untilHas = async (state: string) =>
           await expect

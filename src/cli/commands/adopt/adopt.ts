@@ -61,7 +61,7 @@ export class AdoptCommand extends ImportingCommand {
     category: 'Apps',
     description: 'Take over the Compose projects and containers of this machine, with their data.',
     details:
-      'It plans what the engine runs, or the projects below each DIR, and asks. It then stops one project after the other, and starts it as `orion start --protect` does. The original containers and data stay. After an interruption, the same command continues.',
+      'It plans what the engine runs, or the projects below each DIR, and asks. It then stops one project after the other, and starts it as `orion start` does. The original containers and data stay. After an interruption, the same command continues.',
     examples: [
       ['Show the plan; this needs no cluster', '$0 adopt --dry-run'],
       ['Take over all but one project', '$0 adopt --skip pihole'],

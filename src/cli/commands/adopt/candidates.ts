@@ -15,10 +15,7 @@ const depthMax = 4;
 export function directoriesBelow(given: readonly string[]): readonly string[] {
   const found = given.flatMap((root) => {
     if (statSync(root, { throwIfNoEntry: false })?.isDirectory() !== true)
-      throw new OrionError(
-        'USAGE',
-        `${root} is not a directory: for one file, run orion start FILE --protect`,
-      );
+      throw new OrionError('USAGE', `${root} is not a directory: for one file, run orion start FILE`);
     const below = search(realpathSync(root), 0);
     if (below.length === 0) throw new OrionError('USAGE', `there is no Compose file in or below ${root}`);
     return below;

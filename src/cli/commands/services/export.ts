@@ -13,7 +13,11 @@ import { hasOwnFiles } from '../../../model/manifest/workload-rules.ts';
 import type { Channel, Job, Route, Secret, Service, Volume } from '../../../model/objects.ts';
 import { exactSize } from '../../../model/quantity.ts';
 import { secretsOf } from '../../../model/security/secret-references.ts';
-import { imageVolumesFor, withoutImageMounts } from '../../../model/services/image-volumes.ts';
+import {
+  imageSettingsOf,
+  imageVolumesFor,
+  withoutImageMounts,
+} from '../../../model/services/image-volumes.ts';
 import { mountsVolume } from '../../../model/services/volumes.ts';
 import { settingsOf } from '../../../model/volumes/policy.ts';
 import { appNameIn, orApp, readApp } from '../../apps.ts';
@@ -135,12 +139,12 @@ function sectionsOf(owner: string, workloads: readonly Workload[], known: Known)
           ...(spec.size !== undefined && { size: exactSize(spec.size) }),
         }
       : { name: metadata.name, external: true };
-  const { imageVolumes } = imageVolumesFor(workloads);
+  const ofImages = imageVolumesFor(workloads);
   // The volume for a VOLUME of an image is listed only if it has settings of its own.
   const isListed = ({ metadata, spec: settings }: Volume): boolean =>
     workloads.some(({ spec }) =>
       mountsVolume(
-        isDeepStrictEqual(settingsOf(settings), imageVolumes) ? withoutImageMounts(spec) : spec,
+        isDeepStrictEqual(settingsOf(settings), imageSettingsOf(ofImages)) ? withoutImageMounts(spec) : spec,
         metadata.name,
       ),
     );
@@ -154,7 +158,7 @@ function sectionsOf(owner: string, workloads: readonly Workload[], known: Known)
     rows.flatMap(({ metadata, spec }) => (metadata.owner === owner ? { name: metadata.name, ...spec } : []));
   const [alerts, channels] = [owned(known.alerts), owned(known.channels)];
   return {
-    ...imageVolumesFor(workloads),
+    ...(!isDeepStrictEqual(ofImages.imageVolumes, {}) && ofImages),
     ...(volumes.length > 0 && { volumes }),
     ...(secrets.length > 0 && { secrets }),
     ...(alerts.length > 0 && { alerts }),

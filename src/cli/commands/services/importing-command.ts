@@ -156,10 +156,11 @@ export abstract class ImportingCommand extends FollowCommand {
     }
   }
 
-  /** The last line of a start. For a protected app, it first waits for what is in progress, such as the first copy. */
+  /** The last line of a start. After the protection of data, it first waits for what is in progress, such as the first copy. */
   protected async saySurvival(client: OrionClient, name: string, compose?: ComposeStart): Promise<void> {
     if (this.exitCode !== 0) return;
-    const settles = compose?.draft.data.isProtected === true && this.wait !== false;
+    const settles =
+      compose?.draft.data.isProtected === true && compose.showsProtection && this.wait !== false;
     const hint = compose === undefined ? protectHint : `run \`${compose.protectCommand}\``;
     try {
       const app = await (settles ? settledApp(client, name, this.context.stderr) : client.app(name));

@@ -36,19 +36,22 @@ import { localNodesOf } from '../../local-nodes.ts';
 import { LiveLines } from '../../output/live-lines.ts';
 import type { TableStyle } from '../../output/table.ts';
 import { keepProject } from './kept-compose.ts';
-import { findHome, type Home, type Planning, planOn } from './protect/planner.ts';
+import { findHome, type Home, type Planning } from './protect/home.ts';
+import { planOn } from './protect/planner.ts';
 import { followConversion, readAppStatus } from './protect/progress.ts';
 import { recogniseOriginals } from './protect/stale-originals.ts';
 import { suggestSync } from './protect/suggest-sync.ts';
 import { commentOn, editsOf, surveyIfPossible } from './protect/survey.ts';
 import { renderPlan } from './protect/table.ts';
+import { notesOnUnreachedData } from './protect/unreached-data.ts';
 import { readLosses } from './read-losses.ts';
 import { storeValues } from './stored-values.ts';
 
 export interface ComposeRequest {
   readonly paths: readonly string[];
   readonly options: LoadOptions;
-  readonly protect: boolean;
+  /** Undefined: neither `--protect` nor `--no-protect`. */
+  readonly protect: boolean | undefined;
   readonly move: boolean;
   readonly yes: boolean;
   /** Only `orion adopt` has them. */
@@ -91,7 +94,7 @@ export class ComposeStart {
       isAsked: request.protect,
       isAdoption: request.neighbours !== undefined,
       localNode: state.localNode,
-      command: protectCommandOf(request),
+      command: commandOf(request, '--protect'),
     };
     this.draft = this.#import({});
   }
@@ -104,7 +107,7 @@ export class ComposeStart {
 
   /** The same command with `--protect`. */
   get protectCommand(): string {
-    return protectCommandOf(this.#request);
+    return commandOf(this.#request, '--protect');
   }
 
   /** The node on which new directories of the app must be, because it has their files. */
@@ -112,8 +115,9 @@ export class ComposeStart {
     const { cluster, localNode } = this.#state;
     const written = this.draft.data.paths.filter(({ isWritable, isMounted }) => isWritable && !isMounted);
     if (cluster.data === undefined || written.length === 0) return undefined;
-    if (this.#plan?.node !== undefined) return this.#plan.node;
     const { name, data } = this.draft;
+    const { node, hasData = false } = this.#home ?? {};
+    if (node !== undefined && (hasData || data.isProtected)) return node;
     // An empty directory may just as well start on the node that the app has.
     const isElsewhere = cluster.data.services.some(
       ({ app, node }) => app === name && node !== undefined && node !== localNode,
@@ -124,25 +128,36 @@ export class ComposeStart {
     return isHere && cluster.localNodes.kind === 'some' ? localNode : undefined;
   }
 
+  /** Whether the start shows how the data is protected. That of a project without any stays quiet. */
+  get showsProtection(): boolean {
+    return this.#request.protect === true || this.#home?.hasData === true;
+  }
+
   /** Plans the protection of the data, and changes nothing. `draft` is final afterwards. */
   async plan(): Promise<void> {
     await this.#awaitConversion();
     const { move } = this.#request;
-    if (await this.#acceptsOffer()) this.draft = this.#import({ isAsked: true });
-    if (move && !this.draft.data.isProtected) throw new OrionError('USAGE', '--move needs --protect');
+    if (move && !this.draft.data.isProtected)
+      throw new OrionError('USAGE', '--move is for a protected app: add --protect');
     const own = this.#state.cluster.data?.services.find(
       ({ app, node }) => app === this.draft.name && node !== undefined,
     );
-    const known = own?.node ?? this.#state.localNode;
-    if (this.draft.data.isProtected) this.#home = await findHome(this.#planning, known);
-    if (known === undefined) await this.#readEngine(this.#home?.node);
-    const notes = await this.#recogniseOriginals(this.#home?.node ?? known);
-    if (this.#home !== undefined) {
-      this.#plan = await this.#planProtection(this.#home);
-      const { fates, conversions } = this.#plan;
-      this.draft = this.#import({ fates, filled: new Set(conversions.map(({ volume }) => volume)) });
-    }
-    this.draft = { ...this.draft, notes: [...this.draft.notes, ...notes, ...(await this.#notesOnEdits())] };
+    const home = await findHome(this.#planning, own?.node);
+    this.#home = home;
+    if (own === undefined && home.node !== this.#state.localNode) await this.#readEngine(home.node);
+    const ofOriginals = await this.#recogniseOriginals(home.node);
+    const plan = await this.#planProtection(home);
+    this.#plan = plan;
+    const filled = new Set(plan.conversions.map(({ volume }) => volume));
+    this.draft = this.#import({ filled, ...(this.draft.data.isProtected && { fates: plan.fates }) });
+    const unreached = await notesOnUnreachedData(this.#planning, { home, plan }, this.#localEngine);
+    const notes = [
+      ...ofOriginals,
+      ...unreached,
+      ...this.#notesOnNewVolumes(plan),
+      ...(await this.#notesOnEdits()),
+    ];
+    this.draft = { ...this.draft, notes: [...this.draft.notes, ...notes] };
   }
 
   /** Asks for confirmation, stores secrets and settings, and converts the data. `dryRun` throws if the cluster would refuse it. */
@@ -152,9 +167,9 @@ export class ComposeStart {
     const plan = this.#plan;
     await this.#confirmLosses(manifests);
     const { nodes } = this.#state;
-    const suggestion = this.#protection.isAsked ? suggestSync(draft, nodes) : undefined;
+    const suggestion = this.showsProtection && draft.data.reviewsAll ? suggestSync(draft, nodes) : undefined;
     if (suggestion !== undefined) say(printable(suggestion));
-    if (plan !== undefined && plan.rows.length > 0) {
+    if (plan !== undefined && plan.rows.length > 0 && this.showsProtection) {
       say(renderPlan(plan, { isRunning: !draft.data.isNew, isSecure: this.#state.cluster.isSecure }, style));
       if (this.#needsConsent(plan)) await confirm(context, `this protects ${draft.name} as shown`);
     }
@@ -190,7 +205,7 @@ export class ComposeStart {
   /** What the user must know after the start, and what the plan could not say. */
   async closingNotes(): Promise<readonly string[]> {
     const { node, leftovers, anonymous } = this.#home ?? {};
-    const unknown = this.draft.data.isNew ? (anonymous?.unknown ?? []) : [];
+    const unknown = this.draft.data.isNew && this.showsProtection ? (anonymous?.unknown ?? []) : [];
     const { items } = unknown.length > 0 ? await this.#client.listAll('services') : { items: [] };
     const filled = new Set(this.#state.volumes.map(({ metadata }) => metadata.name));
     const paths = items
@@ -210,13 +225,16 @@ export class ComposeStart {
     ];
   }
 
-  /** A script needs no `--yes` for anonymous volumes. */
+  /** A script needs `--yes` only to move originals, or to change the data of an app that exists, apart from anonymous volumes. */
   #needsConsent({ conversions, hasChoices }: ProtectionPlan): boolean {
     const { candidates = [], rows = [] } = this.#home?.anonymous ?? {};
     const isNamed = (volume: string): boolean => candidates.every((one) => one.volume !== volume);
     if (this.#request.yes) return false;
     if (this.#mayAsk && conversions.length + rows.length > 0) return true;
-    return conversions.some(({ volume }) => isNamed(volume)) || (this.#request.protect && hasChoices);
+    if (this.draft.data.isNew) return this.#request.move;
+    return (
+      conversions.some(({ volume }) => isNamed(volume)) || (this.#request.protect === true && hasChoices)
+    );
   }
 
   get #mayAsk(): boolean {
@@ -265,7 +283,7 @@ export class ComposeStart {
     if (!opensPorts || node === undefined || this.#request.options.defaultAddresses !== undefined) return;
     this.#engineAddresses =
       node === localNode
-        ? await readDefaultAddresses(new Engine(() => engineSocket(this.#terminal.context.env)))
+        ? await readDefaultAddresses(this.#localEngine)
         : (await surveyIfPossible(this.#client, node, { originals: [], readsAddresses: true }))
             ?.engineAddresses;
     if (this.#engineAddresses !== undefined) this.draft = this.#import({});
@@ -291,15 +309,8 @@ export class ComposeStart {
       throw new Detached();
   }
 
-  async #acceptsOffer(): Promise<boolean> {
-    const { name, data } = this.draft;
-    const { context } = this.#terminal;
-    const hasData = data.engineVolumes.size > 0 || data.paths.some(({ isWritable }) => isWritable);
-    if (!data.isNew || !data.isOpen || !hasData || !this.#mayAsk) return false;
-    return agrees(
-      context,
-      `Protect ${name}? Its data then becomes volumes with copies on other nodes, as with --protect. [y/N] `,
-    );
+  get #localEngine(): Engine {
+    return new Engine(() => engineSocket(this.#terminal.context.env));
   }
 
   get #planning(): Planning {
@@ -312,6 +323,7 @@ export class ComposeStart {
       nodes,
       localNodes: cluster.localNodes,
       localNode,
+      isAsked: this.#request.protect === true,
       isMove: this.#request.move,
       neighbours: this.#request.neighbours,
     };
@@ -319,8 +331,9 @@ export class ComposeStart {
 
   /** On a terminal, it offers to keep data on the named disk that it is on. */
   async #planProtection(home: Home): Promise<ProtectionPlan> {
-    const convertible = this.draft.data.paths.filter(
-      ({ isWritable, obstacle }) => isWritable && obstacle === undefined,
+    const { paths, isProtected } = this.draft.data;
+    const convertible = paths.filter(
+      ({ isWritable, obstacle }) => isProtected && isWritable && obstacle === undefined,
     );
     const fates = new Map(convertible.map(({ path }) => [path, { kind: 'volume' } as const]));
     const disks = new Map<string, string>();
@@ -342,7 +355,7 @@ export class ComposeStart {
     const { volumes } = this.#state;
     if (node === undefined) return [];
     const commandFor = (name: string): string =>
-      protectCommandOf({ ...this.#request, options: { ...this.#request.options, name } });
+      commandOf({ ...this.#request, options: { ...this.#request.options, name } });
     const { recognised, notes } = await recogniseOriginals(this.#client, {
       draft: this.draft,
       volumes,
@@ -351,6 +364,14 @@ export class ComposeStart {
     });
     if (recognised.size > 0) this.draft = this.#import({ recognised });
     return notes;
+  }
+
+  /** Without the table, the user must still learn which paths the app does not write to, and which have no copy. */
+  #notesOnNewVolumes({ rows }: ProtectionPlan): ComposeDraft['notes'] {
+    if (this.showsProtection || !this.draft.data.isProtected) return [];
+    return rows.flatMap(({ title, note }) =>
+      note === undefined ? [] : { urgency: 'check' as const, path: [], text: `${title} ${note}.` },
+    );
   }
 
   async #notesOnEdits(): Promise<ComposeDraft['notes']> {
@@ -409,11 +430,14 @@ export async function readCluster(client: OrionClient): Promise<ClusterState> {
   return { cluster, nodes, volumes, localNode: name };
 }
 
-function protectCommandOf({ paths, options: { name, profiles, envFiles = [] } }: ComposeRequest): string {
+function commandOf(
+  { paths, options: { name, profiles, envFiles = [] } }: ComposeRequest,
+  ...added: string[]
+): string {
   const options = [
     ...(name === undefined ? [] : ['--name', name]),
     ...profiles.flatMap((profile) => ['--profile', profile]),
     ...envFiles.flatMap((file) => ['--env-file', file]),
   ];
-  return lineOf({ kind: 'words', words: ['orion', 'start', ...paths, ...options, '--protect'] });
+  return lineOf({ kind: 'words', words: ['orion', 'start', ...paths, ...options, ...added] });
 }

@@ -35,13 +35,13 @@ export class StartCommand extends ImportingCommand {
     description:
       'Start a stopped service, or run a program, directory, image or Compose file without a manifest.',
     details:
-      'NAME is looked up as a service, then as a file or directory, then as an app, then as a container image. A directory is uploaded to the nodes, which build its Dockerfile or else install its packages. Starting the same path again deploys the changed files and keeps replicas, variables and ports. A service or project that was started from another directory or image is replaced only if `--name` names it. A Compose file, or a directory that has one, is imported as by `orion import` and applied; a secure cluster stores its passwords as secrets. `--protect` turns its directories and Compose volumes into volumes with their data, so that it survives the loss of its machine. An ecosystem file of PM2 or a Procfile is imported and applied, too. `orion export` prints the manifest.',
+      'NAME is looked up as a service, then as a file or directory, then as an app, then as a container image. A directory is uploaded to the nodes, which build its Dockerfile or else install its packages. Starting the same path again deploys the changed files and keeps replicas, variables and ports. A service or project that was started from another directory or image is replaced only if `--name` names it. A Compose file, or a directory that has one, is imported as by `orion import` and applied; a secure cluster stores its passwords as secrets. The directories and Compose volumes of a new app become volumes with their data, so that it survives the loss of its machine. An ecosystem file of PM2 or a Procfile is imported and applied, too. `orion export` prints the manifest.',
     examples: [
       ['Run an app on port 3000 of every node', '$0 start app.js --port 3000'],
       ['Run two replicas of the project in this directory', '$0 start . --replicas 2'],
       ['Run an image that listens on port 80', '$0 start nginx:alpine --port 8080:80'],
-      ['Run a Compose app', '$0 start compose.yaml'],
-      ['Take it over from Compose with its data, and make it survive', '$0 start compose.yaml --protect'],
+      ['Run a Compose app, with the data that it has under Compose', '$0 start compose.yaml'],
+      ['Keep its directories on this machine', '$0 start compose.yaml --no-protect'],
       ['Run any other command', "$0 start ./api --command 'python3 api.py' --port 8000"],
       ['Run a job every night at 03:00', '$0 start backup.js --every "0 3 * * *"'],
       ['Start a stopped service', '$0 start hello'],
@@ -73,11 +73,13 @@ export class StartCommand extends ImportingCommand {
   prune = Option.Boolean('--prune', false, {
     description: 'Delete what the imported file no longer lists; volumes stay',
   });
-  protect = Option.Boolean('--protect', false, {
-    description: 'Make a Compose app survive the loss of its machine; later starts remember it',
+  protect = Option.Boolean('--protect', {
+    description:
+      'Turn the directories of a Compose app into volumes (default for a new app); `--no-protect` keeps them on their node. Later starts remember either',
   });
   move = Option.Boolean('--move', false, {
-    description: 'With --protect: rename directories instead of copying them, where possible',
+    description:
+      'Rename the directories of a Compose app into volumes instead of copying them, where possible',
   });
   yes = Option.Boolean('--yes', false, {
     description:
@@ -88,12 +90,13 @@ export class StartCommand extends ImportingCommand {
     this.timeoutMs();
     const client = this.client();
     const [first = ''] = this.names;
-    if ((this.protect || this.move) && (this.every !== undefined || !isCompose(first)))
+    const isForCompose = this.protect !== undefined || this.move;
+    if (isForCompose && (this.every !== undefined || !isCompose(first)))
       throw new OrionError(
         'USAGE',
-        '--protect and --move are for Compose files: name the file, as in orion start compose.yaml --protect',
+        '--protect, --no-protect and --move are for Compose files: name the file, as in orion start compose.yaml',
       );
-    if (this.protect || this.move) return this.#protect(client, first);
+    if (isForCompose) return this.#protect(client, first);
     if (this.every !== undefined) return this.#startJob(client, first, this.every);
     if (this.timeZone !== undefined)
       throw new OrionError('USAGE', '--time-zone needs a schedule: add --every');

@@ -2,7 +2,7 @@
 // then stop the app for nothing. The controller proposes the result of `suspensionSteps`, and
 // ../apply-fence.ts then removes or restores the fence. Pure.
 //
-// - A suspension needs fewer than three voters. A failover that `--protect` has implied is then suspended on
+// - A suspension needs fewer than three voters. A failover that protection has implied is then suspended on
 //   a voter's machine, whose loss ends the quorum, and on every machine of a small cluster, where the loss of
 //   a voter would stop the app. A failover that a user has written is suspended only on one of two voters:
 //   the only voter cannot be cut off from itself, and its fence still serves a failover from a failed disk.

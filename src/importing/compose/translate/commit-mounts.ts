@@ -93,7 +93,7 @@ function sourceOf(field: Field): string {
 
 /** Paths below one directory share a volume, so that `./data` contains `./data/uploads`. */
 function dataVolume({ draft }: Member, app: App, source: string, place: Place): Mount {
-  // `orion start --protect` names a volume after the whole path.
+  // `orion start` names a volume after the whole path.
   const replacement = app.storage.replacementOf(source);
   const converted = replacement && replacedBy(replacement, source);
   if (converted !== undefined) {

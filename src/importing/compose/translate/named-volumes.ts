@@ -120,18 +120,14 @@ function report(app: App, { key, volume, engineName, isExternal }: NamedVolume):
   }
   // The plan of an adoption precedes the decision, and counts on a copy of each volume.
   if (hasData || (storage.protection?.filled?.has(volume) ?? app.adapts)) return;
-  // Once the app has started, the volume has data, and `--protect` leaves it alone.
-  const isEarly = cluster === undefined || isExternal;
-  const command = isEarly && !storage.isProtected ? protectCommandOf(app) : undefined;
+  // With a cluster, the nodes are searched for the data of Compose. A manifest does not get it.
+  const command = cluster === undefined ? protectCommandOf(app) : undefined;
   const hint = command ?? `orion volume import ${volume} --from NODE:docker:${engineName}`;
   if (isExternal) {
     findings.todo(
       `The external volume ${engineName} belongs to Docker, and its data is not in the new volume ${volume}. To copy that data, stop its containers and run: ${hint}`,
     );
-  } else if (
-    cluster?.volumes.has(volume) !== true &&
-    !(storage.isProtected && storage.protection !== undefined)
-  ) {
+  } else if (cluster === undefined) {
     findings.say(
       `The volume ${volume} is new: it has no data of Compose's volume ${engineName}, or of ${earlier} from an earlier import. \`${hint}\` copies such data.`,
     );

@@ -1,4 +1,4 @@
-// The paths that stay on the node after the mounts have been translated: what `orion start --protect` may convert, and what the user
+// The paths that stay on the node after the mounts have been translated: what `orion start` may convert, and what the user
 // must know about the rest.
 
 import { isWithin } from '../../../model/security/privileges.ts';
@@ -69,9 +69,7 @@ export function hostPathsOf(
 
 /** The command that protects the app, or undefined if the project is not in a directory. */
 export const protectCommandOf = ({ project: { disk, files }, storage }: App): string | undefined =>
-  disk.kind === 'directory'
-    ? (storage.protection?.command ?? `orion start ${files.join(' ')} --protect`)
-    : undefined;
+  disk.kind === 'directory' ? (storage.protection?.command ?? `orion start ${files.join(' ')}`) : undefined;
 
 export function reportNodeData(app: App): void {
   const { storage, findings } = app;
@@ -79,9 +77,10 @@ export function reportNodeData(app: App): void {
   const written = storage.paths.filter(({ isWritable }) => isWritable);
   if (written.length === 0 || (storage.isProtected && command !== undefined)) return; // `orion start` shows a table.
   const convertible = written.filter(({ obstacle }) => obstacle === undefined);
-  for (const { title } of storage.isProtected ? convertible.filter(({ isMounted }) => !isMounted) : []) {
+  const isDemanded = storage.isProtected && storage.extension.protect === true;
+  for (const { title } of isDemanded ? convertible.filter(({ isMounted }) => !isMounted) : []) {
     findings.todo(
-      `Only \`orion start --protect\` can copy ${title} from a node. For a new volume, write a name instead of the path. To keep the path, list it in x-orion.local.`,
+      `Only \`orion start\` can copy ${title} from a node. For a new volume, write a name instead of the path. To keep the path, list it in x-orion.local.`,
     );
   }
   const titles = written.slice(0, namedMax).map(({ title }) => title);

@@ -1,8 +1,9 @@
-// The inputs that decide the mounts of a project: what the app has in the cluster, `x-orion`, and what `orion start --protect` has decided.
+// The inputs that decide the mounts of a project: what the app has in the cluster, `x-orion`, and what `orion start` has decided.
 //
 // S1. A service keeps the form of a mount that it has, unless the user asks for protection. So a new default moves no data.
 // S2. A path that a volume has replaced stays replaced, with or without protection, also for other apps on its node.
 // S3. A new mount of a directory above such a path shows the volume there.
+// S4. A new app is protected, and an existing one stays as it is. The option decides otherwise, or else `x-orion.protect`.
 
 import { dirname, relative } from '../../../lib/posix-path.ts';
 import type { DataFacts, ServiceFacts, VolumeFacts } from '../../../model/data-facts.ts';
@@ -19,8 +20,8 @@ export type Fate =
 
 /** The input from `orion start`, which imports twice: first to find the paths, then with its decision for each. */
 export interface Protection {
-  /** `--protect` was given. */
-  readonly isAsked: boolean;
+  /** True for `--protect`, and false for `--no-protect`. */
+  readonly isAsked: boolean | undefined;
   /** The node of this machine. */
   readonly localNode: string | undefined;
   /** `orion adopt` takes the app over from the containers of that node. */
@@ -78,8 +79,6 @@ export interface DataReport {
   readonly isProtected: boolean;
   /** Protection also applies to paths that the app already mounts: with `--protect`, or when it is first turned on. */
   readonly reviewsAll: boolean;
-  /** `orion start` may offer protection: the app has none, and its file does not set `x-orion.protect`. */
-  readonly isOpen: boolean;
   readonly paths: readonly HostPath[];
   /** The volumes that it mounts. */
   readonly volumes: ReadonlySet<string>;
@@ -111,6 +110,8 @@ const directoriesBetween = (parent: string, path: string): readonly string[] =>
 export class Storage {
   readonly extension: ProjectExtension;
   readonly isProtected: boolean;
+  /** The user has chosen no protection, which later starts remember. An app of release 0.5.0 may have none without that. */
+  readonly isDeclined: boolean;
   readonly reviewsAll: boolean;
   readonly app: string;
   /** The services that the app already has in the cluster. */
@@ -139,12 +140,17 @@ export class Storage {
     this.app = validName(project.name);
     this.services = cluster?.data?.services.filter(({ app }) => app === this.app) ?? [];
     this.#volumes = new Map(cluster?.data?.volumes.map((one) => [one.name, one]));
-    const isAsked = cluster?.protection?.isAsked === true;
+    const isAsked = cluster?.protection?.isAsked;
+    const isNew = this.services.length === 0;
     const wasProtected = this.services.some(({ isProtected }) => isProtected);
-    const isConverted = [...this.#volumes.values()].some(({ original }) => original?.app === this.app);
-    this.isProtected =
-      cluster?.data !== undefined && (isAsked || (this.extension.protect ?? (wasProtected || isConverted)));
-    this.reviewsAll = this.isProtected && (isAsked || !wasProtected);
+    const wasDeclined = this.services.some(({ declinesProtection }) => declinesProtection);
+    const isConverted = [...this.#volumes.values()].some(
+      ({ original }) => original?.app === this.app && original.path !== undefined,
+    );
+    const byDefault = isNew || wasProtected || (isConverted && !wasDeclined); // S4
+    this.isProtected = cluster?.data !== undefined && (isAsked ?? this.extension.protect ?? byDefault);
+    this.isDeclined = cluster?.data !== undefined && !this.isProtected && (byDefault || wasDeclined);
+    this.reviewsAll = this.isProtected && (isAsked === true || !wasProtected);
   }
 
   /** The node that has the original containers of an adopted app. */
@@ -170,7 +176,7 @@ export class Storage {
     return (this.#volumes.get(volume)?.owner ?? this.app) !== this.app;
   }
 
-  /** The volume that `--protect` has filled from this volume of the engine. */
+  /** The volume that a conversion has filled from this volume of the engine. */
   filledFrom(engineName: string): VolumeFacts | undefined {
     return this.#convertedHere().find(({ original }) => original?.engineVolume === engineName);
   }

@@ -5,6 +5,7 @@
 //     use the path. Only another mount or a tmpfs at that path replaces it.
 // I2. It returns when that one is removed, or when the service is created again, unless the service may have several replicas.
 // I3. `imageVolumes` belongs to no revision, like the settings of any volume.
+// I4. A manifest without `imageVolumes` turns it on for a new container with one replica. An existing one stays on or off.
 
 import { agentSupports } from '../../../model/capabilities.ts';
 import type { Assignment, Service, ServiceSpec, Workload } from '../../../model/objects.ts';
@@ -12,7 +13,9 @@ import {
   hasOneReplica,
   imageMountOf,
   imageMountsOf,
+  imageSettingsOf,
   imageVolumesIn,
+  imageVolumesLevel,
   uncoveredPaths,
   withoutImageMounts,
 } from '../../../model/services/image-volumes.ts';
@@ -22,6 +25,18 @@ import { same } from '../same.ts';
 import { withField } from '../with-field.ts';
 
 const isUncovered = (spec: ServiceSpec, path = ''): boolean => uncoveredPaths(spec, [path]).length > 0;
+
+/** I4. `before`: the spec that the service has. */
+export function withImageDefault(
+  overlay: Overlay,
+  spec: ServiceSpec,
+  before: ServiceSpec | undefined,
+): ServiceSpec {
+  if (overlay.level < imageVolumesLevel || spec.runtime !== 'container' || spec.imageVolumes !== undefined)
+    return spec;
+  if (before?.runtime !== 'container') return hasOneReplica(spec) ? { ...spec, imageVolumes: {} } : spec;
+  return withField(spec, 'imageVolumes', imageSettingsOf(before) === undefined ? before.imageVolumes : {});
+}
 
 /** `next` as the service `name` of `owner` stores it (I1, I2). */
 export function withImageMounts(
@@ -68,6 +83,8 @@ export const asksForVolumesOn = (
   { spec }: Service,
   node: string,
 ): Pick<Assignment['spec'], 'asksForVolumes'> =>
-  spec.imageVolumes !== undefined && hasOneReplica(spec) && agentSupports(overlay.get('node', node), 'level4')
+  imageSettingsOf(spec) !== undefined &&
+  hasOneReplica(spec) &&
+  agentSupports(overlay.get('node', node), 'level4')
     ? { asksForVolumes: true }
     : {};

@@ -25,7 +25,7 @@ import { takeLeftData } from './binding.ts';
 import { commitAfter } from './commit.ts';
 import { dependencyIssues } from './dependencies.ts';
 import { storeFileKeys } from './file-keys.ts';
-import { withImageMounts } from './image-volumes.ts';
+import { withImageDefault, withImageMounts } from './image-volumes.ts';
 import { imageForEdit } from './inherited-image.ts';
 import { refusedIsolation } from './isolation.ts';
 import { applyJob, refusedJobs, removeJob } from './job.ts';
@@ -222,7 +222,7 @@ function applyService(
     existing === undefined || isEdit ? written.spec : keepIsolation(existing, written),
     isEdit,
   );
-  const scaled = keepScale(updatedSpec, existing?.spec.replicas);
+  const scaled = withImageDefault(overlay, keepScale(updatedSpec, existing?.spec.replicas), existing?.spec);
   const spec = withImageMounts(overlay, { name: written.name, owner }, keepStopped(scaled, existing?.spec));
   const row = existing && currentOf(overlay, existing);
   const hasOtherValues = !isEdit && changedValues(overlay, row, { spec }).length > 0;

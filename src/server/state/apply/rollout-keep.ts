@@ -6,7 +6,7 @@
 //     So do the others if their program has never completed a rollout: it may be about to run for the first time.
 // K3. A retry keeps its data too, which an earlier attempt may have migrated. So `since` names when the last good program was first
 //     rolled out, and the agent spares the first generation after that.
-// K4. The first replicas of an app that `orion start --protect` has just converted keep nothing. They run the program that wrote the
+// K4. The first replicas of an app that `orion start` has just converted keep nothing. They run the program that wrote the
 //     data, and a kept generation would be a third copy of it, after the original and the volume.
 // K5. An update has kept the data itself, while the whole app was stopped. After a failover, that may be lost with its node.
 // K6. The order lists the earlier edits, so that the agent spares the data from before any other rollout for a week.

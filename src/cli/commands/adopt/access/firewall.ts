@@ -29,7 +29,7 @@ export function firewallRefusalOf(subject: Subject, host: HostFirewall | undefin
     const { port } = destination;
     if (subject.project.isRootless === true) {
       if (input === undefined || restrictionOf(input, destination, true) === undefined) continue;
-      return `the firewall may restrict port ${port} of its rootless engine, and would not that of orion: if all may reach it, use orion start --protect`;
+      return `the firewall may restrict port ${port} of its rootless engine, and would not that of orion: if all may reach it, use orion start`;
     }
     if (forward === undefined) continue;
     const after = restrictionOf(forward, destination, true);

@@ -1,4 +1,4 @@
-// Follows the two long parts of `orion start --protect`: the conversion, and the first copy to another node. Ctrl-C ends only the wait.
+// Follows the two long parts of `orion start`: the conversion, and the first copy to another node. Ctrl-C ends only the wait.
 
 import type { Writable } from 'node:stream';
 import { passingCodes } from '../../../../client/failures.ts';

@@ -1,4 +1,4 @@
-// Suggests synchronous volumes for the databases of an app that `orion start --protect` protects. Pure.
+// Suggests synchronous volumes for the databases of an app that `orion start` protects. Pure.
 
 import { relative } from 'node:path';
 import type { ComposeDraft } from '../../../../importing/compose/compose.ts';

@@ -1,10 +1,9 @@
-// Asks nodes about the data of an app: before `orion start --protect` converts it, and at later starts for edits of the originals.
+// Asks nodes about the data of an app: before `orion start` converts it, and at later starts for edits of the originals.
 
 import type { OrionClient } from '../../../../client/index.ts';
 import type { Finding } from '../../../../importing/draft.ts';
-import { type Candidate, mayBeCopied } from '../../../../importing/protection.ts';
-import { isOrionError, OrionError } from '../../../../lib/errors.ts';
-import type { Node, Volume } from '../../../../model/objects.ts';
+import { isOrionError } from '../../../../lib/errors.ts';
+import type { Volume } from '../../../../model/objects.ts';
 import {
   conversionLimits,
   type Survey,
@@ -39,33 +38,6 @@ export const surveyIfPossible = (
     if (isOrionError(error, 'FORBIDDEN', 'CONFLICT', 'NOT_FOUND')) return undefined;
     throw error;
   });
-
-/** For a new app that is started from another machine. Throws CONFLICT if several nodes have data for it. */
-export async function nodeWithData(
-  client: OrionClient,
-  nodes: readonly Node[],
-  candidates: readonly Candidate[],
-): Promise<string | undefined> {
-  const originals = candidates.map(({ source }) => ({ source }));
-  const names = nodes.filter(({ status }) => status.state === 'ready').map(({ metadata }) => metadata.name);
-  const surveys = await Promise.all(names.map((name) => client.survey(name, { originals })));
-  const having = (isData: (candidate: Candidate, finding: Survey['findings'][number]) => boolean): string[] =>
-    names.filter((_, at) =>
-      candidates.some((candidate, position) => {
-        const finding = surveys[at]?.findings[position];
-        return finding !== undefined && isData(candidate, finding);
-      }),
-    );
-  const withData = having(
-    (candidate, { kind, isEmpty }) =>
-      mayBeCopied(candidate) && (kind === 'file' || (kind === 'directory' && isEmpty !== true)),
-  );
-  if (withData.length <= 1) return withData[0] ?? having((_, { kind }) => kind === 'remote')[0];
-  throw new OrionError(
-    'CONFLICT',
-    `${withData.join(' and ')} each have data at its paths or in its volumes: start it on the node that has the right data.`,
-  );
-}
 
 interface Edit {
   readonly volume: string;

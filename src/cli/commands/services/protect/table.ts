@@ -1,4 +1,4 @@
-// The table that `orion start --protect` shows before it asks.
+// The table that `orion start` shows before it asks.
 
 import type { DiskOffer, ProtectionPlan, Row } from '../../../../importing/protection.ts';
 import { formatBytes, printable } from '../../../../views/text.ts';

@@ -1,0 +1,95 @@
+// On which node `orion start` finds the data of a new Compose app, and what it says about data that it cannot copy.
+
+import { Writable } from 'node:stream';
+import { expect, test } from 'vitest';
+import { findHome, type Planning } from '../../src/cli/commands/services/protect/home.ts';
+import { planOn } from '../../src/cli/commands/services/protect/planner.ts';
+import { notesOnUnreachedData } from '../../src/cli/commands/services/protect/unreached-data.ts';
+import { LiveLines } from '../../src/cli/output/live-lines.ts';
+import type { OrionClient } from '../../src/client/index.ts';
+import { OrionError } from '../../src/lib/errors.ts';
+import type { Node } from '../../src/model/objects.ts';
+import type { Engine } from '../../src/platform/engine/engine.ts';
+import { importCompose } from '../../src/project/other-tools/compose/compose.ts';
+import { folderWith } from '../importing/folder.ts';
+
+const compose = 'services: { web: { image: a, volumes: [db:/db, ./files:/files] } }\nvolumes: { db: {} }';
+
+/** By node: whether it has the volume (`docker`) and the directory (`path`). Undefined: the user is no admin. */
+type Having = Readonly<Record<string, readonly string[]>> | undefined;
+
+function planningOf(having: Having, localNode: string | undefined, files = {}): Planning {
+  const facts = { keepsQuorum: true, services: [], volumes: [] };
+  const localNodes =
+    localNode === undefined ? ({ kind: 'none' } as const) : ({ kind: 'some', name: localNode } as const);
+  const client: Pick<OrionClient, 'survey' | 'findComposeData'> = {
+    survey: async (node, { originals }) => {
+      if (having === undefined) throw new OrionError('FORBIDDEN', 'This needs the role admin.');
+      const findings = originals.map(({ source }) =>
+        having[node]?.includes(source.kind) === true
+          ? ({ kind: 'directory', bytes: 1 } as const)
+          : ({ kind: 'missing' } as const),
+      );
+      return { findings, isMeasuring: false, spareBytes: 100 };
+    },
+    findComposeData: async () => [{ node: 'b', containers: [], volumes: ['shop_db'] }],
+  };
+  const names = { settings: new Set<string>(), volumes: new Set<string>(), mountSources: new Set<string>() };
+  return {
+    client: client as OrionClient,
+    lines: new LiveLines(new Writable({ write: (_chunk, _encoding, done) => done() })),
+    draft: importCompose(
+      [folderWith({ 'compose.yaml': compose, ...files }, 'shop')],
+      { profiles: [], env: {} },
+      { ...names, isSecure: true, localNodes, data: facts, protection: { isAsked: undefined, localNode } },
+    ),
+    facts,
+    nodes: ['a', 'b'].map((name) => ({ metadata: { name }, status: { state: 'ready' } }) as Node),
+    localNodes,
+    localNode,
+    isAsked: false,
+    isMove: false,
+  };
+}
+
+const both = ['docker', 'path'];
+
+test.each<[string, Having, string | undefined, string | undefined]>([
+  ['the only node with data, from a laptop', { b: both }, undefined, 'b'],
+  ['the only node with data, from another node', { b: ['docker'] }, 'a', 'b'],
+  ['this machine, if it has data too', { a: both, b: both }, 'a', 'a'],
+  ['this machine, if there is no data', {}, 'a', 'a'],
+  ['no node, if there is no data', {}, undefined, undefined],
+])('it takes %s', async (_, having, localNode, node) => {
+  expect(await findHome(planningOf(having, localNode), undefined)).toMatchObject({ node });
+});
+
+test('it refuses data that is on several nodes', async () => {
+  await expect(findHome(planningOf({ a: both, b: both }, undefined), undefined)).rejects.toThrow(/a and b/);
+  await expect(findHome(planningOf({ a: ['path'], b: both }, 'a'), undefined)).rejects.toThrow(
+    /volume shop_db has data on b/,
+  );
+});
+
+async function outcomeOf(planning: Planning, isInLocalEngine = false): Promise<string> {
+  const home = await findHome(planning, undefined);
+  const plan = await planOn(home, planning.draft.data, planning);
+  const perform = (): Promise<void> => (isInLocalEngine ? Promise.resolve() : Promise.reject(new Error()));
+  const notes = await notesOnUnreachedData(planning, { home, plan }, { perform } as unknown as Engine);
+  return [
+    ...plan.rows.map(({ title, result }) => `${title}: ${result}`),
+    ...notes.map(({ urgency, text }) => `${urgency}: ${text}`),
+  ].join('\n');
+}
+
+test("a developer's files stay, and the volumes of Compose need consent", async () => {
+  expect(await outcomeOf(planningOf(undefined, 'a', { 'files/a': '1' }))).toMatch(
+    /files: stays on a .* admin[^]*todo: shop would start without .* on b \(volume shop_db\)/,
+  );
+  expect(await outcomeOf(planningOf(undefined, 'a'))).toContain('files: not found: it becomes a new');
+});
+
+test('a volume in the engine of a machine that is no node needs consent', async () => {
+  expect(await outcomeOf(planningOf({}, undefined))).not.toContain('todo');
+  expect(await outcomeOf(planningOf({}, undefined), true)).toMatch(/todo: .* has the volume shop_db/);
+});
