@@ -17,6 +17,7 @@ import { Redirects } from './network/redirects/redirects.ts';
 import { Otel } from './otel/otel.ts';
 import { pathModule } from './paths/module.ts';
 import { IsolationReports } from './replicas/isolation-reports.ts';
+import { leaseModule } from './replicas/lease-module.ts';
 import { maskedLogModule } from './secrets/module.ts';
 import { Sources } from './sources/sources.ts';
 import { Tunnels } from './tunnels/tunnels.ts';
@@ -83,6 +84,7 @@ export function createModules(host: ModuleHost, core: CoreNeeds) {
   const isolations = new IsolationReports(host);
   conversionModule(host, { reconciler });
   checksModule(host);
+  leaseModule(host);
   pathModule(host);
   updateModule(host, { reconciler, keeper, sources });
   upgradeModule(host);

@@ -345,6 +345,12 @@ export const serviceSchema = z.strictObject({
         .describe('With `everyNode`: the nodes that its placement permits.'),
       bindings: bindingsSchema,
       appNode: appNodeSchema,
+      leasesShares: z
+        .literal(true)
+        .optional()
+        .describe(
+          'Its replica gets a lease if it writes to a share. Absent: it has none, or the cluster is small.',
+        ),
       networkNames: networkNamesSchema,
       homeFirewall: firewallSchema
         .optional()

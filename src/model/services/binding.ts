@@ -5,7 +5,7 @@
 // B2. A binding outlives its replica, and the revisions that do not use the data: a scale-up or an undo finds it again. So an index
 //     may have bindings on several nodes, of which one applies to each revision.
 // B3. A released binding is only a preference, until the next replica binds again.
-// B4. A replica that may use the same data as its successor ends before the successor starts.
+// B4. A replica that may use the same data as its successor, such as the only writer of a share, ends before the successor starts.
 // B5. A volume binds every replica of each service and job that mounts it, and `orion unbind` does not release it.
 
 import type { Assignment, Node, Service, ServiceSpec } from '../objects.ts';
@@ -119,6 +119,7 @@ export const activeBindings = (service: Bindable): readonly Binding[] =>
 export function sharesData(service: Bindable, replica: Assignment): boolean {
   const { spec, status } = replica;
   if (isHeld(replica)) return false;
+  if (spec.shareLease !== undefined) return true;
   if (bindingOf(service, spec.index) !== undefined || sharesVolume(service.spec, spec.workload)) return true;
   if (status.data !== undefined) return usesData(service.spec, status.data);
   if (usesData(service.spec, { mounts: dataMountsOf(spec.workload), imageVolumes: [] })) return true;

@@ -14,7 +14,7 @@ export const mountSchema = z.strictObject({
     .literal(true)
     .optional()
     .describe(
-      'Any node will do, as with NFS or scratch space. Absent: a writable mount binds a replica to its node.',
+      'Every node has the same files, as with NFS. Absent: a writable mount binds a replica to its node.',
     ),
   remote: z
     .literal(true)

@@ -12,6 +12,12 @@ export const leaseShape = {
     .int()
     .optional()
     .describe('A longer lease, which counts until the node has acknowledged the shorter one.'),
+  shareLease: z
+    .enum(['none', 'offered', 'held'])
+    .optional()
+    .describe(
+      'It is the only writer of a share. held: its node ends it after losing contact. Otherwise its successor waits for that node.',
+    ),
 };
 
 export const nodeLeaseShape = {
@@ -23,7 +29,7 @@ export const nodeLeaseShape = {
         index: z.int().describe('Which replica it is.'),
         app: z.string().optional().describe('Its app.'),
         volumes: z.array(z.string()).describe('The volumes that it mounts.'),
-        seconds: z.int().describe('The length of its lease.'),
+        seconds: z.int().optional().describe('The length of its lease. Absent: nothing ends it.'),
         since: z.int().describe('The index of the log entry that marked the node down.'),
       }),
     )

@@ -22,15 +22,13 @@ type Storage = Pick<ServiceSpec, 'mounts' | 'volumes' | 'container'>;
 
 /** All but the volumes of its image, which only a node knows. Apply passes the active `level`. */
 export function dataOfSpec(spec: Storage, level: number = supportedLevel): readonly WrittenData[] {
-  const isData = (path: string): boolean => level < 6 || !isSystemPath(path);
-  const ofEngine = level < 6 ? [] : (spec.container?.shares ?? []).filter(({ readOnly }) => !readOnly);
   return [
     ...asData(
       'volume',
       volumeNamesOf(spec).filter((name) => writesVolume(spec, name)),
     ),
-    ...asData('directory', dataMountsOf(spec).filter(isData)),
-    ...asData('share', [...sharedMountsOf(spec).filter(isData), ...ofEngine.map(({ device }) => device)]),
+    ...asData('directory', withoutSystemPaths(dataMountsOf(spec), level)),
+    ...asData('share', sharesOf(spec, level)),
   ];
 }
 
@@ -51,8 +49,17 @@ export function writtenDataOf(
 export const unkeptDataOf = (member: Service | Job): readonly WrittenData[] =>
   writtenDataOf(member).filter(({ kind }) => kind !== 'volume');
 
-export const sharesOf = (spec: Storage, level: number = supportedLevel): readonly string[] =>
-  dataOfSpec(spec, level).flatMap(({ kind, name }) => (kind === 'share' ? name : []));
+export function sharesOf(spec: Storage, level: number = supportedLevel): readonly string[] {
+  const ofEngine = level < 6 ? [] : (spec.container?.shares ?? []);
+  return [
+    ...withoutSystemPaths(sharedMountsOf(spec), level),
+    ...ofEngine.flatMap(({ device, readOnly }) => (readOnly === true ? [] : device)),
+  ];
+}
+
+/** A path such as `/etc/localtime` is no data of an app, although many files mount it without `:ro`. */
+const withoutSystemPaths = (paths: readonly string[], level: number): readonly string[] =>
+  level < 6 ? paths : paths.filter((path) => !isSystemPath(path));
 
 const asData = (kind: WrittenData['kind'], names: readonly string[]): readonly WrittenData[] =>
   [...new Set(names)].map((name) => ({ kind, name }));

@@ -16,6 +16,7 @@ import { findComposeData } from './compose-data.ts';
 import { gitCalls } from './git.ts';
 import { exportImageOrder, findImages, prefetchImage } from './images.ts';
 import { keepGroup, keepProgress, keepRequest } from './keeping.ts';
+import { checkLease } from './leases.ts';
 import { logChunkReport, logOrders } from './log-streams.ts';
 import { maskLogs } from './masked-logs.ts';
 import { fileOrders, fileReport } from './named-files.ts';
@@ -73,6 +74,7 @@ export const calls = [
   keepGroup,
   maskLogs,
   checkPaths,
+  checkLease,
   orderUpgrade,
   readUsage,
   surveyOriginals,

@@ -5,6 +5,7 @@
 // counts from then. A node that returns does not renew the lease of a replica that has left its set (agent/replicas/lease.ts).
 
 import type { Assignment, Node } from '../../model/objects.ts';
+import { isBoundElsewhere } from '../../model/services/binding.ts';
 import type { OpenLease } from '../../model/services/leases.ts';
 import { isActiveReplica, isReserving } from '../../model/services/replica.ts';
 import type { RowChange, View } from '../state/view.ts';
@@ -37,8 +38,10 @@ export class LeaseExpiry {
     if (status.leases === undefined) return undefined;
     const renewedMs = this.#track(node);
     const replicas = this.#view.assignmentsOfNode(metadata.name);
-    const isOver = ({ since, seconds }: OpenLease): boolean =>
-      this.#nowMs() - (renewedMs.get(since) ?? Infinity) >= seconds * 1_000;
+    const isOver = (lease: OpenLease): boolean =>
+      lease.seconds === undefined
+        ? status.state === 'ready' || isGivenUp(node, lease, this.#view)
+        : this.#nowMs() - (renewedMs.get(lease.since) ?? Infinity) >= lease.seconds * 1_000;
     const leases = status.leases
       .filter((lease) => !isStopping(lease, replicas) && (isOver(lease) || runsAgain(lease, replicas)))
       .map(({ replica, since }) => ({ replica, since }));
@@ -51,6 +54,15 @@ export class LeaseExpiry {
     this.#renewedMs.set(metadata.name, times);
     return times;
   }
+}
+
+/** A user has removed the node, or has continued the app on another one with its volumes. */
+function isGivenUp({ metadata, status }: Node, { service, app }: OpenLease, view: View): boolean {
+  const members = app === undefined ? [view.services.get(service) ?? []].flat() : view.membersOf(app);
+  return (
+    status.removing === true ||
+    members.some((one) => isBoundElsewhere(one, { index: 0, node: metadata.name }))
+  );
 }
 
 /** The node has returned, and stops the replica in order. It renews the lease meanwhile. */

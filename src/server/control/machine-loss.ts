@@ -2,6 +2,7 @@
 
 import { sharedAddressIn } from '../../model/network/shared-address.ts';
 import type { Assignment } from '../../model/objects.ts';
+import { isolationOfReplica } from '../../model/services/leases.ts';
 import { isReady } from '../../model/services/replica.ts';
 import type { LossResponse } from '../../protocol/api/api.ts';
 import type { View } from '../state/view.ts';
@@ -22,8 +23,9 @@ export function servicesWithout(
   { placement, quorum }: Pick<LossResponse, 'placement' | 'quorum'>,
 ): { readonly continuing: readonly string[]; readonly ending: readonly string[] } {
   const displaced = new Set(placement.map(({ service, index }) => `${service}/${index}`));
-  const survives = ({ spec }: Assignment): boolean =>
-    spec.node !== node && (quorum?.outcome !== 'lost' || spec.onIsolation !== 'stop');
+  const survives = (replica: Assignment): boolean =>
+    replica.spec.node !== node &&
+    (quorum?.outcome !== 'lost' || isolationOfReplica(replica).onIsolation !== 'stop');
   const continuing: string[] = [];
   const ending: string[] = [];
   for (const {

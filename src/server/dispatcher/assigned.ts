@@ -2,6 +2,7 @@
 // A `lost` row is not in its node's set, because its replica runs elsewhere, or will.
 
 import type { Assignment } from '../../model/objects.ts';
+import { isolationOfReplica } from '../../model/services/leases.ts';
 import type { Assigned, AgentDown } from '../../protocol/agent/agent.ts';
 import type { RowChange } from '../state/view.ts';
 
@@ -41,7 +42,8 @@ function changeOf(before: Assignment | undefined, after: Assignment | undefined)
     const isChecked =
       old?.spec.health === now.spec.health &&
       old?.spec.onIsolation === now.spec.onIsolation &&
-      old?.spec.leaseSeconds === now.spec.leaseSeconds;
+      old?.spec.leaseSeconds === now.spec.leaseSeconds &&
+      old?.spec.shareLease === now.spec.shareLease;
     const startsAlike =
       old?.spec.pin === now.spec.pin &&
       old?.spec.mustNotRestart === now.spec.mustNotRestart &&
@@ -64,8 +66,7 @@ const desiredOf = ({ spec }: Assignment): Assigned['desired'] =>
 
 function assigned(assignment: Assignment): Assigned {
   const { metadata, spec } = assignment;
-  const { service, index, revision, workload, health, onIsolation, fence, hooks, gpus, held, knownData } =
-    spec;
+  const { service, index, revision, workload, health, fence, hooks, gpus, held, knownData } = spec;
   const { pin, storedImage, buildFailure, pullsImage, mountRules, volumes, asksForVolumes, keep } = spec;
   return {
     assignmentId: metadata.name,
@@ -75,8 +76,7 @@ function assigned(assignment: Assignment): Assigned {
     desired: desiredOf(assignment),
     workload,
     ...(health !== undefined && { health }),
-    ...(onIsolation !== undefined && { onIsolation }),
-    ...(spec.leaseSeconds !== undefined && { leaseSeconds: spec.leaseSeconds }),
+    ...isolationOfReplica(assignment),
     ...(fence !== undefined && { fence }),
     ...(hooks !== undefined && { hooks }),
     ...(gpus !== undefined && { gpus }),

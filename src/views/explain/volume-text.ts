@@ -99,7 +99,9 @@ export function failoverWarning(
   const [first, ...others] = [name, ...groupedWith].filter((one) => !emptied.includes(one));
   const isCurrent = mirror === 'current' || mirror === 'crashed';
   const source = mirror === undefined ? 'copy' : 'stale mirror';
-  const lease = nodeOf(node ?? '')?.status.leases?.find(({ volumes }) => volumes.includes(name));
+  const leases = nodeOf(node ?? '')?.status.leases ?? [];
+  const lease = leases.find(({ volumes }) => volumes.includes(name));
+  const writer = leases.find((one) => one.seconds === undefined)?.service;
   const lines = [
     isCurrent &&
       `volume/${first} continues on ${to}, from its mirror, ${mirror === 'crashed' ? crashedMirrorText : 'and loses nothing'}.`,
@@ -112,8 +114,9 @@ export function failoverWarning(
     copy && others.length > 0 && `These volumes fail over with it: ${others.join(', ')}.`,
     ...emptied.map((one) => `volume/${one} has no copy, and starts empty.`),
     obstacle && `Its services cannot run on ${to}, and stay down.`,
-    lease &&
+    lease?.seconds !== undefined &&
       `Its services wait for the lease of ${node}, which ends ${lease.seconds} s after that node lost contact.`,
+    writer && `Turn ${node} off first: if it is only cut off, ${writer} still writes to its share there.`,
     isAway &&
       !isCurrent &&
       `If ${node} is only cut off, or boots without a leader, it may still write to its own directory, which it sets aside when it is connected again.`,

@@ -33,6 +33,7 @@ const simulatedFeatures: readonly Feature[] = [
   features.placeFeature,
   features.prefetchFeature,
   features.rehearsalFeature,
+  features.shareLeaseFeature,
   features.updateFeature,
   features.volumeFeature,
 ];

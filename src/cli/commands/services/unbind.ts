@@ -15,7 +15,7 @@ export class UnbindCommand extends OutputCommand {
     category: 'Apps',
     description: 'Let a service, job or app leave the node that has its data.',
     details:
-      'A replica with a writable mount or an image volume starts only on the node where it first ran. This command neither copies nor deletes data: a service with a volume follows that, so run `volume move` or `volume failover` afterwards. Without --to, the replica stays while it fits on its node, and otherwise starts on another one, where it is bound again. If some replicas are on nodes that are down or drained, it applies only to those. For a member of an app, it applies to the whole app.',
+      'A replica with a writable mount or an image volume starts only on the node where it first ran. This command neither copies nor deletes data: a service with a volume follows that, so run `volume move` or `volume failover` afterwards. Without --to, the replica stays while it fits on its node, and otherwise starts on another one, where it is bound again. If some replicas are on nodes that are down or drained, it applies only to those. For a member of an app, it applies to the whole app. It also ends the wait of a service that may still write to a share on a node that is down.',
     examples: [
       ['Move a service after copying its data to pi-2', '$0 unbind db --to pi-2'],
       ['Start without the data after losing the node', '$0 unbind db'],
@@ -51,11 +51,13 @@ export class UnbindCommand extends OutputCommand {
         (options.index ?? index) === index && (this.to === undefined ? released === true : node === this.to),
     );
     const { app } = object.spec;
-    const whole = this.to === undefined ? 'may start on any node, without their data' : `move to ${this.to}`;
+    const anywhere = `may start on any node${changed.length > 0 ? ', without their data' : ''}`;
+    const whole = this.to === undefined ? anywhere : `move to ${this.to}`;
+    const unchanged = changed.length === 0 ? [`${name}: no longer waits for its node\n`] : [];
     const volumes = (object.status.volumes ?? []).filter(({ node }) => node !== this.to);
     const lines = [
       ...changed.map((binding) => `${name}: ${outcome(binding)}\n`),
-      ...(app === undefined ? [] : [`app ${app}: all its services and jobs ${whole}\n`]),
+      ...(app === undefined ? unchanged : [`app ${app}: all its services and jobs ${whole}\n`]),
       ...volumes.map(
         ({ name: volume, node }) => `volume/${volume} is still on ${node}: move it next, or fail it over\n`,
       ),

@@ -3,10 +3,12 @@
 // L2. A unit that waits for a manual failover or for its first copy gets the capacity that the others leave.
 // L3. A service that keeps a replica on another node continues, even if the lost replica fits nowhere.
 
-import type { Service } from '../../../model/objects.ts';
+import type { Assignment, Service } from '../../../model/objects.ts';
 import { isJobMember } from '../../../model/scheduling/app.ts';
 import { isStep } from '../../../model/services/dependencies.ts';
+import { hasEndlessLease } from '../../../model/services/leases.ts';
 import { isEnded } from '../../../model/services/replica.ts';
+import { thirdMachineHint } from '../../../model/small-cluster.ts';
 import type { Obstacle } from '../../../protocol/api/apps.ts';
 import type { PlannedReplica } from '../../../protocol/api/dry-run.ts';
 import { outlookOf, survivalWith } from '../../../views/apps/survival.ts';
@@ -123,8 +125,25 @@ function replicaObstacle(
   const hasStarted = replicas.some(
     ({ status }) => status.data !== undefined || !['pending', 'starting'].includes(status.state),
   );
-  if (hasStarted || isDown(node, facts.view)) return undefined;
+  if (hasStarted || isDown(node, facts.view)) return shareObstacle(replicas, unit, node);
   return pending(`${name} has not started yet`);
+}
+
+/** With volumes, the failover by hand ends the wait, too. */
+function shareObstacle(
+  replicas: readonly Assignment[],
+  { volumes }: Unit,
+  node: string,
+): Obstacle | undefined {
+  const spec = replicas.find((one) => one.spec.node === node && hasEndlessLease(one))?.spec;
+  if (spec === undefined || volumes.length > 0) return undefined;
+  if (spec.shareLease === 'offered')
+    return pending(`${node} has not confirmed the lease of ${spec.service} yet`);
+  return {
+    kind: 'manual-failover',
+    message: `${spec.service} writes to a share, and waits for \`orion unbind\` so that it never runs twice`,
+    hint: thirdMachineHint,
+  };
 }
 
 /** Adds the scheduler's plan for the replicas of the unit (L1). */

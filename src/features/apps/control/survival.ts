@@ -8,6 +8,7 @@ import { groupBy } from '../../../lib/group-by.ts';
 import { jobNameOf } from '../../../model/jobs/jobs.ts';
 import type { Service, Volume } from '../../../model/objects.ts';
 import { isJobMember, needsOf } from '../../../model/scheduling/app.ts';
+import { isolationOfReplica } from '../../../model/services/leases.ts';
 import { volumeNamesOf } from '../../../model/services/volumes.ts';
 import { isCache, isExpendable } from '../../../model/volumes/policy.ts';
 import type { AppLoss, AppView, Obstacle, PlannedApp } from '../../../protocol/api/apps.ts';
@@ -107,7 +108,8 @@ export function* planAppLoss(node: string, facts: SurvivalFacts): Generator<void
   const outcomes = yield* outcomesWithout(node, survey, facts);
   const quorum = quorumObstacles(node, facts);
   const stops = ({ replicas }: Unit): boolean =>
-    quorum.length > 0 && replicas.some((one) => isRunning(one) && one.spec.onIsolation === 'stop');
+    quorum.length > 0 &&
+    replicas.some((one) => isRunning(one) && isolationOfReplica(one).onIsolation === 'stop');
   return survey.apps
     .filter(
       (app) =>

@@ -67,8 +67,8 @@ export function awaited(service: Service, view: View): Wait | undefined {
 
 /** W9. Apply checks the node that is chosen. */
 function waitForLease(service: Service, view: View): Wait | undefined {
-  const { app, mounts, volumes } = service.spec;
-  if ((app ?? mounts ?? volumes) === undefined) return undefined;
+  const { app, mounts, volumes, container } = service.spec;
+  if ((app ?? mounts ?? volumes ?? container?.shares) === undefined) return undefined;
   const home = pinsOf({ members: [service] })[0]?.node ?? service.status.appNode?.name;
   const subject = awaitedLease(service, home, view.nodes.values());
   return subject === undefined ? undefined : { subject };

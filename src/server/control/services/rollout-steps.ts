@@ -20,10 +20,11 @@
 
 import { unreachable } from '../../../lib/assert.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
-import { bindingOf, boundNode, dataMountsOf, isBoundElsewhere } from '../../../model/services/binding.ts';
+import { bindingOf, boundNode, isBoundElsewhere } from '../../../model/services/binding.ts';
 import { isRecreated, mustEndFirst } from '../../../model/services/recreate.ts';
 import { isHeld, isLive, isReady, isServing } from '../../../model/services/replica.ts';
 import type { StopCause } from '../../../model/services/stop-cause.ts';
+import { dataOfSpec } from '../../../model/services/written-data.ts';
 import type { View } from '../../state/view.ts';
 import { controlLimits } from '../limits.ts';
 import { type ControlCommand, creation, stopping } from '../plan.ts';
@@ -163,7 +164,7 @@ const blockersOf = (index: number, { service, view }: Planning): readonly Assign
 const mustStopFirst = (service: Service, index: number): boolean =>
   isRecreated(service) ||
   service.spec.volumes !== undefined ||
-  dataMountsOf(service.spec).length > 0 ||
+  dataOfSpec(service.spec).length > 0 ||
   bindingOf(service, index) !== undefined;
 
 const stops = (replicas: readonly Assignment[], service: Service, cause: StopCause): Step => ({

@@ -9,6 +9,7 @@
 // D6. For a member of an app, `orion unbind` applies to all members.
 // D7. `orion unbind` never releases a `ready` volume. Any other has no data yet, and follows the bindings. The
 //     directories of a service with a volume go first, and the volume follows by a move, a failover or a restore.
+// D8. `orion unbind` also lets the only writer of a share start, although its former node may still run it.
 
 import { limits } from '../../../lib/limits.ts';
 import type { ApplyResult } from '../../../model/command.ts';
@@ -27,6 +28,7 @@ import {
   usesWritten,
 } from '../../../model/services/binding.ts';
 import type { Binding, ReplicaData } from '../../../model/services/data-schema.ts';
+import type { OpenLease } from '../../../model/services/leases.ts';
 import { isReady } from '../../../model/services/replica.ts';
 import { isAlive } from '../../../model/volumes/operations.ts';
 import { stateLimits } from '../limits.ts';
@@ -181,12 +183,24 @@ export function unbind(overlay: Overlay, command: CommandOf<'service.unbind'>): 
   }
   const stranded = app === undefined ? strandedIndexes(overlay, owner) : []; // D5, D6
   const chosen = index === undefined ? stranded : [index];
-  if (!owners.map((one) => rebind(overlay, one, { chosen, node })).includes(true))
+  const changes = owners.flatMap((one) => [rebind(overlay, one, { chosen, node }), endWait(overlay, one)]);
+  if (!changes.includes(true))
     return refused(
       'CONFLICT',
       index === undefined ? ['not-bound', name] : ['replica-not-bound', name, index],
     );
   return { kind: 'object', created: false, object: rowOf(overlay, name) ?? before };
+}
+
+/** Ends the leases of `owner` that nothing else would end (D8). False if it has none. */
+function endWait(overlay: Overlay, { metadata: { name } }: Service): boolean {
+  const isEndless = ({ service, seconds }: OpenLease): boolean => service === name && seconds === undefined;
+  const nodes = overlay.nodes().filter(({ status }) => status.leases?.some(isEndless));
+  for (const node of nodes) {
+    const leases = node.status.leases?.filter((one) => !isEndless(one));
+    overlay.put('node', { ...node, status: withField(node.status, 'leases', leases) });
+  }
+  return nodes.length > 0;
 }
 
 /** Releases the bindings with the `chosen` indexes (none: all), or moves them to `node`. False if there are none. */

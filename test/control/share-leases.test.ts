@@ -1,0 +1,153 @@
+// An app that writes to a share never runs twice.
+
+import { describe, expect, test } from 'vitest';
+import { ShareLeaseController } from '../../src/features/share-leases/controller.ts';
+import { isolationOfReplica } from '../../src/model/services/leases.ts';
+import { CopyWorld, mounting } from './copy-world.ts';
+
+const share = { type: 'nfs', device: ':/notes', target: '/data' };
+const ofEngine = { container: { shares: [share] } };
+const mounted = { mounts: [{ source: '/mnt/nas/notes', target: '/data', shared: true }] };
+const [two, three] = [2, 3].map((count) => ({ voters: count, peers: count, nodes: count }));
+
+class ShareWorld extends CopyWorld {
+  size = three;
+  /** The most processes of `db` that have run at once. */
+  most = 0;
+  readonly #controller = new ShareLeaseController({
+    view: this.lab.state,
+    size: () => this.size,
+    isHeld: (node) => Promise.resolve(this.control.liveNodes.has(node) && !this.stalled.has(node)),
+    propose: (term, body) => this.propose(term, body),
+    nowMs: () => this.now,
+    onError: (error) => this.errors.push(error),
+  });
+
+  constructor() {
+    super();
+    const { onChanges } = this;
+    this.onChanges = (changes) => {
+      onChanges(changes);
+      this.#controller.onChanges(changes);
+      this.most = Math.max(this.most, this.running('db').length);
+    };
+  }
+
+  override async tick(ms?: number): Promise<void> {
+    this.#controller.start(this.lab.term);
+    this.#controller.tick();
+    await super.tick(ms);
+  }
+
+  async deployDb(db: object, app: object = {}): Promise<void> {
+    this.applyApp({ services: { db }, volumes: [], ...app });
+    this.providePaths(db);
+    await this.pass(5);
+  }
+
+  get isolation() {
+    return isolationOfReplica(this.rows().find(({ status }) => status.state === 'running'));
+  }
+
+  get placed(): string[] {
+    return this.rows().flatMap(({ spec, status }) => (status.state === 'lost' ? [] : spec.node));
+  }
+
+  get conditions(): string {
+    return JSON.stringify(this.lab.state.services.get('db')?.status.conditions);
+  }
+}
+
+async function start(db: object, size = three, app: object = {}): Promise<ShareWorld> {
+  const world = new ShareWorld();
+  world.size = size;
+  world.newTerm();
+  await world.deployDb(db, app);
+  expect(world.placed).toEqual(['n1']);
+  return world;
+}
+
+describe.each([
+  ['a share of the engine', ofEngine],
+  ['a shared mount', mounted],
+])('the only writer of %s', (_title, db) => {
+  test.each([true, false])('is replaced only after its lease; together: %s', async (together) => {
+    const world = await start(db, three, { together });
+    expect(world.isolation).toEqual({ onIsolation: 'stop', leaseSeconds: 60 });
+    world.cut('n1');
+    await world.pass(55);
+    expect([world.placed, world.conditions]).toEqual([[], expect.stringContaining('lease of n1')]);
+    await world.pass(10);
+    expect(world.rows().map(({ spec }) => [spec.node, spec.shareLease])).toContainEqual(['n2', 'held']);
+  });
+
+  test('stops before its successor starts, in a rollout and in a drain', async () => {
+    const world = await start(db);
+    await world.deployDb({ ...db, env: { THEME: 'dark' } });
+    const [node] = world.placed;
+    world.run({ kind: 'node.drain', name: node });
+    await world.pass(10);
+    expect(world.running('db').map(({ spec }) => [spec.revision, spec.node === node])).toEqual([[2, false]]);
+    expect(world.most).toBe(1);
+  });
+});
+
+test.each([
+  ['only reads it', { container: { shares: [{ ...share, readOnly: true }] } }],
+  ['mounts a path of the system', { mounts: [{ source: '/etc/localtime', target: '/t', shared: true }] }],
+  ['may have several replicas', { ...ofEngine, replicas: 2 }],
+])('a service that %s has no lease', async (_title, db) => {
+  const world = await start(ofEngine);
+  await world.deployDb(db);
+  expect(world.running('db').length).toBeGreaterThan(0);
+  expect(world.rows().filter(({ spec }) => spec.shareLease !== undefined)).toEqual([]);
+});
+
+describe('in a small cluster', () => {
+  async function lost(db: object = ofEngine, app: object = {}): Promise<ShareWorld> {
+    const world = await start(db, two, app);
+    expect(world.isolation).toEqual({});
+    world.cut('n1');
+    await world.pass(400);
+    expect(world.placed).toEqual([]);
+    return world;
+  }
+
+  test('it has no lease, and goes on once its node is back', async () => {
+    const world = await lost();
+    world.connect('n1');
+    await world.pass(3);
+    expect([world.placed, world.lab.node('n1').status.leases, world.most]).toEqual([['n1'], undefined, 1]);
+  });
+
+  test.each([[{ kind: 'service.unbind', name: 'db' }], [{ kind: 'node.delete', name: 'n1', force: true }]])(
+    'it continues elsewhere after %j',
+    async (command) => {
+      const world = await lost();
+      expect(world.conditions).toContain('`orion unbind db`');
+      expect(world.run(command).kind).not.toBe('refused');
+      await world.pass(3);
+      expect(world.placed).toEqual(['n2']);
+    },
+  );
+
+  test('it follows a failover of the volumes of its app', async () => {
+    const services = { db: ofEngine, cache: mounting('data') };
+    const world = await lost(ofEngine, { services, together: true });
+    expect(world.failOver()).toBeUndefined();
+    await world.pass(5);
+    expect(world.placed).toEqual(['n2']);
+  });
+
+  test.each([true, false])('a third voter brings a lease, once the agent has it: %s', async (isHeard) => {
+    const world = await start(ofEngine, two);
+    const [before] = world.rows();
+    if (!isHeard) world.stalled.add('n1');
+    world.size = three;
+    await world.pass(5);
+    expect([world.rows()[0].metadata.name, world.isolation.leaseSeconds]).toEqual([before.metadata.name, 60]);
+    world.cut('n1');
+    await world.pass(120);
+    expect(world.placed).toEqual(isHeard ? ['n2'] : []);
+  });
+});
