@@ -3,6 +3,7 @@
 // for every kind of target, and a share that hangs blocks restic instead of the agent. That repository has no
 // data, so its password is no secret.
 
+import { dirname } from 'node:path';
 import { z } from 'zod';
 import { messageOf } from '../../src/lib/errors.ts';
 import { isPath } from '../../src/model/volumes/targets.ts';
@@ -13,7 +14,8 @@ import type {
   TargetPlace,
 } from '../../src/protocol/agent/backup-orders.ts';
 import { within } from '../deadline.ts';
-import { ownMountPoints } from '../mounts/mount-points.ts';
+import { mountPointOf, ownMountPoints } from '../mounts/mount-points.ts';
+import { locate, networkTimeoutMs } from '../paths/locate.ts';
 import { openMs, type Restic, ResticFailure, resticFor } from './restic.ts';
 import { inResticSlot } from './slots.ts';
 
@@ -64,6 +66,7 @@ export async function probeTarget(
       return await readIdentity(restic, signal, isTest);
     } catch (error) {
       if (!create || !(error instanceof ResticFailure) || !error.mayBeMissing) throw error;
+      if (isPath(place.location)) await assertMeant(dirname(place.location), directory);
       await restic(['init', '--no-cache'], { signal, failsFast: isTest });
       return readIdentity(restic, signal);
     }
@@ -81,6 +84,19 @@ export async function probeTarget(
     }),
   );
   return { ...seen, mountDepth: isPath(place.location) ? mountDepthOf(place.location) : 0 };
+}
+
+/**
+ * restic creates whatever is missing of a path. A mistyped one, or one on a disk that is not mounted, would then fill the system disk
+ * with backups that are lost with it. So only the last directory may be missing, and only on another file system.
+ */
+async function assertMeant(path: string, agentDirectory: string): Promise<void> {
+  const options = { timeoutMs: networkTimeoutMs };
+  if ((await locate(path, options)).kind === 'found') return;
+  const parent = await locate(dirname(path), options);
+  if (parent.kind === 'found' && !['/', mountPointOf(agentDirectory)].includes(mountPointOf(parent.path)))
+    return;
+  throw new Error(`${path} does not exist: check the path, mount its disk or share, or create the directory`);
 }
 
 /** The number of components of the mount point that contains `path`. It reads nothing below that, which might hang. */

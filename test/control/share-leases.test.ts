@@ -2,13 +2,16 @@
 
 import { describe, expect, test } from 'vitest';
 import { ShareLeaseController } from '../../src/features/share-leases/controller.ts';
+import { present } from '../../src/lib/assert.ts';
+import type { CommandBody } from '../../src/model/command.ts';
 import { isolationOfReplica } from '../../src/model/services/leases.ts';
 import { CopyWorld, mounting } from './copy-world.ts';
 
 const share = { type: 'nfs', device: ':/notes', target: '/data' };
 const ofEngine = { container: { shares: [share] } };
 const mounted = { mounts: [{ source: '/mnt/nas/notes', target: '/data', shared: true }] };
-const [two, three] = [2, 3].map((count) => ({ voters: count, peers: count, nodes: count }));
+const two = { voters: 2, peers: 2, nodes: 2 };
+const three = { voters: 3, peers: 3, nodes: 3 };
 
 class ShareWorld extends CopyWorld {
   size = three;
@@ -46,7 +49,7 @@ class ShareWorld extends CopyWorld {
   }
 
   get isolation() {
-    return isolationOfReplica(this.rows().find(({ status }) => status.state === 'running'));
+    return isolationOfReplica(present(this.running('db')[0], 'db runs'));
   }
 
   get placed(): string[] {
@@ -84,7 +87,7 @@ describe.each([
   test('stops before its successor starts, in a rollout and in a drain', async () => {
     const world = await start(db);
     await world.deployDb({ ...db, env: { THEME: 'dark' } });
-    const [node] = world.placed;
+    const [node = ''] = world.placed;
     world.run({ kind: 'node.drain', name: node });
     await world.pass(10);
     expect(world.running('db').map(({ spec }) => [spec.revision, spec.node === node])).toEqual([[2, false]]);
@@ -120,16 +123,16 @@ describe('in a small cluster', () => {
     expect([world.placed, world.lab.node('n1').status.leases, world.most]).toEqual([['n1'], undefined, 1]);
   });
 
-  test.each([[{ kind: 'service.unbind', name: 'db' }], [{ kind: 'node.delete', name: 'n1', force: true }]])(
-    'it continues elsewhere after %j',
-    async (command) => {
-      const world = await lost();
-      expect(world.conditions).toContain('`orion unbind db`');
-      expect(world.run(command).kind).not.toBe('refused');
-      await world.pass(3);
-      expect(world.placed).toEqual(['n2']);
-    },
-  );
+  test.each<[CommandBody]>([
+    [{ kind: 'service.unbind', name: 'db' }],
+    [{ kind: 'node.delete', name: 'n1', force: true }],
+  ])('it continues elsewhere after %j', async (command) => {
+    const world = await lost();
+    expect(world.conditions).toContain('`orion unbind db`');
+    expect(world.run(command).kind).not.toBe('refused');
+    await world.pass(3);
+    expect(world.placed).toEqual(['n2']);
+  });
 
   test('it follows a failover of the volumes of its app', async () => {
     const services = { db: ofEngine, cache: mounting('data') };
@@ -145,7 +148,10 @@ describe('in a small cluster', () => {
     if (!isHeard) world.stalled.add('n1');
     world.size = three;
     await world.pass(5);
-    expect([world.rows()[0].metadata.name, world.isolation.leaseSeconds]).toEqual([before.metadata.name, 60]);
+    expect([world.rows()[0]?.metadata.name, world.isolation.leaseSeconds]).toEqual([
+      before?.metadata.name,
+      60,
+    ]);
     world.cut('n1');
     await world.pass(120);
     expect(world.placed).toEqual(isHeard ? ['n2'] : []);

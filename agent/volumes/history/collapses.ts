@@ -16,7 +16,7 @@ export function collapseNotices(kept: readonly KeptEntry[]): VolumeNotice[] {
     if (collapse === undefined || own[0]?.id !== id) return [];
     const parts = [
       `it collapsed from ${extentText(collapse.before)} to ${extentText(collapse.after)}`,
-      `the data from before is kept for 7 days: \`orion volume restore ${name} --at ${id}\` brings it back, and \`orion volume forget ${name} ${id}\` deletes it`,
+      `the data from before is kept: \`orion volume restore ${name} --at ${id}\` brings it back, and \`orion volume forget ${name} ${id}\` deletes it`,
       ...(own.length > 1
         ? [`\`orion volume history ${name}\` also has data from before earlier losses`]
         : []),

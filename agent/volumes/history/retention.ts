@@ -1,5 +1,5 @@
 // Decides which kept data a node removes on its own. Data that was set aside after a failover, was
-// superseded, or was kept because of damage may exist nowhere else, so only a user removes it.
+// superseded, or was kept because of damage or before a collapse may exist nowhere else, so only a user removes it.
 //
 // The data from before a change of images stays for a week after `keepBeforeRollout` has given it up. It is
 // then *expiring*.
@@ -29,7 +29,7 @@ const replacedMin = 3;
 export const keptHours = 7 * 24;
 
 const canExpire = ({ reason, cause, isExpiring }: Entry): boolean =>
-  isExpiring === true || reason === 'replaced' || cause === 'collapse' || cause === 'spare';
+  isExpiring === true || reason === 'replaced' || cause === 'spare';
 
 export interface RolloutRule extends Pick<RolloutKeep, 'since' | 'edits'> {
   readonly uid: string;

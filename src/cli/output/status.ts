@@ -1,6 +1,7 @@
 // Renders the status of a cluster on one screen. `-o wide` leaves nothing out.
 
-import type { Status, StatusProblem } from '../../views/explain/status.ts';
+import type { StatusProblem } from '../../views/explain/status-problem.ts';
+import type { Status } from '../../views/explain/status.ts';
 import { clean, cut, span, widthOf, wrapWords } from '../../views/model/cells.ts';
 import { plural } from '../../views/model/wording.ts';
 import { withLocalTimes } from '../../views/time.ts';
@@ -12,12 +13,15 @@ const screen = { rows: 22, cells: 80 };
 const paragraphRowsMax = 3;
 
 export function renderStatus(status: Status, style: TableStyle): string {
-  const { cluster, ok, machines, apps, problems, inProgress } = status;
+  const { cluster, ok, machines, apps, problems, inProgress, partlyBackedUp } = status;
   const verdict = ok ? 'all is well' : plural(problems.length, 'problem');
   const size = machines === 0 ? '' : ` (${plural(machines, 'machine')}, ${plural(apps, 'app')})`;
   const lines = [
     `${clean(cluster)}: ${style.paint(verdict, ok ? 'good' : 'bad')}${size}`,
     ...(inProgress.length === 0 ? [] : paragraph(`In progress: ${inProgress.join(', ')}`, '', style)),
+    ...(partlyBackedUp.length === 0
+      ? []
+      : paragraph(`No backup has the data outside of volumes of: ${partlyBackedUp.join(', ')}`, '', style)),
   ];
   for (const [at, problem] of problems.entries()) {
     const block = ['', ...problemLines(problem, style)];

@@ -14,7 +14,7 @@ import type { Fenced } from '../../model/preconditions.ts';
 export type ShareLeaseCommand = Fenced &
   (
     | { readonly kind: 'service.leaseShares'; readonly name: string; readonly isLeased: boolean }
-    | { readonly kind: 'assignment.holdLease'; readonly name: string; readonly resourceVersion: number }
+    | { readonly kind: 'assignment.holdLease'; readonly name: string; readonly resourceVersion: string }
   );
 
 export const shareLeaseModel = {

@@ -4,6 +4,7 @@ import type { Issue } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import type { ApplyResult, ObjectChange } from '../../model/command.ts';
 import { imageSettingsOf, imageVolumesFor } from '../../model/services/image-volumes.ts';
+import { forgetLostBackups } from '../../server/state/apply/lost-backups.ts';
 import { rootOf } from '../../server/state/apply/outcome.ts';
 import { type CommandOf, notFound, refused, unmetPrecondition } from '../../server/state/apply/validate.ts';
 import type { SectionApplier } from '../../server/state/feature.ts';
@@ -40,11 +41,16 @@ export const applyTargets: SectionApplier = (overlay, { manifests }) => {
       }
       const metadata = existing?.metadata ?? overlay.metadata({ name, labels: {}, owner });
       const isInPlace = existing?.spec.repository === spec.repository; // B4
+      const isFirst = overlay.level >= 6 && overlay.backupTargets().length === 0; // B5
+      const kept =
+        existing === undefined
+          ? isFirst && { isDefault: true as const }
+          : locationIndependentStatus(existing);
       overlay.put('backupTarget', {
         kind: 'BackupTarget',
         metadata,
         spec,
-        status: isInPlace ? existing.status : { ...(existing && locationIndependentStatus(existing)) },
+        status: isInPlace ? existing.status : { ...kept },
       });
       if (!isInPlace) markBackupsUnconfirmed(overlay, name);
       const action = existing === undefined ? 'created' : isSame ? 'unchanged' : 'updated';
@@ -98,6 +104,7 @@ export function deleteTarget(overlay: Overlay, command: CommandOf<'backupTarget.
   if (service !== undefined)
     return refused('CONFLICT', ['target-of-image-volumes', name, service.metadata.name]);
   overlay.delete(target);
+  if (overlay.level >= 6) forgetLostBackups(overlay);
   return { kind: 'deleted' };
 }
 

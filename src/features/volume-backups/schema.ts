@@ -5,7 +5,7 @@
 //     `sftp:` and `rclone:`, and writes to local paths. The secrets also open the backups of privileged services.
 // B3. The secrets of a target, and a target that a volume names, cannot be deleted. Deleting a target never deletes a backup.
 // B4. A target has an identity (src/features/volume-backups/target-survey.ts). Only a user or a new location replaces it.
-// B5. One target may be the default (src/features/volumes/apply-default-target.ts).
+// B5. One target may be the default (src/features/volumes/apply-default-target.ts). The first one becomes it.
 
 import { z } from 'zod';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
@@ -61,7 +61,10 @@ const statusSchema = z.strictObject({
     .optional()
     .describe('Tells the target from a share that is not mounted. Absent: it has not been used yet.'),
   problem: z.string().optional().describe('Why it could not get an identity.'),
-  failure: z.string().optional().describe('Why no node could look for its identity, such as without restic.'),
+  failure: z
+    .string()
+    .optional()
+    .describe('Why it has failed its test, or no node could look for its identity.'),
   isDefault: z.literal(true).optional().describe('It gets the backups of volumes without `backup`.'),
   missingOn: z
     .array(

@@ -106,7 +106,8 @@ export class BackupTargets {
     const { view } = this.#options;
     const connected = this.connected().filter(() => true);
     if (connected.length === 0) return;
-    await this.#inTurn(name, () => this.#identify(this.#target(name), connected)).catch(() => {}); // Its status has the reason.
+    if (this.#target(name).status.failure !== undefined) await this.test(this.#target(name));
+    else await this.#inTurn(name, () => this.#identify(this.#target(name), connected)).catch(() => {}); // Its status has the reason.
     const target = this.#target(name);
     const reasons = new Map<string, Miss | undefined>();
     for (const { node } of target.status.missingOn ?? []) {
@@ -136,8 +137,19 @@ export class BackupTargets {
     return { ...this.#identityOf(found), ...(only !== undefined && { node: only }) };
   }
 
-  /** Tests whether nodes can use the target now (target-test.ts). */
-  test(target: BackupTarget, { isNew = false, node: sole }: TestTargetBody = {}): Promise<TargetTest> {
+  /** Tests whether nodes can use the target now (target-test.ts). Its status keeps a failure until a test passes. */
+  async test(tested: BackupTarget, manner: TestTargetBody = {}): Promise<TargetTest> {
+    const result = await this.#test(tested, manner);
+    const target = this.#target(tested.metadata.name);
+    const { identity, failure } = target.status;
+    if (result.nodes.length > 0) {
+      if (identity !== undefined && failure !== undefined) await this.#propose(tested, { identity });
+    } else if (targetProblem(target) === undefined)
+      await this.#propose(tested, { failure: result.problems.join(', and ') });
+    return result;
+  }
+
+  #test(target: BackupTarget, { isNew = false, node: sole }: TestTargetBody): Promise<TargetTest> {
     const { view, agents } = this.#options;
     const { name } = target.metadata;
     const { identity } = target.status;
@@ -197,15 +209,15 @@ export class BackupTargets {
 
   /** Proposes a change of the target's status, unless the status already has it. */
   async report(target: BackupTarget, report: TargetReport): Promise<void> {
-    const { name } = target.metadata;
-    const { status } = this.#target(name);
-    if (same({ ...status, ...report }, status)) return;
-    await this.#options.propose({
-      kind: 'backupTarget.report',
-      name,
-      repository: target.spec.repository,
-      report,
-    });
+    const { status } = this.#target(target.metadata.name);
+    if (!same({ ...status, ...report }, status)) await this.#propose(target, report);
+  }
+
+  async #propose(
+    { metadata: { name }, spec: { repository } }: BackupTarget,
+    report: TargetReport,
+  ): Promise<void> {
+    await this.#options.propose({ kind: 'backupTarget.report', name, repository, report });
   }
 
   async #identify(target: BackupTarget, preferred: readonly string[], isTest = false): Promise<void> {

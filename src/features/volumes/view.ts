@@ -6,6 +6,7 @@ import { nowForAgesMs } from '../../model/volumes/ages.ts';
 import { diskDirectory } from '../../model/volumes/places.ts';
 import { followsGroup, isCache, policyOf } from '../../model/volumes/policy.ts';
 import type { CopyMethod } from '../../model/volumes/status-schema.ts';
+import { lacksTarget, noTargetText } from '../../model/volumes/unsaved-data.ts';
 import { activityText } from '../../views/explain/volume-text.ts';
 import { ageColumn, nameColumn, ownerColumn } from '../../views/kinds/columns.ts';
 import type { Fact, KindColumn, KindView, Trouble } from '../../views/kinds/kind-view.ts';
@@ -54,7 +55,7 @@ function copiesOf({ status: { copies, phase, mirror } }: Volume, nowMs: number):
 const successColumn = (title: string, field: 'backup' | 'test', from: number): KindColumn<Volume> => ({
   title,
   cell({ spec, status }, { nowMs }) {
-    const time = status[field]?.time;
+    const time = status.backup?.isUnconfirmed === true ? undefined : status[field]?.time;
     if (time !== undefined) return ageOf(time, nowForAgesMs(status.asOf, nowMs));
     return spec.backup === undefined ? '' : 'never';
   },
@@ -185,6 +186,13 @@ function risk({ status: { warnings = [] } }: Volume): Trouble | undefined {
   return { tone: 'warn', state: [span('at risk', 'warn')], why: warnings.join('; ') };
 }
 
+/** A risk that needs a user comes first, and one that ends by itself last. */
+function problemOf(volume: Volume, world: World): Trouble | undefined {
+  const trouble = unavailability(volume, world) ?? risk(volume);
+  if (!lacksTarget(volume) || (trouble !== undefined && volume.status.isCatchingUp !== true)) return trouble;
+  return { tone: 'warn', state: [span('not backed up', 'warn')], why: noTargetText };
+}
+
 const noteOf = (volume: Volume): string =>
   activityText(volume) ||
   (risk(volume)?.why ?? (volume.status.losesNothing ? 'a failover loses nothing' : ''));
@@ -256,5 +264,5 @@ export const volumeView: KindView<Volume> = {
   state: (one) => span(stateOf(one), toneOf(one)),
   facts: (one, { nowMs, volumeNames }) => facts(one, nowForAgesMs(one.status.asOf, nowMs), volumeNames),
   actions: volumeActions,
-  problem: (one, world) => unavailability(one, world) ?? risk(one),
+  problem: problemOf,
 };

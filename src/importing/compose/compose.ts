@@ -13,6 +13,7 @@ import {
   protectLabel,
   unprotectedLabel,
 } from '../../model/volumes/conversion.ts';
+import { noBackupLabel } from '../../model/volumes/unsaved-data.ts';
 import { Findings, type ManifestDraft } from '../draft.ts';
 import { validated } from '../validation.ts';
 import { costOfText } from './load/budget.ts';
@@ -196,6 +197,7 @@ function finish(member: Member, labels: ReadonlyMap<string, string>, app: App): 
   draft.set('container', withoutAbsent({ ...container, labels: withoutAbsent(Object.fromEntries(labels)) }));
   if (app.storage.isProtected) draft.label(protectLabel, 'true');
   if (app.storage.isDeclined) draft.label(unprotectedLabel, 'true');
+  if (app.storage.extension.backup === 'off') draft.label(noBackupLabel, 'true');
   if (app.storage.adoptedOn !== undefined) draft.label(adoptedLabel, app.storage.adoptedOn);
   draft.set('placement', withoutAbsent(placement));
   if (ports.length > 0) draft.set('ports', ports);

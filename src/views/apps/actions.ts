@@ -18,6 +18,7 @@ import { type Option, type Outcome, say } from '../model/outcome.ts';
 import { ask, choose, deleteKey, line, send, write } from '../model/questions.ts';
 import { replicaName } from '../model/world.ts';
 import { volumeNamesIn } from '../volumes/volume-names.ts';
+import { leftOutNames } from './left-out.ts';
 import { type AppSubject, hasUncopiedData } from './subject.ts';
 import { blockerAmong } from './survival.ts';
 import { updatableServices } from './update.ts';
@@ -171,7 +172,7 @@ export const appActions: readonly AppAction[] = [
       withoutVolumes(subject) ??
       unless(
         subject.volumes.some(({ spec }) => spec.backup !== undefined),
-        'it has no backup target; `orion target add NAME REPOSITORY --default` sets one',
+        'it has no backup target; `orion target add NAME REPOSITORY` sets one',
       ),
     run: (subject) =>
       send([write(`back up ${subject.app.name}`, (client) => backUp(client, subject), String)]),
@@ -273,13 +274,13 @@ function move(subject: AppSubject): Outcome {
   return choose(`Move ${name} to`, [], options);
 }
 
-/** Resolves with the result, which names the volumes that have no backup. */
-async function backUp(client: OrionClient, { app: { name }, world }: AppSubject): Promise<string> {
+/** Resolves with the result, which names the data that it has left out. */
+async function backUp(client: OrionClient, { app, world }: AppSubject): Promise<string> {
   let result = 'done';
-  await client.appVolumes(name).backup({
+  await client.appVolumes(app.name).backup({
     onStart({ skipped }) {
-      if (skipped.length > 0)
-        result += `, except for ${namesText(skipped.map((one) => volumeNamesIn(world).of(one)))}`;
+      const gaps = [...skipped.map((one) => volumeNamesIn(world).of(one)), ...leftOutNames(membersOf(app))];
+      if (gaps.length > 0) result += `, except for ${namesText(gaps)}`;
     },
   });
   return result;

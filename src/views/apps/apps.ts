@@ -9,6 +9,7 @@ import { activeBindings } from '../../model/services/binding.ts';
 import { isHeldByUpdate } from '../../model/services/updates.ts';
 import { volumeNamesOf } from '../../model/services/volumes.ts';
 import { losslessTargetOf } from '../../model/volumes/mirrors.ts';
+import { leftOutDataOf, restorableBackupOf } from '../../model/volumes/unsaved-data.ts';
 import type { AppView } from '../../protocol/api/apps.ts';
 import { type Span, span, type Tone } from '../model/cells.ts';
 import { stateIn } from '../model/service-state.ts';
@@ -92,12 +93,12 @@ function protectionOf(services: readonly Service[], world: World): Span {
   if (volumes.some(({ status }) => status.outage !== undefined)) return span('unavailable', 'bad');
   const [binding] = services.flatMap(activeBindings);
   if (binding !== undefined) return span(`only on ${binding.node}`, 'warn');
-  if (volumes.length === 0) return span('no stored data', 'dim');
+  if (volumes.length === 0) return withoutVolumes(services);
   if (volumes.some(({ status }) => status.copies === undefined)) return span('unknown', 'dim');
   const isCopied = volumes.every(({ status }) =>
     status.copies?.some(({ node }) => world.nodes.get(node)?.status.state === 'ready'),
   );
-  const backup = backupText(volumes);
+  const backup = backupText(volumes, services, world);
   const isMirrored = losslessTargetOf(volumes) !== undefined;
   const copied = isCopied ? 'copied' : 'no copy';
   const text = `${isMirrored ? 'mirrored' : copied}, ${backup}`;
@@ -114,20 +115,23 @@ const explained = ({ text, tone }: Span): Span =>
 
 function backupOf({ status }: AppView, world: World): Span {
   const volumes = status.volumes.flatMap((name) => world.objects.Volume.get(name) ?? []);
-  const hasOtherData = status.obstacles.some(({ kind }) => kind === 'directory' || kind === 'image-volume');
-  if (volumes.length === 0) return hasOtherData ? span('no backup', 'warn') : span('no stored data', 'dim');
+  const services = status.services.flatMap((name) => world.services.get(name) ?? []);
+  if (volumes.length === 0) return withoutVolumes(services);
   if (volumes.some((one) => one.status.outage !== undefined)) return span('unavailable', 'bad');
-  const backup = backupText(volumes);
-  const text = hasOtherData && backup === 'backed up' ? 'partly backed up' : backup;
+  const text = backupText(volumes, services, world);
   if (volumes.some((one) => one.status.warnings !== undefined)) return span(`${text}, at risk`, 'warn');
   return span(text, text === 'backed up' ? 'good' : 'plain');
 }
 
-function backupText(volumes: readonly Volume[]): string {
+const withoutVolumes = (services: readonly Service[]): Span =>
+  leftOutDataOf(services).length > 0 ? span('no backup', 'warn') : span('no stored data', 'dim');
+
+function backupText(volumes: readonly Volume[], services: readonly Service[], world: World): string {
   const attached = volumes.filter(({ spec }) => spec.backup !== undefined);
   if (attached.length === 0) return 'no backup';
   if (attached.some(({ status }) => status.backup === undefined)) return 'no backup yet';
-  return volumes.some(({ spec }) => spec.backup === undefined && spec.cache !== true)
-    ? 'partly backed up'
-    : 'backed up';
+  if (attached.some((one) => !restorableBackupOf(one, world.objects.BackupTarget.values())))
+    return 'no usable backup';
+  const hasGap = volumes.some(({ spec }) => spec.backup === undefined && spec.cache !== true);
+  return hasGap || leftOutDataOf(services).length > 0 ? 'partly backed up' : 'backed up';
 }

@@ -1,25 +1,30 @@
 // Says whether an app has a backup, after its start.
 
+import type { AppMember } from '../../model/apps.ts';
 import type { BackupTarget, Volume } from '../../model/objects.ts';
 import { isCache } from '../../model/volumes/policy.ts';
-import { defaultTargetOf, followsDefault } from '../../model/volumes/targets.ts';
+import { defaultTargetOf, followsDefault, targetProblem } from '../../model/volumes/targets.ts';
+import { restorableBackupOf } from '../../model/volumes/unsaved-data.ts';
 import type { AppView } from '../../protocol/api/apps.ts';
 import { namesText } from '../explain/loss.ts';
+import { leftOutNames } from './left-out.ts';
+
+interface Holdings {
+  /** Those of the app. */
+  readonly members: readonly AppMember[];
+  readonly volumes: readonly Volume[];
+  readonly targets: readonly BackupTarget[];
+}
 
 /** Undefined if it stores no data. */
 export function backupLine(
   { metadata: { name }, status }: AppView,
-  all: readonly Volume[],
-  targets: readonly BackupTarget[],
+  { members, volumes: all, targets }: Holdings,
 ): string | undefined {
   const volumes = all.filter((one) => status.volumes.includes(one.metadata.name));
   const covered = volumes.filter(({ spec }) => spec.backup !== undefined);
   const left = volumes.filter((one) => !covered.includes(one) && !isCache(one));
-  const hasOtherData = status.obstacles.some(({ kind }) => kind === 'directory' || kind === 'image-volume');
-  const gaps = [
-    ...left.map(({ metadata }) => metadata.name),
-    ...(hasOtherData ? ['its data outside volumes'] : []),
-  ];
+  const gaps = [...left.map(({ metadata }) => metadata.name), ...leftOutNames(members)];
   if (covered.length === 0) {
     if (gaps.length === 0)
       return volumes.length === 0 ? undefined : `${name} has no backup: its volumes are caches.`;
@@ -28,12 +33,17 @@ export function backupLine(
     if (!left.some(followsDefault) || defaultTargetOf(targets) !== undefined)
       return `${name} has no backup: it is off.`;
     const [first] = targets;
-    const command = first === undefined ? 'add NAME REPOSITORY --default' : `default ${first.metadata.name}`;
+    const command = first === undefined ? 'add NAME REPOSITORY' : `default ${first.metadata.name}`;
     return `${name} has no backup: \`orion target ${command}\` backs up all apps.`;
   }
-  const places = namesText([...new Set(covered.flatMap(({ spec }) => spec.backup?.to ?? []))]);
+  const used = targets.filter(({ metadata }) =>
+    covered.some(({ spec }) => spec.backup?.to === metadata.name),
+  );
+  const [problem] = used.flatMap((one) => targetProblem(one) ?? []);
+  if (problem !== undefined) return `${name} gets no backup, because ${problem}.`;
+  const places = namesText(used.map(({ metadata }) => metadata.name));
   const except = gaps.length === 0 ? '' : `, except for ${namesText(gaps)}`;
-  return covered.every((one) => one.status.backup?.target === one.spec.backup?.to)
+  return covered.every((one) => restorableBackupOf(one, targets)?.target === one.spec.backup?.to)
     ? `${name} is backed up to ${places}${except}.`
     : `${name} will be backed up to ${places}${except}: \`orion volume backup app/${name}\` makes the first backup now.`;
 }

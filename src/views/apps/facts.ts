@@ -8,6 +8,7 @@ import type { UpdateResult } from '../../model/services/update-schema.ts';
 import { listUpdates } from '../../model/services/updates.ts';
 import { currentMirrorOf } from '../../model/volumes/mirrors.ts';
 import { isCache } from '../../model/volumes/policy.ts';
+import { leftOutDataOf, restorableBackupOf } from '../../model/volumes/unsaved-data.ts';
 import type { Obstacle } from '../../protocol/api/apps.ts';
 import { type ShownHold, shownHoldIn } from '../explain/hold-text.ts';
 import { namesText } from '../explain/loss.ts';
@@ -91,10 +92,10 @@ interface Age extends Span {
 }
 
 /** The ages of its copies and of its backups. The worst volume decides, and data outside of volumes has neither. */
-export function dataAgesOf({ volumes, view, world, nowMs }: AppSubject): Record<'copy' | 'backup', Age> {
+export function dataAgesOf({ app, volumes, view, world, nowMs }: AppSubject): Record<'copy' | 'backup', Age> {
   const kept = volumes.filter((one) => !isCache(one) && one.status.node !== undefined);
-  const hasOtherData = view?.status.obstacles.some(isUncopied) === true;
-  const oldest = (timeOf: (volume: Volume) => string | undefined): Age => {
+  const hasUncopiedData = view?.status.obstacles.some(isUncopied) === true;
+  const oldest = (timeOf: (volume: Volume) => string | undefined, hasOtherData: boolean): Age => {
     if (kept.length === 0 && !hasOtherData) return { ...span('-', 'dim'), ms: -1 };
     const times = kept.flatMap((one) => timeOf(one) ?? []).sort();
     const [time] = times;
@@ -108,12 +109,15 @@ export function dataAgesOf({ volumes, view, world, nowMs }: AppSubject): Record<
       .flatMap(({ node, time }) => (world.nodes.get(node)?.status.state === 'down' ? [] : time))
       .sort()
       .at(-1);
-  const isMirrored = kept.length > 0 && !hasOtherData && kept.every((one) => currentMirrorOf(one));
+  const isMirrored = kept.length > 0 && !hasUncopiedData && kept.every((one) => currentMirrorOf(one));
   const isUnknown = kept.some(({ status }) => status.copies === undefined);
-  const copy = isUnknown ? { ...span('?', 'dim'), ms: -1 } : oldest(newestCopy);
+  const copy = isUnknown ? { ...span('?', 'dim'), ms: -1 } : oldest(newestCopy, hasUncopiedData);
   return {
     copy: isMirrored ? { ...span('mirror', 'good'), ms: 0 } : copy,
-    backup: oldest(({ status }) => status.backup?.time),
+    backup: oldest(
+      (one) => restorableBackupOf(one, world.objects.BackupTarget.values())?.time,
+      leftOutDataOf(membersOf(app)).length > 0,
+    ),
   };
 }
 

@@ -2,6 +2,7 @@
 
 import type { Service } from '../../model/objects.ts';
 import { dependenciesOf } from '../../model/services/dependencies.ts';
+import { lacksTarget } from '../../model/volumes/unsaved-data.ts';
 import type { Tone } from '../model/cells.ts';
 import type { Ref } from '../model/refs.ts';
 import { stateIn } from '../model/service-state.ts';
@@ -19,7 +20,7 @@ export function isExpected({ ref, tone }: { readonly ref: Ref; readonly tone: To
     case 'Certificate':
       return object.status.conditions.findLast(({ status }) => status === 'False')?.reason === 'Pending';
     case 'Volume':
-      return object.status.isCatchingUp === true;
+      return object.status.isCatchingUp === true && !lacksTarget(object);
     default:
       return false;
   }

@@ -6,6 +6,7 @@ import type { Service } from '../../model/objects.ts';
 import { activeBindings } from '../../model/services/binding.ts';
 import { isTakenOver } from '../../model/taken-over.ts';
 import { sheetCommand, type SheetProblem } from '../../model/volumes/recovery-sheet.ts';
+import { noTargetText } from '../../model/volumes/unsaved-data.ts';
 import type { ClusterView } from '../../protocol/api/api.ts';
 import { listed } from '../apps/survival.ts';
 import { absenceOf } from '../kinds/peer.ts';
@@ -15,23 +16,8 @@ import type { World } from '../model/world.ts';
 import { alertNameOf } from './alert-text.ts';
 import { failoverOffer, fatesOf, fateWithApps } from './fates.ts';
 import { affectedApps, headlineOf } from './headline.ts';
-
-interface Step {
-  readonly command: string;
-  /** Where, when or why to run it. */
-  readonly note?: string;
-}
-
-export interface StatusProblem {
-  /** `KIND/NAME`, or `cluster`. */
-  readonly object: string;
-  readonly severity: 'critical' | 'warning';
-  readonly summary: string;
-  /** May be empty, or have several lines. */
-  readonly detail: string;
-  readonly apps: readonly string[];
-  readonly steps: readonly Step[];
-}
+import type { StatusProblem, Step } from './status-problem.ts';
+import { appsWithLeftOutData, unsavedDataProblem } from './unsaved-status.ts';
 
 export interface Status {
   readonly cluster: string;
@@ -45,12 +31,15 @@ export interface Status {
   readonly problems: readonly StatusProblem[];
   /** The apps that are starting, updating or being copied. */
   readonly inProgress: readonly string[];
+  /** The apps with data outside of volumes, which no target gets. */
+  readonly partlyBackedUp: readonly string[];
 }
 
 export interface StatusFacts {
   readonly cluster: ClusterView;
   readonly world: World;
   readonly sheet: SheetProblem | undefined;
+  readonly isInsecure: boolean;
   readonly wallMs: number;
 }
 
@@ -62,15 +51,15 @@ export const hasQuorum = ({ quorum }: ClusterView): boolean => (quorum.have ?? 0
 export const gaveWay = ({ alarms, self }: ClusterView): Alarm | undefined =>
   alarms.find(({ kind, peer }) => kind === 'gave-way' && peer === self);
 
-export function statusOf({ cluster, world, sheet, wallMs }: StatusFacts): Status {
+export function statusOf({ cluster, world, sheet, isInsecure, wallMs }: StatusFacts): Status {
   const { causes, expected } = triage(world, wallMs);
   const alarms = cluster.alarms.filter(({ kind }) => kind !== 'job-blocked'); // The job has that problem.
   const reported = new Set(alarms.map((one) => `alert/${alertNameOf(one)}`));
+  const isUnreported = ({ ref, why }: Cause): boolean => !reported.has(refText(ref)) && why !== noTargetText;
   const found = [
     ...alarms.map(ofAlarm),
-    ...withAlertsOnce(
-      causes.filter((one) => !reported.has(refText(one.ref))).map((one) => ofCause(one, world)),
-    ),
+    ...withAlertsOnce(causes.filter(isUnreported).map((one) => ofCause(one, world))),
+    ...[unsavedDataProblem(world, isInsecure) ?? []].flat(),
     ...(sheet === undefined ? [] : [ofSheet(sheet)]),
   ].sort((a, b) => Number(b.severity === 'critical') - Number(a.severity === 'critical'));
   const problems = hasQuorum(cluster) || gaveWay(cluster) ? found : withLostQuorum(found, cluster, world);
@@ -82,6 +71,7 @@ export function statusOf({ cluster, world, sheet, wallMs }: StatusFacts): Status
     apps: appNamesOf([...world.services.values(), ...world.objects.Job.values()]).length,
     problems,
     inProgress: [...new Set(expected.flatMap((one) => affectedApps(one, world)))].sort(),
+    partlyBackedUp: world.objects.BackupTarget.size === 0 ? [] : appsWithLeftOutData(world),
   };
 }
 

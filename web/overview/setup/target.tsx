@@ -4,7 +4,7 @@ import type { VNode } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import { randomSecret } from '../../../src/lib/random-secret.ts';
 import { isLoginOptional, loginFieldsOf } from '../../../src/model/volumes/target-logins.ts';
-import { defaultTargetOf } from '../../../src/model/volumes/targets.ts';
+import { defaultTargetOf, hasBackupAt } from '../../../src/model/volumes/targets.ts';
 import { store } from '../../live/store.ts';
 import { client } from '../../session/session.ts';
 import { type Field, Form } from '../../ui/form.tsx';
@@ -28,7 +28,7 @@ export function TargetForm(): VNode {
     );
     const password = `${name}-backup-password`;
     const { Secret: known, Volume: volumes } = store.world.objects;
-    if (isSaved && [...volumes.values()].some(({ spec }) => spec.backup?.to === name))
+    if (isSaved && [...volumes.values()].some((one) => hasBackupAt(one, name)))
       throw new Error(`Volumes are backed up to ${name} by now, so this form no longer changes it.`);
     if (!isSaved && known.has(password))
       throw new Error(`secret/${password} may be the key to existing backups: choose another name.`);
@@ -45,7 +45,8 @@ export function TargetForm(): VNode {
       throw new Error(
         `The target is saved, but does not work yet: ${problems.join('; ')}. Then save it again.`,
       );
-    const isFirst = defaultTargetOf(store.world.objects.BackupTarget.values()) === undefined;
+    const byDefault = defaultTargetOf(store.world.objects.BackupTarget.values());
+    const isFirst = (byDefault?.metadata.name ?? name) === name;
     if (isFirst) await client.setDefaultTarget(name);
     client.startBackup().catch(() => {}); // Otherwise the state follows with its daily backup.
     if (status.current?.isConnected === true) closeDialog(); // The user may have opened another one meanwhile.

@@ -23,7 +23,7 @@ export class StatusCommand extends OutputCommand {
     category: 'Inspection',
     description: 'Show whether all is well, or else each cause with its command.',
     details:
-      'Exits with status 1 if something needs you. A start or an update in progress does not. The output fits one screen, with the most important cause first; `-o wide` has everything. Without a leader, it shows the last that one peer knows. Checking the recovery sheet needs the role developer.',
+      'Exits with status 1 if something needs you, such as data without a backup target. A start or an update in progress does not. The output fits one screen, with the most important cause first; `-o wide` has everything. Without a leader, it shows the last that one peer knows. Checking the recovery sheet needs the role developer.',
     examples: [
       ['Is all well?', '$0 status'],
       ['For a script', '$0 status -o json'],
@@ -38,7 +38,8 @@ export class StatusCommand extends OutputCommand {
     const world = isReplaced ? new World() : await this.#readWorld(hasQuorum(cluster));
     if (!isReplaced) world.cluster = cluster;
     const sheet = isReplaced ? undefined : await askSheetProblem(client);
-    const status = statusOf({ cluster, world, sheet, wallMs: Date.now() });
+    const isInsecure = hasQuorum(cluster) && (await client.security()).mode !== 'locked';
+    const status = statusOf({ cluster, world, sheet, isInsecure, wallMs: Date.now() });
     await this.show(status, {
       table: renderStatus,
       names: ({ problems }) => problems.map(({ object }) => object),

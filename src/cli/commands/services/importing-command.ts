@@ -165,9 +165,13 @@ export abstract class ImportingCommand extends FollowCommand {
     try {
       const app = await (settles ? settledApp(client, name, this.context.stderr) : client.app(name));
       this.say(printable(survivalLine(app).replace(protectHint, () => hint)));
-      const hasVolumes = app.status.volumes.length > 0;
-      const volumes = hasVolumes ? await listItems(client, 'volumes') : [];
-      const backup = backupLine(app, volumes, hasVolumes ? await listItems(client, 'backuptargets') : []);
+      const [services, volumes, targets] = await Promise.all([
+        listItems(client, 'services'),
+        listItems(client, 'volumes'),
+        listItems(client, 'backuptargets'),
+      ]);
+      const members = services.filter(({ metadata }) => app.status.services.includes(metadata.name));
+      const backup = backupLine(app, { members, volumes, targets });
       if (backup !== undefined) this.say(printable(backup));
     } catch (error) {
       // The start has succeeded.

@@ -6,6 +6,8 @@ import { type AppMember, membersOf } from '../../../model/apps.ts';
 import type { Volume } from '../../../model/objects.ts';
 import { activeBindings } from '../../../model/services/binding.ts';
 import { volumeGroupsOfApp } from '../../../model/volumes/app-volumes.ts';
+import { leftOutNames } from '../../../views/apps/left-out.ts';
+import { listed } from '../../../views/apps/survival.ts';
 import { appNameIn, findApp } from '../../apps.ts';
 import { listItems } from '../../connection/endpoints.ts';
 import { findObject } from '../inspect/observe.ts';
@@ -14,6 +16,7 @@ export interface AppVolumes {
   readonly name: string;
   /** At least one. */
   readonly volumes: readonly Volume[];
+  readonly members: readonly AppMember[];
 }
 
 /** Undefined if `word` is not an app. Throws `NOT_FOUND` for an app without volumes, with a hint for the command `verb`. */
@@ -35,7 +38,7 @@ export async function findAppVolumes(
   const volumes = volumeGroupsOfApp(name, members, all)?.flat();
   if (volumes?.length === 0)
     throw new OrionError('NOT_FOUND', `app/${name} has no volumes. ${withoutVolumes(name, members, verb)}`);
-  return volumes && { name, volumes };
+  return volumes && { name, volumes, members };
 }
 
 /** The hint for `orion volume VERB` on an app without volumes. */
@@ -48,5 +51,7 @@ function withoutVolumes(app: string, members: readonly AppMember[], verb: string
     return `When its node is down, it starts on another one that can run it: see \`orion why app/${app}\`.`;
   if (verb === 'move')
     return 'It runs on any node that fits: set `placement` in its manifest, or drain its node.';
+  const leftOut = leftOutNames(members);
+  if (leftOut.length > 0) return `Its data is in ${listed(leftOut, 'and')}, which orion does not back up.`;
   return 'It keeps no data, and the backups of the cluster have its configuration: see `orion get backups`.';
 }

@@ -222,6 +222,7 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
       return restored;
     };
     await this.followApp(app, work, ({ status }) => `restored on ${status.node}`);
+    this.sayLeftOut(app, 'is not restored, and keeps its present files');
   }
 
   /** One request for each group, for exactly the moment that the user has confirmed. Throws before any if one has no moment. */

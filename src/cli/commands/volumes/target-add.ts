@@ -19,6 +19,7 @@ import { readCredentials, readPassword } from '../../install/target-secrets.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
 import { backUpState } from '../cluster/cluster-backup.ts';
+import { makeFirstBackups } from './first-backups.ts';
 import { coverageText } from './target-default.ts';
 
 /** Leaves space for the suffixes of its secrets. */
@@ -40,11 +41,11 @@ export class TargetAddCommand extends OutputCommand {
   static override paths = [['target', 'add']];
   static override usage = {
     category: 'Volumes',
-    description: 'Add a backup target, test it, and back up the state of the cluster to it.',
+    description: 'Add a backup target, test it, and make the first backups.',
     details:
-      "REPOSITORY is a directory, or a location of restic. The command asks for credentials that are not in restic's variables, such as AWS_ACCESS_KEY_ID. It makes a password unless RESTIC_PASSWORD has one. If the test fails, the target is not saved. After an interruption, run the same command again.",
+      "REPOSITORY is a directory, or a location of restic. On the system disk, the directory must exist. The first target becomes the default, which gets all volumes without `backup`. The command asks for credentials that are not in restic's variables, such as AWS_ACCESS_KEY_ID. It makes a password unless RESTIC_PASSWORD has one. If the test fails, the target is not saved. After an interruption, run the same command again.",
     examples: [
-      ['Back up every app to a bucket', '$0 target add offsite s3:https://s3.example.org/orion --default'],
+      ['Back up every app to a bucket', '$0 target add offsite s3:https://s3.example.org/orion'],
       ['Use backups that exist', '$0 target add nas /mnt/nas/orion --password-file restic-key'],
     ] as [string, string][],
   };
@@ -52,7 +53,7 @@ export class TargetAddCommand extends OutputCommand {
   name = Option.String({ name: 'NAME' });
   repository = Option.String({ name: 'REPOSITORY' });
   isDefault = Option.Boolean('--default', false, {
-    description: 'Back up all volumes without `backup` to it',
+    description: 'Make it the default in place of another target',
   });
   credentials = Option.String('--credentials', { description: 'File with lines NAME=VALUE' });
   passwordFile = Option.String('--password-file', {
@@ -76,9 +77,11 @@ export class TargetAddCommand extends OutputCommand {
       `added, and works on ${nodes.join(', ')}`,
     );
     await this.readVolumeNames();
-    if (this.isDefault) this.say(await coverageText(client));
+    if (target.status.isDefault === true) this.say(await coverageText(client));
     else if (!hasDefault)
       this.say(`No volume is backed up to it yet: \`orion target default ${name}\` sends all.`);
+    const isComplete = await makeFirstBackups(client, name, (line) => this.say(line));
+    if (!isComplete) this.exitCode = exitFailed;
     await this.#backUpState(client);
     this.say('Without its password, no backup can be read. Print it, with all else that a recovery needs:');
     this.say('  orion cluster recovery-sheet');
@@ -228,8 +231,8 @@ export class TargetAddCommand extends OutputCommand {
 
   async #remove(client: OrionClient, made: readonly Made[]): Promise<void> {
     for (const { collection, name } of made.toReversed()) {
-      await client
-        .delete(collection, name)
+      await (collection === 'backuptargets' ? client.setDefaultTarget(name, false) : Promise.resolve())
+        .then(() => client.delete(collection, name))
         .catch((error: unknown) =>
           this.say(`warning: \`orion delete ${collection} ${name}\` failed: ${messageOf(error)}`),
         );

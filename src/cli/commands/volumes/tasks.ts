@@ -6,8 +6,10 @@ import { isOrionError, OrionError } from '../../../lib/errors.ts';
 import type { Volume } from '../../../model/objects.ts';
 import { oneVolumePerGroup } from '../../../model/volumes/app-volumes.ts';
 import type { AppWork } from '../../../model/volumes/history-schema.ts';
+import { lacksTarget } from '../../../model/volumes/unsaved-data.ts';
 import { formatBytes, printable } from '../../../views/text.ts';
 import { timeText } from '../../../views/time.ts';
+import { exitFailed } from '../../exit.ts';
 import { objectName } from '../../kinds.ts';
 import type { AppVolumes } from './app-volumes.ts';
 import { awaitState } from './following-state.ts';
@@ -115,7 +117,7 @@ export class VolumeBackupCommand extends VolumeOrAppCommand {
     category: 'Volumes',
     description: 'Back up a volume or an app now.',
     details:
-      'A volume needs `backup` in its manifest. The backups of an app show one moment; its volumes without `backup` are skipped with a note. Waits for the result.',
+      'A volume needs a default target, or `backup` in its manifest. The backups of an app show one moment. It names the data that it leaves out, and then exits with status 1, unless that has `backup: off`, is `shared`, or is in `x-orion.local`. Waits for the result.',
     examples: [
       ['Before an upgrade', '$0 volume backup db'],
       ['All volumes of an app', '$0 volume backup app/photos'],
@@ -141,6 +143,8 @@ export class VolumeBackupCommand extends VolumeOrAppCommand {
       return volumes;
     };
     await this.followApp(app, work, backedUp);
+    if (app.volumes.some(lacksTarget)) this.exitCode ||= exitFailed;
+    this.sayLeftOut(app, 'is not backed up');
   }
 
   async #awaitState(volumes: readonly Volume[]): Promise<void> {

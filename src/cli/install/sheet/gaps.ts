@@ -3,9 +3,11 @@
 import { isLoopback } from '../../../lib/address.ts';
 import { type AppMember, appNameOf } from '../../../model/apps.ts';
 import type { Backup, BackupTarget, Node, Volume } from '../../../model/objects.ts';
+import { unkeptDataOf } from '../../../model/services/written-data.ts';
 import { storedCopies } from '../../../model/state-backups.ts';
 import { isCache } from '../../../model/volumes/policy.ts';
 import { isPath, targetProblem } from '../../../model/volumes/targets.ts';
+import { restorableBackupOf } from '../../../model/volumes/unsaved-data.ts';
 
 export interface Holdings {
   readonly targets: readonly BackupTarget[];
@@ -26,9 +28,9 @@ export function gapsOf(holdings: Holdings): readonly string[] {
     .flatMap(storedCopies)
     .some(({ kind, name }) => kind === 'target' && targets.some(({ metadata }) => metadata.name === name));
   const unsaved = volumes.filter(
-    (one) => one.status.phase === 'ready' && one.status.backup === undefined && !isCache(one),
+    (one) => one.status.phase === 'ready' && restorableBackupOf(one, targets) === undefined && !isCache(one),
   );
-  const bound = members.filter(({ status }) => status.bindings !== undefined).map(appNameOf);
+  const bound = members.filter((one) => unkeptDataOf(one).length > 0).map(appNameOf);
   return [
     hasState ? [] : `${futile} YET, since no target has a backup of the state. Run \`orion cluster backup\`.`,
     targets.flatMap((target) => gapAt(target, holdings) ?? []),
@@ -37,7 +39,7 @@ export function gapsOf(holdings: Holdings): readonly string[] {
       : `These volumes have no backup, and would be lost: ${unsaved.map(({ metadata }) => metadata.name).join(', ')}.`,
     bound.length === 0
       ? []
-      : `These apps keep data in directories of a machine, which orion does not back up: ${[...new Set(bound)].join(', ')}.`,
+      : `These apps keep data outside of volumes, which orion does not back up: ${[...new Set(bound)].join(', ')}.`,
   ].flat();
 }
 

@@ -4,6 +4,7 @@ import { join } from '../../../lib/posix-path.ts';
 import { nameFrom } from '../../../model/names.ts';
 import { isWithin } from '../../../model/security/privileges.ts';
 import type { Share } from '../../../model/services/container-schema.ts';
+import { localPathLabel } from '../../../model/volumes/conversion.ts';
 import type { Field } from '../load/field.ts';
 import { type App, definitionOf, externalNameOf, mayUseMountOptions, type Member } from './app.ts';
 import { directoryFor, isOnEveryNode } from './every-node.ts';
@@ -48,6 +49,9 @@ export function namedMount(member: Member, app: App, source: Field, written: Sha
     if (mayShare && type === 'tmpfs' && usersOf(app, key).length === 1)
       return { tmpfs: `${place.target}:${['exec', flags || []].flat().join(',')}` };
     const share = mayShare ? shareOf(member, app, { key, type, device, options: flags }, written) : undefined;
+    const mount = { source: join(path, subPath ?? ''), ...place, shared: true } as const;
+    if (storage.isLocal(source.filePath()))
+      member.draft.label(localPathLabel(share?.device ?? mount.source), 'true');
     if (share !== undefined) return share;
     const shownFlags = flags.replaceAll(/(pass\w*=)[^,]*/g, '$1...');
     const remote =
@@ -57,7 +61,7 @@ export function namedMount(member: Member, app: App, source: Field, written: Sha
         ? `: mount -t ${type}${flags === '' ? '' : ` -o ${shownFlags}`} ${remote} ${path}`
         : ` (driver ${driver}).`;
     findings.todo(`orion does not mount the volume ${key}. Mount it at ${path} on the nodes${how}`);
-    return { source: join(path, subPath ?? ''), ...place, shared: true };
+    return mount;
   }
   const engineName = globalName ?? `${project.name}_${key}`;
   const volume = storage.volumeByKey.get(key) ?? nameOf(app, key, globalName);

@@ -7,12 +7,14 @@ import { migrateToLevel2 } from './to-level-2.ts';
 import { migrateToLevel3 } from './to-level-3.ts';
 import { migrateToLevel4 } from './to-level-4.ts';
 import { migrateToLevel5 } from './to-level-5.ts';
+import { migrateToLevel6 } from './to-level-6.ts';
 
 const migrations: Readonly<Record<number, (overlay: Overlay) => void>> = {
   2: migrateToLevel2,
   3: migrateToLevel3,
   4: migrateToLevel4,
   5: migrateToLevel5,
+  6: migrateToLevel6,
 };
 
 /** Activates `level`, and runs the migration of each level above the active one. */

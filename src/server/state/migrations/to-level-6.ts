@@ -1,0 +1,8 @@
+// The migration to level 6. Share leases follow from the new level by themselves (src/features/share-leases/apply.ts).
+
+import { forgetLostBackups } from '../apply/lost-backups.ts';
+import type { Overlay } from '../overlay.ts';
+
+export function migrateToLevel6(overlay: Overlay): void {
+  forgetLostBackups(overlay);
+}
