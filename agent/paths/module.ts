@@ -1,4 +1,4 @@
-// Reports which of the paths that containers mount this node has. It is stateless: the leader polls it.
+// Reports which of the paths that containers mount this node has, and which have files. It is stateless: the leader polls it.
 //
 // A developer can plant a symbolic link in a directory that developers may mount, and so ask for any path. Such a link is not followed
 // out of these directories. Its path counts as present, and mounts/guard.ts refuses it at the start.
@@ -7,9 +7,10 @@ import type { PathState, RequiredPath } from '../../src/model/scheduling/path-sc
 import { isWithin, outermostOf } from '../../src/model/security/privileges.ts';
 import { isSystemPath } from '../../src/model/services/system-paths.ts';
 import type { BodyOf } from '../../src/protocol/agent/declare.ts';
-import { checkPaths } from '../../src/protocol/agent/paths.ts';
+import { checkPaths, findFiles } from '../../src/protocol/agent/paths.ts';
 import type { AgentModule } from '../module.ts';
 import { awaitedMountOf } from '../mounts/expected-mounts.ts';
+import { identifyFiles } from './files.ts';
 import { locate, type Location } from './locate.ts';
 
 /** A slower file system counts as unresponsive until the next request. */
@@ -19,23 +20,35 @@ const walksMax = 8;
 
 export const pathModule: AgentModule = ({ serve }) => {
   serve(checkPaths, async (request) => ({ states: await statesOf(request) }));
+  serve(findFiles, async ({ paths, directories }) => {
+    const located = paths.map((path) => ({ path }));
+    const ids = await examine(located, directories, ({ path }, location) => identifyFiles(path, location));
+    return ids.every((id) => id !== undefined) ? { ids } : {};
+  });
 };
 
-export async function statesOf({ paths, directories }: BodyOf<typeof checkPaths>): Promise<PathState[]> {
+export const statesOf = ({ paths, directories }: BodyOf<typeof checkPaths>): Promise<PathState[]> =>
+  examine(paths, directories, stateOf);
+
+async function examine<Result>(
+  paths: readonly RequiredPath[],
+  directories: readonly string[],
+  resultOf: (required: RequiredPath, location: Location) => Promise<Result>,
+): Promise<Result[]> {
   const roots = await Promise.all(outermostOf(directories).map((one) => locate(one, { timeoutMs })));
   const permitted = [...directories, ...roots.flatMap((one) => (one.kind === 'found' ? one.path : []))];
   const isPermitted = (step: string): boolean =>
     isWithin(step, permitted) || permitted.some((one) => isWithin(one, [step]));
-  const states: PathState[] = [];
+  const results: Result[] = [];
   const queue = paths.entries();
   const work = async (): Promise<void> => {
     for (const [at, required] of queue) {
       const mayVisit = isWithin(required.path, directories) ? isPermitted : undefined;
-      states[at] = await stateOf(required, await locate(required.path, { timeoutMs, mayVisit }));
+      results[at] = await resultOf(required, await locate(required.path, { timeoutMs, mayVisit }));
     }
   };
   await Promise.all(Array.from({ length: walksMax }, work));
-  return states;
+  return results;
 }
 
 async function stateOf({ remote }: RequiredPath, location: Location): Promise<PathState> {

@@ -1,7 +1,7 @@
 // What the core of a peer, or another feature, needs from a feature. A feature returns its implementations as `ports` from `start`.
 // The server does not compile if no feature implements one of them (startup/start-features.ts).
 
-import type { Repository, Volume } from '../model/objects.ts';
+import type { Repository, Service, Volume } from '../model/objects.ts';
 import type { ClusterView } from '../protocol/api/api.ts';
 import type { PlannedApp } from '../protocol/api/apps.ts';
 import type { Archives } from '../protocol/api/archives.ts';
@@ -10,6 +10,7 @@ import type { DataPlan, PlannedMove } from '../protocol/api/rebalance.ts';
 import type { NodeScores, ScoreQuestion } from '../protocol/plugin-messages.ts';
 import type { Turns } from './api/turns.ts';
 import type { VolumePlanner } from './control/control.ts';
+import type { HomeWait } from './control/scheduler/scheduler.ts';
 import type { GatewayRow } from './dispatcher/network.ts';
 import type { View } from './state/view.ts';
 
@@ -33,6 +34,8 @@ export interface Ports {
   readonly localCas: () => readonly string[];
   /** Asks a plugin to score nodes for the scheduler. */
   readonly score: (plugin: string, question: ScoreQuestion) => Promise<NodeScores>;
+  /** Undefined once a service with a new directory may start, on the node that has files there. */
+  readonly waitForHome: (service: Service) => HomeWait | undefined;
   /** The problems of each DNS zone, which only the leader checks. Undefined until it has. */
   readonly dnsProblems: () => ReadonlyMap<string, readonly string[] | undefined> | undefined;
   /** Only the leader polls repositories. */

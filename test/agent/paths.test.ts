@@ -7,6 +7,8 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { findUnreachable } from '../../agent/mounts/directories.ts';
 import { forgoneWarningsOf, withoutSupplied, withSupplied } from '../../agent/mounts/supplied.ts';
+import { identifyFiles } from '../../agent/paths/files.ts';
+import { locate } from '../../agent/paths/locate.ts';
 import { statesOf } from '../../agent/paths/module.ts';
 import { unusualPath } from '../../agent/volumes/conversion/survey.ts';
 import type { Mount } from '../../src/model/services/container-schema.ts';
@@ -36,6 +38,21 @@ test.each([
 `);
   const system = fileSystemOf(path, table);
   expect(system && isNetwork(system)).toBe(expected);
+});
+
+test('only a directory or file with content has files, and a link leads to the same ones', async () => {
+  const root = realpathSync(temporaryDirectory());
+  for (const name of ['empty', 'disk/lost+found', 'db/base', 'copy/base'])
+    mkdirSync(join(root, name), { recursive: true });
+  writeFileSync(join(root, 'blank'), '');
+  writeFileSync(join(root, 'notes.db'), 'rows');
+  symlinkSync('db', join(root, 'link'));
+  const idOf = async (name: string) =>
+    identifyFiles(join(root, name), await locate(join(root, name), { timeoutMs: 3_000 }));
+  expect(await Promise.all(['absent', 'empty', 'disk', 'blank'].map(idOf))).toEqual([null, null, null, null]);
+  const [db, link, copy, file] = await Promise.all(['db', 'link', 'copy', 'notes.db'].map(idOf));
+  expect([link === db, new Set([db, copy, file, null]).size]).toEqual([true, 4]);
+  expect(await identifyFiles(root, { kind: 'unresponsive' })).toBeUndefined();
 });
 
 test("links are followed, but one in a developer's directory reveals nothing outside", async () => {

@@ -80,6 +80,7 @@ const routesByCall: Readonly<Record<(typeof calls)[number]['request'], readonly 
   'logs.mask': ['POST /api/assistant/facts', 'POST /api/assistant/prompt'],
   'machine.probe': [],
   'originals.find': [],
+  'paths.findFiles': [],
   'paths.check': [],
   'ports.probe': [],
   'state.upload': [],

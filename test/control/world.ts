@@ -8,7 +8,7 @@ import type { CommandBody, CommandResult } from '../../src/model/command.ts';
 import type { Assignment } from '../../src/model/objects.ts';
 import type { ReplicaData } from '../../src/model/services/data-schema.ts';
 import { isLive } from '../../src/model/services/replica.ts';
-import { Control } from '../../src/server/control/control.ts';
+import { Control, type ControlOptions } from '../../src/server/control/control.ts';
 import { PluginScores, type PluginScoresOptions } from '../../src/server/control/scheduler/plugin-scores.ts';
 import { MemoryPeaks } from '../../src/server/dispatcher/memory-peaks.ts';
 import type { RowChange } from '../../src/server/state/view.ts';
@@ -48,12 +48,14 @@ export class World {
   /** `settle` fails after so many ticks. */
   settleTicksMax: number = 5_000;
   askPlugin: PluginScoresOptions['ask'] = async () => ({});
+  waitForHome: NonNullable<ControlOptions['waitForHome']> = () => undefined;
   readonly pluginEvents: string[] = [];
 
   constructor() {
     this.control = new Control({
       volumes: () => volumePlanner,
       memory: () => this.memory,
+      waitForHome: (service) => this.waitForHome(service),
       view: this.lab.state,
       propose: (term, body) => this.propose(term, body),
       nowMs: () => this.now,

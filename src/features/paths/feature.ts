@@ -1,8 +1,9 @@
-// Paths: keeps containers on the nodes that have what they mount.
+// Paths: keeps containers on the nodes that have what they mount, and starts new ones where their files are.
 
-import { checkPaths } from '../../protocol/agent/paths.ts';
+import { checkPaths, findFiles } from '../../protocol/agent/paths.ts';
 import type { Feature } from '../../server/feature.ts';
-import { PathController } from './controller.ts';
+import { developerDirectories, PathController } from './controller.ts';
+import { HomeFinder } from './home-finder.ts';
 
 export const pathFeature = {
   start: ({ peer, propose, agents, clock, logError }) => {
@@ -14,7 +15,20 @@ export const pathFeature = {
       nowMs: () => clock.monotonicMs(),
       onError: logError('failed to record the paths of nodes'),
     });
+    const finder = new HomeFinder({
+      view: peer.view,
+      ask: async (node, paths) =>
+        (
+          await agents.call(node, findFiles, {
+            paths: [...paths],
+            directories: developerDirectories(peer.view),
+          })
+        )?.ids,
+      propose,
+      nowMs: () => clock.monotonicMs(),
+      onError: logError('failed to find the node with the files of a service'),
+    });
     agents.onSession({ onStart: (node) => controller.onSession(node) });
-    return { controllers: [controller] };
+    return { controllers: [controller, finder], ports: { waitForHome: (service) => finder.waitOf(service) } };
   },
 } satisfies Feature;

@@ -9,6 +9,8 @@ export const pollLimits = {
   retryMs: 1_000,
   /** How long the first reports about a new path wait for those of slower nodes. */
   gatherMs: 500,
+  /** Interval between searches for the files of a service that has not started. */
+  searchMs: 2_000,
   /** Reports in one command. */
   reportsMax: 100,
 } as const;

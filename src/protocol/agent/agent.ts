@@ -23,7 +23,7 @@ import { fileOrders, fileReport } from './named-files.ts';
 import { networkOrders, networkReports } from './network.ts';
 import { findOriginals } from './originals.ts';
 import { otelOrder, otelReport } from './otel.ts';
-import { checkPaths } from './paths.ts';
+import { checkPaths, findFiles } from './paths.ts';
 import { replicaOrders, replicaReports } from './replicas.ts';
 import { sessionOrders, sessionReports } from './session.ts';
 import { surveyOriginals } from './survey.ts';
@@ -74,6 +74,7 @@ export const calls = [
   keepGroup,
   maskLogs,
   checkPaths,
+  findFiles,
   checkLease,
   orderUpgrade,
   readUsage,

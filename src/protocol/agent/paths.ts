@@ -12,3 +12,12 @@ export const checkPaths = agentCall({
   result: { states: z.array(pathStateSchema).max(pathLimits.pathsMax) },
   timeoutMs: 30_000,
 });
+
+/** `ids`, in the order of the paths: equal on nodes that see the same files; null without files. Absent: the node cannot tell. */
+export const findFiles = agentCall({
+  request: 'paths.findFiles',
+  response: 'paths.foundFiles',
+  body: { paths: z.array(z.string()).max(pathLimits.pathsMax), directories: z.array(z.string()) },
+  result: { ids: z.array(z.string().max(512).nullable()).max(pathLimits.pathsMax).optional() },
+  timeoutMs: 30_000,
+});

@@ -43,7 +43,12 @@ import { Liveness } from './liveness.ts';
 import { batched, type ControlCommand } from './plan.ts';
 import type { MeasuredMemory } from './scheduler/load.ts';
 import type { PluginScores } from './scheduler/plugin-scores.ts';
-import { type Reservation, SchedulingPass, type SchedulingView } from './scheduler/scheduler.ts';
+import {
+  type Reservation,
+  type SchedulingOptions,
+  SchedulingPass,
+  type SchedulingView,
+} from './scheduler/scheduler.ts';
 import { type Claim, Standings } from './scheduler/standings.ts';
 import { isAvailable } from './services/dependencies.ts';
 import type { Sightings } from './services/rollout-progress.ts';
@@ -68,6 +73,8 @@ export interface ControlOptions {
   readonly onError: (error: unknown) => void;
   /** Without it, `placement.plugin` has no effect. */
   readonly scores?: PluginScores;
+  /** Without it, the files that nodes have do not count. */
+  readonly waitForHome?: SchedulingOptions['waitForHome'];
   /** Without it, only declared memory counts. */
   readonly memory?: () => MeasuredMemory;
 }
@@ -420,6 +427,7 @@ export class Control {
       claims: run.claims,
       standings: run.standings,
       scores: this.#options.scores,
+      waitForHome: this.#options.waitForHome,
       memory: this.#options.memory?.(),
       usersSharingVolumes: (service) => usersSharingVolumes(service, rowsOf(this.#options.view)),
       mayPreempt: Privileges.in(this.#options.view).mayPreempt,

@@ -33,6 +33,7 @@ export function createControl(
     scores,
     memory,
     volumes: () => ports().volumePlanner,
+    waitForHome: (service) => ports().waitForHome(service),
     view: peer.view,
     propose,
     nowMs: () => clock.monotonicMs(),

@@ -104,6 +104,7 @@ export async function startLeader(options: LeaderOptions): Promise<Leader> {
   const ports = {
     archives: noArchives,
     lastPoll: () => undefined,
+    waitForHome: () => undefined,
     ...mergeParts(running, 'ports'),
   } as unknown as Ports;
   backUpState(options);

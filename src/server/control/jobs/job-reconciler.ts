@@ -101,7 +101,10 @@ export class JobReconciler {
         commands.push(...waiting(run, 'OVERLAP', 'it waits for the end of a run that writes to its volume'));
         continue;
       }
-      const wait = awaited(service, this.#view);
+      const earlier = awaited(service, this.#view);
+      const wait = earlier ?? pass.waitForHome(service);
+      if (wait !== earlier) requeueAtMs = pass.wallMs;
+      if (wait === 'searching') continue;
       if (wait !== undefined) {
         const message = [`it waits for ${wait.subject}`, wait.failure ?? []].flat().join(': ');
         commands.push(...waiting(run, 'DEPENDENCY', message));

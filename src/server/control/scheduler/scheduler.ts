@@ -66,6 +66,7 @@ import { isActiveReplica, isLive, priorityOf } from '../../../model/services/rep
 import { volumeNamesOf } from '../../../model/services/volumes.ts';
 import type { View } from '../../state/view.ts';
 import { isLeaving } from '../services/slots.ts';
+import type { Wait } from '../wait.ts';
 import { type AppDecision, waitText, decideApp, type Site, type Sites } from './app-placement.ts';
 import { type Candidate, Candidates } from './candidates.ts';
 import { isCrowded, type Load, loadOf, type MeasuredMemory, memoryRankOf, minus, plus } from './load.ts';
@@ -130,6 +131,9 @@ export interface PlanningFacts {
   readonly memory?: MeasuredMemory | undefined;
 }
 
+/** `searching` ends within a moment, and so is not reported. */
+export type HomeWait = 'searching' | Wait;
+
 export interface SchedulingOptions {
   readonly view: SchedulingView;
   /** Names of the nodes with a live session. The set never changes. */
@@ -147,6 +151,8 @@ export interface SchedulingOptions {
   readonly memory?: MeasuredMemory | undefined;
   /** D15. Default: each service is placed alone. */
   readonly usersSharingVolumes?: (service: Service) => App;
+  /** Default: a service with a new directory starts on any node. */
+  readonly waitForHome?: ((service: Service) => HomeWait | undefined) | undefined;
   /** P6 of preemption.ts. Default: priorities decide alone. */
   readonly mayPreempt?: (preemptor: Service, victim: Service | undefined) => boolean;
 }
@@ -173,6 +179,11 @@ export class SchedulingPass {
   /** Milliseconds since 1970. */
   get wallMs(): number {
     return this.#options.wallMs;
+  }
+
+  /** What keeps `service` from its first node. Nothing announces the end of it, so ask again at the next tick. */
+  waitForHome(service: Service): HomeWait | undefined {
+    return this.#options.waitForHome?.(service);
   }
 
   mayPreempt(preemptor: Service, victim: Service | undefined): boolean {

@@ -32,14 +32,8 @@ import { formerWriter } from '../../../model/services/recreate.ts';
 import { isCompleted, isEnded, isHeld, isLive, isUnknown } from '../../../model/services/replica.ts';
 import { rowsOf } from '../../state/rows.ts';
 import type { View } from '../../state/view.ts';
+import type { Wait } from '../wait.ts';
 import { currentOf, slotsOf } from './slots.ts';
-
-export interface Wait {
-  /** The object of "waits for", such as `the service db`. */
-  readonly subject: string;
-  /** Why waiting is in vain, with a hint (W3). */
-  readonly failure?: string;
-}
 
 /** What `service`, or the job that it stands for, waits for; a failure comes first. Undefined if it may start. */
 export function awaited(service: Service, view: View): Wait | undefined {

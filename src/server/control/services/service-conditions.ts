@@ -24,7 +24,7 @@ import { isAsleep } from '../../../model/services/sleep.ts';
 import { same } from '../../state/same.ts';
 import type { View } from '../../state/view.ts';
 import type { ConditionsCommand } from '../plan.ts';
-import type { Wait } from './dependencies.ts';
+import type { Wait } from '../wait.ts';
 import { reasonToLeave } from './relocation.ts';
 import type { RolloutProgress } from './rollout-progress.ts';
 import { briefCauseOf, quoting } from './setbacks.ts';

@@ -191,13 +191,16 @@ function planReplicas(situation: Situation, excess: readonly ControlCommand[]): 
 function planWait(situation: Situation): ServicePlan | undefined {
   const { service, slots, view } = situation;
   const { wallMs } = situation.pass;
-  const wait = awaited(service, view);
+  const earlier = awaited(service, view);
+  const wait = earlier ?? (slots.length === 0 ? undefined : situation.pass.waitForHome(service));
+  const again = earlier === undefined && { requeueAtMs: wallMs + limits.controlTickMs };
+  if (wait === 'searching') return { commands: [], unplaced: true, ...again };
   if (wait !== undefined) {
     const turn = recordFallback(situation, { isBlocked: wait.failure !== undefined });
     if (turn !== undefined) return { commands: [turn], unplaced: true };
     const fallback = service.status.fallback === undefined ? [] : planFallback(situation).commands; // V13
     const replaced = replacedOf(service, slots, view).map((one) => stopping(one, service, 'replaced'));
-    return { commands: [...reportWait(service, wait), ...replaced, ...fallback], unplaced: true };
+    return { commands: [...reportWait(service, wait), ...replaced, ...fallback], unplaced: true, ...again };
   }
   const message = waitForTurn(service, view, wallMs);
   if (message === undefined) return undefined;
