@@ -149,7 +149,7 @@ test('an app of a new cluster is restored before it has services', async () => {
 });
 
 test('the backups of an app begin together or not at all', async () => {
-  const backups = await BackupWorld.with({ data: {}, files: {}, cache: { backup: undefined } });
+  const backups = await BackupWorld.with({ data: {}, files: {}, cache: { backup: 'off' } });
   const ask = await followerOf(backups.world);
   const backup = 'post /api/apps/{name}/volumes/backup';
   backups.request('backup', 'files');

@@ -1,6 +1,6 @@
 // `orion status`. test/e2e/takeover.test.ts runs it on real machines.
 
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { collectionOf, objectKinds } from '../../src/model/kinds.ts';
 import type { OrionObject, Service } from '../../src/model/objects.ts';
 import { ago, metadata, node, replica, service } from '../tui/demo.ts';
@@ -25,7 +25,12 @@ async function status(items: readonly OrionObject[], view: object = {}, ...args:
     `GET /api/${collectionOf(kind)}${query}`,
     { body: { items: items.filter((one) => one.kind === kind), resourceVersion: '7' } },
   ]);
-  const api = await FakeApi.start({ 'GET /api/cluster': { body }, ...Object.fromEntries(lists) });
+  const security = { body: { mode: 'mode' in view ? view.mode : 'locked' } };
+  const api = await FakeApi.start({
+    'GET /api/cluster': { body },
+    'GET /api/security': security,
+    ...Object.fromEntries(lists),
+  });
   return orion(['status', '--peers', api.url, ...args]);
 }
 
@@ -46,10 +51,10 @@ function app(
   return { ...row, metadata: metadata(name, { owner: name }) };
 }
 
-const volume = (name: string, more: object): OrionObject => ({
+const volume = (name: string, more: object, spec: object = { backup: { to: 'nas' } }): OrionObject => ({
   kind: 'Volume',
   metadata: metadata(name, { owner: name }),
-  spec: {},
+  spec,
   status: { phase: 'ready', epoch: 1, usedBy: [name], node: 'pi-1', ...more },
 });
 
@@ -80,6 +85,48 @@ test('a start, an update, a first copy and a stopped app need no user', async ()
     exitCode: 0,
     stdout: 'home: all is well (1 machine, 5 apps)\nIn progress: db, photos, web, wiki\n',
     stderr: '',
+  });
+});
+
+describe('data without a backup', () => {
+  const target: OrionObject = {
+    kind: 'BackupTarget',
+    metadata: metadata('nas'),
+    spec: { repository: '/mnt/nas', password: 'key' },
+    status: {},
+  };
+  const directory = { mounts: [{ source: '/srv/films', target: '/films' }] };
+
+  test('is one problem, also during a first copy, with the commands that work now', async () => {
+    const copying = { warnings: ['pi-2 has no whole copy yet'], isCatchingUp: true };
+    const items = [node('pi-1'), volume('photos', copying, {}), volume('wiki', {}, {})];
+    const outcome = await status([...items, app('films', {}, directory)]);
+    expect(outcome.exitCode).toBe(1);
+    expect(outcome.stdout).toMatch(
+      /^home: 1 problem.*\n\nThe data of films, photos and wiki has no backup\.\n[^]*\n {2}orion target add NAME REPOSITORY\n$/,
+    );
+    expect((await status(items, { mode: 'open' })).stdout).toMatch(
+      /orion cluster lock.*\n {2}orion target add/,
+    );
+    expect((await status([...items, target])).stdout).toMatch(/\n {2}orion target default nas\n/);
+  });
+
+  test('is none if its owner has said so', async () => {
+    const outcome = await status([
+      node('pi-1'),
+      volume('films', {}, { noBackup: true }),
+      volume('thumbnails', {}, { cache: true, copies: 0 }),
+      app('notes', {}, { mounts: [{ source: '/mnt/nas/notes', target: '/data', shared: true }] }),
+    ]);
+    expect(outcome.exitCode).toBe(0);
+  });
+
+  test('outside of volumes is still named once there is a target', async () => {
+    const outcome = await status([node('pi-1'), app('films', {}, directory), target]);
+    expect([outcome.exitCode, outcome.stdout]).toEqual([
+      0,
+      expect.stringMatching(/outside of volumes of: films\n$/),
+    ]);
   });
 });
 

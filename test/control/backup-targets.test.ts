@@ -5,6 +5,7 @@ import { describe, expect, test, vi } from 'vitest';
 import { findTargets } from '../../src/features/alerts/find-targets.ts';
 import { present } from '../../src/lib/assert.ts';
 import type { BackupTarget } from '../../src/model/objects.ts';
+import { restorableBackupOf } from '../../src/model/volumes/unsaved-data.ts';
 import { BackupWorld, manifest, nas, shop } from './backup-world.ts';
 import { nodes } from './data-world.ts';
 import { newShare } from './target-model.ts';
@@ -67,6 +68,22 @@ test('the credentials of a remote target go to no untrusted node that has none o
   expect(new Set(at.mock.calls.flat())).toEqual(new Set(['n1', holderOf(backups)]));
 });
 
+test('the backups at a target that has failed its test do not count, until it works again', async () => {
+  const backups = await onShare();
+  await backUp(backups);
+  const state = () => [
+    restorableBackupOf(backups.world.row(), [targetOf(backups)])?.target,
+    alertsOf(backups),
+  ];
+  for (const node of nodes) backups.model.failures.set(node, 'access denied');
+  expect((await backups.targets.test(targetOf(backups))).nodes).toEqual([]);
+  await backups.pass(120);
+  expect(state()).toEqual([undefined, ['backup-target-unusable']]);
+  backups.model.failures.clear();
+  await backups.pass(120);
+  expect(state()).toEqual(['nas', []]);
+});
+
 test('trusted nodes are the first choice for a target', async () => {
   const { world, targets } = await BackupWorld.with({ data: {} });
   world.run({ kind: 'node.trust', name: 'n1', trusted: false });
@@ -122,7 +139,10 @@ describe('a path', () => {
       repository: { isKnown: true, identity: {} },
     });
     backups.world.run(moveTo('/mnt/other'));
-    expect([targetOf(backups).status, backups.world.status().backup?.isUnconfirmed]).toEqual([{}, true]);
+    expect([targetOf(backups).status, backups.world.status().backup?.isUnconfirmed]).toEqual([
+      { isDefault: true },
+      true,
+    ]);
   });
 
   test('is adopted by a new cluster, and by a restored one, which creates no identity', async () => {

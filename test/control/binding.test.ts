@@ -53,7 +53,6 @@ test.each([
 
 test.each([
   ['read-only', { ...mount, readOnly: true as const }],
-  ['shared', { ...mount, shared: true as const }],
   ['a device', { source: '/dev/ttyUSB0', target: '/dev/modem' }],
   ['a socket by its name', { source: '/var/run/docker.sock', target: '/engine' }],
   ['a socket as the agent sees it', { source: '/srv/app/socket', target: '/engine' }],

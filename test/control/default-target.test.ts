@@ -12,6 +12,7 @@ import { chooseMoments, momentsOf } from '../../src/model/volumes/moments.ts';
 import { isExpendable, settingsOf } from '../../src/model/volumes/policy.ts';
 import { sheetFingerprint, sheetProblem, type SheetSources } from '../../src/model/volumes/recovery-sheet.ts';
 import { followsDefault } from '../../src/model/volumes/targets.ts';
+import { restorableBackupOf } from '../../src/model/volumes/unsaved-data.ts';
 import { BackupWorld, manifest, nas, shop } from './backup-world.ts';
 import { nodes } from './data-world.ts';
 
@@ -39,6 +40,30 @@ async function withDefault(volumes: Parameters<typeof shop>[0] = { data: silent 
   await backups.pass(3);
   return backups;
 }
+
+test('the first target becomes the default, and a later one does not', async () => {
+  const backups = await BackupWorld.with({ data: silent });
+  backups.world.run(manifest({ backupTargets: [usb] }, 'more'));
+  expect(backupsIn(backups)).toEqual({ data: byDefault('nas') });
+});
+
+test('a volume has no backup once its target is deleted, and gets one at once', async () => {
+  const backups = await withDefault();
+  const { world } = backups;
+  backups.request('backup');
+  await backups.pass(6);
+  setDefault(backups, 'usb');
+  expect(restorableBackupOf(world.row(), [])?.target).toBe('nas');
+  backups.isSlow = true;
+  expect(world.run({ kind: 'backupTarget.delete', name: 'nas' }).kind).toBe('deleted');
+  expect([world.status().backup, world.status().warnings]).toEqual([
+    undefined,
+    [expect.stringContaining('overdue')],
+  ]);
+  backups.isSlow = false;
+  await backups.pass(20);
+  expect([world.status().backup?.target, world.status().warnings]).toEqual(['usb', undefined]);
+});
 
 test('it covers existing and later volumes, except caches, previews and those with a `backup`', async () => {
   const backups = await withDefault({

@@ -49,6 +49,7 @@ function objectsOf(app: DemoApp, isLost: boolean): readonly OrionObject[] {
     const more = {
       image: `example.org/${owner}:1.0`,
       ...(hasData && { volumes: [{ volume: `${owner}-db` }] }),
+      ...(app.obstacle === directory && { mounts: [{ source: '/srv/media', target: '/media' }] }),
     };
     const row = service(name, {
       replicas: 1,

@@ -94,7 +94,9 @@ export function deleteTarget(overlay: Overlay, command: CommandOf<'backupTarget.
   if (target === undefined) return notFound('BackupTarget', name);
   const unmet = unmetPrecondition(command, target);
   if (unmet !== undefined) return unmet;
-  if (target.status.isDefault === true) return refused('CONFLICT', ['target-is-default', name]);
+  const isFollowed =
+    overlay.level < 6 || overlay.volumes().some(({ spec }) => spec.backup?.isDefault === true);
+  if (target.status.isDefault === true && isFollowed) return refused('CONFLICT', ['target-is-default', name]);
   const users = usersOf(overlay, name);
   if (users.length > 0) return refused('CONFLICT', ['target-in-use', name, ...users.slice(0, 10)]);
   const service = overlay.services().find(({ spec }) => {

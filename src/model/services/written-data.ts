@@ -10,10 +10,10 @@ import { volumeNamesOf, writesVolume } from './volumes.ts';
 
 export interface WrittenData {
   /**
-   * `directory` and `image-volume` exist on one node. A `share` may be the same on every node: it is a mount that is `shared` or
+   * `directory`, `image-volume` and the files next to a `source` exist on one node. A `share` may be the same on every node: it is a mount that is `shared` or
    * optional, or one that the engine makes.
    */
-  readonly kind: 'volume' | 'directory' | 'image-volume' | 'share';
+  readonly kind: 'volume' | 'directory' | 'image-volume' | 'source' | 'share';
   /** The name of a volume, a path on the node, a path in the container, or the device of the engine's share. */
   readonly name: string;
 }
@@ -41,7 +41,7 @@ export function writtenDataOf(
   return [
     ...dataOfSpec(spec, level),
     ...asData('image-volume', ofImage),
-    ...asData('directory', hasWritten ? ['the directory of its source'] : []),
+    ...asData('source', hasWritten ? ['the directory of its source'] : []),
   ];
 }
 

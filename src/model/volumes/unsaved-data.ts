@@ -6,7 +6,7 @@ import type { BackupTarget, Job, Service, Volume } from '../objects.ts';
 import { isOfPreview } from '../preview-mark.ts';
 import { unkeptDataOf, type WrittenData } from '../services/written-data.ts';
 import { localPathLabel } from './conversion.ts';
-import { followsDefault, hasBackupAt, targetWarnings } from './targets.ts';
+import { followsDefault, targetWarnings } from './targets.ts';
 
 /** The label of a service or job whose data outside of volumes needs no backup by orion. */
 export const noBackupLabel = 'orion/no-backup';
@@ -23,9 +23,11 @@ export function restorableBackupOf(
   volume: Volume,
   targets: Iterable<BackupTarget>,
 ): Volume['status']['backup'] {
-  const target = [...targets].find(({ metadata }) => hasBackupAt(volume, metadata.name));
-  const isUsable = target !== undefined && targetWarnings(target, volume.metadata.name).length === 0;
-  return isUsable ? volume.status.backup : undefined;
+  const { backup } = volume.status;
+  const target = [...targets].find(({ metadata }) => metadata.name === backup?.target);
+  const isUsable =
+    backup?.isUnconfirmed !== true && targetWarnings(target, volume.metadata.name).length === 0;
+  return isUsable ? backup : undefined;
 }
 
 export interface LeftOutData extends WrittenData {

@@ -3,20 +3,17 @@
 import type { AppMember } from '../../model/apps.ts';
 import { type LeftOutData, leftOutDataOf, noBackupLabel } from '../../model/volumes/unsaved-data.ts';
 
-const nouns: Readonly<Record<LeftOutData['kind'], string>> = {
-  volume: 'the volume',
-  directory: 'the path',
-  'image-volume': "the image's VOLUME",
-  share: 'the share',
+const titles: Readonly<Record<LeftOutData['kind'], (data: LeftOutData) => string>> = {
+  volume: ({ name }) => `the volume ${name}`,
+  directory: ({ name }) => `the path ${name}`,
+  'image-volume': ({ name, member }) => `the VOLUME ${name} of ${member}`,
+  source: ({ member }) => `the directory of the source of ${member}`,
+  share: ({ name }) => `the share ${name}`,
 };
 
 /** Each once, such as `the share /mnt/nas/photos`. */
 export const leftOutNames = (members: readonly AppMember[]): readonly string[] => [
-  ...new Set(
-    leftOutDataOf(members).map(
-      ({ kind, name, member }) => `${nouns[kind]} ${name}${kind === 'image-volume' ? ` of ${member}` : ''}`,
-    ),
-  ),
+  ...new Set(leftOutDataOf(members).map((one) => titles[one.kind](one))),
 ];
 
 export const hasUndeclaredData = (members: readonly AppMember[]): boolean =>

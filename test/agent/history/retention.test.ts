@@ -33,7 +33,8 @@ test('data that may exist nowhere else never expires', () => {
     aged('superseded', 900),
     aged('damage', 900),
     aged('spare', 8),
-    aged('collapse', 7),
+    aged('collapse', 900),
+    aged('spare', 7),
   ];
   expect([expiredEntries(kept), expiredEntries(kept, [volume.uid])]).toEqual([[aged('spare', 8)], []]);
 });
@@ -116,7 +117,7 @@ test('on a disk that is getting full, only the latest full copy of a volume stay
 });
 
 test.each([undefined, 'hdd'])(
-  'the week of a collapse on the disk %s is counted across restarts, and no jump of the clock shortens it',
+  'the week of a former copy on the disk %s is counted across restarts, and no jump of the clock shortens it',
   (disk) => {
     const hdd = { disk: 'hdd', root: temporaryDirectory(), obstacle: () => undefined, use: () => {} };
     const layout = new VolumeLayout(temporaryDirectory(), undefined, {
@@ -126,7 +127,7 @@ test.each([undefined, 'hdd'])(
     layout.prepare('scratch');
     const directory = layout.prepare('scratch', 'entry', layout.sites.named(disk));
     fs.mkdirSync(join(directory, 'data'), { recursive: true });
-    layout.keep(directory, keptRecordOf(volume, 'collapse', time));
+    layout.keep(directory, keptRecordOf(volume, 'spare', time));
     vi.useFakeTimers({ now: new Date('2099-01-01') });
     onTestFinished(() => void vi.useRealTimers());
     const runFor = (hours: number): number => {
