@@ -57,7 +57,7 @@ export async function verifyTarget(
 export async function probeTarget(
   directory: string,
   place: TargetPlace,
-  { create, isTest = false, isKnown = false }: SightManner,
+  { create, isAccepted = false, isTest = false, isKnown = false }: SightManner,
   session?: AbortSignal,
 ): Promise<Sighting> {
   const restic = resticFor(directory, place);
@@ -66,7 +66,7 @@ export async function probeTarget(
       return await readIdentity(restic, signal, isTest);
     } catch (error) {
       if (!create || !(error instanceof ResticFailure) || !error.mayBeMissing) throw error;
-      if (isPath(place.location)) await assertMeant(dirname(place.location), directory);
+      if (isPath(place.location) && !isAccepted) await assertMeant(dirname(place.location), directory);
       await restic(['init', '--no-cache'], { signal, failsFast: isTest });
       return readIdentity(restic, signal);
     }

@@ -88,7 +88,10 @@ async function mediaStack(first: typeof pi): Promise<Record<string, string>> {
   const apps = Object.entries(homes).map(([name, home]) => {
     const message = `/srv/${name} is a directory of ${home}, and is not copied`;
     const verdict = { survives: 'no', obstacles: [{ kind: 'directory', message, hint: protectHint }] };
-    return { metadata: { name }, status: { ...verdict, nodes: [home], volumes: [], losses: [] } };
+    return {
+      metadata: { name },
+      status: { ...verdict, nodes: [home], services: [name], volumes: [], losses: [] },
+    };
   });
   const isLost = first.status.state === 'down';
   const unplaced = { type: 'Placed', status: 'False', reason: 'NoNode', message: '' };

@@ -98,7 +98,9 @@ test('the sheet says what a recovery would not bring back', () => {
     expect(gapsWith({ targets: [targetAt(own)] })).toContain('would not work');
   const volumes = [{ metadata: { name: 'db' }, spec: {}, status: { phase: 'ready' } }];
   expect(gapsWith({ volumes })).toContain('would be lost: db');
-  const members = [{ metadata: { name: 'web', owner: 'blog' }, status: { bindings: [{}] } }];
+  const members = [
+    { metadata: { name: 'web', owner: 'blog' }, spec: { mounts: [{ source: '/srv/blog' }] }, status: {} },
+  ];
   expect(gapsWith({ members })).toContain('does not back up: blog');
 });
 

@@ -24,6 +24,7 @@ test.each([
     'PUT /api/secrets/nas-backup-password': { body: {} },
     'POST /api/apply': { body: { changes: [] } },
     'POST /api/backuptargets/nas/test': tested,
+    'POST /api/backuptargets/nas/default': { body: {} },
     'GET /api/backuptargets/nas': { body: { status } },
   });
   expect((await orion(['target', 'add', 'nas', '/nas', '--peers', api.url])).exitCode).not.toBe(0);

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { AppLab, canRunApps } from '../apps/app-lab.ts';
 import { loadImage, postgresImage } from '../apps/images.ts';
+import { madeDirectory } from '../made-directory.ts';
 import { systemRestic } from '../volumes/backup-tools.ts';
 
 const image = 'localhost/postgres:1';
@@ -45,7 +46,9 @@ test.skipIf(!canRunApps || !postgresImage.isAvailable || systemRestic === undefi
     const spec = {
       services: [db],
       secrets: ['db-password', 'restic-key'].map((name) => ({ name, random: 32 })),
-      backupTargets: [{ name: 'nas', repository: join(lab.directory, 'nas'), password: 'restic-key' }],
+      backupTargets: [
+        { name: 'nas', repository: madeDirectory(join(lab.directory, 'nas')), password: 'restic-key' },
+      ],
       volumes: [
         { name: 'db', backup: { to: 'nas', schedule: '0 0 29 2 *', test: { command: ['sh', '-c', check] } } },
       ],

@@ -9,6 +9,7 @@ import { importOptions, packImage, postgresImage } from '../apps/images.ts';
 import { projectRoot } from '../e2e/program.ts';
 import { until } from '../e2e/until.ts';
 import type { Box } from '../hosts/box.ts';
+import { madeDirectory } from '../made-directory.ts';
 import { Writer } from '../pausing/writer.ts';
 import { albumSteps } from './album.ts';
 import { journeyOnSite } from './on-site.ts';
@@ -71,7 +72,7 @@ journeyOnSite('data', { hasPodman: true, skip }, (step, site) => {
     await site.orion('secret', 'set', 'restic-key', '-f', 'restic-key');
     await site.apply('shop', {
       ...(parse(exported) as { spec: object }).spec,
-      backupTargets: [{ name: 'nas', repository: repository(), password: 'restic-key' }],
+      backupTargets: [{ name: 'nas', repository: madeDirectory(repository()), password: 'restic-key' }],
       // The schedule is for a day that hardly ever comes. A busy machine may need a long pause for a copy.
       volumes: [{ name: 'shop-data', pauseSeconds: 30, backup: { to: 'nas', schedule: '0 0 29 2 *' } }],
     });

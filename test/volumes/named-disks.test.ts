@@ -28,6 +28,7 @@ import { isRoot, Rig, TestHolder } from '../copier/rig.ts';
 import { mainFile } from '../e2e/program.ts';
 import { whyNoNamespaces } from '../hosts/namespace.ts';
 import { journey } from '../journey.ts';
+import { madeDirectory } from '../made-directory.ts';
 import { systemRestic } from './backup-tools.ts';
 import { notesService, VolumeRig } from './rig.ts';
 
@@ -340,7 +341,9 @@ describe.skipIf(!isRoot)('in a cluster', () => {
       await rig.client.putSecret('restic-key', 'password');
       await deployFilms(
         { backup: { to: 'nas', schedule: '0 0 29 2 *' } },
-        { backupTargets: [{ name: 'nas', repository: pathOf('nas'), password: 'restic-key' }] },
+        {
+          backupTargets: [{ name: 'nas', repository: madeDirectory(pathOf('nas')), password: 'restic-key' }],
+        },
       );
       await succeeds('volume', 'backup', 'films');
       await rig.addNote('films', 'undone');

@@ -11,6 +11,7 @@ import { CredentialFile } from '../../src/platform/pki/credentials.ts';
 import { makeAgent } from '../e2e/agent.ts';
 import { mainFile } from '../e2e/program.ts';
 import { journey } from '../journey.ts';
+import { madeDirectory } from '../made-directory.ts';
 import { systemRestic } from './backup-tools.ts';
 import { notesService, VolumeRig } from './rig.ts';
 
@@ -28,7 +29,9 @@ journey(
       const { directory } = rig.cluster;
       await rig.client.putSecret('restic-key', 'the-password-of-restic');
       const sections = {
-        backupTargets: [{ name: 'nas', repository: join(directory, 'nas'), password: 'restic-key' }],
+        backupTargets: [
+          { name: 'nas', repository: madeDirectory(join(directory, 'nas')), password: 'restic-key' },
+        ],
         volumes: [{ name: 'saved', copies: 0, backup: { to: 'nas', schedule: '0 0 29 2 *' } }],
       };
       /** Each start appends its format to the notes' directory. */

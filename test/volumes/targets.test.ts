@@ -4,6 +4,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect } from 'vitest';
 import { journey } from '../journey.ts';
+import { madeDirectory } from '../made-directory.ts';
 import { systemRestic } from './backup-tools.ts';
 import { notesService, VolumeRig } from './rig.ts';
 
@@ -23,7 +24,7 @@ journey(
       rig = await VolumeRig.start();
       await rig.client.putSecret('restic-key', 'the-password-of-restic');
       await rig.apply('notes', [notesService('notes')], {
-        backupTargets: [{ name: 'nas', repository: at(), password: 'restic-key' }],
+        backupTargets: [{ name: 'nas', repository: madeDirectory(at()), password: 'restic-key' }],
         volumes: [{ name: 'notes', backup: { to: 'nas', schedule: '0 0 29 2 *', keep: { daily: 1 } } }],
         alerts: [{ name: 'busy', metric: 'node.cpuPercent', above: 1_000 }],
       });
@@ -115,24 +116,25 @@ journey(
       const before = await names();
       const refused = {
         'exists already': ['nas', usb()],
+        'does not exist: check the path': ['usb', `${usb()}-typo`],
         'write an absolute path': ['usb', 'usb'],
         AWS_SECRET_ACCESS_KEY: ['usb', 's3:http://127.0.0.1:1/bucket'],
         'was not added': ['usb', join(at('notes', 'config'), 'below-a-file')],
       };
       for (const [text, args] of Object.entries(refused))
         expect((await rig.cli('target', 'add', ...args, '--default')).stderr).toContain(text);
-      expect(await names()).toEqual(before);
+      expect([await names(), fs.existsSync(`${usb()}-typo`)]).toEqual([before, false]);
     });
 
     step('a default target gets the state and a later app, whose backup outlasts the default', async () => {
       const key = join(rig.cluster.directory, 'key');
       fs.writeFileSync(key, 'the-password-of-usb\n');
-      expect(await rig.cli('target', 'add', 'usb', usb(), '--default', '--password-file', key)).toMatchObject(
-        {
-          exitCode: 0,
-          stderr: expect.stringContaining('orion cluster recovery-sheet'),
-        },
-      );
+      expect(
+        await rig.cli('target', 'add', 'usb', madeDirectory(usb()), '--default', '--password-file', key),
+      ).toMatchObject({
+        exitCode: 0,
+        stderr: expect.stringContaining('orion cluster recovery-sheet'),
+      });
       expect((await rig.client.get('backuptargets', 'usb')).status.stateRepository).toBeDefined();
       await rig.apply('diary', [notesService('diary')]);
       await rig.untilCopied('diary');
@@ -159,12 +161,13 @@ journey(
           0,
           expect.stringMatching(/diary, films, music, scans.*\n.*`backup: off`/),
         ]);
+        expect((await rig.volume('diary')).status.backup?.target, 'it was backed up at once').toBe('usb');
         await rig.cli('target', 'default', '--none');
       },
     );
 
     step('it finds the password among those that earlier targets of its name have left', async () => {
-      const [location, key] = [`${usb()}-2`, join(rig.cluster.directory, 'key-2')];
+      const [location, key] = [madeDirectory(`${usb()}-2`), join(rig.cluster.directory, 'key-2')];
       fs.writeFileSync(key, 'the-second-password\n');
       for (const flags of [['--password-file', key], []]) {
         await rig.client.delete('backuptargets', 'usb');
@@ -181,10 +184,10 @@ journey(
         return fs.existsSync(join(location, '_password'));
       };
       fs.cpSync(at('_target'), join(`${usb()}-used`, '_target'), { recursive: true });
-      expect([await addOn('used', `${usb()}-used`), await addOn('new', `${usb()}-new`)]).toEqual([
-        false,
-        true,
-      ]);
+      expect([
+        await addOn('used', `${usb()}-used`),
+        await addOn('new', madeDirectory(`${usb()}-new`)),
+      ]).toEqual([false, true]);
     });
   },
   { skip: systemRestic === undefined },

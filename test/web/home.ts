@@ -10,6 +10,7 @@ import { mainFile } from '../e2e/program.ts';
 import { startCluster } from '../hosts/cluster.ts';
 import type { Hosts } from '../hosts/hosts.ts';
 import { sharedAddress } from '../hosts/router.ts';
+import { madeDirectory } from '../made-directory.ts';
 import { webServer } from './shop.ts';
 
 export const homeHosts = ['pi-1', 'pi-2', 'pi-3', 'laptop'];
@@ -89,7 +90,9 @@ export async function startHome(hosts: Hosts, engineSocket: string): Promise<Hom
   await orion('secret', 'set', 'restic-key', '-f', fileOf('only for screenshots'));
   await orion('secret', 'set', 'ntfy-url', '-f', fileOf(`http://${laptop.address}/home`));
   await apply('home', [], {
-    backupTargets: [{ name: 'nas', repository: join(hosts.directory, 'nas'), password: 'restic-key' }],
+    backupTargets: [
+      { name: 'nas', repository: madeDirectory(join(hosts.directory, 'nas')), password: 'restic-key' },
+    ],
     channels: [{ name: 'phone', ntfy: '${secrets.ntfy-url}' }],
   });
   for (const { name, services, volume } of apps) {

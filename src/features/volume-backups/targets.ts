@@ -121,9 +121,10 @@ export class BackupTargets {
   async replacementOf(
     target: BackupTarget,
     only: string | undefined,
+    manner: Omit<SightManner, 'create'> = { isAccepted: true },
   ): Promise<NonNullable<TargetReport['identity']>> {
     const { name } = target.metadata;
-    const usual = this.#surveyOptions(target, only === undefined ? [] : [only]);
+    const usual = this.#surveyOptions(target, only === undefined ? [] : [only], manner);
     if (only !== undefined && !usual.nodes.includes(only))
       throw new OrionError('CONFLICT', `The node "${only}" is not connected: see \`orion get nodes\`.`);
     const fresh = { ...usual, inherited: undefined, evidence: [] };
@@ -170,7 +171,7 @@ export class BackupTargets {
         .map(({ metadata }) => metadata.name),
       identify: async () => {
         if (identity === undefined && only !== undefined)
-          await this.report(target, { identity: await this.replacementOf(target, only) });
+          await this.report(target, { identity: await this.replacementOf(target, only, {}) });
         else await this.#inTurn(name, () => this.#identify(this.#target(name), nodes, true));
         return this.#target(name).status.identity?.id;
       },
@@ -222,7 +223,7 @@ export class BackupTargets {
 
   async #identify(target: BackupTarget, preferred: readonly string[], isTest = false): Promise<void> {
     if (identityOf(target, this.#options.view) !== undefined) return;
-    const found = await survey(this.#surveyOptions(target, preferred, isTest));
+    const found = await survey(this.#surveyOptions(target, preferred, { isTest }));
     if (typeof found === 'string' || 'failure' in found) {
       const reason = typeof found === 'string' ? found : found.failure;
       const field = typeof found === 'string' ? 'problem' : 'failure';
@@ -243,7 +244,11 @@ export class BackupTargets {
     return { id, seenBy: [...seenBy], clusterId: this.#options.view.clusterId };
   }
 
-  #surveyOptions(target: BackupTarget, preferred: readonly string[], isTest = false): Survey {
+  #surveyOptions(
+    target: BackupTarget,
+    preferred: readonly string[],
+    manner: Omit<SightManner, 'create'> = {},
+  ): Survey {
     const { view } = this.#options;
     const connected = this.connected();
     const nodes = [...new Set([...preferred, ...connected])].filter((node) => connected.includes(node));
@@ -253,7 +258,7 @@ export class BackupTargets {
       quorum: isPath(target.spec.repository) && namesOfNodes(view).length >= 2 ? 2 : 1,
       inherited: target.status.identity?.id,
       evidence: this.#earlierBackups(target).map((one) => (node) => this.#findsBackup(node, target, one)),
-      sight: (node, create) => this.#sight(target, node, { create, isTest }),
+      sight: (node, create) => this.#sight(target, node, { create, ...manner }),
     };
   }
 

@@ -41,6 +41,8 @@ const sightingSchema = z.strictObject({
 const sightMannerSchema = z.strictObject({
   /** A target without an identity gets one. */
   create: z.boolean(),
+  /** A user has confirmed the location, so all of its path may be created. */
+  isAccepted: z.boolean().optional(),
   /** restic also writes a lock, and retries nothing. */
   isTest: z.boolean().optional(),
   /** It has had an identity, so it is missing only if restic says so, and not if it refuses credentials. */

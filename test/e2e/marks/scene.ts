@@ -3,6 +3,7 @@
 import { join } from 'node:path';
 import type { OrionClient } from '../../../src/client/index.ts';
 import { archiveOf } from '../../archives/rig.ts';
+import { madeDirectory } from '../../made-directory.ts';
 import { selfSigned } from '../../proxy/http/self-signed.ts';
 import type { Cluster } from '../cluster.ts';
 import { type Mark, newValue, type Receipt } from './marks.ts';
@@ -314,7 +315,11 @@ export class Scene {
     const headers = { Authorization: 'Bearer ${secrets.channel}' };
     await this.#apply('outside', {
       backupTargets: [
-        { name: main, repository: join(this.#cluster.directory, 'backups'), password: 'backup' },
+        {
+          name: main,
+          repository: madeDirectory(join(this.#cluster.directory, 'backups')),
+          password: 'backup',
+        },
       ],
       channels: [
         { name: 'accepting', webhook: `${mocks.urlOf('channel')}/accepting`, headers },

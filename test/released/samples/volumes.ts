@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { present } from '../../../src/lib/assert.ts';
 import type { Backup, Volume } from '../../../src/model/objects.ts';
 import type { HistoryEntry } from '../../../src/model/volumes/history-schema.ts';
+import { madeDirectory } from '../../made-directory.ts';
 import { currentBuild } from '../build.ts';
 import { eventually, orionOf } from '../installed.ts';
 import type { Site } from '../site.ts';
@@ -39,7 +40,7 @@ const notesOf = (site: Site, { metadata, status }: Volume): Promise<string> =>
 
 const specOf = (site: Site, version: number): object => ({
   secrets: [{ name: 'restic-key', random: 32 }],
-  backupTargets: [{ name: 'nas', repository: site.path('nas'), password: 'restic-key' }],
+  backupTargets: [{ name: 'nas', repository: madeDirectory(site.path('nas')), password: 'restic-key' }],
   volumes: [{ name: 'db', backup: { to: 'nas', schedule: '0 3 29 2 *' } }],
   services: [
     {

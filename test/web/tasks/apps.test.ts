@@ -13,6 +13,7 @@ import { forwardPort } from '../../apps/forward-port.ts';
 import { hasRegistry, RealRegistry } from '../../apps/real-registry.ts';
 import { canDraw } from '../../e2e/tmux.ts';
 import { journey } from '../../journey.ts';
+import { madeDirectory } from '../../made-directory.ts';
 import { button, hasChromium, screenDefects, see, visit } from '../browser.ts';
 import { logIn } from '../shop.ts';
 import { type Laptop, openLaptop } from './home-lab.ts';
@@ -183,7 +184,9 @@ journey(
     );
 
     step('its timeline gets a backup', { timeout }, async () => {
-      const backupTargets = [{ name: 'nas', repository: join(lab.directory, 'nas'), password: 'restic' }];
+      const backupTargets = [
+        { name: 'nas', repository: madeDirectory(join(lab.directory, 'nas')), password: 'restic' },
+      ];
       const manifest = {
         apiVersion: 'orion/v1',
         kind: 'Config',

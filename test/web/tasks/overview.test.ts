@@ -189,7 +189,7 @@ journey(
     step.skipIf(!hasRestic)(
       'four clicks correct a target, and schedule backups with its password',
       async () => {
-        const repository = join(rig.orion.cluster.directory, 'offsite');
+        const repository = madeDirectory(join(rig.orion.cluster.directory, 'offsite'));
         const { spec } = await rig.orion.volume('wiki-db');
         let password = '';
         const [closed] = await freePorts(1);
