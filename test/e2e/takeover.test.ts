@@ -37,7 +37,10 @@ async function twoMachines() {
     command: ['sh', '-c', script],
     mounts: [{ volume: 'diary' }, { volume: 'diary-pages' }],
   };
-  const spec = { volumes: [{ name: 'diary' }], services: [service] };
+  const spec = {
+    volumes: ['diary', 'diary-pages'].map((name) => ({ name, backup: 'off' })),
+    services: [service],
+  };
   writeFileSync(
     join(root, 'diary.yaml'),
     JSON.stringify({ apiVersion: 'orion/v1', kind: 'Config', metadata: { name: 'diary' }, spec }),

@@ -16,6 +16,7 @@ import { startCluster } from '../../hosts/cluster.ts';
 import { canHost, Hosts } from '../../hosts/hosts.ts';
 import { hasAddress, sharedAddress } from '../../hosts/router.ts';
 import { journey } from '../../journey.ts';
+import { madeDirectory } from '../../made-directory.ts';
 import { notesService } from '../../volumes/rig.ts';
 import { button, hasChromium, launchBrowser, openTab, screenDefects, see, visit } from '../browser.ts';
 import { startRig, type TaskRig } from './rig.ts';
