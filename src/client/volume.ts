@@ -41,7 +41,7 @@ interface FailoverOptions extends Pick<WriteOptions, 'idempotencyKey'> {
   readonly generation?: Pick<Generation, 'epoch' | 'number'> | undefined;
   /** Also if its services cannot run on that node. */
   readonly force?: boolean | undefined;
-  /** Volumes with `copies: 0` start empty even if they have backups or `cache: false`. */
+  /** Lost volumes with `copies: 0` start empty, although they are no caches. */
   readonly empty?: boolean | undefined;
 }
 

@@ -24,22 +24,20 @@ const list = async ({ metadata: { name, uid } }: Volume) =>
     reader: 'n1',
   })) ?? [];
 
-async function started(together = true, more: readonly string[] = [], cache?: boolean) {
+async function started(together = true, more: readonly string[] = [], cache = true) {
   const services = { db: mounting('data'), web: mounting('files', 'cache', ...more) };
   const world = await CopyWorld.with({
     together,
     services,
-    volumes: [{ name: 'cache', copies: 0 }],
+    volumes: [{ name: 'cache', copies: 0, cache }],
   });
-  if (cache !== undefined)
-    world.applyApp({ together, services, volumes: [{ name: 'cache', copies: 0, cache }] });
   return { world, ask: await followerOf(world, { backups: { list } }) };
 }
 
 test('the history has a row for each moment, with the volumes that it lacks', async () => {
   const { ask } = await started();
   expect((await ask<AppHistory>(history, '200', { path })).moments).toMatchObject([
-    { id: expect.stringMatching(/^copy-/), lacks: ['cache'], isComplete: false },
+    { id: expect.stringMatching(/^copy-/), lacks: ['cache'], isComplete: true },
     { id: 'a0000003', lacks: ['cache', 'files'], isComplete: false },
     { id: 'a0000002', lacks: ['cache'], isComplete: true },
     { id: 'a0000001', entries: { files: { id: 'b0000001' } } },
@@ -62,7 +60,7 @@ test.each([
 });
 
 test('an incomplete moment is refused, and a copy on another node is not held up by a cache', async () => {
-  const { world, ask } = await started(true, [], true);
+  const { world, ask } = await started();
   expect(await ask(restore, '409 CONFLICT', { path, body: { at: 'a0000003' } })).toMatchObject({
     detail: expect.stringContaining('`orion volume restore app/shop --at a0000002`'),
   });
@@ -72,8 +70,8 @@ test('an incomplete moment is refused, and a copy on another node is not held up
 });
 
 test.each([
-  [undefined, 'up', '409 CONFLICT'],
-  [undefined, 'lost', '202'],
+  [false, 'up', '409 CONFLICT'],
+  [true, 'lost', '202'],
   [false, 'lost', '409 CONFLICT'],
 ] as const)('a copy lacks a volume with cache: %s, whose node is %s: %s', async (cache, node, response) => {
   const { world, ask } = await started(true, [], cache);
@@ -87,7 +85,7 @@ test.each([
 test.each([
   ['keeps its data on a node that is up', [], { phase: 'ready', node: 'n1' }],
   ['waits for a failover to its copy', ['n1'], { phase: 'ready', node: 'n2' }],
-  ['starts empty without its node and its copy', ['n1', 'holder'], { phase: 'creating', node: 'n3' }],
+  ['does not start empty without its node and its copy', ['n1', 'holder'], { phase: 'ready', node: 'n1' }],
 ])('a volume without backups needs consent, and %s', async (_name, lost, status) => {
   const { world, ask } = await started(true, ['redis']);
   const [holder = ''] = world.copies('redis');

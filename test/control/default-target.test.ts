@@ -9,7 +9,7 @@ import { previewAnnotation } from '../../src/model/preview-mark.ts';
 import { backupTargetsOf } from '../../src/model/volumes/backups.ts';
 import { chooseEntry } from '../../src/model/volumes/history.ts';
 import { chooseMoments, momentsOf } from '../../src/model/volumes/moments.ts';
-import { isExpendable, settingsOf } from '../../src/model/volumes/policy.ts';
+import { settingsOf } from '../../src/model/volumes/policy.ts';
 import { sheetFingerprint, sheetProblem, type SheetSources } from '../../src/model/volumes/recovery-sheet.ts';
 import { followsDefault } from '../../src/model/volumes/targets.ts';
 import { restorableBackupOf } from '../../src/model/volumes/unsaved-data.ts';
@@ -101,10 +101,10 @@ test('it changes no service, leaves a manifest unchanged, and is not exported', 
   expect(exportedByOldCli).toEqual(shop(volumes));
 });
 
-test('a volume without copies is backed up on schedule, and still holds up no failover', async () => {
+test('a volume without copies is backed up on schedule', async () => {
   const backups = await withDefault({ data: { ...silent, copies: 0 } });
   await backups.at('02T03:00');
-  expect([backups.runs, isExpendable(backups.world.row())]).toEqual([['backup data@n1'], true]);
+  expect(backups.runs).toEqual(['backup data@n1']);
 });
 
 test('a volume that is too large for it does not end the backups of the others in its group', async () => {

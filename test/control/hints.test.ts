@@ -16,7 +16,7 @@ const volumeSpecs = {
   twice: { copies: 2 },
   automatic: { failover: { afterSeconds: 10 } },
   backedUp: { backup: { to: 'nas' } },
-  cache: { copies: 0 },
+  cache: { cache: true },
   onlyBackedUp: { copies: 0, backup: { to: 'nas' } },
 } as const;
 

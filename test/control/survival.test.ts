@@ -89,11 +89,11 @@ test.each<[string, string, App]>([
   ['a volume of the image', 'no: image-volume', { services: { web: { image: 'volume:1' } } }],
   ['a label', 'no: no-node manual-failover', { services: { db: { ...db, ...atHome } } }],
   ['a single start', 'no: no-restart', { services: { web: { restart: 'never' } } }],
-  ['only a cache', 'manual: cache', { volumes: [{ name: 'data', copies: 0 }] }],
+  ['only a cache', 'manual: cache', { volumes: [{ name: 'data', cache: true }] }],
   [
     'a cache next to its data',
     'yes:',
-    { services: { db: mounting('data', 'tmp') }, volumes: [automatic, { name: 'tmp', copies: 0 }] },
+    { services: { db: mounting('data', 'tmp') }, volumes: [automatic, { name: 'tmp', cache: true }] },
   ],
   ['only a backup', 'no: no-copy', { volumes: [{ name: 'data', copies: 0, backup: { to: 'nas' } }] }],
   ['a job', 'yes:', { services: {}, jobs: { dump: {} } }],
@@ -502,7 +502,7 @@ const volumeSpecs = {
   manual: {},
   automatic: { failover: { afterSeconds: 10 } },
   twice: { copies: 2, failover: { afterSeconds: 10 } },
-  cache: { copies: 0 },
+  cache: { cache: true },
   onlyBackedUp: { copies: 0, backup: { to: 'nas' } },
 } as const;
 
@@ -676,17 +676,14 @@ test.each([
 });
 
 test.each([
-  [{ copies: 0 }, 'yes:', ['library']],
-  [{ cache: true }, 'yes:', undefined],
-  [{ copies: 0, cache: false }, 'no: no-copy', undefined],
-])('the verdict for a volume with %j is %s, and names the loss of %j', async (settings, summary, lost) => {
+  [{ copies: 0 }, 'no: no-copy'],
+  [{ cache: true }, 'yes:'],
+])('the verdict for a volume with %j is %s', async (settings, summary) => {
   const world = await CopyWorld.with({ services: {} });
   world.applyApp({
     services: { db: mounting('data', 'library') },
     volumes: [automatic, { ...settings, name: 'library' }],
   });
   await world.pass(8);
-  const shop = shopIn(world);
-  expect([summaryOf(shop), shop.status.startsEmpty]).toEqual([summary, lost]);
-  expect(survivalLine(shop).includes('loses all data of library')).toBe(lost !== undefined);
+  expect(summaryOf(shopIn(world))).toBe(summary);
 });

@@ -38,8 +38,8 @@ test.each([
   [{ copies: 0 }, { n1: ['library'], n2: ['data'] }, 'up', refused],
   [{ copies: 0, keepBeforeRollout: 0 }, { n2: ['data'] }, 'up', refused],
   [{ cache: true }, { n2: ['data'] }, 'up', onHolder],
-  [{ copies: 0 }, { n2: ['data'] }, 'lost', onHolder],
-  [{ copies: 0, cache: false }, { n2: ['data'] }, 'lost', expect.stringContaining('no connected node')],
+  [{ cache: true }, { n2: ['data'] }, 'lost', onHolder],
+  [{ copies: 0 }, { n2: ['data'] }, 'lost', expect.stringContaining('no connected node')],
 ])('the undo with %j, kept as %j, while the owner is %s', async (library, kept, owner, plan) => {
   const { world, facts } = await running(library);
   if (owner === 'lost') world.kill('n1');

@@ -174,7 +174,7 @@ describe('the mirror', () => {
 test.each([
   { files: { failover: { afterSeconds: 10, maxAgeSeconds: 100 } }, mirror: 'n2', early: [], late: ['db@n2'] },
   { files: { failover: 'manual' }, mirror: 'n2', early: [], late: [] },
-  { files: { copies: 0 }, mirror: 'n3', early: ['db@n3'], late: ['db@n3'] },
+  { files: { cache: true }, mirror: 'n3', early: ['db@n3'], late: ['db@n3'] },
 ])('a mixed group fails over as its other volume allows: $files', async ({ files, mirror, early, late }) => {
   const world = await start({ volumes: [synchronous, { name: 'files', ...files }] });
   expect(roles(world)).toBe(`n1, ${mirror} current, n2`);

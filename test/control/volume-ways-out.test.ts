@@ -4,13 +4,14 @@ import { expect, onTestFinished, test } from 'vitest';
 import { chooseAutomatically } from '../../src/features/volumes/control/failover.ts';
 import { groupIn } from '../../src/features/volumes/control/groups.ts';
 import type { CommandBody } from '../../src/model/command.ts';
+import { automaticFailover, automaticFailoverOf } from '../../src/model/volumes/policy.ts';
 import { like } from '../wording.ts';
 import { type CopyWorld, mounting } from './copy-world.ts';
 import { mount } from './data-world.ts';
 import { HintWorld } from './hint-world.ts';
 
 const failover = { afterSeconds: 10 };
-const cache = { name: 'cache', copies: 0 };
+const cache = { name: 'cache', cache: true };
 const files = { name: 'files', copies: 0, backup: { to: 'nas' } };
 
 /** The app runs on n1, and has its copies and backups. */
@@ -65,11 +66,10 @@ test('the old directory of a cache does not return while its service is stopped'
 
 test.each([
   [cache, ['db@n2']],
-  [{ name: 'cache', cache: true }, ['db@n2']],
   [{ ...files, cache: true }, ['db@n2']],
-  [{ ...cache, cache: false }, []],
+  [{ name: 'library', copies: 0 }, []],
   [files, []],
-])('an automatic failover empties only what is expendable: %j', async (other, where) => {
+])('an automatic failover empties only caches: %j', async (other, where) => {
   const it = await running({
     services: { db: mounting('data', other.name) },
     volumes: [{ name: 'data', failover }, other],
@@ -78,10 +78,10 @@ test.each([
   expect(it.world.where()).toEqual(where);
 });
 
-test("`cache: false` also holds for an image's volume, which otherwise follows its group", async () => {
+test("an image's volume without copies does not follow its group", async () => {
   const volumes = [
     { name: 'data', failover },
-    { name: 'library', copies: 0, cache: false },
+    { name: 'library', copies: 0 },
   ];
   const it = await running({ services: { db: mounting('data', 'library') }, volumes });
   const group = groupIn(it.world.lab.state, it.world.row('data'));
@@ -95,13 +95,30 @@ test("`cache: false` also holds for an image's volume, which otherwise follows i
   });
 });
 
-test('a volume with `cache: false` starts empty only on request', async () => {
-  const volumes = [{ name: 'library', copies: 0, cache: false }];
+test('a volume without copies starts empty only on request', async () => {
+  const volumes = [{ name: 'library', copies: 0 }];
   const it = await running({ services: { db: mounting('data', 'library') }, volumes });
   await lose(it);
   expect(await orion(it, 'volume failover data --yes', 5)).toMatch(/library .* no cache.*--empty/);
   await orion(it, 'volume failover data --empty --yes');
   expect(it.world.where()).toEqual(['db@n2']);
+});
+
+test('a lost volume without a whole copy is given up with `copies: 0` and --empty', async () => {
+  const services = { db: mounting('data') };
+  const it = await running({ services });
+  const [holder = ''] = it.world.copies();
+  for (const node of [holder, 'n1']) it.world.kill(node);
+  await it.pass(16);
+  await orion(it, 'volume failover data --empty --yes', 5);
+  it.world.applyApp({ services, volumes: [{ name: 'data', copies: 0 }] });
+  await orion(it, 'volume failover data --empty --yes');
+  expect(it.world.where()).toHaveLength(1);
+});
+
+test('below level 6, apply still fences a group whose other volume has no copies', () => {
+  const group = [{ spec: { failover: automaticFailover } }, { spec: { copies: 0 } }];
+  expect([5, 6].map((level) => automaticFailoverOf(group, level))).toEqual([automaticFailover, undefined]);
 });
 
 test.each([

@@ -85,7 +85,7 @@ test('references lead to the preview', () => {
     { spec: { host: 'x.shop.test', service: 'web--x' } },
     { spec: { host: '*.x.shop.org' } },
   ]);
-  expect(sections).toEqual({ volumes: [{ name: 'data--x', copies: 0, keepBeforeRollout: 0 }] });
+  expect(sections).toEqual({ volumes: [{ name: 'data--x', cache: true, keepBeforeRollout: 0 }] });
 });
 
 test('no field has a secret or setting of production', () => {

@@ -287,7 +287,7 @@ test('a preview has neither the host nor the backups of production', async () =>
   expect(manifests[0]?.routes).toHaveLength(1);
   expect(JSON.stringify(manifests)).not.toMatch(/["/]shop\.home\.arpa/);
   expect(manifests[0]?.sections?.volumes).toEqual([
-    { name: 'shop-data--x', copies: 0, keepBeforeRollout: 0 },
-    { name: 'shop-cache--x', copies: 0, keepBeforeRollout: 0, manyWriters: true },
+    { name: 'shop-data--x', cache: true, keepBeforeRollout: 0 },
+    { name: 'shop-cache--x', cache: true, keepBeforeRollout: 0, manyWriters: true },
   ]);
 });

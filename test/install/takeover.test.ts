@@ -137,7 +137,7 @@ test('the preview says for each app what it loses, and promises only what this m
       replicas: [{ ...replica, spec: { ...replica.spec, service: 'web', node: 'pi-3' } }],
       volumes: [
         lost('db'),
-        lost('cache', {}, { copies: 0 }),
+        lost('cache', {}, { copies: 0, cache: true }),
         lost('here', { node: 'pi-2' }),
         lost('synced', { mirror: { node: 'pi-2', state: 'current', since: ago(900) } }),
         lost('far', { holders: ['pi-3', 'worker'] }),
@@ -154,7 +154,7 @@ test('the preview says for each app what it loses, and promises only what this m
     'app/bound',
     expect.stringMatching(/service\/bound STAYS DOWN: .* directory of pi-1.*`orion unbind bound --to NODE`/),
     'app/photos',
-    '  volume/cache has `copies: 0`, and STARTS EMPTY',
+    '  volume/cache is a cache, and starts empty',
     '  volume/db continues from a copy that is at most 40 s old; later writes are lost',
     'app/web',
     expect.stringContaining('loses no data'),

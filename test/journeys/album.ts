@@ -90,7 +90,7 @@ export function albumSteps(step: Step, site: Site): void {
           pauseSeconds: 30,
           backup: { ...backup, test: { command: ['sh', '-ec', check] } },
         },
-        { name: 'album-cache', copies: 0 },
+        { name: 'album-cache', cache: true },
       ],
     });
   }

@@ -18,7 +18,7 @@ beforeAll(async () => {
       volumes: [
         { name: 'shop', failover },
         { name: 'uploads', failover, exclude: ['cache'] },
-        { name: 'thumbs', copies: 0 },
+        { name: 'thumbs', cache: true },
       ],
     },
   );

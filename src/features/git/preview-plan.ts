@@ -40,7 +40,7 @@ export function previewOf(
   const volumes = [...new Set(programs.flatMap(({ spec }) => volumeNamesOf(spec)))];
   const previewVolume = (name: string): NonNullable<Sections['volumes']>[number] => {
     const { manyWriters } = manifest.sections?.volumes?.find((one) => one.name === name) ?? {};
-    return { name: scope.name(name), copies: 0, keepBeforeRollout: 0, ...(manyWriters && { manyWriters }) };
+    return { name: scope.name(name), cache: true, keepBeforeRollout: 0, ...(manyWriters && { manyWriters }) };
   };
   const preview = allowed<Manifest>({
     owner: scope.owner,

@@ -39,7 +39,7 @@ export function previewService(
       restartWith: spec.restartWith?.map((one) => scope.name(one)),
       imageVolumes:
         spec.runtime === 'container' && spec.imageVolumes !== 'off'
-          ? { copies: 0, keepBeforeRollout: 0 }
+          ? { cache: true, keepBeforeRollout: 0 }
           : spec.imageVolumes,
       ports,
       publish,

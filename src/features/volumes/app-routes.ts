@@ -6,8 +6,8 @@ import type { Volume } from '../../model/objects.ts';
 import { volumeGroupsOfApp } from '../../model/volumes/app-volumes.ts';
 import type { AppHistory, AppRestoreBody, AppWork, Moment } from '../../model/volumes/history-schema.ts';
 import { inHistoryOrder, latestIncludedMs, newestFirst } from '../../model/volumes/history.ts';
-import { chooseMoments, hasReachableCopy, firstEntryOf, momentsOf } from '../../model/volumes/moments.ts';
-import { isCache, isExpendable } from '../../model/volumes/policy.ts';
+import { chooseMoments, firstEntryOf, momentsOf } from '../../model/volumes/moments.ts';
+import { isCache } from '../../model/volumes/policy.ts';
 import { sendJson } from '../../server/api/context.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
 import { originOf } from '../../server/api/submit.ts';
@@ -15,8 +15,7 @@ import type { View } from '../../server/state/view.ts';
 import { withTestIds } from '../volume-backups/tested.ts';
 import { assertOwnEntry, assertUnprotected, earlierVolumeField, visibleEntries } from './access.ts';
 import { appVolumeSpec } from './app-spec.ts';
-import type { VolumeFacts } from './control/copies.ts';
-import { isLost, restoreIntentFor } from './control/failover-plan.ts';
+import { restoreIntentFor } from './control/failover-plan.ts';
 import type { HistoryParts } from './history-routes.ts';
 import {
   type Backups,
@@ -47,10 +46,7 @@ export const appVolumeRoutes = (parts: HistoryParts): readonly Handler[] => [
       entries: visibleEntries(view, request, one.volume, one.entries),
     });
     return sendJson(reply, 200, {
-      ...historyOf(
-        listed.map((group) => group.map(visible)),
-        { view, states: parts.states },
-      ),
+      ...historyOf(listed.map((group) => group.map(visible))),
       asOf: new Date(parts.clock.wallMs()).toISOString(),
       warnings: [
         ...listed.flat().flatMap(({ error, warning }) => error ?? warning ?? []),
@@ -120,14 +116,12 @@ export const appVolumeRoutes = (parts: HistoryParts): readonly Handler[] => [
     // If a moment is on another node, the caches that it lacks start empty there, as they would after a failover.
     const leavesCaches =
       lacking.length > 0 && lacking.every(({ volume }) => isCache(volume)) && to !== first.status.node;
-    const emptied = namesOf(volumesWithoutSource(lacking, to, { view, states: parts.states }));
     const id = await beginOperation(call, {
       operation: 'restore',
       name: first.metadata.name,
       to,
       sources: Object.fromEntries(restored.map(({ volume, entry }) => [volume.metadata.name, entry.source])),
       ...((site?.isOwnerOutdated === true || leavesCaches) && { isOwnerOutdated: true }),
-      ...(emptied.length > 0 && { emptied }),
       ...earlierVolumeField(restored),
       ...(version || otherVersionField(lead)),
     });
@@ -185,16 +179,6 @@ function assertPartialIsWanted(
     );
 }
 
-/** The volumes that a partial moment lacks, that their node has lost, and that have no reachable copy. */
-const volumesWithoutSource = (lacking: readonly ListedHistory[], to: string, facts: VolumeFacts): Volume[] =>
-  lacking
-    .filter(({ volume }) => !isExpendable(volume) && isLost(volume, facts))
-    .filter(
-      ({ volume, entries }) =>
-        volume.status.node !== to && !hasReachableCopy(entries, [...facts.view.nodes.values()]),
-    )
-    .map(({ volume }) => volume);
-
 const isId = (at: string | undefined): boolean => at !== undefined && latestIncludedMs(at) === undefined;
 
 function listAll(
@@ -210,15 +194,9 @@ function listAll(
   return Promise.all(groups.map((group) => Promise.all(group.map(list))));
 }
 
-function historyOf(
-  listed: readonly (readonly ListedHistory[])[],
-  facts: VolumeFacts,
-): Pick<AppHistory, 'groups' | 'moments'> {
+function historyOf(listed: readonly (readonly ListedHistory[])[]): Pick<AppHistory, 'groups' | 'moments'> {
   const moments = listed.flatMap((group) =>
-    momentsOf(
-      group.map(({ volume, entries }) => ({ volume, entries: entries.map(withoutSource) })),
-      (volume) => isLost(volume, facts),
-    ),
+    momentsOf(group.map(({ volume, entries }) => ({ volume, entries: entries.map(withoutSource) }))),
   );
   return {
     groups: listed.map((group) => namesOf(group.map(({ volume }) => volume))),
@@ -239,8 +217,7 @@ async function momentAt(
   const onNodes = isId(at)
     ? await Promise.all(groups.map((group) => Promise.all(group.map(listOnNodes))))
     : [];
-  const facts = { view, states: parts.states };
-  const isOnNode = historyOf(onNodes, facts).moments.some(({ id, isComplete }) => id === at && isComplete);
+  const isOnNode = historyOf(onNodes).moments.some(({ id, isComplete }) => id === at && isComplete);
   const listed: readonly (readonly ListedHistory[])[] = isOnNode
     ? onNodes
     : await listAll(parts, view, groups);
@@ -249,6 +226,6 @@ async function momentAt(
       throw new OrionError('CONFLICT', `${error} Kept data can still be restored with --at ID.`);
     if (at === undefined && doubt !== undefined) throw new OrionError('CONFLICT', doubt);
   }
-  const [moment] = chooseMoments(app, historyOf(listed, facts), at);
+  const [moment] = chooseMoments(app, historyOf(listed), at);
   return { moment: present(moment, 'a group has a moment'), listed: listed.flat() };
 }

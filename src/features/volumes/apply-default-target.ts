@@ -1,7 +1,7 @@
 // Writes the default backup target into the spec of each volume that follows it, so that no reader of a spec
 // needs to know of the default. It runs after each command.
 //
-// D1. Such a backup changes nothing else about a volume: it stays expendable (src/model/volumes/policy.ts).
+// D1. Such a backup changes nothing else about a volume.
 // D2. A volume remembers each default that it has left, so the backups there stay in its history. Retention
 //     leaves them alone.
 // D3. The secrets of a target open all its backups. So trusted nodes go first, and one that an admin

@@ -11,7 +11,7 @@ import {
   volumesLeftBehind,
 } from '../../model/volumes/operations.ts';
 import { hasFailedPlace } from '../../model/volumes/places.ts';
-import { isCache, isExpendable } from '../../model/volumes/policy.ts';
+import { isCache, isCacheAt } from '../../model/volumes/policy.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { withField } from '../../server/state/with-field.ts';
@@ -59,8 +59,8 @@ function lossesOf({ clusterId, time }: Overlay, volume: Volume): Loss[] {
 }
 
 /**
- * The stranded volumes that start empty after a restore or an import: those that the request gave up, and caches and lost
- * expendable ones unless another volume would keep the app from starting anyway.
+ * The stranded caches, which start empty after a restore or an import unless another volume would keep the app from starting anyway.
+ * Below level 6, so do lost volumes without copies, and those that a leader of that level has given up.
  */
 export function volumesToEmpty(overlay: Overlay, intent: OperationIntent): readonly Volume[] {
   if (intent.kind === 'move') return [];
@@ -72,8 +72,9 @@ export function volumesToEmpty(overlay: Overlay, intent: OperationIntent): reado
   // After a restore of the cluster, its backup is restored next.
   const awaitsBackup = (one: Volume): boolean =>
     backupTargetsOf(one).length > 0 && isUnconfirmed(one, overlay.clusterId);
-  const expendable = stranded.filter(
-    (one) => isCache(one) || (isExpendable(one) && isLost(one) && !awaitsBackup(one)) || isGivenUp(one),
+  const emptied = stranded.filter(
+    (one) =>
+      isCache(one) || (isCacheAt(overlay.level, one) && isLost(one) && !awaitsBackup(one)) || isGivenUp(one),
   );
-  return expendable.length === left.length ? left : stranded.filter(isGivenUp);
+  return emptied.length === left.length ? left : stranded.filter(isGivenUp);
 }

@@ -29,7 +29,7 @@ import { losslessTargetOf } from '../../model/volumes/mirrors.ts';
 import {
   automaticFailoverOf,
   failsOverByItself,
-  isExpendable,
+  isCacheAt,
   isFailoverSuspended,
   leaseSecondsOf,
 } from '../../model/volumes/policy.ts';
@@ -48,9 +48,11 @@ export function fenceGroups(overlay: Overlay): void {
 
 /** Gives the group a fence if it fails over by itself, and otherwise removes its fence. Returns the fenced replicas. */
 function fenceGroup(overlay: Overlay, group: VolumeGroup): readonly Assignment[] {
-  const isMirrored = losslessTargetOf(group.volumes) !== undefined; // F4
+  const isMirrored = losslessTargetOf(group.volumes, overlay.levelAfter) !== undefined; // F4
   const isAutomatic =
-    automaticFailoverOf(group.volumes) !== undefined && !isMirrored && !isFailoverSuspended(group.volumes); // F6
+    automaticFailoverOf(group.volumes, overlay.levelAfter) !== undefined &&
+    !isMirrored &&
+    !isFailoverSuspended(group.volumes); // F6
   // A failover to the mirror must not wait for a lease, so all replicas lose theirs, also the attempts of jobs.
   for (const replica of isMirrored ? replicasToFence(overlay, group) : [])
     setIsolation(overlay, replica, { onIsolation: replica.spec.onIsolation });
@@ -96,7 +98,7 @@ function concernsFences(overlay: Overlay): boolean {
       spec.failover,
       spec.sync,
       status.mirror,
-      isExpendable({ spec }),
+      isCacheAt(overlay.level, { spec }),
       [spec.everySeconds, spec.copies],
       status.fromImage,
       status.phase,
@@ -124,7 +126,7 @@ function replicasToFence(overlay: Overlay, { node, volumes, users }: VolumeGroup
 
 /** Gives the replicas their leases, and returns the fence of their group (F1, F5). */
 function fenceReplicas(overlay: Overlay, group: VolumeGroup, replicas: readonly Assignment[]): Fence {
-  const ofGroup = leaseSecondsOf(group.volumes);
+  const ofGroup = leaseSecondsOf(group.volumes, overlay.levelAfter);
   const secondsOf = (user: string): number | undefined => {
     const row = overlay.get('service', user) ?? overlay.get('job', jobNameOf(user) ?? '');
     return row?.spec.onIsolation === 'stop' ? undefined : ofGroup;

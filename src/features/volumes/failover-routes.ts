@@ -27,7 +27,7 @@ export const failoverSpec = {
     linked: true,
     summary: 'Continue from a copy of a volume whose node is down',
     description:
-      'Writes since the copy are lost; a current mirror loses nothing. Volumes that a service or an app ties to it fail over too; those with `copies: 0` start empty. Refused while its node is up and has the data, or if its services cannot run on the target.',
+      'Writes since the copy are lost; a current mirror loses nothing. Volumes that a service or an app ties to it fail over too; caches start empty, and with `empty`, so do other lost ones with `copies: 0`. Refused while its node is up and has the data, or if its services cannot run on the target.',
     body: { schema: 'FailoverVolumeBody', required: false },
     responses: { 200: objectResponse('Volume', 'the volume, with its new node') },
   }),

@@ -35,7 +35,7 @@ export const failoverBodySchema = z.strictObject({
   empty: z
     .boolean()
     .optional()
-    .describe('Volumes with `copies: 0` start empty even if they have backups or `cache: false`.'),
+    .describe('Lost volumes with `copies: 0` start empty, although they are no caches.'),
 });
 
 export type FailoverBody = z.infer<typeof failoverBodySchema>;

@@ -112,7 +112,7 @@ const momentSchema = z.strictObject({
   isComplete: z
     .boolean()
     .describe(
-      'It can be restored: it lacks only caches, and volumes without copies that stay on their node or may start empty.',
+      'It can be restored: it lacks only caches, and volumes without copies that stay on their node.',
     ),
   isPartial: z
     .boolean()
@@ -140,7 +140,7 @@ export const appRestoreBodySchema = z.strictObject({
     .boolean()
     .optional()
     .describe(
-      'Accepts a partial moment. The volumes that it lacks keep their data, or start empty if their node is lost and they have no copy. If one has later backups, `at` must be an id.',
+      'Accepts a partial moment. The volumes that it lacks keep their data, and the app waits for those that are lost. If one has later backups, `at` must be an id.',
     ),
   withVersion,
   keepVersion,

@@ -29,9 +29,10 @@
 //     has crashed continues.
 
 import { agentSupports } from '../capabilities.ts';
+import { supportedLevel } from '../level.ts';
 import type { Node, Volume } from '../objects.ts';
 import { obstacleInWitness } from '../scheduling/witness.ts';
-import { isExpendable } from './policy.ts';
+import { isCacheAt } from './policy.ts';
 
 export const mirrorLimits = {
   /** A volume is nearly full from this share of its space or inodes. */
@@ -54,9 +55,12 @@ export const crashedMirrorText =
 export const currentMirrorOf = ({ status: { mirror } }: Volume): string | undefined =>
   mirror?.state === 'current' ? mirror.node : undefined;
 
-/** The node on which the volumes of a group would continue without losing a synced write. Expendable ones start empty. */
-export function losslessTargetOf(volumes: readonly Volume[]): string | undefined {
-  const [first, ...others] = volumes.filter((one) => !isExpendable(one)).map(currentMirrorOf);
+/** The node on which the volumes of a group would continue without losing a synced write. Caches start empty. */
+export function losslessTargetOf(
+  volumes: readonly Volume[],
+  level: number = supportedLevel,
+): string | undefined {
+  const [first, ...others] = volumes.filter((one) => !isCacheAt(level, one)).map(currentMirrorOf);
   return others.every((node) => node === first) ? first : undefined;
 }
 

@@ -15,7 +15,7 @@ import { fnv1a } from '../../lib/fnv.ts';
 import type { Node, Volume } from '../objects.ts';
 import type { AppHistory, HistoryEntry, Moment } from './history-schema.ts';
 import { assertWhole, isOfThisSide, isWhole, latestIncludedMs, newestFirst } from './history.ts';
-import { isAnchored, isCache, isExpendable } from './policy.ts';
+import { isAnchored, isCache } from './policy.ts';
 
 /** How far the times of one moment may differ (M3). Longer than the usual grace periods of a stop. */
 const setAsideMs = 120_000;
@@ -61,11 +61,8 @@ function entriesByMoment(group: readonly VolumeEntries[]): readonly Moment['entr
   return all;
 }
 
-/** The moments of one group, newest first. `isLost`: whether the node of a volume no longer has its data. */
-export function momentsOf(
-  group: readonly VolumeEntries[],
-  isLost: (volume: Volume) => boolean = () => false,
-): Moment[] {
+/** The moments of one group, newest first. */
+export function momentsOf(group: readonly VolumeEntries[]): Moment[] {
   // A volume that has never had data misses nothing.
   const used = group.filter(({ volume, entries }) => volume.status.phase === 'ready' || entries.length > 0);
   const firstBackupMs = new Map(used.map(({ volume, entries }) => [volume, firstBackupMsOf(entries)]));
@@ -77,9 +74,7 @@ export function momentsOf(
     const isBackup = first.kind === 'backup';
     // A restore on the node of a volume leaves it as it is.
     const mayLack = (one: Volume): boolean =>
-      isCache(one) ||
-      (isAnchored(one) && !isBackup && first.node === one.status.node) ||
-      (isExpendable(one) && (isBackup || isLost(one)));
+      isCache(one) || (isAnchored(one) && !isBackup && first.node === one.status.node);
     // Such as one that was added later. Any other has an earlier backup, which may be in a complete set.
     const hadNoBackup = (one: Volume): boolean =>
       (firstBackupMs.get(one) ?? Infinity) > Date.parse(first.time);

@@ -2,6 +2,7 @@
 // failover settings and lease of its group. Loads without zod.
 
 import { limits } from '../../lib/limits.ts';
+import { supportedLevel } from '../level.ts';
 import type { VolumeSettings, VolumeSpec } from './spec-schema.ts';
 
 export type VolumePolicy = {
@@ -33,10 +34,7 @@ export const failsOverByItself = (spec: Omit<VolumeSpec, 'backup'>): boolean =>
 export const lacksFailoverSetting = (spec: Omit<VolumeSpec, 'backup'>): boolean =>
   spec.failover === undefined && policyOf(spec).copies > 0 && spec.sync !== true;
 
-/**
- * Whether its data can be rebuilt. Only a cache may be left behind, or be empty in a trial, while its node
- * has the data.
- */
+/** Whether its data can be rebuilt. Only a cache starts empty without a user's consent. */
 export const isCache = ({ spec }: { readonly spec: VolumeSpec }): boolean => spec.cache === true;
 
 /** What a manifest says for this spec. */
@@ -49,12 +47,9 @@ export function settingsOf({ backup, noBackup, ...others }: VolumeSpec): VolumeS
 export const hasOwnBackup = ({ spec }: { readonly spec: VolumeSpec }): boolean =>
   spec.backup !== undefined && spec.backup.isDefault !== true;
 
-/**
- * Whether it starts empty without a question once its node or disk is lost, since no user has asked to keep
- * its data elsewhere.
- */
-export const isExpendable = ({ spec }: { readonly spec: VolumeSpec }): boolean =>
-  spec.cache ?? (spec.copies === 0 && !hasOwnBackup({ spec }));
+/** As {@link isCache}, for apply. Below level 6, a volume with neither copies nor backups of its own counts as one. */
+export const isCacheAt = (level: number, { spec }: { readonly spec: VolumeSpec }): boolean =>
+  spec.cache ?? (level < 6 && spec.copies === 0 && !hasOwnBackup({ spec }));
 
 /**
  * Whether it ties its group to its node: it has no copies, but is no cache, so a restore or a trial needs its
@@ -64,7 +59,7 @@ export const isAnchored = (volume: { readonly spec: VolumeSpec }): boolean =>
   volume.spec.copies === 0 && !isCache(volume);
 
 /** For a library that fits on no other node. */
-export const uncopiedHint = 'set `copies: 0` and `cache: false`';
+export const uncopiedHint = 'set `copies: 0`';
 
 interface GroupVolume {
   readonly spec: VolumeSpec;
@@ -75,18 +70,22 @@ interface GroupVolume {
 export const followsGroup = ({ spec, status }: GroupVolume): boolean =>
   status?.fromImage !== undefined && spec.failover === undefined && spec.sync !== true;
 
-/** The volumes of a group whose `failover` counts. Expendable ones follow the others. */
-export function decidingVolumes<One extends GroupVolume>(volumes: readonly One[]): readonly One[] {
-  if (volumes.every(isExpendable)) return volumes;
-  const kept = volumes.filter((one) => !isExpendable(one));
+/** The volumes of a group whose `failover` counts. Caches follow the others. Apply passes its `level`, here and below. */
+export function decidingVolumes<One extends GroupVolume>(
+  volumes: readonly One[],
+  level: number = supportedLevel,
+): readonly One[] {
+  const kept = volumes.filter((one) => !isCacheAt(level, one));
+  if (kept.length === 0) return volumes;
   return kept.every(followsGroup) ? kept : kept.filter((one) => !followsGroup(one));
 }
 
 /** Volumes fail over together, so each must allow it, and the most cautious values apply. */
 export function automaticFailoverOf(
   group: readonly GroupVolume[],
+  level: number = supportedLevel,
 ): Exclude<VolumePolicy['failover'], 'manual'> | undefined {
-  const volumes = decidingVolumes(group);
+  const volumes = decidingVolumes(group, level);
   const policies = volumes.map(({ spec }) => policyOf(spec).failover).filter((one) => one !== 'manual');
   if (policies.length < volumes.length) return undefined;
   return {
@@ -112,8 +111,11 @@ export const reliesOnCopy = ({ spec }: GroupVolume): boolean =>
  * lost, so it takes at most half of what `maxAgeSeconds` leaves after one interval between copies. Synchronous volumes have it only
  * while they lack a current mirror.
  */
-export function leaseSecondsOf(group: readonly GroupVolume[]): number | undefined {
-  const failover = automaticFailoverOf(group);
+export function leaseSecondsOf(
+  group: readonly GroupVolume[],
+  level: number = supportedLevel,
+): number | undefined {
+  const failover = automaticFailoverOf(group, level);
   const copied = group.some(reliesOnCopy)
     ? group.filter(reliesOnCopy)
     : group.filter(({ spec }) => spec.sync);

@@ -45,7 +45,7 @@ export const volumeSpecSchema = z.strictObject({
     .boolean()
     .optional()
     .describe(
-      'true: its data can be rebuilt, so it has no copies and may start empty. false: it never starts empty unless a user says so. Absent: with `copies: 0` and no backups, it starts empty once its node is lost.',
+      'Its data can be rebuilt, so it has no copies and may start empty. No other volume starts empty unless a user says so.',
     ),
   everySeconds: z
     .int()

@@ -62,15 +62,10 @@ const losesNothing = z
   .exactOptional()
   .describe('Its volumes, except caches, continue from current mirrors with every synced write.');
 
-const startsEmpty = names(
-  'The volumes that have neither copies nor backups, and are no caches. It continues without their data.',
-).exactOptional();
-
 const appLoss = z.strictObject({
   node: z.string().describe('The node that is lost.'),
   survives,
   losesNothing,
-  startsEmpty,
   to: names('The nodes on which the app would continue, as far as they are known.'),
   obstacles: z.array(obstacle).readonly().describe('Lasting ones first, and the most serious of them first.'),
 });
@@ -83,7 +78,6 @@ export const appViewSchema = z
     status: z.strictObject({
       survives: survives.describe('The worst outcome in `losses`. yes: by itself; manual: after a failover.'),
       losesNothing,
-      startsEmpty,
       obstacles: z.array(obstacle).readonly().describe('Those of all losses, each once. Empty for yes.'),
       rehearsal: rehearsalSchema.exactOptional().describe('The last one since the app was changed.'),
       nodes: names('The nodes that have its replicas or its data.'),

@@ -4,7 +4,7 @@ import type { OrionClient } from '../../client/client.ts';
 import type { Volume } from '../../model/objects.ts';
 import type { Moment } from '../../model/volumes/history-schema.ts';
 import { hasReachableCopy, firstEntryOf, momentsOf } from '../../model/volumes/moments.ts';
-import { isExpendable } from '../../model/volumes/policy.ts';
+import { isCache } from '../../model/volumes/policy.ts';
 import type { VersionChoice } from '../../model/volumes/version-choice.ts';
 import {
   asEntry,
@@ -116,9 +116,7 @@ function omissionsOf(
   moment: Moment,
   { data: { volumes }, moments, world }: RestoreContext,
 ): readonly string[] {
-  const omitted = volumes.filter(
-    (one) => !Object.hasOwn(moment.entries, one.metadata.name) && !isExpendable(one),
-  );
+  const omitted = volumes.filter((one) => !Object.hasOwn(moment.entries, one.metadata.name) && !isCache(one));
   const warnings = omitted.map((one) => {
     const volume = one.metadata.name;
     const hasCopy = hasReachableCopy(

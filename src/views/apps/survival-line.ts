@@ -46,10 +46,7 @@ export function predicateOf({ name, node, to, obstacles, ...data }: Omit<Planned
   const where = to.length === 0 || to.length > namedNodesMax ? '' : ` on ${listed(to, 'and')}`;
   const loss = lossText(data);
   const step = obstacles.some(needsTakeover) ? 'a takeover' : `\`orion volume failover app/${name}\``;
-  const how =
-    outlook === 'yes'
-      ? `by itself${loss}${data.startsEmpty === undefined ? '' : `, which would start empty. To change that: ${keepDataHint}`}.`
-      : `only after ${step}${loss}: ${why}`;
+  const how = outlook === 'yes' ? `by itself${loss}.` : `only after ${step}${loss}: ${why}`;
   const passing = obstacles.find((one) => !isLasting(one));
   if (passing !== undefined && outlook !== survivalWith(obstacles)) {
     const now = survivalWith(obstacles) === 'no' ? '' : ' by itself';
@@ -57,6 +54,3 @@ export function predicateOf({ name, node, to, obstacles, ...data }: Omit<Planned
   }
   return `survives the loss of ${node}${outlook === 'yes' ? `: it continues${where}` : ''} ${how}`;
 }
-
-const keepDataHint =
-  'set `copies: 1`, or `cache: false` to have it wait, or `cache: true` if the data can be rebuilt';

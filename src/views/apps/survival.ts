@@ -35,13 +35,9 @@ export const outlookOf = (obstacles: readonly Obstacle[]): Survives =>
   survivalWith(obstacles.filter(isLasting));
 
 /** An app that is still being set up is no cause for alarm, and neither is the size of a small cluster. */
-export function survivalTone({
-  survives,
-  obstacles,
-  startsEmpty,
-}: Pick<AppLoss, 'survives' | 'obstacles' | 'startsEmpty'>): Tone {
+export function survivalTone({ survives, obstacles }: Pick<AppLoss, 'survives' | 'obstacles'>): Tone {
   if (obstacles.some(isOneMachine)) return 'plain';
-  if (startsEmpty !== undefined || (survives === 'no' && outlookOf(obstacles) !== 'no')) return 'warn';
+  if (survives === 'no' && outlookOf(obstacles) !== 'no') return 'warn';
   return survives === 'manual' && obstacles.every(({ smallCluster }) => smallCluster)
     ? 'plain'
     : tones[survives];
@@ -53,13 +49,10 @@ const verdicts = {
   no: 'Does not survive its machine',
 } as const;
 
-type DataLoss = Pick<AppLoss, 'losesNothing' | 'startsEmpty'>;
+type DataLoss = Pick<AppLoss, 'losesNothing'>;
 
 /** Continues a sentence about an app that survives. */
-export function lossText({ losesNothing, startsEmpty }: DataLoss): string {
-  if (startsEmpty !== undefined) return `, but loses all data of ${listed(startsEmpty, 'and')}`;
-  return losesNothing ? ', and loses nothing' : '';
-}
+export const lossText = ({ losesNothing }: DataLoss): string => (losesNothing ? ', and loses nothing' : '');
 
 export function survivalVerdict({ status }: AppView, { nodes }: World): Span {
   const { survives, obstacles } = status;
@@ -74,10 +67,7 @@ export function survivalVerdict({ status }: AppView, { nodes }: World): Span {
 }
 
 /** For tables. Empty if only the writes since a copy are lost. */
-export function dataLossText({ losesNothing, startsEmpty }: DataLoss): string {
-  if (startsEmpty !== undefined) return `loses ${listed(startsEmpty, 'and')}`;
-  return losesNothing ? 'loses nothing' : '';
-}
+export const dataLossText = ({ losesNothing }: DataLoss): string => (losesNothing ? 'loses nothing' : '');
 
 export const survivalText = ({ status }: AppView): string =>
   [status.survives, dataLossText(status)].filter(Boolean).join(', ');

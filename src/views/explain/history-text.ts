@@ -4,7 +4,7 @@ import { unreachable } from '../../lib/assert.ts';
 import type { Volume } from '../../model/objects.ts';
 import type { HistoryEntry, Moment } from '../../model/volumes/history-schema.ts';
 import { firstEntryOf } from '../../model/volumes/moments.ts';
-import { isCache, isExpendable } from '../../model/volumes/policy.ts';
+import { isCache } from '../../model/volumes/policy.ts';
 import type { Kept, KeptCause } from '../../model/volumes/status-schema.ts';
 import { ageOf } from '../text.ts';
 import { timeText } from '../time.ts';
@@ -89,14 +89,17 @@ export const keptText =
   'The replaced data stays in the history for at least 7 days, and until three later restores or imports.';
 
 /** What a restore of its app means for a volume without backups. `isApart`: nothing of its group is restored. */
-export function fateOf({ metadata: { name }, status }: Volume, hasCopy: boolean, isApart: boolean): string {
+export function fateOf(
+  { metadata: { name }, spec, status }: Volume,
+  hasCopy: boolean,
+  isApart: boolean,
+): string {
   const keeps = 'it keeps its present data, which may not match the others';
-  if (isApart) return keeps;
-  if (status.outage === undefined)
-    return hasCopy ? keeps : `${keeps}; it starts empty if the restore has to leave ${status.node}`;
-  return hasCopy
-    ? `the app then waits for \`orion volume failover ${name}\`, which continues with its copy`
-    : `no working node has a copy, so it starts empty on another node; ${status.node} sets its directory aside`;
+  if (isApart || status.outage === undefined) return keeps;
+  if (hasCopy)
+    return `the app then waits for \`orion volume failover ${name}\`, which continues with its copy`;
+  const givingUp = `${spec.copies === 0 ? '' : 'set `copies: 0` for it, and '}run \`orion volume failover ${name} --empty\``;
+  return `no working node has a copy, so the app then waits for ${status.node}; to go on without its data, ${givingUp}`;
 }
 
 export function effectsOf(moment: Moment, volumes: readonly Volume[], nowMs?: number): readonly string[] {
@@ -106,7 +109,7 @@ export function effectsOf(moment: Moment, volumes: readonly Volume[], nowMs?: nu
   const isMoved = lead.kind !== 'backup' && replaced.some(({ status }) => status.node !== lead.node);
   const leavesNode = isMoved || replaced.some(({ status }) => status.outage !== undefined);
   const emptied = volumes
-    .filter((one) => isCache(one) || (isExpendable(one) && one.status.outage !== undefined))
+    .filter(isCache)
     .map(({ metadata }) => metadata.name)
     .filter((name) => moment.lacks.includes(name));
   return [

@@ -22,7 +22,7 @@ export class VolumeFailoverCommand extends VolumeOrAppCommand {
     category: 'Volumes',
     description: 'Continue from a copy when the node or disk of a volume or an app is lost.',
     details:
-      'States the age of the copy, and asks for confirmation: writes since then are lost. The current mirror of a synchronous volume loses nothing. All volumes of a service or app fail over together; those with `copies: 0` start empty, unless they are no caches and their node still has them. It is refused if the services cannot run on any node with a copy, or if the node of a synchronous volume may still write: turn that off, and pass --force. Any other node that is only cut off may still write to its own directory. When it returns, it sets that directory aside, and `volume history` lists it.',
+      'States the age of the copy, and asks for confirmation: writes since then are lost. The current mirror of a synchronous volume loses nothing. All volumes of a service or app fail over together; caches start empty, and any other lost volume with `copies: 0` needs a restore or --empty. It is refused if the services cannot run on any node with a copy, or if the node of a synchronous volume may still write: turn that off, and pass --force. Any other node that is only cut off may still write to its own directory. When it returns, it sets that directory aside, and `volume history` lists it.',
     examples: [
       ['Use the newest copy', '$0 volume failover db'],
       ['All volumes of an app', '$0 volume failover app/photos'],
@@ -38,7 +38,7 @@ export class VolumeFailoverCommand extends VolumeOrAppCommand {
       'Fail over even if the services cannot run on that node, or a synchronous volume has no fence',
   });
   empty = Option.Boolean('--empty', false, {
-    description: 'Start volumes with `copies: 0` empty even if they have backups or `cache: false`',
+    description: 'Start lost volumes with `copies: 0` empty, although they are no caches',
   });
   yes = Option.Boolean('--yes', false, { description: 'Do not ask for confirmation' });
 

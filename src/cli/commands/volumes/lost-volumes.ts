@@ -8,7 +8,7 @@ import { backupTargetsOf } from '../../../model/volumes/backups.ts';
 import type { HistoryEntry } from '../../../model/volumes/history-schema.ts';
 import { isOfThisSide } from '../../../model/volumes/history.ts';
 import { isUnconfirmed } from '../../../model/volumes/inheritance.ts';
-import { hasOwnBackup, isExpendable } from '../../../model/volumes/policy.ts';
+import { hasOwnBackup, isCache } from '../../../model/volumes/policy.ts';
 import { versionChanges, versionWarnings } from '../../../views/explain/history-text.ts';
 import { timeText } from '../../../views/time.ts';
 
@@ -47,7 +47,7 @@ export async function* recoverVolumes(
   const all = volumes.length === 0 ? [] : (await client.listAll('volumes')).items;
   /** Volumes whose data decides the version of their group. */
   const present = new Set(
-    all.filter((one) => one.status.lost !== true && !isExpendable(one)).map(({ metadata }) => metadata.name),
+    all.filter((one) => one.status.lost !== true && !isCache(one)).map(({ metadata }) => metadata.name),
   );
   const failed = new Set<string>();
   for (const { volume, backup, passedOver } of await newestFirst(client, volumes)) {
@@ -86,9 +86,9 @@ async function newestFirst(client: OrionClient, volumes: readonly Volume[]): Pro
     const backup = backups.find(isOfThisSide);
     lost.push({ volume, backup, passedOver: backups[0] === backup ? undefined : backups[0] });
   }
-  // Of a set, expendable volumes come first: the restore of another one would start them empty.
+  // Of a set, caches come first: the restore of another one would start them empty.
   return lost
-    .toSorted((a, b) => Number(isExpendable(b.volume)) - Number(isExpendable(a.volume)))
+    .toSorted((a, b) => Number(isCache(b.volume)) - Number(isCache(a.volume)))
     .toSorted((a, b) => (b.backup?.time ?? '').localeCompare(a.backup?.time ?? ''));
 }
 

@@ -8,7 +8,7 @@ import type { PathRestore } from '../../../model/volumes/files-schema.ts';
 import type { AppRestoreBody, HistoryEntry, Moment } from '../../../model/volumes/history-schema.ts';
 import { assertWhole, chooseEntry, latestIncludedMs } from '../../../model/volumes/history.ts';
 import { chooseMoments, hasReachableCopy, firstEntryOf } from '../../../model/volumes/moments.ts';
-import { hasOwnBackup, isExpendable } from '../../../model/volumes/policy.ts';
+import { hasOwnBackup, isCache } from '../../../model/volumes/policy.ts';
 import {
   otherProgramsOf,
   type VersionChoice,
@@ -191,14 +191,17 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
     assertWhole(name, entry);
     await this.#choose([entry]);
     this.#sayVersion(entry);
-    const caches = failover?.emptied.filter((one) => one !== name) ?? [];
+    const emptied = new Set(failover?.emptied.filter((one) => one !== name));
+    const volumes = emptied.size === 0 ? [] : (await this.client().listAll('volumes')).items;
+    const caches = volumes
+      .filter(isCache)
+      .map(({ metadata }) => metadata.name)
+      .filter((one) => emptied.has(one));
     const effects = [
       `this replaces the volume ${name} with ${describeEntry(entry)}`,
       ...(entry.kind === 'backup' || entry.node === node ? [] : [`moves it to ${entry.node}`]),
       ...(usedBy.length === 0 ? [] : [`restarts ${usedBy.join(', ')}`]),
-      ...(caches.length === 0
-        ? []
-        : [`starts those of ${caches.join(', ')} empty that stay behind without a backup`]),
+      ...(caches.length === 0 ? [] : [`starts ${caches.join(', ')} empty`]),
     ];
     this.say(keptText);
     await this.confirm(effects.join(', and '));
@@ -230,7 +233,7 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
     const at = this.at === undefined ? undefined : timeOrId(this.at);
     const history = await this.client().appVolumes(name).history();
     for (const warning of history.warnings) this.say(`warning: ${warning}`);
-    const caches = new Set(volumes.filter(isExpendable).map(({ metadata }) => metadata.name));
+    const caches = new Set(volumes.filter(isCache).map(({ metadata }) => metadata.name));
     const kept = history.groups.filter((group) => group.some((one) => !caches.has(one)));
     const backedUp = new Set(
       history.moments
@@ -264,7 +267,7 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
       ...skipped,
       ...moments.flatMap(({ isPartial, lacks }) => (isPartial ? lacks : [])),
     ]);
-    const unsaved = volumes.filter((one) => lacking.has(one.metadata.name) && !isExpendable(one));
+    const unsaved = volumes.filter((one) => lacking.has(one.metadata.name) && !isCache(one));
     const nodes = unsaved.length === 0 ? [] : (await this.client().listAll('nodes')).items;
     for (const one of unsaved) {
       const { name: volume } = one.metadata;

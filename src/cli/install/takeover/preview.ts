@@ -13,7 +13,7 @@ import type { Service, Volume } from '../../../model/objects.ts';
 import { activeBindings } from '../../../model/services/binding.ts';
 import { secondsSince, secondsText } from '../../../model/volumes/ages.ts';
 import { currentMirrorOf } from '../../../model/volumes/mirrors.ts';
-import { isExpendable, policyOf } from '../../../model/volumes/policy.ts';
+import { isCache, policyOf } from '../../../model/volumes/policy.ts';
 import type { LastState } from '../../../protocol/recovery.ts';
 
 export interface Situation {
@@ -83,7 +83,7 @@ function fateOf(volume: Volume, { self, lost, copyTimeOf, nowMs, state }: Situat
   const holder = holders.find((name) => isCopied && name !== self && isUp(name));
   if (holder !== undefined)
     return { text: `continues from its copy on ${holder}, whose age is known after the takeover` };
-  if (isExpendable(volume)) return { text: 'has `copies: 0`, and STARTS EMPTY', promise: '' };
+  if (isCache(volume)) return { text: 'is a cache, and starts empty', promise: '' };
   if (backup === undefined)
     return { text: `STAYS DOWN: it has no copy and no backup, so only ${node} has its data` };
   const command = `orion volume restore ${volume.metadata.name}`;

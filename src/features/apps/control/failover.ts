@@ -13,8 +13,8 @@ import {
   automaticFailoverOf,
   decidingVolumes,
   failsOverByItself,
+  isAnchored,
   isCache,
-  isExpendable,
   lacksFailoverSetting,
 } from '../../../model/volumes/policy.ts';
 import type { Obstacle } from '../../../protocol/api/apps.ts';
@@ -155,9 +155,9 @@ function settingObstacles(
 ): readonly Obstacle[] {
   const { node, volumes, users } = group;
   const hint = `${volumes.some(isCache) ? 'remove `cache: true`, and ' : ''}set \`copies: 1\` and \`failover: auto\``;
-  if (volumes.every(isExpendable))
+  if (volumes.every(isCache))
     return [{ kind: 'cache', message: `${volumesHave(volumes)} \`copies: 0\`, and would start empty`, hint }];
-  const uncopied = volumes.filter((one) => !isCopied(one) && !isExpendable(one));
+  const uncopied = volumes.filter(isAnchored);
   const manual = decidingVolumes(volumes).filter((one) => isCopied(one) && !failsOverByItself(one.spec));
   const obstacles: Obstacle[] = [];
   if (uncopied.length > 0)

@@ -10,7 +10,7 @@ import type { Service, Volume } from '../../../model/objects.ts';
 import { isJobMember, needsOf } from '../../../model/scheduling/app.ts';
 import { isolationOfReplica } from '../../../model/services/leases.ts';
 import { volumeNamesOf } from '../../../model/services/volumes.ts';
-import { isCache, isExpendable } from '../../../model/volumes/policy.ts';
+import { isCache } from '../../../model/volumes/policy.ts';
 import type { AppLoss, AppView, Obstacle, PlannedApp } from '../../../protocol/api/apps.ts';
 import { chooseNode } from '../../../server/control/scheduler/app-placement.ts';
 import { SchedulingPass } from '../../../server/control/scheduler/scheduler.ts';
@@ -266,11 +266,9 @@ function dataLossOf(
   volumes: readonly Volume[],
   obstacles: readonly Obstacle[],
   facts: SurvivalFacts,
-): Pick<AppLoss, 'losesNothing' | 'startsEmpty'> {
+): Pick<AppLoss, 'losesNothing'> {
   if (outlookOf(obstacles) === 'no') return {};
   const valuable = volumes.filter((one) => !isCache(one));
-  const startsEmpty = sortedUnique(valuable.filter(isExpendable).map(({ metadata }) => metadata.name));
-  if (startsEmpty.length > 0) return { startsEmpty };
   const ready = valuable.filter(({ status }) => status.phase === 'ready');
   const groups = [...new Set(ready.map((one) => groupIn(facts.view, one)))];
   const isLossless =

@@ -7,7 +7,7 @@ import type { Volume } from '../../../model/objects.ts';
 import { imageChangeOf } from '../../../model/services/image-changes.ts';
 import type { VolumeGroup } from '../../../model/volumes/groups.ts';
 import type { OperationRequest } from '../../../model/volumes/operation-commands.ts';
-import { isAnchored, isCache, isExpendable } from '../../../model/volumes/policy.ts';
+import { isAnchored, isCache } from '../../../model/volumes/policy.ts';
 import type { VolumeState } from '../../../protocol/agent/volume-orders.ts';
 import { rowsOf } from '../../../server/state/rows.ts';
 import type { View } from '../../../server/state/view.ts';
@@ -42,10 +42,7 @@ export function planRestore(
 ): Restore | string | undefined {
   const { node: owner, volumes } = group;
   const isNeeded = (one: Volume): boolean =>
-    keepsBeforeRollout(one) &&
-    one.metadata.createdAt < keptAt &&
-    !isCache(one) &&
-    !(isExpendable(one) && isLost(one, facts));
+    keepsBeforeRollout(one) && one.metadata.createdAt < keptAt && !isCache(one);
   const needed = volumes.filter(isNeeded);
   // The best node first. Data that shares files with the live volume may be incomplete, and a former holder may refuse the app.
   const nodeRank = ([node, { kept }]: [string, VolumeState]): number => {

@@ -13,7 +13,7 @@ import type { VolumeGroup } from '../../../model/volumes/groups.ts';
 import { mayWriteUnseen } from '../../../model/volumes/mirrors.ts';
 import { obstacleInCordon, type OperationIntent } from '../../../model/volumes/operations.ts';
 import { hasFailedPlace, placeProblem } from '../../../model/volumes/places.ts';
-import { isCache, isExpendable } from '../../../model/volumes/policy.ts';
+import { isCache } from '../../../model/volumes/policy.ts';
 import type { FailoverPlan, FailoverTarget } from '../../../model/volumes/status-schema.ts';
 import { rowsOf } from '../../../server/state/rows.ts';
 import {
@@ -157,7 +157,7 @@ export function planFailover(
   const scope = failoverScope(group, isOwnerGone, facts);
   const subject = groupNameOf(group, name);
   const command = `orion volume failover ${subject}`;
-  const valuable = scope.emptied.find((one) => !isExpendable(one));
+  const valuable = scope.emptied.find((one) => !isCache(one));
   const context = { command: valuable === undefined ? command : `${command} --empty`, isOwnerGone };
   const options = rankedOptions(group, scope, context, facts).filter(
     ({ to }) => !isOwnerGone || to !== group.node,

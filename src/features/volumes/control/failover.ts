@@ -6,7 +6,7 @@
 // failover-plan.ts.
 //
 // A1. The target has a whole copy of each volume of the group that has copies. The others
-//     start empty, which needs the user's consent unless they are expendable. If the owner is up and still
+//     start empty, which needs the user's consent unless they are caches. If the owner is up and still
 //     has such a volume, it stays there, unless it is a cache.
 // A2. No choice is made while a holder that is not down has yet to report, or has lost contact: it may have
 //     the newest copy.
@@ -35,7 +35,6 @@ import {
   decidingVolumes,
   failsOverByItself,
   isAnchored,
-  isExpendable,
   isFailoverSuspended,
   reliesOnCopy,
 } from '../../../model/volumes/policy.ts';
@@ -189,7 +188,7 @@ function obstacleToAutomatic(group: VolumeGroup, facts: VolumeFacts): string | u
   const { view } = facts;
   const manual =
     decidingVolumes(volumes).find(({ spec }) => !failsOverByItself(spec)) ??
-    volumes.find((one) => !isCopied(one) && !isExpendable(one));
+    volumes.find((one) => isAnchored(one));
   if (manual !== undefined)
     return `the volume ${manual.metadata.name} has \`${isCopied(manual) ? 'failover: manual' : 'copies: 0'}\``;
   // A node that is up has either lost its disk, or is only assumed to be lost, for a forecast.

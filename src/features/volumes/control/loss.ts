@@ -4,7 +4,7 @@ import type { Volume } from '../../../model/objects.ts';
 import { secondsSince, secondsText } from '../../../model/volumes/ages.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
 import { currentMirrorOf } from '../../../model/volumes/mirrors.ts';
-import { failsOverByItself, isAnchored, isExpendable } from '../../../model/volumes/policy.ts';
+import { failsOverByItself, isCache } from '../../../model/volumes/policy.ts';
 import type { PlannedVolume } from '../../../protocol/api/dry-run.ts';
 import { type Candidate, isOwnerOutdated } from './candidates.ts';
 import { isCopied, isDown, type VolumeFacts } from './copies.ts';
@@ -43,7 +43,7 @@ export function planVolumeLoss(node: string, facts: VolumeFacts): VolumeLoss {
         name: one.metadata.name,
         outcome: 'failsOver',
         text,
-        ...(isLossless && !isAnchored(one) && { losesNothing: true }),
+        ...(isLossless && { losesNothing: true }),
       });
     }
     for (const { metadata } of group.users) failovers.set(metadata.name, choice.candidate.to);
@@ -52,7 +52,7 @@ export function planVolumeLoss(node: string, facts: VolumeFacts): VolumeLoss {
 }
 
 function failoverText(volume: Volume, candidate: Candidate, isLossless: boolean, facts: VolumeFacts): string {
-  if (!isCopied(volume)) return `has \`copies: 0\`, and starts empty on ${candidate.to}`;
+  if (!isCopied(volume)) return `is a cache, and starts empty on ${candidate.to}`;
   if (isLossless) return `fails over to ${candidateText(candidate, facts)}`;
   return volume.status.mirror === undefined
     ? `fails over to ${candidateText(candidate, facts)}; later writes are lost`
@@ -73,10 +73,10 @@ function withoutFailover(
   const isEmptied = plan.emptied.includes(name);
   if (best === undefined && status.backup === undefined)
     return { name, outcome: 'lost', text: `has ${lossText(status, facts)}${waiting}` };
-  if (best?.copy === undefined || (isEmptied && !isExpendable({ spec })))
+  if (best?.copy === undefined || (isEmptied && !isCache({ spec })))
     return { name, outcome: 'lost', text: `has ${lossText(status, facts)}; ${way}` };
   if (isEmptied)
-    return { name, outcome: 'waits', text: `has \`copies: 0\`, and starts empty in a failover: ${way}` };
+    return { name, outcome: 'waits', text: `is a cache, and starts empty in a failover: ${way}` };
   const why = failsOverByItself(spec) ? ` (${reason})` : '';
   const loss = best.mirror === undefined ? ', which loses the writes since its copy' : '';
   return {

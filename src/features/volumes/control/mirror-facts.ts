@@ -6,7 +6,7 @@ import type { Failover } from '../../../model/volumes/copy-commands.ts';
 import type { VolumeGroup } from '../../../model/volumes/groups.ts';
 import { isUnconfirmed } from '../../../model/volumes/inheritance.ts';
 import { currentMirrorOf, mirrorLimits } from '../../../model/volumes/mirrors.ts';
-import { isExpendable } from '../../../model/volumes/policy.ts';
+import { isCache } from '../../../model/volumes/policy.ts';
 import type { DeviceReport } from '../../../protocol/agent/device-orders.ts';
 import { isDown, volumeEpoch, type VolumeFacts } from './copies.ts';
 import { copyIn } from './states.ts';
@@ -56,7 +56,7 @@ export function mayHaveFormerImage(volume: Volume, facts: VolumeFacts): boolean 
 /** Whether a group has synchronous volumes, and others that only their copies protect. */
 export const isMixed = ({ volumes }: VolumeGroup): boolean =>
   volumes.some(({ spec }) => spec.sync === true) &&
-  volumes.some((one) => one.spec.sync !== true && !isExpendable(one));
+  volumes.some((one) => one.spec.sync !== true && !isCache(one));
 
 /** The image on `node` as the source of a failover. A stale one counts only if it is newer than every copy. */
 export function mirrorAsSource(

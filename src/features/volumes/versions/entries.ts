@@ -16,7 +16,7 @@ import { archivesOf } from '../../../model/services/mounted-files.ts';
 import type { RestoreBody } from '../../../model/volumes/history-schema.ts';
 import type { OtherVersionRequest } from '../../../model/volumes/operation-commands.ts';
 import { usersOf, volumesTiedTo } from '../../../model/volumes/operations.ts';
-import { isExpendable } from '../../../model/volumes/policy.ts';
+import { isCache } from '../../../model/volumes/policy.ts';
 import {
   cannotRun,
   restoreWithoutVersion,
@@ -136,7 +136,7 @@ export async function versionField(
   const keepsData = (other: Volume): boolean =>
     volumes.every(({ metadata }) => metadata.name !== other.metadata.name) &&
     other.status.phase === 'ready' &&
-    !isExpendable(other) &&
+    !isCache(other) &&
     !isLost(other, { view, states: parts.states });
   if (version.length === 0) return {};
   if (!isOfGroup) assertNoOtherVolumes(view, volumes, keepsData);
