@@ -20,7 +20,7 @@ import type { Readable, Writable } from 'node:stream';
 import { isDeepStrictEqual } from 'node:util';
 import type { ArchiveClient } from '../../src/client/archives.ts';
 import type { Check } from '../../src/model/services/health.ts';
-import type { ReplicaImage } from '../../src/model/services/image-pin.ts';
+import type { ImageId, ReplicaImage } from '../../src/model/services/image-pin.ts';
 import type { ProcessIdentity } from '../../src/protocol/agent/agent-directory.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { TerminalSize } from '../../src/protocol/agent/tunnel.ts';
@@ -238,6 +238,8 @@ export interface Runtime {
   taggedIdOf?(assigned: Assigned): string | undefined;
   /** The image with which a replica would start now. Called after `obtain`. Undefined if that start would fail. */
   nextImageOf?(assigned: Assigned): Promise<ReplicaImage | undefined>;
+  /** Makes the replica start with `image`, and not with the one that `obtain` has just pulled. */
+  stayWith?(assigned: Assigned, image: ImageId): void;
   /** Undefined unless it runs on a shared network. */
   endpointOf?(assigned: Assigned): Endpoint | undefined;
   /** What a start is missing although the service asks for it, such as a memory limit that the kernel does not support. */

@@ -73,8 +73,7 @@ journey('data is kept, restored, imported and exported', (step) => {
     await succeeds('rollout', 'status', 'db');
     expect(await rig.notes('db')).toEqual(['version 2']);
 
-    expect((await rig.cli('rollout', 'undo', 'db', '--yes')).stderr).toMatch(/--with-data.*--keep-data/);
-    await succeeds('rollout', 'undo', 'db', '--keep-data');
+    await succeeds('rollout', 'undo', 'db');
     await succeeds('rollout', 'status', 'db');
     const { id, time } = await untilKept('db', 'rollout');
     expect(await succeeds('volume', 'history', 'db')).toMatch(new RegExp(`${id} .* kept before a rollout`));

@@ -224,6 +224,10 @@ export class ContainerRuntime implements Runtime {
     return this.#containers.nextImageOf(assigned).catch(() => undefined);
   }
 
+  stayWith({ assignmentId }: Assigned, image: ImageId): void {
+    this.#images.stayWith(assignmentId, image);
+  }
+
   imageVolumesOf({ assignmentId }: Assigned): readonly string[] {
     return Object.keys(this.#containers.useOf(assignmentId)?.volumes ?? {});
   }
@@ -489,6 +493,7 @@ export class ContainerRuntime implements Runtime {
     this.#live.get(assignmentId)?.drop();
     this.#live.delete(assignmentId);
     this.#movedTags.delete(assignmentId);
+    this.#images.stayWith(assignmentId, undefined);
     this.#options.secrets.remove(assigned);
     this.#containers.removeFiles(assignmentId);
     fs.rmSync(this.#options.runFileOf(assignmentId), { force: true });

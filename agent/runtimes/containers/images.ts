@@ -74,6 +74,8 @@ export class Images {
   readonly #pulled: PulledImages;
   readonly #archives: FetchOptions['archives'];
   readonly #pulls = new Map<string, Pull>();
+  /** By assignment: the image that it runs in place of its tag, until its next pull. */
+  readonly #staying = new Map<string, ImageId>();
   /** By assignment: the last pull of its tag. Entries expire after `imageRepullMs`. */
   readonly #lastPulls = new Map<
     string,
@@ -129,7 +131,8 @@ export class Images {
   /** Brings the image of a replica to this node. `last`: see `pinOf`. Returns why that failed. */
   async obtain(replica: Waiting, last: ImageId | undefined): Promise<string | undefined> {
     await this.#pulled.settled;
-    const { storedImage, workload } = replica.assigned;
+    const { assignmentId, storedImage, workload } = replica.assigned;
+    this.#staying.delete(assignmentId);
     if (storedImage !== undefined) {
       const isHere = (await this.#findStored(storedImage, workload.image ?? '', last)) !== undefined;
       return isHere
@@ -138,6 +141,12 @@ export class Images {
     }
     const pin = await this.#pinOf(replica.assigned, last);
     return pin === undefined ? this.#obtainTag(replica, last) : this.#obtainPinned(replica, pin, last);
+  }
+
+  /** Pins a replica to `image` until its next `obtain`. Undefined ends that. */
+  stayWith(assignmentId: string, image: ImageId | undefined): void {
+    if (image === undefined) this.#staying.delete(assignmentId);
+    else this.#staying.set(assignmentId, image);
   }
 
   /** The id of the image that has the name `image` on this node, or an empty string. */
@@ -161,6 +170,8 @@ export class Images {
 
   /** As `pinOf`, but a tag that a user has moved overrides the pin. */
   async #pinOf(assigned: Assigned, last: ImageId | undefined): Promise<ReplicaPin | undefined> {
+    const staying = this.#staying.get(assigned.assignmentId);
+    if (staying !== undefined) return { ...staying, hasRunHere: true };
     return (await this.movedTagOf(assigned, last)) === undefined ? pinOf(assigned, last) : undefined;
   }
 

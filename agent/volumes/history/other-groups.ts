@@ -7,7 +7,7 @@ import type { Launch } from '../../replicas/step.ts';
 
 const repeatMs = 1_000;
 /**
- * An urgent start goes on after so many requests in a row without a leader, or with an unavailable volume.
+ * An urgent start gives up after so many requests in a row without a leader, or with an unavailable volume.
  * That outlasts a failover.
  */
 const stalledMax = 90;
@@ -16,8 +16,11 @@ const requestsMax = 3_600;
 
 const awaited = "a copy of its app's volumes from before the new image";
 
-/** `error`: a manifest requires data that could not be kept. */
-export type Outcome = 'kept' | 'givenUp' | { readonly error: string };
+/** `unavailable`: the names of volumes, if the leader has reported any. */
+const whyGivenUp = (unavailable: string): string =>
+  unavailable === ''
+    ? 'the other volumes of its app were not kept in time before a new image: see `orion status`, and try again'
+    : `the data of ${unavailable} cannot be kept before a new image, since it is unavailable: see \`orion get volumes\`, and try again once it is back`;
 
 export class OtherGroups {
   readonly #send: (request: KeepRequest) => void;
@@ -33,28 +36,32 @@ export class OtherGroups {
   }
 
   /**
-   * Resolves when the data is kept, or the wait is given up, as it is for a replica that is no longer wanted.
+   * Resolves when the data is kept, or with the reason why it is not, as for a replica that is no longer wanted.
    * `isUrgent`: no old version serves meanwhile, so the wait is bounded. The leader may report that, too.
    */
-  keep(launch: Launch, request: KeepRequest, { isUrgent }: { readonly isUrgent: boolean }): Promise<Outcome> {
-    const kept = new Promise<Outcome>((resolve) => {
+  keep(
+    launch: Launch,
+    request: KeepRequest,
+    { isUrgent }: { readonly isUrgent: boolean },
+  ): Promise<string | undefined> {
+    const kept = new Promise<string | undefined>((resolve) => {
       let [requests, stalled] = [0, 0];
       let [mayGiveUp, lastObstacle] = [isUrgent, ''];
-      const end = (outcome: Outcome): void => {
+      const end = (problem: string | undefined): void => {
         clearInterval(timer);
         this.#listeners.delete(request.assignmentId);
-        resolve(outcome);
+        resolve(problem);
       };
       const ask = (): void =>
         !launch.isWanted() || (mayGiveUp && (stalled++ >= stalledMax || requests++ >= requestsMax))
-          ? end('givenUp')
+          ? end(whyGivenUp(lastObstacle))
           : this.#send(request);
       const timer = setInterval(ask, repeatMs);
       this.#listeners.set(request.assignmentId, ({ rollout, stage, isDone, unavailable, isAlone, error }) => {
         if (rollout !== request.rollout || stage !== request.stage) return;
         mayGiveUp = isUrgent || (isAlone && stage === 'final');
         if (unavailable.length === 0) stalled = 0;
-        if (isDone) return end(error === undefined ? 'kept' : { error });
+        if (isDone) return end(error);
         const obstacle = unavailable.join(', ');
         // The wait for a volume is no progress, so the rollout's deadline ends it.
         if (obstacle === '') launch.onProgress(awaited);

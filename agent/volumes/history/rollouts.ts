@@ -4,8 +4,8 @@
 // instead.
 //
 // R1. No replica or hook of the rollout starts while the generation is being made. If that fails, the volumes
-//     get a warning. The start fails only if a manifest requires the generation: by default, a large or
-//     unreadable volume blocks no rollout.
+//     get a warning. Another image then does not start, unless only caches are missing. An edit goes on,
+//     unless a manifest requires the generation.
 // R2. Once a replica may have started, the generation is final. Its record names the rollout, so that holds
 //     for later agents too.
 // R3. The early step makes the generation while the old replica still runs, so neither a failure nor a long
@@ -15,8 +15,8 @@
 // R4. A large group is kept by its holders instead (../replication/rollout-data.ts). The owner lists those
 //     rollouts in a file, which it needs for R2 and for its own retention.
 // R5. Other starts keep the data only if their image differs from the last one: an undo, a job, or a restart
-//     with `pull: always`. Such an entry is expiring, so it displaces no other, and its failure never fails
-//     the start.
+//     with `pull: always`. Such an entry is expiring, so it displaces no other. If only `pull: always` has
+//     brought the image, no rollout would go back after a failure, so the replica starts with its last image.
 // R6. Before another image, the other groups of the app are kept, too (other-groups.ts).
 
 import { join } from 'node:path';
@@ -29,13 +29,13 @@ import type { RolloutKeep } from '../../../src/model/volumes/keep-schema.ts';
 import { policyOf } from '../../../src/model/volumes/policy.ts';
 import type { Progress } from '../../../src/model/volumes/status-schema.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
-import { keepErrorCharsMax, type KeepRequest, type KeepStage } from '../../../src/protocol/agent/keeping.ts';
+import { keepErrorCharsMax, type KeepStage } from '../../../src/protocol/agent/keeping.ts';
 import type { GroupOrder } from '../../../src/protocol/agent/volume-orders.ts';
 import { whileWanted } from '../../deadline.ts';
 import { readWhole, writeWhole } from '../../files.ts';
 import { KeyedQueue } from '../../keyed-queue.ts';
 import type { Records } from '../../replicas/records.ts';
-import { type Failure, failure, type Launch, type ReplicaStep } from '../../replicas/step.ts';
+import { type Failure, failure, failureIf, type Launch, type ReplicaStep } from '../../replicas/step.ts';
 import type { Runtime } from '../../runtimes/runtime.ts';
 import { retryAfterSilence } from '../../shares/shares.ts';
 import { unlessUnreadable } from '../directories.ts';
@@ -70,7 +70,7 @@ type Host = Pick<VolumeHost, 'layout' | 'orders' | 'run' | 'onChange'>;
 interface Options {
   readonly removal: Pick<KeptRemoval, 'remove' | 'makeSpace'>;
   readonly records: Pick<Records, 'hasStarted'>;
-  readonly images: Pick<Runtime, 'imageOf' | 'nextImageOf'>;
+  readonly images: Pick<Runtime, 'imageOf' | 'nextImageOf' | 'stayWith'>;
   readonly otherGroups: Pick<OtherGroups, 'keep'>;
   /** Writes to the log of a replica. */
   readonly note: (assignmentId: string, text: string) => void;
@@ -168,32 +168,28 @@ export class RolloutKeeper implements VolumeExtension {
       ...(change !== undefined && { isNewImage: true }),
       ...(!isCounted && { volumes: this.#currentGroupOf(ordered), rollout, isExpiring: true }),
     };
+    const isPulled = isRestart || (!isCounted && ordered.isNewImage !== true && followsRegistry(assigned));
     const own = this.#inTurn(keep.volumes, () => this.#keep(launch, keep, stage));
-    const failed = await launch.waitFor('a copy of its volumes from before the rollout', own);
-    if (failed !== undefined || change === undefined) return failed;
-    const request = { assignmentId: assigned.assignmentId, rollout, stage };
-    const error =
-      ordered.hasOtherGroups === true ? await this.#keepOthers(launch, request, isRestart) : undefined;
-    if (error !== undefined) return failure('KEEP_FAILED', error);
-    if (stage === 'final' && launch.isWanted()) remember(this.#keptBefore, assigned.service, change);
+    let failed = await launch.waitFor('a copy of its volumes from before the rollout', own);
+    if (failed === undefined && change !== undefined && ordered.hasOtherGroups === true) {
+      const request = { assignmentId: assigned.assignmentId, rollout, stage };
+      const isUrgent = stage === 'final' && (isPulled || assigned.workload.run !== undefined);
+      failed = failureIf('KEEP_FAILED', await this.#options.otherGroups.keep(launch, request, { isUrgent })); // R6
+    }
+    if (!launch.isWanted()) return undefined;
+    if (failed !== undefined) return isPulled ? this.#stayWithLastImage(assigned, failed, stage) : failed;
+    if (stage === 'final' && change !== undefined) remember(this.#keptBefore, assigned.service, change);
     return undefined;
   }
 
-  /**
-   * Waits until the app's other groups are kept (R6), and returns why the start must fail, if so. An image
-   * that only `pull: always` has brought never fails it (R5).
-   */
-  async #keepOthers(launch: Launch, request: KeepRequest, isRestart: boolean): Promise<string | undefined> {
-    const { keep, workload } = launch.replica.assigned;
-    const isPulled = isRestart || (workload.container?.pull === 'always' && keep?.isNewImage !== true);
-    const isUrgent = request.stage === 'final' && (isPulled || workload.run !== undefined);
-    const outcome = await this.#options.otherGroups.keep(launch, request, { isUrgent });
-    if (outcome === 'kept' || !launch.isWanted()) return undefined;
-    if (outcome !== 'givenUp' && !isPulled) return outcome.error;
-    this.#options.note(
-      request.assignmentId,
-      'the new image starts, although the other volumes of its app could not be kept',
-    );
+  /** R5. Returns `failed` if that image is unknown. */
+  #stayWithLastImage(assigned: Assigned, failed: Failure, stage: Stage): Failure | undefined {
+    const { images, note } = this.#options;
+    const last = images.imageOf?.(assigned) ?? assigned.keep?.lastImage;
+    if (last === undefined || images.stayWith === undefined) return failed;
+    if (stage === 'early') return undefined;
+    images.stayWith(assigned, last);
+    note(assigned.assignmentId, `it starts with its last image, since ${failed.message}`);
     return undefined;
   }
 
@@ -272,15 +268,15 @@ export class RolloutKeeper implements VolumeExtension {
       const { skipped, drafted = [] } = await whileWanted(waiter.isWanted, (signal) =>
         this.#copy(keep, stage, { signal, onActivity: () => waiter.onProgress() }),
       );
-      if (skipped !== undefined)
-        this.#reportNotKept(
-          skipped.volumes.filter(({ uid }) => !this.#isKept(uid, rollout)),
-          skipped.reason,
-          keep,
-        );
+      const lacking = (skipped?.volumes ?? []).filter(({ uid }) => !this.#isKept(uid, rollout));
+      const failed = skipped && this.#reportNotKept(lacking, skipped.reason, keep);
       const tookMs = performance.now() - beganMs;
-      this.#recordAttempt(keep, tookMs <= quickMs || drafted.length > 0 ? 0 : beganMs + tookMs * staleFactor);
-      return undefined;
+      // After a failure, the old version goes on writing, so the next attempt copies all volumes again.
+      const isRepeated = failed !== undefined || tookMs <= quickMs || drafted.length > 0;
+      const done =
+        failed === undefined ? volumes : volumes.filter((one) => !lacking.some(({ uid }) => uid === one.uid));
+      this.#recordAttempt({ ...keep, volumes: done }, isRepeated ? 0 : beganMs + tookMs * staleFactor);
+      return failed;
     } catch (error) {
       if (!waiter.isWanted()) return undefined;
       this.#options.log({ rollout, stage, error: messageOf(error) }, 'failed to keep volumes for a rollout');
@@ -358,22 +354,26 @@ export class RolloutKeeper implements VolumeExtension {
     void this.#options.removal.makeSpace();
   }
 
-  /** Warns that no generation was kept, and fails the start only if a manifest requires one (R1). */
+  /** Warns that no generation was kept, and returns the failure of the start, if any (R1). */
   #reportNotKept(
     volumes: readonly VolumeId[],
     reason: string,
-    { isExpiring }: RolloutKeep,
+    { isExpiring, isNewImage }: RolloutKeep,
   ): Failure | undefined {
-    const isRequired =
-      isExpiring !== true && volumes.some(({ uid }) => this.#keepPolicyOf(uid).isKeepRequired === true);
-    const outcome = isRequired ? 'a rollout cannot start' : 'the last rollout went on';
-    const advice = `${reason.replace(/\.$/, '')}, or set keepBeforeRollout: 0`;
-    for (const { uid } of volumes)
-      this.#warnings.set(uid, `${outcome} without a copy of the data from before it: ${advice}`);
+    const required = volumes.filter(({ uid }) => {
+      const { isKeepRequired, isCache } = this.#keepPolicyOf(uid);
+      return (isKeepRequired === true && isExpiring !== true) || (isNewImage === true && isCache !== true);
+    });
+    const subject = isNewImage === true ? 'a new image' : 'a rollout';
+    const advice = `${reason.replace(/\.$/, '')}, or set keepBeforeRollout: 0 to do without a way back`;
+    for (const volume of volumes) {
+      const outcome = required.includes(volume) ? `${subject} cannot start` : 'the last rollout went on';
+      this.#warnings.set(volume.uid, `${outcome} without a copy of the data from before it: ${advice}`);
+    }
     this.#host.onChange();
-    if (!isRequired) return undefined;
-    const names = volumes.map(({ name }) => name).join(', ');
-    return failure('KEEP_FAILED', `the data of ${names} could not be kept before the rollout: ${advice}`);
+    if (required.length === 0) return undefined;
+    const names = required.map(({ name }) => name).join(', ');
+    return failure('KEEP_FAILED', `the data of ${names} cannot be kept before ${subject}: ${advice}`);
   }
 
   #recordAttempt({ volumes, rollout, isNewImage }: RolloutKeep, repeatFromMs: number): void {
@@ -404,11 +404,17 @@ export class RolloutKeeper implements VolumeExtension {
    * Reads the policy from the orders, not from the assignment, so that a change also reaches a replica that
    * is failing.
    */
-  #keepPolicyOf(uid: string): Pick<GroupOrder['volumes'][number], 'keepBeforeRollout' | 'isKeepRequired'> {
+  #keepPolicyOf(
+    uid: string,
+  ): Pick<GroupOrder['volumes'][number], 'keepBeforeRollout' | 'isKeepRequired' | 'isCache'> {
     const ordered = this.#host.orders().groups.flatMap(({ volumes }) => volumes);
     return ordered.find((one) => one.uid === uid) ?? policyOf({});
   }
 }
+
+/** Whether each of its starts runs the image that the registry has at that time. */
+const followsRegistry = ({ workload, pin, storedImage }: Assigned): boolean =>
+  workload.container?.pull === 'always' && (pin ?? storedImage) === undefined;
 
 /** Sets a key, and forgets the one that was set longest ago if there are too many. */
 function remember<Value>(memory: Map<string, Value>, key: string, value: Value): void {

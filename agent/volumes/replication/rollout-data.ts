@@ -35,7 +35,7 @@ export async function keepForRollout(request: RolloutRequest, context: KeepConte
   const { order } = context;
   const costs = new LocalCosts(directory, context);
   if (order?.keepers === undefined || (await costs.are('small', volumes)))
-    return stage === 'draft' ? { time: now() } : context.copyLocally(volumes, directory);
+    return stage === 'draft' ? { time: now() } : copyThoseThatFit(volumes, directory, context);
   const hasOptionalSlowCopy = async (some: Volumes): Promise<boolean> =>
     (await costs.filterSlow(some.filter((one) => !costs.isRequired(one)))).length > 0;
   // A new leader names no keeper until the holders have reported. Only a slow copy is worth that wait.
@@ -64,16 +64,36 @@ export async function keepForRollout(request: RolloutRequest, context: KeepConte
   const isDrafted = stage !== 'final' && local.some((one) => slow.includes(one));
   const copied = isDrafted || stage === 'draft' ? [] : local;
   if (isDrafted) await context.draftLocally(local, directory);
-  const { time } = copied.length > 0 ? await context.copyLocally(copied, directory) : { time: now() };
+  const made = await copyThoseThatFit(copied, directory, context);
+  const skipped = [...tooLarge, ...(made.skipped?.volumes ?? []).filter((one) => !onHolders.includes(one))];
   const reason = `it is too large for half of the free space, and ${obstacle}; free some space, or set keepBeforeRollout: 1 to use more of it`;
   return {
-    time,
-    local: copied,
+    time: made.time,
+    local: made.local,
     onHolders: stage === 'draft' ? [] : onHolders,
     drafted: isDrafted ? local : [],
     expiring: fitting,
-    ...(tooLarge.length > 0 && { skipped: { volumes: tooLarge, reason } }),
+    ...(skipped.length > 0 && { skipped: { volumes: skipped, reason: made.skipped?.reason ?? reason } }),
   };
+}
+
+/** Copies `volumes` locally. If the disk is too full for all of them, a database is still kept without its library. */
+async function copyThoseThatFit(
+  volumes: Volumes,
+  directory: string,
+  context: KeepContext,
+): Promise<Pick<RolloutData, 'time' | 'skipped'> & { readonly local: Volumes }> {
+  if (volumes.length === 0) return { time: now(), local: [] };
+  try {
+    return { ...(await context.copyLocally(volumes, directory)), local: volumes };
+  } catch (error) {
+    if (!isOrionError(error, 'DISK_FULL')) throw error;
+    const local = await new LocalCosts(directory, context).filterFitting(volumes);
+    const others = volumes.filter((one) => !local.includes(one));
+    if (local.length === 0 || others.length === 0) throw error;
+    const { time } = await context.copyLocally(local, directory);
+    return { time, local, skipped: { volumes: others, reason: error.message } };
+  }
 }
 
 /** What local copies in `directory` would cost. */

@@ -75,7 +75,7 @@ export const volumeSpecSchema = z.strictObject({
     .max(10)
     .optional()
     .describe(
-      'Number of rollouts whose previous data is kept on the node. A rollout fails if that is not possible. Absent: 1, with only a warning.',
+      'Number of rollouts whose previous data is kept on the node. A rollout fails if that is not possible. Absent: 1, and only a new image fails.',
     ),
   disk: diskNameSchema
     .optional()

@@ -44,6 +44,8 @@ const groupOrderSchema = z.strictObject({
       keepBeforeRollout: z.int(),
       /** Its spec has `keepBeforeRollout`, so a rollout fails unless its data is kept. */
       isKeepRequired: z.literal(true).optional(),
+      /** A new image starts even if its data cannot be kept. */
+      isCache: z.literal(true).optional(),
       /** The named disk for data that the node creates. Existing data is used on whichever disk it is. */
       disk: z.string().optional(),
       origin: originSchema.optional(),

@@ -27,7 +27,7 @@ const byReason: Readonly<Partial<Record<ReplicaReason, string>>> = {
     'Check the name and tag in `image`, and that the node can reach the registry and log in to it.',
   HOOK_FAILED: 'Fix `hooks.beforeStart`, and deploy again.',
   VOLUME_MISSING: 'Check the disk of the node, and `orion get volumes` for a copy or backup.',
-  KEEP_FAILED: 'Free disk space on the node.',
+  KEEP_FAILED: 'Remove that cause, or set `keepBeforeRollout: 0` for the volume, and deploy again.',
   SET_NOT_SAVED: 'Free disk space on the node.',
   NODE_DOWN: 'Bring the node back.',
 };

@@ -67,7 +67,7 @@ function largeVolume() {
       removal: { remove: async () => {}, makeSpace: async () => {} },
       records: { hasStarted: () => false },
       images: {},
-      otherGroups: { keep: async () => 'kept' },
+      otherGroups: { keep: async () => undefined },
       note: () => {},
       log: () => {},
     },
@@ -119,14 +119,14 @@ test('an edit does not wait for the copy, but a new image of the same rollout do
   expect([layout.kept().length, warnings()]).toEqual([1, []]);
 });
 
-test('without the space, an update is refused and a new tag is warned about, both before the stop', async () => {
+test('without the space, an update and a new tag are refused, both before the stop', async () => {
   const { layout, keeper, step, warnings } = largeVolume();
   Object.assign(copierLimits, { freeShare: 0 });
   const lack = 'too large for half of the free space';
   await expect(keeper.draft([volume], signal)).rejects.toThrow(lack);
   for (const name of ['earlyStep', 'step'] as const)
     expect([await step(name, { isNewImage: true }), warnings()]).toEqual([
-      undefined,
+      expect.objectContaining({ reason: 'KEEP_FAILED' }),
       [expect.stringContaining(lack)],
     ]);
   expect([layout.kept(), layout.entriesOf('scratch')]).toEqual([[], []]);

@@ -15,10 +15,10 @@ const launch = {
 test.each<[string, Partial<KeepProgress> | undefined, boolean, boolean]>([
   ['a new tag waits for a leader', undefined, false, true],
   ['a new tag waits for an unavailable volume', { unavailable: ['db'] }, false, true],
-  ['a new tag goes on if no old version runs', { unavailable: ['db'], isAlone: true }, false, false],
+  ['a new tag gives up if no old version runs', { unavailable: ['db'], isAlone: true }, false, false],
   ['an urgent start waits for a long copy', {}, true, true],
-  ['an urgent start goes on without a leader', undefined, true, false],
-  ['an urgent start goes on without an unavailable volume', { unavailable: ['db'] }, true, false],
+  ['an urgent start gives up without a leader', undefined, true, false],
+  ['an urgent start gives up on an unavailable volume', { unavailable: ['db'] }, true, false],
   ['the end of the early stage releases no start', { stage: 'early', isDone: true }, false, true],
 ])('%s', async (_, response, isUrgent, waits) => {
   vi.useFakeTimers();
@@ -29,5 +29,8 @@ test.each<[string, Partial<KeepProgress> | undefined, boolean, boolean]>([
   const kept = groups.keep(launch, request, { isUrgent });
   await vi.advanceTimersByTimeAsync(600_000);
   respond({ isDone: true });
-  expect([await kept, vi.getTimerCount()]).toEqual([waits ? 'kept' : 'givenUp', 0]);
+  expect([await kept, vi.getTimerCount()]).toEqual([
+    waits ? undefined : expect.stringContaining('try again'),
+    0,
+  ]);
 });

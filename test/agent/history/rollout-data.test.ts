@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { copierLimits } from '../../../agent/volumes/copier/limits.ts';
 import { keepForRollout } from '../../../agent/volumes/replication/rollout-data.ts';
+import { OrionError } from '../../../src/lib/errors.ts';
 import type { GroupOrder } from '../../../src/protocol/agent/volume-orders.ts';
 import { temporaryDirectory } from '../rig.ts';
 
@@ -38,6 +39,40 @@ test('it is kept although its holder has not reported to a new leader yet', asyn
 test('it waits neither for a holder that cannot keep it, nor if it gets a local copy', async () => {
   expect(await keep([{ ...unreported, port: 7_000 }])).toMatchObject({ hasWaited: false });
   expect(await keep([unreported], { isKeepRequired: true })).toEqual({ isKept: true, hasWaited: false });
+});
+
+test('a database is kept although the disk is too full for the library next to it', async () => {
+  const db = { name: 'db', uid: 'db' };
+  const data = { db: temporaryDirectory(), photos: temporaryDirectory() };
+  const { bsize, bavail } = fs.statfsSync(data.photos);
+  fs.writeFileSync(join(data.photos, 'library'), '');
+  fs.truncateSync(join(data.photos, 'library'), bsize * bavail);
+  const { local, skipped } = await keepForRollout(
+    {
+      volumes: [volume, db],
+      directory: temporaryDirectory(),
+      rollout: '',
+      since: '',
+      shiftMs: 0,
+      stage: 'final',
+    },
+    {
+      order: {
+        volumes: [db, { ...volume, isKeepRequired: true }],
+        holders: [],
+        keepers: [],
+      } as unknown as GroupOrder,
+      signal: new AbortController().signal,
+      dataOf: ({ name }) => (name === 'db' ? data.db : data.photos),
+      copyLocally: (some) =>
+        some.includes(volume)
+          ? Promise.reject(new OrionError('DISK_FULL', 'full'))
+          : Promise.resolve({ time: '' }),
+      draftLocally: async () => {},
+      askKeepers: async () => {},
+    },
+  );
+  expect([local, skipped]).toEqual([[db], { volumes: [volume], reason: 'full' }]);
 });
 
 test.each([

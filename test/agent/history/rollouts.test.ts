@@ -4,7 +4,6 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import type { Failure, Launch } from '../../../agent/replicas/step.ts';
-import type { Outcome } from '../../../agent/volumes/history/other-groups.ts';
 import { KeptRemoval } from '../../../agent/volumes/history/removal.ts';
 import { RolloutKeeper } from '../../../agent/volumes/history/rollouts.ts';
 import { VolumeLayout } from '../../../agent/volumes/layout.ts';
@@ -25,7 +24,7 @@ const dateOf = (day: number): string => new Date(Date.UTC(2026, 0, day)).toISOSt
 
 class Rig {
   readonly layout = new VolumeLayout(temporaryDirectory());
-  rule: { keepBeforeRollout: number; isKeepRequired?: true } = { keepBeforeRollout: 1 };
+  rule: { keepBeforeRollout: number; isKeepRequired?: true; isCache?: true } = { keepBeforeRollout: 1 };
   service = 'app';
   content = 'first';
   copies = 0;
@@ -38,7 +37,10 @@ class Rig {
   onCopy: (work: Work) => unknown = () => {};
   /** The stages at which the leader was asked for the other groups. */
   readonly requests: string[] = [];
-  outcome: Outcome = 'kept';
+  /** Why the other groups cannot be kept. */
+  problem: string | undefined;
+  /** The image that it was told to start in place of the next. */
+  staysWith: string | undefined;
   /** The lines for the log of the replica. */
   readonly notes: string[] = [];
   workload: object = { container: { pull: 'always' } };
@@ -83,8 +85,9 @@ class Rig {
       images: {
         imageOf: () => (this.images.last === undefined ? undefined : image(this.images.last)),
         nextImageOf: async () => image(this.images.next),
+        stayWith: (_assigned, { id }) => void (this.staysWith = id),
       },
-      otherGroups: { keep: async (_launch, { stage }) => (this.requests.push(stage), this.outcome) },
+      otherGroups: { keep: async (_launch, { stage }) => (this.requests.push(stage), this.problem) },
       note: (_id, text) => this.notes.push(text),
       log: () => {},
     });
@@ -165,8 +168,9 @@ test('edits displace each other, but not the data from before a change of images
   expect(rig.kept).toEqual(['day 4', 'day 2']);
 });
 
-test('an undo keeps the data only if it changes the image, displaces nothing, and is never refused', async () => {
+test('an undo keeps the data only if it changes the image, displaces nothing, and fails like any other image', async () => {
   const rig = new Rig();
+  rig.workload = {};
   rig.rule = { keepBeforeRollout: 1, isKeepRequired: true };
   await rig.run('step', 2);
   rig.content = 'migrated';
@@ -177,7 +181,7 @@ test('an undo keeps the data only if it changes the image, displaces nothing, an
   expect([await undo(3, 'v1'), rig.kept]).toEqual([undefined, ['first']]);
   expect([await undo(4, 'v2'), rig.kept]).toEqual([undefined, ['migrated', 'first']]);
   rig.onCopy = () => Promise.reject(full);
-  expect([await undo(5, 'v2'), rig.warnings.length]).toEqual([undefined, 1]);
+  expect([await undo(5, 'v2'), rig.warnings.length]).toMatchObject([{ reason: 'KEEP_FAILED' }, 1]);
 });
 
 test('a container that restarts with a newly pulled image keeps the data, once', async () => {
@@ -214,21 +218,41 @@ test('no later agent has a holder replace the data from before the image of anot
   expect(rig.copies).toBe(1);
 });
 
-test('a required keep of another group fails a new tag, and only warns after a pull', async () => {
+test('another group that cannot be kept fails a new tag, and leaves a pull with its last image', async () => {
   const [owner, rig] = [new Rig(), new Rig()];
-  owner.rule = { keepBeforeRollout: 1, isKeepRequired: true };
   owner.onCopy = () => Promise.reject(full);
-  const keep = { volumes: [volume], rollout: dateOf(2), since: dateOf(1) };
+  const keep = { volumes: [volume], rollout: dateOf(2), since: dateOf(1), isNewImage: true as const };
   const error = (await owner.keeper.keepForOther(keep, 'final', new AbortController().signal)) ?? '';
   expect(error).toContain('not enough space');
-  rig.outcome = { error };
+  rig.problem = error;
   rig.keep = { isNewImage: true, hasOtherGroups: true };
   expect([await rig.run('step'), rig.notes]).toMatchObject([{ reason: 'KEEP_FAILED', message: error }, []]);
-  rig.keep = { edits: [], lastImage: image('v0'), hasOtherGroups: true };
-  expect([await rig.run('step', 3), rig.notes]).toEqual([
+  rig.keep = { edits: [], isExpiring: true, lastImage: image('v0'), hasOtherGroups: true };
+  expect([await rig.run('step', 3), rig.staysWith, rig.notes]).toEqual([
     undefined,
-    [expect.stringContaining('not be kept')],
+    'v0',
+    [expect.stringContaining('not enough space')],
   ]);
+});
+
+test.each<[Rig['rule'], boolean]>([
+  [{ keepBeforeRollout: 1 }, false],
+  [{ keepBeforeRollout: 1, isCache: true }, true],
+  [{ keepBeforeRollout: 0 }, true],
+])('whether a new image starts on a full disk, with %j: %s', async (rule, starts) => {
+  const rig = new Rig();
+  Object.assign(rig, { rule, keep: { isNewImage: true }, onCopy: () => Promise.reject(full) });
+  for (const step of ['earlyStep', 'step'] as const)
+    expect((await rig.run(step))?.reason).toBe(starts ? undefined : 'KEEP_FAILED');
+});
+
+test('a container that restarts on a full disk stays with its last image until its data can be kept', async () => {
+  const rig = new Rig();
+  Object.assign(rig, { keep: { edits: [], isExpiring: true }, images: { last: 'v1', next: 'v2' } });
+  rig.onCopy = () => Promise.reject(full);
+  expect([await rig.run('step'), rig.staysWith]).toEqual([undefined, 'v1']);
+  Object.assign(rig, { staysWith: undefined, onCopy: () => {} });
+  expect([await rig.run('step'), rig.staysWith, rig.kept]).toEqual([undefined, undefined, ['first']]);
 });
 
 test('the runs of a job that miss their start share one copy', async () => {
@@ -244,7 +268,7 @@ test('the runs of a job that miss their start share one copy', async () => {
   expect(rig.copies).toBe(2);
 });
 
-test('by default a full disk causes a warning, and no second attempt during the downtime', async () => {
+test('a full disk gives an edit only a warning, and no second attempt during the downtime', async () => {
   const rig = new Rig();
   rig.onCopy = () => Promise.reject(full);
   expect([await rig.run('earlyStep'), await rig.run('step'), rig.copies]).toEqual([undefined, undefined, 1]);

@@ -20,7 +20,7 @@ import { copyTaskIdOf } from '../../../model/volumes/backups.ts';
 import { compareGenerations } from '../../../model/volumes/generations.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
 import { isUnconfirmed } from '../../../model/volumes/inheritance.ts';
-import { policyOf } from '../../../model/volumes/policy.ts';
+import { isCache, policyOf } from '../../../model/volumes/policy.ts';
 import type { GroupOrder, VolumeOrders } from '../../../protocol/agent/volume-orders.ts';
 import { withField } from '../../../server/state/with-field.ts';
 import {
@@ -164,6 +164,7 @@ function volumeOrderOf(volume: Volume): GroupOrder['volumes'][number] {
     exclude,
     keepBeforeRollout,
     ...((volume.spec.keepBeforeRollout ?? 0) > 0 && { isKeepRequired: true }),
+    ...(isCache(volume) && { isCache: true }),
     ...(volume.spec.disk !== undefined && { disk: volume.spec.disk }),
     ...(operation !== undefined && { operation: withField(operation, 'version', undefined) }),
   };

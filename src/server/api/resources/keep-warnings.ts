@@ -31,6 +31,6 @@ export function keepWarnings(
     if (volume === undefined || volume.spec.keepBeforeRollout !== undefined) return [];
     const { sizeBytes = 0, copies = [] } = withReports(volume).status;
     if (sizeBytes <= largeBytes || copies.length > 0) return [];
-    return `the volume ${name} has ${Math.round(sizeBytes / GiB)} GiB and no copy: unless its disk has reflinks, the new image waits until that data is kept, or starts without it if it exceeds half of the free space; see \`orion get volume ${name}\``;
+    return `the volume ${name} has ${Math.round(sizeBytes / GiB)} GiB and no copy: unless its disk has reflinks, the new image waits until that data is kept, and does not start if it exceeds half of the free space; see \`orion get volume ${name}\``;
   });
 }
