@@ -14,7 +14,7 @@ import type {
   TargetPlace,
 } from '../../src/protocol/agent/backup-orders.ts';
 import { within } from '../deadline.ts';
-import { mountPointOf, ownMountPoints } from '../mounts/mount-points.ts';
+import { absentMountPointOf, mountPointOf, ownMountPoints } from '../mounts/mount-points.ts';
 import { locate, networkTimeoutMs } from '../paths/locate.ts';
 import { openMs, type Restic, ResticFailure, resticFor } from './restic.ts';
 import { inResticSlot } from './slots.ts';
@@ -92,7 +92,10 @@ export async function probeTarget(
  */
 async function assertMeant(path: string, agentDirectory: string): Promise<void> {
   const options = { timeoutMs: networkTimeoutMs };
-  if ((await locate(path, options)).kind === 'found') return;
+  const location = await locate(path, options); // It makes autofs mount a share.
+  const absent = absentMountPointOf(location.kind === 'found' ? location.path : path);
+  if (absent !== undefined) throw new Error(`${absent} is in /etc/fstab, but is not mounted: mount it`);
+  if (location.kind === 'found') return;
   const parent = await locate(dirname(path), options);
   if (parent.kind === 'found' && !['/', mountPointOf(agentDirectory)].includes(mountPointOf(parent.path)))
     return;

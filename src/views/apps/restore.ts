@@ -1,6 +1,7 @@
 // The timeline of the data of an app or a volume in both UIs: its moments, and the confirmation of a restore.
 
 import type { OrionClient } from '../../client/client.ts';
+import { membersOf } from '../../model/apps.ts';
 import type { Volume } from '../../model/objects.ts';
 import type { Moment } from '../../model/volumes/history-schema.ts';
 import { hasReachableCopy, firstEntryOf, momentsOf } from '../../model/volumes/moments.ts';
@@ -20,27 +21,32 @@ import type { Option, Outcome } from '../model/outcome.ts';
 import { ask, line, write } from '../model/questions.ts';
 import type { World } from '../model/world.ts';
 import { volumeNamesIn } from '../volumes/volume-names.ts';
+import { leftOutNames } from './left-out.ts';
 import type { AppSubject } from './subject.ts';
 
 export interface Restorable {
   /** Of the app or the volume. */
   readonly name: string;
   readonly volumes: readonly Volume[];
+  /** The data outside of volumes. */
+  readonly leftOut: readonly string[];
   readonly readTimeline: (client: OrionClient) => Promise<Timeline>;
   readonly restore: (client: OrionClient, moment: Moment, choice: VersionChoice) => Promise<unknown>;
 }
 
-export const dataOfApp = ({ app: { name }, volumes }: AppSubject): Restorable => ({
-  name,
+export const dataOfApp = ({ app, volumes }: AppSubject): Restorable => ({
+  name: app.name,
   volumes,
-  readTimeline: (client) => client.appVolumes(name).history(),
+  leftOut: leftOutNames(membersOf(app)),
+  readTimeline: (client) => client.appVolumes(app.name).history(),
   restore: (client, { id, isPartial }, choice) =>
-    client.appVolumes(name).restore({ at: id, partial: isPartial, ...choice }),
+    client.appVolumes(app.name).restore({ at: id, partial: isPartial, ...choice }),
 });
 
 export const dataOfVolume = (name: string, volumes: readonly Volume[]): Restorable => ({
   name,
   volumes,
+  leftOut: [],
   async readTimeline(client) {
     const { entries, warnings } = await client.volume(name).history();
     return { moments: momentsOf(volumes.map((volume) => ({ volume, entries }))), warnings };
@@ -100,6 +106,7 @@ function confirmRestore(moment: Moment, context: RestoreContext, choice: Version
     ),
     ...versionWarnings(entry, withVersion).map((text) => line(`${text}.`, 'warn')),
     ...omissionsOf(moment, context).map((text) => line(text, 'warn')),
+    ...context.data.leftOut.map((text) => line(`It does not restore ${text}.`, 'warn')),
     line(keptText, 'dim'),
   ];
   const request = (client: OrionClient): Promise<unknown> => restore(client, moment, choice);
