@@ -66,7 +66,7 @@ export async function probeTarget(
       return await readIdentity(restic, signal, isTest);
     } catch (error) {
       if (!create || !(error instanceof ResticFailure) || !error.mayBeMissing) throw error;
-      if (isPath(place.location) && !isAccepted) await assertMeant(dirname(place.location), directory);
+      if (isPath(place.location) && !isAccepted) await assertMeant(dirname(place.location));
       await restic(['init', '--no-cache'], { signal, failsFast: isTest });
       return readIdentity(restic, signal);
     }
@@ -88,16 +88,16 @@ export async function probeTarget(
 
 /**
  * restic creates whatever is missing of a path. A mistyped one, or one on a disk that is not mounted, would then fill the system disk
- * with backups that are lost with it. So only the last directory may be missing, and only on another file system.
+ * with backups that are lost with it. So only the last directory may be missing, and only on a share or a disk that is mounted for data.
  */
-async function assertMeant(path: string, agentDirectory: string): Promise<void> {
+async function assertMeant(path: string): Promise<void> {
   const options = { timeoutMs: networkTimeoutMs };
   const location = await locate(path, options); // It makes autofs mount a share.
   const absent = absentMountPointOf(location.kind === 'found' ? location.path : path);
   if (absent !== undefined) throw new Error(`${absent} is in /etc/fstab, but is not mounted: mount it`);
   if (location.kind === 'found') return;
   const parent = await locate(dirname(path), options);
-  if (parent.kind === 'found' && !['/', mountPointOf(agentDirectory)].includes(mountPointOf(parent.path)))
+  if (parent.kind === 'found' && (parent.isOnNetwork || /^\/(mnt|media)\/./.test(mountPointOf(parent.path))))
     return;
   throw new Error(`${path} does not exist: check the path, mount its disk or share, or create the directory`);
 }

@@ -43,8 +43,10 @@ async function withDefault(volumes: Parameters<typeof shop>[0] = { data: silent 
 
 test('the first target becomes the default, and a later one does not', async () => {
   const backups = await BackupWorld.with({ data: silent });
-  backups.world.run(manifest({ backupTargets: [usb] }, 'more'));
-  expect(backupsIn(backups)).toEqual({ data: byDefault('nas') });
+  setDefault(backups, 'nas', false);
+  backups.world.run({ kind: 'backupTarget.delete', name: 'nas' });
+  for (const target of [usb, nas]) backups.world.run(manifest({ backupTargets: [target] }, target.name));
+  expect(backupsIn(backups)).toEqual({ data: byDefault('usb') });
 });
 
 test('a volume has no backup once its target is deleted, and gets one at once', async () => {

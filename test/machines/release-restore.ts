@@ -83,7 +83,7 @@ export const releaseRestore: Scenario = () => ({
       dereference: true,
     });
     await onAll(installRestic);
-    await first.root(`rm -rf /nas/*; chmod 777 /nas`);
+    await first.root(`rm -rf /nas/*; mkdir ${target}; chmod 777 /nas ${target}`);
     await first.type(
       'printf sesame | orion secret set diary -f - && printf restic | orion secret set restic-key -f -',
     );

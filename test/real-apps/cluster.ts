@@ -35,7 +35,7 @@ export async function startCluster(): Promise<void> {
     metadata: { name: 'backups' },
     spec: { backupTargets: [{ name: 'nas', repository: '/nas/orion', password: 'restic-key' }] },
   };
-  await first.root('rm -rf /nas/*');
+  await first.root('rm -rf /nas/*; mkdir /nas/orion');
   await first.type('printf restic | orion secret set restic-key -f -');
   await first.type(`echo '${JSON.stringify(manifest)}' | orion apply -f -`);
 }

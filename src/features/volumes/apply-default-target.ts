@@ -17,10 +17,10 @@ import { backupLimits } from '../volume-backups/limits.ts';
 
 /** Runs after all else that a command does to the specs of volumes. */
 export function followDefaultTarget(overlay: Overlay): void {
-  if (overlay.sizeBefore('backupTarget') === 0) return;
   const isChanged =
     overlay.changes('backupTarget', ({ status }) => status.isDefault) ||
-    overlay.changes('volume', ({ metadata, spec }) => [spec, metadata.annotations]);
+    (overlay.sizeBefore('backupTarget') > 0 &&
+      overlay.changes('volume', ({ metadata, spec }) => [spec, metadata.annotations]));
   if (!isChanged) return;
   const to = defaultTargetOf(overlay.backupTargets())?.metadata.name;
   for (const volume of overlay.volumes()) {

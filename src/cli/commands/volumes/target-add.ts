@@ -43,7 +43,7 @@ export class TargetAddCommand extends OutputCommand {
     category: 'Volumes',
     description: 'Add a backup target, test it, and make the first backups.',
     details:
-      "REPOSITORY is a directory, or a location of restic. On the system disk, the directory must exist. The first target becomes the default, which gets all volumes without `backup`. The command asks for credentials that are not in restic's variables, such as AWS_ACCESS_KEY_ID. It makes a password unless RESTIC_PASSWORD has one. If the test fails, the target is not saved. After an interruption, run the same command again.",
+      "REPOSITORY is a directory that exists, or a location of restic. The first target becomes the default, which gets all volumes without `backup`. The command asks for credentials that are not in restic's variables, such as AWS_ACCESS_KEY_ID. It makes a password unless RESTIC_PASSWORD has one. If the test fails, the target is not saved. After an interruption, run the same command again.",
     examples: [
       ['Back up every app to a bucket', '$0 target add offsite s3:https://s3.example.org/orion'],
       ['Use backups that exist', '$0 target add nas /mnt/nas/orion --password-file restic-key'],

@@ -5,8 +5,10 @@ import type { OrionClient } from '../../../client/index.ts';
 import { OrionError } from '../../../lib/errors.ts';
 import { defaultTargetOf } from '../../../model/volumes/targets.ts';
 import { namesText } from '../../../views/explain/loss.ts';
+import { exitFailed } from '../../exit.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
+import { makeFirstBackups } from './first-backups.ts';
 
 export class TargetDefaultCommand extends OutputCommand {
   static override paths = [['target', 'default']];
@@ -14,7 +16,7 @@ export class TargetDefaultCommand extends OutputCommand {
     category: 'Volumes',
     description: 'Back up all volumes without `backup` to this target.',
     details:
-      'This includes later volumes, but not caches and those of previews. Backups at the previous default stay, and can be restored.',
+      'This includes later volumes, but not caches and those of previews. Backups at the previous default stay, and can be restored. If there was none, it makes the first backups now.',
     examples: [
       ['Back up every app to the NAS', '$0 target default nas'],
       ['Have no default', '$0 target default --none'],
@@ -38,6 +40,8 @@ export class TargetDefaultCommand extends OutputCommand {
     await this.showOutcome(target, [objectName('backuptarget', name)], outcome);
     if (!this.none) this.say(await coverageText(client));
     else if (covered.length > 0) this.say(`warning: no more backups are made of ${namesText(covered)}`);
+    if (before === undefined && !(await makeFirstBackups(client, name, (line) => this.say(line))))
+      this.exitCode = exitFailed;
     if (before !== undefined && before !== this.name)
       this.say(`The backups at ${before} stay, and can be restored while that target exists.`);
   }
