@@ -69,7 +69,7 @@ const appRecord = ({ data: _data, view, ...app }: App): object => ({
 export async function readApps(client: OrionClient): Promise<Listing<App>> {
   const [endpoints, world] = await Promise.all([
     readEndpoints(client),
-    readWorld(client, ['services', 'assignments', 'nodes', 'volumes', 'jobs']),
+    readWorld(client, ['services', 'assignments', 'nodes', 'volumes', 'jobs', 'backuptargets']),
   ]);
   const items = appsOf(world, endpoints, await readSurvival(client));
   const outages = causesOf(world, Date.now()).filter((cause) =>
