@@ -65,6 +65,13 @@ test('each replica gets a node with files', async () => {
   expect(world.replicas('db')).toEqual(['0@n2', '1@n3']);
 });
 
+test('an old copy is not chosen while another node is down', async () => {
+  const world = new HomeWorld({ 'n2:/srv/db': 'old', 'n3:/srv/db': 'a' });
+  await world.pullPlug('n3');
+  await world.deploy(db);
+  expect([world.created, world.lab.service('db').status.bindings]).toEqual([[], undefined]);
+});
+
 test('it waits for a node that is down, and may have its files', async () => {
   const world = new HomeWorld({ 'n3:/srv/db': 'a' });
   await world.pullPlug('n3');

@@ -106,6 +106,17 @@ test.each([
   expect(world.rows().filter(({ spec }) => spec.shareLease !== undefined)).toEqual([]);
 });
 
+test('a renamed service waits for the end of its former replica', async () => {
+  const world = await start(ofEngine);
+  world.run({ kind: 'node.schedule', name: 'n1', schedulable: false });
+  world.applyApp({ services: { store: ofEngine }, volumes: [], prune: true });
+  await world.tick();
+  while (await world.commit());
+  expect([world.rows().length, world.rows('store')]).toEqual([1, []]);
+  await world.pass(5);
+  expect(world.running('store')).toHaveLength(1);
+});
+
 describe('in a small cluster', () => {
   async function lost(db: object = ofEngine, app: object = {}): Promise<ShareWorld> {
     const world = await start(db, two, app);

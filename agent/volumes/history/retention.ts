@@ -1,18 +1,24 @@
 // Decides which kept data a node removes on its own. Data that was set aside after a failover, was
 // superseded, or was kept because of damage or before a collapse may exist nowhere else, so only a user removes it.
 //
+// An inbox collapses every day, and would fill the disk that the copies of all apps need. So of many collapses of one volume, only
+// the first, the last and the two gravest others stay for longer than a week.
+//
 // The data from before a change of images stays for a week after `keepBeforeRollout` has given it up. It is
 // then *expiring*.
 //
 // No decision compares the times of entries, which a jump of the clock would change.
 
+import { groupBy } from '../../../src/lib/group-by.ts';
 import type { RolloutKeep } from '../../../src/model/volumes/keep-schema.ts';
 import type { Kept } from '../../../src/model/volumes/status-schema.ts';
+import type { TreeSize } from '../copier/collapse.ts';
 
 type Entry = Pick<Kept, 'reason' | 'cause' | 'only'> & {
   readonly uid: string;
   readonly rollout?: string | undefined;
   readonly isExpiring?: true | undefined;
+  readonly collapse?: { readonly before: TreeSize; readonly after: TreeSize } | undefined;
 };
 
 /**
@@ -29,7 +35,21 @@ const replacedMin = 3;
 export const keptHours = 7 * 24;
 
 const canExpire = ({ reason, cause, isExpiring }: Entry): boolean =>
-  isExpiring === true || reason === 'replaced' || cause === 'spare';
+  isExpiring === true || reason === 'replaced' || cause === 'collapse' || cause === 'spare';
+
+const gravestCollapses = 2;
+
+const lostBytesOf = ({ collapse }: Entry): number =>
+  (collapse?.before.bytes ?? 0) - (collapse?.after.bytes ?? 0);
+
+/** `kept`: newest first. */
+function lastingCollapses(kept: readonly Entry[]): readonly Entry[] {
+  const collapses = kept.filter(({ cause }) => cause === 'collapse');
+  return [...groupBy(collapses, ({ uid }) => uid).values()].flatMap((own) => {
+    const between = own.slice(1, -1).sort((a, b) => lostBytesOf(b) - lostBytesOf(a));
+    return own.filter((one) => between.indexOf(one) < gravestCollapses);
+  });
+}
 
 export interface RolloutRule extends Pick<RolloutKeep, 'since' | 'edits'> {
   readonly uid: string;
@@ -65,15 +85,16 @@ export function expiredEntries<One extends Aged>(
   endangered: readonly string[] = [],
 ): readonly One[] {
   const counts = new Map<string, number>();
-  return kept
-    .toSorted((a, b) => a.hours - b.hours)
-    .filter((one) => {
-      const isOld = canExpire(one) && one.hours > keptHours && !endangered.includes(one.uid);
-      if (one.reason !== 'replaced' || one.only !== undefined) return isOld;
-      const count = (counts.get(one.uid) ?? 0) + 1;
-      counts.set(one.uid, count);
-      return isOld && count > replacedMin;
-    });
+  const byAge = kept.toSorted((a, b) => a.hours - b.hours);
+  const lasting = lastingCollapses(byAge);
+  return byAge.filter((one) => {
+    const isOld =
+      canExpire(one) && one.hours > keptHours && !endangered.includes(one.uid) && !lasting.includes(one);
+    if (one.reason !== 'replaced' || one.only !== undefined) return isOld;
+    const count = (counts.get(one.uid) ?? 0) + 1;
+    counts.set(one.uid, count);
+    return isOld && count > replacedMin;
+  });
 }
 
 /** Whether its age still has to be counted. The entries that retention spares must stay in order. */

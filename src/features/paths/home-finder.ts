@@ -85,7 +85,7 @@ export class HomeFinder extends LeaderLoop {
 
   async #findFiles({ nodes, paths }: HomeSearch): Promise<Findings> {
     const findOn = async (node: Node): Promise<readonly (string | null)[] | undefined> =>
-      agentSupports(node, 'level6') ? this.#options.ask(node.metadata.name, paths) : paths.map(() => null);
+      agentSupports(node, 'level6') ? this.#options.ask(node.metadata.name, paths) : undefined;
     const found = await Promise.all(
       nodes.map(async (node) => [node.metadata.name, await findOn(node)] as const),
     );

@@ -2,7 +2,7 @@
 //
 // F1. Only nodes that its placement permits count. A cordon does not matter, since it says nothing about data.
 // F2. A directory that is the same on all of them, such as a share, decides nothing.
-// F3. If more nodes have files than it has replicas, or a node that cannot be asked may be the only one, a user chooses.
+// F3. If more nodes have files than it has replicas, a user chooses. It also waits for a node that cannot be asked.
 // F4. Data that already ties it to a node is never given up for the files of another one.
 
 import type { Node, Service } from '../../model/objects.ts';
@@ -83,12 +83,12 @@ export function chooseHome(search: HomeSearch, findings: Findings): Home {
   }
   const hint = `run \`orion unbind ${name} --to NODE\``;
   const silent = nodes.map(({ metadata }) => metadata.name).filter((node) => !findings.has(node));
-  if (filled.length === 0) {
+  const hasCommonFiles = filled.length === 0 && all.some((ids) => ids.every(Boolean));
+  if (silent.length > 0 && !hasCommonFiles) {
     const subject = `${silent.join(', ')}, which may have files in ${paths.join(', ')}; to choose a node, ${hint}`;
-    return silent.length === 0 || all.some((ids) => ids.every(Boolean))
-      ? { kind: 'any' }
-      : { kind: 'open', wait: { subject } }; // F3
+    return { kind: 'open', wait: { subject } }; // F3
   }
+  if (filled.length === 0) return { kind: 'any' };
   // Of the nodes that see the same files, the last entry wins.
   const ranked = filled.toReversed().toSorted((a, b) => Number(a.isOpen) - Number(b.isOpen));
   const homes = [...new Map(ranked.map(({ files, node }) => [files, node])).values()].sort();

@@ -6,7 +6,7 @@ import type { BackupTarget, Job, Service, Volume } from '../objects.ts';
 import { isOfPreview } from '../preview-mark.ts';
 import { unkeptDataOf, type WrittenData } from '../services/written-data.ts';
 import { localPathLabel } from './conversion.ts';
-import { followsDefault, targetWarnings } from './targets.ts';
+import { failedChecks, followsDefault } from './targets.ts';
 
 /** The label of a service or job whose data outside of volumes needs no backup by orion. */
 export const noBackupLabel = 'orion/no-backup';
@@ -25,9 +25,17 @@ export function restorableBackupOf(
 ): Volume['status']['backup'] {
   const { backup } = volume.status;
   const target = [...targets].find(({ metadata }) => metadata.name === backup?.target);
-  const isUsable =
-    backup?.isUnconfirmed !== true && targetWarnings(target, volume.metadata.name).length === 0;
-  return isUsable ? backup : undefined;
+  const isUsable = target === undefined || canRestore(target, volume.metadata.name);
+  return isUsable && backup?.isUnconfirmed !== true ? backup : undefined;
+}
+
+/** One node that sees the target is enough. */
+function canRestore(target: BackupTarget, volume: string): boolean {
+  const { problem, failure, missingOn = [], identity } = target.status;
+  const isSeen =
+    identity?.seenBy.some((name) => missingOn.every(({ node }) => node !== name)) ?? missingOn.length === 0;
+  const isDamaged = failedChecks(target).some(({ repository }) => repository === volume);
+  return (problem ?? failure) === undefined && isSeen && !isDamaged;
 }
 
 export interface LeftOutData extends WrittenData {

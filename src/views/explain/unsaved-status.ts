@@ -2,7 +2,7 @@
 
 import { groupBy } from '../../lib/group-by.ts';
 import { appNameOf } from '../../model/apps.ts';
-import { lacksTarget } from '../../model/volumes/unsaved-data.ts';
+import { lacksTarget, noBackupLabel } from '../../model/volumes/unsaved-data.ts';
 import { hasUndeclaredData } from '../apps/left-out.ts';
 import type { World } from '../model/world.ts';
 import { appsText } from './headline.ts';
@@ -28,7 +28,7 @@ export function unsavedDataProblem(world: World, isInsecure: boolean): StatusPro
     object: 'backuptargets',
     severity: 'warning',
     summary: `The data of ${appsText(apps)} has no backup`,
-    detail: `The cluster has no ${target === undefined ? 'backup' : 'default'} target. For data that needs no backup, write \`backup: off\`.`,
+    detail: `The cluster has no ${target === undefined ? 'backup' : 'default'} target. A volume that needs no backup takes \`backup: off\`, and other data the label \`${noBackupLabel}\` on its service.`,
     apps,
     steps: [...lock, { command }],
   };

@@ -39,6 +39,16 @@ test('data that may exist nowhere else never expires', () => {
   expect([expiredEntries(kept), expiredEntries(kept, [volume.uid])]).toEqual([[aged('spare', 8)], []]);
 });
 
+test('of many collapses, the first, the last, the two gravest others and those of this week stay', () => {
+  const lost = [1, 2, 3, 90, 4, 80, 5, 6];
+  const kept = [1, 2, 10, 20, 30, 40, 50, 60].map((days, at) =>
+    Object.assign(aged('collapse', days), {
+      collapse: { before: { bytes: lost[at] ?? 0, files: 0 }, after: { bytes: 0, files: 0 } },
+    }),
+  );
+  expect(expiredEntries(kept).map(({ hours }) => hours / 24)).toEqual([10, 30, 50]);
+});
+
 test('the newest rollout is the one that began last, whatever the clock of the node showed', () => {
   const kept = ['2026-01-01T00:00:00Z', '2026-02-01T00:00:00Z'].map(
     (rollout) => ({ uid: 'uid', reason: 'rollout', rollout }) as const,

@@ -30,6 +30,7 @@ import { awaitedLease } from '../../../model/services/leases.ts';
 import { isRevert, progressingType, stoppedReason } from '../../../model/services/progress.ts';
 import { formerWriter } from '../../../model/services/recreate.ts';
 import { isCompleted, isEnded, isHeld, isLive, isUnknown } from '../../../model/services/replica.ts';
+import { sharesOf } from '../../../model/services/written-data.ts';
 import { rowsOf } from '../../state/rows.ts';
 import type { View } from '../../state/view.ts';
 import type { Wait } from '../wait.ts';
@@ -145,7 +146,10 @@ function waitInApp(dependency: Service, view: View): Wait | undefined {
 function waitForData(service: Service, view: View): Wait | undefined {
   const { name, uid } = service.metadata;
   if (view.assignmentsOfService(name).some(({ spec }) => spec.serviceUid === uid)) return undefined;
-  const replicas = pinsOf({ members: [service] }).flatMap(({ node }) => view.assignmentsOfNode(node));
+  const replicas =
+    sharesOf(service.spec).length > 0
+      ? [...view.assignments.values()]
+      : pinsOf({ members: [service] }).flatMap(({ node }) => view.assignmentsOfNode(node));
   const writer = formerWriter(service, replicas, (other) => view.services.get(other));
   return writer && { subject: `the end of ${writer.spec.service}, which writes to the same data` };
 }

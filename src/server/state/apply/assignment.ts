@@ -292,11 +292,14 @@ function obstacleOnNode(
 /** A9 to A11, A14: the operations, and replicas of other services and jobs, that keep one of `service` from starting on `node`. */
 export function obstacleFromOthers(overlay: Overlay, service: Service, node: string): Reason | undefined {
   const { app, mounts, volumes } = service.spec;
-  if ((app ?? mounts ?? volumes ?? sharesOf(service.spec, overlay.level)[0]) === undefined) return undefined;
+  const hasShare = overlay.level >= 6 && sharesOf(service.spec).length > 0;
+  if ((app ?? mounts ?? volumes) === undefined && !hasShare) return undefined;
   const busy = suspendingVolume(service, overlay); // A11
   if (busy !== undefined) return ['volume-suspends', busy.metadata.name, busy.status.operation?.kind ?? ''];
-  const writer = formerWriter(service, overlay.assignmentsOfNode(node), (name) =>
-    overlay.get('service', name),
+  const writer = formerWriter(
+    service,
+    hasShare ? overlay.all('assignment') : overlay.assignmentsOfNode(node),
+    (name) => overlay.get('service', name),
   );
   if (writer !== undefined) return ['must-end-first', writer.metadata.name];
   const obstacle = app && obstacleInApp(appOf(app, overlay), node);
