@@ -4,6 +4,7 @@
 import type { CommandBody, Manifest } from './command.ts';
 import { rangeLevel } from './network/port-ranges.ts';
 import { imageVolumesLevel } from './services/image-volumes.ts';
+import { hasLayer, layerLevel } from './services/layer.ts';
 
 export interface LevelNeed {
   readonly level: number;
@@ -21,6 +22,7 @@ function levelOfManifests(manifests: readonly Manifest[]): LevelNeed | undefined
   const specs = manifests.flatMap(({ services }) => services).map(({ spec }) => spec);
   if (specs.some(({ imageVolumes }) => imageVolumes === 'off'))
     return { level: imageVolumesLevel, feature: '`imageVolumes: off`' };
+  if (specs.some(hasLayer)) return { level: layerLevel, feature: 'The layer of an adopted container' };
   const hasRange = specs.some(({ publish = {} }) =>
     Object.values(publish).some(({ count }) => count !== undefined),
   );

@@ -9,6 +9,7 @@ import { defaultAddressIn } from './network/default-address.ts';
 import type { Node, Service, Volume } from './objects.ts';
 import { activeBindings, keptVolumesOf } from './services/binding.ts';
 import { hasOneReplica, imageSettingsOf } from './services/image-volumes.ts';
+import { layerPathsOf } from './services/layer.ts';
 import { volumeNamesOf } from './services/volumes.ts';
 import { isSmallCluster, tolerantVoters } from './small-cluster.ts';
 import { isTakenOver } from './taken-over.ts';
@@ -136,7 +137,7 @@ function serviceFactsOf(service: Service): ServiceFacts {
     name: metadata.name,
     app: appNameOf(service),
     mounts: (spec.mounts ?? []).map(({ target: _target, ...mount }) => mount),
-    filePaths: (spec.files ?? []).map(({ path }) => path),
+    filePaths: [...new Set([...(spec.files ?? []).map(({ path }) => path), ...layerPathsOf(spec)])],
     volumes: [...volumeNamesOf(spec)],
     volumeTargets: (spec.volumes ?? []).flatMap(({ target }) => target ?? []),
     imagePaths: binding?.index === 0 && hasOneReplica(spec) ? keptVolumesOf(spec, binding) : [],

@@ -8,6 +8,7 @@ import { afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { type HostProject, readProjects } from '../../src/cli/commands/adopt/host/projects.ts';
 import { diskOf, saveFile } from '../../src/cli/commands/adopt/host/written-file.ts';
+import { assumedCluster } from '../../src/cli/commands/adopt/subjects.ts';
 import { convertCompose } from '../../src/importing/compose/compose.ts';
 import { present } from '../../src/lib/assert.ts';
 import { Engine, isPodmanBefore } from '../../src/platform/engine/engine.ts';
@@ -158,6 +159,11 @@ secrets: { key: { file: live.env } }
       ['sleep 900', 'sleep 900\n    working_dir: /tmp', 'web: the working directory differs from the file'],
       ['sleep 900', 'sleep 900\n    labels: [auth=off]', 'web: the label auth differs from the file'],
       ['sleep 900', 'sleep 900\n    restart: always', 'web: the restart policy differs from the file'],
+      [
+        'sleep 900',
+        'sleep 900\n    cap_add: [NET_ADMIN]',
+        'shop-web: the option capAdd differs from the file',
+      ],
       ['./data', './empty', 'web: the mount at /data differs from the file'],
       ['db: {}', 'db: { name: other }', 'web: the mount at /state differs from the file'],
       ['9000-9001', '9002-9003', 'web: the port 9001:81/tcp differs from the file'],
@@ -235,19 +241,90 @@ secrets: { key: { file: live.env } }
     expect(containers[0]?.imageId).toContain(cli('image', 'inspect', '-f', '{{.Id}}', services.moving.image));
   });
 
-  test('directories with more than 10 MiB outside the volumes are named', async () => {
+  test.each([
+    [
+      'mkdir /db; head -c 9000000 /dev/zero > /db/1',
+      /^writer has .* in \/db\/1.* outside its volumes, more than/,
+    ],
+    ['head -c 900000 /dev/urandom > /key', /^writer has \/key outside its volumes, more than/],
+    [String.raw`printf 'SQLite format 3\0' > /rows`, /^writer has the database \/rows outside/],
+    ['rm /bin/sleep', /^writer has deleted \/bin\/sleep of its image/],
+  ])('a container is left after: %s', async (script, obstacle) => {
     run('writer', '--network=none', image);
-    const fill = (file: string, mib: number): string => `head -c ${mib * 2 ** 20} /dev/urandom > ${file}`;
-    const script = [
-      'mkdir -p /var/a /var/b /db',
-      fill('/var/a/1', 6),
-      fill('/var/b/1', 6),
-      fill('/db/1', 11),
-    ];
-    cli('exec', 'writer', 'sh', '-ec', [...script, fill('/tmp/1', 1), fill('/state/1', 11)].join(';'));
-    expect((await projectOf('writer')).unsaved).toEqual([
-      { container: 'writer', path: '/db', bytes: 11 * 2 ** 20 },
-      { container: 'writer', path: '/var', bytes: 12 * 2 ** 20 },
-    ]);
+    cli('exec', 'writer', 'sh', '-ec', script);
+    expect((await projectOf('writer')).obstacles).toEqual([expect.stringMatching(obstacle)]);
   });
+
+  test('logs, caches and the files of volumes are no part of a layer', async () => {
+    run('noisy', '--network=none', image);
+    const files = ['/tmp/a', '/run/a', '/var/log/a', '/root/.cache/a', '/srv/a.pid', '/state/a'];
+    const script = 'for file; do mkdir -p ${file%/*}; head -c 9000000 /dev/zero > $file; done';
+    cli('exec', 'noisy', 'sh', '-ec', script, 'sh', ...files);
+    const { obstacles, options } = await projectOf('noisy');
+    expect([obstacles, options.layers]).toEqual([[], {}]);
+  });
+
+  test.skipIf(!canCompose)(
+    'on Docker, what Compose has copied into a container is in the file that counts',
+    async () => {
+      const file = join(fs.mkdtempSync(join(lone.box.directory, 'wiki-')), 'compose.yaml');
+      const written = `services:
+  web: { image: '${image}', stop_grace_period: 0s, configs: [{ source: site, target: /tmp/site.conf }], secrets: [key] }
+configs: { site: { content: anna } }
+secrets: { key: { environment: KEY } }
+`;
+      fs.writeFileSync(file, written);
+      fs.writeFileSync(join(file, '../.env'), 'KEY=hunter2');
+      compose(['-f', file, '-p', 'wiki', 'up', '-d']);
+      expect(await projectOf('wiki')).toMatchObject({ source: 'file', obstacles: [], secrets: [] });
+      fs.writeFileSync(file, written.replace('anna', 'bert'));
+      const { differences, text = '', options, secrets } = await projectOf('wiki');
+      expect([differences, options.layers, secrets]).toEqual([
+        ['web: /tmp/site.conf differs from the file'],
+        {},
+        ['/run/secrets/key'],
+      ]);
+      expect(Object.values(parse(text).configs)).toEqual([{ content: 'hunter2' }, { content: 'anna' }]);
+    },
+  );
+
+  test.skipIf(isDocker)(
+    'on Podman, a file has what its Docker API omits, or the container is left',
+    async () => {
+      const token = join(lone.box.directory, 'token');
+      fs.writeFileSync(token, 'hunter2');
+      cli('secret', 'create', 'word', token);
+      run(
+        'vault',
+        '--secret=word,type=env,target=WORD',
+        '--secret=word',
+        '--sysctl=net.core.somaxconn=77',
+        image,
+      );
+      const project = await projectOf('vault');
+      expect(project).toMatchObject({ obstacles: [], secrets: ['WORD', '/run/secrets/word'] });
+      const { stored, services } = convertCompose(
+        diskOf(project),
+        project.paths,
+        project.options,
+        assumedCluster,
+      );
+      expect(stored).toMatchObject(Array.from({ length: 2 }, () => ({ kind: 'secret', data: 'hunter2' })));
+      expect(services[0]?.get('container')).toMatchObject({ sysctls: { 'net.core.somaxconn': '77' } });
+
+      if (!isPodmanBefore(await new Engine(() => lone.engine.socket).kind(), 5, 0)) {
+        cli('volume', 'create', 'whole');
+        fs.mkdirSync(join(cli('volume', 'inspect', '-f', '{{.Mountpoint}}', 'whole'), 'part'));
+        run('narrow', '--network=none', '--mount=type=volume,src=whole,dst=/state,subpath=part', image);
+        const narrow = await projectOf('narrow');
+        expect([narrow.obstacles, narrow.text]).toEqual([[], expect.stringContaining('subpath: "part"')]);
+      }
+
+      run('odd', '--network=none', '--umask=077', '--secret=word,mode=0400', image);
+      expect((await projectOf('odd')).obstacles).toEqual([
+        'odd has the setting Umask, which orion cannot carry over',
+        'odd has a mount of Podman at /run/secrets/word, which orion cannot carry over',
+      ]);
+    },
+  );
 });

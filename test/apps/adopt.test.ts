@@ -30,6 +30,13 @@ const side = { ...web, command: 'sleep 1000', network_mode: 'service:web' };
 /** Passes only outside orion. */
 const healthcheck = { test: 'test -z "$$ORION_MANAGED"', interval: '1s' };
 
+/** The file needs several secrets. */
+const editsOfLayer =
+  'mkdir -m 750 /own; cd /own; head -c 100000 /dev/urandom > key; md5sum key > sum; chmod 500 key; ln -s /own/key link; touch other; chown 7:8 other';
+const readsOfLayer =
+  'cd /own; md5sum -c sum; stat -c "%a %F" . key link; stat -c %u:%g key other; echo changed > sum';
+const layerText = 'key: OK\n750 directory\n500 regular file\n777 symbolic link\n0:0\n7:8';
+
 describe.skipIf(!canRunApps)('orion adopt', () => {
   let lab: AppLab;
   let files: string;
@@ -110,7 +117,7 @@ describe.skipIf(!canRunApps)('orion adopt', () => {
     test('it continues after kills, and the originals stay stopped or raise an alert', async () => {
       const db = { ...web, stop_grace_period: '3s', volumes: ['rows:/data'], environment: { PASSWORD: 'p' } };
       const directory = await up('shop', { web: serving(8101), db, side }, { volumes: { rows: {} } });
-      cli('exec', 'shop-db-1', 'sh', '-c', 'echo 1 > /data/rows; echo 2 > /data/late');
+      cli('exec', 'shop-db-1', 'sh', '-c', 'echo 1 > /data/rows; echo 2 > /data/late; echo 4 > /note');
 
       // A start in between, as after a crash, is harmless until the data is copied.
       await interrupt(directory, /stopping it/, 'SIGKILL');
@@ -120,12 +127,16 @@ describe.skipIf(!canRunApps)('orion adopt', () => {
       await interrupt(directory, /service\/shop/, 'SIGKILL');
       await orion('adopt', '--yes', directory);
       expect(await rowsAt(8101)).toBe('shop');
-      expect(await orion('exec', 'shop-db', '--', 'cat', '/data/rows', '/data/late')).toBe('1\n3\n');
+      expect(await orion('exec', 'shop-db', '--', 'cat', '/data/rows', '/data/late', '/note')).toBe(
+        '1\n3\n4\n',
+      );
       expect((await attempt('adopt', '--yes', directory)).stdout).toMatch(
         /shop +leave .*orion has it already/,
       );
       // The user's own file still gives the app as it is.
-      expect(await orion('start', join(directory, 'compose.yaml'))).toContain('shop-web unchanged');
+      expect(await orion('start', join(directory, 'compose.yaml'))).toMatch(
+        /^(?=[^]*shop-web unchanged)(?=[^]*shop-db unchanged)/,
+      );
 
       const { engine } = lab.node;
       assert(engine instanceof TestDocker, 'the engine is Docker');
@@ -278,6 +289,7 @@ describe.skipIf(!canRunApps)('orion adopt', () => {
           ];
       cli('run', '-d', '--stop-timeout=1', `--name=${name}`, ...args);
       const before = inspect(name);
+      if (before.HostConfig['ReadonlyRootfs'] !== true) cli('exec', '-u0', name, 'sh', '-ec', editsOfLayer);
       const kept = (before.Mounts ?? []).filter(({ Type }) => Type !== 'tmpfs');
       for (const { Source, Destination } of kept) fs.writeFileSync(join(Source, 'mark'), Destination);
       return { name, args, before, paths: kept.map(({ Destination }) => Destination) };
@@ -315,6 +327,8 @@ describe.skipIf(!canRunApps)('orion adopt', () => {
           about,
         )
         .toEqual(paths);
+      if (before.HostConfig['ReadonlyRootfs'] !== true)
+        expect.soft(cli('exec', '-u0', id, 'sh', '-ec', readsOfLayer), about).toBe(layerText);
       expect.soft(stateOf(name)).toBe('exited no');
     }
   }, 900_000);

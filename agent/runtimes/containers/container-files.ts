@@ -4,6 +4,7 @@
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { hash128 } from '../../../src/lib/hash.ts';
+import { isLayerPath } from '../../../src/model/services/layer.ts';
 import { substituted } from '../../../src/model/services/substitution.ts';
 import { removeTreeSync } from '../../../src/platform/fs/remove-tree.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
@@ -17,7 +18,9 @@ export const outputInContainer = '/orion/output';
 
 export interface ContainerFiles {
   readonly mounted: readonly Mounted[];
-  /** Of `mounted`, those that are written when the secrets are opened. */
+  /** They are unpacked instead (layer.ts). */
+  readonly layer: readonly Mounted[];
+  /** Of both, those that are written when the secrets are opened. */
   readonly secrets: readonly { readonly secret: string; readonly file: string; readonly mode: number }[];
 }
 
@@ -41,10 +44,11 @@ export function writeContainerFiles(
   removeTreeSync(folder);
   if (files.length > 0) fs.mkdirSync(folder, { mode: 0o700 });
   const mounted: Mounted[] = [];
+  const layer: Mounted[] = [];
   const mount = (from: string, path: string): string => {
     const target = placeInContainer(workingDirectory, path);
     const source = join(from, hash128(target));
-    mounted.push({ source, target, readOnly: true, isOwn: true });
+    (isLayerPath(target) ? layer : mounted).push({ source, target, readOnly: true, isOwn: true });
     return source;
   };
   for (const { path, data } of files) {
@@ -64,7 +68,7 @@ export function writeContainerFiles(
     file: mount(secretDirectory, path),
     mode: 0o644 | executeBits(path),
   }));
-  return { mounted, secrets };
+  return { mounted, layer, secrets };
 }
 
 /** A rootless engine of the user of `--run-as` must reach the files to mount them. Their directories stay root's. */

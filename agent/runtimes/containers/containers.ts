@@ -59,6 +59,7 @@ import { idOf } from './image-pins.ts';
 import { resolveUser } from './image-user.ts';
 import { hasAdopted, type ImageVolumes } from './image-volumes.ts';
 import type { Images } from './images.ts';
+import { unpackLayer } from './layer.ts';
 import type { ContainerState } from './live-container.ts';
 import { LogPositionFile } from './log-position.ts';
 import { callWithSecrets } from './secret-call.ts';
@@ -651,6 +652,10 @@ export class Containers {
             body: withSubstitutedCommand(body, call.substitute, variables),
           })
         : (JSON.parse(await text(await callWithSecrets({ ...call, opening, timeoutMs: answerMs }))) as Made);
+    await unpackLayer(this.#engine, Id, files.layer, facts).catch(async (error: unknown) => {
+      await this.remove(Id);
+      throw error;
+    });
     return {
       container: Id,
       owners,

@@ -24,6 +24,7 @@ interface ForeignContainer extends ListedContainer {
 }
 
 interface Inspected {
+  readonly Id: string;
   readonly Mounts?:
     | readonly { readonly Type: string; readonly Name?: string; readonly Destination: string }[]
     | null;
@@ -195,7 +196,7 @@ export async function leftoversOf(
       );
     const imagePaths =
       image && Object.keys(image.Config?.Volumes ?? {}).map((path) => posix.resolve('/', path));
-    return { volumes, ...(imagePaths && { imagePaths }) };
+    return { volumes, ...(image && { imageId: image.Id, imagePaths }) };
   };
   const startsAtBoot = own.some(({ facts }) => facts?.HostConfig?.RestartPolicy?.Name === 'always');
   return {

@@ -29,6 +29,7 @@ import { checkFixedAddresses } from './translate/fixed-addresses.ts';
 import { setHealth } from './translate/health.ts';
 import { setReachable } from './translate/isolation.ts';
 import { markKnownFailures } from './translate/known-failures.ts';
+import { addLayer } from './translate/layer.ts';
 import { reportLeftovers } from './translate/leftovers.ts';
 import { oneShotStepsOf, setLifecycle } from './translate/lifecycle.ts';
 import { membersOf } from './translate/members.ts';
@@ -102,6 +103,8 @@ export function convertCompose(
     routes: [],
   };
   const { listed, ofImages } = translate(app, unset);
+  for (const [title, member] of app.members)
+    addLayer(member, app, new Map(Object.entries(options.layers ?? {})).get(title));
   // C3.
   return validated({
     name: app.name,

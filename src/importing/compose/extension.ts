@@ -84,6 +84,10 @@ export const serviceExtensionSchema = z.strictObject({
       .optional(),
   ),
   everyNode: z.boolean().optional().describe('Runs it on each node, outside the private network of its app.'),
+  secretVariables: z
+    .array(z.string())
+    .optional()
+    .describe('Variables that are stored as secrets, whatever their names.'),
   optional: optionalSchema,
   reachable: reachableSchema,
   update: updateSchema,

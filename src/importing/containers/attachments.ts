@@ -18,9 +18,10 @@ import type { Keys } from './settings.ts';
 const given = <T>(value: T): T | undefined => (isUnset(value) ? undefined : value);
 
 export class Attachments {
-  /** The top-level `volumes` and `networks` of the containers so far. */
+  /** The top-level `volumes`, `networks` and `configs` of the containers so far. */
   readonly volumes = new Map<string, Keys>();
   readonly networks = new Map<string, Keys>();
+  readonly configs = new Map<string, Keys>();
   readonly #group: Group;
 
   constructor(group: Group) {
@@ -40,6 +41,15 @@ export class Attachments {
       tmpfs: Object.entries(Tmpfs ?? {}).map(([path, options]) =>
         options === '' ? path : `${path}:${options}`,
       ),
+      configs: Object.entries(container.givenFiles ?? {}).map(([target, content]) => {
+        const source = validName(`${serviceOf(container)}${target}`);
+        const key =
+          (this.configs.get(source)?.['content'] ?? content) === content
+            ? source
+            : `${source}-${this.configs.size}`;
+        this.configs.set(key, { content });
+        return { source: key, target };
+      }),
       network_mode: networks.length > 0 ? undefined : (this.#modeOf(NetworkMode) ?? 'bridge'),
       networks: Object.fromEntries(networks.map((name) => this.#endpointOf(container, name))),
       ...this.#linksOf(container),

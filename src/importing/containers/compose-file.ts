@@ -13,7 +13,7 @@ import {
   nameOf,
   serviceOf,
 } from './inspected.ts';
-import { type Keys, settingsOf, unknownSettingsOf } from './settings.ts';
+import { type Keys, settingsOf } from './settings.ts';
 
 interface WrittenFile {
   readonly text: string;
@@ -57,6 +57,7 @@ export function composeFileOf(group: Group): WrittenFile {
     services: Object.fromEntries(services),
     volumes: Object.fromEntries(attachments.volumes),
     networks: Object.fromEntries(attachments.networks),
+    configs: Object.fromEntries(attachments.configs),
   });
   return {
     text: `# Written by orion adopt from the containers of ${group.name}.\n${yamlOf(file)}`,
@@ -117,22 +118,38 @@ const isNumbered = (container: Container, { name }: Group): boolean =>
   );
 
 /** A name of the image that it runs, even if a newer one has been pulled since. Undefined if that has none. */
-function imageOf({ Config: { Image: name = '' }, image, hasCurrentImage }: Container): string | undefined {
+function imageOf(container: Container): string | undefined {
+  const {
+    Config: { Image: name = '' },
+    image,
+    hasCurrentImage,
+  } = container;
   const isId = image?.Id.replace('sha256:', '').startsWith(name.replace('sha256:', '')) === true;
-  if (hasCurrentImage && !isId) return name;
+  if (hasCurrentImage && !isId && !needsDigest(container)) return name;
   const repository = canonicalImage(name).replace(/:[^/]*$/, '');
   const digests = image?.RepoDigests ?? [];
   const own = digests.find((one) => canonicalImage(one).startsWith(`${repository}@`));
-  return own === undefined ? (image?.RepoTags?.[0] ?? digests[0]) : name + own.slice(own.indexOf('@'));
+  if (own !== undefined) return name + own.slice(own.indexOf('@'));
+  return needsDigest(container) ? digests[0] : (image?.RepoTags?.[0] ?? digests[0]);
 }
 
-/** The names of the images that no registry has. Podman and containerd list digests for builds, too. */
-export function localImagesOf({ name, containers }: Group): readonly string[] {
-  const local = containers.filter(
-    ({ image }) =>
-      (image?.RepoDigests ?? []).every((digest) => digest.startsWith('localhost/')) ||
-      image?.Config?.Labels?.['com.docker.compose.project'] === name,
+/** Whether no registry has its image. Podman and containerd list digests for builds, too. */
+function hasLocalImage(container: Container): boolean {
+  const { RepoDigests, Config } = container.image ?? {};
+  const builder = Config?.Labels?.['com.docker.compose.project'];
+  return (
+    (RepoDigests ?? []).every((digest) => digest.startsWith('localhost/')) ||
+    (builder !== undefined && builder === composeLabelOf(container, 'project'))
   );
+}
+
+/** Whether the agent would pull another image under its name. A local one is stored in the cluster instead. */
+export const needsDigest = (container: Container): boolean =>
+  container.hasForeignImage === true && !hasLocalImage(container);
+
+/** The names of the images that no registry has. */
+export function localImagesOf({ containers }: Group): readonly string[] {
+  const local = containers.filter(hasLocalImage);
   return [...new Set(local.flatMap((one) => imageOf(one) ?? []))].filter((image) => !image.includes('@'));
 }
 
@@ -153,7 +170,6 @@ function obstaclesOf(container: Container): readonly string[] {
     ([name, value]) => value === undefined && variablesIn(image?.Config).has(name),
   );
   const settings = [
-    ...unknownSettingsOf(container).map((name) => `the setting ${name}`),
     ...unset.map(([name]) => `the unset variable ${name}`),
     ...(Mounts ?? [])
       .filter(({ Type }) => !['bind', 'volume', 'tmpfs'].includes(Type))

@@ -16,7 +16,7 @@ import { joinedTitle, membersOf } from '../compose/translate/members.ts';
 import { commandLineOf } from '../compose/translate/program.ts';
 import { networksOf as networkKeysOf } from '../compose/translate/shared-networks.ts';
 import { Findings } from '../draft.ts';
-import { stoppedIn } from './compose-file.ts';
+import { needsDigest, stoppedIn } from './compose-file.ts';
 import {
   canonicalImage,
   defaultAddressOf,
@@ -37,8 +37,8 @@ export interface Comparison {
   /** With the profiles that the containers show. */
   readonly options: LoadOptions;
   readonly differences: readonly string[];
-  /** The files that Compose has copied into containers, from `content` or `environment`. No mount shows them. */
-  readonly copied: readonly string[];
+  /** By service and path: the files that Compose copies into containers, from `content` or `environment`. */
+  readonly copied: ReadonlyMap<string, ReadonlyMap<string, string | undefined>>;
 }
 
 /** Throws like {@link loadProject}. */
@@ -90,9 +90,7 @@ export function compareProject(
           differences.push(`${title}: ${fact} differs from the file`);
     }
   }
-  const copied = [...members.values()].flatMap(({ service }) =>
-    filesOf(service, project).flatMap(([target, file]) => (file === undefined ? [target] : [])),
-  );
+  const copied = new Map([...members].map(([title, { service }]) => [title, copiesOf(service, project)]));
   return { options, differences: [...new Set(differences)], copied };
 }
 
@@ -139,6 +137,7 @@ function factsOfContainer(
   wanted: ReadonlyMap<string, unknown>,
 ): readonly Fact[] {
   const { Config, HostConfig, hasCurrentImage } = container;
+  const hasItsName = hasCurrentImage && (Config.Image?.includes('@') === true || !needsDigest(container));
   const owner = joinedIn(group, HostConfig.NetworkMode);
   const mode = ['host', 'none'].includes(HostConfig.NetworkMode) ? HostConfig.NetworkMode : undefined;
   const mounts = mountsOf(container).map((mount) => {
@@ -151,7 +150,8 @@ function factsOfContainer(
     return mountFact(Destination, volumeText(Name, Object.entries(options), subpath), !RW);
   });
   return [
-    ['the image', hasCurrentImage ? canonicalImage(Config.Image ?? '') : container.Image],
+    ['the image', hasItsName ? canonicalImage(Config.Image ?? '') : container.Image],
+    ...(container.secretVariables ?? []).map((name): Fact => [`the secret ${name}`, 'given']),
     ['the command', JSON.stringify([...entrypointOf(container, group.host), ...(Config.Cmd ?? [])])],
     ['the user', Config.User || undefined],
     ...variableFacts(variablesOf(container, group.host)),
@@ -213,7 +213,10 @@ function factsOfService(member: Member, project: Project, image: Config): readon
     ...Object.keys(image.Volumes ?? {}).map((target) => mountFact(target, 'anonymous')),
     ...mountsOfService(service, project),
     ...(service.get('tmpfs')?.texts() ?? []).map((one) => mountFact(one.replace(/:.*/, ''), 'tmpfs')),
-    ...filesOf(service, project).flatMap(([target, file]) => (file ? [mountFact(target, file, true)] : [])),
+    ...filesOf(service, project).flatMap(([target, definition]) => {
+      const file = definition.get('file')?.filePath();
+      return file ? [mountFact(target, file, true)] : [];
+    }),
     ['the network mode', mode === 'bridge' ? undefined : (joinedTitle(project, mode ?? '') ?? mode)],
     ...networks.map((network): Fact => [`the network ${network}`, 'joined']),
   ];
@@ -222,14 +225,24 @@ function factsOfService(member: Member, project: Project, image: Config): readon
 const engineNameOf = (project: Project, definition: Field, key: string): string =>
   externalNameOf(definition, key) ?? (definition.get('name')?.text() || `${project.name}_${key}`);
 
-/** The targets of its secrets and configs, each with the file that is mounted there. */
-const filesOf = (service: Field, project: Project): readonly (readonly [string, string | undefined])[] =>
+/** The targets of its secrets and configs, each with its definition. */
+const filesOf = (service: Field, project: Project): readonly (readonly [string, Field])[] =>
   (['secrets', 'configs'] as const).flatMap((section) =>
     (service.get(section)?.items() ?? []).map((item) => {
       const definition = definitionOf(project, section, item.get('source') ?? item);
-      return [targetOf(section, item), definition.get('file')?.filePath()] as const;
+      return [targetOf(section, item), definition] as const;
     }),
   );
+
+const contentOf = (definition: Field): string | undefined => {
+  const variable = definition.get('environment')?.text();
+  return variable === undefined ? definition.get('content')?.text() : definition.variable(variable);
+};
+
+function copiesOf(service: Field, project: Project): ReadonlyMap<string, string | undefined> {
+  const copies = filesOf(service, project).filter(([, definition]) => definition.get('file') === undefined);
+  return new Map(copies.map(([target, definition]) => [target, contentOf(definition)]));
+}
 
 /** The mounts of `volumes_from` are not listed, so they count as differences, and a written file spells them out. */
 const mountsOfService = (service: Field, project: Project): readonly Fact[] =>

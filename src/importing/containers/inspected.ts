@@ -110,6 +110,7 @@ interface Endpoint {
 export interface Inspected {
   readonly Id: string;
   readonly Name: string;
+  readonly Created: string;
   /** The id of its image. */
   readonly Image: string;
   readonly Path: string;
@@ -131,6 +132,7 @@ export interface Inspected {
 
 export interface Image {
   readonly Id: string;
+  readonly Created?: string;
   readonly RepoTags?: Texts;
   readonly RepoDigests?: Texts;
   readonly Config?: Config | null;
@@ -141,6 +143,14 @@ export interface Container extends Inspected {
   readonly image: Image | undefined;
   /** Whether the name that it was created with still stands for its image. A pull can end that. */
   readonly hasCurrentImage: boolean;
+  /** The agent uses another engine, in which that name does not stand for its image. */
+  readonly hasForeignImage?: boolean;
+  /** By path: its configs and secrets that no file of the machine provides. */
+  readonly givenFiles?: Readonly<Record<string, string>>;
+  /** The variables whose values are secrets of the engine. */
+  readonly secretVariables?: readonly string[];
+  /** What it has beyond the terms of the Docker API, such as "the setting Umask". */
+  readonly hidden?: readonly string[];
 }
 
 interface Volume {

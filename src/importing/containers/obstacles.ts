@@ -1,7 +1,9 @@
 // Why containers must stay as they are, whichever file describes them.
 
+import { stoppedIn } from './compose-file.ts';
 import { networksOf } from './facts.ts';
-import { type Container, type Group, isRunning, joinedIn, nameOf, restarts } from './inspected.ts';
+import { type Container, type Group, isRunning, joinedIn, nameOf, restarts, serviceOf } from './inspected.ts';
+import { unknownSettingsOf } from './settings.ts';
 
 const managers = [
   ['com.docker.swarm.task', 'Swarm'],
@@ -29,7 +31,11 @@ function reasonsOf(container: Container, group: Group): readonly string[] {
   const { Config, State, image } = container;
   const state = State.Status === 'running' ? State.Health?.Status : State.Status;
   const losesDirectory = Config.WorkingDir === '/' && (image?.Config?.WorkingDir || '/') !== '/';
+  const unknown = stoppedIn(group).includes(serviceOf(container))
+    ? []
+    : [...unknownSettingsOf(container).map((name) => `the setting ${name}`), ...(container.hidden ?? [])];
   return [
+    ...unknown.map((setting) => `has ${setting}, which orion cannot carry over`),
     // Its app would not become ready, and would be stopped as a whole.
     ...(['restarting', 'paused', 'unhealthy'].includes(state ?? '')
       ? [`is ${state}: fix or stop it first`]

@@ -64,11 +64,16 @@ const known = new Set([
   ...`${translated} ${irrelevant}`.split(/\s+/),
 ]);
 
+/** The volume itself has the last two. */
+const knownOfMounts = 'Propagation CreateMountpoint SizeBytes Mode NoCopy Subpath DriverConfig Labels'.split(
+  ' ',
+);
+
 /** S1. By their names in `docker inspect`. */
 export function unknownSettingsOf({ Config, HostConfig }: Container): readonly string[] {
-  const ofMounts = (HostConfig.Mounts ?? []).flatMap(({ BindOptions, TmpfsOptions }) =>
-    Object.entries({ ...BindOptions, ...TmpfsOptions }).filter(
-      ([name]) => !['Propagation', 'CreateMountpoint', 'SizeBytes', 'Mode'].includes(name),
+  const ofMounts = (HostConfig.Mounts ?? []).flatMap(({ BindOptions, TmpfsOptions, VolumeOptions }) =>
+    Object.entries({ ...BindOptions, ...TmpfsOptions, ...VolumeOptions }).filter(
+      ([name]) => !knownOfMounts.includes(name),
     ),
   );
   return [...Object.entries(Config), ...Object.entries(HostConfig), ...ofMounts]
@@ -111,6 +116,7 @@ export function settingsOf(container: Container, host: Host): Keys {
     ...commandOf(container, host),
     restart: restartTextOf(HostConfig.RestartPolicy),
     environment: ownOf(variablesOf(container, host), variablesIn(container.image?.Config)),
+    'x-orion': container.secretVariables?.length ? { secretVariables: container.secretVariables } : undefined,
     labels: labelsOf(container),
     annotations: annotationsOf(container),
     ...portKeysOf(container, host),

@@ -5,6 +5,7 @@ import { agentSupports, type Capability } from '../capabilities.ts';
 import { proxyProtocolPorts } from '../network/published-ports.ts';
 import type { Node, ServiceSpec } from '../objects.ts';
 import { appOptionsOf, hasMountOptions } from '../services/container-options.ts';
+import { hasLayer } from '../services/layer.ts';
 import { isComponent, isFirstRuntime } from '../services/runtime-names.ts';
 
 type Field = readonly [name: string, needs: Capability, isUsed: (spec: ServiceSpec) => boolean];
@@ -45,6 +46,7 @@ const fields: readonly Field[] = [
   ['container options', 'level3', (spec) => appOptionsOf(spec).length > 0],
   ['resources.limits', 'level2', ({ resources }) => resources.limits !== undefined],
   ['networks', 'level4', ({ networks }) => networks !== undefined],
+  ['an adopted layer', 'level6', hasLayer],
   ['placement.gpus', 'level2', ({ placement }) => placement.gpus !== undefined],
 ];
 

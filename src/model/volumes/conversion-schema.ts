@@ -143,6 +143,7 @@ const leftoversSchema = z.strictObject({
   services: z
     .array(
       z.strictObject({
+        imageId: z.string().optional().describe('The id of its image. Absent: the node lacks that.'),
         imagePaths: z
           .array(z.string())
           .optional()

@@ -28,7 +28,7 @@ import { commonChanges } from './changes.ts';
 import { readProjects } from './host/projects.ts';
 import { saveFile } from './host/written-file.ts';
 import { type Begun, Journal, presentIn } from './journal.ts';
-import { readMachine } from './machine.ts';
+import { imagesOn, readMachine } from './machine.ts';
 import { stopAndWait, watchForClients } from './new-app.ts';
 import { commandsToRestore, restore, retire } from './originals.ts';
 import { type Machine, planAdoption, type Step } from './plan.ts';
@@ -173,7 +173,7 @@ export class AdoptCommand extends ImportingCommand {
         'USAGE',
         'this machine has no socket of Docker or Podman: set DOCKER_HOST, or name directories with Compose files',
       );
-    const running = hasEngine ? await this.#readEngine() : [];
+    const running = hasEngine ? await this.#readEngine(setting) : [];
     const isChosen = (one: (typeof running)[number]): boolean =>
       directories.length === 0 || directories.some((directory) => isFrom(one, directory));
     // Their containers have been removed since, or they never had any.
@@ -230,10 +230,13 @@ export class AdoptCommand extends ImportingCommand {
     else this.exitCode = exitFailed;
   }
 
-  async #readEngine(): ReturnType<typeof readProjects> {
+  async #readEngine({ cluster, localNode }: Setting): ReturnType<typeof readProjects> {
+    const onNode =
+      cluster === assumedCluster || localNode === undefined ? undefined : imagesOn(this.client(), localNode);
     try {
-      return await readProjects(this.#engine, this.context.env);
+      return await readProjects(this.#engine, this.context.env, onNode);
     } catch (error) {
+      if (isOrionError(error)) throw error;
       throw new OrionError(
         'CONFLICT',
         `the engine cannot be read: ${messageOf(error)}. Run this as a user who may use its socket`,
@@ -345,7 +348,6 @@ export class AdoptCommand extends ImportingCommand {
     { input, originals }: Begun,
   ): Promise<End> {
     const { paths, source } = input;
-    const options = { ...input.options, adapts: true };
     const terminal = {
       context: this.context,
       say: (text: string) => this.say(text),
@@ -354,6 +356,9 @@ export class AdoptCommand extends ImportingCommand {
     let hasSent = false;
     try {
       this.#journal.write(subject.name, { input, originals: await retire(this.#engine, originals) });
+      const { layers, obstacles = [] } = (await subject.project.readLayers?.(source)) ?? {};
+      if (obstacles.length > 0) throw new OrionError('CONFLICT', obstacles.join('\n'));
+      const options = { ...input.options, layers: { ...input.options.layers, ...layers }, adapts: true };
       const compose = await ComposeStart.read(
         client,
         { paths, options, protect: true, move: false, yes: true, neighbours },

@@ -53,7 +53,6 @@ export const projectIn = (directory: string, env: Environment): HostProject => (
   text: undefined,
   differences: [],
   obstacles: [],
-  unsaved: [],
   localImages: [],
   doubtfulImages: [],
   changes: [],

@@ -14,8 +14,9 @@ import { isOpenNode } from '../../../model/scheduling/node.ts';
 import { conversionLimits, type Finding, type Survey } from '../../../model/volumes/conversion-schema.ts';
 import { readDiskSpace } from '../../../platform/fs/disk-space.ts';
 import { fileSystemOf, isNetwork, readMountTable } from '../../../platform/fs/mount-table.ts';
-import { surveyOn } from '../services/protect/survey.ts';
+import { surveyIfPossible, surveyOn } from '../services/protect/survey.ts';
 import type { Place } from './data.ts';
+import type { ImagesOnNode } from './host/projects.ts';
 import { measure } from './measure.ts';
 import type { Machine } from './plan.ts';
 import type { Subject } from './relations.ts';
@@ -55,6 +56,17 @@ export async function readMachine(
         : paths.reduce((sum, path) => sum + (sizes.get(path) ?? 0), 0),
   };
 }
+
+export const imagesOn =
+  (client: OrionClient, node: string): ImagesOnNode =>
+  async (names) => {
+    const services = names
+      .slice(0, conversionLimits.neighboursMax)
+      .map((name) => ({ name: '', images: [name] }));
+    const project = { name: '', directory: '/', file: '', services };
+    const survey = await surveyIfPossible(client, node, { originals: [], project });
+    return survey?.leftovers?.services.map(({ imageId }) => imageId);
+  };
 
 const bridgeOf = (address: string): string =>
   Object.entries(networkInterfaces()).find(([, entries = []]) =>

@@ -13,7 +13,6 @@
 import type { Neighbours } from '../../../importing/other-users.ts';
 import { isWithin } from '../../../model/security/privileges.ts';
 import type { Survives } from '../../../protocol/api/apps.ts';
-import { formatBytes } from '../../../views/text.ts';
 import { withAccess } from './access/verdict.ts';
 import { changesOf } from './changes.ts';
 import { dataOf, overlaps } from './data.ts';
@@ -173,10 +172,6 @@ function adoption(subject: Subject, outlook: Outlook, machine: Machine): Item {
       ...ties,
       ...project.differences.map((one) => `taken from its containers: ${one}`),
       ...changesOf(subject),
-      ...project.unsaved.map(
-        ({ container, path, bytes: size }) =>
-          `${formatBytes(size)} in ${container}:${path} are in no volume, and stay behind`,
-      ),
     ],
   };
 }

@@ -62,10 +62,10 @@ export async function assertConvertible(
     throw refusal(`${node} has no space for a copy of its volumes: free ${formatBytes(needed - spareBytes)}`);
 }
 
-/** Gives the other nodes the images that no registry has. Returns a warning for each that they do not get. */
+/** Gives the other nodes the images that no registry has. Returns a warning for each that they do not get, or throws CONFLICT if the agent lacks it, too. */
 export async function pushLocalImages(
   client: OrionClient,
-  { localImages, doubtfulImages }: HostProject,
+  { localImages, doubtfulImages, hasForeignImages }: HostProject,
   { env, say }: { readonly env: Environment; readonly say: (text: string) => void },
 ): Promise<readonly string[]> {
   const warnings: string[] = [];
@@ -77,6 +77,8 @@ export async function pushLocalImages(
       const stored = await storeLocalImage(image, (blob) => client.uploadArchive(blob), env);
       await client.pushImage(image, stored);
     } catch (error) {
+      if (hasForeignImages === true)
+        throw refusal(`the agent uses another engine, and cannot get ${image}: ${messageOf(error)}`);
       warnings.push(`only this node has the image ${image}: ${messageOf(error)}`);
     }
   }

@@ -6,6 +6,7 @@ import { validName } from '../../../importing/compose/translate/names.ts';
 import { editsOf } from '../../../importing/draft.ts';
 import { isOrionError } from '../../../lib/errors.ts';
 import { supportedLevel } from '../../../model/level.ts';
+import { layerLevel } from '../../../model/services/layer.ts';
 import type { HostProject } from './host/projects.ts';
 import { diskOf } from './host/written-file.ts';
 import { type Begun, presentIn } from './journal.ts';
@@ -68,6 +69,15 @@ export function subjectOf(found: HostProject, { cluster, localNode, begun }: Set
   if (earlier !== undefined) return { name, project, draft, obstacles: [earlier], isBegun };
   if (entry !== undefined && presentIn(found, entry).length > 0) {
     obstacles = ['some containers were recreated during its conversion: adopt it once all run again'];
+    return { name, project, draft, obstacles, isBegun };
+  }
+  const secrets = cluster.isSecure ? [] : (project.secrets ?? []);
+  if (secrets.length > 0) {
+    obstacles = [`everyone could read ${secrets.join(', ')}: run \`orion cluster lock\` first`];
+    return { name, project, draft, obstacles, isBegun };
+  }
+  if (Object.keys(project.options.layers ?? {}).length > 0 && (cluster.stacks?.level ?? 0) < layerLevel) {
+    obstacles = ['it has files outside its volumes: upgrade all machines first'];
     return { name, project, draft, obstacles, isBegun };
   }
   const isStopped = project.containers.length > 0 && !project.containers.some(({ isRunning }) => isRunning);

@@ -5,6 +5,7 @@ import { gpusOf } from '../../../importing/eject/service.ts';
 import { type AppMembers, appNameOf, membersOf, serviceNameOfMember } from '../../../model/apps.ts';
 import type { Route, Service, Volume } from '../../../model/objects.ts';
 import { activeBindings, boundNode, keptVolumesOf } from '../../../model/services/binding.ts';
+import { hasLayer } from '../../../model/services/layer.ts';
 import { isSystemPath } from '../../../model/services/system-paths.ts';
 import { objectName } from '../../kinds.ts';
 import { mountsHere } from './machine.ts';
@@ -53,6 +54,8 @@ function notesOnService(service: Service): readonly (string | false)[] {
     paths.length > 0 && `${name} mounts paths of ${node}, which are not copied: ${paths.join(', ')}`,
     inEngine.length > 0 &&
       `each replica of ${name} has its own ${inEngine.join(', ')}, which stays in the engine of its node and starts empty under Compose`,
+    hasLayer(spec) &&
+      `Compose does not unpack /orion/layer, which has the files that ${name} had outside its volumes at its adoption: get them with \`orion cp\` while the app exists`,
     spec.everyNode === true && `${name} runs on one machine only`,
     ...[...(spec.devices ?? []), ...(spec.mounts ?? [])].map(
       ({ source, optional }) =>

@@ -10,8 +10,10 @@ export function setEnvironment(member: Member, app: App): void {
   const { cluster, unset, stored, valueNames } = app;
   const readable = new Set<string>();
   const passwords: string[] = [];
+  const marked = member.service.get('x-orion')?.get('secretVariables')?.texts() ?? [];
   const entries = [...env].map(([name, value]) => {
-    const parts = passwordParts(name, value).map((part, at) => {
+    const split = marked.includes(name) && value !== '' ? ['', value, ''] : passwordParts(name, value);
+    const parts = split.map((part, at) => {
       const resolved = unset.withReferences(literal(part), app);
       if (at % 2 === 0 || resolved !== literal(part)) return resolved;
       if (cluster?.isSecure !== true || shellNames.test(name)) {

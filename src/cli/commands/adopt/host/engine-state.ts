@@ -2,6 +2,7 @@
 
 import type { Container, Host, Image, Inspected } from '../../../../importing/containers/inspected.ts';
 import { type Engine, ignoreMissing, isPodmanBefore } from '../../../../platform/engine/engine.ts';
+import { completed } from './podman.ts';
 
 interface Listed {
   readonly Id: string;
@@ -32,7 +33,11 @@ export async function readContainers(engine: Engine): Promise<readonly Container
     const [image, named] = await Promise.all(
       [inspected.Image, inspected.Config.Image || inspected.Image].map(imageNamed),
     );
-    containers.push({ ...inspected, image, hasCurrentImage: image !== undefined && named?.Id === image.Id });
+    const container = { ...inspected, image, hasCurrentImage: image !== undefined && named?.Id === image.Id };
+    const whole = (await engine.isPodman())
+      ? await completed(engine, container).catch(ignoreMissing)
+      : container;
+    if (whole !== undefined) containers.push(whole);
   }
   return containers.toSorted((a, b) => (a.Name < b.Name ? -1 : 1));
 }

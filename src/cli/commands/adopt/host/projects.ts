@@ -2,6 +2,7 @@
 // file counts only if it agrees with them. It changes nothing.
 
 import { resolve } from 'node:path';
+import { type ComposeDraft, convertCompose } from '../../../../importing/compose/compose.ts';
 import type { LoadOptions } from '../../../../importing/compose/load/project.ts';
 import { validName } from '../../../../importing/compose/translate/names.ts';
 import { changesIn } from '../../../../importing/containers/changes.ts';
@@ -30,14 +31,15 @@ import {
   serviceOf,
 } from '../../../../importing/containers/inspected.ts';
 import { obstaclesIn } from '../../../../importing/containers/obstacles.ts';
+import { differingOptions } from '../../../../importing/containers/options.ts';
 import { OrionError } from '../../../../lib/errors.ts';
 import { groupBy } from '../../../../lib/group-by.ts';
-import { type Engine, ignoreMissing } from '../../../../platform/engine/engine.ts';
+import type { Engine } from '../../../../platform/engine/engine.ts';
 import { localDisk } from '../../../../project/other-tools/compose/local-disk.ts';
 import type { Environment } from '../../../connection/context-file.ts';
 import { readContainers, readHost } from './engine-state.ts';
-import { type Unsaved, unsavedOf } from './unsaved.ts';
-import { writtenFileOf } from './written-file.ts';
+import { type Carried, type Given, OwnLayers } from './own-layers.ts';
+import { diskOf, writtenFileOf } from './written-file.ts';
 
 interface HostContainer {
   readonly id: string;
@@ -97,42 +99,68 @@ export interface HostProject extends ProjectFile {
   /** Where Compose was run, which may have been in another container. */
   readonly directory: string | undefined;
   readonly isRootless?: boolean;
-  readonly unsaved: readonly Unsaved[];
+  /** Its engine is not that of the agent, which lacks an image of it. */
+  readonly hasForeignImages?: boolean;
+  /** Its variables and files that only a secure cluster keeps private. */
+  readonly secrets?: readonly string[];
+  /** Reads `options.layers` again, since its containers write until they stop. */
+  readonly readLayers?: (source: ProjectFile['source']) => Promise<Carried>;
   readonly localImages: readonly string[];
   readonly doubtfulImages: ReturnType<typeof doubtfulImagesOf>;
   /** What its app will lack, as far as no file shows it. */
   readonly changes: readonly string[];
 }
 
+/** The ids that these names of images have in the agent's engine. Undefined if that cannot be asked. */
+export type ImagesOnNode = (names: readonly string[]) => Promise<readonly (string | undefined)[] | undefined>;
+
 /** Sorted by name. Throws EngineError or EngineGone. */
-export async function readProjects(engine: Engine, env: Environment): Promise<readonly HostProject[]> {
-  const [host, all] = await Promise.all([readHost(engine), readContainers(engine)]);
+export async function readProjects(
+  engine: Engine,
+  env: Environment,
+  imagesOnNode?: ImagesOnNode,
+): Promise<readonly HostProject[]> {
+  const [host, found] = await Promise.all([readHost(engine), readContainers(engine)]);
+  const ids = await imagesOnNode?.(
+    found.map(({ Config, Image, hasCurrentImage }) => (hasCurrentImage && Config.Image) || Image),
+  );
+  const all = found.map((one, at) =>
+    Object.assign(one, { hasForeignImage: ids !== undefined && ids[at] !== one.image?.Id }),
+  );
   const groups = [...groupBy(all, (one) => composeLabelOf(one, 'project') ?? one).values()].map(
     (containers): Group => ({ name: projectNameOf(containers), containers, host }),
   );
   const engineInternals = host.networks.filter(({ Internal }) => Internal === true).map(({ Name }) => Name);
   const projects: HostProject[] = [];
-  for (const group of groups) {
+  for (const plain of groups) {
+    const early = [...obstaclesIn(plain), ...nameConflictsOf(plain, groups)];
+    const own = await OwnLayers.read(engine, plain, early.length === 0);
+    const { group } = own;
     const { name, containers } = group;
-    const file = fileOf(group, env);
-    const obstacles = [...obstaclesIn(group), ...file.obstacles, ...nameConflictsOf(group, groups)];
-    const unsaved: Unsaved[] = [];
-    for (const container of obstacles.length === 0 ? containers.filter(isRunning) : [])
-      unsaved.push(...((await unsavedOf(engine, container).catch(ignoreMissing)) ?? []));
+    const { copied, ...file } = fileOf(own, env);
+    const givenBy = (source: ProjectFile['source']): Given | undefined =>
+      source === 'file' ? copied : undefined;
+    const { layers, obstacles, changes, secrets } = own.beyond(givenBy(file.source));
     const directory = labelOf(containers, 'project.working_dir');
     const restarted = file.source === 'file' ? stoppedIn(group) : [];
     projects.push({
       ...file,
-      options: { ...file.options, engineInternals, defaultAddresses: defaultAddressesOf(group) },
+      options: { ...file.options, engineInternals, defaultAddresses: defaultAddressesOf(group), layers },
       name,
       containers: containers.map((one) => summaryOf(one, host)),
       directory,
       isRootless: host.info.SecurityOptions?.includes('name=rootless') === true,
-      obstacles,
-      unsaved,
+      hasForeignImages: containers.some(({ hasForeignImage }) => hasForeignImage),
+      obstacles: [...early, ...file.obstacles, ...obstacles],
+      secrets,
+      readLayers: async (source) => (await OwnLayers.read(engine, plain, true)).beyond(givenBy(source)),
       localImages: localImagesOf(group),
       doubtfulImages: doubtfulImagesOf(group),
-      changes: [...restarted.map((title) => `${title} has ended, and runs again`), ...changesIn(group)],
+      changes: [
+        ...restarted.map((title) => `${title} has ended, and runs again`),
+        ...changes,
+        ...changesIn(group),
+      ],
     });
   }
   return projects.toSorted((a, b) => (a.name < b.name ? -1 : 1));
@@ -161,7 +189,8 @@ const nameConflictsOf = (group: Group, groups: readonly Group[]): readonly strin
     .flatMap(({ containers }) => containers.filter(isRunning).slice(0, 1))
     .map((other) => `its app would have the same name as that of ${nameOf(other)}: rename a container`);
 
-function fileOf(group: Group, env: Environment): ProjectFile {
+function fileOf(layers: OwnLayers, env: Environment): ProjectFile & { readonly copied: Given | undefined } {
+  const { group } = layers;
   const { name, containers } = group;
   const directory = labelOf(containers, 'project.working_dir') ?? '/';
   const pathsIn = (label: string): readonly string[] | undefined =>
@@ -171,28 +200,45 @@ function fileOf(group: Group, env: Environment): ProjectFile {
   const paths = pathsIn('config_files');
   const options = { env, name, profiles: [], isExact: true, envFiles: pathsIn('environment_file') };
   const own = paths && compared(paths, options, group);
-  if (paths !== undefined && own?.differences.length === 0)
-    return { source: 'file', paths, options: own.options, text: undefined, differences: [], obstacles: [] };
   const { text, stopped, obstacles } = composeFileOf(group);
-  const copied = (own?.copied ?? []).map(
-    (path) => `its file differs from its containers, and only the file has ${path}: run docker compose up -d`,
-  );
-  return {
-    source: 'containers',
+  const written = {
     paths: [writtenFileOf(name, env)],
     options: { env: {}, name, profiles: [], isExact: true },
     text,
-    differences: [
-      ...(own?.differences ?? []),
-      ...stopped.map((title) => `${title} is stopped, and stays so`),
-    ],
-    obstacles: [...obstacles, ...copied],
   };
+  let differences = own?.differences ?? [];
+  if (paths !== undefined && own?.differences.length === 0) {
+    const file = { paths, options: own.options, text: undefined };
+    const [ours, actual] = [draftOf(file), draftOf(written)];
+    differences = [
+      ...layers.differencesFrom(own.copied),
+      ...(ours && actual ? differingOptions(ours, actual, group.host.isPodman) : []),
+    ];
+    if (differences.length === 0)
+      return { ...file, source: 'file', differences, obstacles: [], copied: own.copied };
+  }
+  return {
+    ...written,
+    source: 'containers',
+    differences: [...differences, ...stopped.map((title) => `${title} is stopped, and stays so`)],
+    obstacles,
+    copied: own?.copied,
+  };
+}
+
+/** Undefined if the import fails, which the plan reports for the file that counts. */
+function draftOf(file: Pick<ProjectFile, 'paths' | 'options' | 'text'>): ComposeDraft | undefined {
+  try {
+    return convertCompose(diskOf(file), file.paths, file.options);
+  } catch (error) {
+    if (error instanceof OrionError) return undefined;
+    throw error;
+  }
 }
 
 function compared(paths: readonly string[], options: LoadOptions, group: Group): Comparison {
   const disk = localDisk();
-  const unusable = (why: string): Comparison => ({ options, differences: [why], copied: [] });
+  const unusable = (why: string): Comparison => ({ options, differences: [why], copied: new Map() });
   const missing = paths.find((path) => !disk.isFile(path));
   if (missing !== undefined) return unusable(`its file ${missing} is not on this machine`);
   try {
