@@ -223,6 +223,7 @@ const directoryRemovers = new Set([
   'src/platform/fs/remove-tree.ts',
   'src/platform/tar/mounted-archive.ts',
   'agent/runtimes/process/cgroups.ts',
+  'agent/sources/linking.ts',
   'agent/trials/overlays.ts',
   'agent/volumes/files/install.ts',
   'agent/volumes/seeding.ts',

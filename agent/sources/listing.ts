@@ -18,9 +18,12 @@ export interface Listing {
 }
 
 /** Tools derive these directories from the source, so they must not outlive it. */
-const derived = new Set(['node_modules', '__pycache__', '.venv', '.next', '.nuxt', '.cache']);
+const derived = new Set(['node_modules', '__pycache__', '.venv', 'venv', '.next', '.nuxt', '.cache']);
 const code = /\.(?:[cm]?js|css|html|map|wasm)$/;
-const dispensable = /(?:^|\/)(?:logs?|te?mp|cache)\/|\.(?:log(?:\.[\w.-]+)?|pid|tmp|tsbuildinfo)$/;
+const dispensable =
+  /(?:^|\/)(?:logs?|te?mp|cache)\/|\.(?:log(?:\.[\w.-]+)?|pid|lock|pyc|tmp|tsbuildinfo)$|(?:^|\/)nohup\.out$/;
+/** What a program that compiles itself at its start has made. */
+const compiled = /(?:^|\/)(?:dist|build)\/.*\.(?:[cm]?js|d\.ts|css|html|map|wasm)$/;
 /** SQLite applies such a file to whichever database has its name. */
 const journalSuffixes = ['-wal', '-shm', '-journal'];
 
@@ -52,7 +55,9 @@ export const stampOf = (stats: Stats): string =>
 /** `given`: the paths of settings and secrets. */
 export const writtenOf = (entries: Entries, { stamps }: Listing, given: readonly string[]): Entries =>
   new Map(
-    [...entries].filter(([path, stats]) => stamps.get(path) !== stampOf(stats) && !given.includes(path)),
+    [...entries].filter(
+      ([path, stats]) => stamps.get(path) !== stampOf(stats) && !given.includes(path) && !compiled.test(path),
+    ),
   );
 
 /** The first file that is worth a downtime, unlike a log. */

@@ -60,6 +60,8 @@ function keyOf(assigned: Assigned, source: Source): string {
   } else if (level !== undefined && files.length + (usedSecrets?.files.length ?? 0) > 0) {
     inputs.push(assigned.service); // Its files would overwrite those of another service.
   }
+  // Only the members of an app share the files that they write.
+  if ((level ?? 0) >= 6) inputs.push(assigned.workload.app ?? assigned.service);
   // A preview must not write into the working directory of production.
   if (assigned.workload.renamed !== undefined) inputs.push(assigned.service);
   const usesOwnNode = assigned.workload.runtime === 'node' && runtimeVersion === undefined;

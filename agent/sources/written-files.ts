@@ -151,7 +151,7 @@ export class WrittenFiles {
     await (successor === undefined ? this.#lookForData(key) : this.#move(key, successor));
   }
 
-  /** W2. */
+  /** Gives `assigned` the written files of the directory `key` (W2). */
   async #move(key: string, assigned: Assigned): Promise<void> {
     const { service, assignmentId } = assigned;
     const versions = this.#versions;
@@ -182,7 +182,10 @@ export class WrittenFiles {
     if (active.some((one) => one.service === service)) return;
     const services = versions.usersOf(key).services.filter((one) => one !== service);
     const isLeft = services.length + active.length === 0;
-    versions.changeUsers(key, ({ hasData }) => ({ services, hasData: hasData && !isLeft }));
+    versions.changeUsers(key, ({ hasData }) => ({
+      services,
+      hasData: stays !== undefined || (hasData && !isLeft),
+    }));
     if (isLeft) await this.#perform({ kind: 'unlinkFiles', directory: from }, taken);
   }
 

@@ -68,7 +68,13 @@ test('written files move to the next version and back, but those of the old sour
     'changed.json': 'own',
     'schema.db': 'own',
   };
-  const overruled = { 'seed.db': 'rows', 'seed.db-wal': 'more', 'made.js': 'patched', 'node_modules/a': '' };
+  const overruled = {
+    'seed.db': 'rows',
+    'seed.db-wal': 'more',
+    'made.js': 'patched',
+    'node_modules/a': '',
+    'dist/a.js': '',
+  };
   write(one, { ...data, ...overruled });
 
   const two = await version({ 'seed.db': 'new' }, { build: build('two') });
@@ -116,14 +122,15 @@ test('a log causes no wait, and a file that the old version writes meanwhile fol
   expect(filesOf(two)).toEqual({ 'app.log': 'started', 'late.jpg': 'cat' });
 });
 
-test('another service with the same source keeps the files', async () => {
+test('another member of its app with the same source keeps the files, and a service outside it never sees them', async () => {
   const { version, again, run, write, filesOf } = await rig();
-  const [one, two] = [await version({}), await version({})];
+  const [one, two] = [await version({}, { app: 'shop' }), await version({}, { app: 'shop' })];
   const other = { ...again(one), service: 'other' };
+  const stranger = { ...again(two), service: 'stranger', workload: { ...two.workload, app: 'staging' } };
   await run(one, other);
   write(one, { 'a.db': 'rows' });
-  await run(two, other);
-  expect([filesOf(two), filesOf(other)]).toEqual([{ 'a.db': 'rows' }, { 'a.db': 'rows' }]);
+  await run(two, other, stranger);
+  expect([two, other, stranger].map(filesOf)).toEqual([{ 'a.db': 'rows' }, { 'a.db': 'rows' }, {}]);
 });
 
 test('the files of a version that the previous release has unpacked follow, too', async () => {

@@ -6,7 +6,7 @@
 import { appNameOf } from '../../model/apps.ts';
 import type { Assignment, Job, Service, ServiceSpec, Workload } from '../../model/objects.ts';
 import type { RevisionRow } from '../../model/records.ts';
-import { dataMountsOf, keptVolumesOf, sharesMount } from '../../model/services/binding.ts';
+import { dataMountsOf, keptVolumesOf, sharesMount, usesWritten } from '../../model/services/binding.ts';
 import { isStep } from '../../model/services/dependencies.ts';
 import { isHeld, isReserving, type ReplicaReason } from '../../model/services/replica.ts';
 import { isGood, originOf } from '../../model/services/revert.ts';
@@ -40,7 +40,12 @@ export const writesDataOf = (row: RevisionRow, { spec, status }: Assignment, { l
 /** As `writesDataOf`, for a replica of the same service, which also gets the volumes of its image. */
 export const writesOwnData = (row: RevisionRow, replica: Assignment, rows: Rows): boolean =>
   writesDataOf(row, replica, rows) ||
-  (replica.status.data !== undefined && keptVolumesOf(row.spec, replica.status.data).length > 0);
+  (replica.status.data !== undefined && keptVolumesOf(row.spec, replica.status.data).length > 0) ||
+  hasRunOnWritten(row, replica);
+
+/** A replica also reports `written` while it only waits for those files. */
+const hasRunOnWritten = (row: RevisionRow, { status: { data, startedAt, exitCode } }: Assignment): boolean =>
+  data !== undefined && usesWritten(row.spec, data) && (startedAt ?? exitCode) !== undefined;
 
 /** The names of the other members whose data the service or job `name` may change: all but steps, and those that depend on it. */
 export function dataDependenciesOf(

@@ -19,31 +19,37 @@ interface Start {
   readonly dryRun: () => Promise<unknown>;
 }
 
+/** Nothing marks these values as passwords. `orion adopt` writes the secret files of a container as `configs`. */
+const bareSecrets = /\bsecretVariables\b|^# Written by orion adopt [^]*\nconfigs:/;
+
 /** Writes nothing for an unchanged project. Returns why the files are not kept, if so. */
 export async function keepProject(
   client: OrionClient,
   { draft, manifests, isSecure, dryRun }: Start,
 ): Promise<string | undefined> {
   const { textOf } = localDisk();
-  const setting = settingOfProject({
-    app: draft.name,
-    name: draft.data.composeName,
-    files: draft.files.map((file) => ({
-      name: basename(file),
-      text: textOf(file),
-      variables: draft.variables,
-    })),
-    parts: Array.from(draft.parts, ([file, variables]) => ({
-      name: relative(dirname(draft.files[0] ?? ''), file),
-      text: textOf(file),
-      variables,
-    })),
-    isTemplate: draft.isTemplate,
-    titles: new Map(draft.data.composeServices.map(({ name, title }) => [name, title])),
-    stored: draft.stored,
-    manifests,
-    isSecure,
-  });
+  const hasBareSecrets = draft.files.some((file) => bareSecrets.test(textOf(file)));
+  const setting = hasBareSecrets
+    ? { whyNot: 'it has the values of secrets' }
+    : settingOfProject({
+        app: draft.name,
+        name: draft.data.composeName,
+        files: draft.files.map((file) => ({
+          name: basename(file),
+          text: textOf(file),
+          variables: draft.variables,
+        })),
+        parts: Array.from(draft.parts, ([file, variables]) => ({
+          name: relative(dirname(draft.files[0] ?? ''), file),
+          text: textOf(file),
+          variables,
+        })),
+        isTemplate: draft.isTemplate,
+        titles: new Map(draft.data.composeServices.map(({ name, title }) => [name, title])),
+        stored: draft.stored,
+        manifests,
+        isSecure,
+      });
   const name = pastedFormName(draft.name);
   // An earlier text must not pass for the current one.
   const data = 'data' in setting ? setting.data : '';

@@ -649,7 +649,7 @@ const nameOf = ({ candidate }: Place): string => candidate.standing.name;
 const prefersImage = (search: Search, { status }: Service): boolean =>
   status.prefetched !== undefined && !search.hasReplicas;
 
-/** D16. */
+/** The node on which an earlier revision of a process may have written files (D16). */
 function formerNode({ spec, status }: Service, { index, replaced }: Wanted): string | undefined {
   if (spec.source === undefined || spec.dockerfile !== undefined || spec.runtime === 'static')
     return undefined;

@@ -131,7 +131,7 @@ export function stepsFor(planning: Planning): Steps {
   return { commands, obstacles, waiting, isSteady };
 }
 
-/** S9. */
+/** The old replicas whose files a new one waits for (S9). */
 function awaitedWriters({ service, slots, view }: Planning): readonly Assignment[] {
   const nodes = currentOf(slots)
     .filter(({ status }) => status.data?.written && status.state === 'starting' && status.pid === undefined)

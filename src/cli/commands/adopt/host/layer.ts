@@ -58,6 +58,8 @@ const scratch = /^\/(?:var\/)?run(?!\/secrets(?:\/|$))(?:\/|$)|\/tmp(?:\/|$)/;
 /** Images that take the ids of their user from variables rewrite these at each start. */
 const accounts = /^\/etc\/(?:(?:passwd|group)-?|g?shadow-|sub[ug]id-?)$/;
 
+const storeName = /^(?!\/etc\/).*(?:\.(?:db|rdb|aof|bolt|sqlite3?)|\/(?:db|data|database)\.json)$/;
+
 const hasBit = (mode: number, bit: number): boolean => Math.floor(mode / 2 ** bit) % 2 === 1;
 const isDirectory = ({ mode }: Stat): boolean => hasBit(mode, 31);
 /** A device, pipe or socket. */
@@ -90,7 +92,9 @@ export async function readLayer(engine: Engine, container: Container): Promise<O
   const lasting = changes.filter(({ Path }) => !scratch.test(Path));
   const gone = lasting.filter(({ Kind }) => Kind === deleted).map(({ Path }) => Path);
   if (gone.length > 0)
-    return refusal(`has deleted ${someOf(gone)} of its image, which orion cannot carry over`);
+    return refusal(
+      `has deleted ${someOf(gone)} of its image, which orion cannot carry over: if its entrypoint does that, stop it, and use orion start`,
+    );
   if (lasting.length > changesMax) return refusal(tooMuch(`${lasting.length} files`));
 
   const found: (Change & Stat)[] = [];
@@ -113,7 +117,10 @@ export async function readLayer(engine: Engine, container: Container): Promise<O
     files.push({ ...file, isPatch, isParent: parents.has(file.entry.path) });
   }
   // Each restart would return it to the state of today.
-  const databases = files.filter(({ content }) => content.subarray(0, 16).toString() === 'SQLite format 3\0');
+  const databases = files.filter(
+    ({ entry, content }) =>
+      storeName.test(entry.path) || content.subarray(0, 16).toString() === 'SQLite format 3\0',
+  );
   if (databases.length > 0)
     return refusal(`has the database ${someOf(databases.map(pathOf))} outside its volumes: move it to one`);
   return { files, obstacles: [] };
