@@ -36,6 +36,14 @@ describe.skipIf(!canRunApps)('a push of containers', () => {
     });
   });
 
+  test('is refused while Compose has the data of the project on a node', async () => {
+    const clone = await newClone();
+    lab.node.engine.cli('volume', 'create', 'blog_db');
+    const project = { services: { web: { image, volumes: ['db:/db'] } }, volumes: { db: {} } };
+    await clone.commit({ 'compose.yaml': JSON.stringify(project) });
+    await expect(push(clone, 'blog')).rejects.toThrow('that Compose has on pi-1 (volume blog_db)');
+  });
+
   test('finds the data and the generated password of the previous commit, and its own mounted files', async () => {
     const clone = await newClone();
     const web = {

@@ -265,6 +265,13 @@ journey(
       expect(clicks).toBe(5);
     });
 
+    step('a pasted file is refused while Compose has its data on a node', async () => {
+      lab.node.engine.cli('volume', 'create', 'diary_db');
+      const project = { services: { web: { image, volumes: ['db:/db'] } }, volumes: { db: {} } };
+      await openForm('Compose');
+      await plan({ 'Compose file': JSON.stringify(project), Name: 'diary' }, '(volume diary_db)');
+    });
+
     step('the pasted file is edited in 4 clicks, and keeps its secret and its volume', async () => {
       const stable = async (): Promise<unknown[]> => [
         await get('secret/pasted-env-password'),

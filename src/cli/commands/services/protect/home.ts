@@ -3,6 +3,7 @@
 // H1. An app that has a node stays there, and so does one that is adopted. For any other, all nodes that are up are searched.
 // H2. This machine goes first if it has data. Otherwise only one node may have any.
 // H3. Data that the chosen node lacks must not be on another one, since it would start empty.
+// H4. The directories of an unprotected app are left to the scheduler, unless they are on this machine or next to its containers.
 
 import type { OrionClient } from '../../../../client/index.ts';
 import { type AnonymousVolumes, anonymousVolumesOf } from '../../../../importing/anonymous-volumes.ts';
@@ -99,7 +100,10 @@ function search(
     asked.map(async ({ metadata: { name: node } }) => {
       const body = { originals, ...(services.length > 0 && { project }) };
       const { findings, leftovers } = await surveyOn(client, node, body);
-      const filled = candidates.filter((one, at) => mayBeCopied(one) && hasContent(findings[at]));
+      const pathsCount = draft.data.isProtected || node === localNode || leftovers?.project !== undefined; // H4
+      const filled = candidates.filter(
+        (one, at) => mayBeCopied(one) && hasContent(findings[at]) && (one.path === undefined || pathsCount),
+      );
       return { node, findings, leftovers, filled };
     }),
   );

@@ -44,7 +44,7 @@ export async function notesOnUnreachedData(
           {
             urgency: 'check' as const,
             path: [],
-            text: `Not searched for its data, because down: ${down.join(', ')}.`,
+            text: `No data of ${app} was found, but nodes that are down were not searched: ${down.join(', ')}.`,
           },
         ]
       : []),
