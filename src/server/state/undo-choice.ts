@@ -44,7 +44,7 @@ export function assertDataFits(
     'CHOICE_REQUIRED',
     `Nothing was changed, since the earlier version of ${changing.join(', ')} may not work on data that a later one has migrated. ` +
       (isKept
-        ? `\`orion rollout undo ${subjects.withData} --with-data\` also restores the data of that time, and ${keeping}.`
+        ? `\`orion rollout undo ${subjects.withData} --with-data\` also restores the volumes of that time, and ${keeping}.`
         : `orion has not kept the data of that time: restore it yourself if necessary, and then ${keeping}.`),
   );
 }

@@ -63,9 +63,11 @@ function isAutomatic({ spec, status }: Volume): boolean {
     : warning.includes(automaticFailoverText);
 }
 
-/** Some node could run its services. A failover that risks data asks for that itself. */
-const canFailOver = ({ status }: Volume): boolean =>
-  status.failover?.targets.some(({ obstacle }) => obstacle === undefined) === true;
+/** Some node could run its services, and only caches would start empty. A failover that risks data asks for that itself. */
+const canFailOver = ({ status: { failover } }: Volume): boolean =>
+  failover !== undefined &&
+  failover.refusal === undefined &&
+  failover.targets.some(({ obstacle }) => obstacle === undefined);
 
 /** The volumes that wait for a user. If there are none, those whose automatic failover a user may bring forward. */
 export function failoverOffer(cause: Cause, world: World): readonly Volume[] {

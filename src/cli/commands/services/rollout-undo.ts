@@ -4,7 +4,7 @@ import { Option } from 'clipanion';
 import type { OrionClient } from '../../../client/index.ts';
 import type { UndoOptions } from '../../../client/options.ts';
 import { isOrionError, OrionError } from '../../../lib/errors.ts';
-import { appNamed } from '../../../model/apps.ts';
+import { appNamed, membersOf } from '../../../model/apps.ts';
 import { type AppGoal, appGoalOf } from '../../../views/apps/undo-goal.ts';
 import { ageOf } from '../../../views/text.ts';
 import { timeText } from '../../../views/time.ts';
@@ -14,6 +14,7 @@ import { confirm, pick } from '../../confirm.ts';
 import { isTerminal } from '../../is-terminal.ts';
 import { objectName } from '../../kinds.ts';
 import { undoApp } from '../apps/actions.ts';
+import { sayLeftOut } from '../apps/left-out.ts';
 import { followUpdate } from '../apps/update-follow.ts';
 import { FollowCommand } from './follow-command.ts';
 
@@ -86,7 +87,7 @@ export class RolloutUndoCommand extends FollowCommand {
       this.context,
       'The earlier version may not work on data that a later one has migrated.',
       [
-        ['also restore the data from before the change (--with-data)', true],
+        ['also restore the volumes from before the change (--with-data)', true],
         ['start it on the present data (--keep-data)', false],
       ],
     );
@@ -106,6 +107,10 @@ export class RolloutUndoCommand extends FollowCommand {
     const updates = client.appUpdates(name);
     const { revision, services, volumes, time, warnings } = await updates.planUndo(wanted);
     this.warn(warnings);
+    const members = membersOf(await readApp(client, name));
+    const status = sayLeftOut(members, 'is not restored, and keeps its present files', (text) =>
+      this.say(text),
+    );
     const data =
       time === undefined
         ? ''
@@ -117,7 +122,7 @@ export class RolloutUndoCommand extends FollowCommand {
       );
     const id = await updates.undo({ revision });
     const { exitCode, result, line } = await followUpdate(this.context, updates, { app: name, id });
-    this.exitCode = exitCode;
+    this.exitCode = exitCode || status;
     await this.show(result ?? { id }, { table: () => line, names: () => [`app/${name}`] });
   }
 

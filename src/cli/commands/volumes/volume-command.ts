@@ -3,16 +3,15 @@
 import { Option } from 'clipanion';
 import type { WaitOptions } from '../../../client/volume.ts';
 import type { Volume } from '../../../model/objects.ts';
-import { hasUndeclaredData, leftOutHint, leftOutNames } from '../../../views/apps/left-out.ts';
 import { activityText } from '../../../views/explain/volume-text.ts';
-import { printable } from '../../../views/text.ts';
 import { confirm } from '../../confirm.ts';
-import { exitFailed, exitInterrupted } from '../../exit.ts';
+import { exitInterrupted } from '../../exit.ts';
 import { interruptible } from '../../interruptible.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
 import { type LiveLine, LiveLines, progressSteps } from '../../output/live-lines.ts';
 import { findVolume } from '../../volume-argument.ts';
+import { sayLeftOut } from '../apps/left-out.ts';
 import { type AppVolumes, findAppVolumes } from './app-volumes.ts';
 
 type Work<Result> = (options: WaitOptions) => Promise<Result>;
@@ -103,12 +102,9 @@ export abstract class VolumeOrAppCommand extends VolumeCommand {
     if (volumes !== undefined) await this.reportApp(app, volumes, outcome);
   }
 
-  /** Names the data outside of volumes, and fails the command unless the app's owner knows of it. */
   protected sayLeftOut({ members }: AppVolumes, consequence: string): void {
-    for (const name of leftOutNames(members)) this.say(printable(`${name} ${consequence}`));
-    if (!hasUndeclaredData(members)) return;
-    this.say(leftOutHint);
-    this.exitCode ||= exitFailed;
+    const status = sayLeftOut(members, consequence, (text) => this.say(text));
+    this.exitCode ||= status;
   }
 
   /** The current state of the volumes of `app` that are in the groups of `leads`. */
