@@ -5,9 +5,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { present } from '../../src/lib/assert.ts';
 import type { Backup, Service } from '../../src/model/objects.ts';
 import type { AppView } from '../../src/protocol/api/apps.ts';
-import { app, type Conduct, conducts, dataVolume, webService } from './app.ts';
+import { app, type Conduct, conducts, webService } from './app.ts';
+import { checkOnce } from './rules.ts';
 import { ejectAndAdopt, rejoin, takeOver } from './shell-actions.ts';
-import { Broken, failoverSeconds, hintsIn, type Reply, type User, within } from './user.ts';
+import { Broken, failoverSeconds, type Reply, type User, within } from './user.ts';
 
 export interface Action {
   /** How often it is drawn, relative to the others. It is also part of this many lives in {@link weightOfAll}. */
@@ -32,6 +33,9 @@ const backupSeconds = 60;
 /** Long enough for a copy, and for a run of the job. */
 const minuteMs = 70_000;
 
+/** Longer than a lease and the automatic failover that follows it. */
+const hangMs = 100_000;
+
 /** The machine of the app, or the first or second after it. */
 const places = ['own', 'next', 'last'];
 /** Most faults need the app's own machine. */
@@ -39,7 +43,7 @@ const struckPlaces = ['own', ...places];
 
 async function machineAt(user: User, place: string): Promise<string> {
   const { machines } = user.homelab;
-  const own = Math.max(0, machines.indexOf((await user.volume())?.node ?? ''));
+  const own = Math.max(0, machines.indexOf((await user.home()) ?? ''));
   return present(machines[(own + places.indexOf(place)) % machines.length], 'there is a machine');
 }
 
@@ -47,19 +51,21 @@ const serves = async ({ homelab }: User): Promise<boolean> => (await homelab.pag
 const exists = ({ diary }: User): boolean => !diary.isDeleted;
 const isRunning = (user: User): boolean => exists(user) && !user.diary.runs.has(false);
 const isHealthy = (user: User): boolean => isRunning(user) && user.isUndisturbed && !user.diary.mayNeedUser;
+const hasVolume = (user: User): boolean => exists(user) && user.hasVolume;
 const hasBackups = (user: User): boolean =>
-  exists(user) && (user.setup.hasBackups || user.diary.hasDefaultTarget);
+  hasVolume(user) && (user.setup.hasBackups || user.diary.hasDefaultTarget);
 
 /** The app's data by the name that the user has given it. */
-const dataOf = ({ setup }: User): string => (setup.format === 'compose' ? 'notes data' : dataVolume);
+const dataOf = ({ setup, dataVolume }: User): string =>
+  setup.format === 'compose' && setup.storage !== 'image' ? 'notes data' : dataVolume;
 
 /** Starts the file as it is, which asks for its edit. It asks for its version only if the user has written that tag. */
-async function startFile(user: User, flags?: string): Promise<Reply> {
+async function startFile(user: User): Promise<Reply> {
   const { diary, setup } = user;
   const { tag, edit } = diary.file;
   const isAskingForTag = setup.tags === 'numbered' && diary.updatedTo === undefined;
   const isChange = !diary.edit.has(edit);
-  const reply = await user.start(flags);
+  const reply = await user.start();
   diary.knownTag = tag;
   diary.mayUpdateItself &&= !reply.ok;
   // A running undo or restore may take back a value that the app already had, but only if the reply says so.
@@ -67,11 +73,19 @@ async function startFile(user: User, flags?: string): Promise<Reply> {
   diary.edit.asked(reply.ok && isBinding, edit);
   if (isAskingForTag) {
     const version = Number.parseInt(tag, 10);
-    // The user may have missed that a later one has started.
-    if (diary.version.values.some((one) => one > version && diary.haveRun.has(one) && !diary.wasSeen))
+    // The user has written this tag, but may have missed that a later one has started.
+    if (diary.version.values.some((one) => one > version) && !(diary.wasSeen && user.isUndisturbed)) {
+      const [before = 0, last] = (await user.liveData())?.ran.slice(-2) ?? [];
+      if (
+        diary.wasSeen &&
+        !diary.mayDowngrade &&
+        last === version &&
+        before > last &&
+        !/goes\s+back\s+from/.test(reply.text)
+      )
+        throw new Broken('record', `an outdated file has gone back from version ${before} without a warning`);
       diary.mayDowngrade = diary.mayNeedUser = true;
-    // The file is outdated, and the reply says so.
-    if (/goes\s+back\s+from/.test(reply.text)) diary.mayDowngrade = diary.mayNeedUser = true;
+    }
     // An update that was interrupted may have replaced that tag all the same, if the reply says so.
     const isReplaced = /an\s+update\s+has\s+replaced/.test(reply.text);
     diary.version.asked(reply.ok && user.isUndisturbed && !isReplaced, version);
@@ -90,12 +104,12 @@ async function changeVersion(
   conduct: string,
   command: (tag: string) => Promise<Reply>,
 ): Promise<Reply> {
-  const { diary, homelab } = user;
+  const { diary } = user;
   const { number } = await user.release(conduct as Conduct);
   diary.asked.push(number);
   const before = diary.version.values;
   if (before.every((one) => user.tagOf(one) === diary.file.tag)) diary.knownTag = diary.file.tag;
-  const { rows } = (await homelab.read('live')) ?? { rows: [] };
+  const { rows } = (await user.liveData()) ?? { rows: [] };
   const hadCopy = user.isUndisturbed && ((await user.volume())?.copies?.length ?? 0) > 0;
   diary.changes = [...diary.changes, { to: number, rows, hadCopy }];
   const reply = await command(user.tagOf(number));
@@ -135,8 +149,9 @@ const updateOf = (subject: string, weight: number): Action => ({
     if (ok) diary.updatedTo = diary.released.length;
     else if (conduct !== 'crashes' && user.isUndisturbed && text.includes('stopping the app'))
       throw new Broken('serves', `an update to a version that works has stopped the app in vain: ${text}`);
-    // No client can reach a version that crashes, so it is reverted unless an edit or a lost machine comes between.
-    if (conduct === 'crashes' && (diary.file !== file || diary.off !== undefined)) diary.mayNeedUser = true;
+    // No client can reach a version that crashes, so its volumes are reverted unless an edit or a lost machine comes between.
+    if (conduct === 'crashes' && (diary.file !== file || diary.off !== undefined || !user.hasVolume))
+      diary.mayNeedUser = true;
     // A pull that waits for a cordon takes the version that has the tag when it runs.
     if (conduct === 'crashes' && user.setup.tags === 'latest' && /rollout\s+of.*not\s+complete/s.test(text))
       awaitCrash(user);
@@ -151,6 +166,13 @@ async function updateAutomatically(user: User, conduct: string): Promise<void> {
     diary.file = { ...diary.file, update };
     return startFile(user);
   };
+  if (!user.hasVolume) {
+    // orion could not take back what an update does to a share, so the rule `version` allows none.
+    await user.release(conduct as Conduct);
+    await setMode('auto');
+    await sleep(updateSeconds * 1_000);
+    return void (await setMode('notify'));
+  }
   const lastResult = async () =>
     (await homelab.get<Service>(`services/${webService}`))?.status.update?.result;
   const before = await lastResult();
@@ -178,13 +200,26 @@ async function updateAutomatically(user: User, conduct: string): Promise<void> {
   await setMode('notify');
 }
 
-async function undoWithData(user: User): Promise<void> {
+const plainUndo = `rollout undo ${app} --wait --timeout 90s`;
+
+/** Only a user who is asked to choose lets the earlier version start on the present data. */
+async function undoImage(user: User): Promise<void> {
+  const { diary } = user;
+  const { ok, line } = await user.following(plainUndo, '--keep-data');
+  diary.wentBack(ok);
+  diary.mayNeedUser = true;
+  diary.mayDowngrade ||= line.includes('--keep-data');
+}
+
+/** Types `first`. If orion asks for a choice, the user wants the data back, too. */
+async function undo(user: User, first: string): Promise<void> {
+  if (!user.hasVolume) return undoImage(user);
   const { diary } = user;
   const { undoesTo, undoesFrom } = diary;
-  let reply = await user.orion(`rollout undo ${app} --with-data --yes`);
-  const hint = hintsIn(reply.text).findLast((line) => line.startsWith('rollout undo'));
-  if (!reply.ok && hint !== undefined && user.isUndisturbed) reply = await user.orion(hint);
+  const reply = await user.following(first, '--with-data');
   diary.wentBack(reply.ok);
+  // Without its data, an undo is a rollout like any other, which may wait for a cordon or return to a version that fails.
+  if (!reply.line.includes('--with-data')) diary.mayNeedUser ||= !reply.ok;
   if (reply.ok && undoesFrom !== undefined)
     diary.version.asked(true, ...diary.asked.filter((number) => number !== undoesFrom));
   if (undoesTo === undefined) return;
@@ -203,35 +238,36 @@ async function restore(user: User, which: string, manner: string, subject = app)
   const { entry, data } = chosen;
   const version = present(data.ran.at(-1), 'a version has run on it');
   const differs = !diary.version.has(version);
-  const flag = manner === 'with-version' ? ' --with-version' : '';
-  const line = `volume restore ${subject} --at ${entry.id} --yes${flag}`;
-  const { ok, text } = await user.orion(line);
-  if (manner === 'with-version') {
+  const option = manner === 'with-version' ? '--with-version' : '--keep-version';
+  const { ok, text, line } = await user.following(`volume restore ${subject} --at ${entry.id} --yes`, option);
+  if (line.includes('--with-version')) {
     if (ok) diary.unprovenRestore = line;
     diary.wentBack(false);
     diary.version.asked(ok && user.isUndisturbed, version);
     return;
   }
   if (/waits\s+for\s+the\s+volume/.test(text)) diary.mayNeedUser = true;
-  if (ok && differs && !/version|image/.test(text))
-    throw new Broken('record', `the restore of the data of version ${version} names no difference: ${text}`);
-  if (diary.version.values.some((running) => running < Math.max(version, data.schema)))
-    diary.mayDowngrade = diary.mayNeedUser = true;
+  const hasChosen = line.includes(option);
+  if (ok && differs && !hasChosen)
+    throw new Broken('record', `the data of version ${version} was restored without a choice: ${text}`);
+  if (diary.version.values.every((running) => running >= Math.max(version, data.schema))) return;
+  diary.mayNeedUser = true;
+  diary.mayDowngrade ||= hasChosen;
 }
 
 async function stop(user: User): Promise<void> {
   const { ok } = await user.orion(`stop ${app} --wait`);
   user.diary.runs.asked(ok, false);
   if (!ok || !user.isUndisturbed || user.setup.format !== 'manifest') return;
-  const before = await user.homelab.read('live');
+  const before = await user.liveData();
   await sleep(minuteMs);
-  const after = await user.homelab.read('live');
+  const after = await user.liveData();
   if (before !== undefined && after !== undefined && after.ticks > before.ticks)
     throw new Broken('effect', 'the app is stopped, and its job still writes');
 }
 
 async function backUp(user: User, subject = app): Promise<void> {
-  const { rows = [] } = (await user.homelab.read('live')) ?? {};
+  const { rows = [] } = (await user.liveData()) ?? {};
   if (!(await user.orion(`volume backup ${subject}`)).ok || !user.isUndisturbed) return;
   const newest = (await user.history()).find(({ entry }) => entry.kind === 'backup');
   if (newest === undefined || rows.some((row) => !newest.data.rows.includes(row)))
@@ -258,6 +294,17 @@ async function pullPlug(user: User, place: string): Promise<void> {
     );
 }
 
+/** The cluster takes the machine for dead, and may start the app elsewhere only once it has stopped there. */
+async function hangAgent(user: User, place: string): Promise<void> {
+  const machine = await machineAt(user, place);
+  user.print(`the agent of ${machine} hangs`);
+  await user.homelab.hangAgent(machine, async () => {
+    for (const endMs = performance.now() + hangMs; performance.now() < endMs; await sleep(2_000))
+      await checkOnce(user);
+  });
+  if ((await user.cordoned()).length > 0) user.diary.mayNeedUser = true;
+}
+
 /** The other rules show that it has changed nothing. */
 async function rehearse(user: User): Promise<void> {
   const { homelab } = user;
@@ -282,12 +329,12 @@ async function failOver(user: User): Promise<void> {
     throw new Broken('effect', 'the failover has succeeded, but the app does not serve');
 }
 
-/** Types each command of `orion status` that is for the laptop, and gives up nothing but what a failover does. */
+/** Types each command of `orion status` that is for the laptop, and gives up nothing but the writes since a copy. */
 async function followStatus(user: User): Promise<void> {
   const { problems = [], leader = null } = (await user.status()) ?? {};
   const commands = problems.flatMap(({ steps }) => steps.map(({ command }) => command.replace('orion ', '')));
   for (const command of leader === null ? [] : new Set(commands)) {
-    const isFailover = command.startsWith('volume failover');
+    const isFailover = command.startsWith('volume failover') && !command.includes('--empty');
     if (!isFailover && !/^(why|describe|silence)\b/.test(command)) continue;
     const { ok, text } = await user.orion(isFailover ? `${command} --yes` : command);
     const isOffered = async (): Promise<boolean> => JSON.stringify(await user.status()).includes(command);
@@ -358,11 +405,6 @@ export const actions: Readonly<Record<string, Action>> = {
       await startFile(user);
     },
   },
-  protect: {
-    weight: 2,
-    isPossible: (user) => exists(user) && user.setup.format === 'compose',
-    run: async (user) => void (await startFile(user, '--protect --yes')),
-  },
   stop: {
     weight: 2,
     interrupts: true,
@@ -411,15 +453,14 @@ export const actions: Readonly<Record<string, Action>> = {
   update: updateOf(webService, 6),
   'update-app': updateOf(app, 3),
   'auto-update': { weight: 2, choices: [conducts], isPossible: isRunning, run: updateAutomatically },
-  undo: { weight: 5, lasts: true, isPossible: isRunning, run: undoWithData },
-  'undo-image': {
-    weight: 1,
+  undo: { weight: 5, lasts: true, isPossible: isRunning, run: (user) => undo(user, plainUndo) },
+  'undo-image': { weight: 2, isPossible: isRunning, run: undoImage },
+  /** orion offers this for no edit, so the user has to ask for it. */
+  'undo-data': {
+    weight: 2,
+    lasts: true,
     isPossible: isRunning,
-    run: async (user) => {
-      const { diary } = user;
-      diary.wentBack((await user.orion(`rollout undo ${app} --wait --timeout 90s`)).ok);
-      diary.mayDowngrade = diary.mayNeedUser = true;
-    },
+    run: (user) => undo(user, `rollout undo ${app} --with-data --yes`),
   },
 
   backup: {
@@ -448,6 +489,7 @@ export const actions: Readonly<Record<string, Action>> = {
   accept: {
     weight: 1,
     interrupts: true,
+    isPossible: hasVolume,
     run: async (user) => void (await user.orion(`volume accept ${dataOf(user)} --yes`)),
   },
   rehearse: { weight: 3, lasts: true, interrupts: true, run: rehearse },
@@ -471,7 +513,7 @@ export const actions: Readonly<Record<string, Action>> = {
     choices: [places.slice(1)],
     lasts: true,
     interrupts: true,
-    isPossible: (user) => exists(user) && user.setup.machines > 1,
+    isPossible: (user) => hasVolume(user) && user.setup.machines > 1,
     run: async (user, place) => {
       const machine = await machineAt(user, place);
       const { ok } = await user.orion(`volume move ${app} ${machine}`);
@@ -537,7 +579,7 @@ export const actions: Readonly<Record<string, Action>> = {
   status: { weight: 3, isPossible: () => true, run: followStatus },
   'eject-adopt': {
     weight: 2,
-    isPossible: (user) => isHealthy(user) && user.homelab.shell !== undefined,
+    isPossible: (user) => isHealthy(user) && user.hasVolume && user.homelab.shell !== undefined,
     run: async (user) => {
       await uncordon(user);
       await ejectAndAdopt(user, await machineAt(user, 'own'));
@@ -550,6 +592,12 @@ export const actions: Readonly<Record<string, Action>> = {
     isPossible: () => true,
     run: ({ homelab }) => homelab.killLeader(),
   },
+  'hang-agent': {
+    weight: 3,
+    choices: [struckPlaces],
+    isPossible: (user) => user.isUndisturbed && user.homelab.spared === undefined,
+    run: hangAgent,
+  },
   'pull-plug': {
     weight: 4,
     choices: [struckPlaces],
@@ -559,7 +607,7 @@ export const actions: Readonly<Record<string, Action>> = {
   },
   failover: {
     weight: weightOfAll,
-    isPossible: (user) => exists(user) && user.diary.off !== undefined,
+    isPossible: (user) => hasVolume(user) && user.diary.off !== undefined,
     run: failOver,
   },
   'plug-in': {
@@ -584,7 +632,11 @@ export const actions: Readonly<Record<string, Action>> = {
     weight: 3,
     choices: [['backed-up', 'as-is']],
     isPossible: (user) =>
-      isRunning(user) && user.isUndisturbed && user.setup.hasBackups && user.homelab.spared === undefined,
+      isRunning(user) &&
+      user.isUndisturbed &&
+      user.hasVolume &&
+      user.setup.hasBackups &&
+      user.homelab.spared === undefined,
     run: loseAllMachines,
   },
 };

@@ -1,10 +1,24 @@
 // The app `notes`, with which the user lives. It takes numbered writes, and records in its data which versions have run on it.
 // real/image.ts has the same program as a shell script.
 
+import { imageVolumeNameOf } from '../../src/model/services/image-volumes.ts';
+
 export const app = 'app/notes';
 export const webService = 'notes-web';
-export const dataVolume = 'notes-data';
 export const publishedPort = 3_000;
+/** Each image declares it as a VOLUME. */
+export const dataPath = '/data';
+
+/** Where its data is: in a named volume, in one with `copies: 0`, only in the VOLUME of its image, or on a share of the NAS. */
+export const storages = ['volume', 'uncopied', 'image', 'share'] as const;
+
+export type Storage = (typeof storages)[number];
+
+const namedVolume = 'notes-data';
+
+/** A share has no volume, so none has this name. */
+export const dataVolumeOf = (storage: Storage): string =>
+  storage === 'image' ? imageVolumeNameOf(webService, dataPath) : namedVolume;
 
 /**
  * What a version does at its first start on some data. `migrates`: earlier versions refuse the data from then on. `damages`: it drops
@@ -14,6 +28,8 @@ export const conducts = ['good', 'migrates', 'damages', 'crashes'] as const;
 
 export type Conduct = (typeof conducts)[number];
 
+export const dropsRows = (conduct: Conduct): boolean => conduct === 'damages' || conduct === 'crashes';
+
 export interface Version {
   /** Rises with each release. */
   readonly number: number;
@@ -21,6 +37,8 @@ export interface Version {
 }
 
 export interface Data {
+  /** When a version has found it empty, and set it up. */
+  readonly created: number;
   readonly rows: readonly number[];
   /** The versions that have started on it, in order, without immediate repetitions. */
   readonly ran: readonly number[];
@@ -30,24 +48,26 @@ export interface Data {
   readonly ticks: number;
 }
 
-export const noData: Data = { rows: [], ran: [], schema: 0, ticks: 0 };
+export const noData: Data = { created: 0, rows: [], ran: [], schema: 0, ticks: 0 };
 
 /** The response of a running app. */
 export interface Page {
   readonly version: number;
   /** The value of its variable `EDIT`. */
   readonly edit: number;
+  /** That of its data. */
+  readonly created: number;
 }
 
 /** The data after a start of `version`, and whether the program then serves. */
 export function startOn(data: Data, { number, conduct }: Version): { data: Data; serves: boolean } {
   const isFirst = data.ran.at(-1) !== number;
   const isRefused = data.schema > number;
-  const dropsRows = isFirst && !isRefused && (conduct === 'damages' || conduct === 'crashes');
   return {
     data: {
       ...data,
-      rows: dropsRows ? [] : data.rows,
+      created: data.created === 0 ? Date.now() : data.created,
+      rows: isFirst && !isRefused && dropsRows(conduct) ? [] : data.rows,
       ran: isFirst ? [...data.ran, number] : data.ran,
       schema: conduct === 'migrates' && !isRefused ? number : data.schema,
     },
@@ -59,6 +79,7 @@ export interface AppFile {
   readonly tag: string;
   /** The number of the last edit, which is a variable of the app. */
   readonly edit: number;
+  readonly storage: Storage;
   readonly hasBackups: boolean;
   /** A second service, with a volume and a port that only the app can reach. */
   readonly hasDatabase: boolean;
@@ -69,9 +90,17 @@ export interface AppFile {
 
 const check = ['wget', '-qO-', 'http://127.0.0.1:8080/cgi-bin/page'];
 
-/** `registry` has the repositories `notes` and `tools`. JSON is YAML, too. */
-export function composeFile(registry: string, file: AppFile): string {
-  const { tag, edit, hasBackups, hasDatabase, failover, update } = file;
+/** What the files name in the homelab. */
+interface Places {
+  /** It has the repositories `notes` and `tools`. */
+  readonly registry: string;
+  /** The directory in which all machines mount the share. */
+  readonly share: string;
+}
+
+/** JSON is YAML, too. */
+export function composeFile({ registry }: Places, file: AppFile): string {
+  const { tag, edit, storage, hasBackups, hasDatabase, failover, update } = file;
   const healthcheck = { test: ['CMD', ...check], interval: '1s' };
   const common = { restart: 'unless-stopped', healthcheck };
   const web = {
@@ -79,23 +108,32 @@ export function composeFile(registry: string, file: AppFile): string {
     image: `${registry}/notes:${tag}`,
     ports: [`${publishedPort}:8080`],
     environment: { EDIT: String(edit) },
-    volumes: ['data:/data'],
+    ...(storage !== 'image' && { volumes: [`data:${dataPath}`] }),
     ...(update && { 'x-orion': { update } }),
   };
   const db = { ...common, image: `${registry}/tools:1`, expose: ['8080'], volumes: ['db:/data'] };
+  const nfs = { driver_opts: { type: 'nfs', o: 'addr=nas.example', device: ':/notes' } };
   return JSON.stringify({
     name: 'notes',
-    'x-orion': { failover, ...(hasBackups && { backup: { to: 'nas' } }) },
+    'x-orion': {
+      failover,
+      ...(hasBackups && { backup: { to: 'nas' } }),
+      ...(storage === 'uncopied' && { volumes: { data: { copies: 0 } } }),
+    },
     services: hasDatabase ? { web: { ...web, depends_on: ['db'] }, db } : { web },
-    volumes: hasDatabase ? { data: {}, db: {} } : { data: {} },
+    volumes: {
+      ...(storage !== 'image' && { data: storage === 'share' ? nfs : {} }),
+      ...(hasDatabase && { db: {} }),
+    },
   });
 }
 
-/** The same app as a manifest. It also has a job, which writes to its data every minute. */
-export function manifestFile(registry: string, file: AppFile): string {
-  const { tag, edit, hasBackups, hasDatabase, failover, update } = file;
+/** The same app as a manifest. With a named volume, it also has a job, which writes to its data every minute. */
+export function manifestFile({ registry, share }: Places, file: AppFile): string {
+  const { tag, edit, storage, hasBackups, hasDatabase, failover, update } = file;
   const health = { ready: { command: check, everySeconds: 1 } };
-  const mounting = (volume: string): object => ({ mounts: [{ volume, target: '/data' }] });
+  const mounting = (volume: string): object => ({ mounts: [{ volume, target: dataPath }] });
+  const isNamed = storage === 'volume' || storage === 'uncopied';
   const web = {
     name: webService,
     image: `${registry}/notes:${tag}`,
@@ -103,7 +141,8 @@ export function manifestFile(registry: string, file: AppFile): string {
     env: { EDIT: String(edit) },
     health,
     update,
-    ...mounting(dataVolume),
+    ...(isNamed && mounting(namedVolume)),
+    ...(storage === 'share' && { mounts: [{ source: share, target: dataPath, shared: true }] }),
   };
   const tools = `${registry}/tools:1`;
   const db = {
@@ -118,9 +157,14 @@ export function manifestFile(registry: string, file: AppFile): string {
     image: tools,
     command: ['tick'],
     schedule: '* * * * *',
-    ...mounting(dataVolume),
+    ...mounting(namedVolume),
   };
   const settings = { failover, ...(hasBackups && { backup: { to: 'nas' } }) };
+  const own = {
+    name: namedVolume,
+    ...settings,
+    ...(storage === 'uncopied' && { copies: 0, failover: undefined }),
+  };
   return JSON.stringify({
     apiVersion: 'orion/v1',
     kind: 'Config',
@@ -128,8 +172,9 @@ export function manifestFile(registry: string, file: AppFile): string {
     spec: {
       together: true,
       services: hasDatabase ? [{ ...web, dependsOn: [db.name] }, db] : [web],
-      jobs: [job],
-      volumes: [{ name: dataVolume, ...settings }, ...(hasDatabase ? [{ name: db.name, ...settings }] : [])],
+      jobs: isNamed ? [job] : [],
+      ...(storage === 'image' && (hasBackups || failover !== undefined) && { imageVolumes: settings }),
+      volumes: [...(isNamed ? [own] : []), ...(hasDatabase ? [{ name: db.name, ...settings }] : [])],
     },
   });
 }

@@ -59,11 +59,15 @@ export class Diary {
   readonly edit = new Expected(0);
   readonly runs = new Expected(true);
   isDeleted = false;
+  /** When the app has set up its data, which it does only once. */
+  created: number | undefined;
   /** The app has responded after the last step. */
   wasSeen = false;
   /** The acknowledged writes that must not be lost. */
   rows: readonly number[] = [];
   lastRow = 0;
+  /** The length of `ran` on the share at the last check. */
+  startsOnShare = 0;
   changes: readonly VersionChange[] = [];
   /** The version before the last change of the app, if that was one of the version alone. */
   undoesTo: number | undefined;
@@ -75,8 +79,8 @@ export class Diary {
   off: string | undefined;
   /** The other machine has taken over since. */
   mustRejoin = false;
-  /** The backup target is the default. */
-  hasDefaultTarget = false;
+  /** The backup target is the default, as the first one is. */
+  hasDefaultTarget = true;
   /** Since the app last served, something has happened after which it may wait for the user. */
   mayNeedUser = false;
   /** The last version that crashes and was rolled out without an update. That rollout may wait for a cordon. */

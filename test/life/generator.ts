@@ -5,6 +5,7 @@ import { present } from '../../src/lib/assert.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import { Prng } from '../../src/lib/prng.ts';
 import { type Action, actions, weightOfAll } from './actions.ts';
+import { storages } from './app.ts';
 import type { Driver } from './homelab.ts';
 import { isPossible, live, takeStep } from './life.ts';
 import { type Step, stepText, type Story, storyText, type Words } from './story.ts';
@@ -15,6 +16,8 @@ export interface LifeOptions {
   /** Those that are impossible when their turn comes are left out. */
   readonly stepsMax?: number;
   readonly shrinks?: boolean;
+  /** The machines cannot mount NFS, so only a manifest can have a share. */
+  readonly lacksNfs?: boolean;
   readonly print?: (line: string) => void;
 }
 
@@ -30,6 +33,7 @@ const setups: fc.Arbitrary<Setup> = fc.record({
   machines: fc.constantFrom(1, 2, 3, 3),
   tags: fc.constantFrom('numbered', 'latest'),
   format: fc.constantFrom('compose', 'compose', 'manifest'),
+  storage: fc.constantFrom('volume', ...storages),
   hasDatabase: fc.boolean(),
   hasBackups: fc.boolean(),
 });
@@ -75,9 +79,12 @@ export async function liveSeed(seed: number, options: LifeOptions): Promise<Life
     maxCommands: stepsMax,
     size: 'max',
   });
+  const possible = setups.map((setup): Setup =>
+    options.lacksNfs === true && setup.storage === 'share' ? { ...setup, format: 'manifest' } : setup,
+  );
   let result: LifeResult | undefined;
   let brokenRule: string | undefined;
-  const holds = fc.asyncProperty(setups, commands, async (setup, drawn) => {
+  const holds = fc.asyncProperty(possible, commands, async (setup, drawn) => {
     const story = { setup, steps: [] as Step[] };
     result ??= { failure: undefined, story };
     try {
@@ -122,7 +129,13 @@ export function liveLong(seed: number, minutes: number, options: LifeOptions): P
       }
     }
   }
-  const setup = { ...draw(setups), machines: 3, format: 'compose', hasBackups: true } as const;
+  const setup = {
+    ...draw(setups),
+    machines: 3,
+    format: 'compose',
+    storage: 'volume',
+    hasBackups: true,
+  } as const;
   options.print?.(storyText({ setup, steps: [] }));
   return liveSteps(setup, steps(), options);
 }

@@ -18,6 +18,8 @@ export interface Homelab {
   readonly registry: string;
   /** A directory for the user's files. */
   readonly directory: string;
+  /** The directory in which all machines mount a share. */
+  readonly share: string;
   /** A machine that no fault may strike, so that leaks in its processes add up. */
   readonly spared?: string | undefined;
   /** Absent: its machines have no engine, and no files of a peer. */
@@ -34,11 +36,16 @@ export interface Homelab {
   page(machine?: string): Promise<Page | undefined>;
   /** Returns whether the app has acknowledged the row. */
   write(row: number, machine?: string): Promise<boolean>;
-  /** The app's data in an entry of its history, or in its volume. Undefined if it cannot be read now. */
-  read(entry: HistoryEntry | 'live', volume?: string): Promise<Data | undefined>;
+  /** The app's data in an entry of the history of `volume`, or in that volume. Undefined if it cannot be read now. */
+  read(entry: HistoryEntry | 'live', volume: string): Promise<Data | undefined>;
+  readShare(): Promise<Data | undefined>;
+  /** The machines on which the app's web server runs, whatever the cluster knows. */
+  runningOn(): Promise<readonly string[]>;
 
   pullPlug(machine: string): Promise<void>;
   plugIn(machine: string): Promise<void>;
+  /** The cluster hears nothing of its agent during `meanwhile`, and its containers go on. */
+  hangAgent(machine: string, meanwhile: () => Promise<void>): Promise<void>;
   /** Kills the leader's process, and starts it again. */
   killLeader(): Promise<void>;
   /** Replaces all machines by empty ones with the same names, and restores the newest backup of the state. */

@@ -26,8 +26,8 @@ export function live(
   takeSteps: (user: User) => Promise<void>,
 ): Promise<void> {
   return driver(setup.machines, async (homelab) => {
-    const { hasBackups, hasDatabase } = setup;
-    const diary = new Diary({ tag: '', edit: 0, hasBackups, hasDatabase, failover: undefined });
+    const { storage, hasBackups, hasDatabase } = setup;
+    const diary = new Diary({ tag: '', edit: 0, storage, hasBackups, hasDatabase, failover: undefined });
     const user = new User({ homelab, setup, diary, print });
     await install(user);
     await takeSteps(user);
@@ -44,6 +44,8 @@ async function install(user: User): Promise<void> {
   const { ok, text } = await user.start();
   if (!ok) throw new Broken('serves', `the app cannot be installed: ${text}`);
   await checkRules(user);
+  // The first copy may be from before the app has set up its data, and the next one is due within a minute.
+  if (setup.machines > 1) await act(user, ['wait']);
   if (setup.hasBackups) await user.orion('cluster backup');
 }
 

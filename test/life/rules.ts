@@ -2,9 +2,12 @@
 // is reported, here or by the action that knows what its reply has promised:
 //
 //   writes      Each acknowledged write is in the live data or in the history. While a machine is off, that may have it.
+//               A share has no history, so a version that the user has asked for may drop its rows.
+//   empty       The app never serves from other data than it has first set up.
+//   twice       It never runs on two machines at once.
 //   version     The app changes its version only when the user asks for that.
-//   record      A restore says when its data is of another version.
-//   downgrade   By itself, orion never starts an earlier version on data on which a later one has run.
+//   record      A restore of the data of another version needs a choice, and an outdated file gets a warning.
+//   downgrade   An earlier version starts on data on which a later one has run only if the user has chosen that. No warning excuses it.
 //   way back    The data from before a change of the version stays, also without one machine if the volume had a copy.
 //   serves      With all machines on, the app serves. After a bad version or a risky command, `why` may have to name a command first.
 //   effect      An accepted change takes effect, or is reported as failed.
@@ -13,16 +16,15 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Status } from '../../src/views/explain/status.ts';
-import { app, type Data, type Page } from './app.ts';
+import { app, type Data, dropsRows, type Page } from './app.ts';
 import type { Diary } from './diary.ts';
-import { Broken, hintsIn, type User, within } from './user.ts';
+import { Broken, hintsIn, hintsMax, type User, within } from './user.ts';
 
 /** How long the user waits for something that must happen, and for something that may. */
 const mustSeconds = 180;
 const maySeconds = 30;
 /** What is removed or overwritten in the background has been by then. */
 const restMs = 4_000;
-const hintsMax = 3;
 
 export async function checkRules(user: User): Promise<void> {
   await checkService(user);
@@ -41,6 +43,7 @@ async function checkService(user: User): Promise<Page | undefined> {
   let page: Page | undefined;
   const isAsExpected = async (): Promise<boolean> => {
     page = await homelab.page();
+    await checkOnce(user);
     return page === undefined ? !mustServe : surpriseIn(page, diary) === undefined;
   };
   if (await within(diary.mayNeedUser ? maySeconds : mustSeconds, isAsExpected)) return page;
@@ -65,8 +68,16 @@ async function checkService(user: User): Promise<Page | undefined> {
   }
 }
 
+export async function checkOnce({ homelab }: User): Promise<void> {
+  const machines = await homelab.runningOn();
+  if (machines.length > 1) throw new Broken('twice', `the app runs on ${machines.join(' and ')}`);
+}
+
 /** The data for an undo may be only on a node that the user has drained. */
 async function typeHint(user: User, hint: string): Promise<void> {
+  // With either option, the user chooses to go back although a share stays as it is.
+  if (hint.includes('--keep-data') || (hint.includes('--with-data') && !user.hasVolume))
+    user.diary.mayDowngrade = true;
   const { ok, text } = await user.orion(hint);
   const [uncordon] = /node uncordon [\w-]+/.exec(text) ?? [];
   if (ok || uncordon === undefined) return;
@@ -85,7 +96,8 @@ async function checkStatus(user: User): Promise<void> {
     throw new Broken('status', `the app does not serve, and no problem names it: ${JSON.stringify(status)}`);
 }
 
-function surpriseIn({ version, edit }: Page, diary: Diary): Broken | undefined {
+function surpriseIn({ version, edit, created }: Page, diary: Diary): Broken | undefined {
+  if (created !== (diary.created ?? created)) return new Broken('empty', 'the app has started on empty data');
   if (!diary.runs.has(true)) return new Broken('effect', 'the app serves after it was stopped or deleted');
   const isUpdated = diary.mayUpdateItself && [...diary.haveRun].every((one) => one < version);
   if (!diary.version.has(version) && !isUpdated)
@@ -96,7 +108,7 @@ function surpriseIn({ version, edit }: Page, diary: Diary): Broken | undefined {
 }
 
 async function allData(user: User): Promise<readonly Data[]> {
-  const live = await user.homelab.read('live');
+  const live = await user.liveData();
   return [...(live === undefined ? [] : [live]), ...(await user.history()).map(({ data }) => data)];
 }
 
@@ -105,11 +117,12 @@ async function checkData(user: User): Promise<void> {
   let loss: Broken | undefined;
   // Nodes may have yet to report what they have.
   await within(mustSeconds, async () => {
-    if (diary.off !== undefined && (await user.volume()) === undefined) return true; // There is no quorum.
+    if (diary.off !== undefined && (await user.homelab.get('nodes')) === undefined) return true; // There is no quorum.
     const all = await allData(user);
     checkDowngrades(diary, all);
     for (const version of all.flatMap(({ ran }) => ran)) diary.haveRun.add(version);
-    loss = lostWayBack(diary, all) ?? lostWrites(diary, all);
+    if (!user.hasVolume) forgetDroppedRows(diary, all);
+    loss = (user.hasVolume ? lostWayBack(diary, all) : undefined) ?? lostWrites(diary, all);
     return loss === undefined;
   });
   if (loss !== undefined) throw loss;
@@ -126,6 +139,14 @@ function checkDowngrades(diary: Diary, all: readonly Data[]): void {
       diary.downgrades.add(course);
     }
   }
+}
+
+/** Each first start of a version that drops rows has done so on the share, for good. */
+function forgetDroppedRows(diary: Diary, [share]: readonly Data[]): void {
+  const started = share?.ran.slice(diary.startsOnShare) ?? [];
+  diary.startsOnShare += started.length;
+  if (diary.released.some(({ number, conduct }) => started.includes(number) && dropsRows(conduct)))
+    diary.rows = diary.rows.filter((row) => share?.rows.includes(row));
 }
 
 function lostWrites({ rows, off }: Diary, all: readonly Data[]): Broken | undefined {
@@ -150,6 +171,7 @@ function lostWayBack({ changes, haveRun, off }: Diary, all: readonly Data[]): Br
 function observe(user: User, page: Page): void {
   const { diary } = user;
   user.print(`the app serves version ${page.version}, edit ${page.edit}`);
+  diary.created = page.created;
   diary.version.observed(page.version);
   diary.edit.observed(page.edit);
   diary.runs.observed(true);

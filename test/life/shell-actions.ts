@@ -54,7 +54,7 @@ async function volumeNames({ homelab }: User): Promise<readonly string[]> {
  */
 export async function ejectAndAdopt(user: User, machine: string): Promise<void> {
   const { diary, homelab } = user;
-  const [page, data, volumes] = [await homelab.page(), await homelab.read('live'), await volumeNames(user)];
+  const [page, data, volumes] = [await homelab.page(), await user.liveData(), await volumeNames(user)];
   const continues = async (where: string): Promise<void> => {
     if (!(await within(startSeconds, async () => isDeepStrictEqual(await homelab.page(machine), page))))
       throw new Broken('serves', `the app does not serve ${JSON.stringify(page)} ${where}`);

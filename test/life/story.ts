@@ -2,6 +2,7 @@
 // That is the setup and then the steps. `+ 3 edit variable` begins an edit 3 s after the cluster has accepted the update.
 
 import { actions } from './actions.ts';
+import { storages } from './app.ts';
 import type { Setup } from './user.ts';
 
 /** The name of an action, and its arguments. */
@@ -21,13 +22,14 @@ export const stepText = ({ words, meanwhile }: Step): string =>
   [...words, ...(meanwhile === undefined ? [] : ['+', meanwhile.afterSeconds, ...meanwhile.words])].join(' ');
 
 export function storyText({
-  setup: { machines, tags, format, hasDatabase, hasBackups },
+  setup: { machines, tags, format, storage, hasDatabase, hasBackups },
   steps,
 }: Story): string {
   const setup = [
     machines,
     tags,
     format === 'manifest' && format,
+    storage !== 'volume' && storage,
     hasDatabase && 'db',
     hasBackups && 'backups',
   ].filter(Boolean);
@@ -41,9 +43,10 @@ export function parseStory(text: string): Story {
     throw new Error('a story begins with 1, 2 or 3 machines, and `numbered` or `latest`');
   const [hasDatabase, hasBackups] = [extras.includes('db'), extras.includes('backups')];
   const format = extras.includes('manifest') ? 'manifest' : 'compose';
+  const storage = storages.find((one) => extras.includes(one)) ?? 'volume';
   const steps = tail.split(';').filter((step) => step.trim() !== '');
   return {
-    setup: { machines: Number(machines), tags, format, hasDatabase, hasBackups },
+    setup: { machines: Number(machines), tags, format, storage, hasDatabase, hasBackups },
     steps: steps.map(parseStep),
   };
 }

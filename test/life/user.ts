@@ -7,18 +7,30 @@ import { present } from '../../src/lib/assert.ts';
 import type { Node, Volume } from '../../src/model/objects.ts';
 import type { HistoryEntry, VolumeHistory } from '../../src/model/volumes/history-schema.ts';
 import type { Status } from '../../src/views/explain/status.ts';
-import { composeFile, type Conduct, type Data, dataVolume, manifestFile, type Version } from './app.ts';
+import {
+  composeFile,
+  type Conduct,
+  type Data,
+  dataVolumeOf,
+  manifestFile,
+  type Storage,
+  type Version,
+} from './app.ts';
 import type { Diary } from './diary.ts';
 import type { Homelab, Shell } from './homelab.ts';
 
 /** How long the user waits for a command. */
 const commandMs = 600_000;
 const pollMs = 1_000;
+/** How many hints the user follows in a row. */
+export const hintsMax = 3;
 /** Longer than a lease and an automatic failover. */
 export const failoverSeconds = 240;
 
 export type Rule =
   | 'writes'
+  | 'empty'
+  | 'twice'
   | 'version'
   | 'record'
   | 'downgrade'
@@ -44,6 +56,7 @@ export interface Setup {
   /** `latest`: each version takes over that tag. */
   readonly tags: 'numbered' | 'latest';
   readonly format: 'compose' | 'manifest';
+  readonly storage: Storage;
   readonly hasDatabase: boolean;
   readonly hasBackups: boolean;
 }
@@ -130,12 +143,12 @@ export class User {
   }
 
   /** Saves the diary's file, and starts it. */
-  start(flags = ''): Promise<Reply> {
-    const { directory, registry } = this.homelab;
+  start(): Promise<Reply> {
+    const { directory } = this.homelab;
     const isCompose = this.setup.format === 'compose';
     const path = join(directory, isCompose ? 'compose.yaml' : 'orion.yaml');
-    writeFileSync(path, (isCompose ? composeFile : manifestFile)(registry, this.diary.file));
-    return this.orion(`${isCompose ? 'start' : 'apply -f'} ${path} --wait --timeout 90s ${flags}`.trim());
+    writeFileSync(path, (isCompose ? composeFile : manifestFile)(this.homelab, this.diary.file));
+    return this.orion(`${isCompose ? 'start' : 'apply -f'} ${path} --wait --timeout 90s`);
   }
 
   tagOf(version: number): string {
@@ -151,8 +164,51 @@ export class User {
     return version;
   }
 
+  get dataVolume(): string {
+    return dataVolumeOf(this.setup.storage);
+  }
+
+  /** orion neither copies nor keeps a share, so it has no history. */
+  get hasVolume(): boolean {
+    return this.setup.storage !== 'share';
+  }
+
   async volume(): Promise<Volume['status'] | undefined> {
-    return (await this.homelab.get<Volume>(`volumes/${dataVolume}`))?.status;
+    return this.hasVolume
+      ? (await this.homelab.get<Volume>(`volumes/${this.dataVolume}`))?.status
+      : undefined;
+  }
+
+  /** Undefined if it cannot be read now. */
+  liveData(): Promise<Data | undefined> {
+    return this.hasVolume ? this.homelab.read('live', this.dataVolume) : this.homelab.readShare();
+  }
+
+  /** The machine that has the app's volume, or else runs it. */
+  async home(): Promise<string | undefined> {
+    return this.hasVolume ? (await this.volume())?.node : (await this.homelab.runningOn())[0];
+  }
+
+  /**
+   * Types a command. If that is refused with hints, the user follows the first one that begins alike and has `option`, or else the last
+   * such one. Returns the last command with its reply.
+   */
+  async following(line: string, option: string): Promise<Reply & { readonly line: string }> {
+    const verb = line.split(' ').slice(0, 2).join(' ');
+    let typed = { ...(await this.orion(line)), line };
+    for (let count = 0; count < hintsMax && !typed.ok && typed.text.includes('error:'); count += 1) {
+      const hints = hintsIn(typed.text).filter((one) => one.startsWith(verb) && one !== typed.line);
+      const asksForOption = typed.text.includes(option) && !typed.line.includes(option);
+      const hint =
+        hints.find((one) => one.includes(option)) ??
+        hints.at(-1) ??
+        (asksForOption ? `${typed.line} ${option}` : undefined);
+      if (hint === undefined) break;
+      const waiting =
+        hint.startsWith('rollout undo') && !hint.includes('--with-data') ? ' --wait --timeout 90s' : '';
+      typed = { ...(await this.orion(hint + (hint.includes('--wait') ? '' : waiting))), line: hint };
+    }
+    return typed;
   }
 
   /** The names of the nodes that are cordoned, drained or witnesses. */
@@ -165,11 +221,13 @@ export class User {
 
   /** The kept data and backups that can be read now, newest first. Copies do not count, since the next one replaces them. */
   async history(): Promise<readonly Stored[]> {
+    const { dataVolume, hasVolume } = this;
+    if (!hasVolume) return [];
     const { entries = [] } = (await this.homelab.get<VolumeHistory>(`volumes/${dataVolume}/history`)) ?? {};
     const stored: Stored[] = [];
     for (const entry of entries) {
       const isReadable = entry.kind === 'backup' || (entry.kind === 'kept' && entry.node !== this.diary.off);
-      const data = isReadable ? await this.homelab.read(entry) : undefined;
+      const data = isReadable ? await this.homelab.read(entry, dataVolume) : undefined;
       if (data !== undefined) stored.push({ entry, data });
     }
     return stored;

@@ -1,6 +1,7 @@
 // A real homelab for generated lives: installed machines with Podman, a registry, and a directory as the target of restic.
 
 import { execFile } from 'node:child_process';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { present } from '../../../src/lib/assert.ts';
 import { messageOf } from '../../../src/lib/errors.ts';
@@ -13,7 +14,8 @@ import type { Outcome } from '../../cli/terminal.ts';
 import { mainFile } from '../../e2e/program.ts';
 import { until } from '../../e2e/until.ts';
 import { Hosts } from '../../hosts/hosts.ts';
-import { type Data, dataVolume, type Page, publishedPort, type Version } from '../app.ts';
+import { madeDirectory } from '../../made-directory.ts';
+import { type Data, type Page, publishedPort, type Version, webService } from '../app.ts';
 import type { Driver, Homelab, Shell } from '../homelab.ts';
 import { configOf, dataFile, packLayer, parseData } from './image.ts';
 import { type Machine, Machines } from './machines.ts';
@@ -39,6 +41,8 @@ class RealHomelab implements Homelab {
   readonly machines: readonly string[];
   readonly registry: string;
   readonly directory: string;
+  /** The machines see the same file system. */
+  readonly share: string;
   readonly spared: string | undefined;
   readonly #machines: Machines;
   readonly #registry: RealRegistry;
@@ -63,6 +67,7 @@ class RealHomelab implements Homelab {
     this.machines = machines.all.map(({ box }) => box.name);
     this.registry = registry.address;
     this.directory = machines.laptop.directory;
+    this.share = madeDirectory(join(this.directory, 'share'));
     this.spared = spared;
     this.#machines = machines;
     this.#registry = registry;
@@ -72,7 +77,7 @@ class RealHomelab implements Homelab {
   async prepare(): Promise<void> {
     for (const { box } of this.#machines.all) await forwardPort(box, this.registry);
     await this.#joinOthers();
-    await this.#type('target', 'add', 'nas', join(this.directory, 'nas'));
+    await this.#type('target', 'add', 'nas', madeDirectory(join(this.directory, 'nas')));
   }
 
   orion(words: readonly string[], limitMs: number): Promise<Outcome> {
@@ -98,7 +103,7 @@ class RealHomelab implements Homelab {
     return (await this.#ask(`write?${row}`, machine)) === 'ok\n';
   }
 
-  async read(entry: HistoryEntry | 'live', volume = dataVolume): Promise<Data | undefined> {
+  async read(entry: HistoryEntry | 'live', volume: string): Promise<Data | undefined> {
     const path = `volumes/${volume}/file?path=${dataFile}`;
     if (entry === 'live') {
       this.#kept.delete(this.#kept.keys().next().value ?? '');
@@ -109,6 +114,21 @@ class RealHomelab implements Homelab {
     const data = known.get(key) ?? (await this.#data(`${path}&at=${entry.id}`));
     if (data !== undefined) known.set(key, data);
     return data;
+  }
+
+  readShare(): Promise<Data | undefined> {
+    return readFile(join(this.share, dataFile), 'utf8').then(parseData, () => undefined);
+  }
+
+  async runningOn(): Promise<readonly string[]> {
+    return this.#machines.running.filter((one) => one.runs(webService)).map(({ box }) => box.name);
+  }
+
+  async hangAgent(name: string, meanwhile: () => Promise<void>): Promise<void> {
+    const machine = this.#machines.named(name);
+    machine.signalAgent('SIGSTOP');
+    await meanwhile().finally(() => machine.signalAgent('SIGCONT'));
+    await this.#untilReady();
   }
 
   pullPlug(name: string): Promise<void> {

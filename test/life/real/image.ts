@@ -5,7 +5,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { present } from '../../../src/lib/assert.ts';
 import { findProgram } from '../../agent/containers/engine.ts';
-import type { Data, Version } from '../app.ts';
+import { type Data, dataPath, type Version } from '../app.ts';
 
 export const dataFile = 'notes';
 
@@ -14,6 +14,7 @@ version=$1 conduct=$2 data=/data/${dataFile}
 trap exit TERM
 last() { sed -n "s/^$1 //p" $data | tail -n 1; }
 touch $data
+[ -n "$(last created)" ] || echo created $(date +%s) >> $data
 schema=$(last schema)
 if [ "$(last ran)" != $version ]; then
   cp $data $data.new
@@ -26,7 +27,7 @@ if [ "$(last ran)" != $version ]; then
 fi
 [ \${schema:-0} -le $version ] || { echo the data is too new; exit 1; }
 [ $conduct != crashes ] || { echo the migration has failed; exit 1; }
-echo "{\\"version\\": $version, \\"edit\\": \${EDIT:-0}}" > /tmp/page
+echo "{\\"version\\": $version, \\"edit\\": \${EDIT:-0}, \\"created\\": $(last created)}" > /tmp/page
 httpd -f -p 8080 -h /www & wait
 `;
 
@@ -41,7 +42,7 @@ const files = {
 export function packLayer(directory: string): Buffer {
   for (const path of ['bin', 'tmp', 'www/cgi-bin']) fs.mkdirSync(join(directory, path), { recursive: true });
   fs.copyFileSync(present(findProgram('busybox'), 'busybox is installed'), join(directory, 'bin/busybox'));
-  for (const name of ['cat', 'cp', 'httpd', 'mv', 'sed', 'sh', 'sync', 'tail', 'touch', 'wget'])
+  for (const name of ['cat', 'cp', 'date', 'httpd', 'mv', 'sed', 'sh', 'sync', 'tail', 'touch', 'wget'])
     fs.symlinkSync('busybox', join(directory, 'bin', name));
   for (const [path, text] of Object.entries(files))
     fs.writeFileSync(join(directory, path), text, { mode: 0o755 });
@@ -51,10 +52,17 @@ export function packLayer(directory: string): Buffer {
 export const configOf = ({ number, conduct }: Version): object => ({
   Env: ['PATH=/bin'],
   Cmd: ['serve', String(number), conduct],
+  Volumes: { [dataPath]: {} },
 });
 
 export function parseData(text: string): Data {
   const all = (word: string): number[] =>
     [...text.matchAll(new RegExp(`^${word} (\\d+)$`, 'gm'))].map(([, number]) => Number(number));
-  return { rows: all('row'), ran: all('ran'), schema: all('schema').at(-1) ?? 0, ticks: all('tick').length };
+  return {
+    created: all('created')[0] ?? 0,
+    rows: all('row'),
+    ran: all('ran'),
+    schema: all('schema').at(-1) ?? 0,
+    ticks: all('tick').length,
+  };
 }

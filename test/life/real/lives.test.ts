@@ -22,7 +22,7 @@ const canRun =
   ['nft', 'restic'].every(findProgram);
 const timeout = 1_800_000;
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
-const options: LifeOptions = { driver: realHomelab(), print };
+const options: LifeOptions = { driver: realHomelab(), lacksNfs: true, print };
 
 /** It has what a long life cannot, and what few seeds draw. */
 const disasters =

@@ -103,6 +103,16 @@ export class Machine {
     for (const pid of this.box.pids().filter(isPeer)) killHard(pid);
   }
 
+  signalAgent(signal: NodeJS.Signals): void {
+    const isAgent = (pid: number): boolean => readOr(`/proc/${pid}/cmdline`).includes('\0agent\0start\0');
+    process.kill(present(this.box.pids().find(isAgent), 'its agent runs'), signal);
+  }
+
+  /** Whether its engine runs a container of the service. */
+  runs(service: string): boolean {
+    return this.engine.podman('ps', '--format', '{{.Names}}').includes(service);
+  }
+
   logs(): string {
     return [`${this.dataDir}.log`, ...['peer', 'agent'].map((id) => join(this.dataDir, `logs/${id}.log`))]
       .map((file) => `--- ${file}\n${readOr(file).slice(-logTailChars)}`)

@@ -5,12 +5,13 @@ import { idOf } from '../../../agent/runtimes/containers/image-pins.ts';
 import { present } from '../../../src/lib/assert.ts';
 import type { Prng } from '../../../src/lib/prng.ts';
 import type { ImageId } from '../../../src/model/services/image-pin.ts';
+import { uncoveredPaths } from '../../../src/model/services/image-volumes.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
-import { type Page, startOn, type Version, webService } from '../../life/app.ts';
+import { dataPath, noData, type Page, startOn, type Version, webService } from '../../life/app.ts';
 import type { VirtualTime } from '../virtual-time.ts';
 import { SimBox } from '../whole/box.ts';
 import type { Version as Course } from '../whole/workload.ts';
-import { type Directory, Disk } from './disk.ts';
+import { Disk, type Place } from './disk.ts';
 import { type Registry, SimEngine } from './engine.ts';
 
 interface Resolved {
@@ -28,21 +29,27 @@ export class AppBox extends SimBox {
   /** By assignment: the image of its last container. */
   readonly #containers = new Map<string, Resolved>();
 
-  constructor(options: { name: string; time: VirtualTime; prng: Prng; registry: Registry }) {
+  readonly #share: Place;
+  /** The engine makes it for the VOLUME of the web server, if that has no mount. */
+  readonly #engineVolume: Place = { data: noData };
+
+  constructor(options: { name: string; time: VirtualTime; prng: Prng; registry: Registry; share: Place }) {
     super({ ...options, witness: { onStart: () => {} } });
     this.engine = new SimEngine(options.registry);
+    this.#share = options.share;
   }
 
   /** The app's web server, if it accepts requests here. */
-  get web(): { readonly page: Page; readonly directory: Directory } | undefined {
+  get web(): { readonly page: Page; readonly directory: Place } | undefined {
     const { assigned } =
       [...this.programs.values()].find(
         (one) => one.assigned.service === webService && one.isReady && !one.isStopping,
       ) ?? {};
     if (assigned === undefined) return undefined;
     const { version } = present(this.#containers.get(assigned.assignmentId), 'a program has a container');
-    const page = { version: version.number, edit: Number(assigned.workload.env['EDIT']) };
-    return { page, directory: this.#directoryOf(assigned) };
+    const directory = this.#directoryOf(assigned);
+    const edit = Number(assigned.workload.env['EDIT']);
+    return { page: { version: version.number, edit, created: directory.data.created }, directory };
   }
 
   /** Pulls the image of a replica as the agent does. Undefined if that fails. */
@@ -74,7 +81,11 @@ export class AppBox extends SimBox {
 
   override reportOf(assigned: Assigned): Partial<Status> {
     const { image, tagged } = this.#containers.get(assigned.assignmentId) ?? {};
-    return { ...super.reportOf(assigned), ...(image && { image, tagged }) };
+    const imageVolumes = image !== undefined && uncoveredPaths(assigned.workload, [dataPath]);
+    return {
+      ...(imageVolumes && { data: { mounts: [], imageVolumes: [...imageVolumes] } }),
+      ...(image && { image, tagged }),
+    };
   }
 
   protected override begin(assigned: Assigned): Course {
@@ -95,7 +106,10 @@ export class AppBox extends SimBox {
     return resolved;
   }
 
-  #directoryOf({ volumes }: Assigned): Directory {
-    return present(this.disk.directories.get(volumes?.[0]?.name ?? ''), 'a program runs on its volume');
+  #directoryOf({ workload }: Assigned): Place {
+    const [mount] = workload.volumes ?? [];
+    if (mount !== undefined)
+      return present(this.disk.directories.get(mount.volume), 'a program runs on its volume');
+    return uncoveredPaths(workload, [dataPath]).length === 0 ? this.#share : this.#engineVolume;
   }
 }

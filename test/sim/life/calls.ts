@@ -74,7 +74,8 @@ const responders: Responders = {
     await sleep(trialMs);
     for (const { service } of services) {
       const name = service.workload.volumes?.[0]?.volume ?? '';
-      const { data } = disk.copies.get(name) ?? disk.directories.get(name) ?? {};
+      const { data } =
+        name === '' ? { data: noData } : (disk.copies.get(name) ?? disk.directories.get(name) ?? {});
       if (data === undefined) return { obstacle: 'this node has no whole copy of the volume' };
       const facts = await box.engine.images.resolve(service, undefined).catch(() => undefined);
       const { version } = (facts && box.engine.imageOf(facts)) ?? {};
@@ -111,6 +112,8 @@ const responders: Responders = {
     return { text: disk.has(volume) ? disk.directories.get(volume.name)?.data.record : undefined };
   },
 
+  'lease.check': async () => ({ isHeld: true }),
+  'paths.check': async (_node, { paths }) => ({ states: paths.map(() => 'present') }),
   'volumes.survey': async (_node, { originals }) => ({
     findings: originals.map(() => ({ kind: 'missing' })),
     isMeasuring: false,

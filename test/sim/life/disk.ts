@@ -29,6 +29,9 @@ export interface Directory extends VolumeEpoch {
   handedOver?: string | undefined;
 }
 
+/** Any place to which a program writes. */
+export type Place = Pick<Directory, 'data'> & Partial<Pick<Directory, 'isNew'>>;
+
 export interface Kept extends KeptRecord {
   readonly id: string;
   readonly data: Contents;

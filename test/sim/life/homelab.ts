@@ -13,7 +13,7 @@ import { nodeHttp } from '../../../src/platform/net/node-http.ts';
 import type { Row, RowKey } from '../../../src/server/state/row.ts';
 import { State } from '../../../src/server/state/state.ts';
 import { orion, type Outcome } from '../../cli/terminal.ts';
-import { type Data, dataVolume, type Page, type Version } from '../../life/app.ts';
+import { type Data, noData, type Page, type Version, webService } from '../../life/app.ts';
 import type { Driver, Homelab } from '../../life/homelab.ts';
 import { within } from '../../life/user.ts';
 import { hashOfRows, newState, rowsOf } from '../../state/lab.ts';
@@ -22,7 +22,7 @@ import { type DialledPeer, SimAgent } from '../whole/agent.ts';
 import { SimProcess } from '../whole/process.ts';
 import { AppBox } from './box.ts';
 import { Connections } from './connections.ts';
-import type { Target } from './disk.ts';
+import type { Place, Target } from './disk.ts';
 import { push, type Registry } from './engine.ts';
 import { type Leader, startLeader } from './leader.ts';
 import { apiUrl, Term } from './term.ts';
@@ -42,6 +42,8 @@ class SimulatedHomelab implements Homelab {
   readonly machines: readonly string[];
   readonly registry = 'registry.example';
   readonly directory = mkdtempSync(join(tmpdir(), 'orion-life-'));
+  readonly share = '/mnt/nas/notes';
+  readonly #share: Place = { data: noData };
   readonly #time: VirtualTime;
   /** A story alone decides what happens, so the delays of all lives are drawn from the same seed. */
   readonly #prng = new Prng(1);
@@ -127,14 +129,32 @@ class SimulatedHomelab implements Homelab {
     return directory !== undefined;
   }
 
-  async read(entry: HistoryEntry | 'live'): Promise<Data | undefined> {
+  async read(entry: HistoryEntry | 'live', volume: string): Promise<Data | undefined> {
     if (entry === 'live') {
-      const owner = this.#state.table('volume').get(dataVolume)?.status.node;
-      return this.#reach(owner ?? '')?.disk.directories.get(dataVolume)?.data;
+      const owner = this.#state.table('volume').get(volume)?.status.node;
+      return this.#reach(owner ?? '')?.disk.directories.get(volume)?.data;
     }
     return entry.kind === 'backup'
       ? this.#target.find(({ snapshot }) => snapshot.snapshot.startsWith(entry.id))?.data
       : this.#reach(entry.node)?.disk.kept.find(({ id }) => id === entry.id)?.data;
+  }
+
+  async readShare(): Promise<Data> {
+    return this.#share.data;
+  }
+
+  async runningOn(): Promise<readonly string[]> {
+    return [...this.#byName].flatMap(([name, { box }]) =>
+      [...box.programs.values()].some(({ assigned }) => assigned.service === webService) ? name : [],
+    );
+  }
+
+  async hangAgent(machine: string, meanwhile: () => Promise<void>): Promise<void> {
+    const { agent } = present(this.#byName.get(machine), 'a machine has that name');
+    agent.cut(['leader']);
+    await meanwhile().finally(() => agent.mend());
+    const isReady = async (): Promise<boolean> => this.#state.nodes.get(machine)?.status.state === 'ready';
+    if (!(await within(joinSeconds, isReady))) throw new Error('the agent has not returned');
   }
 
   async pullPlug(machine: string): Promise<void> {
@@ -218,7 +238,7 @@ class SimulatedHomelab implements Homelab {
       note: () => {},
     };
     for (const name of this.machines) {
-      const box = new AppBox({ name, time, prng, registry });
+      const box = new AppBox({ name, time, prng, registry, share: this.#share });
       const volumes = new AppVolumes(box, {
         time,
         registry,

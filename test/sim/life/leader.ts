@@ -30,6 +30,7 @@ const simulatedFeatures: readonly Feature[] = [
   features.appActionFeature,
   features.backupFeature,
   features.isolationStopFeature,
+  features.pathFeature,
   features.placeFeature,
   features.prefetchFeature,
   features.rehearsalFeature,

@@ -3,12 +3,13 @@
 
 import { causeToKeepDiscarded } from '../../../agent/volumes/copier/succession.ts';
 import { keptRecordOf } from '../../../agent/volumes/layout.ts';
+import { uncoveredPaths } from '../../../src/model/services/image-volumes.ts';
 import { isSameImage } from '../../../src/model/services/same-image.ts';
 import { compareGenerations } from '../../../src/model/volumes/generations.ts';
 import { defaultPlace } from '../../../src/model/volumes/places.ts';
 import type { AgentDown, AgentUp, Assigned } from '../../../src/protocol/agent/agent.ts';
 import type { GroupOrder, VolumeOrders, VolumeState } from '../../../src/protocol/agent/volume-orders.ts';
-import { noData } from '../../life/app.ts';
+import { dataPath, noData } from '../../life/app.ts';
 import type { AgentVolumes } from '../whole/agent.ts';
 import type { AppBox } from './box.ts';
 import { isCall, respond } from './calls.ts';
@@ -80,6 +81,13 @@ export class AppVolumes implements AgentVolumes, Node {
       void respond(this, message).then((response) => agent === this.#agent && agent?.send(response));
   }
 
+  awaitsImageVolumes({ assignmentId, asksForVolumes, workload }: Assigned): boolean {
+    const paths = asksForVolumes === true ? [...uncoveredPaths(workload, [dataPath])] : [];
+    if (paths.length > 0)
+      this.#agent?.send({ type: 'volumes', created: [], removed: [], wanted: [{ assignmentId, paths }] });
+    return paths.length > 0;
+  }
+
   mayStart(assigned: Assigned): boolean {
     const { assignmentId, workload, volumes: claims = [], keep } = assigned;
     const { directories } = this.disk;
@@ -97,7 +105,7 @@ export class AppVolumes implements AgentVolumes, Node {
         epoch === claim.epoch && !isHeld && this.disk.has(claim) && !directories.get(claim.name)?.handedOver
       );
     });
-    if (created.length > 0 || claims.length !== workload.volumes?.length || !isUsable) return false;
+    if (created.length > 0 || claims.length !== (workload.volumes?.length ?? 0) || !isUsable) return false;
     if (this.box.everStarted.has(assignmentId)) return true;
     const changesImage =
       keep?.lastImage !== undefined && !isSameImage(keep.lastImage, this.box.nextImageOf(assigned));

@@ -43,6 +43,8 @@ export interface AgentVolumes {
   stop(): void;
   onWelcome(takeover: Takeover | undefined): void;
   onMessage(message: AgentDown): void;
+  /** Asks the leader for the volumes that the image of a replica lacks. False once it has them. */
+  awaitsImageVolumes?(assigned: Assigned): boolean;
   /** False while a replica has to wait for its volumes. */
   mayStart(assigned: Assigned): boolean;
   onStart(program: Program): void;

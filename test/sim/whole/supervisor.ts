@@ -218,6 +218,7 @@ export class SimSupervisor {
       if (pull === 'pulling') return this.#launch(unit);
       if (pull === 'failed')
         return this.#input(unit, { kind: 'launchFailed', reason: 'IMAGE_FAILED', message: 'no such image' });
+      if (volumes?.awaitsImageVolumes?.(assigned) === true) return this.#launch(unit);
       if (assigned.held === true && unit.status.preparation === undefined) this.#report(unit, 'done'); // V9
       if (assigned.held === true || volumes?.mayStart(assigned) === false) return this.#launch(unit);
       const program = box.start(assigned);
