@@ -188,6 +188,14 @@ describe('replacing data', () => {
     expect(requestsOf(driver.press('y'))).toEqual([['app/photos undo', { revision: 100 }]]);
   });
 
+  test('is also offered by the undo of a service, which keeps its data only by choice', async () => {
+    const driver = await openHomelab({ width: 120 });
+    driver.type(':undo photos-web');
+    expect(requestsOf(driver.press('y', 'enter'))).toEqual([]);
+    expect(driver.text()).toContain('The version and its data');
+    expect(requestsOf(driver.press('2', 'y'))).toEqual([['undo', 'photos-web', { keepData: true }]]);
+  });
+
   test('is left out by an undo of only the version, to the revision that is selected in the history', async () => {
     const driver = await onApp('photos');
     driver.press('v');
