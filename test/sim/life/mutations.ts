@@ -53,7 +53,7 @@ export const lifeMutations: readonly LifeMutation[] = [
   {
     name: 'the hint of a refused undo drops --with-data',
     source,
-    story: '1 numbered: auto-update migrates; undo',
+    story: '1 numbered: auto-update migrates; undo-data',
     file: 'src/features/app-actions/undo-gaps.ts',
     edits: [{ find: '${option}', replace: '' }],
   },
