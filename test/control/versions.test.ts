@@ -329,6 +329,35 @@ describe('after a later image has failed', () => {
     expect([isReverted(world), world.versions()]).toEqual([true, ['1']]);
   });
 
+  test.for([
+    [2, false],
+    [1, true],
+  ] as const)(
+    'whether a process with the files %i is reverted on its volume: %s',
+    async ([files, reverts]) => {
+      const world = new VersionWorld();
+      world.nodeFault = ({ spec }) =>
+        spec.revision === 2 && spec.held !== true
+          ? { reason: 'CRASH_LOOP', message: 'no table', exitCode: 1 }
+          : undefined;
+      for (const [at, version] of [1, files].entries()) {
+        const source = { digest: `sha256:${String(version).repeat(64)}`, bytes: 1 };
+        const process = {
+          image: undefined,
+          runtime: 'node',
+          entry: 'server.js',
+          source,
+          health: { ready: { command: ['true'] } },
+        };
+        await world.deployApp(
+          { web: { ...process, env: { EDIT: `${at}` }, mounts: [{ volume: 'data' }] } },
+          { together: false },
+        );
+      }
+      expect([world.lab.state.revisionsOf('web')[1]?.result, isReverted(world)]).toEqual(['failed', reverts]);
+    },
+  );
+
   test.for(withData)('a failed change of a variable still reverts, with data in %s', async (layout) => {
     const world = new VersionWorld();
     world.nodeFault = ({ spec }) =>

@@ -8,6 +8,7 @@ import type { Assignment, Job, Service, ServiceSpec, Workload } from '../../mode
 import type { RevisionRow } from '../../model/records.ts';
 import { dataMountsOf, keptVolumesOf, sharesMount, usesWritten } from '../../model/services/binding.ts';
 import { isStep } from '../../model/services/dependencies.ts';
+import { namesNewImage } from '../../model/services/image-changes.ts';
 import { isHeld, isReserving, type ReplicaReason } from '../../model/services/replica.ts';
 import { isGood, originOf } from '../../model/services/revert.ts';
 import { isSameImage } from '../../model/services/same-image.ts';
@@ -78,10 +79,10 @@ export const exactImageFor = (
 ): Pick<Assignment['spec'], 'needsExactImage'> =>
   reachesData(member, rows) ? { needsExactImage: true } : {};
 
-/** Whether `replica` runs another image than the revision `row`, or may. A process has no image. */
+/** Whether `replica` runs another image than the revision `row`, or may. From level 6, the files of a process count as its image. */
 export function runsOtherImage(row: RevisionRow, { spec, status }: Assignment, rows: Rows): boolean {
   const { workload, storedImage } = spec;
-  if (workload.image === undefined) return false;
+  if (workload.image === undefined) return rows.level >= 6 && namesNewImage(row.spec, workload);
   // It may have started a tag that a user has moved, and its node cannot report that.
   const mayFollowTag = status.image === undefined && spec.knownTag !== undefined;
   if (mayFollowTag && rows.get('node', spec.node)?.status.state !== 'ready') return true;

@@ -6,6 +6,7 @@ import type { RolloutAction } from '../../model/command.ts';
 import type { Service } from '../../model/objects.ts';
 import { conditionOf, progressingType } from '../../model/services/progress.ts';
 import { writtenDataOf } from '../../model/services/written-data.ts';
+import { leftOutNames } from '../apps/left-out.ts';
 import { appGoalOf, keptDataText } from '../apps/undo-goal.ts';
 import type { Write } from '../model/messages.ts';
 import { go, openLogs, type Outcome, say } from '../model/outcome.ts';
@@ -202,16 +203,19 @@ export function undo(world: World, name: string, revision: number | undefined): 
   const undoing = (keepData?: true): Write =>
     write(`undo service/${name}`, (client) => client.undo(name, { revision, keepData }), revisionText);
   const app = service && appNameOf(service);
-  const data = [...world.services.values()].flatMap((one) =>
-    appNameOf(one) === app ? writtenDataOf(one) : [],
-  );
+  const members = [...world.services.values()].filter((one) => appNameOf(one) === app);
+  const data = members.flatMap((one) => writtenDataOf(one));
   if (data.length === 0) return ask('Undo', lines, [undoing()]);
   const versionOnly = ask('Undo', [...lines, line(keptDataText, 'warn')], [undoing(true)]);
   if (data.every(({ kind }) => kind !== 'volume')) return versionOnly;
   const effect = `app/${app} stops, and all its services and volumes return to that time. The replaced data stays in the timeline.`;
   const withData = ask(
     'Undo',
-    [...lines.slice(0, 1), line(effect, 'warn')],
+    [
+      ...lines.slice(0, 1),
+      line(effect, 'warn'),
+      ...leftOutNames(members).map((text) => line(`It does not restore ${text}.`, 'warn')),
+    ],
     [
       write(
         `undo app/${app} with its data`,

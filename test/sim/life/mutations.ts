@@ -51,13 +51,6 @@ export const lifeMutations: readonly LifeMutation[] = [
     edits: [{ find: "service.spec.rollout?.onFailure === 'revert'", replace: 'true' }],
   },
   {
-    name: 'the hint of a refused undo drops --with-data',
-    source,
-    story: '1 numbered: auto-update migrates; undo-data',
-    file: 'src/features/app-actions/undo-gaps.ts',
-    edits: [{ find: '${option}', replace: '' }],
-  },
-  {
     name: 'a port that a database only declares keeps a failed update from being reverted',
     source,
     story: '1 numbered db: update-app crashes no-trial',
@@ -133,14 +126,14 @@ export const lifeMutations: readonly LifeMutation[] = [
   {
     name: 'an undo of an edit during a failed update returns to the failed image and its data',
     source,
-    story: '1 numbered manifest: update crashes no-trial + 8 edit variable; undo',
+    story: '1 numbered manifest: update crashes no-trial + 8 edit variable; undo-data',
     file: 'src/features/updates/routes.ts',
     edits: [{ find: 'index === since && hasFailed(service)', replace: 'false' }],
   },
   {
     name: 'an undo to a pull that an edit has overtaken runs the image that has failed since',
     source,
-    story: '1 latest: new-tag good + 0 edit variable; new-tag crashes; undo + 0 edit variable',
+    story: '1 latest: new-tag good + 0 edit variable; new-tag crashes; undo-data + 0 edit variable',
     file: 'src/server/state/resolved-image.ts',
     edits: [{ find: '(row.image ?? row.pushed) !== undefined', replace: 'true' }],
   },
@@ -148,7 +141,7 @@ export const lifeMutations: readonly LifeMutation[] = [
     name: 'an undo to a pull that an update has overtaken runs the image of that update',
     source,
     story:
-      '1 latest: update good no-trial; cordon own; new-tag good; auto-update good; update damages no-trial; undo',
+      '1 latest: update good no-trial; cordon own; new-tag good; auto-update good; update damages no-trial; undo-data',
     file: 'src/server/state/resolved-image.ts',
     edits: [{ find: "row.result !== 'complete'", replace: 'false' }],
   },
@@ -177,7 +170,7 @@ export const lifeMutations: readonly LifeMutation[] = [
     name: 'an undo without the data of an edit goes back to an image that had failed',
     source,
     story:
-      '1 latest manifest: update crashes no-trial + 8 edit variable; edit variable; update crashes no-trial; undo',
+      '1 latest manifest: update crashes no-trial + 8 edit variable; edit variable; update crashes no-trial; undo-data',
     file: 'src/features/updates/control/way-back.ts',
     edits: [{ find: '!hadFailedImage', replace: 'true' }],
   },
