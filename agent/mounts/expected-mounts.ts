@@ -8,8 +8,8 @@
 import * as fs from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { hash128 } from '../../src/lib/hash.ts';
+import { isWithin } from '../../src/lib/posix-path.ts';
 import type { Workload } from '../../src/model/objects.ts';
-import { isWithin } from '../../src/model/security/privileges.ts';
 import type { Mount } from '../../src/model/services/container-schema.ts';
 import { isCreatable } from '../../src/model/services/node-mounts.ts';
 import { isSystemPath } from '../../src/model/services/system-paths.ts';

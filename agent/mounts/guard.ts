@@ -12,7 +12,8 @@
 import * as fs from 'node:fs';
 import { join, resolve } from 'node:path';
 import { messageOf } from '../../src/lib/errors.ts';
-import { isWithin, mountsSetting, outermostOf } from '../../src/model/security/privileges.ts';
+import { isWithin } from '../../src/lib/posix-path.ts';
+import { mountsSetting, outermostOf } from '../../src/model/security/privileges.ts';
 import type { Mount, MountRules } from '../../src/model/services/container-schema.ts';
 import { bulkTool, quickTool, run, runSync } from '../../src/platform/process/run.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';

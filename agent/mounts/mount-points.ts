@@ -2,7 +2,7 @@
 
 import * as fs from 'node:fs';
 import { resolve } from 'node:path';
-import { isWithin } from '../../src/model/security/privileges.ts';
+import { isWithin } from '../../src/lib/posix-path.ts';
 import { readMountTable, unescaped } from '../../src/platform/fs/mount-table.ts';
 import { mountsInBranches } from '../../src/platform/fs/pool-mounts.ts';
 import { hasProc } from '../runtimes/process/process-table.ts';

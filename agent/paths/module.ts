@@ -3,8 +3,9 @@
 // A developer can plant a symbolic link in a directory that developers may mount, and so ask for any path. Such a link is not followed
 // out of these directories. Its path counts as present, and mounts/guard.ts refuses it at the start.
 
+import { isWithin } from '../../src/lib/posix-path.ts';
 import type { PathState, RequiredPath } from '../../src/model/scheduling/path-schema.ts';
-import { isWithin, outermostOf } from '../../src/model/security/privileges.ts';
+import { outermostOf } from '../../src/model/security/privileges.ts';
 import { isSystemPath } from '../../src/model/services/system-paths.ts';
 import type { BodyOf } from '../../src/protocol/agent/declare.ts';
 import { checkPaths, findFiles } from '../../src/protocol/agent/paths.ts';

@@ -3,7 +3,7 @@
 import { existsSync, lstatSync, readlinkSync, realpathSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { isInconclusive } from '../../src/lib/errors.ts';
-import { isWithin } from '../../src/model/security/privileges.ts';
+import { isWithin } from '../../src/lib/posix-path.ts';
 import { knownNamesOf } from '../../src/model/services/renamed.ts';
 import type { VolumeMount } from '../../src/model/services/volume-schema.ts';
 import { volumeVariableOf } from '../../src/model/services/volumes.ts';

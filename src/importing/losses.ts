@@ -5,13 +5,13 @@
 // L3. In a takeover, the running version comes from other files, so nothing that is missing counts as deliberate.
 // L4. The text of a loss contains no value.
 
+import { isWithin } from '../lib/posix-path.ts';
 import type { Manifest, ManifestService } from '../model/command.ts';
 import type { UnsetUse } from '../model/commit-plan.ts';
+import { importLabel } from '../model/import-label.ts';
 import { asService, programsIn } from '../model/jobs/jobs.ts';
-import { importLabel } from '../model/metadata.ts';
 import { servicePorts } from '../model/network/published-ports.ts';
 import type { Job, Service, ServiceSpec } from '../model/objects.ts';
-import { isWithin } from '../model/security/privileges.ts';
 import { normalPath } from '../model/services/binding.ts';
 import { isSystemPath } from '../model/services/system-paths.ts';
 import { holdsPassword, passwordsOf } from './variable-values.ts';

@@ -3,8 +3,8 @@
 // A mount of `/` or of another system directory does not count, nor does a stopped container without a project that writes to the same
 // path. The plan names such a container.
 
+import { isWithin } from '../lib/posix-path.ts';
 import type { DataFacts } from '../model/data-facts.ts';
-import { isWithin } from '../model/security/privileges.ts';
 import { isSystemPath } from '../model/services/system-paths.ts';
 import type { Finding, Leftovers } from '../model/volumes/conversion-schema.ts';
 import { validName } from './compose/translate/names.ts';

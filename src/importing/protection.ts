@@ -5,8 +5,8 @@
 // P3. So does one with hard links to another mounted path, since no link can leave a volume.
 
 import { OrionError } from '../lib/errors.ts';
+import { isWithin } from '../lib/posix-path.ts';
 import type { DataFacts } from '../model/data-facts.ts';
-import { isWithin } from '../model/security/privileges.ts';
 import { imageVolumeNameOf } from '../model/services/image-volumes.ts';
 import { isSystemPath } from '../model/services/system-paths.ts';
 import {

@@ -30,3 +30,13 @@ export function relative(from: string, to: string): string {
   while (common < up.length && up[common] === down[common]) common += 1;
   return [...up.slice(common).fill('..'), ...down.slice(common)].join('/');
 }
+
+/** Its components, without `.`. */
+export const namesOf = (path: string): readonly string[] => partsOf(path).filter((part) => part !== '.');
+
+/** Compares paths as text. A path with `..` is within nothing. */
+export function isWithin(path: string, directories: readonly string[]): boolean {
+  const parts = namesOf(path);
+  if (parts.includes('..')) return false;
+  return directories.some((directory) => namesOf(directory).every((part, at) => part === parts[at]));
+}

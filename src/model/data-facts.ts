@@ -3,8 +3,8 @@
 
 import { z } from 'zod';
 import { appNameOf } from './apps.ts';
+import { importLabel } from './import-label.ts';
 import { oldestLevel } from './level.ts';
-import { importLabel } from './metadata.ts';
 import { defaultAddressIn } from './network/default-address.ts';
 import type { Node, Service, Volume } from './objects.ts';
 import { activeBindings, keptVolumesOf } from './services/binding.ts';

@@ -58,6 +58,3 @@ export type Condition = z.infer<typeof conditionSchema>;
 export type Cause = z.infer<typeof causeSchema>;
 /** Why a rollout fails or is late. */
 export type Setback = Pick<Condition, 'message' | 'cause'>;
-
-/** Marks what `orion start` or a commit has imported from a file (src/project/detect/origin.ts). */
-export const importLabel = 'imported-from';

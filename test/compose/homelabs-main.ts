@@ -15,7 +15,7 @@ import { basename, dirname, extname, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { directoriesBelow } from '../../src/cli/commands/adopt/candidates.ts';
 import type { Item } from '../../src/cli/commands/adopt/plan.ts';
-import { isWithin } from '../../src/model/security/privileges.ts';
+import { isWithin } from '../../src/lib/posix-path.ts';
 import { composeFileIn } from '../../src/project/other-tools/compose/file-names.ts';
 import { findProgram } from '../agent/containers/engine.ts';
 import { currentBuild } from '../released/build.ts';

@@ -3,7 +3,7 @@
 import { remoteCluster } from '../../src/importing/compose/translate/app.ts';
 import type { Manifest } from '../../src/model/command.ts';
 import { clusterFactsOf } from '../../src/model/commit-plan.ts';
-import { importLabel } from '../../src/model/metadata.ts';
+import { importLabel } from '../../src/model/import-label.ts';
 import type { Lab } from '../state/lab.ts';
 import { ComposeApp } from './compose-app.ts';
 import { folderWith } from './folder.ts';

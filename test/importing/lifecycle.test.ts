@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest';
 import type { Cluster } from '../../src/importing/compose/translate/app.ts';
 import { dataFactsOf } from '../../src/model/data-facts.ts';
-import { importLabel } from '../../src/model/metadata.ts';
+import { importLabel } from '../../src/model/import-label.ts';
 import { DataWorld } from '../control/data-world.ts';
 import { appOf } from './compose-app.ts';
 

@@ -16,7 +16,7 @@ import * as fs from 'node:fs';
 import { constants } from 'node:os';
 import type { Readable } from 'node:stream';
 import { isErrno, messageOf } from '../../../src/lib/errors.ts';
-import { isWithin } from '../../../src/model/security/privileges.ts';
+import { isWithin } from '../../../src/lib/posix-path.ts';
 import { joinedServicesOf } from '../../../src/model/services/container-options.ts';
 import type { ImageId, ReplicaImage } from '../../../src/model/services/image-pin.ts';
 import { describeOomKill } from '../../../src/model/services/oom.ts';

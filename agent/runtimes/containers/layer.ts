@@ -6,7 +6,7 @@ import { gunzipSync } from 'node:zlib';
 import { messageOf } from '../../../src/lib/errors.ts';
 import { parseJson } from '../../../src/lib/json.ts';
 import { MiB } from '../../../src/lib/limits.ts';
-import { isWithin } from '../../../src/model/security/privileges.ts';
+import { isWithin } from '../../../src/lib/posix-path.ts';
 import { layerSchema } from '../../../src/model/services/layer.ts';
 import type { Engine } from '../../../src/platform/engine/engine.ts';
 import { ByteReader } from '../../../src/platform/tar/byte-reader.ts';

@@ -12,7 +12,7 @@ import * as fs from 'node:fs';
 import { delimiter, isAbsolute } from 'node:path';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
-import { isWithin } from '../../../src/model/security/privileges.ts';
+import { isWithin } from '../../../src/lib/posix-path.ts';
 import { builtPath } from '../../../src/platform/helper-programs.ts';
 import { hangs } from '../../shares/shares.ts';
 

@@ -3,7 +3,7 @@
 
 import { posix } from 'node:path';
 import { validName } from '../../../src/importing/compose/translate/names.ts';
-import { isWithin } from '../../../src/model/security/privileges.ts';
+import { isWithin } from '../../../src/lib/posix-path.ts';
 import { isSystemPath } from '../../../src/model/services/system-paths.ts';
 import {
   type ComposeProject,

@@ -10,7 +10,7 @@
 import * as fs from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { hash128 } from '../../../src/lib/hash.ts';
-import { isWithin } from '../../../src/model/security/privileges.ts';
+import { isWithin } from '../../../src/lib/posix-path.ts';
 import type { Former, Recognised } from '../../../src/model/volumes/conversion-schema.ts';
 import type { OriginalMarks } from '../../../src/model/volumes/status-schema.ts';
 

@@ -4,7 +4,7 @@
 import { join, relative } from 'node:path';
 import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
-import { isWithin } from '../../../src/model/security/privileges.ts';
+import { isWithin } from '../../../src/lib/posix-path.ts';
 import { fileSystemOf, readMountTable } from '../../../src/platform/fs/mount-table.ts';
 import { RunError, streamOutput } from '../../../src/platform/process/run.ts';
 import { locate } from '../../paths/locate.ts';

@@ -4,7 +4,7 @@
 import * as fs from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { messageOf } from '../../../src/lib/errors.ts';
-import { isWithin } from '../../../src/model/security/privileges.ts';
+import { isWithin } from '../../../src/lib/posix-path.ts';
 import type { Finding, SurveyBody } from '../../../src/model/volumes/conversion-schema.ts';
 import { defaultPlace } from '../../../src/model/volumes/places.ts';
 import { EngineGone } from '../../../src/platform/engine/engine.ts';

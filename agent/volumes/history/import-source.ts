@@ -8,7 +8,7 @@
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { isErrno } from '../../../src/lib/errors.ts';
-import { isWithin } from '../../../src/model/security/privileges.ts';
+import { isWithin } from '../../../src/lib/posix-path.ts';
 import type { DataSource } from '../../../src/model/volumes/status-schema.ts';
 import { type Engine, EngineGone, isStatus } from '../../../src/platform/engine/engine.ts';
 import { hangs, silenceOf } from '../../shares/shares.ts';

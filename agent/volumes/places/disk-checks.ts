@@ -4,7 +4,7 @@
 
 import * as fs from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { isWithin } from '../../../src/model/security/privileges.ts';
+import { isWithin } from '../../../src/lib/posix-path.ts';
 import { marksName } from '../../file-systems/branch-marks.ts';
 import { absentMountPointOf } from '../../mounts/mount-points.ts';
 import type { SystemUser } from '../../users/users.ts';

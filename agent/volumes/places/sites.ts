@@ -13,7 +13,7 @@
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { isInconclusive } from '../../../src/lib/errors.ts';
-import { isWithin } from '../../../src/model/security/privileges.ts';
+import { isWithin } from '../../../src/lib/posix-path.ts';
 import { volumeMarkerSchema } from '../../../src/protocol/agent/agent-directory.ts';
 import { readWhole } from '../../files.ts';
 import { hangsAt } from '../../shares/shares.ts';

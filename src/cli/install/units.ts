@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { ownMountPoints } from '../../../agent/mounts/mount-points.ts';
 import { volumesDirectoryOf } from '../../../agent/volumes/paths.ts';
 import { OrionError } from '../../lib/errors.ts';
-import { isWithin } from '../../model/security/privileges.ts';
+import { isWithin } from '../../lib/posix-path.ts';
 import type { Program } from '../../platform/fs/installed-releases.ts';
 import { proxyUser, serviceUser } from './accounts.ts';
 import {

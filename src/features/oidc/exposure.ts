@@ -8,6 +8,7 @@
 // E4. Anyone can start a login, and send an admin to its URL. So the provider must not return the code to a host that a developer can
 //     serve, such as a former name of the dashboard that is still registered there.
 
+import { isWithin } from '../../lib/posix-path.ts';
 import { type AppMember, appNameOf } from '../../model/apps.ts';
 import { dnsSetting } from '../../model/network/dns-zones.ts';
 import { mentionsIn } from '../../model/network/mentions.ts';
@@ -19,7 +20,7 @@ import {
   oidcSetting,
   providerHostOf,
 } from '../../model/security/oidc-options.ts';
-import { isWithin, mountsSetting, permittedDirectories } from '../../model/security/privileges.ts';
+import { mountsSetting, permittedDirectories } from '../../model/security/privileges.ts';
 import { volumeNamesOf } from '../../model/services/volumes.ts';
 import { dashboardHosts } from '../../server/state/dashboard-protection.ts';
 import { managedZoneOf, matchesHost, routesOfHost } from '../../server/state/provider-protection.ts';

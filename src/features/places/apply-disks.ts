@@ -1,10 +1,11 @@
 // Adds and removes the named disks of a node. Neither changes a file.
 
+import { isWithin } from '../../lib/posix-path.ts';
 import { agentSupports } from '../../model/capabilities.ts';
 import type { ApplyResult } from '../../model/command.ts';
 import type { Node } from '../../model/objects.ts';
 import type { Reason } from '../../model/refusals/reason.ts';
-import { containerMounts, isWithin } from '../../model/security/privileges.ts';
+import { containerMounts } from '../../model/security/privileges.ts';
 import { isReserving } from '../../model/services/replica.ts';
 import { type NamedDisk, placesMax } from '../../model/volumes/place-schema.ts';
 import { diskDirectory, hasNamedDisk, placeProblem } from '../../model/volumes/places.ts';

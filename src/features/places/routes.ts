@@ -1,9 +1,9 @@
 // The routes that add, remove and accept the disks of a node, and `POST /api/volumes/NAME/accept`.
 
 import { OrionError } from '../../lib/errors.ts';
+import { isWithin } from '../../lib/posix-path.ts';
 import type { CommandBody } from '../../model/command.ts';
 import type { Node, Volume } from '../../model/objects.ts';
-import { isWithin } from '../../model/security/privileges.ts';
 import { defaultPlace, hasNamedDisk, placeProblem } from '../../model/volumes/places.ts';
 import { sendObject } from '../../server/api/context.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';

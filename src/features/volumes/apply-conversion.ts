@@ -3,10 +3,9 @@
 // src/model/volumes/conversion.ts.
 
 import { present } from '../../lib/assert.ts';
-import { join, relative } from '../../lib/posix-path.ts';
+import { isWithin, join, relative } from '../../lib/posix-path.ts';
 import type { Manifest, Refusal } from '../../model/command.ts';
 import type { Job, Service, ServiceSpec, Volume } from '../../model/objects.ts';
-import { isWithin } from '../../model/security/privileges.ts';
 import { dataMountsOf, keptVolumesOf, normalPath } from '../../model/services/binding.ts';
 import type { Binding } from '../../model/services/data-schema.ts';
 import { imageMountOf } from '../../model/services/image-volumes.ts';

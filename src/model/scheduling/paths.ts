@@ -5,8 +5,8 @@
 // H3. Nodes are asked only for the mounts of stored services and jobs, which the role of their author permits. A developer may name
 //     any path for a WebAssembly program, so only its `remote` mounts count.
 
+import { isWithin } from '../../lib/posix-path.ts';
 import type { Node, ServiceSpec } from '../objects.ts';
-import { isWithin } from '../security/privileges.ts';
 import { normalPath } from '../services/binding.ts';
 import type { Mount } from '../services/container-schema.ts';
 import { isCreatable, isSupplied } from '../services/node-mounts.ts';

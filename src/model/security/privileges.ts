@@ -6,6 +6,7 @@
 
 import { z } from 'zod';
 import { OrionError } from '../../lib/errors.ts';
+import { isWithin, namesOf } from '../../lib/posix-path.ts';
 import type { Metadata } from '../metadata.ts';
 import { acmeSetting } from '../network/acme-options.ts';
 import { dnsSetting } from '../network/dns-zones.ts';
@@ -95,21 +96,11 @@ export const containerMounts = ({ runtime, mounts = [] }: Program): readonly Mou
 export const covers = (held: InheritedMount, asked: InheritedMount): boolean =>
   held.source === asked.source && (held.readOnly !== true || asked.readOnly === true);
 
-/** Compares paths as text. A path with `..` is within nothing. */
-export function isWithin(path: string, directories: readonly string[]): boolean {
-  const parts = partsOf(path);
-  if (parts.includes('..')) return false;
-  return directories.some((directory) => partsOf(directory).every((part, at) => part === parts[at]));
-}
-
 /** The directories that are not within another one. An inner one could itself be a planted link. */
 export const outermostOf = (directories: readonly string[]): readonly string[] =>
   directories.filter(
     (one) => !directories.some((other) => isWithin(one, [other]) && !isWithin(other, [one])),
   );
-
-const partsOf = (path: string): readonly string[] =>
-  path.split('/').filter((part) => part !== '' && part !== '.');
 
 /** Where developers may mount from. `setting`: the text of `orion-mounts`. */
 export const permittedDirectories = (setting = ''): readonly string[] => [
@@ -143,7 +134,7 @@ const entriesOf = (text: string): readonly string[] =>
     .map((entry) => entry.replaceAll(/^[-\s["']+|[\s\]"']+$/g, ''))
     .filter((entry) => entry !== '');
 
-const isDirectory = (entry: string): boolean => entry.startsWith('/') && !partsOf(entry).includes('..');
+const isDirectory = (entry: string): boolean => entry.startsWith('/') && !namesOf(entry).includes('..');
 
 /** P3. The annotation of an object that is older than these rules. */
 export const inheritedAnnotation = 'orion/inherited';

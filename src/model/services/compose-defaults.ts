@@ -1,7 +1,7 @@
 // An import gives services Compose's lifecycle. A service that an earlier release imported keeps its lifecycle until
 // its next revision, so that an unchanged project stays unchanged.
 
-import { importLabel } from '../metadata.ts';
+import { importLabel } from '../import-label.ts';
 import type { Service, ServiceSpec } from '../objects.ts';
 
 /**

@@ -1,6 +1,6 @@
 // Distinguishes a node's system paths from data. Each node has its own, so they are never copied.
 
-import { isWithin } from '../security/privileges.ts';
+import { isWithin } from '../../lib/posix-path.ts';
 
 const runtimeDirectories = ['dbus', 'udev', 'systemd', 'user', 'log', 'containerd', 'podman', 'avahi-daemon'];
 

@@ -1,7 +1,7 @@
 // Data that no backup has, although its owner has not said that it needs none.
 
 import { serviceNameOfMember } from '../apps.ts';
-import { importLabel } from '../metadata.ts';
+import { importLabel } from '../import-label.ts';
 import type { BackupTarget, Job, Service, Volume } from '../objects.ts';
 import { isOfPreview } from '../preview-mark.ts';
 import { unkeptDataOf, type WrittenData } from '../services/written-data.ts';

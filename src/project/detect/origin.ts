@@ -4,7 +4,7 @@
 import { realpathSync } from 'node:fs';
 import { type ManifestDraft, programsOf } from '../../importing/draft.ts';
 import { hash128 } from '../../lib/hash.ts';
-import { importLabel } from '../../model/metadata.ts';
+import { importLabel } from '../../model/import-label.ts';
 import type { Job, Service } from '../../model/objects.ts';
 import { checkoutRoot } from '../checkout.ts';
 import type { Program } from './program.ts';

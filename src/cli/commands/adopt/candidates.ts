@@ -3,7 +3,7 @@
 import { existsSync, readdirSync, realpathSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { OrionError } from '../../../lib/errors.ts';
-import { isWithin } from '../../../model/security/privileges.ts';
+import { isWithin } from '../../../lib/posix-path.ts';
 import { composeFileIn } from '../../../project/other-tools/compose/file-names.ts';
 import type { Environment } from '../../connection/context-file.ts';
 import type { HostProject } from './host/projects.ts';

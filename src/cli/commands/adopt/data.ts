@@ -1,7 +1,7 @@
 // What each project of a machine mounts, and which of that is data that an adoption copies. Pure.
 
 import { shortNameOf } from '../../../importing/image-ports.ts';
-import { isWithin } from '../../../model/security/privileges.ts';
+import { isWithin } from '../../../lib/posix-path.ts';
 import type { Subject } from './relations.ts';
 
 export interface Place {

@@ -11,7 +11,7 @@
 //   stays.
 
 import type { Neighbours } from '../../../importing/other-users.ts';
-import { isWithin } from '../../../model/security/privileges.ts';
+import { isWithin } from '../../../lib/posix-path.ts';
 import type { Survives } from '../../../protocol/api/apps.ts';
 import { withAccess } from './access/verdict.ts';
 import { changesOf } from './changes.ts';

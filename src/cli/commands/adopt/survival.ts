@@ -2,9 +2,9 @@
 
 import type { ServiceDraft } from '../../../importing/draft.ts';
 import type { Neighbours } from '../../../importing/other-users.ts';
+import { isWithin } from '../../../lib/posix-path.ts';
 import type { Firewall } from '../../../model/network/port-facts-schema.ts';
 import { requiredPaths } from '../../../model/scheduling/paths.ts';
-import { isWithin } from '../../../model/security/privileges.ts';
 import type { Mount } from '../../../model/services/container-schema.ts';
 import { isSystemPath } from '../../../model/services/system-paths.ts';
 import { formatBytes } from '../../../views/text.ts';

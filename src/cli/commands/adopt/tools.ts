@@ -8,7 +8,7 @@
 // under Compose, too.
 
 import type { Neighbours } from '../../../importing/other-users.ts';
-import { isWithin } from '../../../model/security/privileges.ts';
+import { isWithin } from '../../../lib/posix-path.ts';
 import { isSystemPath } from '../../../model/services/system-paths.ts';
 import { dataOf, isBelow, type Mounted, mountsOf, overlaps, type Place } from './data.ts';
 import { isInCluster, type Subject } from './relations.ts';

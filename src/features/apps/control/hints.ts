@@ -1,7 +1,7 @@
 // Helpers for obstacles and their hints, which depend on whether `orion start --protect` applies to a service.
 
 import { nodeLabel } from '../../../model/data-facts.ts';
-import { importLabel } from '../../../model/metadata.ts';
+import { importLabel } from '../../../model/import-label.ts';
 import type { Service } from '../../../model/objects.ts';
 import { protectLabel } from '../../../model/volumes/conversion.ts';
 import type { Obstacle } from '../../../protocol/api/apps.ts';

@@ -2,9 +2,8 @@
 // app. Any other path is for data, and becomes a volume that is named after it, so that the next commit finds it.
 
 import { limits } from '../../../lib/limits.ts';
-import { join, relative } from '../../../lib/posix-path.ts';
+import { isWithin, join, relative } from '../../../lib/posix-path.ts';
 import { utf8Bytes } from '../../../lib/utf8.ts';
-import { isWithin } from '../../../model/security/privileges.ts';
 import { replacedBy } from '../../../model/volumes/conversion.ts';
 import { showsPassword } from '../../variable-values.ts';
 import type { Field } from '../load/field.ts';

@@ -2,10 +2,9 @@
 // the app, or stays a path of the node, with a comment.
 
 import { limits } from '../../../lib/limits.ts';
-import { join, relative } from '../../../lib/posix-path.ts';
+import { isWithin, join, relative } from '../../../lib/posix-path.ts';
 import { utf8Bytes } from '../../../lib/utf8.ts';
 import { nodeLabel } from '../../../model/data-facts.ts';
-import { isWithin } from '../../../model/security/privileges.ts';
 import { isDataMount } from '../../../model/services/binding.ts';
 import type { Mount as NodeMount } from '../../../model/services/container-schema.ts';
 import { isSystemPath } from '../../../model/services/system-paths.ts';
@@ -223,7 +222,9 @@ function sentMount(
   if (place.readOnly !== true || !isInDirectory || keepsForm(bind, app)) return undefined;
   if (isWithin(hostPath, written) || storage.isWrittenByOthers(hostPath)) return undefined;
   if (storage.isLocal(hostPath) || storage.hasLocalWithin(hostPath)) return undefined;
-  if (isSecret && cluster?.isSecure !== true && !storage.isProtected) return undefined;
+  // An insecure cluster would show a secret to everyone, so the default protection does not send one.
+  const isAgreed = storage.isProtectAsked || storage.serviceNamed(member.draft.name) !== undefined;
+  if (isSecret && cluster?.isSecure !== true && !(storage.isProtected && isAgreed)) return undefined;
   if (project.disk.contentAt(hostPath) === 'nothing') return undefined;
   const exclude = inner.map((path) => relative(hostPath, path));
   const obstacle = project.disk.whyNotSent(hostPath, exclude);

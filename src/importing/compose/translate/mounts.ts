@@ -1,7 +1,6 @@
 // `volumes`, `volumes_from` and `tmpfs` of the services. Named and anonymous volumes become volumes of orion.
 
-import { normalize } from '../../../lib/posix-path.ts';
-import { isWithin } from '../../../model/security/privileges.ts';
+import { isWithin, normalize } from '../../../lib/posix-path.ts';
 import { normalPath } from '../../../model/services/binding.ts';
 import type { Device, Share } from '../../../model/services/container-schema.ts';
 import { isSystemPath } from '../../../model/services/system-paths.ts';

@@ -1,8 +1,7 @@
 // The top-level `volumes` of a project. Each becomes a volume of orion, unless its driver makes it a path.
 
-import { join } from '../../../lib/posix-path.ts';
+import { isWithin, join } from '../../../lib/posix-path.ts';
 import { nameFrom } from '../../../model/names.ts';
-import { isWithin } from '../../../model/security/privileges.ts';
 import type { Share } from '../../../model/services/container-schema.ts';
 import { localPathLabel } from '../../../model/volumes/conversion.ts';
 import type { Field } from '../load/field.ts';

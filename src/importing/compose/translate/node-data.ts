@@ -1,7 +1,7 @@
 // The paths that stay on the node after the mounts have been translated: what `orion start` may convert, and what the user
 // must know about the rest.
 
-import { isWithin } from '../../../model/security/privileges.ts';
+import { isWithin } from '../../../lib/posix-path.ts';
 import { isSystemPath, isWideDirectory } from '../../../model/services/system-paths.ts';
 import type { App } from './app.ts';
 import type { HostPath, Storage } from './storage.ts';

@@ -1,6 +1,6 @@
 // `x-orion.optional`: devices and paths that a service uses where its node has them.
 
-import { isWithin } from '../../../model/security/privileges.ts';
+import { isWithin } from '../../../lib/posix-path.ts';
 import { extensionOf, serviceExtensionSchema } from '../extension.ts';
 import { type App, mayUseMountOptions, type Member } from './app.ts';
 

@@ -5,9 +5,8 @@
 // S3. A new mount of a directory above such a path shows the volume there.
 // S4. A new app is protected, and an existing one stays as it is. The option decides otherwise, or else `x-orion.protect`.
 
-import { dirname, relative } from '../../../lib/posix-path.ts';
+import { dirname, isWithin, relative } from '../../../lib/posix-path.ts';
 import type { DataFacts, ServiceFacts, VolumeFacts } from '../../../model/data-facts.ts';
-import { isWithin } from '../../../model/security/privileges.ts';
 import type { Replacement } from '../../../model/volumes/conversion.ts';
 import { extensionOf, type ProjectExtension, projectExtensionSchema } from '../extension.ts';
 import type { Project } from '../load/project.ts';
@@ -112,6 +111,8 @@ export class Storage {
   readonly isProtected: boolean;
   /** The user has chosen no protection, which later starts remember. An app of release 0.5.0 may have none without that. */
   readonly isDeclined: boolean;
+  /** A user has asked for protection now, by an option or in the file. */
+  readonly isProtectAsked: boolean;
   readonly reviewsAll: boolean;
   readonly app: string;
   /** The services that the app already has in the cluster. */
@@ -149,6 +150,7 @@ export class Storage {
     );
     const byDefault = isNew || wasProtected || (isConverted && !wasDeclined); // S4
     this.isProtected = cluster?.data !== undefined && (isAsked ?? this.extension.protect ?? byDefault);
+    this.isProtectAsked = (isAsked ?? this.extension.protect) === true;
     this.isDeclined = cluster?.data !== undefined && !this.isProtected && (byDefault || wasDeclined);
     this.reviewsAll = this.isProtected && (isAsked === true || !wasProtected);
   }

@@ -3,8 +3,8 @@
 
 import { groupBy } from '../../../lib/group-by.ts';
 import type { Manifest } from '../../../model/command.ts';
+import { importLabel } from '../../../model/import-label.ts';
 import { asService, serviceNameOf } from '../../../model/jobs/jobs.ts';
-import { importLabel } from '../../../model/metadata.ts';
 import { sharesLoopback } from '../../../model/network/client-source.ts';
 import { mentionsIn } from '../../../model/network/mentions.ts';
 import { isPrivateRoute } from '../../../model/network/private-hosts.ts';

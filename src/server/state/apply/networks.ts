@@ -2,8 +2,8 @@
 
 import { MiB } from '../../../lib/limits.ts';
 import type { ApplyResult, ManifestService } from '../../../model/command.ts';
+import { importLabel } from '../../../model/import-label.ts';
 import { asService, jobNameOf } from '../../../model/jobs/jobs.ts';
-import { importLabel } from '../../../model/metadata.ts';
 import { type NetworkName, sharedNetworkLimits } from '../../../model/network/shared-network-schema.ts';
 import {
   canShare,

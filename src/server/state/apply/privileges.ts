@@ -1,13 +1,13 @@
 // What apply writes for the rules of src/model/security/privileges.ts: the privileges that older objects
 // inherit, and the rules for agents.
 
+import { isWithin } from '../../../lib/posix-path.ts';
 import type { Metadata } from '../../../model/metadata.ts';
 import type { Job, Service } from '../../../model/objects.ts';
 import {
   containerMounts,
   type Inheritance,
   inheritedAnnotation,
-  isWithin,
   mountRulesOf,
   mountsSetting,
   permittedDirectories,

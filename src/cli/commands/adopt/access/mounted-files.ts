@@ -3,7 +3,7 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { MiB } from '../../../../lib/limits.ts';
-import { isWithin } from '../../../../model/security/privileges.ts';
+import { isWithin } from '../../../../lib/posix-path.ts';
 import type { Program } from './programs.ts';
 
 const filesMax = 500;

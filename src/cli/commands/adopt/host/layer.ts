@@ -9,7 +9,7 @@ import { posix } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { composeLabelOf, type Container } from '../../../../importing/containers/inspected.ts';
 import { limits, MiB } from '../../../../lib/limits.ts';
-import { isWithin } from '../../../../model/security/privileges.ts';
+import { isWithin } from '../../../../lib/posix-path.ts';
 import { type Layer, layerCharsMax } from '../../../../model/services/layer.ts';
 import type { Engine } from '../../../../platform/engine/engine.ts';
 import { blockBytes, encodeHeader, paddedBytes } from '../../../../platform/tar/tar-header.ts';

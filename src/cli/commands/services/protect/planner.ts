@@ -10,7 +10,7 @@ import {
   surveyBodyOf,
 } from '../../../../importing/protection.ts';
 import { OrionError } from '../../../../lib/errors.ts';
-import { isWithin } from '../../../../model/security/privileges.ts';
+import { isWithin } from '../../../../lib/posix-path.ts';
 import { localDisk } from '../../../../project/other-tools/compose/local-disk.ts';
 import type { Home, Planning } from './home.ts';
 import { emptySurvey, surveyOn } from './survey.ts';

@@ -10,7 +10,7 @@ const localTimeoutMs = 2_000;
 
 /** `engine`: that of the user on this machine, which may be no node, or whose agent may use another engine. */
 export async function notesOnUnreachedData(
-  { client, draft, facts, nodes }: Planning,
+  { client, draft, facts, nodes, localNode }: Planning,
   { home, plan }: { readonly home: Home; readonly plan: ProtectionPlan },
   engine: Engine,
 ): Promise<readonly Finding[]> {
@@ -42,7 +42,8 @@ export async function notesOnUnreachedData(
     ...(mayMissData
       ? [
           {
-            urgency: 'check' as const,
+            // On a node, the project's directory shows where Compose has run.
+            urgency: localNode === undefined ? ('todo' as const) : ('check' as const),
             path: [],
             text: `No data of ${app} was found, but nodes that are down were not searched: ${down.join(', ')}.`,
           },
