@@ -11,6 +11,7 @@ import { OrionError } from '../../src/lib/errors.ts';
 import type { Node } from '../../src/model/objects.ts';
 import type { Engine } from '../../src/platform/engine/engine.ts';
 import { importCompose } from '../../src/project/other-tools/compose/compose.ts';
+import { ComposeApp } from '../importing/compose-app.ts';
 import { folderWith } from '../importing/folder.ts';
 
 const compose = 'services: { web: { image: a, volumes: [db:/db, ./files:/files] } }\nvolumes: { db: {} }';
@@ -93,3 +94,35 @@ test('a volume in the engine of a machine that is no node needs consent', async 
   expect(await outcomeOf(planningOf({}, undefined))).not.toContain('todo');
   expect(await outcomeOf(planningOf({}, undefined), true)).toMatch(/todo: .* has the volume shop_db/);
 });
+
+test('a start from elsewhere needs consent while a node that may have the data is down', async () => {
+  const nodes = [{ metadata: { name: 'b' }, status: { state: 'down' } } as Node];
+  const planning = planningOf({}, undefined);
+  expect(await outcomeOf({ ...planning, nodes: [...planning.nodes.slice(0, 1), ...nodes] })).toMatch(
+    /todo: .* were not searched: b/,
+  );
+});
+
+test.each([undefined, true])(
+  "an insecure cluster gets a secret's file only with --protect: %s",
+  (isAsked) => {
+    const directory = folderWith({
+      'compose.yaml': 'services: { web: { image: a, secrets: [key] } }\nsecrets: { key: { file: ./key } }',
+      key: 'hunter2',
+    });
+    const { text } = new ComposeApp(
+      directory,
+      {},
+      {
+        settings: new Set(),
+        volumes: new Set(),
+        mountSources: new Set(),
+        isSecure: false,
+        localNodes: { kind: 'some', name: 'a' },
+        data: { keepsQuorum: true, services: [], volumes: [] },
+        protection: { isAsked, localNode: 'a' },
+      },
+    );
+    expect(text).toMatch(isAsked ? /files: \S*key/ : /source: \S*key/);
+  },
+);
