@@ -155,14 +155,14 @@ export const lifeMutations: readonly LifeMutation[] = [
   {
     name: 'a restore leaves another volume of the app on a dead node, without a warning',
     source,
-    story: '3 numbered db: new-tag good; pull-plug own; wait; restore-data newest; plug-in',
+    story: '3 numbered manifest db: new-tag good; pull-plug own; wait; restore-data newest; plug-in',
     file: 'src/cli/commands/volumes/restore.ts',
     edits: [{ find: 'other.node === node', replace: 'true' }],
   },
   {
     name: 'an undo after a move restores data on which the failed image has run',
     source,
-    story: '3 numbered: pull-plug own; new-tag crashes; drain next; failover',
+    story: '3 numbered manifest: pull-plug own; new-tag crashes; drain next; failover',
     file: 'src/features/volumes/control/rollout-entries.ts',
     edits: [{ find: 'version === earliest?.version', replace: 'true' }],
   },
@@ -177,7 +177,7 @@ export const lifeMutations: readonly LifeMutation[] = [
   {
     name: 'an undo looks for the data from before an edit that never got a node',
     source,
-    story: '3 numbered: pull-plug own; edit variable; new-tag crashes; plug-in',
+    story: '3 numbered manifest: pull-plug own; edit variable; new-tag crashes; plug-in',
     file: 'src/features/updates/control/way-back.ts',
     edits: [{ find: '!isUnfinishedEdit', replace: 'true' }],
   },
@@ -212,7 +212,7 @@ export const lifeMutations: readonly LifeMutation[] = [
   {
     name: 'status offers a failover that is refused for a volume without copies',
     source,
-    story: '3 numbered uncopied db: pull-plug own; status',
+    story: '3 numbered uncopied db: pull-plug own; wait; wait; status',
     file: 'src/views/explain/fates.ts',
     edits: [{ find: 'failover.refusal === undefined', replace: 'true' }],
   },
