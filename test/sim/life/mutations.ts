@@ -162,7 +162,7 @@ export const lifeMutations: readonly LifeMutation[] = [
   {
     name: 'an undo after a move restores data on which the failed image has run',
     source,
-    story: '3 numbered manifest: pull-plug own; new-tag crashes; drain next; failover',
+    story: '3 numbered: edit failover; edit failover; pull-plug own; new-tag crashes; drain next; failover',
     file: 'src/features/volumes/control/rollout-entries.ts',
     edits: [{ find: 'version === earliest?.version', replace: 'true' }],
   },
