@@ -94,7 +94,7 @@ export const bugs: Readonly<Record<CheckName, Bug>> = {
   once: {
     description: 'agents keep a singleton running when they lose contact',
     file: 'src/server/dispatcher/assigned.js',
-    replace: ['...(onIsolation !== undefined && { onIsolation }),', ''],
+    replace: ['...isolationOfReplica(assignment),', ''],
     symptom: /ran together/,
     scenario: 'services',
     fault: 'isolate-node',
