@@ -251,8 +251,9 @@ journey('a cluster gives every response of its document', (step) => {
     );
     for (const name of [...ofApp, 'delete /api/apps/{name}']) {
       const headers = { 'idempotency-key': 'app', 'content-type': 'application/json' };
-      await ask(name, '202', { headers, body: '{}' });
-      await ask(name, '422 IDEMPOTENCY_MISMATCH', { headers, body: '{ }' });
+      const body = name.endsWith('/undo') ? '{"keepData":true}' : '{}';
+      await ask(name, '202', { headers, body });
+      await ask(name, '422 IDEMPOTENCY_MISMATCH', { headers, body: `${body} ` });
     }
     await ask('post /api/services/{name}/scale', '200');
     await ask('post /api/services/{name}/stop', '200');

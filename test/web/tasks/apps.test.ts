@@ -197,8 +197,6 @@ journey(
       await laptop.orion('secret', 'set', 'restic', '-f', 'version');
       await laptop.orion('apply', '-f', 'nas.json');
       await visit(page, '/apps/photos/data');
-      await button(page, 'Schedule backups').click();
-      await button(page, 'Save').click();
       await button(page, 'Back up now').click();
       await button(row('Backup'), 'Restore all').waitFor();
       await see(panel('Timeline'), 'Replaced by a restore');
