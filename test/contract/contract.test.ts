@@ -31,7 +31,8 @@ const putSetting = 'put /api/settings/{name}';
 const follow = 'put /api/repositories/{name}';
 const deploy = 'post /api/deploy';
 /** It reads before it writes, so it submits nothing without a quorum. */
-const undoApp = 'post /api/apps/{name}/undo';
+/** These read the state before they write. */
+const undos = ['post /api/apps/{name}/undo', 'post /api/services/{name}/undo'];
 const upload = 'put /api/archives/{digest}/content';
 const add = 'post /api/cluster/peers';
 const promote = 'post /api/cluster/peers/{id}/promote';
@@ -424,7 +425,12 @@ journey('a cluster gives every response of its document', (step) => {
     await whileOthersSleep(cluster, ({ api }) =>
       Promise.all(
         writes.map((name) =>
-          contract.expect(api, name, name === undoApp ? '503 NO_LEADER' : '504 OUTCOME_UNKNOWN', sound[name]),
+          contract.expect(
+            api,
+            name,
+            undos.includes(name) ? '503 NO_LEADER' : '504 OUTCOME_UNKNOWN',
+            sound[name],
+          ),
         ),
       ),
     );
@@ -494,10 +500,10 @@ journey('a cluster gives every response of its document', (step) => {
       'UNAUTHENTICATED',
       'CHOICE_REQUIRED',
     ] as const;
-    // The first needs a quorum that is lost between a read and a write.
-    // The second needs a secret that the peer cannot decrypt, and the third a second node.
+    // An undo needs a quorum that is lost between a read and a write.
+    // An ejection needs a secret that the peer cannot decrypt, and a witness a second node.
     const rare = new Set([
-      `${undoApp} 504`,
+      ...undos.map((name) => `${name} 504`),
       'get /api/apps/{name}/ejection 409',
       'post /api/nodes/{name}/witness 200',
     ]);
