@@ -30,8 +30,7 @@ const missedMs = 2_000;
 const putSetting = 'put /api/settings/{name}';
 const follow = 'put /api/repositories/{name}';
 const deploy = 'post /api/deploy';
-/** It reads before it writes, so it submits nothing without a quorum. */
-/** These read the state before they write. */
+/** These read before they write, so they submit nothing without a quorum. */
 const undos = ['post /api/apps/{name}/undo', 'post /api/services/{name}/undo'];
 const upload = 'put /api/archives/{digest}/content';
 const add = 'post /api/cluster/peers';

@@ -57,8 +57,10 @@ const hasReplicas = ({ metadata }: Service, view: View): boolean =>
 function newPathsOf(service: Service, view: View): readonly string[] {
   const { metadata, spec } = service;
   if (spec.mounts === undefined || spec.everyNode === true || bindingOf(service, 0) !== undefined) return [];
-  const used = view.assignmentsOfService(metadata.name).flatMap((one) => bindableMountsOf(one.spec.workload));
-  return bindableMountsOf(spec).filter((path) => !used.includes(path) && !isSystemPath(path));
+  const used = new Set(
+    view.assignmentsOfService(metadata.name).flatMap((one) => bindableMountsOf(one.spec.workload)),
+  );
+  return bindableMountsOf(spec).filter((path) => !used.has(path) && !isSystemPath(path));
 }
 
 export function chooseHome(search: HomeSearch, findings: Findings): Home {

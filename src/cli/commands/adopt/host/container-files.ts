@@ -46,7 +46,14 @@ export async function* filesAt(
 ): AsyncGenerator<ContainerFile> {
   if (paths.size === 0) return;
   // For a single path, Podman follows links, and reports the container's user as the owner.
-  if (await engine.isPodman()) return yield* exported(engine, id, paths);
+  yield* ((await engine.isPodman()) ? exported : archived)(engine, id, paths);
+}
+
+async function* archived(
+  engine: Engine,
+  id: string,
+  paths: ReadonlySet<string>,
+): AsyncGenerator<ContainerFile> {
   for (const path of paths) {
     const response = await engine.open({ path: archiveOf(id, path) }).catch(ignoreMissing);
     if (response === undefined) continue;
