@@ -75,10 +75,12 @@ async function startFile(user: User): Promise<Reply> {
     const version = Number.parseInt(tag, 10);
     // The user has written this tag, but may have missed that a later one has started.
     if (diary.version.values.some((one) => one > version) && !(diary.wasSeen && user.isUndisturbed)) {
-      const [before = 0, last] = (await user.liveData())?.ran.slice(-2) ?? [];
+      const ran = (await user.liveData())?.ran ?? [];
+      const [before = 0, last] = ran.slice(-2);
       if (
         diary.wasSeen &&
         !diary.mayDowngrade &&
+        !diary.downgrades.has(ran.join(' ')) &&
         last === version &&
         before > last &&
         !/goes\s+back\s+from/.test(reply.text)

@@ -12,6 +12,7 @@ import { stateRepository } from '../../src/platform/pki/sealed-backup.ts';
 import { orion, type Outcome } from '../cli/terminal.ts';
 import { mainFile } from '../e2e/program.ts';
 import { journey } from '../journey.ts';
+import { madeDirectory } from '../made-directory.ts';
 import { rclone, s3Credentials, type S3Server, serveS3, systemRestic } from './backup-tools.ts';
 import { VolumeRig } from './rig.ts';
 
@@ -88,7 +89,7 @@ journey(
     step(
       'each place keeps young backups, and those of another cluster',
       async () => {
-        await setTarget(at('nas'));
+        await setTarget(madeDirectory(at('nas')));
         const names = [(await backUp()).metadata.name];
         const { name, password } = stateRepository(parseRecoveryKey(rig.recoveryKey).publicKey);
         const other = [
