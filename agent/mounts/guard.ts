@@ -176,6 +176,8 @@ function verifierOf(
   return (resolved) => {
     const problem = overlapOf(source, resolved, diskRoots);
     if (problem !== undefined) throw new Error(problem);
+    const { open } = mountRules;
+    if (open !== undefined && isWithin(source, open.directories)) assertPermitted(source, resolved, open);
     assertPermitted(source, resolved, mountRules);
   };
 }

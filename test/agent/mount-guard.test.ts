@@ -45,6 +45,15 @@ test('a mount may follow links within the permitted directories, and none that l
   expect(await sourceOf(unchecked)).toBe(at('srv/app/out'));
 });
 
+test('a link that a developer plants does not lead to a neighbour of their directory', async () => {
+  const { at, replica, sourceOf } = await node();
+  fs.mkdirSync(at('srv/vault'));
+  fs.symlinkSync('../vault', at('srv/app/out'));
+  const open = { directories: [at('srv/app')] };
+  await expect(sourceOf(replica('srv/app/out', { open }))).rejects.toThrow(`link to ${at('disk/vault')}`);
+  expect(await sourceOf(replica('srv/vault', { open }))).toBe(at('disk/vault'));
+});
+
 test('an inherited mount follows only links that are older than the rules', async () => {
   const { at, replica, sourceOf } = await node();
   fs.symlinkSync(at('etc'), at('srv/app/out'));

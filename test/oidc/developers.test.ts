@@ -222,8 +222,8 @@ test.each<[string, CommandBody[], RegExp]>([
     /container/,
   ],
   [
-    'it mounts from /srv',
-    [provider({ mounts: [{ source: '/srv/auth', target: '/config' }] }), app],
+    'it mounts from a permitted directory',
+    [setting('orion-mounts', ['/srv']), provider({ mounts: [{ source: '/srv/auth', target: '/config' }] }), app],
     /\/srv\/auth/,
   ],
   [

@@ -4,11 +4,11 @@ import { expect, test } from 'vitest';
 import type { CommandBody } from '../../src/model/command.ts';
 import type { JobSpec, ServiceSpec } from '../../src/model/objects.ts';
 import { renderReason } from '../../src/model/refusals/reason.ts';
-import { checkMountsSetting, permittedDirectories } from '../../src/model/security/privileges.ts';
+import { checkMountsSetting, guardedDirectories, listedDirectories } from '../../src/model/security/privileges.ts';
 import type { Mount } from '../../src/model/services/container-schema.ts';
 import { protectionOf, refusalForDeveloper } from '../../src/server/state/authorization.ts';
 import { Privileges } from '../../src/server/state/privileged.ts';
-import { applying, spec } from './lab.ts';
+import { applying, Lab, spec } from './lab.ts';
 import { asDeveloper, secure } from './roles.ts';
 
 const mounting = (...mounts: readonly (string | Omit<Mount, 'target'>)[]): Partial<ServiceSpec> => ({
@@ -36,19 +36,20 @@ const secret = (version: string): CommandBody => ({
 });
 
 test.each([
-  ['/srv', 'OK'],
-  ['/mnt/disk/photos', 'OK'],
-  ['//media/./usb/', 'OK'],
+  ['/srv', 'FORBIDDEN'],
+  ['/mnt/disk/photos', 'FORBIDDEN'],
+  ['/media/usb', 'FORBIDDEN'],
+  ['//data/./apps/', 'OK'],
   ['/data/apps/shop', 'OK'],
   ['/', 'FORBIDDEN'],
   ['/data', 'FORBIDDEN'],
-  ['/srv2', 'FORBIDDEN'],
-  ['/srv/../etc', 'FORBIDDEN'],
+  ['/data/apps2', 'FORBIDDEN'],
+  ['/data/apps/../../etc', 'FORBIDDEN'],
   ['/var/run/docker.sock', 'FORBIDDEN'],
 ])('a developer mounts %s: %s', (source, code) => {
   const lab = secure();
   lab.run(setting('orion-mounts', '/data/apps\n'));
-  const program = mounting('/srv/a', { source, readOnly: true });
+  const program = mounting('/data/apps/a', { source, readOnly: true });
   expect([web(program), job(program)].map((body) => asDeveloper(lab, body))).toEqual([code, code]);
   expect(lab.state.services.size).toBe(code === 'OK' ? 1 : 0);
 });
@@ -115,7 +116,7 @@ test('no command of a developer changes a privileged service', () => {
   const lab = secure();
   lab.run(setting('script', 'a'));
   lab.run(secret('1'));
-  lab.run(web(mounting('/srv/a')));
+  lab.run(web(mounting()));
   const privileged = {
     ...mounting('/etc'),
     env: { A: '${settings.script}' },
@@ -126,7 +127,7 @@ test('no command of a developer changes a privileged service', () => {
   const commands: readonly CommandBody[] = [
     web({ ...privileged, image: 'other' }),
     web({ ...privileged, hooks: { afterDeploy: [{ command: ['id'] }] } }),
-    web(mounting('/srv/a')),
+    web(mounting()),
     applying('shop', {}, { prune: true }),
     setting('script', 'b'),
     secret('2'),
@@ -146,7 +147,7 @@ test('a developer cannot go back to a privileged revision, or reach its remainin
   lab.register('pi-1', { runtimes: ['container'] });
   lab.run(web(mounting('/etc')));
   const replica = lab.place('web', 0, 'pi-1');
-  lab.run(web(mounting('/srv/a')));
+  lab.run(web(mounting()));
   expect(protectionOf(lab.state, lab.service('web'))).toContain('mounts /etc');
   lab.run(lab.stopping(replica));
   lab.report(replica, 'exited', { reason: 'STOPPED' });
@@ -220,13 +221,37 @@ test('replicas get rules for their agent only in a secure cluster, where old mou
   expect(lab.assignment(lab.place('web', 0, 'pi-1')).spec.mountRules).toBeUndefined();
   lab.run({ kind: 'security.lock' });
   lab.run(applying('other', { db: mounting('/srv/db') }));
-  const directories = permittedDirectories();
+  const directories = guardedDirectories();
   expect(lab.assignment(lab.place('db', 0, 'pi-1')).spec.mountRules).toEqual({ directories });
   expect(lab.assignment(lab.place('web', 1, 'pi-1')).spec.mountRules).toEqual({
     directories,
     inherited: { at: expect.any(String), sources: ['/srv/a'] },
   });
   expect(asDeveloper(lab, { kind: 'service.restart', name: 'web' })).toBe('FORBIDDEN');
+});
+
+test('the upgrade grants each mount to its service or job, and nothing else', () => {
+  const lab = secure('locked', new Lab(undefined, 5));
+  lab.register('pi-1', { runtimes: ['container'] });
+  lab.run(setting('orion-mounts', '/data'));
+  const had = ['/srv/site', '/srv/site/cache', { source: '/mnt/photos', readOnly: true }] as const;
+  expect([web(mounting(...had)), job(mounting('/media/usb'))].map((one) => asDeveloper(lab, one))).toEqual(['OK', 'OK']);
+  lab.raiseLevel(6);
+  const refused = [
+    web(mounting('/srv')),
+    web(mounting('/srv/site/other')),
+    web(mounting('/mnt/photos')),
+    web(mounting('/media/usb')),
+    applying('other', { db: mounting('/srv/site') }),
+  ];
+  expect(refused.map((one) => asDeveloper(lab, one))).toEqual(refused.map(() => 'FORBIDDEN'));
+  expect(asDeveloper(lab, web({ ...mounting(...had, '/data/new'), image: 'app:2' }))).toBe('OK');
+  expect(asDeveloper(lab, job({ ...mounting('/media/usb'), image: 'app:2' }))).toBe('OK');
+  const { mountRules } = lab.assignment(lab.place('web', 0, 'pi-1')).spec;
+  expect(mountRules?.open?.directories).toEqual(['/data', '/srv/site']);
+  expect(mountRules?.inherited?.at, 'no link that was refused becomes valid').toMatch(/^1970/);
+  lab.run(applying('other', { db: mounting('/srv/db') }));
+  expect(protectionOf(lab.state, lab.service('db'))).toContain("orion setting set orion-mounts '/data /srv/db'");
 });
 
 test('orion-mounts takes lines and lists of absolute paths, and nothing else', () => {
@@ -237,7 +262,7 @@ test('orion-mounts takes lines and lists of absolute paths, and nothing else', (
     '/data /opt/a b',
   ]) {
     checkMountsSetting(text);
-    expect(permittedDirectories(text).slice(3)).toEqual(['/data', '/opt/a b']);
+    expect(listedDirectories(text)).toEqual(['/data', '/opt/a b']);
   }
   for (const text of ['data', '/data/../etc', '/a\n'.repeat(2_000)])
     expect(() => checkMountsSetting(text)).toThrow('absolute paths');

@@ -269,7 +269,7 @@ const roles: Check<Installation> = ({ cluster }) => {
   );
   if (open.length === 0) return good('no privileged service is open to `developer`');
   const hint =
-    'move the data below /srv, list the directory in the setting orion-mounts, or delete the service and apply it again as admin';
+    'list the directory in the setting orion-mounts, or delete the service and apply it again as admin';
   return warning(`from before the upgrade, and open to \`developer\`: ${open.join(', ')}`, hint);
 };
 

@@ -20,8 +20,9 @@ import {
   oidcSetting,
   providerHostOf,
 } from '../../model/security/oidc-options.ts';
-import { mountsSetting, permittedDirectories } from '../../model/security/privileges.ts';
+import { grantedMounts, permittedDirectories } from '../../model/security/privileges.ts';
 import { volumeNamesOf } from '../../model/services/volumes.ts';
+import { mountsTextIn } from '../../server/state/apply/privileges.ts';
 import { dashboardHosts } from '../../server/state/dashboard-protection.ts';
 import { managedZoneOf, matchesHost, routesOfHost } from '../../server/state/provider-protection.ts';
 import type { Rows } from '../../server/state/rows.ts';
@@ -120,7 +121,10 @@ function* waysIntoMember(rows: Rows, member: AppMember): Generator<string> {
     yield `${name} shares its user with other processes: run it in a container.`;
   if (status.pushedImage?.byDeveloper === true)
     yield `A developer has pushed the image of ${name}: push it as an admin.`;
-  const open = permittedDirectories(rows.get('setting', mountsSetting)?.spec.data);
+  const open = [
+    ...permittedDirectories(mountsTextIn(rows), rows.level),
+    ...grantedMounts(programsIn(rows).filter((one) => appNameOf(one) !== appNameOf(member))).map(({ source }) => source),
+  ];
   for (const { source } of spec.mounts ?? [])
     if (isWithin(source, open) || open.some((one) => isWithin(one, [source])))
       yield `Developers can change files in ${source}, which ${name} mounts: use a volume or another directory.`;

@@ -10,7 +10,7 @@
 import type { Assignment, Node } from '../../model/objects.ts';
 import { pathLimits, type PathState, type RequiredPath } from '../../model/scheduling/path-schema.ts';
 import { reportedPaths, askedPaths } from '../../model/scheduling/paths.ts';
-import { mountsSetting, permittedDirectories } from '../../model/security/privileges.ts';
+import { guardedDirectories, mountsSetting } from '../../model/security/privileges.ts';
 import type { BodyOf } from '../../protocol/agent/declare.ts';
 import type { checkPaths } from '../../protocol/agent/paths.ts';
 import { LeaderLoop } from '../../server/control/leader-loop.ts';
@@ -148,10 +148,10 @@ export class PathController extends LeaderLoop {
   }
 }
 
-/** Those that developers may mount; none in an insecure cluster. */
+/** Those in which developers may have planted links; none in an insecure cluster. */
 export const developerDirectories = ({ security, settings }: View): string[] =>
   security.cluster?.mode === 'locked'
-    ? [...permittedDirectories(settings.get(mountsSetting)?.spec.data)]
+    ? [...guardedDirectories(settings.get(mountsSetting)?.spec.data)]
     : [];
 
 function changesPaths({ before, after }: RowChange): boolean {

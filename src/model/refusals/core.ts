@@ -240,6 +240,8 @@ export const coreRefusals = {
     `The ${toNoun(kind)} "${name}" ${privilege}, which can lead to root on its node. ${needsAdmin}`,
   'mounts-restricted': (protection: Phrase, setting: string) =>
     `${protection} Developers may mount from /srv, /mnt, /media and the directories in the setting ${setting}.`,
+  'mount-not-granted': (protection: Phrase, directories: string) =>
+    `${protection} An admin can open that path to all developers and repositories: orion setting set orion-mounts '${directories.replaceAll("'", `'\\''`)}'`,
   'secret-starts-job': (name: string, protection: Phrase) =>
     `The secret "${name}" starts a job through its webhook. ${protection}`,
   'queue-feeds-job': (name: string, protection: Phrase) =>

@@ -3,6 +3,8 @@
 // P1. `privilegeOf` decides by the fields of one program (field-roles.ts). src/server/state/privileged.ts adds its connections to others.
 // P2. Peers can only compare paths. The agent verifies that a mount within the permitted directories also resolves there.
 // P3. An object from before these rules keeps the mounts that it had then, and stays open to developers.
+// P4. Developers could mount all of `dataDirectories` below level 6. Links that they have planted may still be there, so agents verify
+//     every mount in them, too.
 
 import { z } from 'zod';
 import { OrionError } from '../../lib/errors.ts';
@@ -19,7 +21,7 @@ import { developerUlimits, fieldRoles, optionRoles } from './field-roles.ts';
 
 export const mountsSetting = 'orion-mounts';
 
-const defaultDirectories = ['/srv', '/mnt', '/media'];
+const dataDirectories = ['/srv', '/mnt', '/media'];
 
 /** The part of a service, job or workload that these rules are about. */
 export type Program = Pick<Workload, 'app' | 'runtime' | 'mounts' | 'volumes' | 'container' | 'devices'> &
@@ -86,7 +88,7 @@ export const raisedUlimit = ({ ulimits = {} }: ContainerOptions): string | undef
  * The names of built images depend on this, so ulimits and networks do not count here. The leader names further builds that may not.
  */
 export const mayUseLayerCache = (program: Program): boolean =>
-  privilegeOf(program, { directories: defaultDirectories, inherited: [], isForCache: true }) === undefined;
+  privilegeOf(program, { directories: dataDirectories, inherited: [], isForCache: true }) === undefined;
 
 /** WebAssembly programs also have mounts, but run without privileges. */
 export const containerMounts = ({ runtime, mounts = [] }: Program): readonly Mount[] =>
@@ -102,11 +104,18 @@ export const outermostOf = (directories: readonly string[]): readonly string[] =
     (one) => !directories.some((other) => isWithin(one, [other]) && !isWithin(other, [one])),
   );
 
-/** Where developers may mount from. `setting`: the text of `orion-mounts`. */
-export const permittedDirectories = (setting = ''): readonly string[] => [
-  ...defaultDirectories,
-  ...entriesOf(setting).filter(isDirectory),
+/** `setting`: the text of `orion-mounts`. */
+export const listedDirectories = (setting = ''): readonly string[] => entriesOf(setting).filter(isDirectory);
+
+/** P4. A mount within one of these must also resolve within one. */
+export const guardedDirectories = (setting?: string): readonly string[] => [
+  ...dataDirectories,
+  ...listedDirectories(setting),
 ];
+
+/** Where developers may mount from. */
+export const permittedDirectories = (setting: string | undefined, level: number): readonly string[] =>
+  level < 6 ? guardedDirectories(setting) : listedDirectories(setting);
 
 /** Throws INVALID for a text that `orion-mounts` cannot have. */
 export function checkMountsSetting(text: string): void {
@@ -142,6 +151,8 @@ export const inheritedAnnotation = 'orion/inherited';
 const inheritanceSchema = z.object({
   /** When the rules began to apply. */
   at: z.string(),
+  /** When it was granted its mounts in `dataDirectories`, if that was later. */
+  grantedAt: z.string().optional(),
   mounts: z.array(z.object({ source: z.string(), readOnly: z.literal(true).optional() })),
 });
 
@@ -153,10 +164,14 @@ export function inheritanceOf({ annotations }: Metadata): Inheritance | undefine
   return text === undefined ? undefined : inheritanceSchema.parse(JSON.parse(text));
 }
 
-/** P2. What the agent verifies for a replica of `object`; undefined if nothing. */
+/** P3. The mounts that developers may keep in these services and jobs. */
+export const grantedMounts = (objects: readonly { readonly metadata: Metadata }[]): readonly InheritedMount[] =>
+  objects.flatMap(({ metadata }) => inheritanceOf(metadata)?.mounts ?? []);
+
+/** P2. What the agent verifies for a replica of `object`; undefined if nothing. `writable`: where developers can plant links. */
 export function mountRulesOf(
   { metadata, spec }: Service | Job,
-  directories: readonly string[],
+  { directories, writable }: Readonly<Record<'directories' | 'writable', readonly string[]>>,
 ): MountRules | undefined {
   const hasVolume = spec.runtime === 'container' && spec.volumes !== undefined;
   if (!hasVolume && !containerMounts(spec).some(({ source }) => isWithin(source, directories)))
@@ -166,7 +181,16 @@ export function mountRulesOf(
     at: inheritance.at,
     sources: inheritance.mounts.map(({ source }) => source),
   };
-  return { directories: [...directories], ...(inherited !== undefined && { inherited }) };
+  const sources = containerMounts(spec).map(({ source }) => source);
+  const since = inheritance && { at: inheritance.grantedAt ?? inheritance.at, sources };
+  const open = writable.some((one) => sources.some((source) => isWithin(source, [one])))
+    ? { directories: [...writable], ...(since !== undefined && { inherited: since }) }
+    : undefined;
+  return {
+    directories: [...directories],
+    ...(inherited !== undefined && { inherited }),
+    ...(open !== undefined && { open }),
+  };
 }
 
 /** Settings named `orion-…` configure the cluster. Those that developers could change before level 3 stay theirs. */
@@ -181,7 +205,7 @@ export const isAdminSetting = (name: string, existing: Setting | undefined): boo
 export interface OpenObject {
   readonly kind: 'Service' | 'Job';
   readonly name: string;
-  /** The sources of its mounts outside the permitted directories. */
+  /** The sources of its mounts outside the guarded directories. */
   readonly sources: readonly string[];
 }
 
@@ -190,7 +214,7 @@ export function openToDevelopers(
   objects: readonly (Service | Job)[],
   setting?: string,
 ): readonly OpenObject[] {
-  const directories = permittedDirectories(setting);
+  const directories = guardedDirectories(setting);
   return objects.flatMap(({ kind, metadata, spec }) => {
     const sources = containerMounts(spec).flatMap(({ source }) =>
       isWithin(source, directories) ? [] : [source],

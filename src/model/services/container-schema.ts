@@ -210,7 +210,7 @@ export const containerSchema = z.strictObject({
   shares: listOf(shareSchema).describe('NFS and CIFS shares that the engine mounts.'),
 });
 
-export const mountRulesSchema = z.strictObject({
+const confinementSchema = z.strictObject({
   directories: z.array(z.string()).describe('A mount within one of these must also resolve within one.'),
   inherited: z
     .strictObject({
@@ -219,6 +219,12 @@ export const mountRulesSchema = z.strictObject({
     })
     .optional()
     .describe('Mounts that may still follow the symbolic links that existed then. Absent: none.'),
+});
+
+export const mountRulesSchema = confinementSchema.extend({
+  open: confinementSchema
+    .optional()
+    .describe('A second rule, for the directories in which developers can write. Absent: it mounts from none.'),
 });
 
 export type MountRules = z.infer<typeof mountRulesSchema>;

@@ -13,7 +13,7 @@ import { isGood } from '../../model/services/revert.ts';
 import { dashboardProtection } from './dashboard-protection.ts';
 import { reasonForFiles } from './file-protection.ts';
 import { protectionOfKeptFile } from './kept-files.ts';
-import { firstOf, needsAdmin, type Owner, type Privileges } from './privileged.ts';
+import { firstOf, type Owner, type Privileges } from './privileged.ts';
 import { providerProtection } from './provider-protection.ts';
 import type { ObjectRow } from './row.ts';
 import { same } from './same.ts';
@@ -105,7 +105,7 @@ function reasonForOwner({ before, after }: Change<Owner>, privileges: Privileges
     inheritanceOf(after.metadata)?.mounts.some((one) => covers(one, mount)),
   );
   const privilege = privileges.ofSpec(after, inherited);
-  if (privilege !== undefined) return needsAdmin(after, privilege);
+  if (privilege !== undefined) return privileges.needsAdmin(after, privilege);
   return (
     reasonForApp(before, after, privileges) ??
     reasonForUpdates(before, after, privileges) ??

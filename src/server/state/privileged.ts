@@ -126,7 +126,20 @@ export class Privileges {
   /** Why a developer may neither change `owner` nor run commands in it. Undefined if they may. */
   protectionOf(owner: Owner | undefined): Reason | undefined {
     const privilege = this.of(owner);
-    return owner && privilege && needsAdmin(owner, privilege);
+    return owner && privilege && this.needsAdmin(owner, privilege);
+  }
+
+  /** The refusal for an `owner` that has `privilege`. */
+  needsAdmin({ kind, metadata }: Owner, privilege: Reason): Reason {
+    const protection: Reason = ['privileged', kind, metadata.name, privilege];
+    if (privilege[0] !== 'mounts') return protection;
+    if (this.rows.level < 6) return ['mounts-restricted', protection, mountsSetting];
+    return ['mount-not-granted', protection, [...this.#permittedDirectories(), privilege[1]].join(' ')];
+  }
+
+  #permittedDirectories(): readonly string[] {
+    const { rows } = this;
+    return (this.#directories ??= permittedDirectories(rows.get('setting', mountsSetting)?.spec.data, rows.level));
   }
 
   /** The first protection among these services and `job/NAME`. */
@@ -302,10 +315,7 @@ export class Privileges {
     inherited: Permitted['inherited'],
   ): Member {
     const { rows } = this;
-    const directories = (this.#directories ??= permittedDirectories(
-      rows.get('setting', mountsSetting)?.spec.data,
-    ));
-    const permitted = { directories, inherited };
+    const permitted = { directories: this.#permittedDirectories(), inherited };
     const volumes = [...new Set(programs.flatMap(volumeNamesOf))];
     const ownPrivilege = (): Reason | undefined => {
       const marked = this.#markedAmong(volumes);
@@ -359,9 +369,4 @@ export function firstOf<T>(
     if (reason !== undefined) return reason;
   }
   return undefined;
-}
-
-export function needsAdmin({ kind, metadata }: Owner, privilege: Reason): Reason {
-  const protection: Reason = ['privileged', kind, metadata.name, privilege];
-  return privilege[0] === 'mounts' ? ['mounts-restricted', protection, mountsSetting] : protection;
 }

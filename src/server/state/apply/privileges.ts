@@ -6,24 +6,44 @@ import type { Metadata } from '../../../model/metadata.ts';
 import type { Job, Service } from '../../../model/objects.ts';
 import {
   containerMounts,
+  grantedMounts,
+  guardedDirectories,
   type Inheritance,
+  inheritanceOf,
   inheritedAnnotation,
+  listedDirectories,
   mountRulesOf,
   mountsSetting,
-  permittedDirectories,
 } from '../../../model/security/privileges.ts';
 import type { MountRules } from '../../../model/services/container-schema.ts';
 import type { Overlay } from '../overlay.ts';
 import type { Rows } from '../rows.ts';
 
-type RuleRows = Pick<Rows, 'security' | 'get'>;
+type RuleRows = Pick<Rows, 'security' | 'get' | 'all' | 'level'>;
 
 /** The mount rules for a new replica of `owner`. */
 export function mountRulesFor(rows: RuleRows, owner: Service | Job): { readonly mountRules?: MountRules } {
   if ((owner.spec.mounts ?? owner.spec.volumes) === undefined || rows.security.cluster?.mode !== 'locked')
     return {};
-  const mountRules = mountRulesOf(owner, directoriesIn(rows));
+  const mountRules = mountRulesOf(owner, {
+    directories: guardedDirectories(mountsTextIn(rows)),
+    writable: rows.level < 6 ? [] : writableAbove(rows, owner),
+  });
   return mountRules === undefined ? {} : { mountRules };
+}
+
+/** The directories of `orion-mounts`, and the writable grants that have a mount of `owner` below them. */
+function writableAbove(rows: RuleRows, { spec }: Service | Job): readonly string[] {
+  const setting = mountsTextIn(rows);
+  const sources = containerMounts(spec)
+    .map(({ source }) => source)
+    .filter((source) => isWithin(source, guardedDirectories(setting)));
+  if (sources.length === 0) return [];
+  const above = grantedMounts([...rows.all('service'), ...rows.all('job')])
+    .filter(({ readOnly }) => readOnly !== true)
+    .map(({ source }) => source)
+    .filter((one) => sources.some((source) => isWithin(source, [one]) && !isWithin(one, [source])));
+  return [...new Set([...listedDirectories(setting), ...above])];
 }
 
 /**
@@ -31,7 +51,7 @@ export function mountRulesFor(rows: RuleRows, owner: Service | Job): { readonly 
  * working.
  */
 export function inheritAtLock(overlay: Overlay): void {
-  inheritMounts(overlay, directoriesIn(overlay));
+  inheritMounts(overlay, guardedDirectories(mountsTextIn(overlay)));
 }
 
 export function inheritMounts(overlay: Overlay, within: readonly string[]): void {
@@ -50,5 +70,5 @@ export const annotated = (metadata: Metadata, inheritance: Inheritance): Metadat
   annotations: { ...metadata.annotations, [inheritedAnnotation]: JSON.stringify(inheritance) },
 });
 
-const directoriesIn = (rows: RuleRows): readonly string[] =>
-  permittedDirectories(rows.get('setting', mountsSetting)?.spec.data);
+export const mountsTextIn = (rows: Pick<Rows, 'get'>): string | undefined =>
+  rows.get('setting', mountsSetting)?.spec.data;

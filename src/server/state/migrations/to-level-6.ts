@@ -2,7 +2,9 @@
 
 import { forgetLostBackups } from '../apply/lost-backups.ts';
 import type { Overlay } from '../overlay.ts';
+import { grantMounts } from './grant-mounts.ts';
 
 export function migrateToLevel6(overlay: Overlay): void {
   forgetLostBackups(overlay);
+  grantMounts(overlay);
 }
