@@ -5,6 +5,7 @@ import { OrionError } from '../src/lib/errors.ts';
 import { labelsSchema } from '../src/model/metadata.ts';
 import { nameSchema } from '../src/model/name-schema.ts';
 import type { Interceptor } from '../src/platform/fs/interception.ts';
+import { detectPrivatePorts } from '../src/platform/net/private-ports.ts';
 import { createComponents, type Components } from './components.ts';
 import { openDirectory } from './directory.ts';
 import { agentLimits } from './limits.ts';
@@ -31,6 +32,7 @@ export async function startAgent(
   intercept?: (interceptor: Interceptor) => void,
 ): Promise<Agent> {
   checkNames(options);
+  detectPrivatePorts(options.dataDir);
   intercept?.(delegateShareCalls(resolve(options.dataDir)));
   const users = resolveUsers(options);
   let current = open(options, users);

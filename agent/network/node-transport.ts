@@ -2,7 +2,7 @@
 //
 // N1. In a secure cluster, both sides prove the name of their node with the agent's certificate, whose key must be that of
 //     a current member. That of a proxy is refused.
-// N2. Plain text leaves or enters a machine only if its agent was started with --insecure.
+// N2. Plain text leaves or enters a machine, or is exchanged with another of its users, only if its agent was started with --insecure.
 // N3. A node listens only while it has something to serve.
 
 import { once } from 'node:events';
@@ -11,6 +11,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { isLoopback } from '../../src/lib/address.ts';
 import { isErrno, messageOf } from '../../src/lib/errors.ts';
 import type { Log } from '../../src/lib/log.ts';
+import { isOfOwnUser } from '../../src/platform/net/private-ports.ts';
 import { openTcp } from '../../src/platform/net/sockets.ts';
 import {
   type DiallingSecurity,
@@ -96,8 +97,9 @@ export class NodeTransport {
     const timer = setTimeout(() => socket.destroy(unreachable), connectMs);
     await once(socket, secure ? 'secureConnect' : 'connect').finally(() => clearTimeout(timer));
     const refusal =
-      secure &&
-      (security.refusalOf(secure, [node], ['agent']) ?? (this.#members.admit(secure) ? undefined : noMember));
+      secure === undefined
+        ? this.#allowsUser(socket) ? undefined : 'it belongs to another user'
+        : (security?.refusalOf(secure, [node], ['agent']) ?? (this.#members.admit(secure) ? undefined : noMember));
     if (refusal === undefined) return socket;
     socket.destroy();
     throw new Error(`port ${port} of ${address} is not node ${node}: ${refusal}`);
@@ -134,7 +136,7 @@ export class NodeTransport {
         verdict?.kind === 'trusted' && verdict.identity.role === 'agent' ? verdict.identity.name : undefined;
       const isAllowed = isSecure
         ? from !== undefined && this.#members.admit(socket)
-        : this.#allowsPlainText(remoteAddress.replace(/^::ffff:/, ''));
+        : this.#allowsPlainText(remoteAddress.replace(/^::ffff:/, '')) && this.#allowsUser(raw);
       if (isAllowed) this.#options.onConnection(socket, from);
       else socket.destroy();
     });
@@ -143,6 +145,10 @@ export class NodeTransport {
   /** Plain text crosses machines only with `--insecure` (N2). */
   #allowsPlainText(address: string): boolean {
     return this.#isInsecure || isLoopback(address);
+  }
+
+  #allowsUser(socket: Socket): boolean {
+    return this.#isInsecure || isOfOwnUser(socket);
   }
 }
 

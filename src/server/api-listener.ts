@@ -17,7 +17,9 @@ import { messageOf, OrionError } from '../lib/errors.ts';
 import { Gatherer } from '../lib/gatherer.ts';
 import { limits } from '../lib/limits.ts';
 import { Pacer } from '../lib/pacer.ts';
+import { isIntruder } from '../platform/net/private-ports.ts';
 import type { TlsListener } from '../platform/pki/tls-listener.ts';
+import type { Problem } from '../protocol/api/api.ts';
 import { servingLimits } from './api/limits.ts';
 
 const loopbackHosts = ['127.0.0.1', '::1'];
@@ -68,10 +70,26 @@ function lookFirst(server: Server, tlsListener: Pick<TlsListener, 'accept'>): vo
     socket.on('error', drop).on('end', drop); // No other listener is attached yet. A socket with unread data does not end.
     const serve = (): void => {
       socket.off('error', drop).off('end', drop);
-      if (!socket.destroyed) tlsListener.accept(socket, take);
+      if (!socket.destroyed) tlsListener.accept(socket, isIntruder(socket) ? turnAway : take);
     };
     gatherer.take(() => pacer.take(serve));
   });
+}
+
+/** Responds without reading the request. */
+function turnAway(socket: Socket): void {
+  const body = JSON.stringify({
+    type: 'urn:orion:problem:FORBIDDEN',
+    title: 'Forbidden',
+    status: 403,
+    code: 'FORBIDDEN',
+    detail: 'This `orion dev` obeys only the user who started it, and root.',
+    help: 'Start your own with `orion dev`.',
+  } satisfies Problem);
+  const head = `HTTP/1.1 403 Forbidden\r\ncontent-type: application/problem+json\r\ncontent-length: ${body.length}`;
+  socket.on('error', () => {}).resume();
+  socket.write(`${head}\r\nconnection: close\r\n\r\n${body}`);
+  socket.destroySoon();
 }
 
 /** The loopback addresses of this machine, which may lack IPv6. Does not check the port. */

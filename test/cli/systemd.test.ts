@@ -28,8 +28,8 @@ function argumentsOf(unit: string, key = 'ExecStart'): string[] {
 }
 
 test('the examples go together: peers, ports and names are the same in all of them', () => {
-  const { peers, insecure } = loadCluster(join(folder, '../../cluster.example.toml'));
-  expect(insecure).toBe(true);
+  const { peers, insecure } = loadCluster(join(folder, '../../cluster.example.toml'), { isEncrypted: true });
+  expect(insecure).toBe(false);
   expect(environment['ORION_PEERS']).toBe(peers.map(({ api }) => api).join(','));
   expect(peers.map(({ id }) => id)).toContain(environment['ORION_ID']);
   expect(new Set(peers.map(({ api }) => new URL(api).port))).toEqual(new Set(['6060']));
@@ -59,10 +59,10 @@ test('the unit of an agent starts one that knows all peers, and a stop of it lea
   await orion(argumentsOf('orion-agent.service'), environment, { startAgent });
   expect(started).toMatchObject([
     {
-      peers: ['http://10.0.0.1:6060', 'http://10.0.0.2:6060', 'http://10.0.0.3:6060'],
+      peers: ['https://10.0.0.1:6060', 'https://10.0.0.2:6060', 'https://10.0.0.3:6060'],
       nodeId: 'pi-1',
       dataDir: '/var/lib/orion/agent',
-      insecure: true,
+      insecure: false,
       runAs: 'orion',
       proxyAs: 'orion-proxy',
     },

@@ -49,12 +49,12 @@ test('a peer may have low priority, and no other word will do', () => {
 });
 
 test('the example loads as it is, with three boxes that have the same ports', () => {
-  const config = loadCluster(join(import.meta.dirname, '../../cluster.example.toml'));
-  expect(config.insecure).toBe(true);
+  const config = loadCluster(join(import.meta.dirname, '../../cluster.example.toml'), { isEncrypted: true });
+  expect(config.insecure).toBe(false);
   expect(config.peers.map(({ id, api, raft }) => [id, api, raft])).toEqual([
-    ['pi-1', 'http://10.0.0.1:6060', '10.0.0.1:7060'],
-    ['pi-2', 'http://10.0.0.2:6060', '10.0.0.2:7060'],
-    ['pi-3', 'http://10.0.0.3:6060', '10.0.0.3:7060'],
+    ['pi-1', 'https://10.0.0.1:6060', '10.0.0.1:7060'],
+    ['pi-2', 'https://10.0.0.2:6060', '10.0.0.2:7060'],
+    ['pi-3', 'https://10.0.0.3:6060', '10.0.0.3:7060'],
   ]);
 });
 

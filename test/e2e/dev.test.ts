@@ -1,17 +1,19 @@
 // `orion dev`, as a user sees it: the built binary in a folder of its own.
 
-import { spawn, type ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, realpathSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { text } from 'node:stream/consumers';
+import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { readDevState, type DevState } from '../../src/cli/dev/dev-state.ts';
 import { isAlive as lives } from '../../src/cli/dev/process-identity.ts';
 import { present } from '../../src/lib/assert.ts';
 import type { Assignment } from '../../src/model/objects.ts';
 import { canHost } from '../hosts/hosts.ts';
 import { killHard, pidsWritingBelow, removeTestDirectory } from './leftovers.ts';
+import { freePorts } from './ports.ts';
 import { mainFile } from './program.ts';
 import { echoScript } from './services.ts';
 import { until } from './until.ts';
@@ -141,6 +143,63 @@ test('dev runs a service, prints how to break it, outlives its leader, and takes
   expect(isAlive(byHand.pid ?? 0)).toBe(true);
   byHand.kill('SIGTERM');
   await once(byHand, 'exit');
+});
+
+/** Runs a script as the user `nobody`. */
+const asNobody = (script: string): ChildProcessWithoutNullStreams =>
+  spawn(process.execPath, ['-e', script], { uid: 65_534, gid: 65_534, cwd: '/' });
+
+test.runIf(process.getuid?.() === 0)('another user can neither call dev, nor pose as its peer (needs root)', async () => {
+  const dev = new Dev(['--peer-count', '1']);
+  await dev.printed(/Stop it all/);
+  const { api, raft, pid } = present(dev.state.peers[0], 'it has a peer');
+  const [port, raftPort] = [api, `tcp://${raft}`].map((url) => new URL(url).port);
+  const responseAt = (at: string | undefined, request: string): Promise<string> =>
+    text(
+      asNobody(
+        `const socket = net.connect(${at}, '127.0.0.1').on('error', () => {});
+        socket.write(${JSON.stringify(request)});
+        socket.pipe(process.stdout);`,
+      ).stdout,
+    );
+  const request = `GET /api/services HTTP/1.1\r\nhost: 127.0.0.1:${port}\r\nconnection: close\r\n\r\n`;
+  expect(await responseAt(port, request)).toMatch(/^HTTP\/1.1 403 .*only the user who started it/s);
+  expect(await responseAt(raftPort, 'x'), 'a peer greets every other caller').toBe('');
+  expect((await orion('get', 'services')).code).toBe(0);
+
+  process.kill(pid, 'SIGKILL');
+  await dev.printed(/ended: SIGKILL/);
+  const impostor = asNobody(
+    `net.createServer((socket) => {
+      const end = (what) => (console.log(what), process.exit());
+      socket.on('data', () => end('data')).on('error', () => {}).on('close', () => end('nothing'));
+    }).listen(${port}, '127.0.0.1');`,
+  );
+  onTestFinished(() => void impostor.kill());
+  expect(await text(impostor.stdout), 'the agent sends it').toBe('nothing\n');
+});
+
+test('the example of a cluster.toml gives a secure cluster', async () => {
+  const ports = await freePorts(6);
+  const example = readFileSync(join(import.meta.dirname, '../../cluster.example.toml'), 'utf8');
+  const config = example.replaceAll(/10\.0\.0\.\d:\d+/g, () => `127.0.0.1:${ports.pop()}`);
+  writeFileSync(join(directory, 'cluster.toml'), config);
+  const urls = config.match(/https:\/\/127[^"]+/g) ?? [];
+  const start = (args: string): ChildProcessWithoutNullStreams => {
+    const env = { ...process.env, XDG_CONFIG_HOME: directory, ORION_NAMES: 'off' };
+    const child = spawn(process.execPath, [mainFile, ...args.split(' ')], { cwd: directory, env });
+    onTestFinished(() => void child.kill('SIGKILL'));
+    child.stderr.resume();
+    return child;
+  };
+  const init = start('cluster init --config cluster.toml --data-dir keys');
+  const exit = once(init, 'exit');
+  expect(String(await once(init.stdout, 'data'))).toContain('recovery key');
+  for (const id of ['pi-1', 'pi-2', 'pi-3']) start(`peer start --config cluster.toml --id ${id} --data-dir keys/${id}/peer`);
+  start(`agent start --peers ${urls.join(',')} --node-id pi-3 --data-dir keys/pi-3/agent`);
+  expect(await exit).toEqual([0, null]);
+  await until('the node is ready', async () => /pi-3 +ready/i.test(await text(start('get nodes').stdout)), 60_000);
+  for (const url of urls) expect((await fetch(`${url.replace('https', 'http')}/api/services`)).ok).toBe(false);
 });
 
 test('a service that crashes is told at once, with what it wrote, the others run, and edits are deployed', async () => {

@@ -272,7 +272,7 @@ test.each([
   ['/mnt/ssd', expect.stringMatching(/\/mnt\/ssd, which holds the volume users/)],
   ['/var/ssd', undefined],
 ])('the volume of a provider on a named disk at %s', (path, exposure) => {
-  const lab = labWith([provider({}, {}, { volumes: [{ name: 'users', disk: 'ssd' }] }), app]);
+  const lab = labWith([setting('orion-mounts', ['/mnt']), provider({}, {}, { volumes: [{ name: 'users', disk: 'ssd' }] }), app]);
   lab.register('pi');
   expect(lab.refusal({ kind: 'node.addDisk', name: 'pi', disk: { name: 'ssd', path } })).toBeUndefined();
   expect(exposureIn(lab)).toEqual(exposure);

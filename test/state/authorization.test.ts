@@ -6,8 +6,10 @@ import type { JobSpec, ServiceSpec } from '../../src/model/objects.ts';
 import { renderReason } from '../../src/model/refusals/reason.ts';
 import { checkMountsSetting, guardedDirectories, listedDirectories } from '../../src/model/security/privileges.ts';
 import type { Mount } from '../../src/model/services/container-schema.ts';
+import { mountRulesFor } from '../../src/server/state/apply/privileges.ts';
 import { protectionOf, refusalForDeveloper } from '../../src/server/state/authorization.ts';
 import { Privileges } from '../../src/server/state/privileged.ts';
+import { rowsOf } from '../../src/server/state/rows.ts';
 import { applying, Lab, spec } from './lab.ts';
 import { asDeveloper, secure } from './roles.ts';
 
@@ -232,7 +234,6 @@ test('replicas get rules for their agent only in a secure cluster, where old mou
 
 test('the upgrade grants each mount to its service or job, and nothing else', () => {
   const lab = secure('locked', new Lab(undefined, 5));
-  lab.register('pi-1', { runtimes: ['container'] });
   lab.run(setting('orion-mounts', '/data'));
   const had = ['/srv/site', '/srv/site/cache', { source: '/mnt/photos', readOnly: true }] as const;
   expect([web(mounting(...had)), job(mounting('/media/usb'))].map((one) => asDeveloper(lab, one))).toEqual(['OK', 'OK']);
@@ -247,7 +248,7 @@ test('the upgrade grants each mount to its service or job, and nothing else', ()
   expect(refused.map((one) => asDeveloper(lab, one))).toEqual(refused.map(() => 'FORBIDDEN'));
   expect(asDeveloper(lab, web({ ...mounting(...had, '/data/new'), image: 'app:2' }))).toBe('OK');
   expect(asDeveloper(lab, job({ ...mounting('/media/usb'), image: 'app:2' }))).toBe('OK');
-  const { mountRules } = lab.assignment(lab.place('web', 0, 'pi-1')).spec;
+  const { mountRules } = mountRulesFor(rowsOf(lab.state), lab.service('web'));
   expect(mountRules?.open?.directories).toEqual(['/data', '/srv/site']);
   expect(mountRules?.inherited?.at, 'no link that was refused becomes valid').toMatch(/^1970/);
   lab.run(applying('other', { db: mounting('/srv/db') }));

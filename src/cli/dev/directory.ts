@@ -5,6 +5,7 @@ import { join, resolve } from 'node:path';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { loadCluster, type ClusterConfig } from '../../platform/config/cluster.ts';
 import { makeDirectories } from '../../platform/fs/directories.ts';
+import { privateMarker } from '../../platform/net/private-ports.ts';
 import { tryListening } from '../../platform/net/sockets.ts';
 import { readDevState } from './dev-state.ts';
 import { isAlive } from './process-identity.ts';
@@ -43,7 +44,7 @@ export async function openDevDirectory(path: string, peerCount: number | undefin
   }
   const configFile = join(directory, 'cluster.toml');
   if (existsSync(configFile)) {
-    keepFromGit(directory);
+    keepPrivate(directory);
     const config = loadCluster(configFile);
     await assertFits(path, config, peerCount);
     return { path: directory, configFile, config };
@@ -52,7 +53,7 @@ export async function openDevDirectory(path: string, peerCount: number | undefin
   makeDirectory(directory);
   try {
     writeFileSync(configFile, text);
-    keepFromGit(directory);
+    keepPrivate(directory);
   } catch (error) {
     throw unusable(path, error);
   }
@@ -60,10 +61,11 @@ export async function openDevDirectory(path: string, peerCount: number | undefin
 }
 
 /** The entries that `orion dev` creates in its directory. */
-const ownNames = /^(?:cluster\.toml|dev\.json|logs|(?:peer|node)-\d+)$/;
+const ownNames = /^(?:cluster\.toml|dev\.json|logs|private|(?:peer|node)-\d+)$/;
 
-/** Excludes the cluster's data from git, and from services with `source: .`. */
-function keepFromGit(directory: string): void {
+/** Keeps other users from the cluster's ports, and its data from git and from services with `source: .`. */
+function keepPrivate(directory: string): void {
+  writeFileSync(join(directory, privateMarker), 'The peers and agents here obey only their own user and root.\n');
   if (readdirSync(directory).every((name) => ownNames.test(name)))
     writeFileSync(join(directory, '.gitignore'), '*\n');
 }

@@ -2,9 +2,12 @@
 
 import { Option } from 'clipanion';
 import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { addressOfUrl } from '../../lib/address.ts';
 import { isOrionError, OrionError } from '../../lib/errors.ts';
 import { namePattern, nameRule } from '../../model/names.ts';
 import { sheetCommand } from '../../model/volumes/recovery-sheet.ts';
+import { loadCluster } from '../../platform/config/cluster.ts';
 import { engineSocket } from '../../platform/engine/engine-socket.ts';
 import { textOfFile } from '../../project/input-text.ts';
 import type { BackupFiles, CheckedBackup } from '../../protocol/recovery.ts';
@@ -22,6 +25,7 @@ import {
   readMachine,
   urlOf,
 } from './machine.ts';
+import { writeKeys } from './manual-keys.ts';
 import { clientOfCaller, printInstallLine } from './next-steps.ts';
 import { ownName, ownPlace } from './own-name.ts';
 import { printRecoverySteps } from './recovery-steps.ts';
@@ -59,7 +63,12 @@ export class ClusterInitCommand extends InstalledCommand {
     description: 'With a sheet: name or id of the backup of the state (default: the newest)',
   });
 
+  config = Option.String('--config', {
+    description: 'cluster.toml of peers that you start yourself: write their keys to --data-dir, and log in once they run',
+  });
+
   protected override async run(): Promise<void> {
+    if (this.config !== undefined) return this.#initByHand(this.config);
     const { name: cluster = 'home' } = this;
     if (!namePattern.test(cluster)) throw new OrionError('USAGE', `--name ${cluster}: ${nameRule}`);
     if (this.key !== undefined && this.restore === undefined)
@@ -110,6 +119,22 @@ export class ClusterInitCommand extends InstalledCommand {
       if (!isOrionError(error)) throw error;
       this.say(`warning: ${error.message}; \`${isolationCommand}\` turns strict isolation on`);
     }
+  }
+
+  async #initByHand(file: string): Promise<void> {
+    if (this.dataDir === undefined || this.restore !== undefined)
+      throw new OrionError('USAGE', '--config needs --data-dir, and takes no --restore');
+    const { directory, context, system } = this;
+    const config = loadCluster(file, { isEncrypted: true });
+    const recoveryKey = await writeKeys(config, directory);
+    if (recoveryKey !== undefined) this.print(`Keep the recovery key on paper:\n\n  ${recoveryKey}\n\n`);
+    this.say(`copy ${directory}/ID/peer and agent to each machine as its data directories, and start them; waiting`);
+    const { name: cluster, peers } = config;
+    const urls = peers.map(({ api }) => urlOf(addressOfUrl(api)));
+    const machine: InstalledMachine = { role: 'founder', name: peers[0]?.id ?? '', cluster, peers: urls };
+    const runner = { failure: () => undefined, logs: 'start all peers, and repeat this command' };
+    await this.openAccess({ directory: join(directory, machine.name), runner }, machine);
+    this.print(`Cluster ${cluster} runs. Delete ${directory} once each machine has its keys: they give full access.\n`);
   }
 
   async #restore(files: BackupFiles): Promise<void> {

@@ -174,7 +174,7 @@ export abstract class InstalledCommand extends MachineCommand {
   }
 
   /** Gives the caller a context with a token, unless it has a valid one. Throws what {@link firstToken} throws. */
-  protected async openAccess(site: Site, machine: InstalledMachine): Promise<void> {
+  protected async openAccess(site: Site<Watched>, machine: InstalledMachine): Promise<void> {
     const caller = callerOf(this.context.env, this.system);
     for (const known of tokensOf(caller, casOf(site.directory), machine.peers)) {
       if (await isAccepted(site, machine, known)) return;

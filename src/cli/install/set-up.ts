@@ -199,7 +199,7 @@ export async function isAccepted(
 }
 
 /** An access token for `user` from the peer of this machine. Throws what {@link untilAvailable} throws. */
-export function firstToken(site: Site, machine: InstalledMachine, user: string): Promise<string> {
+export function firstToken(site: Site<Watched>, machine: InstalledMachine, user: string): Promise<string> {
   const full = `${user}-${machine.name}`.slice(0, 58);
   let name = full.replace(/-$/, '');
   return untilAvailable(site, async () => {

@@ -162,7 +162,7 @@ function relationProblems(
     seen.set(peer.id, id);
     if (/^https:/i.test(peer.api) && !isEncrypted) {
       const message =
-        'this peer has no credentials, and so no https: write http://, or let it join with `orion cluster join`';
+        'this peer has no credentials, and so no https: create them with `orion cluster init --config FILE --data-dir DIR`, or let it join with `orion cluster join`';
       problems.push({ path: `peer[${at}].api`, message });
     }
     for (const [key, address] of [

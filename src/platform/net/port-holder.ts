@@ -2,15 +2,9 @@
 
 import { namesIn } from '../fs/directories.ts';
 import { linkOr, readOr } from '../process/proc-files.ts';
+import { type TcpSocket, tcpSockets } from './tcp-table.ts';
 
-/** `proc(5)`, `/proc/net/tcp`: the state of a socket that listens. */
-const listenState = '0A';
 const commandCharsMax = 80;
-
-interface Listener {
-  readonly inode: string;
-  readonly uid: string;
-}
 
 /** The process that listens on `port`, in words; undefined if none does, or if the kernel does not say. */
 export function describeHolder(port: number): string | undefined {
@@ -24,16 +18,8 @@ export function describeHolder(port: number): string | undefined {
 }
 
 /** Sockets that listen on `port` at any address, in either version of IP. */
-export function listenersOn(port: number): Listener[] {
-  const suffix = `:${port.toString(16).toUpperCase().padStart(4, '0')}`;
-  return ['/proc/net/tcp', '/proc/net/tcp6'].flatMap((path) =>
-    readOr(path)
-      .split('\n')
-      .map((line) => line.trim().split(/\s+/))
-      .filter((fields) => fields[1]?.endsWith(suffix) === true && fields[3] === listenState)
-      .flatMap(({ 7: uid, 9: inode }) => (uid === undefined || inode === undefined ? [] : [{ uid, inode }])),
-  );
-}
+export const listenersOn = (port: number): TcpSocket[] =>
+  tcpSockets(port).filter(({ state }) => state === 'listening');
 
 /** The oldest of the processes that have one of `sockets` open: a server before the workers that inherited it. */
 function pidOf(sockets: ReadonlySet<string>): number | undefined {

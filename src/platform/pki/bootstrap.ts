@@ -9,7 +9,7 @@ import { recipientOf } from '../../model/security/security.ts';
 import { enrolMachine, recordOf, signerOf } from './certify.ts';
 import { newSecret, type OpenSecret, sealCaKey, sealSecret } from './cluster-secret.ts';
 import { CredentialFile } from './credentials.ts';
-import { writeFirstCommand } from './first-command.ts';
+import { type FirstCommand, writeFirstCommand } from './first-command.ts';
 import { newDomain } from './identity.ts';
 import { encodeInvitation, inviteIdOf, newInvitation } from './invitation.ts';
 import { type Issue, newCa } from './issuing.ts';
@@ -20,12 +20,17 @@ interface BootstrapMachine {
   readonly directory: string;
 }
 
-export interface BootstrapOptions {
+export interface Founder {
   readonly peer: BootstrapMachine;
   /** On the same machine. */
   readonly agent: BootstrapMachine;
   /** The machine's IP addresses, for its certificate. */
   readonly addresses: readonly string[];
+}
+
+export interface BootstrapOptions extends Founder {
+  /** The other initial peers of a cluster.toml. */
+  readonly others?: readonly Founder[];
   /** `host:port` of the API, where the next machine joins. */
   readonly api: string;
   /** Public half (recovery-key.ts). */
@@ -48,38 +53,38 @@ export interface Founded {
 
 /** Throws CONFLICT when one of the directories has credentials. */
 export async function foundCluster(options: BootstrapOptions): Promise<Founded> {
-  const { peer, agent, addresses, recoveryKey, nowMs, issue } = options;
-  const files = { peer: emptyFile(peer), agent: emptyFile(agent) };
+  const { recoveryKey, nowMs, issue } = options;
+  const founders = [options, ...(options.others ?? [])];
+  const subjects = founders.flatMap(({ peer, agent, addresses }) => [
+    { identity: { role: 'peer', name: peer.name }, addresses, file: emptyFile(peer) } as const,
+    { identity: { role: 'agent', name: agent.name }, addresses: [], file: emptyFile(agent) } as const,
+  ]);
   const domain = newDomain();
   const signer = signerOf(domain, await newCa(domain, nowMs, issue));
   const { certificate: authority, fingerprint } = signer;
   const trust = { authorities: [authority], crosses: [] };
-  const subjects = [
-    { identity: { role: 'peer', name: peer.name }, addresses },
-    { identity: { role: 'agent', name: agent.name }, addresses: [] },
-  ] as const;
-  const [peerMade, agentMade] = await Promise.all([
-    enrolMachine(signer, trust, subjects[0], { nowMs, issue }),
-    enrolMachine(signer, trust, subjects[1], { nowMs, issue }),
-  ]);
+  const made = await Promise.all(
+    subjects.map(async (one) => ({ ...(await enrolMachine(signer, trust, one, { nowMs, issue })), file: one.file })),
+  );
+  const machines = made.map(({ machine }) => machine);
   const secret = newSecret(1);
   const invitation = newInvitation({ role: 'peer', authority: fingerprint, peers: [options.api] });
-  writeFirstCommand(peer.directory, {
+  const forPeers = machines
+    .filter(({ role }) => role === 'peer')
+    .map(({ name, box }) => [recipientOf(name), sealSecret(secret, domain, box)] as const);
+  const command: FirstCommand = {
     kind: 'security.found',
     mode: 'locked',
     domain,
     authority: recordOf(signer),
     authorityKey: sealCaKey(secret, signer, domain),
-    secret: {
-      recovery: sealSecret(secret, domain, recoveryKey),
-      [recipientOf(peer.name)]: sealSecret(secret, domain, peerMade.machine.box),
-    },
+    secret: { recovery: sealSecret(secret, domain, recoveryKey), ...Object.fromEntries(forPeers) },
     recoveryKey,
-    machines: [peerMade.machine, agentMade.machine],
+    machines,
     invite: { id: inviteIdOf(invitation), role: 'peer', seconds: options.inviteSeconds },
-  });
-  files.agent.replace(agentMade.credentials);
-  files.peer.replace(peerMade.credentials);
+  };
+  for (const { peer } of founders) writeFirstCommand(peer.directory, command);
+  for (const { file, credentials } of made.toReversed()) file.replace(credentials);
   return { token: encodeInvitation(invitation), authority, secret };
 }
 

@@ -11,6 +11,7 @@ import { Prng } from '../../lib/prng.ts';
 import { version as release } from '../../model/version.ts';
 import { buildOf } from '../../platform/build.ts';
 import { type ClusterConfig, loadCluster } from '../../platform/config/cluster.ts';
+import { detectPrivatePorts } from '../../platform/net/private-ports.ts';
 import { CredentialFile } from '../../platform/pki/credentials.ts';
 import { TlsListener, type PortSecurity } from '../../platform/pki/tls-listener.ts';
 import { LookupProcess } from '../../platform/resolver/lookup-process.ts';
@@ -58,6 +59,7 @@ export type PeerStorage = Awaited<ReturnType<typeof openStorageWhenSpaceIsFree>>
 export function prepareSite(options: PeerProcessOptions, isConverting: () => boolean): Site {
   const { log } = options;
   const version = buildOf(release);
+  detectPrivatePorts(options.dataDir);
   const credentials = new CredentialFile(options.dataDir);
   const config = loadCluster(options.configFile, {
     joins: options.join.length > 0,

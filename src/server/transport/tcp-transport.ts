@@ -19,6 +19,7 @@ import type { Clock } from '../../lib/clock.ts';
 import type { RaftEndpoint } from '../../lib/endpoint.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
+import { isIntruder } from '../../platform/net/private-ports.ts';
 import { noSecurity, type PortSecurity } from '../../platform/pki/tls-listener.ts';
 import { verdictOf } from '../../platform/pki/tls.ts';
 import type { PeerAddress, PeerIdentity, PeerMessage, Transport } from '../peer/ports.ts';
@@ -254,7 +255,7 @@ class TcpPeerTransport implements TcpTransport {
   }
 
   #accept(socket: Socket): void {
-    if (this.#stopped) return void socket.destroy();
+    if (this.#stopped || isIntruder(socket)) return void socket.destroy();
     this.#accepted.add(socket);
     socket.once('close', () => this.#accepted.delete(socket));
     return this.#encryption.accept(socket, (open) => this.#takeIn(open));
