@@ -98,8 +98,11 @@ export class NodeTransport {
     await once(socket, secure ? 'secureConnect' : 'connect').finally(() => clearTimeout(timer));
     const refusal =
       secure === undefined
-        ? this.#allowsUser(socket) ? undefined : 'it belongs to another user'
-        : (security?.refusalOf(secure, [node], ['agent']) ?? (this.#members.admit(secure) ? undefined : noMember));
+        ? this.#allowsUser(socket)
+          ? undefined
+          : 'it belongs to another user'
+        : (security?.refusalOf(secure, [node], ['agent']) ??
+          (this.#members.admit(secure) ? undefined : noMember));
     if (refusal === undefined) return socket;
     socket.destroy();
     throw new Error(`port ${port} of ${address} is not node ${node}: ${refusal}`);

@@ -149,35 +149,38 @@ test('dev runs a service, prints how to break it, outlives its leader, and takes
 const asNobody = (script: string): ChildProcessWithoutNullStreams =>
   spawn(process.execPath, ['-e', script], { uid: 65_534, gid: 65_534, cwd: '/' });
 
-test.runIf(process.getuid?.() === 0)('another user can neither call dev, nor pose as its peer (needs root)', async () => {
-  const dev = new Dev(['--peer-count', '1']);
-  await dev.printed(/Stop it all/);
-  const { api, raft, pid } = present(dev.state.peers[0], 'it has a peer');
-  const [port, raftPort] = [api, `tcp://${raft}`].map((url) => new URL(url).port);
-  const responseAt = (at: string | undefined, request: string): Promise<string> =>
-    text(
-      asNobody(
-        `const socket = net.connect(${at}, '127.0.0.1').on('error', () => {});
+test.runIf(process.getuid?.() === 0)(
+  'another user can neither call dev, nor pose as its peer (needs root)',
+  async () => {
+    const dev = new Dev(['--peer-count', '1']);
+    await dev.printed(/Stop it all/);
+    const { api, raft, pid } = present(dev.state.peers[0], 'it has a peer');
+    const [port, raftPort] = [api, `tcp://${raft}`].map((url) => new URL(url).port);
+    const responseAt = (at: string | undefined, request: string): Promise<string> =>
+      text(
+        asNobody(
+          `const socket = net.connect(${at}, '127.0.0.1').on('error', () => {});
         socket.write(${JSON.stringify(request)});
         socket.pipe(process.stdout);`,
-      ).stdout,
-    );
-  const request = `GET /api/services HTTP/1.1\r\nhost: 127.0.0.1:${port}\r\nconnection: close\r\n\r\n`;
-  expect(await responseAt(port, request)).toMatch(/^HTTP\/1.1 403 .*only the user who started it/s);
-  expect(await responseAt(raftPort, 'x'), 'a peer greets every other caller').toBe('');
-  expect((await orion('get', 'services')).code).toBe(0);
+        ).stdout,
+      );
+    const request = `GET /api/services HTTP/1.1\r\nhost: 127.0.0.1:${port}\r\nconnection: close\r\n\r\n`;
+    expect(await responseAt(port, request)).toMatch(/^HTTP\/1.1 403 .*only the user who started it/s);
+    expect(await responseAt(raftPort, 'x'), 'a peer greets every other caller').toBe('');
+    expect((await orion('get', 'services')).code).toBe(0);
 
-  process.kill(pid, 'SIGKILL');
-  await dev.printed(/ended: SIGKILL/);
-  const impostor = asNobody(
-    `net.createServer((socket) => {
+    process.kill(pid, 'SIGKILL');
+    await dev.printed(/ended: SIGKILL/);
+    const impostor = asNobody(
+      `net.createServer((socket) => {
       const end = (what) => (console.log(what), process.exit());
       socket.on('data', () => end('data')).on('error', () => {}).on('close', () => end('nothing'));
     }).listen(${port}, '127.0.0.1');`,
-  );
-  onTestFinished(() => void impostor.kill());
-  expect(await text(impostor.stdout), 'the agent sends it').toBe('nothing\n');
-});
+    );
+    onTestFinished(() => void impostor.kill());
+    expect(await text(impostor.stdout), 'the agent sends it').toBe('nothing\n');
+  },
+);
 
 test('the example of a cluster.toml gives a secure cluster', async () => {
   const ports = await freePorts(6);
@@ -195,11 +198,17 @@ test('the example of a cluster.toml gives a secure cluster', async () => {
   const init = start('cluster init --config cluster.toml --data-dir keys');
   const exit = once(init, 'exit');
   expect(String(await once(init.stdout, 'data'))).toContain('recovery key');
-  for (const id of ['pi-1', 'pi-2', 'pi-3']) start(`peer start --config cluster.toml --id ${id} --data-dir keys/${id}/peer`);
+  for (const id of ['pi-1', 'pi-2', 'pi-3'])
+    start(`peer start --config cluster.toml --id ${id} --data-dir keys/${id}/peer`);
   start(`agent start --peers ${urls.join(',')} --node-id pi-3 --data-dir keys/pi-3/agent`);
   expect(await exit).toEqual([0, null]);
-  await until('the node is ready', async () => /pi-3 +ready/i.test(await text(start('get nodes').stdout)), 60_000);
-  for (const url of urls) expect((await fetch(`${url.replace('https', 'http')}/api/services`)).ok).toBe(false);
+  await until(
+    'the node is ready',
+    async () => /pi-3 +ready/i.test(await text(start('get nodes').stdout)),
+    60_000,
+  );
+  for (const url of urls)
+    expect((await fetch(`${url.replace('https', 'http')}/api/services`)).ok).toBe(false);
 });
 
 test('a service that crashes is told at once, with what it wrote, the others run, and edits are deployed', async () => {

@@ -223,7 +223,11 @@ test.each<[string, CommandBody[], RegExp]>([
   ],
   [
     'it mounts from a permitted directory',
-    [setting('orion-mounts', ['/srv']), provider({ mounts: [{ source: '/srv/auth', target: '/config' }] }), app],
+    [
+      setting('orion-mounts', ['/srv']),
+      provider({ mounts: [{ source: '/srv/auth', target: '/config' }] }),
+      app,
+    ],
     /\/srv\/auth/,
   ],
   [
@@ -272,7 +276,11 @@ test.each([
   ['/mnt/ssd', expect.stringMatching(/\/mnt\/ssd, which holds the volume users/)],
   ['/var/ssd', undefined],
 ])('the volume of a provider on a named disk at %s', (path, exposure) => {
-  const lab = labWith([setting('orion-mounts', ['/mnt']), provider({}, {}, { volumes: [{ name: 'users', disk: 'ssd' }] }), app]);
+  const lab = labWith([
+    setting('orion-mounts', ['/mnt']),
+    provider({}, {}, { volumes: [{ name: 'users', disk: 'ssd' }] }),
+    app,
+  ]);
   lab.register('pi');
   expect(lab.refusal({ kind: 'node.addDisk', name: 'pi', disk: { name: 'ssd', path } })).toBeUndefined();
   expect(exposureIn(lab)).toEqual(exposure);

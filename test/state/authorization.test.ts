@@ -4,7 +4,11 @@ import { expect, test } from 'vitest';
 import type { CommandBody } from '../../src/model/command.ts';
 import type { JobSpec, ServiceSpec } from '../../src/model/objects.ts';
 import { renderReason } from '../../src/model/refusals/reason.ts';
-import { checkMountsSetting, guardedDirectories, listedDirectories } from '../../src/model/security/privileges.ts';
+import {
+  checkMountsSetting,
+  guardedDirectories,
+  listedDirectories,
+} from '../../src/model/security/privileges.ts';
 import type { Mount } from '../../src/model/services/container-schema.ts';
 import { mountRulesFor } from '../../src/server/state/apply/privileges.ts';
 import { protectionOf, refusalForDeveloper } from '../../src/server/state/authorization.ts';
@@ -236,7 +240,10 @@ test('the upgrade grants each mount to its service or job, and nothing else', ()
   const lab = secure('locked', new Lab(undefined, 5));
   lab.run(setting('orion-mounts', '/data'));
   const had = ['/srv/site', '/srv/site/cache', { source: '/mnt/photos', readOnly: true }] as const;
-  expect([web(mounting(...had)), job(mounting('/media/usb'))].map((one) => asDeveloper(lab, one))).toEqual(['OK', 'OK']);
+  expect([web(mounting(...had)), job(mounting('/media/usb'))].map((one) => asDeveloper(lab, one))).toEqual([
+    'OK',
+    'OK',
+  ]);
   lab.raiseLevel(6);
   const refused = [
     web(mounting('/srv')),
@@ -252,7 +259,9 @@ test('the upgrade grants each mount to its service or job, and nothing else', ()
   expect(mountRules?.open?.directories).toEqual(['/data', '/srv/site']);
   expect(mountRules?.inherited?.at, 'no link that was refused becomes valid').toMatch(/^1970/);
   lab.run(applying('other', { db: mounting('/srv/db') }));
-  expect(protectionOf(lab.state, lab.service('db'))).toContain("orion setting set orion-mounts '/data /srv/db'");
+  expect(protectionOf(lab.state, lab.service('db'))).toContain(
+    "orion setting set orion-mounts '/data /srv/db'",
+  );
 });
 
 test('orion-mounts takes lines and lists of absolute paths, and nothing else', () => {

@@ -65,7 +65,10 @@ const ownNames = /^(?:cluster\.toml|dev\.json|logs|private|(?:peer|node)-\d+)$/;
 
 /** Keeps other users from the cluster's ports, and its data from git and from services with `source: .`. */
 function keepPrivate(directory: string): void {
-  writeFileSync(join(directory, privateMarker), 'The peers and agents here obey only their own user and root.\n');
+  writeFileSync(
+    join(directory, privateMarker),
+    'The peers and agents here obey only their own user and root.\n',
+  );
   if (readdirSync(directory).every((name) => ownNames.test(name)))
     writeFileSync(join(directory, '.gitignore'), '*\n');
 }

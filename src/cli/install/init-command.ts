@@ -64,7 +64,8 @@ export class ClusterInitCommand extends InstalledCommand {
   });
 
   config = Option.String('--config', {
-    description: 'cluster.toml of peers that you start yourself: write their keys to --data-dir, and log in once they run',
+    description:
+      'cluster.toml of peers that you start yourself: write their keys to --data-dir, and log in once they run',
   });
 
   protected override async run(): Promise<void> {
@@ -124,17 +125,21 @@ export class ClusterInitCommand extends InstalledCommand {
   async #initByHand(file: string): Promise<void> {
     if (this.dataDir === undefined || this.restore !== undefined)
       throw new OrionError('USAGE', '--config needs --data-dir, and takes no --restore');
-    const { directory, context, system } = this;
+    const { directory } = this;
     const config = loadCluster(file, { isEncrypted: true });
     const recoveryKey = await writeKeys(config, directory);
     if (recoveryKey !== undefined) this.print(`Keep the recovery key on paper:\n\n  ${recoveryKey}\n\n`);
-    this.say(`copy ${directory}/ID/peer and agent to each machine as its data directories, and start them; waiting`);
+    this.say(
+      `copy ${directory}/ID/peer and agent to each machine as its data directories, and start them; waiting`,
+    );
     const { name: cluster, peers } = config;
     const urls = peers.map(({ api }) => urlOf(addressOfUrl(api)));
     const machine: InstalledMachine = { role: 'founder', name: peers[0]?.id ?? '', cluster, peers: urls };
     const runner = { failure: () => undefined, logs: 'start all peers, and repeat this command' };
     await this.openAccess({ directory: join(directory, machine.name), runner }, machine);
-    this.print(`Cluster ${cluster} runs. Delete ${directory} once each machine has its keys: they give full access.\n`);
+    this.print(
+      `Cluster ${cluster} runs. Delete ${directory} once each machine has its keys: they give full access.\n`,
+    );
   }
 
   async #restore(files: BackupFiles): Promise<void> {

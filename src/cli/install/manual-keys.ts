@@ -13,13 +13,19 @@ import { agentDirectory, peerDirectory } from './machine.ts';
 
 /** Writes `directory/ID/peer` and `directory/ID/agent` for each peer. Returns the recovery key, or undefined if the keys exist. */
 export async function writeKeys({ peers }: ClusterConfig, directory: string): Promise<string | undefined> {
-  if (peers.every(({ id }) => new CredentialFile(peerDirectory(join(directory, id))).current !== undefined)) return undefined;
+  if (peers.every(({ id }) => new CredentialFile(peerDirectory(join(directory, id))).current !== undefined))
+    return undefined;
   const [first, ...others] = peers.map(({ id: name, api }): Founder & { readonly api: string } => {
     const address = addressOfUrl(api);
     const peer = { name, directory: peerDirectory(join(directory, name)) };
     const agent = { name, directory: agentDirectory(join(directory, name)) };
     for (const one of [peer, agent]) mkdirSync(one.directory, { recursive: true, mode: 0o700 });
-    return { peer, agent, addresses: isIP(address.host) === 0 ? [] : [address.host], api: formatAddress(address) };
+    return {
+      peer,
+      agent,
+      addresses: isIP(address.host) === 0 ? [] : [address.host],
+      api: formatAddress(address),
+    };
   });
   const recovery = newRecoveryKey();
   await foundCluster({

@@ -123,7 +123,9 @@ function* waysIntoMember(rows: Rows, member: AppMember): Generator<string> {
     yield `A developer has pushed the image of ${name}: push it as an admin.`;
   const open = [
     ...permittedDirectories(mountsTextIn(rows), rows.level),
-    ...grantedMounts(programsIn(rows).filter((one) => appNameOf(one) !== appNameOf(member))).map(({ source }) => source),
+    ...grantedMounts(programsIn(rows).filter((one) => appNameOf(one) !== appNameOf(member))).map(
+      ({ source }) => source,
+    ),
   ];
   for (const { source } of spec.mounts ?? [])
     if (isWithin(source, open) || open.some((one) => isWithin(one, [source])))

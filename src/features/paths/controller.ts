@@ -150,9 +150,7 @@ export class PathController extends LeaderLoop {
 
 /** Those in which developers may have planted links; none in an insecure cluster. */
 export const developerDirectories = ({ security, settings }: View): string[] =>
-  security.cluster?.mode === 'locked'
-    ? [...guardedDirectories(settings.get(mountsSetting)?.spec.data)]
-    : [];
+  security.cluster?.mode === 'locked' ? [...guardedDirectories(settings.get(mountsSetting)?.spec.data)] : [];
 
 function changesPaths({ before, after }: RowChange): boolean {
   const specs = [before, after].map((row) =>

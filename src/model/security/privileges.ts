@@ -165,8 +165,9 @@ export function inheritanceOf({ annotations }: Metadata): Inheritance | undefine
 }
 
 /** P3. The mounts that developers may keep in these services and jobs. */
-export const grantedMounts = (objects: readonly { readonly metadata: Metadata }[]): readonly InheritedMount[] =>
-  objects.flatMap(({ metadata }) => inheritanceOf(metadata)?.mounts ?? []);
+export const grantedMounts = (
+  objects: readonly { readonly metadata: Metadata }[],
+): readonly InheritedMount[] => objects.flatMap(({ metadata }) => inheritanceOf(metadata)?.mounts ?? []);
 
 /** P2. What the agent verifies for a replica of `object`; undefined if nothing. `writable`: where developers can plant links. */
 export function mountRulesOf(

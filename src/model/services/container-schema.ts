@@ -224,7 +224,9 @@ const confinementSchema = z.strictObject({
 export const mountRulesSchema = confinementSchema.extend({
   open: confinementSchema
     .optional()
-    .describe('A second rule, for the directories in which developers can write. Absent: it mounts from none.'),
+    .describe(
+      'A second rule, for the directories in which developers can write. Absent: it mounts from none.',
+    ),
 });
 
 export type MountRules = z.infer<typeof mountRulesSchema>;

@@ -11,7 +11,9 @@ import { refusingIntruders } from './private-ports.ts';
 import { openTcp } from './sockets.ts';
 
 export const openSocket = ({ target, security }: RaftEndpoint, lookup: LookupFunction): Socket =>
-  security === undefined ? refusingIntruders(openTcp(target, { lookup })) : connectSecurely(security, { ...target, lookup });
+  security === undefined
+    ? refusingIntruders(openTcp(target, { lookup }))
+    : connectSecurely(security, { ...target, lookup });
 
 export function openWebSocket(
   { target, security }: ApiEndpoint,
@@ -19,10 +21,7 @@ export function openWebSocket(
   options: ClientOptions & { readonly lookup?: LookupFunction },
 ): WebSocket {
   const url = target.replace(/^http/, 'ws') + path;
-  if (security === undefined) {
-    const finishRequest = (request: ClientRequest): void => void request.once('socket', refusingIntruders).end();
-    return new WebSocket(url, { ...options, finishRequest });
-  }
+  if (security === undefined) return new WebSocket(url, { ...options, finishRequest });
   const { lookup, handshakeTimeout: timeout } = options; // the socket measures it
   const to = {
     ...addressOfUrl(target),
@@ -31,3 +30,5 @@ export function openWebSocket(
   };
   return new WebSocket(url, { ...options, createConnection: () => connectSecurely(security, to) });
 }
+
+const finishRequest = (request: ClientRequest): void => void request.once('socket', refusingIntruders).end();

@@ -63,4 +63,5 @@ function otherEndsOf({ localAddress, localPort, remoteAddress, remotePort }: Soc
 const isSame = (a: string, b: string): boolean => canonical(a) === canonical(b);
 
 /** An IPv6 socket shows an IPv4 address in its mapped form. */
-const canonical = (host: string): string => new URL(`tcp://[${isIPv6(host) ? host.replace(/%.*/, '') : `::ffff:${host}`}]`).host;
+const canonical = (host: string): string =>
+  new URL(`tcp://[${isIPv6(host) ? host.replace(/%.*/, '') : `::ffff:${host}`}]`).host;

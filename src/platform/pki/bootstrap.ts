@@ -64,9 +64,11 @@ export async function foundCluster(options: BootstrapOptions): Promise<Founded> 
   const { certificate: authority, fingerprint } = signer;
   const trust = { authorities: [authority], crosses: [] };
   const made = await Promise.all(
-    subjects.map(async (one) => ({ ...(await enrolMachine(signer, trust, one, { nowMs, issue })), file: one.file })),
+    subjects.map(
+      async (one) => [one.file, await enrolMachine(signer, trust, one, { nowMs, issue })] as const,
+    ),
   );
-  const machines = made.map(({ machine }) => machine);
+  const machines = made.map(([, { machine }]) => machine);
   const secret = newSecret(1);
   const invitation = newInvitation({ role: 'peer', authority: fingerprint, peers: [options.api] });
   const forPeers = machines
@@ -84,7 +86,7 @@ export async function foundCluster(options: BootstrapOptions): Promise<Founded> 
     invite: { id: inviteIdOf(invitation), role: 'peer', seconds: options.inviteSeconds },
   };
   for (const { peer } of founders) writeFirstCommand(peer.directory, command);
-  for (const { file, credentials } of made.toReversed()) file.replace(credentials);
+  for (const [file, { credentials }] of made.toReversed()) file.replace(credentials);
   return { token: encodeInvitation(invitation), authority, secret };
 }
 

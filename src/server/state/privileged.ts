@@ -139,7 +139,10 @@ export class Privileges {
 
   #permittedDirectories(): readonly string[] {
     const { rows } = this;
-    return (this.#directories ??= permittedDirectories(rows.get('setting', mountsSetting)?.spec.data, rows.level));
+    return (this.#directories ??= permittedDirectories(
+      rows.get('setting', mountsSetting)?.spec.data,
+      rows.level,
+    ));
   }
 
   /** The first protection among these services and `job/NAME`. */

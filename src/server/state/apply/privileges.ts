@@ -9,7 +9,6 @@ import {
   grantedMounts,
   guardedDirectories,
   type Inheritance,
-  inheritanceOf,
   inheritedAnnotation,
   listedDirectories,
   mountRulesOf,
