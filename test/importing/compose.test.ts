@@ -274,11 +274,8 @@ describe("Coolify's variables", () => {
       'postgres://${secrets.app-user-db}:${secrets.app-password-db}@db/wiki',
     );
     expect(app.routes).toMatchObject([{ host: 'wiki.example.org', port: 'tcp-3000', tls: 'auto' }]);
-    expect(app.service('db').health?.ready?.command).toEqual([
-      '/bin/sh',
-      '-c',
-      '"pg_isready" "-U" "${SERVICE_USER_DB}"',
-    ]);
+    expect(app.service('db').health?.ready?.command).toEqual(['pg_isready', '-U', '${SERVICE_USER_DB}']);
+    expect(app.service('db').container?.substitute).toEqual(['SERVICE_USER_DB']);
     expect(app.service('db').secrets?.env?.['SERVICE_USER_DB']).toBe('${secrets.app-user-db}');
     expect(app.edits).toEqual([]);
   });

@@ -52,7 +52,7 @@ test.each<[Partial<AppForm>, RegExp]>([
   [{ volumes: '/a/b, /a-b' }, /share a volume/],
   [{ variables: [password, password] }, /^Variable 2: PASSWORD is listed twice/],
   [compose('volumes: [./nginx.conf:/etc/nginx.conf]'), /compose.yaml:4.*does not bring .\/nginx.conf/],
-  [compose('command: [serve, "${PASSWORD}"]'), /is a secret, which only/],
+  [compose('labels: { key: "${PASSWORD}" }'), /is a secret, which only/],
   [{ ...compose('ports: ["81:80", "82:8080"]'), host: 'a.example' }, /81 \(web\), 82 \(web\)/],
   [{ source: 'compose', name: 'a', compose: 'services: { a: { build: . } }' }, /has no sources/],
 ])('%j is refused', async (form, message) => {

@@ -362,7 +362,8 @@ export class ContainerRuntime implements Runtime {
 
   runBeside({ assigned, argv }: BesideOptions, onEnd: (end: BesideEnd) => void): () => void {
     const container = this.#containerOf(assigned) ?? '';
-    return runInContainer({ engine: this.engine, container, argv }, onEnd);
+    const { substitute } = assigned.workload.container ?? {};
+    return runInContainer({ engine: this.engine, container, argv, substitute }, onEnd);
   }
 
   repeatBeside(options: BesideOptions): Repeated {
@@ -443,7 +444,8 @@ export class ContainerRuntime implements Runtime {
           return number;
         },
         output,
-        run: (argv, onEnd) => runInContainer({ engine, container, argv }, onEnd),
+        run: (argv, onEnd) =>
+          runInContainer({ engine, container, argv, substitute: workload.container?.substitute }, onEnd),
         endOf,
         stop: remove,
       };

@@ -3,6 +3,7 @@
 import { type Duplex, PassThrough } from 'node:stream';
 import { messageOf } from '../../../src/lib/errors.ts';
 import { sleep } from '../../../src/lib/until.ts';
+import { substituted } from '../../../src/model/services/substitution.ts';
 import { type Engine, EngineGone } from '../../../src/platform/engine/engine.ts';
 import { writeTo } from '../../../src/platform/tunnels/frame-socket.ts';
 import type { TerminalSize } from '../../../src/protocol/agent/tunnel.ts';
@@ -27,6 +28,25 @@ export interface ExecOptions {
   readonly engine: Engine;
   readonly container: string;
   readonly argv: readonly string[];
+  /** `container.substitute`. */
+  readonly substitute?: readonly string[] | undefined;
+}
+
+/** The container has the values, which the agent has only in sealed form. */
+async function substitutedWords({
+  engine,
+  container,
+  argv,
+  substitute,
+}: ExecOptions): Promise<readonly string[]> {
+  if (!substitute?.some((name) => argv.some((word) => word.includes(`\${${name}}`)))) return argv;
+  const { Config } = await engine.ask<{ readonly Config: { readonly Env: readonly string[] } }>({
+    path: `/containers/${container}/json`,
+  });
+  const variables = Object.fromEntries(
+    Config.Env.map((entry) => entry.split(/=(.*)/s, 2) as [string, string]),
+  );
+  return argv.map((word) => substituted(word, substitute, variables));
 }
 
 /** Runs a program. `onEnd` is called once, unless the returned function cancels it first. */
@@ -43,11 +63,11 @@ export function runInContainer(options: ExecOptions, onEnd: (end: BesideEnd) => 
     isOver = true;
   };
   const run = async (): Promise<BesideEnd> => {
-    const { engine, container, argv } = options;
+    const { engine, container } = options;
     const made = await engine.ask<{ readonly Id: string }>({
       method: 'POST',
       path: `/containers/${container}/exec`,
-      body: { Cmd: argv, AttachStdout: true, AttachStderr: true },
+      body: { Cmd: await substitutedWords(options), AttachStdout: true, AttachStderr: true },
     });
     id = made.Id;
     if (isOver) return failed('was ended');

@@ -160,7 +160,7 @@ function translate(app: App, unset: UnsetVariables): VolumeOptions {
     setReachable(member, app);
     setPorts(member, app);
     setLifecycle(member, app, steps);
-    setHealth(member, app);
+    setHealth(member);
     readEnvironment(member, app);
     unset.checkCommands(member);
   }

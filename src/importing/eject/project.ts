@@ -133,6 +133,7 @@ function overrideOf(service: EjectedService): object {
   const { substitute, hostname, network } = spec.container ?? {};
   const filled = (words: readonly string[] | undefined): readonly string[] | undefined =>
     words?.map((word) => substituted(word, substitute, env));
+  const check = filled(spec.health?.ready?.command);
   const hasReplicaName =
     (hostname ?? network) === undefined && scaleOf(spec) === 1 && spec.everyNode !== true;
   return {
@@ -141,6 +142,7 @@ function overrideOf(service: EjectedService): object {
     ...(substitute && {
       entrypoint: filled(spec.command),
       command: spec.args.length > 0 ? filled(spec.args) : undefined,
+      healthcheck: check && { test: ['CMD', ...check] },
     }),
     // Programs such as RabbitMQ keep their data under the host name.
     ...(hasReplicaName && { hostname: `${name}-0`.slice(0, 63) }),

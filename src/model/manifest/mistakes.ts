@@ -76,8 +76,17 @@ function mistakesOf({ spec }: ManifestService): readonly Found[] {
 }
 
 /** Agents expand these, so they need no shell. */
-const withoutPlaceholders = (word: string, { model, namedFiles }: ManifestService['spec']): string =>
-  (model ?? namedFiles) === undefined ? word : word.replaceAll(/\$?\$\{(?:port|files\.[^}]{0,64})\}/g, '...');
+function withoutPlaceholders(
+  word: string,
+  { model, namedFiles, container }: ManifestService['spec'],
+): string {
+  const rest = word.replaceAll(/\$\{(\w+)\}/g, (whole, name: string) =>
+    container?.substitute?.includes(name) ? '...' : whole,
+  );
+  return (model ?? namedFiles) === undefined
+    ? rest
+    : rest.replaceAll(/\$?\$\{(?:port|files\.[^}]{0,64})\}/g, '...');
+}
 
 // ── Settings ─────────────────────────────────────────────────────────────────────────────────────────────
 

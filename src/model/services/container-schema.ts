@@ -197,7 +197,7 @@ export const containerSchema = z.strictObject({
   stdin: z.boolean().optional().describe('Keeps its standard input open.'),
   // These need the capability `level4`.
   substitute: listOf(matching(/^[A-Za-z_]\w*$/, 'the name of a variable')).describe(
-    'Variables of `env` whose values replace ${NAME} in `command`, `args` and `files`.',
+    'Variables of `env` whose values replace ${NAME} in `command`, `args`, `files` and health checks.',
   ),
   executable: listOf(lineSchema).describe('The paths of those `files` that are executable.'),
   retry: z

@@ -1,5 +1,5 @@
-// `container.substitute`: puts the values of variables into the command and the files of a container. Each text is substituted once,
-// because a value may contain `${NAME}` itself: by secret-call-main.ts if it can have secrets, and otherwise by the agent.
+// `container.substitute`: puts the values of variables into the command, the files and the checks of a container. Each text is
+// substituted once, because a value may contain `${NAME}` itself.
 
 /** What the values may add to one text. A short text could repeat a long value thousands of times. */
 const addedCharsMax = 1_024 * 1_024;

@@ -237,6 +237,27 @@ describe.skipIf(obstacle !== undefined)(
       expect(await outputOf(rig)).toBe('hidden open${WORD} open${WORD}\nhidden open${WORD} ${OTHER}\n');
     });
 
+    test('a check gets them, too, without a shell', async () => {
+      const usedSecrets = {
+        env: { WORD: [{ secret: 'word' }] },
+        files: [],
+        versions: versionsOf('word'),
+        bytes: 0,
+      };
+      const rig = new RuntimeRig(
+        make,
+        shell('sleep 1000', { usedSecrets, container: { substitute: ['WORD'] } }),
+      );
+      giveSecrets(rig, { word: 'a="b c"' });
+      const runtime = rig.runtime();
+      await rig.start(runtime, {});
+      const argv = ['echo', '-p${WORD}', '${PATH}'];
+      const end = await new Promise((resolve) =>
+        runtime.runBeside({ assigned: rig.assigned, ports: {}, argv }, resolve),
+      );
+      expect(end).toMatchObject({ output: '-pa="b c" ${PATH}' });
+    });
+
     test('an image is fetched once for all replicas that wait for it, and a private one with the secret of its service', async () => {
       // Podman does not fetch a layer that another test has pulled, so this one has a further file.
       const files = join(temporaryDirectory(), 'files.tar');

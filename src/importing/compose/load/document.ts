@@ -51,13 +51,21 @@ export function fieldOf(
     const source = written ?? (typeof value === 'string' ? value : JSON.stringify(value));
     const text = written !== undefined && given === undefined ? plainText(written) : source;
     const unset: UnsetVariable[] = [];
+    const used = new Set<string>();
     const filled = interpolate(text, {
       ...scope,
-      valueOf: (name) => origin.variables.get(name),
+      valueOf(name) {
+        used.add(name);
+        return origin.variables.get(name);
+      },
       errorOf: (message) => errorAt(place, message),
       onUnset: (variable) => unset.push(variable),
     });
-    return new Field(filled, { ...place, unset }, { tag, written: written === text ? undefined : written });
+    return new Field(
+      filled,
+      { ...place, unset, used: [...used] },
+      { tag, written: written === text ? undefined : written },
+    );
   };
   const { value } = document;
   return root === undefined ? read(value, []) : read(isRaw(value) ? value[root] : null, [root]);

@@ -27,6 +27,8 @@ export interface Place {
   readonly path: string;
   /** The variables in its text that are not set. */
   readonly unset?: readonly UnsetVariable[];
+  /** The names of all variables in its text. */
+  readonly used?: readonly string[];
 }
 
 export type Content = string | null | Field[] | Map<string, Field>;

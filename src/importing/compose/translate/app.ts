@@ -94,7 +94,6 @@ export interface Unset {
   readonly textFor: Scope['whenUnset'];
   generated(name: string, valueOf: Scope['valueOf']): string | undefined;
   withReferences(text: string, app: App): string;
-  inShell(command: readonly string[]): readonly string[];
   checkText(text: string, app: App): void;
 }
 

@@ -3,7 +3,7 @@
 //
 // A random value is unknown until the manifest is applied, so it stays the text `${NAME}`. In `env`, that becomes a
 // reference to its secret. In a script, the shell replaces it, and in any other command the agent. The secrets in given
-// variables are unknown, too, and work only in `env` and in scripts.
+// variables are unknown, too, and work in the same way.
 //
 // Templates differ from Compose in more ways. Volumes need no declaration. A default in `environment` applies to that variable in the
 // whole file. `exclude_from_hc` with `restart: "no"` is a one-shot step, and `# port:` is the port of the first address that names
@@ -152,14 +152,7 @@ export class UnsetVariables implements Unset {
     });
   }
 
-  /** `command`, run by a shell if it contains a random value. */
-  inShell(command: readonly string[]): readonly string[] {
-    if (isScript(command) || this.#randomIn(command.join(' ')).length === 0) return command;
-    const quoted = command.map((word) => `"${word.replaceAll(/["\\`]|\$(?!\{SERVICE_)/g, '\\$&')}"`);
-    return ['/bin/sh', '-c', quoted.join(' ')];
-  }
-
-  /** Gives commands their random values as variables, and reports those that nothing would replace. */
+  /** Gives commands their random values as variables. A script gets them from its shell where that would replace them. */
   checkCommands(member: Member): void {
     const { draft, env } = member;
     const wordsOf = (field: string): readonly string[] => (draft.get(field) as string[] | undefined) ?? [];
@@ -171,17 +164,12 @@ export class UnsetVariables implements Unset {
       for (const name of this.#randomIn(text)) {
         env.set(name, `\${${name}}`);
         if (isScript(words) && this.#randomIn(unquoted).length === this.#randomIn(text).length) continue;
-        if (words === command && this.#recipes.has(name)) addToOption(member, 'substitute', [name]);
-        else
-          draft.todo(
-            this.#misplacedSecret(name) ??
-              `Nothing replaces \${${name}} in its health check: set ${name} in .env, or write it in double quotes.`,
-          );
+        addToOption(member, 'substitute', [name]);
       }
     }
   }
 
-  /** Reports random values in `text`, which is neither a variable nor a script. */
+  /** Reports random values in `text`, which is neither a variable nor a command. */
   checkText(text: string, { findings }: App): void {
     for (const name of this.#randomIn(text))
       findings.todo(
@@ -191,7 +179,7 @@ export class UnsetVariables implements Unset {
 
   #misplacedSecret(name: string): string | undefined {
     const reference = this.#references.get(name);
-    return reference && `${reference} is a secret, which only "environment" and shell scripts can use.`;
+    return reference && `${reference} is a secret, which only variables, commands and health checks can use.`;
   }
 
   #randomIn(text: string): readonly string[] {

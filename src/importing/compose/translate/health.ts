@@ -6,10 +6,10 @@
 import { startSecondsDefault } from '../../../model/services/health.ts';
 import { rolloutDefaults } from '../../../model/services/rollout-policy.ts';
 import type { Field } from '../load/field.ts';
-import type { App, Member } from './app.ts';
+import type { Member } from './app.ts';
 import { secondsOf } from './units.ts';
 
-export function setHealth(member: Member, { unset }: App): void {
+export function setHealth(member: Member): void {
   const { service, draft, container } = member;
   const check = service.get('healthcheck');
   if (check === undefined) return;
@@ -36,7 +36,7 @@ export function setHealth(member: Member, { unset }: App): void {
     return value;
   };
   const ready = {
-    command: unset.inShell(command),
+    command,
     everySeconds: valueOf('interval', secondsOf, 30, 3_600),
     timeoutSeconds: valueOf('timeout', secondsOf, 30, 3_600),
     failures: valueOf('retries', (field) => field.number(), 3, 100),

@@ -4,15 +4,18 @@
 import { shellNames } from '../../../model/manifest/rules.ts';
 import { literal, passwordParts } from '../../variable-values.ts';
 import type { App, Member } from './app.ts';
+import { extractCommandPasswords } from './command-passwords.ts';
 
 export function setEnvironment(member: Member, app: App): void {
   const { title, draft, env } = member;
   const { cluster, unset, stored, valueNames } = app;
   const readable = new Set<string>();
-  const passwords: string[] = [];
-  const marked = member.service.get('x-orion')?.get('secretVariables')?.texts() ?? [];
+  const marked = new Set([
+    ...(member.service.get('x-orion')?.get('secretVariables')?.texts() ?? []),
+    ...(cluster?.isSecure === true ? extractCommandPasswords(member) : []),
+  ]);
   const entries = [...env].map(([name, value]) => {
-    const split = marked.includes(name) && value !== '' ? ['', value, ''] : passwordParts(name, value);
+    const split = marked.has(name) && value !== '' ? ['', value, ''] : passwordParts(name, value);
     const parts = split.map((part, at) => {
       const resolved = unset.withReferences(literal(part), app);
       if (at % 2 === 0 || resolved !== literal(part)) return resolved;
@@ -23,7 +26,6 @@ export function setEnvironment(member: Member, app: App): void {
       let secret = valueNames.of(`${title} ${name}${at > 1 ? ` ${(at + 1) / 2}` : ''}`);
       while (unset.isInFile(secret)) secret = valueNames.of(secret);
       stored.set(secret, { kind: 'secret', name: secret, data: part });
-      passwords.push(part);
       return `\${secrets.${secret}}`;
     });
     return [name, parts.join('')] as const;
@@ -35,11 +37,5 @@ export function setEnvironment(member: Member, app: App): void {
         ? 'In a secure cluster, orion start stores them as secrets; or use orion secret set and ${secrets.NAME}.'
         : 'Only a secure cluster keeps secrets: orion cluster lock';
     draft.say(`Passwords in plain text: ${[...readable].join(', ')}. ${hint}`, 'env');
-  }
-  const words = JSON.stringify([draft.get('command'), draft.get('args'), draft.get('health')]);
-  if (passwords.some((password) => words.includes(JSON.stringify(password).slice(1, -1)))) {
-    draft.say(
-      'Its command or health check contains the text of a password. Only variables and files can be secrets.',
-    );
   }
 }
