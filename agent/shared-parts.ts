@@ -15,7 +15,7 @@ import type { Assigned } from '../src/protocol/agent/agent.ts';
 import type { AgentDirectory } from './directory.ts';
 import { Machine } from './fingerprint/machine.ts';
 import { agentLimits } from './limits.ts';
-import { type LogOwner, Logs } from './logs/logs.ts';
+import { Logs } from './logs/logs.ts';
 import type { ServiceNames } from './network/names/service-names.ts';
 import { createNames } from './network/names/setup.ts';
 import { ProxyCredentials } from './network/proxy-credentials.ts';
@@ -76,7 +76,7 @@ export interface SharedParts {
 interface Callbacks {
   readonly assigned: () => readonly Assigned[];
   readonly onRuntimeReport: (assignmentId: string) => void;
-  readonly onLogRetired: (owner: LogOwner) => void;
+  readonly onLogRetired: (owner: Assigned) => void;
   readonly onNames: () => void;
 }
 

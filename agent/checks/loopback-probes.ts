@@ -54,7 +54,9 @@ export function httpProbe(
   { port, path, headers, preface }: HttpTarget,
   evaluate: (status: number, get: Get) => Answer | Promise<Answer> = (status) => answered(status),
 ): Probe {
-  const target = { subject: `GET ${path} on port ${port}`, refused: 'could not connect', port, preface };
+  // Every role reads the subject, and a query may have a token.
+  const subject = `GET ${path.replace(/\?.*/, '')} on port ${port}`;
+  const target = { subject, refused: 'could not connect', port, preface };
   return loopbackProbe(target, async (connection, signal) => {
     const host = formatAddress({ host: connection.remoteAddress ?? '127.0.0.1', port }).replace(/:80$/, '');
     const status = await requestStatus(connection, { host, path, headers });

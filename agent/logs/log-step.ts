@@ -1,6 +1,5 @@
 // Replica steps for the log file.
 
-import { hasSecrets } from '../../src/model/security/secret-output.ts';
 import type { ReplicaStep } from '../replicas/step.ts';
 import type { Logs } from './logs.ts';
 
@@ -8,7 +7,7 @@ import type { Logs } from './logs.ts';
 export const logRetentionStep = (logs: Logs): ReplicaStep => ({
   name: 'log retention',
   teardown(assigned, cause) {
-    if (cause === 'removed') logs.retire(assigned, hasSecrets(assigned.workload));
+    if (cause === 'removed') logs.retire(assigned);
   },
 });
 

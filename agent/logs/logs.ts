@@ -5,12 +5,11 @@ import type { Log } from '../../src/lib/log.ts';
 import { jobNameOf } from '../../src/model/jobs/jobs.ts';
 import type { AgentDown, Assigned } from '../../src/protocol/agent/agent.ts';
 import { agentLimits } from '../limits.ts';
+import { hiddenValuesOf } from '../secrets/plain-values.ts';
 import { LogFile } from './file.ts';
 import { Poller } from './poller.ts';
 import { PreviousLogs } from './previous.ts';
 import { RunLogs } from './runs.ts';
-
-export type LogOwner = Pick<Assigned, 'assignmentId' | 'service' | 'index' | 'revision'>;
 
 export interface LogsOptions {
   /** The agent's directory. */
@@ -20,7 +19,7 @@ export interface LogsOptions {
   /** Interval for polling the files, and so roughly the delay until a line reaches its readers. */
   readonly pollMs: number;
   /** Called while `get` still returns the log. */
-  readonly onRetire?: (owner: LogOwner) => void;
+  readonly onRetire?: (owner: Assigned) => void;
   readonly log: Log;
 }
 
@@ -78,14 +77,15 @@ export class Logs {
   }
 
   /** Moves the log of a removed replica to the previous logs, or to those of runs. */
-  retire(of: LogOwner, hadSecrets: boolean): void {
+  retire(of: Assigned): void {
     const file = this.#files.get(of.assignmentId);
     if (file === undefined) return;
     this.poll(of.assignmentId);
     this.#options.onRetire?.(of);
     this.#files.delete(of.assignmentId);
-    if (jobNameOf(of.service) === undefined) this.previous.keep(file, of, Date.now(), hadSecrets);
-    else this.runs.keep(file, of.assignmentId, hadSecrets);
+    const hidden = hiddenValuesOf(of.workload);
+    if (jobNameOf(of.service) === undefined) this.previous.keep(file, of, Date.now(), hidden);
+    else this.runs.keep(file, of.assignmentId, hidden);
   }
 
   /** Removes the logs of deleted runs. A failed removal is retried in the next session. */

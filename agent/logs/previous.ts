@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { limits } from '../../src/lib/limits.ts';
 import { fileSize, makeDirectory } from '../files.ts';
 import { LogFile } from './file.ts';
-import { keepLog, secretFreeSuffix } from './secret-free.ts';
+import { type HiddenValues, keepLog, secretFreeSuffix } from './secret-free.ts';
 
 export interface PreviousLog {
   readonly index: number;
@@ -45,11 +45,11 @@ export class PreviousLogs {
     file: LogFile,
     of: { readonly assignmentId: string; readonly service: string; readonly index: number },
     nowMs: number,
-    hadSecrets: boolean,
+    hidden: HiddenValues,
   ): void {
     makeDirectory(this.#directory);
     const name = `${nowMs}.${of.service}.${of.index}.${encodeURIComponent(of.assignmentId)}.log`;
-    keepLog(file, join(this.#directory, name), hadSecrets);
+    keepLog(file, join(this.#directory, name), hidden);
     this.prune(nowMs);
   }
 

@@ -2,6 +2,7 @@
 //
 // R1. With a filter, one call scans at most `logScanLines` lines, however few match, and stops after `logTurnMs`. The caller
 //     decides when to continue.
+// R2. The filter sees masked lines, so that it cannot be used to guess what they hide.
 
 import { lineTestOf } from '../../src/platform/logging/line-filter.ts';
 import type { LogSelection } from '../../src/protocol/agent/log-selection.ts';
@@ -22,6 +23,7 @@ export interface LogReaderOptions {
   /** The position at which it ends. */
   readonly until?: number | undefined;
   readonly select?: LogSelection | undefined;
+  readonly mask?: ((line: string) => string) | undefined;
 }
 
 export class LogReader {
@@ -32,6 +34,7 @@ export class LogReader {
   /** The end of the file when the reader was created. */
   readonly #knownEnd: number;
   readonly #isWanted: ((line: string) => boolean) | undefined;
+  readonly #mask: (line: string) => string;
   /** State of the backward search for the first wanted line. */
   #search: { readonly end: number; readonly left: number } | undefined;
   #position = 0;
@@ -39,7 +42,11 @@ export class LogReader {
   /** The number of lines before the cursor, including dropped ones. */
   #line = 0;
 
-  constructor(file: LogFile, { tail, until = Number.POSITIVE_INFINITY, select = {} }: LogReaderOptions) {
+  constructor(
+    file: LogFile,
+    { tail, until = Number.POSITIVE_INFINITY, select = {}, mask }: LogReaderOptions,
+  ) {
+    this.#mask = mask ?? String;
     this.#file = file;
     this.#until = select.until === undefined ? until : Math.min(until, file.endAt(select.until));
     this.#since = select.since === undefined ? 0 : file.positionOfLast(0, file.endAt(select.since - 1));
@@ -66,7 +73,8 @@ export class LogReader {
       if (line.end > this.#until || lines.length === linesMax) break;
       this.#position = line.end;
       this.#line += 1;
-      if (this.#isWanted?.(line.text) !== false) lines.push(line);
+      const text = this.#mask(line.text); // R2
+      if (this.#isWanted?.(text) !== false) lines.push({ ...line, text });
       if (this.#isWanted !== undefined && performance.now() > endMs) break;
     }
     const isAtEnd = this.#position === from;
@@ -99,7 +107,7 @@ export class LogReader {
     const endMs = performance.now() + agentLimits.logTurnMs;
     let missing = left;
     for (let at = lines.length - 1; at >= 0; at -= 1) {
-      if (this.#isWanted?.(lines[at]?.text ?? '') === true) missing -= 1;
+      if (this.#isWanted?.(this.#mask(lines[at]?.text ?? '')) === true) missing -= 1;
       const before = lines[at - 1]?.end ?? from;
       if (missing === 0) return this.#begin(before);
       if (performance.now() <= endMs) continue;

@@ -4,7 +4,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { makeDirectory } from '../files.ts';
 import { LogFile } from './file.ts';
-import { keepLog, secretFreeSuffix } from './secret-free.ts';
+import { type HiddenValues, keepLog, secretFreeSuffix } from './secret-free.ts';
 
 export class RunLogs {
   readonly #directory: string;
@@ -17,9 +17,9 @@ export class RunLogs {
     this.#fileBytesMax = options.fileBytesMax;
   }
 
-  keep(file: LogFile, assignmentId: string, hadSecrets: boolean): void {
+  keep(file: LogFile, assignmentId: string, hidden: HiddenValues): void {
     makeDirectory(this.#directory);
-    keepLog(file, join(this.#directory, nameOf(assignmentId)), hadSecrets);
+    keepLog(file, join(this.#directory, nameOf(assignmentId)), hidden);
     if (this.#unwanted.delete(assignmentId)) this.remove(assignmentId);
   }
 

@@ -6,21 +6,23 @@
 // G4. An unreadable file ends its own streams with the reason, and affects nothing else.
 // G5. A reader that is too slow gets an extra line with the number of lines that were dropped.
 // G6. Streaming yields to the event loop after `logTurnMs`, and resumes with the streams that have waited longest.
-// G7. A stream `withoutSecrets` reads only logs that are known to have none. A note replaces the others.
+// G7. A stream `withoutSecrets` reads only logs that are known to have none, with their replica's values masked. A note replaces
+//     the others.
 
 import { assert } from '../../src/lib/assert.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
-import { hasSecrets } from '../../src/model/security/secret-output.ts';
 import type { AgentDown } from '../../src/protocol/agent/agent.ts';
 import { withheldNote } from '../../src/protocol/agent/logs.ts';
 import type { Lifecycle } from '../lifecycle.ts';
 import { agentLimits } from '../limits.ts';
 import type { ModuleHost } from '../module.ts';
 import { AccessLogs } from '../network/access-logs.ts';
+import { type Masker, maskerOf } from '../secrets/mask.ts';
+import { hiddenValuesOf } from '../secrets/plain-values.ts';
 import type { LogFile } from './file.ts';
 import { LogReader } from './reader.ts';
-import { isSecretFree } from './secret-free.ts';
+import { type HiddenValues, hiddenValuesIn } from './secret-free.ts';
 import { type LogSource, MergedLogs, noteInstead, OneLog } from './source.ts';
 
 type Open = Extract<AgentDown, { type: 'logs.open' | 'logs.previous' | 'logs.access' }>;
@@ -147,33 +149,35 @@ export class LogStreams implements Lifecycle {
     const live = logs.get(assignmentId);
     const file = live ?? (task === undefined ? undefined : logs.runs.of(assignmentId));
     if (index === undefined || file === undefined) return undefined;
-    // G7
-    if (open.withoutSecrets && !(live ? this.#isSecretFree(assignmentId) : isSecretFree(file)))
-      return noteInstead(index, withheldNote(`the log of ${assignmentId}`));
+    const mask = maskFor(open, () => (live ? this.#hiddenValuesOf(assignmentId) : hiddenValuesIn(file)));
+    if (mask === undefined) return noteInstead(index, withheldNote(`the log of ${assignmentId}`));
     logs.poll(assignmentId);
-    const reader = new LogReader(file, { tail, until: follow ? undefined : file.end, select });
+    const reader = new LogReader(file, { tail, until: follow ? undefined : file.end, select, mask });
     return this.#logOf(index, reader, () => follow && logs.get(assignmentId) === file);
   }
 
   /** Replaced replicas, and earlier runs of those that are here. */
   #previousLogs(open: Extract<Open, { type: 'logs.previous' }>): LogSource {
-    const { service, replica, tail, select, withoutSecrets } = open;
+    const { service, replica, tail, select } = open;
     const { logs } = this.#options;
-    const replaced = logs.previous
-      .of(service, replica)
-      .map(({ index, file }) => ({ index, file, until: undefined, isFree: isSecretFree(file) }));
+    const replaced = logs.previous.of(service, replica).map(({ index, file }) => ({
+      index,
+      file,
+      until: undefined,
+      mask: maskFor(open, () => hiddenValuesIn(file)),
+    }));
     const runs = this.#options.supervisor().runsOf(service, replica);
     const earlier = runs.map(({ assignmentId, index, startedAt }) => {
       const file = logs.open(assignmentId);
       const until = startedAt === undefined ? file.end : file.endAt(Date.parse(startedAt));
-      return { index, file, until, isFree: this.#isSecretFree(assignmentId) };
+      return { index, file, until, mask: maskFor(open, () => this.#hiddenValuesOf(assignmentId)) };
     });
     const all = [...replaced, ...earlier];
-    const withheld = withoutSecrets ? all.filter(({ isFree }) => !isFree) : []; // G7
+    const withheld = all.filter(({ mask }) => mask === undefined);
     const sources = all
       .filter((one) => !withheld.includes(one))
-      .map(({ index, file, until }) =>
-        this.#logOf(index, new LogReader(file, { tail, until, select }), () => false),
+      .map(({ index, file, until, mask }) =>
+        this.#logOf(index, new LogReader(file, { tail, until, select, mask }), () => false),
       );
     const notes = [...new Set(withheld.map(({ index }) => index))].map((index) =>
       noteInstead(index, withheldNote(`earlier output of replica ${index}`)),
@@ -181,10 +185,10 @@ export class LogStreams implements Lifecycle {
     return new MergedLogs([...sources, ...notes]);
   }
 
-  /** False for an assignment that is not known here. */
-  #isSecretFree(assignmentId: string): boolean {
+  /** Undefined also for an assignment that is not known here. */
+  #hiddenValuesOf(assignmentId: string): HiddenValues {
     const place = this.#options.supervisor().placeOf(assignmentId);
-    return place !== undefined && !hasSecrets(place.assigned.workload);
+    return place && hiddenValuesOf(place.assigned.workload);
   }
 
   #logOf(index: number, reader: LogReader, isFollowed: () => boolean): LogSource {
@@ -225,6 +229,17 @@ export class LogStreams implements Lifecycle {
       ...(error === undefined ? {} : { error }),
     });
   }
+}
+
+/** G7. Undefined if the log is withheld. Its search is prepared at the first line, since a service can have many earlier logs. */
+function maskFor(
+  open: { readonly withoutSecrets?: true | undefined },
+  valuesOf: () => HiddenValues,
+): Masker | undefined {
+  if (open.withoutSecrets !== true) return String;
+  const values = valuesOf();
+  let mask: Masker | undefined;
+  return values && ((line) => (mask ??= maskerOf(values.map((value) => Buffer.from(value))))(line));
 }
 
 const turnEndMs = (): number => performance.now() + agentLimits.logTurnMs;

@@ -9,15 +9,20 @@ import type { Log } from '../../src/lib/log.ts';
 import { jobNameOf } from '../../src/model/jobs/jobs.ts';
 import { type Attributes, encodeLog, encodeResource } from '../../src/platform/otlp/encoding.ts';
 import type { Exporter } from '../../src/platform/otlp/exporter.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { levelOf } from '../../src/protocol/agent/log-level.ts';
 import { agentLimits } from '../limits.ts';
 import type { LogFile, TimedLine } from '../logs/file.ts';
-import type { Logs, LogOwner } from '../logs/logs.ts';
+import type { Logs } from '../logs/logs.ts';
 import { LogReader } from '../logs/reader.ts';
+import type { Masking } from '../secrets/masking.ts';
+import { needsMasking } from '../secrets/plain-values.ts';
+import { MaskingQueue } from './masking-queue.ts';
 
 export interface ReplicaLogsOptions {
   readonly logs: Logs;
-  readonly assigned: () => readonly LogOwner[];
+  readonly assigned: () => readonly Assigned[];
+  readonly masking: Pick<Masking, 'lines'>;
   readonly exporter: Pick<Exporter, 'add' | 'countDropped' | 'isBehind'>;
   /** Earlier lines are not exported. */
   readonly sinceMs: number;
@@ -31,6 +36,8 @@ interface Source {
   /** Undefined after a read error. */
   reader: LogReader | undefined;
   readonly resource: string;
+  /** Its replica, with the newest secrets. Undefined if it has nothing to mask. */
+  masked: Assigned | undefined;
 }
 
 const turnLines = 100;
@@ -43,21 +50,26 @@ export class ReplicaLogs {
   readonly #options: ReplicaLogsOptions;
   /** By assignment, in the order of their turns. */
   readonly #sources = new Map<string, Source>();
+  readonly #unmasked: MaskingQueue;
   /** New sources start here. */
   #sinceMs: number;
 
   constructor(options: ReplicaLogsOptions) {
     this.#options = options;
     this.#sinceMs = options.sinceMs;
+    this.#unmasked = new MaskingQueue(options.masking);
   }
 
   /** Call before a replica is removed, because it may not have lived until a `pump`. Its log is then read to the end. */
-  follow({ assignmentId, service, index, revision }: LogOwner): void {
+  follow(assigned: Assigned): void {
+    const { assignmentId, service, index, revision } = assigned;
     const { logs, node, isExcluded } = this.#options;
     const job = jobNameOf(service);
     if (isExcluded(job ?? service)) return void this.#sources.delete(assignmentId);
     const file = logs.get(assignmentId);
-    if (file === undefined || this.#sources.has(assignmentId)) return;
+    const known = this.#sources.get(assignmentId);
+    if (known?.masked !== undefined) known.masked = assigned;
+    if (file === undefined || known !== undefined) return;
     const resource = encodeResource({
       ...node(),
       'service.name': job ?? service,
@@ -68,7 +80,12 @@ export class ReplicaLogs {
     });
     const start = { tail: Infinity, select: { since: this.#sinceMs } };
     const reader = this.#attempt(assignmentId, () => new LogReader(file, start));
-    this.#sources.set(assignmentId, { file, reader, resource });
+    this.#sources.set(assignmentId, {
+      file,
+      reader,
+      resource,
+      masked: needsMasking(assigned) ? assigned : undefined,
+    });
   }
 
   /** Call after the logs have been polled. */
@@ -79,6 +96,7 @@ export class ReplicaLogs {
     const endMs = performance.now() + agentLimits.logTurnMs;
     for (const [id, source] of this.#sources) {
       if (exporter.isBehind) return;
+      if (source.masked !== undefined && this.#unmasked.isFull) continue;
       const isRemoved = logs.get(id) !== source.file;
       const hasRead = this.#attempt(id, () => this.#read(source, isRemoved));
       if (hasRead === undefined) source.reader = undefined;
@@ -89,15 +107,19 @@ export class ReplicaLogs {
     }
   }
 
-  #read({ file, reader, resource }: Source, isRemoved: boolean): boolean {
+  #read({ file, reader, resource, masked }: Source, isRemoved: boolean): boolean {
     if (reader === undefined) return false;
     const { exporter } = this.#options;
     const withRest = isRemoved || file.endAt(Date.now() - quietMs) === file.end;
     const { lines, skipped } = reader.next({ linesMax: turnLines, withRest });
     exporter.countDropped(skipped);
     for (const line of lines) {
-      if (line.text.includes(sourceAttribute)) exporter.countDropped(1);
-      else exporter.add({ resource, json: recordOf(line) });
+      const add = (text: string | undefined): void =>
+        text === undefined || text.includes(sourceAttribute)
+          ? exporter.countDropped(1)
+          : exporter.add({ resource, json: recordOf({ ...line, text }) });
+      if (masked === undefined) add(line.text);
+      else this.#unmasked.add({ assigned: masked, text: line.text, onMasked: add });
     }
     return lines.length > 0;
   }

@@ -1,4 +1,4 @@
-// Replaces secrets in a text. Only for the short process that has them in plain text (masker-main.ts).
+// Replaces secrets in texts. Those of the cluster are in plain text only in a short process (masker-main.ts).
 //
 // M1. A secret is found as it is, in base64 and in hex, and behind the escapes of URLs and JSON. The text is decoded for that, since encoders
 //     disagree about what they escape.
@@ -32,9 +32,29 @@ const toLatin1 = (text: string): string => Buffer.from(text).toString('latin1');
 /** Forms encode a space as a plus. */
 const withoutPlus = (text: string): string => text.replaceAll('+', ' ');
 
-export function mask(text: string, secrets: readonly Buffer[], publicTexts: readonly string[] = []): string {
+/** What is searched for: needles shorter than a piece, the pieces of the others, and the ends of all (M3). */
+interface Needles {
+  readonly short: readonly string[];
+  readonly pieces: ReadonlySet<string>;
+  readonly heads: ReadonlySet<string>;
+  readonly tails: ReadonlySet<string>;
+}
+
+export type Masker = (text: string) => string;
+
+/** Prepares the search once, for any number of texts. */
+export function maskerOf(secrets: readonly Buffer[], publicTexts: readonly string[] = []): Masker {
+  const needles = indexOf([...new Set(secrets.flatMap(needlesOf))]);
+  return (text) => masked(text, needles, publicTexts);
+}
+
+export const mask = (text: string, secrets: readonly Buffer[], publicTexts?: readonly string[]): string =>
+  maskerOf(secrets, publicTexts)(text);
+
+function masked(text: string, needles: Needles, publicTexts: readonly string[]): string {
   const bytes = toLatin1(text);
-  const needles = [...new Set(secrets.flatMap(needlesOf))];
+  // Most lines of a log have neither an escape nor a match.
+  if (!/[\\%]/.test(bytes) && rangesIn(withoutPlus(bytes), needles).next().done === true) return text;
   const plain: View = { text: bytes, offsets: Array.from({ length: bytes.length + 1 }, (_, at) => at) };
   const unescaped = withoutBackslashes(plain);
   const views = [
@@ -51,11 +71,11 @@ export function mask(text: string, secrets: readonly Buffer[], publicTexts: read
     }
   }
   adjustMatches(isSecret, bytes, publicTexts);
-  const masked = bytes.replaceAll(/[^]/g, (byte, at: number) => {
+  const replaced = bytes.replaceAll(/[^]/g, (byte, at: number) => {
     if (isSecret[at] === 0) return byte;
     return isSecret[at - 1] === 1 ? '' : mark;
   });
-  return Buffer.from(masked, 'latin1').toString();
+  return Buffer.from(replaced, 'latin1').toString();
 }
 
 /** M4, M5. Matches that touch count as one, so no piece of a longer secret is spared. */
@@ -111,24 +131,23 @@ function encodingsOf(bytes: Buffer): readonly string[] {
   return [bytes.toString('base64'), ...shifted, hex, hex.toUpperCase()];
 }
 
-/** Finds the secrets in `text`, also those that a length limit has cut (M3). */
-function* rangesIn(text: string, needles: readonly string[]): Generator<Range> {
-  const pieces = new Set<string>();
-  for (let at = 0; at + pieceBytes <= text.length; at += 1) pieces.add(text.slice(at, at + pieceBytes));
-  const found = new Set<string>();
-  const [heads, tails] = [new Set<string>(), new Set<string>()];
+function indexOf(needles: readonly string[]): Needles {
+  const [pieces, heads, tails] = [new Set<string>(), new Set<string>(), new Set<string>()];
   for (const needle of needles) {
-    if (needle.length < pieceBytes) yield* occurrences(text, needle);
-    for (let at = 0; at + pieceBytes <= needle.length; at += 1) {
-      const piece = needle.slice(at, at + pieceBytes);
-      if (pieces.has(piece)) found.add(piece);
-    }
+    for (let at = 0; at + pieceBytes <= needle.length; at += 1) pieces.add(needle.slice(at, at + pieceBytes));
     for (let length = edgeBytes; length < pieceBytes; length += 1) {
       heads.add(needle.slice(0, length));
       tails.add(needle.slice(-length));
     }
   }
-  for (const piece of found) yield* occurrences(text, piece);
+  return { short: needles.filter(({ length }) => length < pieceBytes), pieces, heads, tails };
+}
+
+/** Finds the secrets in `text`, also those that a length limit has cut (M3). */
+function* rangesIn(text: string, { short, pieces, heads, tails }: Needles): Generator<Range> {
+  for (const needle of short) yield* occurrences(text, needle);
+  for (let at = 0; at + pieceBytes <= text.length; at += 1)
+    if (pieces.has(text.slice(at, at + pieceBytes))) yield [at, at + pieceBytes];
   const cuts = ['\n', cutMark, toLatin1('…'), toLatin1('\ufffd')].flatMap((cut) =>
     Array.from(occurrences(text, cut)),
   );

@@ -5,11 +5,12 @@
 
 import { stripVTControlCharacters } from 'node:util';
 import { assistantLimits } from '../../src/features/assistant/limits.ts';
-import { hasSecrets } from '../../src/model/security/secret-output.ts';
 import { lastLinesHeading } from '../../src/model/services/replica.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { MaskedLog, MaskedLogRequest } from '../../src/protocol/agent/masked-logs.ts';
+import { mask } from './mask.ts';
 import type { Masking } from './masking.ts';
+import { hiddenValuesOf } from './plain-values.ts';
 
 interface MaskedLogsOptions {
   readonly assigned: () => readonly Assigned[];
@@ -23,7 +24,7 @@ const hasInput = ({ workload }: Assigned): boolean => workload.run?.input !== un
 export class MaskedLogs {
   readonly #options: MaskedLogsOptions;
   /** By service, oldest first. */
-  readonly #reports = new Map<string, { readonly log: MaskedLog; readonly hadInput: boolean }>();
+  readonly #reports = new Map<string, MaskedLog>();
   #reading = 0;
 
   constructor(options: MaskedLogsOptions) {
@@ -36,27 +37,26 @@ export class MaskedLogs {
     const { service, index, revision } = assigned;
     const log = { index, revision, reportedAt: new Date().toISOString(), text };
     this.#reports.delete(service);
-    this.#reports.set(service, { log, hadInput: hasInput(assigned) });
+    this.#reports.set(service, log);
     const [oldest = ''] = this.#reports.keys();
     if (this.#reports.size > assistantLimits.reportsMax) this.#reports.delete(oldest);
   }
 
   /** Never rejects. */
   async read({ service, lines, withoutSecrets }: MaskedLogRequest): Promise<MaskedLog[]> {
-    const kept = this.#reports.get(service);
-    const report = withoutSecrets && kept?.hadInput ? undefined : kept?.log;
+    const report = withoutSecrets ? undefined : this.#reports.get(service);
     const isReported = ({ index }: Assigned): number => Number(index === report?.index);
     const replicas = this.#options
       .assigned()
       .filter((one) => one.service === service && lines > 0)
-      .filter((one) => !withoutSecrets || !(hasSecrets(one.workload) || hasInput(one)))
+      .filter((one) => !withoutSecrets || (hiddenValuesOf(one.workload) !== undefined && !hasInput(one)))
       .toSorted((a, b) => b.revision - a.revision || isReported(b) - isReported(a))
       .slice(0, assistantLimits.logReplicasPerNodeMax);
     const logs = await Promise.all(
       replicas.map(async (one) => ({
         index: one.index,
         revision: one.revision,
-        text: await this.#tail(one, lines),
+        text: await this.#tail(one, lines, withoutSecrets && hiddenValuesOf(one.workload)),
       })),
     );
     if (report === undefined) return logs;
@@ -64,7 +64,7 @@ export class MaskedLogs {
     return logs.some(({ text }) => text.includes(quote)) ? logs : [report, ...logs];
   }
 
-  async #tail(assigned: Assigned, count: number): Promise<string> {
+  async #tail(assigned: Assigned, count: number, hidden: readonly string[] = []): Promise<string> {
     // Status reports wait in the same queue for masking.
     if (this.#reading >= assistantLimits.maskedLogsMax) return '(withheld, because the agent is busy)';
     this.#reading += 1;
@@ -74,7 +74,11 @@ export class MaskedLogs {
         .lastLines(assigned.assignmentId, count)
         .map((line) => stripVTControlCharacters(line).slice(0, 2 * assistantLimits.lineCharsMax))
         .join('\n');
-      return await this.#options.masking.output(text.slice(-assistantLimits.logCharsMax), assigned);
+      const values = hidden.map((value) => Buffer.from(value));
+      return await this.#options.masking.output(
+        mask(text.slice(-assistantLimits.logCharsMax), values),
+        assigned,
+      );
     } catch {
       return '(the log cannot be read)';
     } finally {

@@ -1,7 +1,7 @@
-// Masks a replica's secrets in what the agent reports about it. Reports reach the Raft log, events, backups and the role `readonly`.
+// Masks a replica's secrets and passwords in what the agent reports about it. Reports reach the Raft log, events, backups and alerts.
 //
 // K1. The agent has secrets only in sealed form (opening.ts), so a short process does the masking. One runs at a time, and only for a new text
-//     of a replica with secrets.
+//     of a replica that has any.
 // K2. The reports of a replica keep their order: the leader ignores one that was overtaken. Of more than `waitingMax`, the oldest are dropped.
 // K3. Text that cannot be masked is withheld.
 
@@ -17,6 +17,7 @@ import type { Ended } from '../hooks/actions.ts';
 import { agentLimits } from '../limits.ts';
 import type { Status } from '../replicas/status.ts';
 import type { NamedSecret, SecretOpening } from './opening.ts';
+import { needsMasking, plainPasswordsOf } from './plain-values.ts';
 import { publicTextsOf } from './public-texts.ts';
 
 /** For masker-main.ts, which responds with the masked texts, or with null if it cannot open the secrets. */
@@ -24,6 +25,8 @@ export interface MaskingRequest {
   /** The file with the agent's key. */
   readonly credentials: string;
   readonly secrets: readonly NamedSecret[];
+  /** Those that are not stored as secrets. An agent of the previous release sends none. */
+  readonly passwords?: readonly string[];
   readonly texts: readonly string[];
   readonly publicTexts: readonly string[];
 }
@@ -55,13 +58,14 @@ export class Masking {
     const waiting = this.#waiting.get(status.assignmentId);
     if (waiting !== undefined) {
       if (waiting.push(status) > waitingMax) waiting.shift(); // K2
-    } else if (status.message === undefined || assigned?.workload.usedSecrets === undefined) send(status);
+    } else if (status.message === undefined || assigned === undefined || !needsMasking(assigned))
+      send(status);
     else void this.#drain([status], assigned, send);
   }
 
   async hookEnd(end: Ended, assigned: Assigned): Promise<Ended> {
-    if (assigned.workload.usedSecrets === undefined) return end;
-    const masked = await this.#mask([end.words, end.output], assigned, limits.hookReportChars);
+    if (!needsMasking(assigned)) return end;
+    const masked = await this.#mask([end.words, end.output], [assigned], limits.hookReportChars);
     // The words are the agent's own, about the manifest's actions.
     const [words = end.words, output = end.output === '' ? '' : withheld] = masked ?? [];
     return { ...end, words, output };
@@ -69,13 +73,21 @@ export class Masking {
 
   /** Masks a text that may have the output of a program of `assigned`. */
   async message(message: string, assigned: Assigned): Promise<string> {
-    return assigned.workload.usedSecrets === undefined ? message : this.#message(message, assigned);
+    return needsMasking(assigned) ? this.#message(message, assigned) : message;
   }
 
   /** Masks lines of the log of `assigned`. */
   async output(text: string, assigned: Assigned): Promise<string> {
-    if (assigned.workload.usedSecrets === undefined || text === '') return text;
-    return (await this.#mask([text], assigned, Infinity))?.[0] ?? withheld; // K3
+    if (!needsMasking(assigned) || text === '') return text;
+    return (await this.#mask([text], [assigned], Infinity))?.[0] ?? withheld; // K3
+  }
+
+  /** Masks lines of several replicas with one process. Undefined if that fails (K3). */
+  async lines(
+    texts: readonly string[],
+    replicas: readonly Assigned[],
+  ): Promise<readonly string[] | undefined> {
+    return (await this.#mask(texts, replicas, Infinity)) ?? undefined;
   }
 
   /** Resolves when the statuses so far were sent. */
@@ -95,7 +107,7 @@ export class Masking {
   async #message(message: string, assigned: Assigned): Promise<string> {
     const last = this.#last.get(assigned.assignmentId);
     if (last?.message === message) return last.masked;
-    const texts = await this.#mask([message], assigned, agentLimits.agentReportChars);
+    const texts = await this.#mask([message], [assigned], agentLimits.agentReportChars);
     // K3. Without its secrets, no replica starts and no engine gets them: the first line is then the agent's own, and says so.
     if (texts === null)
       return message.replace(/\n[^]*/, `\n${withheld}`).slice(0, agentLimits.agentReportChars);
@@ -109,24 +121,27 @@ export class Masking {
   /** Null: the secrets cannot be opened. Undefined: the process failed. */
   #mask(
     texts: readonly string[],
-    assigned: Assigned,
+    replicas: readonly Assigned[],
     charsMax: number,
   ): Promise<readonly string[] | null | undefined> {
-    const { assignmentId, workload, secrets = {} } = assigned;
-    const sealed = [...this.#opening.givenTo(assignmentId), ...Object.entries(secrets)];
-    const names = Object.keys(workload.usedSecrets?.versions ?? {});
+    const sealed = replicas.flatMap(({ assignmentId, secrets = {} }) => [
+      ...this.#opening.givenTo(assignmentId),
+      ...Object.entries(secrets),
+    ]);
+    const names = replicas.flatMap(({ workload }) => Object.keys(workload.usedSecrets?.versions ?? {}));
     if (!names.every((name) => sealed.some(([known]) => known === name))) return Promise.resolve(null);
     const request: MaskingRequest = {
       credentials: this.#credentials,
       secrets: sealed,
+      passwords: replicas.flatMap(({ workload }) => plainPasswordsOf(workload)),
       texts,
-      publicTexts: publicTextsOf(assigned),
+      publicTexts: replicas.flatMap(publicTextsOf),
     };
     const result = this.#turn
       .then(() => runMasker(request))
       .then((masked) => masked?.map((text) => text.slice(0, charsMax)) ?? null)
       .catch((error: unknown) => {
-        this.#log({ assignment: assignmentId, error: messageOf(error) }, 'cannot mask secrets');
+        this.#log({ assignment: replicas[0]?.assignmentId, error: messageOf(error) }, 'cannot mask secrets');
         return undefined;
       });
     this.#turn = result;

@@ -27,7 +27,7 @@ function made(bytesMax: number): {
         file,
         { assignmentId, service: 'web', index: Number(assignmentId.split('-')[1]) },
         nowMs,
-        false,
+        [],
       );
     },
   };

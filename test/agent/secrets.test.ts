@@ -16,7 +16,7 @@ import { expect, test } from 'vitest';
 import type { Workload } from '../../src/model/objects.ts';
 import { newBoxKeys } from '../../src/platform/pki/sealing.ts';
 import { sealSecretFor } from '../../src/platform/pki/secrets.ts';
-import type { Assigned } from '../../src/protocol/agent/agent.ts';
+import type { AgentDown, Assigned } from '../../src/protocol/agent/agent.ts';
 import { until } from '../e2e/until.ts';
 import type { FakeGateway } from './fake-gateway.ts';
 import { agentFor, assigned, forever, gateway, isPidAlive, script, temporaryDirectory } from './rig.ts';
@@ -251,6 +251,35 @@ test('a secret that was replaced is masked while a replica still has it', async 
     run: { id: 'r1', hook: 'afterDeploy', revision: 1, actions },
   });
   expect((await leader.status('a', { exitCode: 3 })).message).toMatch(/\nwith \*\*\*$/m);
+});
+
+test('such a reader neither sees nor finds the values of variables, also in a kept log', async () => {
+  const { leader, dataDir } = await agentWithKey();
+  const printing = script(`console.log('note: ' + process.env.NOTE); ${forever}`);
+  leader.desire(assigned('a', { ...printing, env: { NOTE: 'open-sesame' } }));
+  await written(join(dataDir, 'logs', 'a.log'));
+  let streamId = 0;
+  const read = async (source: object, grep: string): Promise<readonly string[]> => {
+    streamId += 1;
+    leader.broadcast({
+      ...source,
+      streamId,
+      tail: 10,
+      credit: 100,
+      withoutSecrets: true,
+      select: { grep },
+    } as AgentDown);
+    const chunks = () =>
+      leader.messages.filter((one) => one.type === 'logs.chunk').filter((one) => one.streamId === streamId);
+    await until('the end', () => chunks().some(({ end }) => end));
+    return chunks().flatMap(({ lines }) => lines.map(({ line }) => line));
+  };
+  const live = { type: 'logs.open', assignmentId: 'a', follow: false };
+  expect([await read(live, 'note'), await read(live, 'sesame')]).toEqual([['note: ***'], []]);
+  leader.desire();
+  await until('it is kept', () => !existsSync(join(dataDir, 'logs', 'a.log')));
+  const kept = { type: 'logs.previous', service: 'web' };
+  expect([await read(kept, 'note'), await read(kept, 'sesame')]).toEqual([['note: ***'], []]);
 });
 
 test('a kept log is withheld from a reader without secrets, unless it is known to have none', async () => {

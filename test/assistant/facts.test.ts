@@ -12,6 +12,7 @@ import { parseAiOptions } from '../../src/model/ai-options.ts';
 import { kinds } from '../../src/model/kinds.ts';
 import { maskLogs, type MaskedLogRequest } from '../../src/protocol/agent/masked-logs.ts';
 import type { ClusterView } from '../../src/protocol/api/api.ts';
+import { redactedView } from '../../src/server/api/resources/redacted-view.ts';
 import { AlertWorld } from '../alerts/alert-world.ts';
 import { noAgents, fakeAgents, serving } from '../dispatcher/fake-agents.ts';
 
@@ -52,8 +53,9 @@ test('no text has the output that an earlier release has stored, or variables an
     for (const { metadata } of view.table(kinds[kind].table).values())
       bodies.push({ topic: 'get', kind, name: metadata.name });
   }
-  for (const body of bodies) expect(await factsFor(sources, body, 'admin')).not.toContain('password');
-  const prompt = await promptText(sources, 'what is wrong?');
+  const shown = { ...sources, view: redactedView(view, { role: 'readonly', isHub: false }) };
+  for (const body of bodies) expect(await factsFor(shown, body, 'admin')).not.toContain('password');
+  const prompt = await promptText(shown, 'what is wrong?');
   expect(prompt).not.toContain('password');
   expect(prompt).toContain('does not respond');
   expect(prompt).not.toContain('It wrote nothing');

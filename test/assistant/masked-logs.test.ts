@@ -11,7 +11,7 @@ test.each([
   ['is missing', {}],
   ['cannot be opened', { password: { version: 1, data: '', key: '' } }],
 ])('a log is withheld if a secret of its replica %s', async (_case, secrets) => {
-  const workload = { usedSecrets: { versions: { password: 1 } } };
+  const workload = { env: {}, args: [], usedSecrets: { versions: { password: 1 } } };
   const assigned = { assignmentId: 'web-0-1', service: 'web', workload, secrets } as unknown as Assigned;
   const masking = new Masking('/nowhere', { givenTo: () => [] } as unknown as SecretOpening, () => {});
   const logs = new MaskedLogs({ assigned: () => [assigned], lastLines: () => ['hunter2'], masking });

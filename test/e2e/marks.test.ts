@@ -17,6 +17,7 @@ import { type Mark, type Receipt, search, secretParts } from './marks/marks.ts';
 import { Mocks } from './marks/mocks.ts';
 import { logInThroughProvider } from './marks/oidc.ts';
 import { credentialsIn, keysOf } from './marks/own-keys.ts';
+import { markPlainValues } from './marks/plain-values.ts';
 import { isEjected, isDeveloper, main, pluginConfig, Scene } from './marks/scene.ts';
 import { type Caller, operations, type Response, sweep } from './marks/sweep.ts';
 import { freePorts } from './ports.ts';
@@ -164,6 +165,7 @@ beforeAll(async () => {
   const admin = clientOf(member);
   const scene = new Scene(member.cluster, admin, mocks);
   await scene.build();
+  await markPlainValues(scene, admin, member.cluster);
   const logins = await logInThroughProvider(scene, admin, { base: apiOf(member), ca: member.ca });
   const callers = await callersOf(scene, member, hub);
   await markLogins(scene, member, callers);

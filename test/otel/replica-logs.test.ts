@@ -6,12 +6,21 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { Logs } from '../../agent/logs/logs.ts';
 import { ReplicaLogs } from '../../agent/otel/replica-logs.ts';
+import { Masking } from '../../agent/secrets/masking.ts';
+import type { SecretOpening } from '../../agent/secrets/opening.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
 
-function agentWith(service: string) {
+function agentWith(service: string, env: Record<string, string> = {}) {
   const directory = mkdtempSync(join(tmpdir(), 'orion-otel-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   mkdirSync(join(directory, 'logs'));
-  const owner = { assignmentId: 'a', service, index: 0, revision: 1 };
+  const owner = {
+    assignmentId: 'a',
+    service,
+    index: 0,
+    revision: 1,
+    workload: { env, args: [] },
+  } as unknown as Assigned;
   const log = (): never => expect.unreachable();
   const logs = new Logs({
     directory,
@@ -24,6 +33,7 @@ function agentWith(service: string) {
   const replicas: ReplicaLogs = new ReplicaLogs({
     logs,
     assigned: () => [owner],
+    masking: new Masking(directory, { givenTo: () => [] } as unknown as SecretOpening, log),
     exporter: {
       add: ({ json }) => void seen.records.push(JSON.parse(json)),
       countDropped: (count) => void (seen.dropped += count),
@@ -40,13 +50,22 @@ function agentWith(service: string) {
       appendFileSync(file.path, text);
       file.poll(timeMs);
     },
-    remove: () => logs.retire(owner, false),
+    remove: () => logs.retire(owner),
     exported(): typeof seen {
       for (let i = 0; i < 20; i += 1) replicas.pump(); // Each call reads at least 100 lines.
       return seen;
     },
   };
 }
+
+test('passwords are masked, also in the last lines of a replica', async () => {
+  const agent = agentWith('web', { DB_PASSWORD: 'open-sesame', MODE: 'production' });
+  agent.write('open-sesame in production\n');
+  agent.remove();
+  await expect
+    .poll(() => agent.exported().records, { timeout: 60_000 })
+    .toMatchObject([{ body: { stringValue: '*** in production' } }]);
+});
 
 test('new lines are exported with their level and trace, and history is not', () => {
   const agent = agentWith('web');

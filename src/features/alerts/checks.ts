@@ -2,6 +2,7 @@
 // Owns: the last verdict of each rule, in memory only. A new leader starts with `unknown`.
 
 import type { Clock } from '../../lib/clock.ts';
+import { withoutUrlCredentials } from '../../lib/url-credentials.ts';
 import { type CheckResult, type CheckTarget, outsideCheckLimits } from '../../model/outside-check.ts';
 import { runChecks } from '../../protocol/agent/checks.ts';
 import type { Agents } from '../../server/dispatcher/agents.ts';
@@ -86,7 +87,7 @@ export class OutsideChecks {
     for (const [index, check] of checks.entries()) {
       const { target, everySeconds } = check.rule;
       const votes = responses.map(({ node, response }) => ({ node, result: response?.results[index] }));
-      check.verdict = verdictOf('tcp' in target ? target.tcp : target.http, votes);
+      check.verdict = verdictOf('tcp' in target ? target.tcp : withoutUrlCredentials(target.http), votes);
       const seconds = check.verdict.state === 'unknown' ? Math.min(everySeconds, retrySeconds) : everySeconds;
       check.dueMs = startMs + seconds * 1000;
     }

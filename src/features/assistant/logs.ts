@@ -17,7 +17,7 @@ export async function logSections(
   role: Role,
   lines: number = assistantLimits.logLines,
 ): Promise<readonly Section[]> {
-  // Masking cannot find a transformed secret, so of replicas with secrets this role gets only the reports that statuses also have.
+  // Masking cannot find a transformed secret, so this role gets no output of replicas with secrets.
   const isReadonly = role === 'readonly';
   const isHidden = isReadonly && usesSecretsNow(view, { service });
   // An agent cannot mask the secrets of another job in an input. Its last report may be of a run that is no longer kept.

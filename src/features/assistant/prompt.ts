@@ -3,10 +3,10 @@
 import { OrionError } from '../../lib/errors.ts';
 import { isOpen } from '../../model/alerts/incident.ts';
 import type { Role } from '../../model/security/roles.ts';
+import { withoutQuote } from '../../model/services/quotes.ts';
 import { ruleText } from '../../views/explain/alert-text.ts';
 import { assistantLimits } from './limits.ts';
 import { logSections } from './logs.ts';
-import { withoutQuote } from './redact.ts';
 import type { ChatMessage, PromptRequest } from './schema.ts';
 import { render, type Section, tokensIn } from './sections.ts';
 import {

@@ -1,8 +1,8 @@
 // Renders facts as text within a token budget. All text for models passes through here.
 
+import { withoutUrlCredentials } from '../../lib/url-credentials.ts';
 import { printable, withoutEscapes } from '../../views/text.ts';
 import { assistantLimits } from './limits.ts';
-import { withoutUrlCredentials } from './redact.ts';
 
 export interface Section {
   readonly title: string;

@@ -5,6 +5,7 @@ import { isOpen } from '../../model/alerts/incident.ts';
 import { isActive, isFailure, jobNameOf } from '../../model/jobs/jobs.ts';
 import { kinds } from '../../model/kinds.ts';
 import type { Event, Job, OrionObject, Service } from '../../model/objects.ts';
+import { withoutOutput, withoutQuote } from '../../model/services/quotes.ts';
 import type { ClusterView } from '../../protocol/api/api.ts';
 import { absent } from '../../server/api/resources/reading.ts';
 import type { Agents } from '../../server/dispatcher/agents.ts';
@@ -18,7 +19,7 @@ import { serviceState } from '../../views/model/service-state.ts';
 import { ageOf } from '../../views/text.ts';
 import { withLiveStatus } from '../volumes/control/live-status.ts';
 import type { VolumeStates } from '../volumes/control/states.ts';
-import { shownSpec, withoutOutput, withoutQuote } from './redact.ts';
+import { shownSpec } from './redact.ts';
 import type { FactKind } from './schema.ts';
 import type { Section } from './sections.ts';
 
@@ -72,7 +73,9 @@ export function statusSections(sources: Sources): readonly Section[] {
 
 function objectsOf(sources: Sources, kind: FactKind): readonly OrionObject[] {
   const rows: Iterable<OrionObject> = sources.view.table(kinds[kind].table).values();
-  return Array.from(rows, (row) => withoutOutput(row.kind === 'Volume' ? withLiveStatus(row, sources) : row));
+  return Array.from(rows, (row) =>
+    row.kind === 'Volume' ? withoutOutput(withLiveStatus(row, sources)) : row,
+  );
 }
 
 /** Objects with problems come first. */
@@ -90,11 +93,8 @@ function table(
   const context: KindContext = {
     nowMs,
     cluster,
-    serviceOf: (name) => {
-      const service = view.services.get(name);
-      return service && withoutOutput(service);
-    },
-    replicasOf: (service) => view.assignmentsOfService(service).map(withoutOutput),
+    serviceOf: (name) => view.services.get(name),
+    replicasOf: (service) => view.assignmentsOfService(service),
   };
   const columns = kindView(kind).columns.flatMap((column) =>
     'cell' in column && !column.isWide && column.needs !== 'endpoints' ? [column] : [],
@@ -121,23 +121,22 @@ export function objectSection(sources: Sources, kind: FactKind, name: string): S
 export function whySection(sources: Sources, workload: Workload): Section {
   const { view, nowMs } = sources;
   const objects = {
-    services: Array.from(view.services.values(), withoutOutput),
-    jobs: Array.from(view.table('job').values(), withoutOutput),
-    runs: view.runsOf(workload.metadata.name).map(withoutOutput),
-    nodes: Array.from(view.nodes.values(), withoutOutput),
-    assignments: Array.from(view.assignments.values(), withoutOutput),
+    services: [...view.services.values()],
+    jobs: [...view.table('job').values()],
+    runs: view.runsOf(workload.metadata.name),
+    nodes: [...view.nodes.values()],
+    assignments: [...view.assignments.values()],
     volumes: objectsOf(sources, 'Volume').filter((one) => one.kind === 'Volume'),
     events: [],
     wallMs: nowMs,
   };
   const name = workloadName(workload);
-  const subject = withoutOutput(workload);
-  const diagnosis = subject.kind === 'Job' ? diagnoseJob(subject, objects) : diagnose(subject, objects);
+  const diagnosis = workload.kind === 'Job' ? diagnoseJob(workload, objects) : diagnose(workload, objects);
   const lines = [
     ...diagnosisLines(name, { ...diagnosis, output: [] }, Infinity),
     ...(diagnosis.placement === undefined ? [] : placementLines(diagnosis.placement, Infinity)),
   ].map((line) => line.map(({ text }) => text).join(''));
-  return { title: `orion why ${name}`, lines: [...lines, `Spec: ${JSON.stringify(shownSpec(subject))}`] };
+  return { title: `orion why ${name}`, lines: [...lines, `Spec: ${JSON.stringify(shownSpec(workload))}`] };
 }
 
 const hiddenKinds = new Set(['Token', 'Secret', 'Backup', 'BackupTarget']);

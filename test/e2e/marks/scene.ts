@@ -14,8 +14,8 @@ export const main = 'main';
 
 export const isDeveloper = ({ who }: Receipt): boolean => /^(developer|admin)/.test(who);
 const isAssistant = ({ what }: Receipt): boolean => what.includes('/assistant/');
-const isLog = (receipt: Receipt): boolean =>
-  receipt.who === 'otlp' || (isDeveloper(receipt) && receipt.what.endsWith('/logs'));
+const isLog = (receipt: Receipt): boolean => isDeveloper(receipt) && receipt.what.endsWith('/logs');
+const isExported = ({ who }: Receipt): boolean => who === 'otlp';
 
 /** The secrets of the app `main`, which an admin gets for `orion eject`. */
 const appSecrets: ReadonlySet<string> = new Set(['printed', 'crashed', 'hooked', 'generated']);
@@ -32,7 +32,7 @@ const forDevelopers = (what: string): readonly string[] => [
 const leak = `echo $SECRET | tr a-z A-Z; seq 12; echo "key=$SECRET"; printf %s $SECRET | base64; printf %s $SECRET | od -An -tx1 | tr -d ' \n'; echo`;
 const stay = 'exec sleep 3600';
 
-const program = (name: string, script: string, more: object = {}): object => ({
+export const program = (name: string, script: string, more: object = {}): object => ({
   name,
   path: '/',
   command: ['sh', '-c', script],
@@ -41,7 +41,7 @@ const program = (name: string, script: string, more: object = {}): object => ({
 const leaking = (name: string, script: string, secret: string, more: object = {}): object =>
   program(name, `${leak}; ${script}`, { env: { SECRET: `\${secrets.${secret}}` }, ...more });
 
-const manifestOf = (name: string, spec: object): object => ({
+export const manifestOf = (name: string, spec: object): object => ({
   apiVersion: 'orion/v1',
   kind: 'Config',
   metadata: { name },
@@ -100,10 +100,10 @@ export class Scene {
 
   /** A secret that a program prints into the log that `what` returns. */
   async #printed(name: string, what: string): Promise<string> {
-    const value = this.mark(name, isLog, [...forDevelopers(what), 'otlp']);
+    const value = this.mark(name, isLog, forDevelopers(what));
     const isAllowed = (receipt: Receipt): boolean =>
-      isLog(receipt) || (isDeveloper(receipt) && isAssistant(receipt));
-    this.mark(`${name}, transformed`, isAllowed, forDevelopers(what), value.toUpperCase());
+      isLog(receipt) || isExported(receipt) || (isDeveloper(receipt) && isAssistant(receipt));
+    this.mark(`${name}, transformed`, isAllowed, [...forDevelopers(what), 'otlp'], value.toUpperCase());
     await this.#admin.putSecret(name, value);
     return value;
   }
@@ -112,7 +112,7 @@ export class Scene {
     await this.#admin.apply(JSON.stringify(manifestOf(name, spec)), { format: 'json' });
   }
 
-  async #untilLogged(subject: string, text: string, previous = false): Promise<void> {
+  async untilLogged(subject: string, text: string, previous = false): Promise<void> {
     await this.#cluster.until(`the log of ${subject} has its mark`, async () => {
       let log = '';
       for await (const { line } of this.#admin.logs(subject, { previous })) log += line;
@@ -184,7 +184,7 @@ export class Scene {
       ],
     };
     await this.#apply(main, spec);
-    await this.#untilLogged(main, printed);
+    await this.untilLogged(main, printed);
     await this.#cluster.untilRuns('web', 1);
     await this.#cluster.until('the crash and the hooks are quoted', async () => {
       const { items } = await this.#admin.listAll('events');
@@ -232,7 +232,7 @@ export class Scene {
     });
     for (const job of ['earlier', 'plain'])
       await this.#untilEnded((await this.#admin.runJob(job)).metadata.name);
-    for (const [name, value] of values) await this.#untilLogged(name, value);
+    for (const [name, value] of values) await this.untilLogged(name, value);
     for (const name of ['again', 'gone']) await this.#admin.delete('services', name);
     await this.#apply('history', {
       services: ['changed', 'again', 'plain'].map((name) => program(name, stay)),
@@ -242,7 +242,7 @@ export class Scene {
       const { items } = await this.#admin.listAll('assignments');
       return items.every(({ spec }) => !values.has(spec.service) || spec.workload.command?.at(-1) === stay);
     });
-    for (const [name, value] of values) await this.#untilLogged(name, value, true);
+    for (const [name, value] of values) await this.untilLogged(name, value, true);
   }
 
   async #runs(): Promise<void> {
@@ -250,7 +250,7 @@ export class Scene {
     const input = this.#value('the input of a run', run);
     this.#value('the output of a run', run, input.toUpperCase());
     const env = { NOTE: this.#value('a variable of a run', run) };
-    const isAllowed = (receipt: Receipt): boolean => isDeveloper(receipt) || isLog(receipt);
+    const isAllowed = (receipt: Receipt): boolean => isDeveloper(receipt) || isExported(receipt);
     await this.#admin.putSecret('piped', this.mark('piped', isAllowed, forDevelopers(`${run}/logs`)));
     await this.#secret('trigger');
     await this.#apply('runs', {

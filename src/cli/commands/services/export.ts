@@ -20,6 +20,7 @@ import {
 } from '../../../model/services/image-volumes.ts';
 import { mountsVolume } from '../../../model/services/volumes.ts';
 import { settingsOf } from '../../../model/volumes/policy.ts';
+import { hiddenText } from '../../../protocol/api/hidden.ts';
 import { appNameIn, orApp, readApp } from '../../apps.ts';
 import { listItems } from '../../connection/endpoints.ts';
 import { nameOfKind, parseName } from '../../kinds.ts';
@@ -61,6 +62,12 @@ export class ExportCommand extends ClientCommand {
     const texts = [...new Set(named.map(ownerOf))].map((owner) =>
       exported(owner, named, { objects, volumes, secrets, alerts, channels }),
     );
+    // Applying it would set each value to that text.
+    if (texts.some((text) => text.includes(hiddenText)))
+      throw new OrionError(
+        'FORBIDDEN',
+        'The manifest has variables or commands, which need the role developer or admin.',
+      );
     this.print(texts.join('---\n'));
   }
 

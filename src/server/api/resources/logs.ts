@@ -1,13 +1,14 @@
 // `GET /api/{services,jobs,runs,apps}/:name/logs`: streams lines from the agents, with backpressure.
 // Agents are connected to the leader, so other peers forward the request (pass-on.ts).
 
-import type { FastifyRequest } from 'fastify';
 import { OrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
 import { parseMoment } from '../../../lib/moment.ts';
+import { appNameOf } from '../../../model/apps.ts';
+import type { Job, Service } from '../../../model/objects.ts';
 import { renderReason } from '../../../model/refusals/reason.ts';
 import { askedOf } from '../../../model/scheduling/every-node.ts';
-import { includes } from '../../../model/security/roles.ts';
+import { includes, type Role } from '../../../model/security/roles.ts';
 import { secretsOf } from '../../../model/security/secret-references.ts';
 import { fileKeysOf } from '../../../model/services/mounted-files.ts';
 import { lineTestOf } from '../../../platform/logging/line-filter.ts';
@@ -15,6 +16,8 @@ import { type LogLevel, logLevels } from '../../../protocol/agent/log-level.ts';
 import type { LogSelection } from '../../../protocol/agent/log-selection.ts';
 import { loggedAppOf, type LogLine, type LogRequest, logSubjectOf } from '../../../protocol/agent/logs.ts';
 import { mayHaveMoreLogs } from '../../dispatcher/log-targets.ts';
+import { rowsOf } from '../../state/rows.ts';
+import { reservationsIn } from '../../state/secret-users.ts';
 import type { View } from '../../state/view.ts';
 import { handle, type Handler } from '../handle.ts';
 import { ReplyStream } from '../reply-stream.ts';
@@ -37,12 +40,14 @@ export const logRoutes: readonly Handler[] = [
 
 function handleLogs(route: NamedRoute, prefix: string): Handler {
   return handle(route, async ({ context, request, reply, params, view, readQuery, isLeader, forward }) => {
-    const logRequest = parseLogRequest(request, readQuery(), `${prefix}${params.name}`);
+    const asked = parseLogRequest(readQuery(), `${prefix}${params.name}`);
     const isHead = request.method === 'HEAD'; // Whether there would be lines any peer knows.
     if (!isHead && !isLeader()) return forward();
     await context.controlPlane.readBarrier();
+    const role = roleForSecrets(view, asked.service);
+    const logRequest = { ...asked, maySeeSecrets: includes(viewerOf(request.raw).role, role) };
     assertExists(view, logRequest);
-    if (!logRequest.maySeeSecrets && usesSecretsNow(view, logRequest)) throw hidden();
+    if (!logRequest.maySeeSecrets && usesSecretsNow(view, logRequest)) throw hidden(role);
     const asJson = wantsJson(request.headers.accept);
     const type = asJson ? ndjson : plain;
     if (isHead) return reply.header('content-type', type).send();
@@ -58,7 +63,7 @@ function handleLogs(route: NamedRoute, prefix: string): Handler {
 
 const selecting = ['since', 'until', 'grep', 'ignoreCase', 'level'] as const;
 
-function parseLogRequest(request: FastifyRequest, query: Query<string>, service: string): LogRequest {
+function parseLogRequest(query: Query<string>, service: string): Omit<LogRequest, 'maySeeSecrets'> {
   const previous = flag(query, 'previous');
   if (previous && flag(query, 'follow')) {
     throw new OrionError('MALFORMED', '"previous" cannot be combined with "follow".');
@@ -88,7 +93,6 @@ function parseLogRequest(request: FastifyRequest, query: Query<string>, service:
     replica: count(query, 'replica', limits.replicasMax, undefined),
     tail: count(query, 'tail', limits.logTailLinesMax, tail),
     follow: flag(query, 'follow'),
-    maySeeSecrets: includes(viewerOf(request.raw).role, 'developer'), // A developer can have a service print them.
   };
 }
 
@@ -135,22 +139,38 @@ function assertExists(view: View, { service, replica, previous }: LogRequest): v
   throw new OrionError('NOT_FOUND', message);
 }
 
-/** Only for a clear refusal. Whether a log is withheld depends on the replica that wrote it (dispatcher/service-logs.ts, L5). */
-export function usesSecretsNow(
-  view: View,
-  { service, access }: Pick<LogRequest, 'service' | 'access'>,
-): boolean {
-  if (access === true) return false;
-  const { kind, name } = logSubjectOf(service);
+/** The services and jobs whose output a request reads. */
+function programsOf(view: View, subject: string): readonly (Service | Job)[] {
+  const app = loggedAppOf(subject);
+  if (app !== undefined)
+    return [...view.services.values(), ...view.table('job').values()].filter((one) => appNameOf(one) === app);
+  const { kind, name } = logSubjectOf(subject);
   const job = kind === 'Run' ? (view.table('run').get(name)?.spec.job ?? '') : name;
-  const owner = kind === 'Service' ? view.services.get(name) : view.table('job').get(job);
-  return owner !== undefined && secretsOf(owner.spec).size + fileKeysOf(owner.spec).length > 0;
+  return [kind === 'Service' ? view.services.get(name) : view.table('job').get(job)].filter(
+    (one) => one !== undefined,
+  );
 }
 
-const hidden = (): OrionError =>
+/** A developer can have a service print any secret that is not reserved. */
+function roleForSecrets(view: View, subject: string): Role {
+  const reservationOf = reservationsIn(rowsOf(view));
+  const secrets = programsOf(view, subject).flatMap(({ spec }) => Array.from(secretsOf(spec)));
+  return secrets.some((secret) => reservationOf(secret) !== undefined) ? 'admin' : 'developer';
+}
+
+/** Only for a clear refusal. Whether a log is withheld depends on the replica that wrote it (dispatcher/service-logs.ts, L5). */
+export const usesSecretsNow = (
+  view: View,
+  { service, access }: Pick<LogRequest, 'service' | 'access'>,
+): boolean =>
+  access !== true &&
+  loggedAppOf(service) === undefined &&
+  programsOf(view, service).some(({ spec }) => secretsOf(spec).size + fileKeysOf(spec).length > 0);
+
+const hidden = (role: Role): OrionError =>
   new OrionError(
     'FORBIDDEN',
-    'These logs may contain secrets. Reading them needs the role developer or admin.',
+    `These logs may contain secrets. Reading them needs the role ${role === 'admin' ? role : 'developer or admin'}.`,
   );
 
 const wantsJson = (accept: string | undefined): boolean =>

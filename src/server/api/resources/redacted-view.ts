@@ -1,13 +1,14 @@
 // The state as one viewer sees it. Routes and the assistant read this view, so they cannot return what the viewer may not see.
 // visible.ts has the rules for objects, and this file those for the other records. A new member of `View` does not compile without one.
 //
-// It holds no data, and redacts on each read. So it is always current, and a redacted object has no stable identity.
+// It holds no data, and redacts on each read. So it is always current.
 
 import { kinds, objectKinds, type RowOf, type TableName } from '../../../model/kinds.ts';
 import type { Assignment, Event, Node, OrionObject, Run, Service, Setting } from '../../../model/objects.ts';
 import type { OperationRow, RevisionRow } from '../../../model/records.ts';
 import { hiddenText } from '../../../protocol/api/hidden.ts';
 import type { Change, QueuesView, SecurityView, TableView, View } from '../../state/view.ts';
+import { revisionWithoutValues } from './hidden-values.ts';
 import { redact, seesAll, type Viewer } from './visible.ts';
 
 /** By viewer. Some readers cache what they derive from a view by its identity. */
@@ -179,9 +180,9 @@ class RedactedView implements View {
     return this.#view.operationCountBefore(index);
   }
 
-  /** Like a service, a revision has only the names of settings and secrets. */
   revisionsOf(service: string): readonly RevisionRow[] {
-    return this.#view.revisionsOf(service);
+    const rows = this.#view.revisionsOf(service);
+    return this.#isReadonly ? rows.map(revisionWithoutValues) : rows;
   }
 
   get #isReadonly(): boolean {

@@ -5,23 +5,14 @@
 
 import type { IncomingMessage } from 'node:http';
 import { isKind, type ObjectKind } from '../../../model/kinds.ts';
-import type {
-  Assignment,
-  Event,
-  ObjectOf,
-  OrionObject,
-  Run,
-  Setting,
-  Volume,
-} from '../../../model/objects.ts';
+import type { Event, ObjectOf, OrionObject, Setting } from '../../../model/objects.ts';
 import { pastedFormPrefix } from '../../../model/pasted-form.ts';
 import { includes, type Role } from '../../../model/security/roles.ts';
-import { hasUpstreamInput } from '../../../model/security/secret-output.ts';
-import { hiddenText } from '../../../protocol/api/hidden.ts';
 import { isOpenToDevelopers } from '../../state/kept-files.ts';
 import { Privileges } from '../../state/privileged.ts';
 import type { View } from '../../state/view.ts';
 import { callerOf } from '../callers.ts';
+import { withoutValues } from './hidden-values.ts';
 
 export interface Viewer {
   readonly role: Role;
@@ -71,38 +62,39 @@ const open = { role: 'readonly', readonlySees: 'all' } as const;
 
 /** V2. `role` is the lowest that reads the kind. */
 const visibilities: { readonly [Kind in ObjectKind]: Visibility<ObjectOf[Kind]> } = {
-  Service: { ...open, linked: true },
+  Service: { role: 'readonly', linked: true, readonlySees: withoutValues.Service },
   Node: { ...open, linked: true },
-  Assignment: { role: 'readonly', linked: true, readonlySees: withoutSettings },
+  Assignment: { role: 'readonly', linked: true, readonlySees: withoutValues.Assignment },
   Setting: {
     role: 'readonly',
     linked: true,
-    readonlySees: (setting) => ({ ...setting, spec: { data: hiddenText } }),
+    readonlySees: withoutValues.Setting,
     needsAdmin: isForeignFile,
   },
-  Event: { ...open, linked: true, isHidden: isAboutHidden },
+  Event: { role: 'readonly', linked: true, readonlySees: withoutValues.Event, isHidden: isAboutHidden },
   Token: { role: 'admin' },
   Secret: { role: 'developer', linked: true },
-  Route: { ...open, linked: true },
+  Route: { role: 'readonly', linked: true, readonlySees: withoutValues.Route },
   Certificate: { ...open, linked: true },
-  Job: { ...open, linked: true },
-  Run: { role: 'readonly', linked: true, readonlySees: withoutData },
+  Job: { role: 'readonly', linked: true, readonlySees: withoutValues.Job },
+  Run: { role: 'readonly', linked: true, readonlySees: withoutValues.Run },
   Plugin: { ...open, linked: true },
-  Volume: { role: 'readonly', linked: true, readonlySees: withoutPlannedValues },
+  Volume: { role: 'readonly', linked: true, readonlySees: withoutValues.Volume },
   BackupTarget: { ...open, linked: true },
   Address: { ...open, linked: true },
-  Channel: { ...open, linked: true },
+  Channel: { role: 'readonly', linked: true, readonlySees: withoutValues.Channel },
   Image: { ...open, linked: true },
   Release: { ...open, linked: true },
   Upgrade: { ...open, linked: true },
   Backup: { ...open, linked: true },
   Alert: {
-    ...open,
+    role: 'readonly',
     linked: true,
+    readonlySees: withoutValues.Alert,
     isHidden: ({ metadata }, { isHub }) => isHub && metadata.name === 'cluster-away',
   },
   Silence: { ...open, linked: true },
-  Repository: { ...open, linked: true },
+  Repository: { role: 'readonly', linked: true, readonlySees: withoutValues.Repository },
   ModelUsage: { ...open, linked: true },
   Cluster: { ...open, linked: true, isHidden: (_cluster, { isHub }) => isHub },
   Hub: { ...open, linked: true },
@@ -120,6 +112,9 @@ export function seesAll(viewer: Viewer, kind: ObjectKind): boolean {
   return viewer.role !== 'readonly' || (visibility.role === 'readonly' && visibility.readonlySees === 'all');
 }
 
+/** Objects never change, and each scrape of Prometheus reads all of them. */
+const redacted = new WeakMap<OrionObject, OrionObject>();
+
 /** The object as `viewer` sees it; undefined if it is hidden. */
 export function redact<T extends OrionObject>(viewer: Viewer, object: T): T | undefined {
   const visibility = visibilities[object.kind] as unknown as Visibility<T>;
@@ -127,7 +122,10 @@ export function redact<T extends OrionObject>(viewer: Viewer, object: T): T | un
     return undefined;
   if (viewer.role === 'admin' || visibility.role !== 'readonly') return object;
   if (viewer.role !== 'readonly' && visibility.needsAdmin?.(object, viewer) !== true) return object;
-  return visibility.readonlySees === 'all' ? object : visibility.readonlySees(object);
+  if (visibility.readonlySees === 'all') return object;
+  const shown = redacted.get(object) ?? visibility.readonlySees(object);
+  redacted.set(object, shown);
+  return shown as T;
 }
 
 function isForeignFile({ metadata: { name } }: Setting, { readsKeptFile }: Viewer): boolean {
@@ -137,57 +135,4 @@ function isForeignFile({ metadata: { name } }: Setting, { readsKeptFile }: Viewe
 function isAboutHidden({ spec: { regarding } }: Event, { role, isHub }: Viewer): boolean {
   const { kind } = regarding;
   return (isHub && kind === 'Cluster') || (isKind(kind) && !includes(role, readerOf(kind)));
-}
-
-const hiddenValues = (env: object): Record<string, string> =>
-  Object.fromEntries(Object.keys(env).map((name) => [name, hiddenText]));
-
-function withoutData(run: Run): Run {
-  const { env, input } = run.spec;
-  const { output, lastLines = [] } = run.status;
-  return {
-    ...run,
-    spec: {
-      ...run.spec,
-      ...(env !== undefined && { env: hiddenValues(env) }),
-      ...(input !== undefined && { input: { data: hiddenText } }),
-    },
-    status: {
-      ...run.status,
-      ...(output !== undefined && { output: { data: hiddenText } }),
-      ...(lastLines.length > 0 && hasUpstreamInput(run) && { lastLines: [hiddenText] }),
-    },
-  };
-}
-
-/** A restore that changes the version has the texts of settings. */
-function withoutPlannedValues(volume: Volume): Volume {
-  const { operation } = volume.status;
-  if (operation?.version === undefined) return volume;
-  const version = { ...operation.version, changes: operation.version.changes.map(({ name }) => ({ name })) };
-  return { ...volume, status: { ...volume.status, operation: { ...operation, version } } };
-}
-
-/** Its variables and files have settings filled in. */
-function withoutSettings(object: Assignment): Assignment {
-  const { workload } = object.spec;
-  const env = hiddenValues(workload.env);
-  const files = workload.files?.map((file) => ({ ...file, data: hiddenText }));
-  const { usedSecrets, run } = workload;
-  const secretEnv = Object.keys(usedSecrets?.env ?? {}).map((name) => [name, [hiddenText]]);
-  return {
-    ...object,
-    spec: {
-      ...object.spec,
-      workload: {
-        ...workload,
-        env,
-        ...(run?.input !== undefined && { run: { ...run, input: { data: hiddenText } } }),
-        ...(files !== undefined && { files }),
-        ...(usedSecrets !== undefined && {
-          usedSecrets: { ...usedSecrets, env: Object.fromEntries(secretEnv) },
-        }),
-      },
-    },
-  };
 }
