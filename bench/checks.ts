@@ -117,7 +117,7 @@ async function begin(count: number, check: Check, port: number): Promise<() => v
     machine: new Machine('/nowhere'),
   });
   const healths = Array.from({ length: count }, (_, index) => {
-    const running = { assigned: assignedOf(index), ports: { http: port }, runtime };
+    const running = { assigned: assignedOf(index), ports: { http: port }, runtime, process };
     return new ReplicaHealth(
       { ready: check },
       {

@@ -1,11 +1,11 @@
-// HTTP and TCP probes of a port on loopback.
+// HTTP and TCP probes of a port on loopback, or at the address of a container.
 
 import type { Socket } from 'node:net';
 import { formatAddress } from '../../src/lib/address.ts';
 import { isErrno } from '../../src/lib/errors.ts';
 import { requestStatus, statusErrors } from '../../src/platform/net/http-status.ts';
 import { type BufferedResponse, request } from '../../src/platform/net/request.ts';
-import { connectLoopback } from '../../src/platform/net/sockets.ts';
+import { connectLoopback, connectTcp } from '../../src/platform/net/sockets.ts';
 import type { Answer, Probe } from './probe.ts';
 
 /** A connection to a container must last this long. */
@@ -35,7 +35,9 @@ const staysOpen = (socket: Socket): Promise<boolean> =>
     socket.once('data', () => resolve(true)).once('end', () => resolve(false));
   });
 
-interface HttpTarget {
+export interface HttpTarget {
+  /** Absent: loopback. */
+  readonly address?: string;
   readonly port: number;
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
@@ -51,12 +53,12 @@ export const answered = (status: number, failsFrom = 400): Answer => ({
 });
 
 export function httpProbe(
-  { port, path, headers, preface }: HttpTarget,
+  { address, port, path, headers, preface }: HttpTarget,
   evaluate: (status: number, get: Get) => Answer | Promise<Answer> = (status) => answered(status),
 ): Probe {
   // Every role reads the subject, and a query may have a token.
   const subject = `GET ${path.replace(/\?.*/, '')} on port ${port}`;
-  const target = { subject, refused: 'could not connect', port, preface };
+  const target = { subject, refused: 'could not connect', address, port, preface };
   return loopbackProbe(target, async (connection, signal) => {
     const host = formatAddress({ host: connection.remoteAddress ?? '127.0.0.1', port }).replace(/:80$/, '');
     const status = await requestStatus(connection, { host, path, headers });
@@ -81,13 +83,16 @@ interface Target {
   readonly subject: string;
   /** These words describe a port on which nothing listens. */
   readonly refused: string;
+  readonly address?: string | undefined;
   readonly port: number;
   /** It is sent before anything else. */
   readonly preface: string | undefined;
 }
 
-async function open({ port, preface }: Target, signal: AbortSignal): Promise<Socket> {
-  const socket = await connectLoopback(port, { signal });
+async function open({ address, port, preface }: Target, signal: AbortSignal): Promise<Socket> {
+  const socket = await (address === undefined
+    ? connectLoopback(port, { signal })
+    : connectTcp({ host: address, port }, { signal }));
   if (preface !== undefined) socket.write(preface);
   return socket;
 }

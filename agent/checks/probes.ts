@@ -1,11 +1,13 @@
 // Creates the probe for a manifest's check and one replica.
 
+import { isPortless, withFormerNetwork } from '../../src/model/network/client-source.ts';
 import type { Check } from '../../src/model/services/health.ts';
+import { bridgedAddressOf } from '../../src/platform/net/interfaces.ts';
 import { anonymousHeader } from '../../src/platform/net/proxy-protocol.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { hasOwnNetwork } from '../runtimes/containers/container-network.ts';
 import type { BesideEnd, Runtime } from '../runtimes/runtime.ts';
-import { answered, httpProbe, tcpProbe } from './loopback-probes.ts';
+import { answered, httpProbe, type HttpTarget, tcpProbe } from './loopback-probes.ts';
 import { isOllamaWithout } from './ollama.ts';
 import type { Probe } from './probe.ts';
 
@@ -14,6 +16,7 @@ export interface Running {
   readonly assigned: Assigned;
   readonly ports: Readonly<Record<string, number>>;
   readonly runtime: Runtime;
+  readonly process: { readonly pid: number };
 }
 
 /** Probes the first port. Undefined without ports. */
@@ -63,10 +66,26 @@ export function probeOf(check: Check, running: Running): Probe | undefined {
   if (check.message !== undefined) return messageProbe(check.message, running);
   if (check.tcp !== undefined) return portProbe(check.tcp, running);
   const { http: path, port: asked = assigned.workload.ports[0]?.name ?? '', headers = {} } = check;
+  if (path !== undefined && typeof asked === 'number' && isPortless(withFormerNetwork(assigned.workload)))
+    return undeclaredProbe({ port: asked, path, headers }, running);
   const port = typeof asked === 'number' ? portOnNode(asked, running) : ports[asked];
   return path === undefined || port === undefined
     ? undefined
     : httpProbe({ port, path, headers, preface: prefaceOf(port, running) });
+}
+
+/** The engine forwards no port of a container that declares none, so this goes to its address. */
+function undeclaredProbe(target: HttpTarget, { process }: Running): Probe {
+  const address = bridgedAddressOf(process.pid);
+  if (address !== undefined) return httpProbe({ ...target, address });
+  const diagnosis = `its node has no route to the container: add { name: check, target: ${target.port} } to ports, and give the check "port: check"`;
+  return {
+    subject: `port ${target.port}`,
+    ask: (settle) => {
+      const timer = setImmediate(() => settle({ passed: false, words: 'could not connect', diagnosis }));
+      return () => clearImmediate(timer);
+    },
+  };
 }
 
 /** The header with which the agent's own connections to `port` must begin, if any. */

@@ -1,11 +1,11 @@
-// Strict isolation in commands: the list of what it changes, the offer to turn it on, and its part of `orion why`.
+// Strict isolation in commands: the list of what the setting changes, and its part of `orion why`.
 
 import type { OrionClient } from '../client/client.ts';
-import { isolationSetting, isRefusal, isStrictText } from '../model/network/segments.ts';
+import { isRefusal, isStrictText } from '../model/network/segments.ts';
 import type { Service } from '../model/objects.ts';
 import type { Isolation, IsolationNotice } from '../protocol/api/isolation.ts';
 import { printable } from '../views/text.ts';
-import { agrees, confirm } from './confirm.ts';
+import { confirm } from './confirm.ts';
 import type { Context } from './context.ts';
 import { isTerminal } from './is-terminal.ts';
 
@@ -15,8 +15,6 @@ interface Terminal {
   readonly context: Pick<Context, 'stdin' | 'stderr'>;
   readonly say: (text: string) => void;
 }
-
-export const isolationCommand = `orion setting set ${isolationSetting} strict`;
 
 const hasUser = ({ context }: Terminal): boolean => isTerminal(context.stdin) && isTerminal(context.stderr);
 
@@ -40,22 +38,9 @@ export async function reviewIsolation(
   const willBeStrict = isStrictText(text);
   const isolation = await client.isolation();
   const hasEffects = listEffects(isolation, willBeStrict, terminal);
-  if (hasEffects && isolation.isStrict !== willBeStrict && !terminal.yes && hasUser(terminal))
+  const divides = willBeStrict && isolation.notices.some(({ kind }) => kind === 'open');
+  if (hasEffects && (divides || isolation.isStrict !== willBeStrict) && !terminal.yes && hasUser(terminal))
     await confirm(terminal.context, `this turns strict isolation ${willBeStrict ? 'on' : 'off'}`);
-}
-
-/** Asks only on a terminal, and only while the setting is absent. */
-export async function offerIsolation(client: OrionClient, terminal: Terminal): Promise<void> {
-  if (!hasUser(terminal)) return;
-  const isolation = await client.isolation();
-  const fieldSelector = `metadata.name=${isolationSetting}`;
-  if ((await client.listAll('settings', { fieldSelector })).items.length > 0) return;
-  listEffects(isolation, true, terminal);
-  const question =
-    'Turn on strict isolation? Containers then reach each other only as their Compose networks say. [y/N] ';
-  if (!(await agrees(terminal.context, question))) return;
-  await client.putSetting(isolationSetting, 'strict');
-  terminal.say(`the setting ${isolationSetting} is strict`);
 }
 
 const explaining: ReadonlySet<Kind> = new Set([

@@ -55,7 +55,6 @@ const serviceFactsSchema = z.object({
   everyNode: z.literal(true).optional(),
   /** `no` with `container.retry: false`. */
   restart: z.string().optional(),
-  hasReachable: z.literal(true).optional(),
   imageVolumes: z.object({ isAutomatic: z.boolean() }).optional(),
 });
 
@@ -154,7 +153,6 @@ function serviceFactsOf(service: Service): ServiceFacts {
     ...(spec.resources.gpuMemory !== undefined && { sharesGpu: true }),
     ...(spec.everyNode === true && { everyNode: true }),
     restart: spec.container?.retry === false ? 'no' : spec.restart,
-    ...(spec.reachable !== undefined && { hasReachable: true }),
     ...(ofImages && { imageVolumes: { isAutomatic: failsOverByItself(ofImages) } }),
   };
 }

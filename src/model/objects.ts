@@ -46,6 +46,7 @@ import {
 import { bindingsSchema, leftDataSchema, replicaDataSchema } from './services/data-schema.ts';
 import { dockerfileSchema } from './services/dockerfile-schema.ts';
 import { fallbackSchema } from './services/fallback-schema.ts';
+import { formerDefaultsSchema } from './services/former-defaults-schema.ts';
 import { healthSchema } from './services/health.ts';
 import { hookRunSchema, hooksSchema } from './services/hooks.ts';
 import {
@@ -352,6 +353,7 @@ export const serviceSchema = z.strictObject({
           'Its replica gets a lease if it writes to a share. Absent: it has none, or the cluster is small.',
         ),
       networkNames: networkNamesSchema,
+      formerDefaults: formerDefaultsSchema,
       homeFirewall: firewallSchema
         .optional()
         .describe('The rules for its ports on the node where it was adopted, once that has been removed.'),
@@ -446,9 +448,17 @@ const nodeSchema = z.strictObject({
       sync: syncSupportSchema.optional().describe('Whether it can have synchronous volumes.'),
       isolationProblem: z.string().optional().describe('Why it cannot enforce strict isolation.'),
       isStrict: z
+        .literal([true, 'default'])
+        .optional()
+        .describe(
+          'Isolation is strict, so it gets an isolated app only if it can enforce that. default: the setting is absent.',
+        ),
+      isOutdated: z
         .literal(true)
         .optional()
-        .describe('Isolation is strict, so it gets an isolated app only if it can enforce that.'),
+        .describe(
+          "Its agent is below the cluster's feature level, and would not apply the defaults of that.",
+        ),
       engineProblem: z
         .string()
         .optional()

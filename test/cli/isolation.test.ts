@@ -1,9 +1,7 @@
-// The commands around strict isolation: the list before it takes effect, the offer, `why` and `doctor`.
+// The commands around strict isolation: the list before it takes effect, `why` and `doctor`.
 
-import { Readable, Writable } from 'node:stream';
 import { expect, test } from 'vitest';
 import { examineIsolation } from '../../src/cli/install/isolation-check.ts';
-import { offerIsolation } from '../../src/cli/isolation.ts';
 import { OrionClient } from '../../src/client/client.ts';
 import type { IsolationNotice } from '../../src/protocol/api/isolation.ts';
 import { like } from '../wording.ts';
@@ -21,11 +19,10 @@ const listOf = (...items: readonly object[]) => ({ body: { items, resourceVersio
 
 const inApp = (name: string): object => ({ ...service(name), spec: { ...service(name).spec, app: name } });
 
-const clusterWith = (isStrict: boolean, settings: readonly object[] = []): Promise<FakeApi> =>
+const clusterWith = (isStrict: boolean): Promise<FakeApi> =>
   FakeApi.start({
     'GET /api/isolation': { body: { isStrict, notices } },
     'GET /api/security': { body: { mode: 'open' } },
-    'GET /api/settings?fieldSelector=metadata.name%3Dorion-isolation': listOf(...settings),
     'PUT /api/settings/orion-isolation': { body: {} },
     'GET /api/services': listOf(inApp('web'), inApp('db'), inApp('other')),
     ...Object.fromEntries(
@@ -54,19 +51,6 @@ test.for([
   const { stderr, exitCode } = await orion(setStrict(api), {}, {}, terminal);
   expect(stderr).toContain('  app/shop restarts\n  app/wiki stays open\n');
   expect([isWritten(api), exitCode === 0]).toEqual([isSet, isSet]);
-});
-
-test.for([
-  ['accepted', true, 'y\n', [], true],
-  ['declined', true, '\n', [], false],
-  ['not made to a script', false, 'y\n', [], false],
-  ['not made once the setting exists', true, 'y\n', [{}], false],
-] as const)('the offer is %s', async ([, isTTY, input, settings, isSet]) => {
-  const api = await clusterWith(false, settings);
-  const stdin = Object.assign(Readable.from([input]), { isTTY });
-  const stderr = Object.assign(new Writable({ write: (_chunk, _encoding, done) => done() }), { isTTY });
-  await offerIsolation(new OrionClient({ peers: [api.url] }), { context: { stdin, stderr }, say: () => {} });
-  expect(isWritten(api)).toBe(isSet);
 });
 
 test('why shows a refusal for its two sides only', async () => {

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { canRun } from '../../src/features/volumes/control/copies.ts';
 import { groupsIn } from '../../src/features/volumes/control/groups.ts';
 import type { CommandBody } from '../../src/model/command.ts';
-import { isolationFailurePrefix } from '../../src/model/scheduling/isolation.ts';
+import { isolationFailurePrefix, unprivileged } from '../../src/model/scheduling/isolation.ts';
 import type { MachineFacts } from '../../src/model/scheduling/machine-facts.ts';
 import { planLoss } from '../../src/server/control/scheduler/loss.ts';
 import { checkNodes } from '../../src/views/explain/why.ts';
@@ -46,9 +46,9 @@ test('an isolated app waits for a node that can enforce it, and each node names 
   );
   const verdicts = checkNodes(world.lab.service('db'), [...world.lab.state.nodes.values()], []);
   expect(verdicts.flatMap(({ filters }) => filters.flatMap(({ remedy }) => remedy ?? []))).toEqual([
-    like('on n1 … install the package nftables'),
-    like('on n2 … install the package nftables'),
-    like('on n3 … nft failed'),
+    like('on n1 … install the package nftables … orion setting set orion-isolation off'),
+    like('on n2 … install the package nftables …'),
+    like('on n3 … nft failed …'),
   ]);
 
   await failRules(world, 'n3', false);
@@ -89,10 +89,12 @@ test('only a lasting problem keeps copies from a node', async () => {
 
 test('neither the setting nor a manifest isolates an app that runs on such a node', async () => {
   const world = new AppWorld();
+  await world.submit(setting('off'));
   world.connect('n1', { facts });
   await world.deployApp({ db: closed });
   const refusal = { code: 'CONFLICT', message: like('… "shop" runs on n1 … nft is missing …') };
   expect(await world.submit(setting('strict'))).toMatchObject(refusal);
+  expect(await world.submit({ kind: 'setting.delete', name })).toMatchObject(refusal);
 
   await world.deployApp({ db: {} });
   expect(await world.submit(setting('strict'))).toMatchObject({ kind: 'object' });
@@ -103,14 +105,21 @@ test('neither the setting nor a manifest isolates an app that runs on such a nod
   expect(world.created).toEqual(['db@n1']);
 });
 
-test.each<CommandBody>([setting('off'), { kind: 'setting.delete', name }])(
-  'after $kind, every node takes the app again',
-  async (command) => {
-    const world = await strictWorld();
-    for (const node of ['n1', 'n2', 'n3']) world.connect(node, { facts });
-    await world.deployApp({ db: closed });
-    expect(world.where()).toEqual([]);
-    await world.submit(command);
-    expect(world.where()).toEqual(['db@n1']);
-  },
-);
+test('with `off`, every node takes the app again', async () => {
+  const world = new AppWorld();
+  for (const node of ['n1', 'n2', 'n3']) world.connect(node, { facts });
+  await world.deployApp({ db: closed });
+  expect(world.where()).toEqual([]);
+  await world.submit(setting('off'));
+  expect(world.where()).toEqual(['db@n1']);
+});
+
+test('by default, an agent without root takes every app but one with a container on internal networks alone', async () => {
+  const world = new AppWorld();
+  const isolationProblem = `${unprivileged.user}: run it as root`;
+  for (const node of ['n1', 'n2', 'n3']) world.connect(node, { facts: { ...capable, isolationProblem } });
+  await world.deployApp({ db: closed });
+  await world.deployApp({ vault: { networks: [{ name: 'inner', internal: true }] } }, { name: 'safe' });
+  expect(world.created).toEqual(['db@n1']);
+  expect(await world.submit(setting('strict'))).toMatchObject({ code: 'CONFLICT' });
+});

@@ -212,11 +212,11 @@ test('the internal networks of the engine follow the setting for strict isolatio
   const agent = new Told();
   network.begin(agent);
   clock.advance(collected);
-  agent.take();
-  const metadata = { ...hello.metadata, name: 'orion-isolation' };
-  peer.write({ after: { kind: 'Setting', metadata, spec: { data: 'strict' }, status: {} } });
-  clock.advance(collected);
   expect(agent.take()[0]?.rows['networks/all']).toHaveProperty('members.db.engine.0.internal', 'all');
+  const metadata = { ...hello.metadata, name: 'orion-isolation' };
+  peer.write({ after: { kind: 'Setting', metadata, spec: { data: 'off' }, status: {} } });
+  clock.advance(collected);
+  expect(agent.take()[0]?.rows['networks/all']).not.toHaveProperty('members.db.engine.0.internal', 'all');
 });
 
 test("the dashboard's peers follow the members", () => {

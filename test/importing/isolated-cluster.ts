@@ -29,7 +29,7 @@ export function imported({ state }: Lab, name: string, text: string, options: Op
     services: [...state.services.values()],
     settings: [...state.settings.values()],
     volumes: [],
-    stacks: { isAdmin, routes: [] },
+    stacks: { isAdmin, routes: [], level: state.level },
   });
   return new ComposeApp(
     folderWith({ 'compose.yaml': text }),

@@ -26,16 +26,22 @@ test('a new app has the fields, also for an internal default network', () => {
   expect(start(lab, 'shop', shop)).toEqual(['unchanged']);
 });
 
-test('x-orion opens a service or a project, and makes an import without a cluster write the fields', () => {
+test('x-orion opens a service or a project of an import, also without a cluster', () => {
   const open = { 'x-orion': { reachable: 'cluster' } };
   const reachableIn = (services: Record<string, object>, others = {}): unknown =>
     appOf(services, others).manifest.services.map(({ spec }) => spec.reachable);
-  expect(reachableIn({ a: {}, b: {} })).toEqual([undefined, undefined]);
+  expect(reachableIn({ a: {}, b: {} })).toEqual(['networks', 'networks']);
   expect(reachableIn({ a: open, b: {} })).toEqual(['cluster', 'networks']);
   expect(
     reachableIn({ a: {}, b: { 'x-orion': { reachable: 'networks' } }, c: { network_mode: 'host' } }, open),
   ).toEqual(['cluster', 'networks', undefined]);
   expect(() => appOf({ a: { 'x-orion': { reachable: 'all' } } })).toThrow(/compose\.yaml:1.*cluster/s);
+});
+
+test('a service is open if a monitor on every node names it', () => {
+  const monitor = { 'x-orion': { everyNode: true }, command: ['--push', 'http://app-loki.orion:3100'] };
+  const { services } = appOf({ loki: {}, db: {}, monitor }).manifest;
+  expect(services.map(({ spec }) => spec.reachable)).toEqual(['cluster', 'networks', undefined]);
 });
 
 test('an external network is internal if its first app or the engine says so', () => {
@@ -85,12 +91,12 @@ test('the findings on networks follow the setting', () => {
   const lab = secure();
   const findings = (): readonly string[] =>
     imported(lab, 'shop', shop).summary.filter((line) => line.includes('network'));
+  expect(findings()).toEqual([expect.stringMatching(/db.*its ports are not published/)]);
+  setIsolation(lab, 'off');
   expect(findings()).toEqual([
     expect.stringMatching(/backend is internal.*, until the setting orion-isolation is strict\.$/),
     expect.stringMatching(/become one.*, until the setting orion-isolation is strict\.$/),
   ]);
-  setIsolation(lab, 'strict');
-  expect(findings()).toEqual([expect.stringMatching(/db.*its ports are not published/)]);
 });
 
 test('under strict isolation, a container with only internal networks has no published port', () => {
@@ -98,9 +104,9 @@ test('under strict isolation, a container with only internal networks has no pub
   start(lab, 'shop', shop);
   const isPublished = (name: string): boolean =>
     JSON.stringify(networkRow(`service/${name}`, lab.state)).includes('"publish"');
-  expect(isPublished('shop-db')).toBe(true);
-  setIsolation(lab, 'strict');
   expect(['shop-db', 'shop-front'].map(isPublished)).toEqual([false, true]);
+  setIsolation(lab, 'off');
+  expect(isPublished('shop-db')).toBe(true);
 });
 
 test.for([

@@ -411,7 +411,7 @@ describe('--protect', () => {
     const volumes = [volumeFacts({ name, owner: 'app', original })];
     const later = started(path, {
       volumes,
-      services: [serviceFacts({ volumes: [name], hasReachable: true })],
+      services: [serviceFacts({ volumes: [name] })],
     });
     expect(later.manifest).toMatchObject(app.manifest);
     expect(later.service('web')).toEqual(app.service('web'));

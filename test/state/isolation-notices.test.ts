@@ -28,7 +28,7 @@ test.for([
       ? []
       : [
           like(
-            `blog-web names shop-db in ${place}, but will not reach it … same "name" … reachable: cluster …`,
+            `blog-web names shop-db in ${place}, but cannot reach it … same "name" … reachable: cluster …`,
           ),
         ],
   );
@@ -89,6 +89,7 @@ test('separate and internal networks are explained without a refusal', () => {
 
 test('only running apps with several networks restart, and a refusal names both sides until it is fixed', () => {
   const lab = secure();
+  setIsolation(lab, 'off');
   start(lab, 'shop', shop);
   start(lab, 'blog', blogWith('init: true'));
   expect(messagesOf(lab, 'restart')).toEqual([]);

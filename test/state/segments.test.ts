@@ -18,21 +18,21 @@ const reached = ({ state }: Lab): string[] =>
 
 test('each segment reaches the services on its networks', () => {
   const lab = secure();
+  expect(segmentsRowOf(lab.state)).toBeUndefined();
   start(lab, 'shop', shop);
   start(lab, 'blog', blog);
-  expect(segmentsRowOf(lab.state)).toBeUndefined();
-  setIsolation(lab, 'strict');
   expect(reached(lab).toSorted()).toEqual([
     'blog-cache blog-web',
     'only shop-db shop-web',
     'shop-db shop-front shop-web',
     'shop-front shop-web',
   ]);
+  setIsolation(lab, 'off');
+  expect(segmentsRowOf(lab.state)).toBeUndefined();
 });
 
 test('a network of another app opens only the services on it', () => {
   const lab = secure();
-  setIsolation(lab, 'strict');
   start(lab, 'shop', shop);
   const networks = 'networks: { shop_outer: { external: true } }';
   start(lab, 'blog', `services: { web: { image: app, networks: [shop_outer] } }\n${networks}`);

@@ -7,7 +7,7 @@ import { existsSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '../../../src/lib/errors.ts';
 import type { SegmentsRow } from '../../../src/model/network/segment-schema.ts';
-import { isolationFailurePrefix } from '../../../src/model/scheduling/isolation.ts';
+import { isolationFailurePrefix, isUnprivileged } from '../../../src/model/scheduling/isolation.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import { agentLimits } from '../../limits.ts';
 import type { ModuleHost } from '../../module.ts';
@@ -36,6 +36,8 @@ export class StrictIsolation {
   #bridges: ReadonlySet<string> = new Set();
   /** Of the plain table. Undefined unless both tables have the same rules. */
   #body: string | undefined;
+  /** See src/model/scheduling/isolation.ts. */
+  #reliesOnEngine = false;
   #isPodman = false;
   #isInstalled: boolean;
   #isClosed = false;
@@ -74,6 +76,7 @@ export class StrictIsolation {
 
   /** Whether the rules cover the networks of the replica, in both tables. */
   covers({ workload: { app = '' }, attachment }: Assigned): boolean {
+    if (this.#reliesOnEngine && attachment?.isInternal !== true) return true;
     const bridges = networksOf(app, attachment).map((one) => bridgeOf(this.#host.agentId, one));
     return this.#problem === undefined && bridges.every((one) => this.#bridges.has(one));
   }
@@ -102,7 +105,7 @@ export class StrictIsolation {
       this.#onChange();
     }
     clearTimeout(this.#timer);
-    if (this.#isClosed || (row === undefined && problem === undefined)) return;
+    if (this.#isClosed || ((row === undefined || this.#reliesOnEngine) && problem === undefined)) return;
     this.#timer = setTimeout(() => this.#updater.request(), agentLimits.dataPathCheckMs).unref();
   }
 
@@ -110,6 +113,8 @@ export class StrictIsolation {
   async #enforce(row: SegmentsRow): Promise<void> {
     const { runtimes, names } = this.#host;
     const problem = await findIsolationProblem(runtimes.container);
+    this.#reliesOnEngine = row.isDefault === true && isUnprivileged(problem);
+    if (this.#reliesOnEngine) return;
     if (problem === undefined) return this.#load(row);
     if (names !== undefined) await this.#load(row).catch(() => {}); // `problem` explains the error.
     if (runtimes.container.isRootless !== undefined) throw new Error(problem); // Without an engine, it does not matter.

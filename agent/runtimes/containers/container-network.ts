@@ -1,11 +1,12 @@
 // The network of a container, and the namespaces that it shares.
 //
-// O1. `container.network` decides. Without it, a container of an app is on the app's network, and one with a `target` port on the engine's
-//     default bridge. Any other uses the node's network, like a process: it reaches other services on loopback and listens on PORT itself.
+// O1. `container.network` decides. Without it, a container of an app is on the app's network, and any other on the engine's default
+//     bridge. One that has ports, but none with a `target`, uses the node's network like a process, and listens on PORT itself.
 // O2. On a bridge, its declared ports are published on loopback only, for the proxy and the health checks.
 // O3. An isolated container publishes nothing, and knows only the names of its own app (I1 of ../isolated.ts).
 
 import { jobNameOf } from '../../../src/model/jobs/jobs.ts';
+import { sharesLoopback, withFormerNetwork } from '../../../src/model/network/client-source.ts';
 import { hostOfService } from '../../../src/model/network/service-address.ts';
 import type { Workload } from '../../../src/model/objects.ts';
 import { joinedServiceOf } from '../../../src/model/services/container-options.ts';
@@ -43,8 +44,8 @@ export interface NetworkOptions {
 }
 
 /** O1: whether it is on a bridge. */
-export const hasOwnNetwork = ({ app, container, ports }: Workload): boolean =>
-  container?.network === undefined && (app !== undefined || ports.some(({ target }) => target !== undefined));
+export const hasOwnNetwork = (workload: Workload): boolean =>
+  withFormerNetwork(workload).container?.network === undefined && !sharesLoopback(workload);
 
 /** The ports as seen inside the container. */
 export const innerPorts = ({ ports: declared }: Pick<Workload, 'ports'>, ports: Ports): Ports => ({
@@ -66,7 +67,7 @@ export function networkPart(options: NetworkOptions): BodyPart {
     return owner === undefined ? mode : `container:${owners[owner]}`;
   };
   const ipcMode = ipc ?? (workload.app === undefined ? undefined : 'shareable');
-  const { host: resolver, warnings } = resolverPart(options);
+  const { host: resolver, warnings = [] } = resolverPart(options);
   const host = { ...resolver, PidMode: pid && modeOf(pid), IpcMode: ipcMode && modeOf(ipcMode) };
   if (!hasOwnNetwork(workload))
     return { config: { Hostname: hostname }, host: { ...host, NetworkMode: modeOf(network) } };
@@ -81,8 +82,16 @@ export function networkPart(options: NetworkOptions): BodyPart {
       },
     },
     host: { ...host, NetworkMode: appNetwork, PortBindings },
-    warnings,
+    warnings: [...warnings, ...missingUrls(options)],
   };
+}
+
+/** An agent without root provides no address of a service that a bridge leads to. */
+function missingUrls({ assigned: { workload, urls = {} }, serviceHosts }: NetworkOptions): readonly string[] {
+  if (workload.app !== undefined || serviceHosts.length > 0 || Object.keys(urls).length === 0) return [];
+  return [
+    'it gets no ORION_URL_*, since only an agent that runs as root provides those on a network of its own: run the agent as root, or write "container: { network: host }"',
+  ];
 }
 
 export function aliasesOf({

@@ -6,6 +6,7 @@ import { unrefClock } from '../../../src/lib/clock.ts';
 import { hash128, randomHex } from '../../../src/lib/hash.ts';
 import { sleep, until } from '../../../src/lib/until.ts';
 import { jobNameOf } from '../../../src/model/jobs/jobs.ts';
+import { onNodeNetwork, sharesLoopback } from '../../../src/model/network/client-source.ts';
 import { joinedServicesOf, tmpfsOf } from '../../../src/model/services/container-options.ts';
 import { withSubstitutedCommand } from '../../../src/model/services/substitution.ts';
 import {
@@ -442,8 +443,8 @@ export class Containers {
   }
 
   /**
-   * Creates a container for a hook's command, with `extra` variables added to the service's. It has no ports, so outside an app it is on
-   * the node's network. Returns its id, its mark and a cleanup function.
+   * Creates a container for a hook's command, with `extra` variables added to the service's. It has no ports, and is on the node's
+   * network if the replica is. Returns its id, its mark and a cleanup function.
    */
   async makeCommand(
     { assigned, ports, argv }: BesideOptions,
@@ -462,7 +463,8 @@ export class Containers {
         volumes: {},
       });
     const known = assigned.workload.ports.filter(({ name }) => ports[name] !== undefined); // It may have none yet.
-    const workload = { ...assigned.workload, command: [...argv], args: [], ports: [] };
+    const replica = sharesLoopback(assigned.workload) ? onNodeNetwork(assigned.workload) : assigned.workload;
+    const workload = { ...replica, command: [...argv], args: [], ports: [] };
     const hook = this.#withUsableUrls({ ...assigned, workload });
     const asked = { ...hook, workload: { ...assigned.workload, ports: known } };
     const own = variablesOf({ assigned: asked, ports, agentId, nodeId, machine }, {});

@@ -4,7 +4,7 @@ import { Option } from 'clipanion';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { addressOfUrl } from '../../lib/address.ts';
-import { isOrionError, OrionError } from '../../lib/errors.ts';
+import { OrionError } from '../../lib/errors.ts';
 import { namePattern, nameRule } from '../../model/names.ts';
 import { sheetCommand } from '../../model/volumes/recovery-sheet.ts';
 import { loadCluster } from '../../platform/config/cluster.ts';
@@ -14,8 +14,6 @@ import type { BackupFiles, CheckedBackup } from '../../protocol/recovery.ts';
 import { timeText } from '../../views/time.ts';
 import { VolumeNames } from '../../views/volumes/volume-names.ts';
 import { exitFailed } from '../exit.ts';
-import { isolationCommand, offerIsolation } from '../isolation.ts';
-import { clientOfPeer } from './cluster-facts.ts';
 import { InstalledCommand } from './installed-command.ts';
 import {
   fetchedFile,
@@ -106,20 +104,7 @@ export class ClusterInitCommand extends InstalledCommand {
     );
     finishMachine(directory);
     await printInstallLine(this.context, site, machine, invitation);
-    await this.#offerIsolation(machine);
     await this.stay();
-  }
-
-  /** The cluster runs whatever happens here. */
-  async #offerIsolation(machine: InstalledMachine): Promise<void> {
-    if (this.yes) return;
-    const client = clientOfPeer(machine, this.directory, 'init');
-    try {
-      await offerIsolation(client, { context: this.context, say: (text) => this.say(text) });
-    } catch (error) {
-      if (!isOrionError(error)) throw error;
-      this.say(`warning: ${error.message}; \`${isolationCommand}\` turns strict isolation on`);
-    }
   }
 
   async #initByHand(file: string): Promise<void> {

@@ -5,6 +5,7 @@ import { Option } from 'clipanion';
 import { addressOfUrl } from '../../lib/address.ts';
 import { isOrionError, messageOf, OrionError } from '../../lib/errors.ts';
 import { gaveWayText, type Takeover } from '../../model/takeover.ts';
+import { findNftables, nftablesProblemIn } from '../../platform/net/nftables-support.ts';
 import { CredentialFile } from '../../platform/pki/credentials.ts';
 import { agrees } from '../confirm.ts';
 import { isTerminal } from '../is-terminal.ts';
@@ -75,6 +76,9 @@ export abstract class InstalledCommand extends MachineCommand {
       return false;
     });
     if (!isOpen) this.say(`warning: the firewall may block other machines and containers: ${fixHint}`);
+    const problem = system.isRoot ? nftablesProblemIn(await findNftables()) : undefined;
+    if (problem !== undefined)
+      this.say(`warning: this machine cannot isolate apps, and gets no new Compose app, because ${problem}`);
   }
 
   /** The error for a command that targets a different cluster than this machine's. */

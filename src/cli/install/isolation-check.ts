@@ -2,12 +2,13 @@
 
 import type { OrionClient } from '../../client/client.ts';
 import { isOrionError } from '../../lib/errors.ts';
+import { isolationSetting } from '../../model/network/segments.ts';
+import { findNftables, nftablesProblemIn } from '../../platform/net/nftables-support.ts';
 import type { Isolation } from '../../protocol/api/isolation.ts';
-import { isolationCommand } from '../isolation.ts';
 import { type Finding, good, type Result, warning } from './finding.ts';
 import { examineTunnels } from './tunnels.ts';
 
-/** It finds nothing if no cluster responds, which other checks report. */
+/** If no cluster responds, which other checks report, it examines only this machine. */
 export async function examineIsolation(clientOf: () => OrionClient): Promise<readonly Finding[]> {
   try {
     const client = clientOf();
@@ -22,8 +23,11 @@ export async function examineIsolation(clientOf: () => OrionClient): Promise<rea
       ...(isolation.isStrict ? await examineTunnels(client) : []),
     ];
   } catch (error) {
-    if (isOrionError(error)) return [];
-    throw error;
+    if (!isOrionError(error)) throw error;
+    const problem = process.platform === 'linux' ? nftablesProblemIn(await findNftables()) : undefined;
+    return problem === undefined
+      ? []
+      : [{ check: 'isolation', ...warning('this machine cannot enforce it', problem) }];
   }
 }
 
@@ -31,7 +35,7 @@ function checkIsolation(isolation: Isolation): Result {
   if (!isolation.isStrict)
     return warning(
       'every container reaches the ports of every service',
-      `\`${isolationCommand}\` keeps the networks of Compose files apart, and first lists what changes`,
+      `\`orion setting set ${isolationSetting} strict\` keeps the networks of Compose files apart, and first lists what changes`,
     );
   const gaps = isolation.notices.filter(({ kind }) => kind === 'open' || kind === 'node');
   return gaps.length === 0

@@ -30,9 +30,7 @@ const optionalSchema = z
 const reachableSchema = z
   .enum(['networks', 'cluster'])
   .optional()
-  .describe(
-    'With strict isolation. networks (default): only containers that share a network connect directly; cluster: all do.',
-  );
+  .describe('networks (default): only containers that share a network connect directly; cluster: all do.');
 
 export const projectExtensionSchema = z.strictObject({
   protect: z

@@ -51,7 +51,7 @@ export class EjectedNetworks {
     if (spec.container?.network !== undefined) return undefined;
     const inApp = spec.container?.aliases ?? [];
     // A service on every node has reached the others through the cluster's names.
-    const isMerged = joinsAll && !this.#services.some((one) => asksForIsolation(one.spec));
+    const isMerged = joinsAll && !this.#services.some((one) => asksForIsolation({ spec: one.spec }));
     const further = spec.everyNode === true ? this.#names : isMerged ? [this.#default] : [];
     const joined = [
       ...further.map((network) => ({ name: network, aliases: inApp })),

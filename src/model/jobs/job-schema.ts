@@ -6,6 +6,7 @@ import { commitSchema } from '../commit.ts';
 import { nameSchema } from '../name-schema.ts';
 import { appNodeSchema } from '../scheduling/app-schema.ts';
 import { bindingsSchema } from '../services/data-schema.ts';
+import { formerDefaultsSchema } from '../services/former-defaults-schema.ts';
 import { imageIdSchema, lastImageSchema } from '../services/image-pin.ts';
 import { pushedImageSchema } from '../services/stored-image.ts';
 import { neededDisksSchema, needsSyncSchema, placedVolumesSchema } from '../services/volume-schema.ts';
@@ -127,6 +128,7 @@ export const jobStatusSchema = z.strictObject({
     .int()
     .optional()
     .describe('Feature level at which it was created or last changed. Absent: below 3.'),
+  formerDefaults: formerDefaultsSchema,
   commit: commitSchema.optional().describe('The commit that last changed it, if it came from git.'),
   stopped: z
     .strictObject({ afterRun: z.int().min(0).describe('The number of its last run before that.') })

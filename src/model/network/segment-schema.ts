@@ -6,7 +6,7 @@ export const reachableSchema = z
   .enum(['networks', 'cluster'])
   .optional()
   .describe(
-    'With strict isolation. networks: only containers that share a network with it connect directly; cluster: all do, as when it is absent. An import of a Compose file sets it. A change creates no revision.',
+    'networks: only containers that share a network with it connect directly; cluster: all do, as when it is absent. An import of a Compose file sets it. A change creates no revision.',
   );
 
 /** How a container is connected on its node. */
@@ -32,6 +32,8 @@ export const segmentsRowSchema = z.strictObject({
   ),
   /** A proxy shows it to reach a closed service through another node. No container has it. */
   relayKey: z.string(),
+  /** The setting is absent, so an agent that may not change the firewall relies on its engine (../scheduling/isolation.ts). */
+  isDefault: z.literal(true).optional(),
 });
 
 export type Attachment = z.infer<typeof attachmentSchema>;

@@ -8,6 +8,7 @@
 import { OrionError } from '../../lib/errors.ts';
 import { fnv1a } from '../../lib/fnv.ts';
 import { groupBy } from '../../lib/group-by.ts';
+import { importLabel } from '../import-label.ts';
 import { jobNameOf } from '../jobs/jobs.ts';
 import type { Service, ServiceSpec } from '../objects.ts';
 import type { Attachment } from './segment-schema.ts';
@@ -15,7 +16,14 @@ import { canShare, networkKeyOf } from './shared-networks.ts';
 
 export const isolationSetting = 'orion-isolation';
 
+/** Set by an import if the file itself says `reachable: networks`, and never stored. */
+export const reachableWrittenLabel = 'orion/reachable-written';
+
 export const isStrictText = (text: string | undefined): boolean => text?.trim() === 'strict';
+
+/** `text`: that of the setting. */
+export const isStrictAt = (level: number, text: string | undefined): boolean =>
+  text === undefined ? level >= 6 : isStrictText(text);
 
 /** Throws INVALID. */
 export function checkIsolationSetting(text: string): void {
@@ -26,12 +34,29 @@ export function checkIsolationSetting(text: string): void {
 /** Whether strict isolation limits who reaches it. */
 export const isClosed = (spec: ServiceSpec): boolean => spec.reachable === 'networks' && canShare(spec);
 
-/** Whether strict isolation applies to its app, which then needs a node that can enforce it. */
-export const asksForIsolation = (spec: ServiceSpec): boolean =>
-  canShare(spec) && (spec.reachable !== undefined || spec.networks?.some((one) => one.internal) === true);
+/** Its stored spec is from an import by a release that set no `reachable`. */
+export const isLeftOpen = ({ metadata, spec }: Service): boolean =>
+  canShare(spec) && spec.reachable === undefined && importLabel in metadata.labels;
 
-export const isOnlyInternal = ({ networks }: ServiceSpec): boolean =>
-  networks?.every((one) => one.internal) === true;
+export type Member = Pick<Service, 'spec'> & Partial<Pick<Service, 'status'>>;
+
+/** Its app is from before level 6. It is closed to other apps, but not divided (F3 of state/apply/former-defaults.ts). */
+export const keepsOneNetwork = ({ status }: Member): boolean => status?.formerDefaults?.oneNetwork === true;
+
+/** As it will be once its app has the networks of its file. */
+export const withOwnNetworks = (service: Service): Service => ({
+  ...service,
+  status: { ...service.status, formerDefaults: undefined },
+});
+
+/** Whether strict isolation applies to its app, which then needs a node that can enforce it. */
+export const asksForIsolation = (member: Member): boolean =>
+  canShare(member.spec) &&
+  !keepsOneNetwork(member) &&
+  (member.spec.reachable !== undefined || member.spec.networks?.some((one) => one.internal) === true);
+
+export const isOnlyInternal = (member: Member): boolean =>
+  !keepsOneNetwork(member) && member.spec.networks?.every((one) => one.internal) === true;
 
 export interface Segment extends Attachment {
   readonly members: readonly Service[];
@@ -41,8 +66,7 @@ export interface Segment extends Attachment {
 export function segmentsOf(members: readonly Service[]): readonly Segment[] {
   const containers = members.filter(({ spec }) => canShare(spec));
   if (containers.length === 0) return [];
-  if (!containers.some(({ spec }) => asksForIsolation(spec)))
-    return [{ segment: '', links: [], members: containers }];
+  if (!containers.some(asksForIsolation)) return [{ segment: '', links: [], members: containers }];
   const groups = [...groupBy(containers, (one) => networksOf(one, containers).join(' ')).values()];
   const networksOfGroups = groups.map(([first]) =>
     first === undefined ? [] : networksOf(first, containers),

@@ -5,7 +5,7 @@ import { appNameOf } from '../apps.ts';
 import { oldestLevel, supportedLevel } from '../level.ts';
 import type { Node, Route, Service, Setting } from '../objects.ts';
 import { servicePorts } from './published-ports.ts';
-import { isolationSetting, isStrictText } from './segments.ts';
+import { isolationSetting, isStrictAt } from './segments.ts';
 import { hostsSetting, middlewaresSetting, proxySetting } from './setting-names.ts';
 import { networkKeyOf, networkNamesOf } from './shared-networks.ts';
 
@@ -78,7 +78,7 @@ export function stackFactsOf(
     proxyOptions: textOf(proxySetting),
     hosts: textOf(hostsSetting),
     middlewares: textOf(middlewaresSetting),
-    ...(isStrictText(textOf(isolationSetting)) && { isStrict: true }),
+    ...(isStrictAt(level, textOf(isolationSetting)) && { isStrict: true }),
     joins: joinsOf(services),
     ports: services.flatMap(portsOf),
     routes: routes.map((one) => ({

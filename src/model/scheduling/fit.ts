@@ -4,7 +4,8 @@
 import { agentSupports } from '../capabilities.ts';
 import { jobNameOf } from '../jobs/jobs.ts';
 import { modelLimits } from '../limits.ts';
-import { asksForIsolation } from '../network/segments.ts';
+import { isPortless } from '../network/client-source.ts';
+import { isolationSetting } from '../network/segments.ts';
 import type { Assignment, Node, Resources, Service, ServiceSpec, Workload } from '../objects.ts';
 import { mebibytes } from '../quantity.ts';
 import { boundNode } from '../services/binding.ts';
@@ -16,7 +17,7 @@ import { obstacleToSync } from '../volumes/mirrors.ts';
 import { obstacleInDisks, placeProblem } from '../volumes/places.ts';
 import { missingDevices } from './devices.ts';
 import { type FreeGpu, gpusBeside, gpusOf, gpusWith, gpusWithout, isUnused, missingGpus } from './gpus.ts';
-import { isolationProblemOf, obstacleToIsolation } from './isolation.ts';
+import { isolationProblemOf, needsFirewall, obstacleToIsolation } from './isolation.ts';
 import { diskProblem, isSchedulable } from './node.ts';
 import { demandingFields, unsupportedFields } from './older-agents.ts';
 import { isUnreported, requiredPaths, unmetPaths, unmetPathText } from './paths.ts';
@@ -137,15 +138,14 @@ const canSync: FitFilter = {
     `${count === 1 ? '1 node' : `${count} nodes`} cannot have synchronous volumes (see \`orion doctor\`)`,
   detail: (_, node) => obstacleToSync(node) ?? 'has DRBD',
 };
-const needsIsolation = ({ spec }: Asking, { status }: Node): boolean =>
-  status.isStrict === true && asksForIsolation(spec);
 const isolationFilter = (obstacleOf: (node: Node) => string | undefined): FitFilter => ({
   name: 'isolation',
-  concerns: needsIsolation,
-  check: (service, node) => !needsIsolation(service, node) || obstacleOf(node) === undefined,
+  concerns: needsFirewall,
+  check: (service, node) => !needsFirewall(service, node) || obstacleOf(node) === undefined,
   explain: (count) => `${count === 1 ? '1 node' : `${count} nodes`} cannot enforce strict isolation`,
   detail: (_, node) => (obstacleOf(node) === undefined ? 'enforces it' : 'cannot enforce it'),
-  remedy: (_, node) => `on ${node.metadata.name}, ${obstacleOf(node)}`,
+  remedy: (_, node) =>
+    `on ${node.metadata.name}, ${obstacleOf(node)}; or do without isolation: orion setting set ${isolationSetting} off`,
 });
 export const canIsolate = isolationFilter(obstacleToIsolation);
 const hasRuntime: FitFilter = {
@@ -178,6 +178,15 @@ const hasCapableAgent: FitFilter = {
     if (unsupported.length === 0) return `supports ${demandingFields(spec).join(', ')}`;
     return `upgrade the agent of ${node.metadata.name}: it does not support ${unsupported.join(', ')}`;
   },
+};
+const givesOwnNetwork: FitFilter = {
+  name: 'network',
+  concerns: ({ spec }, { status }) => status.isOutdated === true && isPortless(spec),
+  check: ({ spec }, { status }) => status.isOutdated !== true || !isPortless(spec),
+  explain: (count) =>
+    `${count === 1 ? '1 node has' : `${count} nodes have`} an agent too old for a container without ports`,
+  detail: () => "its agent would put it on the node's network",
+  remedy: (_, node) => `upgrade the agent of ${node.metadata.name}`,
 };
 const architecturesOf = ({ status }: Asking): readonly string[] | undefined =>
   status?.pushedImage?.architectures;
@@ -366,6 +375,7 @@ const fitFilters: readonly FitFilter[] = [
   takesReplicas,
   runsJobs,
   hasCapableAgent,
+  givesOwnNetwork,
   hasRuntime,
   runsPushedImage,
   canIsolate,
@@ -444,6 +454,7 @@ export const fitKey = ({ metadata, spec, status }: Asking): string =>
     isJob({ metadata, spec }),
     (spec.volumes ?? spec.app ?? imageSettingsOf(spec)?.disk) && metadata.name,
     demandingFields(spec),
+    isPortless(spec),
   ]);
 
 /** Every filter's verdict on one more replica of `service` on `node`. */

@@ -83,7 +83,7 @@ export const optionRoles: Readonly<Record<keyof ContainerOptions, 'developer' | 
   // The kernel mounts it, with any options.
   shares: 'admin',
   ulimits: 'ulimits',
-  // A container without `target` ports is on the node's network anyway.
+  // A port without `target` puts a container on the node's network anyway.
   network: 'developer',
   // `user` can name any group anyway.
   groups: 'developer',

@@ -152,7 +152,7 @@ export const containerSchema = z.strictObject({
   network: matching(/^(host|none|service:.+)$/, 'write host, none or service:NAME')
     .optional()
     .describe(
-      "host, none, or service:NAME for that of another container. Absent: its app's, its own if a port has a `target`, otherwise host.",
+      "host, none, or service:NAME for that of another container. Absent: its app's, or its own; host if it has ports and none has a `target`.",
     ),
   pid: matching(/^(host|service:.+)$/, 'write host or service:NAME')
     .optional()

@@ -44,6 +44,14 @@ export const defaultRoutes = (
     .filter(([, , , , , , , mask]) => mask === '00000000')
     .map(([device = '', , router = '']) => ({ device, router: addressOfHex(router) }));
 
+/** The IPv4 address of the container with the process `pid`, if its gateway is a bridge of this machine. */
+export function bridgedAddressOf(pid: number): string | undefined {
+  const gateway = defaultRoutes(pid)[0]?.router;
+  if (!Object.values(networkInterfaces()).some((all) => all?.some(({ address }) => address === gateway)))
+    return undefined;
+  return /-- (?!127\.)([\d.]+)\s+\/32 host LOCAL/.exec(readOr(`/proc/${pid}/net/fib_trie`))?.[1];
+}
+
 /** The interfaces that have a route, also while their link is down. */
 export const routedDevices = (): readonly string[] => [
   ...new Set(routesOf('self').map(([device = '']) => device)),

@@ -1,6 +1,11 @@
 // Sends agents the segments of their replicas under strict isolation (src/model/network/segments.ts).
 
-import { asksForIsolation, isolationSetting, segmentsOf } from '../../model/network/segments.ts';
+import {
+  asksForIsolation,
+  isolationSetting,
+  keepsOneNetwork,
+  segmentsOf,
+} from '../../model/network/segments.ts';
 import type { Assignment } from '../../model/objects.ts';
 import type { Assigned } from '../../protocol/agent/agent.ts';
 import { same } from '../state/same.ts';
@@ -10,7 +15,7 @@ import type { RowChange, View } from '../state/view.ts';
 export function withAttachment(assigned: Assigned, view: View): Assigned {
   const { app } = assigned.workload;
   const members = app !== undefined && isStrict(view) ? view.membersOf(app) : [];
-  if (!members.some(({ spec }) => asksForIsolation(spec))) return assigned;
+  if (!members.some(asksForIsolation)) return assigned;
   const own = segmentsOf(members).find((one) =>
     one.members.some(({ metadata }) => metadata.name === assigned.service),
   );
@@ -23,6 +28,15 @@ export function withAttachment(assigned: Assigned, view: View): Assigned {
 export function changesSegments({ before, after }: RowChange): boolean {
   const object = after ?? before;
   if (object?.kind === 'Setting') return object.metadata.name === isolationSetting;
+  // The level that makes isolation strict is no object, but marks the nodes.
+  if (before?.kind === 'Node' && after?.kind === 'Node')
+    return before.status.isStrict !== after.status.isStrict;
+  if (
+    before?.kind === 'Service' &&
+    after?.kind === 'Service' &&
+    keepsOneNetwork(before) !== keepsOneNetwork(after)
+  )
+    return true;
   if (object?.kind !== 'Service' && object?.kind !== 'Job') return false;
   if (before?.kind !== object.kind || after?.kind !== object.kind) return true;
   return before.spec !== after.spec && !same(before.spec, after.spec);
@@ -33,7 +47,7 @@ export function reattachedBy(changes: readonly RowChange[], view: View): readonl
   const objects = changes
     .filter(changesSegments)
     .flatMap(({ before, after }) => [before ?? [], after ?? []].flat());
-  if (objects.some(({ kind }) => kind === 'Setting'))
+  if (objects.some(({ kind }) => kind === 'Setting' || kind === 'Node'))
     return [...view.assignments.values()].filter(({ spec }) => spec.workload.app !== undefined);
   if (!isStrict(view)) return [];
   const apps = objects.flatMap((one) =>

@@ -21,7 +21,7 @@ import { isPrivateRoute, privateClients } from '../../model/network/private-host
 import { parseProxyOptions } from '../../model/network/proxy-options.ts';
 import { proxyProtocolPorts, type ServicePort, servicePorts } from '../../model/network/published-ports.ts';
 import { reportedFacts } from '../../model/network/restrictions.ts';
-import { isolationSetting, isOnlyInternal } from '../../model/network/segments.ts';
+import { isOnlyInternal } from '../../model/network/segments.ts';
 import { portOnAddress, urlOfService } from '../../model/network/service-address.ts';
 import { hostsSetting, proxySetting } from '../../model/network/setting-names.ts';
 import { sharedAddressIn, specIdOf } from '../../model/network/shared-address.ts';
@@ -122,7 +122,7 @@ function usesNames(view: View): boolean {
 export const keysOfChange = (change: RowChange): readonly NetworkKey[] =>
   ownKeysOf(change).concat(
     changesPrivileges(change) ? networksKey : [],
-    changesSegments(change) ? segmentsKey : [],
+    changesSegments(change) ? [segmentsKey, networksKey, keptPortsKey] : [],
   );
 
 /** Besides its services, jobs, reserved secrets and `orion-oidc` decide whether an app is privileged. */
@@ -166,7 +166,6 @@ function ownKeysOf({ before, after }: RowChange): readonly NetworkKey[] {
     case 'Setting':
       if (object.metadata.name === proxySetting) return ['trust/proxies'];
       if (object.metadata.name === hostsSetting) return [keptPortsKey];
-      if (object.metadata.name === isolationSetting) return [keptPortsKey, networksKey];
       if (object.metadata.name === mountsSetting) return [networksKey]; // It decides which apps are privileged.
       return [...zoneKeys(before), ...zoneKeys(after)];
     default:
@@ -259,7 +258,7 @@ const released = ({ name, protocol }: PortRow, position: number): PortRow => ({
 });
 
 /** Compose publishes no port of a container whose networks are all internal. */
-const isSealed = ({ spec }: Service, view: View): boolean => isStrict(view) && isOnlyInternal(spec);
+const isSealed = (service: Service, view: View): boolean => isStrict(view) && isOnlyInternal(service);
 
 const unpublished = ({ publish: _publish, only: _only, count: _count, ...port }: PortRow): PortRow => port;
 

@@ -4,9 +4,10 @@ import { hash128 } from '../../lib/hash.ts';
 import type { SegmentsRow } from '../../model/network/segment-schema.ts';
 import {
   areConnected,
+  asksForIsolation,
   isClosed,
   isolationSetting,
-  isStrictText,
+  isStrictAt,
   type Segment,
   segmentsOf,
 } from '../../model/network/segments.ts';
@@ -15,8 +16,8 @@ import type { Service } from '../../model/objects.ts';
 import { sharingIn } from './shared-networks.ts';
 import type { View } from './view.ts';
 
-export const isStrict = (view: Pick<View, 'settings'>): boolean =>
-  isStrictText(view.settings.get(isolationSetting)?.spec.data);
+export const isStrict = (view: Pick<View, 'settings' | 'level'>): boolean =>
+  isStrictAt(view.level, view.settings.get(isolationSetting)?.spec.data);
 
 export interface AppSegment extends Segment {
   readonly app: string;
@@ -49,12 +50,13 @@ export function segmentsIn(
   });
 }
 
-/** Undefined without strict isolation. */
+/** Undefined unless isolation is strict and concerns a service, so that agents then load no rules. */
 export function segmentsRowOf(view: View): SegmentsRow | undefined {
-  if (!isStrict(view)) return undefined;
-  const closed = [...view.services.values()].flatMap(({ metadata, spec }) =>
-    isClosed(spec) ? metadata.name : [],
-  );
+  const services = [...view.services.values()];
+  if (!isStrict(view) || !services.some((one) => isClosed(one.spec) || asksForIsolation(one)))
+    return undefined;
+  const setting = view.settings.get(isolationSetting);
+  const closed = services.flatMap(({ metadata, spec }) => (isClosed(spec) ? metadata.name : []));
   const isListed = new Set(closed);
   return {
     closed: closed.toSorted(),
@@ -67,6 +69,7 @@ export function segmentsRowOf(view: View): SegmentsRow | undefined {
         .filter((name) => (isInternal ? view.services.get(name) : isListed.has(name)))
         .toSorted(),
     })),
-    relayKey: hash128(`${view.clusterId} ${view.settings.get(isolationSetting)?.metadata.uid}`),
+    relayKey: hash128(`${view.clusterId} ${setting?.metadata.uid}`),
+    ...(setting === undefined && { isDefault: true }),
   };
 }

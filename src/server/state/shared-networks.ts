@@ -1,7 +1,7 @@
 // Derives the networks that apps share from the services (src/model/network/shared-networks.ts).
 
 import { groupBy } from '../../lib/group-by.ts';
-import { isolationSetting, isStrictText } from '../../model/network/segments.ts';
+import { isolationSetting, isStrictAt, keepsOneNetwork } from '../../model/network/segments.ts';
 import {
   type NetworkName,
   sharedNetworkLimits,
@@ -89,7 +89,7 @@ function derive(view: View): Sharing | undefined {
   const privileges = Privileges.in(view);
   const members = withinLimit(all.members, privileges.rows);
   const claims = all.claims.filter(({ service }) => members.has(service));
-  const isStrict = isStrictText(view.settings.get(isolationSetting)?.spec.data);
+  const isStrict = isStrictAt(view.level, view.settings.get(isolationSetting)?.spec.data);
   const row = {
     members: Object.fromEntries(
       [...members].map((one) => [one.metadata.name, rowOf(one, privileges, isStrict)]),
@@ -129,7 +129,7 @@ function rowOf(
           name,
           aliases: lowerCase([service.metadata.name, ...aliases]),
           creates: mode === 'create',
-          internal: internal && isStrict ? extent : undefined,
+          internal: internal && isStrict && !keepsOneNetwork(service) ? extent : undefined,
         },
   );
   return {

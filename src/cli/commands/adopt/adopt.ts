@@ -17,7 +17,6 @@ import { printable } from '../../../views/text.ts';
 import { agrees, confirm } from '../../confirm.ts';
 import { exitFailed, exitInterrupted, exitOk } from '../../exit.ts';
 import { isTerminal } from '../../is-terminal.ts';
-import { offerIsolation } from '../../isolation.ts';
 import { ImportingCommand } from '../services/importing-command.ts';
 import { ComposeStart, Detached, readCluster } from '../services/start-compose.ts';
 import { ownerOf, programsIn } from '../services/start-owner.ts';
@@ -120,8 +119,6 @@ export class AdoptCommand extends ImportingCommand {
     if (isFinal) return;
     const names = steps.map(({ subject }) => subject.name).join(', ');
     if (!this.yes) await confirm(this.context, `this stops and converts ${names}, one after the other`);
-    if (!this.yes)
-      await offerIsolation(this.client(), { context: this.context, say: (text) => this.say(text) });
     await store();
     const results = await despiteHangup(this.context, (signal) => this.#convertAll(steps, setting, signal));
     this.warn(plan.warnings);

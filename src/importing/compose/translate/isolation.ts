@@ -1,31 +1,16 @@
 // `reachable` and `networks[].internal`, which take effect while isolation is strict (src/model/network/segments.ts).
 
-import { isolationSetting } from '../../../model/network/segments.ts';
+import { reachableWrittenLabel } from '../../../model/network/segments.ts';
+import { hostOfService } from '../../../model/network/service-address.ts';
 import { networkKeyOf } from '../../../model/network/shared-networks.ts';
+import { levelIn } from '../../../model/network/stack-facts.ts';
 import { extensionOf, serviceExtensionSchema } from '../extension.ts';
 import type { App, Member } from './app.ts';
 import { isOnEveryNode } from './every-node.ts';
 
-const decided = new WeakMap<App, boolean>();
-
-export const isStrict = ({ cluster }: App): boolean => cluster?.stacks?.isStrict === true;
-
-/**
- * Whether the services of the app get the two fields. An app of release 0.4.0 stays unchanged until isolation is strict, and so does
- * the output of `orion import`, unless the file asks for them.
- */
-export function hasIsolationFields(app: App): boolean {
-  const has = decided.get(app) ?? decide(app);
-  decided.set(app, has);
-  return has;
-}
-
-function decide(app: App): boolean {
-  const { cluster, storage, members } = app;
-  if ([...members.values()].some((member) => askedBy(member, app) !== undefined)) return true;
-  if (cluster === undefined) return false;
-  return isStrict(app) || storage.services.length === 0 || storage.services.some((one) => one.hasReachable);
-}
+/** Without a cluster, an import is for one with the defaults. */
+export const isStrict = ({ cluster }: App): boolean =>
+  cluster?.stacks === undefined || cluster.stacks.isStrict === true;
 
 const writtenBy = ({ service }: Member): 'networks' | 'cluster' | undefined =>
   extensionOf(service.get('x-orion'), serviceExtensionSchema)?.reachable;
@@ -47,16 +32,25 @@ export function isInternalElsewhere(name: string, app: App): boolean {
 }
 
 export function setReachable(member: Member, app: App): void {
-  if (!hasIsolationFields(app)) return;
-  if (member.container['network'] === undefined && !isOnEveryNode(member))
-    member.draft.set('reachable', askedBy(member, app) ?? 'networks');
-  else if (writtenBy(member) !== undefined)
-    member.draft.say('Left out: x-orion.reachable, because it is on no network of its app.');
+  const { draft, container } = member;
+  if (container['network'] !== undefined || isOnEveryNode(member)) {
+    if (writtenBy(member) !== undefined)
+      draft.say('Left out: x-orion.reachable, because it is on no network of its app.');
+    return;
+  }
+  const asked = askedBy(member, app);
+  draft.set('reachable', asked ?? (isNamedByMonitor(member, app) ? 'cluster' : 'networks'));
+  if (asked === 'networks' && app.storage.services.length > 0 && levelIn(app.cluster?.stacks) >= 6)
+    draft.label(reachableWrittenLabel, '');
 }
 
-/** Ends a sentence about a difference from Compose that strict isolation removes. */
-export function unlessStrict(app: App): string {
-  if (app.cluster === undefined && !hasIsolationFields(app)) return '';
-  const restart = hasIsolationFields(app) ? '' : ' and the app is started again';
-  return `, until the setting ${isolationSetting} is strict${restart}`;
-}
+/** A service on every node is on no network of its app, so it reaches only those that are open. */
+const isNamedByMonitor = ({ draft }: Member, { members }: App): boolean =>
+  [...members.values()].some(
+    (other) =>
+      isOnEveryNode(other) &&
+      other.service.get('network_mode')?.text() !== 'host' &&
+      JSON.stringify(other.service)
+        .match(/[\w.-]+/g)
+        ?.includes(hostOfService(draft.name)),
+  );

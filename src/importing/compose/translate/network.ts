@@ -5,7 +5,7 @@ import { costOfSearch } from '../load/budget.ts';
 import type { Field } from '../load/field.ts';
 import type { App, Member } from './app.ts';
 import { isOnEveryNode } from './every-node.ts';
-import { isStrict, unlessStrict } from './isolation.ts';
+import { isStrict } from './isolation.ts';
 import { containerNameOf } from './members.ts';
 import { isBridge, joinedNetworksOf, networksOf } from './shared-networks.ts';
 
@@ -68,6 +68,8 @@ function hostsOf(field: Field): readonly string[] {
   return addresses.split(',').map((address) => `${host}:${address.replace(/^\[(.*)\]$/, '$1')}`);
 }
 
+const unlessStrict = `, until the setting ${isolationSetting} is strict`;
+
 /** Says how the networks differ from those of Compose. */
 export function checkNetworks(app: App): void {
   const { project, members, findings } = app;
@@ -85,7 +87,7 @@ export function checkNetworks(app: App): void {
     }
     if (isInternal && !isStrict(app)) {
       findings.say(
-        `The network ${key} is internal in Compose. Here its containers can open connections to the outside${unlessStrict(app)}.`,
+        `The network ${key} is internal in Compose. Here its containers can open connections to the outside${unlessStrict}.`,
       );
     }
   }
@@ -95,23 +97,18 @@ export function checkNetworks(app: App): void {
   project.model.spend(costOfSearch(keys.flat().length * sets.length));
   if (keys.some((one) => sets.some((other) => !one.some((key) => other.has(key))))) {
     findings.say(
-      `The networks ${[...new Set(keys.flat())].join(', ')} become one, so all containers of this app reach each other${unlessStrict(app)}.`,
+      `The networks ${[...new Set(keys.flat())].join(', ')} become one, so all containers of this app reach each other${unlessStrict}.`,
     );
   } else if (used.size > 0)
-    findings.note(
-      `The app's private network replaces the networks ${[...used].join(', ')}${unlessStrict(app)}.`,
-    );
+    findings.note(`The app's private network replaces the networks ${[...used].join(', ')}${unlessStrict}.`);
 }
 
 function reportStrict(attached: readonly Member[], app: App): void {
-  app.findings.note(
-    `The setting ${isolationSetting} is strict, so containers reach each other as their networks say.`,
-  );
   for (const member of attached) {
     const isInternal = joinedNetworksOf(member, app).every((one) => one.isInternal);
     if (isInternal && !isOnEveryNode(member) && member.ports.some(({ publish }) => publish !== undefined))
       member.draft.say(
-        `All its networks are internal, so its ports are not published while ${isolationSetting} is strict, as in Compose.`,
+        `All its networks are internal, so its ports are not published, as in Compose.`,
         'ports',
       );
   }

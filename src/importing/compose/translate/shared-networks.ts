@@ -5,7 +5,7 @@ import { proxyKindOf } from '../../../model/network/own-proxies.ts';
 import type { Field } from '../load/field.ts';
 import { type App, definitionOf, externalNameOf, hostsOf, imageNameOf, type Member } from './app.ts';
 import { isOnEveryNode } from './every-node.ts';
-import { hasIsolationFields, isInternalElsewhere } from './isolation.ts';
+import { isInternalElsewhere } from './isolation.ts';
 import { containerNameOf } from './members.ts';
 
 export interface JoinedNetwork {
@@ -100,7 +100,7 @@ export function setNetworks(member: Member, app: App): void {
     const creates = isProxy && (kind !== 'own' || key === 'default');
     const engine = mayJoin && (creates ? 'create' : (kind !== 'own' || ofProxies.has(name)) && 'join');
     const network: { name: string; aliases: string[]; internal?: true; engine?: string } = { name, aliases };
-    if (isInternal && hasIsolationFields(app)) network.internal = true;
+    if (isInternal) network.internal = true;
     if (engine !== false) network.engine = engine;
     return network;
   });

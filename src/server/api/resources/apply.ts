@@ -30,7 +30,7 @@ import { diffOf } from './diff.ts';
 import { sealFileKeys } from './file-keys.ts';
 import { isolationWarnings } from './isolation-notices.ts';
 import { keepWarnings } from './keep-warnings.ts';
-import { networkWarnings } from './network-warnings.ts';
+import { networkWarnings, nodeNetworkWarnings } from './network-warnings.ts';
 import { candidatesFor } from './secrets.ts';
 import { versionWarnings } from './version-warnings.ts';
 
@@ -103,6 +103,7 @@ async function apply(call: Call, read: () => Promise<Content>): Promise<FastifyR
     ...volumeWriterWarnings(view, manifests),
     ...keepWarnings(view, index, (volume) => context.ports.addVolumeReports(volume, view)),
     ...networkWarnings(view, manifests),
+    ...nodeNetworkWarnings(view, manifests),
     ...isolationWarnings(view, manifests),
     ...versionWarnings(view, manifests, index),
     ...directoryWriterWarnings(manifests),

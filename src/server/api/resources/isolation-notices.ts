@@ -3,17 +3,25 @@
 
 import { groupBy } from '../../../lib/group-by.ts';
 import type { Manifest } from '../../../model/command.ts';
-import { importLabel } from '../../../model/import-label.ts';
 import { asService, serviceNameOf } from '../../../model/jobs/jobs.ts';
 import { sharesLoopback } from '../../../model/network/client-source.ts';
-import { mentionsIn } from '../../../model/network/mentions.ts';
+import { clusterNamesOf, composeNamesOf, placesNaming } from '../../../model/network/mentions.ts';
 import { isPrivateRoute } from '../../../model/network/private-hosts.ts';
 import { publishedNumbers, servicePorts } from '../../../model/network/published-ports.ts';
-import { isClosed, isOnlyInternal, isRewired, refusalPrefixOf } from '../../../model/network/segments.ts';
-import { hostOfService, routedAddressOf, urlVariableOf } from '../../../model/network/service-address.ts';
-import { canShare, lowerCase } from '../../../model/network/shared-networks.ts';
+import {
+  isClosed,
+  isLeftOpen,
+  isolationSetting,
+  isOnlyInternal,
+  isRewired,
+  keepsOneNetwork,
+  refusalPrefixOf,
+  segmentsOf,
+  withOwnNetworks,
+} from '../../../model/network/segments.ts';
+import { canShare } from '../../../model/network/shared-networks.ts';
 import type { Node, Service } from '../../../model/objects.ts';
-import { obstacleToIsolation } from '../../../model/scheduling/isolation.ts';
+import { obstacleToIsolation, reliesOnEngine } from '../../../model/scheduling/isolation.ts';
 import { workersOf } from '../../../model/scheduling/witness.ts';
 import { joinedServiceOf } from '../../../model/services/container-options.ts';
 import { isLive } from '../../../model/services/replica.ts';
@@ -36,6 +44,7 @@ export function isolationNotices(view: View): readonly Notice[] {
   return [
     ...restartsOf(view, segments),
     ...openApps(services),
+    ...undividedApps(services),
     ...services.flatMap(unpublishedPorts),
     ...namesBehind(barriers, view),
     ...privateRoutes(view),
@@ -84,22 +93,29 @@ function restartsOf(view: View, segments: readonly AppSegment[]): readonly Notic
   );
 }
 
-/** Its stored spec is from an import by a release that set no `reachable`. */
-const isLeftOpen = ({ metadata, spec }: Service): boolean =>
-  canShare(spec) && spec.reachable === undefined && importLabel in metadata.labels;
-
 const openApps = (services: readonly Service[]): readonly Notice[] =>
   byApp(services.filter(isLeftOpen)).map(([app, members]) =>
     notice(
       'open',
       members,
-      `app/${app} stays open to all containers until it is started again from its Compose file under strict isolation: run \`orion start\` on that file, or deploy it again`,
+      `app/${app} stays open to all containers until it is started again from its Compose file: run \`orion start\` on that file, or deploy it again`,
     ),
   );
 
+const undividedApps = (services: readonly Service[]): readonly Notice[] =>
+  byApp(services.filter(keepsOneNetwork))
+    .filter(([, members]) => segmentsOf(members.map(withOwnNetworks)).some(isRewired))
+    .map(([app, members]) =>
+      notice(
+        'open',
+        members,
+        `app/${app} is still on one network that is not internal, as before the upgrade: \`orion setting set ${isolationSetting} strict\` restarts it on those of its file`,
+      ),
+    );
+
 function unpublishedPorts(service: Service): Notice | readonly [] {
   const ports = servicePorts(service.spec).flatMap((port) => publishedNumbers(port) ?? []);
-  if (ports.length === 0 || !isOnlyInternal(service.spec)) return [];
+  if (ports.length === 0 || !isOnlyInternal(service)) return [];
   return notice(
     'unpublished',
     [service],
@@ -109,8 +125,9 @@ function unpublishedPorts(service: Service): Notice | readonly [] {
 
 function unableNode(node: Node): Notice | readonly [] {
   const obstacle = obstacleToIsolation(node);
-  if (obstacle === undefined) return [];
-  return notice('node', [], `node/${node.metadata.name} gets no isolated app, because ${obstacle}`);
+  if (obstacle === undefined || !node.status.runtimes.includes('container')) return [];
+  const apps = reliesOnEngine(node) ? 'no app with an internal network' : 'no isolated app';
+  return notice('node', [], `node/${node.metadata.name} gets ${apps}, because ${obstacle}`);
 }
 
 function privateRoutes(view: View): readonly Notice[] {
@@ -158,28 +175,16 @@ function reasonBetween(segment: AppSegment | undefined, target: Service): string
 
 function namesBehind(barriers: readonly Barrier[], view: View): readonly Notice[] {
   return [...groupBy(barriers, ({ client }) => client)].flatMap(([client, own]) => {
-    const mentions = mentionsIn(client.spec, (name) => view.settings.get(name)?.spec.data);
+    const placeOf = placesNaming(client.spec, (name) => view.settings.get(name)?.spec.data);
     const barred = new Set(own.map(({ target }) => nameOf(target)));
-    const { app } = client.spec;
-    const siblings = app === undefined ? [] : view.membersOf(app);
-    const resolving = new Set(siblings.filter((one) => !barred.has(nameOf(one))).flatMap(composeNamesOf));
-    const placeOf = (target: Service): string | undefined => {
-      const name = nameOf(target);
-      const isSibling = app !== undefined && target.spec.app === app;
+    const siblings = client.spec.app === undefined ? [] : view.membersOf(client.spec.app);
+    const working = new Set([
+      ...siblings.filter((one) => !barred.has(nameOf(one))).flatMap(composeNamesOf),
       // A service that is open answers at these, also to a sibling on another network.
-      const ofCluster =
-        isSibling && !isClosed(target.spec) && !isOnlyInternal(client.spec) ? [] : clusterNamesOf(name);
-      const ofCompose = (isSibling ? composeNamesOf(target) : []).filter(
-        (one) => mentions.get(one)?.isHost === true && !resolving.has(one),
-      );
-      const [mention] = [...ofCluster, ...ofCompose].flatMap((one) => mentions.get(one) ?? []);
-      // In a Compose file, a dependency only orders the start.
-      const getsUrl =
-        !isSibling && target.spec.ports.length > 0 && client.spec.dependsOn?.includes(name) === true;
-      return mention?.place ?? (getsUrl ? 'dependsOn' : undefined);
-    };
+      ...siblings.filter((one) => !isClosed(one.spec) && !isOnlyInternal(client)).flatMap(clusterNamesOf),
+    ]);
     return own.flatMap(({ target, reason }) => {
-      const place = placeOf(target);
+      const place = placeOf(target, working);
       if (place === undefined) return [];
       const reach = isStrict(view) ? 'cannot reach' : 'will not reach';
       const message = `${nameOf(client)} names ${nameOf(target)} in ${place}, but ${reach} it, because ${reason}`;
@@ -187,12 +192,6 @@ function namesBehind(barriers: readonly Barrier[], view: View): readonly Notice[
     });
   });
 }
-
-const clusterNamesOf = (name: string): readonly string[] =>
-  lowerCase([hostOfService(name), urlVariableOf(name), routedAddressOf(name)]);
-
-const composeNamesOf = (service: Service): readonly string[] =>
-  lowerCase([nameOf(service), ...(service.spec.container?.aliases ?? [])]);
 
 /** The agent of the client reports them in the message of its replica. */
 const refusalsAt = (barriers: readonly Barrier[], view: View): readonly Notice[] =>

@@ -1,6 +1,7 @@
 // Warnings of an apply about shared networks.
 
 import type { Manifest } from '../../../model/command.ts';
+import { isPortless } from '../../../model/network/client-source.ts';
 import { memberOf, sees } from '../../../model/network/shared-networks.ts';
 import { sharingIn } from '../../state/shared-networks.ts';
 import type { View } from '../../state/view.ts';
@@ -28,6 +29,19 @@ function isWithoutNetworks(view: View, name: string): boolean {
     view.services.get(name)?.spec.networks === undefined
   );
 }
+
+/** For the containers that the upgrade to level 6 has left on the network of their node, and whose files do not say so. */
+export const nodeNetworkWarnings = (view: View, manifests: readonly Manifest[]): readonly string[] =>
+  manifests
+    .flatMap(({ services }) => services.flatMap(({ name }) => view.services.get(name) ?? []))
+    .filter(({ status }) => status.formerDefaults?.hostNetwork)
+    .flatMap(({ metadata: { name }, spec }) => {
+      const hint = 'if it needs the network of its node, write "container: { network: host }"';
+      if (spec.container?.network === 'host')
+        return `service "${name}" has no ports, and gets a network of its own with its next change: ${hint}`;
+      const hasLeft = isPortless(spec) && view.revisionsOf(name).at(-2)?.spec.container?.network === 'host';
+      return hasLeft ? `service "${name}" has no ports, and now has a network of its own: ${hint}` : [];
+    });
 
 function lostNames(view: View, service: string): readonly string[] {
   const row = sharingIn(view)?.row;

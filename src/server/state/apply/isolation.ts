@@ -1,48 +1,70 @@
 // Strict isolation in apply (src/model/scheduling/isolation.ts).
 //
-// I1. Each node records whether isolation is strict, because the filters of the scheduler read no settings.
+// I1. Each node records whether isolation is strict and its agent is outdated, because the filters of the scheduler read neither
+//     the settings nor the level.
 // I2. Neither the setting nor a manifest isolates an app that runs on a node that cannot enforce it. The app would look closed, stay
 //     open, and not start there again.
 
+import { listsCapability } from '../../../model/capabilities.ts';
 import type { ApplyResult, Manifest } from '../../../model/command.ts';
-import { asksForIsolation, isolationSetting, isStrictText } from '../../../model/network/segments.ts';
-import type { Service } from '../../../model/objects.ts';
-import { isolationProblemOf } from '../../../model/scheduling/isolation.ts';
+import {
+  asksForIsolation,
+  isolationSetting,
+  isStrictAt,
+  isStrictText,
+} from '../../../model/network/segments.ts';
+import type { Node, Service } from '../../../model/objects.ts';
+import { isolationProblemOf, needsFirewall } from '../../../model/scheduling/isolation.ts';
 import { isLive } from '../../../model/services/replica.ts';
 import { isAsleep } from '../../../model/services/sleep.ts';
 import type { Overlay } from '../overlay.ts';
-import { withField } from '../with-field.ts';
+import { same } from '../same.ts';
+import { markOneNetwork } from './former-defaults.ts';
 import { refused } from './validate.ts';
 
-export const isStrictIn = (overlay: Overlay): boolean =>
-  isStrictText(overlay.get('setting', isolationSetting)?.spec.data);
+/** I1. For the status of a node whose agent has `capabilities`. */
+export function marksOfNode(
+  overlay: Overlay,
+  capabilities: readonly string[] | undefined,
+): Pick<Node['status'], 'isStrict' | 'isOutdated'> {
+  const text = overlay.get('setting', isolationSetting)?.spec.data;
+  return {
+    ...(isStrictAt(overlay.levelAfter, text) && { isStrict: text === undefined ? 'default' : true }),
+    ...(overlay.levelAfter >= 6 && !listsCapability(capabilities, 'level6') && { isOutdated: true }),
+  };
+}
 
-/** I1. Call after a write of the setting. */
+/** Updates the marks of all nodes (I1). */
 export function markNodes(overlay: Overlay): void {
-  const isStrict = isStrictIn(overlay) || undefined;
   for (const node of overlay.nodes()) {
-    if (node.status.isStrict !== isStrict)
-      overlay.put('node', { ...node, status: withField(node.status, 'isStrict', isStrict) });
+    const { isStrict: _isStrict, ...rest } = node.status;
+    const status = { ...rest, ...marksOfNode(overlay, rest.capabilities) };
+    if (!same(status, node.status)) overlay.put('node', { ...node, status });
   }
+}
+
+/** Call it after a write or the deletion of the setting. `strict` also gives each app the networks of its file. */
+export function followIsolationSetting(overlay: Overlay): ApplyResult | undefined {
+  markNodes(overlay);
+  if (isStrictText(overlay.get('setting', isolationSetting)?.spec.data))
+    markOneNetwork(overlay, overlay.services(), false);
+  return refusedIsolation(overlay);
 }
 
 /** I2, for the apps of `manifests`, or else for all. Call after the other writes of the request. */
 export function refusedIsolation(overlay: Overlay, manifests?: readonly Manifest[]): ApplyResult | undefined {
-  if (!isStrictIn(overlay)) return undefined;
-  const wasStrict = isStrictText(overlay.before('setting', isolationSetting)?.spec.data);
-  const wasIsolated = ({ metadata }: Service): boolean => {
-    const before = overlay.before('service', metadata.name);
-    return wasStrict && before !== undefined && asksForIsolation(before.spec);
-  };
   const services = manifests?.flatMap((one) => one.services) ?? overlay.services();
-  const apps = new Set(services.flatMap(({ spec }) => (asksForIsolation(spec) ? (spec.app ?? []) : [])));
-  for (const app of apps) {
+  for (const app of new Set(
+    services.flatMap(({ spec }) => (asksForIsolation({ spec }) ? (spec.app ?? []) : [])),
+  )) {
     const members = overlay.membersOf(app);
-    if (members.some(wasIsolated)) continue;
+    const before = members.flatMap(({ metadata }) => overlay.before('service', metadata.name) ?? []);
     for (const name of new Set(members.flatMap((one) => nodesOf(overlay, one)))) {
       const node = overlay.get('node', name);
       const problem = node && isolationProblemOf(node);
-      if (problem !== undefined)
+      if (node === undefined || problem === undefined) continue;
+      const neededIt = before.some((one) => needsFirewall(one, overlay.before('node', name) ?? node));
+      if (!neededIt && members.some((one) => needsFirewall(one, node)))
         return refused('CONFLICT', ['cannot-isolate', app, name, ['detail', problem]]);
     }
   }

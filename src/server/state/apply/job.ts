@@ -29,6 +29,7 @@ import { statusInApp } from './app.ts';
 import { leaveData } from './binding.ts';
 import { commitAfter, withCommit } from './commit.ts';
 import { neverStarting } from './dependencies.ts';
+import { keepJobDefaults } from './former-defaults.ts';
 import { hookIssues } from './hook-secrets.ts';
 import { newImageOf } from './job-ran-image.ts';
 import { createRun, pruneRuns, removeRun } from './job-run.ts';
@@ -91,9 +92,10 @@ export function refusedJobs(
 export function applyJob(
   overlay: Overlay,
   owner: string,
-  { name, labels, spec }: ManifestJob,
+  { name, labels, spec: written }: ManifestJob,
   commit: Commit | undefined,
 ): ObjectChange {
+  const spec = keepJobDefaults(overlay, name, written);
   const existing = overlay.get('job', name);
   if (existing === undefined) {
     const first: Job['status'] = {

@@ -13,6 +13,7 @@ import { limits } from '../../../lib/limits.ts';
 import { appNameOf } from '../../../model/apps.ts';
 import type { ApplyResult, Manifest, ManifestService, ObjectChange } from '../../../model/command.ts';
 import { serviceNameOf } from '../../../model/jobs/jobs.ts';
+import { reachableWrittenLabel } from '../../../model/network/segments.ts';
 import type { Service, ServiceSpec } from '../../../model/objects.ts';
 import { composeDefaultsLabel, withFormerDefaults } from '../../../model/services/compose-defaults.ts';
 import type { SectionApplier } from '../feature.ts';
@@ -25,6 +26,7 @@ import { takeLeftData } from './binding.ts';
 import { commitAfter } from './commit.ts';
 import { dependencyIssues } from './dependencies.ts';
 import { storeFileKeys } from './file-keys.ts';
+import { forgetDefaults, keepDefaults, settleNetworks } from './former-defaults.ts';
 import { withImageDefault, withImageMounts } from './image-volumes.ts';
 import { imageForEdit } from './inherited-image.ts';
 import { refusedIsolation } from './isolation.ts';
@@ -89,6 +91,7 @@ export function applyManifests(
     command.ifMatch !== undefined && !command.values?.secrets.length && !command.values?.settings.length;
   for (const manifest of manifests) {
     for (const wanted of manifest.services) {
+      forgetDefaults(overlay, wanted, isEdit);
       const before = overlay.get('service', wanted.name);
       changes.push({
         kind: 'Service',
@@ -104,6 +107,10 @@ export function applyManifests(
   }
   if (prune) changes.push(...pruneOwners(overlay, manifests));
   retryFailedDependents(overlay, changes); // M6
+  settleNetworks(
+    overlay,
+    manifests.flatMap(({ services }) => services),
+  );
   // After pruning, so that a renamed service finds the data left under its old name.
   for (const { kind, name, action } of changes) {
     if (action === 'created' && kind !== 'Route')
@@ -223,11 +230,16 @@ function applyService(
     isEdit,
   );
   const scaled = withImageDefault(overlay, keepScale(updatedSpec, existing?.spec.replicas), existing?.spec);
-  const spec = withImageMounts(overlay, { name: written.name, owner }, keepStopped(scaled, existing?.spec));
+  const spec = keepDefaults(
+    existing,
+    withImageMounts(overlay, { name: written.name, owner }, keepStopped(scaled, existing?.spec)),
+  );
   const row = existing && currentOf(overlay, existing);
   const hasOtherValues = !isEdit && changedValues(overlay, row, { spec }).length > 0;
   const isRevised = hasOtherValues || (existing !== undefined && mayFix(overlay, existing, spec));
-  const wanted = absorbDefaults(overlay, existing, { ...written, spec }, isRevised);
+  const { [reachableWrittenLabel]: _isWritten, ...storedLabels } = written.labels;
+  const labels = overlay.level >= 6 ? storedLabels : written.labels;
+  const wanted = absorbDefaults(overlay, existing, { ...written, labels, spec }, isRevised);
   if (existing === undefined) {
     const { name: image, ...inherited } = imageOfNewService(overlay, { name: written.name, owner }, spec);
     const own = image === undefined ? wanted : { ...wanted, spec: { ...wanted.spec, image } };

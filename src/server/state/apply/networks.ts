@@ -43,7 +43,7 @@ export function absorbNetworks(
   { labels, spec }: ManifestService,
 ): ServiceSpec {
   if (spec.networks === undefined || existing.spec.networks !== undefined) return spec;
-  if (spec.reachable !== undefined) return spec;
+  if (spec.reachable !== undefined && overlay.level < 6) return spec;
   if (!Object.hasOwn(labels, importLabel) || (currentOf(overlay, existing)?.level ?? 0) >= 4) return spec;
   const isSame = same(asImportedBefore(existing.spec), asImportedBefore(spec));
   return isSame && keepsLabels(existing.spec, spec)

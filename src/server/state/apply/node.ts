@@ -36,7 +36,7 @@ import { mayRunAgain } from './assignment-stop.ts';
 import { bindAssumed } from './binding.ts';
 import { recordEvent } from './event.ts';
 import { dismissFormerPeer } from './former-peers.ts';
-import { isStrictIn } from './isolation.ts';
+import { marksOfNode } from './isolation.ts';
 import { loseAttempt, resumeAttempt } from './job-attempt.ts';
 import { maybeRecordWriter } from './later-writers.ts';
 import { isWanted, readmit, returnApps } from './returning.ts';
@@ -81,7 +81,7 @@ export function registerNode(overlay: Overlay, command: CommandOf<'node.register
       ...(facts?.sync !== undefined && { sync: facts.sync }),
       ...(facts?.engineProblem !== undefined && { engineProblem: facts.engineProblem }),
       ...(facts?.isolationProblem !== undefined && { isolationProblem: facts.isolationProblem }),
-      ...(isStrictIn(overlay) && { isStrict: true }),
+      ...marksOfNode(overlay, capabilities),
       ...(facts?.devices !== undefined && { devices: facts.devices }),
       ...(reportsPaths && { paths: existing?.status.paths ?? [] }),
       ...(facts?.lacks !== undefined && { lacks: facts.lacks }),

@@ -11,7 +11,7 @@ import { keptSetting } from '../../../model/services/kept-values.ts';
 import { settingsOf } from '../../../model/services/references.ts';
 import type { Overlay } from '../overlay.ts';
 import { neededByHook } from './hook-secrets.ts';
-import { markNodes, refusedIsolation } from './isolation.ts';
+import { followIsolationSetting } from './isolation.ts';
 import { awaitsApply, type Import, keepSettings } from './kept-values.ts';
 import { currentOf, rollOutValue } from './revision.ts';
 import { userIssues } from './uses.ts';
@@ -29,11 +29,8 @@ export function putSetting(overlay: Overlay, command: CommandOf<'setting.put'>, 
     status: {},
   };
   overlay.put('setting', setting);
-  if (name === isolationSetting) {
-    const refusal = refusedIsolation(overlay);
-    if (refusal !== undefined) return refusal;
-    markNodes(overlay);
-  }
+  const refusal = name === isolationSetting ? followIsolationSetting(overlay) : undefined;
+  if (refusal !== undefined) return refusal;
   const users = overlay.servicesUsing(name);
   if (existing?.spec.data !== data) {
     const jobs = jobsUsing(overlay, name);
@@ -59,8 +56,9 @@ export function deleteSetting(overlay: Overlay, command: CommandOf<'setting.dele
   const refusal = refusedInUse(existing, users) ?? neededByHook(overlay, existing); // T1
   if (refusal !== undefined) return refusal;
   overlay.delete(existing);
-  if (command.name === isolationSetting) markNodes(overlay);
-  return { kind: 'deleted' };
+  return (
+    (command.name === isolationSetting ? followIsolationSetting(overlay) : undefined) ?? { kind: 'deleted' }
+  );
 }
 
 const jobsUsing = (overlay: Overlay, setting: string): readonly Job[] =>

@@ -3,8 +3,10 @@
 import { forgetLostBackups } from '../apply/lost-backups.ts';
 import type { Overlay } from '../overlay.ts';
 import { grantMounts } from './grant-mounts.ts';
+import { migrateNetworks } from './networks-of-level-6.ts';
 
 export function migrateToLevel6(overlay: Overlay): void {
   forgetLostBackups(overlay);
   grantMounts(overlay);
+  migrateNetworks(overlay);
 }
