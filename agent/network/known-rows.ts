@@ -69,6 +69,10 @@ export class KnownRows {
     return [...this.#rows.keys()].some((key) => /^(service|model|route|address)\//.test(key));
   }
 
+  isWitness(node: string): boolean {
+    return this.#rows.has(`witness/${node}`);
+  }
+
   /** Identifies the rows to the leader. */
   get digest(): string | undefined {
     if (this.#version === undefined) return undefined;

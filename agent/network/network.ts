@@ -2,6 +2,7 @@
 // listeners to the leader.
 //
 // N1. A proxy runs while any service has ports, or there is a route or a shared address. It keeps serving while no peer is reachable.
+//     A witness has none.
 // N2. The agent knows its own replicas sooner than the leader's rows do, so it sends their changes to the proxy at once.
 // N3. Each cluster has its own proxy. An agent that moves to another cluster leaves the old proxy, which would otherwise keep its
 //     ports.
@@ -217,7 +218,7 @@ export class Network implements Lifecycle {
     const { names, runtimes } = this.#options;
     const { networks } = runtimes.container;
     if (this.#rows.version !== undefined) networks.follow(this.#rows.sharedNetworks);
-    names?.update(this.#rows.named, networks.bridges);
+    names?.update(this.#isWitness ? undefined : this.#rows.named, networks.bridges);
     names?.share(this.#rows.sharedNetworks);
   }
 
@@ -330,7 +331,10 @@ export class Network implements Lifecycle {
     }
     this.#isAwaitingCertificate = this.#lacksCertificate;
     if (this.#isAwaitingCertificate) this.#options.onCertificateNeeded();
-    if (this.#rows.needProxy) {
+    if (this.#isWitness) {
+      if (this.#link.isOpen) void this.#end();
+      else this.#idle ??= setTimeout(() => void this.#end(), 0);
+    } else if (this.#rows.needProxy) {
       clearTimeout(this.#idle);
       this.#idle = undefined;
       if (!this.#isAwaitingCertificate) this.#link.open();
@@ -338,6 +342,10 @@ export class Network implements Lifecycle {
       // An earlier agent may have attached this node.
       this.#idle ??= setTimeout(() => void this.#end(), this.#link.isOpen ? idleMs : 0);
     }
+  }
+
+  get #isWitness(): boolean {
+    return this.#rows.isWitness(this.#options.nodeId);
   }
 
   /** N4. The list of members shows that the cluster is secure. */

@@ -22,7 +22,7 @@ const hasUser = ({ context }: Terminal): boolean => isTerminal(context.stdin) &&
 function listEffects({ isStrict, notices }: Isolation, willBeStrict: boolean, { say }: Terminal): boolean {
   const kinds = new Set<Kind>([
     ...(isStrict === willBeStrict ? [] : (['restart'] as const)),
-    ...(willBeStrict ? (['open', 'unpublished', 'name', 'route', 'node'] as const) : []),
+    ...(willBeStrict ? (['open', 'unpublished', 'name', 'node'] as const) : []),
   ]);
   const lines = notices.filter(({ kind }) => kinds.has(kind)).map((one) => `  ${printable(one.message)}`);
   if (lines.length > 0) say([`${willBeStrict ? 'with' : 'without'} strict isolation:`, ...lines].join('\n'));

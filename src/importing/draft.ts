@@ -94,6 +94,8 @@ export interface ManifestDraft {
   readonly services: readonly ServiceDraft[];
   readonly jobs?: readonly ServiceDraft[];
   readonly imageVolumes?: object;
+  /** The services that the file has, and that this import leaves as they are. */
+  readonly inactive?: readonly string[];
   /** Further lists of `spec`, such as `routes`. */
   readonly lists?: Readonly<Record<string, readonly object[]>>;
   /** Comments on the whole file, or on omitted services. A string has the urgency `check`. */

@@ -766,7 +766,16 @@ const secretSchema = z.strictObject({
 const routeSchema = z.strictObject({
   ...objectHead('Route'),
   spec: routeSpecSchema.describe('The desired state.'),
-  status: z.strictObject({}).describe('Always empty.'),
+  status: z
+    .strictObject({
+      appliedWith: z
+        .array(z.string())
+        .optional()
+        .describe(
+          'Services and jobs of its file. An apply that has one of them, but not this route, deletes it.',
+        ),
+    })
+    .describe('Where it came from.'),
 });
 
 /** Fields of a service that a job has, too, stored and in manifests. */

@@ -291,6 +291,36 @@ describe('behind Traefik', () => {
     const labels = Object.entries(more).map(([key, value]) => [`traefik.http.${key}`, value] as const);
     return project(name, { expose: ['80'], labels: { ...labelsOf(name), ...Object.fromEntries(labels) } });
   };
+
+  const toSecure = '--entrypoints.web.http.redirections.entrypoint.to=websecure';
+  const inFront = (name: string): string => `--entrypoints.web.http.middlewares=${name}@file`;
+  // Traefik 3.7 serves the same.
+  test.each<[readonly string[], string | undefined, object | undefined]>([
+    [[], 'web', {}],
+    [[], 'http', undefined],
+    [[toSecure], 'web', undefined],
+    [[toSecure], 'web,websecure', { tls: 'auto' }],
+    [['--entrypoints.websecure.asdefault=true'], undefined, { tls: 'auto' }],
+    [['--entrypoints.vpn.address=100.64.0.1:81'], 'vpn', undefined],
+    [[inFront('lan'), inFront('gzip')], 'web', { allow: ['10.0.0.0/8'], compress: true }],
+  ])('with %j, a router at the entry points %s gets the route %j', (flags, names, options) => {
+    const gate = traefik(
+      ['--entrypoints.websecure.address=:443', ...flags],
+      { http: { middlewares } },
+      { ports: ['80:80', '443:443'] },
+    );
+    const wiki = wikiWith(names === undefined ? {} : { 'routers.wiki.entrypoints': names });
+    expect(planOf([gate, wiki]).routesOf('wiki')).toEqual(
+      options === undefined ? [] : route('wiki', options),
+    );
+  });
+
+  test('a Traefik on loopback is remembered while the cluster has its sites', () => {
+    const { host } = planOf([traefik([], {}, { ports: ['127.0.0.1:80:80'] }), site('wiki')]);
+    const facts = { hosts: textWith({}, 'this-machine', host), traefikSites: ['wiki'] };
+    expect(planOf([], facts, { wiki: 'this-machine' }).host.proxies).toMatchObject([{ app: 'gate' }]);
+  });
+
   const adminRule = { 'routers.admin.rule': 'Host(`wiki.test`) && PathPrefix(`/admin`)' };
   const redirect = (regex: string): Record<string, string> => ({
     'routers.wiki.middlewares': 'away',

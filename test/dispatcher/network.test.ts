@@ -187,22 +187,30 @@ test('a row has the own numbers of each port, and no `publish` that an older pro
   });
 });
 
-test('private routes follow the setting for strict isolation', () => {
-  const { peer, clock, feed: network } = feed();
+test('the dashboard under a private host gets an `allow`', () => {
+  const { peer } = feed();
   const spec = { host: 'orion.lan', path: '/', tls: 'auto', dashboard: true } as const;
   peer.write({ after: { kind: 'Route', metadata: hello.metadata, spec, status: {} } });
+  expect(networkRow('route/hello', peer.view)).toEqual({ ...spec, allow: privateClients });
+});
+
+test('a node that becomes a witness learns that, and no row leads to it any more', () => {
+  const { peer, clock, feed: network } = feed();
+  const row = nodeRow('w');
+  const node = { ...row, status: { ...row.status, proxy: { port: 8_060 } } };
+  peer.write({ after: node });
   const agent = new Told();
   network.begin(agent);
   clock.advance(collected);
-  agent.take();
-  const rowAfter = (data: string): unknown => {
-    const metadata = { ...hello.metadata, name: 'orion-isolation' };
-    peer.write({ after: { kind: 'Setting', metadata, spec: { data }, status: {} } });
-    clock.advance(collected);
-    return agent.take()[0]?.rows['route/hello'];
-  };
-  expect(rowAfter('strict')).toEqual({ ...spec, allow: privateClients });
-  expect(rowAfter('off')).toEqual(spec);
+  expect(agent.take()[0]?.rows).toMatchObject({
+    'node/w': {},
+    'ports/all': { addresses: { w: row.status.address } },
+  });
+  peer.write({ before: node, after: { ...node, spec: { ...node.spec, witness: true } } });
+  clock.advance(collected);
+  const { rows = {} } = agent.take()[0] ?? {};
+  expect(rows).toMatchObject({ 'node/w': null, 'witness/w': {} });
+  expect(rows['ports/all']).not.toHaveProperty('addresses.w');
 });
 
 test('the internal networks of the engine follow the setting for strict isolation', () => {

@@ -5,6 +5,7 @@ import { previewOf } from '../../src/features/git/preview-plan.ts';
 import { present } from '../../src/lib/assert.ts';
 import type { StoredValue } from '../../src/model/commit-plan.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
+import { localAddresses } from '../../src/model/network/private-hosts.ts';
 import { areConnected, type Segment, segmentsOf } from '../../src/model/network/segments.ts';
 import type { Service } from '../../src/model/objects.ts';
 import { secretsOf } from '../../src/model/security/secret-references.ts';
@@ -211,6 +212,12 @@ test('a container that reaches nothing outside its app does not in a preview eit
     true,
     false,
   ]);
+});
+
+test('the preview of a private host without a dot stays private', () => {
+  const routes = ['nas', 'shop.lan', 'shop.example.org'].map((host) => ({ host, service: 'web' }));
+  const planned = preview({ services: [{ name: 'web', ...program, ports }], routes });
+  expect(planned.routes?.map(({ spec }) => spec.allow)).toEqual([localAddresses, undefined, undefined]);
 });
 
 test('schedules, triggers, backups, HTTP hooks, files on the node and foreign routes are left out', () => {

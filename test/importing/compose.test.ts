@@ -3,11 +3,8 @@
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { Cluster } from '../../src/importing/compose/translate/app.ts';
-import { dataFactsOf } from '../../src/model/data-facts.ts';
 import { namePattern } from '../../src/model/names.ts';
-import { adoptedLabel } from '../../src/model/volumes/conversion.ts';
 import { differencesOf } from '../compose/compare.ts';
-import { applying, Lab } from '../state/lab.ts';
 import { appOf, ComposeApp, storedApp } from './compose-app.ts';
 import { folderWith } from './folder.ts';
 
@@ -153,19 +150,11 @@ describe('routes', () => {
   const site = { 'routers.site.rule': 'Host(`a.example.org`)' };
   const admin = { 'routers.admin.rule': 'Host(`a.example.org`) && PathPrefix(`/admin`)' };
 
-  test.each([
-    [{}, 2],
-    [{ [adoptedLabel]: 'n1' }, 0],
-  ])('if /admin.php escapes a protected /admin, an app with the labels %j has %i routes', (labels, count) => {
-    const lab = new Lab();
-    lab.run(applying('app', { 'app-web': {} }));
-    const web = lab.service('app-web');
-    const services = [{ ...web, metadata: { ...web.metadata, labels } }];
-    const data = dataFactsOf({ voters: 1, services, volumes: [] });
+  test('if /admin.php would escape a protected /admin, the site gets no routes', () => {
     const lan = { 'routers.admin.middlewares': 'a', 'middlewares.a.ipallowlist.sourcerange': '10.0.0.0/8' };
-    const app = routed({ ...site, ...admin, ...lan }, clusterWith({ data }));
+    const app = routed({ ...site, ...admin, ...lan });
     expect(app.summary.join()).toContain('/admin.php');
-    expect(app.routes).toHaveLength(count);
+    expect(app.routes).toEqual([]);
   });
 
   test('rules, TLS and known middlewares are translated', () => {

@@ -71,12 +71,6 @@ test.for([
   expect(messagesOf(lab, 'name')).toHaveLength(count);
 });
 
-test('private host names are listed', () => {
-  const lab = secure();
-  start(lab, 'blog', blogWith('x-orion: { host: [blog.home.arpa, blog.example.org], port: 80 }'));
-  expect(messagesOf(lab, 'route')).toEqual([like('… reach blog.home.arpa: to admit others …')]);
-});
-
 test('separate and internal networks are explained without a refusal', () => {
   const lab = secure();
   start(lab, 'shop', shop);

@@ -3,7 +3,7 @@
 import type { VNode } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { briefService } from '../../src/model/manifest/brief-service.ts';
-import { singleManifest } from '../../src/model/manifest/single.ts';
+import { singleManifest, withRoutesOfFile } from '../../src/model/manifest/single.ts';
 import type { Job, Service } from '../../src/model/objects.ts';
 import type { Line } from '../../src/views/model/cells.ts';
 import { textOf } from '../../src/views/model/table.ts';
@@ -16,7 +16,9 @@ import { Code } from '../ui/text.tsx';
 import type { About } from './lists.tsx';
 
 const manifestLines = (object: Service | Job): readonly Line[] =>
-  yamlLines(singleManifest(object, briefService));
+  yamlLines(
+    withRoutesOfFile(singleManifest(object, briefService), object, store.world.objects.Route.values()),
+  );
 
 export function Manifest({ subject }: About): VNode {
   const object = store.world.objects[subject.kind === 'Job' ? 'Job' : 'Service'].get(subject.name);

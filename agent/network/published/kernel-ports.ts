@@ -170,7 +170,9 @@ export class KernelPorts {
   /** `isPublished`: the proxy needs stand-ins. `isCarried`: the kernel has work, or other nodes need this one's firewall. */
   #needs(): { readonly isPublished: boolean; readonly isCarried: boolean } {
     const { ports, services, kept } = this.#options.rows;
-    if (ports === undefined || this.#state === 'leaving') return { isPublished: false, isCarried: false };
+    const isWitness = this.#options.rows.isWitness(this.#options.nodeId);
+    if (ports === undefined || isWitness || this.#state === 'leaving')
+      return { isPublished: false, isCarried: false };
     const rows = [...services.values()];
     return {
       isPublished: kept !== undefined || rows.some((row) => row.ports.some((one) => one.publish ?? one.only)),

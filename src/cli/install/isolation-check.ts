@@ -20,7 +20,7 @@ export async function examineIsolation(clientOf: () => OrionClient): Promise<rea
     return [
       ...(mode === 'open' ? [{ check: 'api', ...open }] : []),
       { check: 'isolation', ...checkIsolation(isolation) },
-      ...(isolation.isStrict ? await examineTunnels(client) : []),
+      ...(await examineTunnels(client)),
     ];
   } catch (error) {
     if (!isOrionError(error)) throw error;

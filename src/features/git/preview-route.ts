@@ -1,6 +1,7 @@
 // Adapts a route for a preview. It is never less protected than in the manifest.
 
 import type { ManifestRoute } from '../../model/command.ts';
+import { isPrivateHost, isPrivateRoute, localAddresses } from '../../model/network/private-hosts.ts';
 import { coversHost, nameOfRoute, placeOfRoute } from '../../model/network/route-names.ts';
 import type { RouteSpec } from '../../model/network/route-schema.ts';
 import { previewHost } from './preview-names.ts';
@@ -22,7 +23,8 @@ export function previewRoute(scope: PreviewScope, { name, spec }: ManifestRoute)
       strip: spec.strip,
       headers: spec.headers,
       requestHeaders: spec.requestHeaders,
-      allow: spec.allow,
+      // `nas` is private, but `LABEL.nas` is not.
+      allow: isPrivateRoute(spec) && !isPrivateHost(host) ? localAddresses : spec.allow,
       bodyMax: spec.bodyMax,
       timeoutSeconds: spec.timeoutSeconds,
       sticky: spec.sticky,

@@ -72,10 +72,7 @@ export const repositoryBodySchema = gitRemoteSchema.extend({
     .max(gitLimits.everySecondsMax)
     .default(gitLimits.everySecondsDefault)
     .describe('The time between polls.'),
-  prune: z
-    .boolean()
-    .default(false)
-    .describe('Deletes the services, jobs and routes that a commit no longer lists.'),
+  prune: z.boolean().default(false).describe('Deletes the services and jobs that a commit no longer lists.'),
   previews: previewsSchema.optional().describe('Deploys other branches as previews.'),
   role: z
     .enum(['developer', 'admin'])

@@ -32,7 +32,7 @@ import { markKnownFailures } from './translate/known-failures.ts';
 import { addLayer } from './translate/layer.ts';
 import { reportLeftovers } from './translate/leftovers.ts';
 import { oneShotStepsOf, setLifecycle } from './translate/lifecycle.ts';
-import { membersOf } from './translate/members.ts';
+import { inactiveNamesOf, membersOf } from './translate/members.ts';
 import { setMounts } from './translate/mounts.ts';
 import { Names, validName } from './translate/names.ts';
 import { checkNetworks, setNames } from './translate/network.ts';
@@ -111,6 +111,7 @@ export function convertCompose(
     directory: project.directory,
     together: true as const,
     services: [...app.members.values()].map((member) => member.draft),
+    inactive: inactiveNamesOf(project),
     lists: {
       routes: app.routes,
       volumes: listed,
@@ -177,7 +178,7 @@ function translate(app: App, unset: UnsetVariables): VolumeOptions {
   for (const [member, own] of labels) finish(member, own, app);
   unset.report(app);
   checkNetworks(app);
-  for (const member of members) checkTunnel(member, app);
+  for (const member of members) checkTunnel(member);
   if (members.some(({ ports }) => ports.some(({ publish }) => publish !== undefined))) {
     findings.note('All services run on one node. Every node serves their published ports.');
   }

@@ -21,7 +21,7 @@ const routesSchema = z.strictObject({
   tls: z.boolean().optional(),
   /** Entry points put these before the middlewares of every router. */
   first: z.array(z.string()).optional(),
-  /** Those of its files. The setting `orion-middlewares` overrides them. */
+  /** Those of its files, and the entry points that serve routers to everyone. The setting `orion-middlewares` overrides them. */
   middlewares: middlewaresSchema.optional(),
   /** By `APP/SERVICE`: the port that it takes if no label names one. */
   ports: z.record(z.string(), portSchema).optional(),

@@ -1,4 +1,5 @@
-// The setting `orion-middlewares`: options of routes under a name, such as `auth@file`, to which Traefik's labels refer.
+// The setting `orion-middlewares`: options of routes under a name, such as `auth@file`, to which Traefik's labels refer. An entry
+// point has the name `NAME@entrypoint`.
 
 import { z } from 'zod';
 import { parseYamlSetting } from '../documents/yaml-setting.ts';
@@ -34,6 +35,11 @@ export const middlewaresSchema = z.record(
       code === 'invalid_type' ? 'write names with options, such as lan@file: {}' : undefined,
   },
 );
+
+export const entryPointKey = (name: string): string => `${name.toLowerCase()}@entrypoint`;
+
+/** Stands for the entry points of a router that names none. */
+export const defaultEntryPoint = 'default';
 
 export type Middlewares = z.infer<typeof middlewaresSchema>;
 

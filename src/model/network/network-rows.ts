@@ -91,7 +91,7 @@ export const networkRowSchemas = {
   }),
   /** {@link portsKey}. The kernel carries ports while this row exists. */
   ports: z.strictObject({
-    /** Of the nodes that are up, also while their proxies restart. */
+    /** Of the nodes that are up and no witnesses, also while their proxies restart. */
     addresses: z.record(z.string(), z.string()),
     /** What each has reported, also one that is down. */
     nodes: z.record(z.string(), portFactsSchema),
@@ -130,6 +130,8 @@ export const networkRowSchemas = {
   member: z.strictObject({ key: z.string() }),
   /** See {@link membersKey}. */
   members: z.strictObject({}),
+  /** A node that is a witness, and so serves no port and no route. */
+  witness: z.strictObject({}),
   /** A node whose proxy takes connections from other proxies. */
   node: z.strictObject({ address: z.string(), port: z.int() }),
   /**

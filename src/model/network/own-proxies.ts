@@ -19,6 +19,11 @@ const kinds: readonly (readonly [ProxyKind, RegExp])[] = [
 export const proxyKindOf = (image: string): ProxyKind | undefined =>
   kinds.find(([, images]) => images.test(image))?.[0];
 
+/** `words`: its command, its arguments and the names of its variables. */
+export const isTraefik = (image: string, words: readonly string[]): boolean =>
+  /^traefik(?:-custom|-proxy)?$/.test(image) ||
+  words.some((word) => /^(?:--providers\.|TRAEFIK_PROVIDERS_)(?:docker|swarm)/i.test(word));
+
 /** A container, as far as it decides how clients reach it. */
 export interface Reachable {
   readonly name: string;

@@ -1,4 +1,4 @@
-// The routes that serve only private clients while isolation is strict. A client chooses the Host header itself, so without this
+// The routes that serve only private clients. A client chooses the Host header itself, so without this
 // rule, a router that forwards the web ports for one public site would also publish the others.
 
 import type { RouteSpec } from './route-schema.ts';
@@ -40,6 +40,6 @@ export function isPrivateHost(host: string): boolean {
   return privateDomains.some((domain) => `.${name}`.endsWith(`.${domain}`));
 }
 
-/** Whether strict isolation limits its clients to {@link privateClients}. */
+/** Whether its clients are limited to {@link privateClients}. */
 export const isPrivateRoute = ({ host, allow }: RouteSpec): boolean =>
   host !== undefined && allow === undefined && isPrivateHost(host);

@@ -4,10 +4,14 @@ import { z } from 'zod';
 import { appNameOf } from '../apps.ts';
 import { oldestLevel, supportedLevel } from '../level.ts';
 import type { Node, Route, Service, Setting } from '../objects.ts';
+import { isTraefik } from './own-proxies.ts';
 import { servicePorts } from './published-ports.ts';
 import { isolationSetting, isStrictAt } from './segments.ts';
-import { hostsSetting, middlewaresSetting, proxySetting } from './setting-names.ts';
+import { hostsSetting, middlewaresSetting } from './setting-names.ts';
 import { networkKeyOf, networkNamesOf } from './shared-networks.ts';
+
+/** The options of a route that restrict access. A route has one of each. */
+export const protections = ['allow', 'auth', 'forwardAuth'] as const;
 
 export const stackFactsSchema = z.object({
   /** The caller may join the networks of engines. */
@@ -28,7 +32,18 @@ export const stackFactsSchema = z.object({
       app: z.string(),
     }),
   ),
-  routes: z.array(z.object({ name: z.string(), app: z.string(), hasTls: z.boolean() })),
+  routes: z.array(
+    z.object({
+      name: z.string(),
+      app: z.string(),
+      hasTls: z.boolean(),
+      /** Those of {@link protections} that it has. */
+      protections: z.array(z.string()).optional(),
+    }),
+  ),
+  /** The services that run Traefik, and the apps whose containers have routers for one. */
+  traefiks: z.array(z.string()).optional(),
+  traefikSites: z.array(z.string()).optional(),
   /** The TCP ports of peers. */
   peerPorts: z.array(z.int()),
   /** The ports that proxies leave to a service that publishes them. */
@@ -36,8 +51,7 @@ export const stackFactsSchema = z.object({
   /** Those that a node's proxy has found in use by another program. */
   held: z.array(z.object({ port: z.int(), protocol: z.string(), node: z.string(), holder: z.string() })),
   networks: z.array(z.object({ name: z.string(), node: z.string() })),
-  /** The texts of the settings `orion-proxy`, `orion-hosts` and `orion-middlewares`. */
-  proxyOptions: z.string().optional(),
+  /** The texts of the settings `orion-hosts` and `orion-middlewares`. */
   hosts: z.string().optional(),
   middlewares: z.string().optional(),
   /** Isolation is strict (segments.ts). */
@@ -75,7 +89,6 @@ export function stackFactsOf(
   return {
     isAdmin,
     level,
-    proxyOptions: textOf(proxySetting),
     hosts: textOf(hostsSetting),
     middlewares: textOf(middlewaresSetting),
     ...(isStrictAt(level, textOf(isolationSetting)) && { isStrict: true }),
@@ -85,7 +98,10 @@ export function stackFactsOf(
       name: one.metadata.name,
       app: appNameOf(one),
       hasTls: one.spec.tls !== 'off',
+      protections: protections.filter((key) => one.spec[key] !== undefined),
     })),
+    traefiks: services.filter(runsTraefik).map(({ metadata }) => metadata.name),
+    traefikSites: [...new Set(services.filter(hasRouters).map(appNameOf))],
     peerPorts: [
       ...new Set(peers.flatMap(({ api, raft }) => [api, raft].flatMap((one) => portIn(one) ?? []))),
     ],
@@ -109,6 +125,16 @@ export function stackFactsOf(
 /** The level that an import may use. Without facts, it writes for a current cluster. */
 export const levelIn = (facts: StackFacts | undefined): number =>
   facts === undefined ? supportedLevel : (facts.level ?? oldestLevel);
+
+const runsTraefik = ({ spec }: Service): boolean =>
+  isTraefik(/([^/:@]*)(?::[^/@]*)?(?:@.*)?$/.exec(spec.image ?? '')?.[1] ?? '', [
+    ...(spec.command ?? []),
+    ...spec.args,
+    ...Object.keys(spec.env),
+  ]);
+
+const hasRouters = ({ spec }: Service): boolean =>
+  Object.keys(spec.container?.labels ?? {}).some((key) => /^traefik\.http\.routers\./i.test(key));
 
 function joinsOf(services: readonly Service[]): StackFacts['joins'] {
   const joins = services.flatMap((service) =>

@@ -3,6 +3,7 @@
 // W1. A witness has no replicas, volumes, copies or mirrors. A member that has any is drained first, and is no witness until then
 //     (src/server/state/apply/witness.ts).
 // W2. Its peer stores neither archives nor backups of the state, and leads only while no other voter can.
+// W5. It serves no port and no route: it runs no proxy, its kernel carries no port, and no record or address leads to it.
 
 import type { Node } from '../objects.ts';
 import type { CredentialRow, MachineRole } from '../security/security.ts';

@@ -9,6 +9,7 @@
 import { appNameOf } from '../apps.ts';
 import type { Assignment, Node, Service } from '../objects.ts';
 import { indexesOf, isAskedFor } from '../scheduling/every-node.ts';
+import { isWitness } from '../scheduling/witness.ts';
 import { isRevert } from './progress.ts';
 import { holdsSlot, isEnded, isTrial, isUnknown, messageOfReplica } from './replica.ts';
 import { isAsleep, sleepText } from './sleep.ts';
@@ -125,5 +126,5 @@ function failureOf(assignment: Assignment): FailedReplica {
 }
 
 /** The first service with ports makes the agents start their proxies. */
-export const isProxyStarting = ({ status: { state, proxy } }: Node): boolean =>
-  state === 'ready' && proxy?.port === undefined && proxy?.problems === undefined;
+export const isProxyStarting = ({ spec, status: { state, proxy } }: Node): boolean =>
+  state === 'ready' && !isWitness({ spec }) && proxy?.port === undefined && proxy?.problems === undefined;

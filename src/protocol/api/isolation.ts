@@ -4,9 +4,9 @@ import { z } from 'zod';
 
 const noticeSchema = z.object({
   kind: z
-    .enum(['restart', 'open', 'unpublished', 'name', 'route', 'node', 'refusal', 'apart', 'internal'])
+    .enum(['restart', 'open', 'unpublished', 'name', 'node', 'refusal', 'apart', 'internal'])
     .describe(
-      'restart: an app restarts when the setting changes; open: an app must be started again from its file; unpublished: ports are not published; name: a service names one that it cannot reach; route: routes serve only private clients; node: a node cannot enforce it; refusal: a connection was refused; apart: services of an app share no network; internal: a service has only internal networks.',
+      'restart: an app restarts when the setting changes; open: an app must be started again from its file; unpublished: ports are not published; name: a service names one that it cannot reach; node: a node cannot enforce it; refusal: a connection was refused; apart: services of an app share no network; internal: a service has only internal networks.',
     ),
   services: z.array(z.string()).describe('The services on either side.'),
   message: z.string().describe('What happens, and how to change it.'),

@@ -22,6 +22,8 @@ export interface Requester {
   readonly isSecure: boolean;
   /** Absent if it connected directly. */
   readonly via?: 'proxy' | 'hop';
+  /** The addresses of the trusted proxies between it and this one. */
+  readonly proxies?: readonly string[];
 }
 
 export type Header = readonly [name: string, value: string];

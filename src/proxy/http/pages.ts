@@ -44,13 +44,15 @@ export interface Refusal {
   readonly errorPage?: string | undefined;
 }
 
+export const wantsHtml = (exchange: Exchange): boolean =>
+  exchange.header('accept')?.includes('text/html') === true;
+
 /** Responds with an error, or aborts a response that has already begun. */
 export function refuse(exchange: Exchange, { status, text, headers = [], errorPage }: Refusal): void {
   exchange.problem ??= text;
   if (exchange.isClosed) return;
   if (exchange.status !== 0) return exchange.abort();
-  const wantsHtml = exchange.header('accept')?.includes('text/html') === true;
-  const isHtml = errorPage !== undefined || wantsHtml;
+  const isHtml = errorPage !== undefined || wantsHtml(exchange);
   const type = isHtml ? 'text/html; charset=utf-8' : 'text/plain; charset=utf-8';
   exchange.reply(
     status,

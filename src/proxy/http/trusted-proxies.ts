@@ -5,11 +5,11 @@
 // T3. A hop is a connection to a service's own address, which other machines cannot reach. A loopback source alone proves
 //     nothing: TCP tunnels such as `ssh -R` deliver the bytes of remote clients from there.
 
-import { isIP } from 'node:net';
 import { isLoopback } from '../../lib/address.ts';
 import type { NetworkTable } from '../table.ts';
-import { addressMatcher, plainAddress } from './address-ranges.ts';
+import { addressMatcher } from './address-ranges.ts';
 import type { Exchange, Requester } from './exchange.ts';
+import { addressIn, forwardedClientsMax } from './forwarded-clients.ts';
 
 export class TrustedProxies {
   #isListed = addressMatcher([]);
@@ -28,21 +28,18 @@ export class TrustedProxies {
     const { client } = exchange;
     const isTrusted = (one: string): boolean => this.#isListed(one) || (client.isHop && isLoopback(one));
     if (!client.isHop && !this.#isListed(client.address)) return client; // T1
-    const chain = exchange.header('x-forwarded-for')?.split(',').slice(-chainMax).map(addressIn) ?? [];
+    const chain =
+      exchange.header('x-forwarded-for')?.split(',').slice(-forwardedClientsMax).map(addressIn) ?? [];
     const scheme = exchange.header('x-forwarded-proto');
+    const at = Math.max(
+      chain.findLastIndex((one) => !isTrusted(one)),
+      0,
+    ); // T2
     return {
-      address: chain.findLast((one) => !isTrusted(one)) ?? chain[0] ?? client.address, // T2
+      address: chain[at] ?? client.address,
+      proxies: [...chain.slice(at + 1), client.address],
       isSecure: scheme === undefined ? client.isSecure : /^(?:https|wss)\b/i.test(scheme),
       via: client.isHop ? 'hop' : 'proxy',
     };
   }
-}
-
-/** The entries of X-Forwarded-For that are read, from its end. */
-const chainMax = 32;
-
-/** Some proxies add the client's port, or the zone of its IPv6 address. */
-function addressIn(entry: string): string {
-  const address = plainAddress(entry.trim().replace(/^\[(.*)\](?::\d+)?$|^([\d.]+):\d+$/, '$1$2'));
-  return isIP(address) === 0 ? 'unknown' : address.replace(/%.*/, '');
 }

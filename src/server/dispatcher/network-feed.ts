@@ -165,9 +165,6 @@ export class NetworkFeed {
       if (key === networksKey) keys.add(segmentsKey);
       if (key === networksKey || key === segmentsKey)
         for (const { metadata } of view.services.values()) keys.add(`service/${metadata.name}`);
-      // It exists while isolation is strict, which limits private routes.
-      if (key === segmentsKey)
-        for (const { metadata } of view.table('route').values()) keys.add(`route/${metadata.name}`);
     }
     this.#touched.clear();
     return changed;

@@ -27,6 +27,7 @@ import { hostsSetting, proxySetting } from '../../model/network/setting-names.ts
 import { sharedAddressIn, specIdOf } from '../../model/network/shared-address.ts';
 import { exposedPortsOf, memberOf } from '../../model/network/shared-networks.ts';
 import type { Assignment, Service } from '../../model/objects.ts';
+import { isWitness, workersOf } from '../../model/scheduling/witness.ts';
 import { restrictsNodes } from '../../model/security/node-trust.ts';
 import { oidcSetting } from '../../model/security/oidc-options.ts';
 import { mountsSetting } from '../../model/security/privileges.ts';
@@ -59,6 +60,7 @@ export function networkKeys(view: View): readonly NetworkKey[] {
     ...keysIn('certificate', view.table('certificate').values()),
     ...keysIn('address', view.table('address').values()),
     ...keysIn('node', view.nodes.values()),
+    ...keysIn('witness', view.nodes.values()),
     ...zoneKeys(view.settings.get(dnsSetting)),
     ...memberKeys(view),
     namesKey,
@@ -105,7 +107,8 @@ function networksKeys({ before, after }: RowChange): readonly NetworkKey[] {
 
 /** The row reads every service, and most changes of a node do not concern it. */
 function portsKeys({ before, after }: RowChange): readonly NetworkKey[] {
-  if (before?.kind !== 'Node' || after?.kind !== 'Node') return [portsKey];
+  if (before?.kind !== 'Node' || after?.kind !== 'Node' || isWitness(before) !== isWitness(after))
+    return [portsKey];
   const fields = ['proxy', 'address', 'state', 'removing'] as const;
   return fields.every((field) => before.status[field] === after.status[field]) ? [] : [portsKey];
 }
@@ -162,7 +165,11 @@ function ownKeysOf({ before, after }: RowChange): readonly NetworkKey[] {
     case 'Address':
       return [`address/${object.metadata.name}`, 'api/peers'];
     case 'Node':
-      return [`node/${object.metadata.name}`, ...portsKeys({ before, after })];
+      return [
+        `node/${object.metadata.name}`,
+        `witness/${object.metadata.name}`,
+        ...portsKeys({ before, after }),
+      ];
     case 'Setting':
       if (object.metadata.name === proxySetting) return ['trust/proxies'];
       if (object.metadata.name === hostsSetting) return [keptPortsKey];
@@ -209,6 +216,8 @@ export function networkRow(
       return addressRow(view);
     case 'node':
       return nodeRow(name ?? '', view);
+    case 'witness':
+      return isWitness(view.nodes.get(name ?? '')) ? {} : undefined;
     case 'member':
       return memberRow(name ?? '', view);
     case 'members':
@@ -407,15 +416,18 @@ function addressRow(view: View): NetworkRowOf['address'] | undefined {
 }
 
 function nodeRow(name: string, view: View): NetworkRowOf['node'] | undefined {
-  const { address, proxy, state, removing } = view.nodes.get(name)?.status ?? {};
-  if (address === undefined || proxy?.port === undefined || state === 'down' || removing) return undefined;
+  const node = view.nodes.get(name);
+  if (node === undefined || isWitness(node)) return undefined;
+  const { address, proxy, state, removing } = node.status;
+  if (proxy?.port === undefined || state === 'down' || removing) return undefined;
   return { address, port: proxy.port };
 }
 
 function portsRow(view: View): NetworkRowOf['ports'] | undefined {
   if (view.level < 6) return undefined;
-  const addresses = [...view.nodes.values()].flatMap(({ metadata, status: { address, state, removing } }) =>
-    state === 'down' || removing ? [] : [[metadata.name, address] as const],
+  const addresses = workersOf(view.nodes.values()).flatMap(
+    ({ metadata, status: { address, state, removing } }) =>
+      state === 'down' || removing ? [] : [[metadata.name, address] as const],
   );
   const facts = [...reportedFacts(view.nodes.values(), view.services.values())];
   return {
@@ -437,7 +449,7 @@ function zoneRow(name: string, view: View): NetworkRowOf['zone'] | undefined {
 function routeRow(name: string, view: View): NetworkRowOf['route'] | undefined {
   const stored = view.table('route').get(name)?.spec;
   if (stored === undefined) return undefined;
-  return isStrict(view) && isPrivateRoute(stored) ? { ...stored, allow: privateClients } : stored;
+  return isPrivateRoute(stored) ? { ...stored, allow: privateClients } : stored;
 }
 
 function trustRow(view: Pick<View, 'settings'>): NetworkRowOf['trust'] | undefined {

@@ -17,6 +17,7 @@ import { OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
 import type { Assignment, Event } from '../../model/objects.ts';
+import { workersOf } from '../../model/scheduling/witness.ts';
 import { noticeEnd, passMessages } from '../../platform/tunnels/joining.ts';
 import { portStream } from '../../platform/tunnels/port-stream.ts';
 import type { AgentDown } from '../../protocol/agent/agent.ts';
@@ -131,7 +132,7 @@ export class Tunnels {
   /** The nodes that {@link openGateway} can reach now. */
   gatewayNodes(): readonly string[] {
     const { view, agents } = this.#options;
-    return [...view.nodes.values()]
+    return workersOf(view.nodes.values())
       .filter(({ status }) => status.state === 'ready' && status.proxy !== undefined)
       .map(({ metadata }) => metadata.name)
       .filter((node) => agents.isConnected(node));

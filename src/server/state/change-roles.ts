@@ -93,6 +93,7 @@ function reasonForUses(
 }
 
 function reasonForHost(change: RowChange, { rows }: Privileges): Reason | undefined {
+  if (change.after?.kind === 'Route' && same(change.before?.spec, change.after.spec)) return undefined;
   return dashboardProtection(rows, change) ?? providerProtection(rows, change);
 }
 

@@ -5,6 +5,7 @@ import { groupBy } from '../../lib/group-by.ts';
 import { schemeOf } from '../../model/network/port-schemes.ts';
 import { type ServicePort, servicePorts } from '../../model/network/published-ports.ts';
 import type { Node, Route, Service, SharedAddress } from '../../model/objects.ts';
+import { workersOf } from '../../model/scheduling/witness.ts';
 import type { World } from '../model/world.ts';
 
 interface Network {
@@ -32,7 +33,7 @@ export class Endpoints {
   /** `isLocal`: whether an address is that of the user's machine, whose node is preferred. */
   constructor({ routes, nodes, addresses }: Network, isLocal?: (address: string) => boolean) {
     const shared = [...addresses].find(({ status }) => status.state === 'active');
-    const ready = [...nodes]
+    const ready = workersOf(nodes)
       .filter(({ status }) => status.state === 'ready')
       .sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
     this.#routes = groupBy([...routes], ({ spec }) => spec.service);

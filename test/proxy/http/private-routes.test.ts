@@ -1,4 +1,4 @@
-// Under strict isolation, a route with a private host serves only private clients. A trusted tunnel names the clients here.
+// A route with a private host serves only private clients. A trusted tunnel names the clients here.
 
 import { once } from 'node:events';
 import http2 from 'node:http2';
@@ -14,9 +14,9 @@ import { echo, type Rig, startRig } from './rig.ts';
 const [host, outsider] = ['admin.home.arpa', '203.0.113.7'];
 
 /** Gives a proxy the row that the leader derives for the route. */
-async function rigWith(route: Partial<RouteSpec>, isolation = 'strict'): Promise<Rig> {
+async function rigWith(route: Partial<RouteSpec>): Promise<Rig> {
   const lab = new Lab();
-  lab.run({ kind: 'setting.put', name: 'orion-isolation', data: isolation });
+  lab.run({ kind: 'setting.put', name: 'orion-isolation', data: 'off' });
   const services = [{ name: 'web', labels: {}, spec: spec({ ports: [{ name: 'http' }] }) }];
   const routes = [{ name: 'admin', labels: {}, spec: { path: '/', tls: 'off', ...route } }];
   const manifests = [{ owner: 'admin', services, routes }];
@@ -91,8 +91,45 @@ test.each<[Partial<RouteSpec>, number]>([
   expect(await statusOf(rig, outsider, { host: route.host?.replace('*', 'any') ?? host })).toBe(status);
 });
 
-test('without strict isolation, everyone is served', async () => {
-  expect(await statusOf(await rigWith({ host, service: 'web' }, 'off'), outsider)).toBe(200);
+test.each<[Record<string, string>, number]>([
+  [{}, 200],
+  [{ 'x-forwarded-for': '192.168.1.4:5000, fd00::1', 'x-real-ip': '192.168.1.4' }, 200],
+  [{ forwarded: 'for="[fd00::1]:80";proto=http, For=10.0.0.1' }, 200],
+  [{ forwarded: 'proto=http' }, 200],
+  [{ 'x-forwarded-for': outsider }, 403],
+  [{ 'x-forwarded-for': `10.0.0.1, ${outsider}` }, 403],
+  [{ 'x-forwarded-for': `${outsider}, 10.0.0.1` }, 403],
+  [{ 'x-forwarded-for': '10.0.0.1', 'cf-connecting-ip': outsider }, 403],
+  [{ 'x-real-ip': outsider }, 403],
+  [{ 'true-client-ip': '2001:db8::1' }, 403],
+  [{ forwarded: `for=10.0.0.1;x=", for=${outsider};y="` }, 403],
+  [{ forwarded: 'for=_hidden' }, 403],
+  [{ forwarded: 'nonsense' }, 403],
+  [{ 'x-forwarded-for': '' }, 403],
+  [{ 'x-forwarded-for': `${'10.0.0.1,'.repeat(40)}10.0.0.1` }, 403],
+])('through a proxy that is not trusted, a request with %j gets %i', async (headers, status) => {
+  const rig = await rigWith({ host, service: 'web' });
+  rig.route({
+    host: 'lan.example.org',
+    service: 'web',
+    allow: ['127.0.0.1', '10.0.0.0/8', '192.168.0.0/16', 'fd00::/8'],
+  });
+  rig.route({ host: 'open.lan', service: 'web', allow: ['0.0.0.0/0', '::/0'] });
+  rig.set({ 'trust/proxies': null });
+  const statusAt = async (name: string): Promise<number> =>
+    (await rig.ask('/', { headers: { host: name, ...headers } })).status;
+  expect(await Promise.all([host, 'lan.example.org', 'open.lan'].map(statusAt))).toEqual([
+    status,
+    status,
+    200,
+  ]);
+});
+
+test('a trusted proxy does not hide the visitors of a tunnel before it, and need not be allowed itself', async () => {
+  const rig = await rigWith({ host, service: 'web', allow: ['10.0.0.0/8'] });
+  expect(await statusOf(rig, '10.0.0.1', { 'x-real-ip': '127.0.0.1' })).toBe(200);
+  expect(await statusOf(rig, `${outsider}, 10.0.0.1`)).toBe(403);
+  expect(await statusOf(rig, '10.0.0.1', { 'cf-connecting-ip': outsider })).toBe(403);
 });
 
 test('an older proxy finds the rule in the `allow` of the row', async () => {

@@ -63,7 +63,7 @@ test('a route can name its certificate', async () => {
   expect(await askSecurely(rig, 'shop.example.org', own)).toBe('ok');
 });
 
-test('hosts with a certificate are served with TLS alone, unless their route says `tls: off`', async () => {
+test('a route with `tls` serves only a redirect over HTTP, and explains one that cannot work', async () => {
   const rig = await startRig();
   await rig.serve('web', (_, response) => response.end('plain'));
   certify(rig, 'all', '*.example.org');
@@ -75,7 +75,18 @@ test('hosts with a certificate are served with TLS alone, unless their route say
   };
   expect(await ask('shop.example.org:1234')).toEqual([308, `https://shop.example.org:${rig.https}/a?b`]);
   expect(await ask('off.example.org')).toBe('plain');
-  expect(await ask('other.example.com')).toBe('plain');
+  expect(await ask('other.example.com')).toEqual([308, `https://other.example.com:${rig.https}/a?b`]);
+  const browse = (host: string, more = {}): Promise<unknown> =>
+    rig.ask('/', { headers: { host, accept: 'text/html', ...more } });
+  expect(await browse('other.example.com')).toMatchObject({
+    status: 503,
+    body: expect.stringContaining('no certificate yet'),
+  });
+  const tunnelled = (): Promise<unknown> => browse('other.example.com', { 'x-forwarded-proto': 'https' });
+  expect(await tunnelled()).toMatchObject({ status: 503, body: expect.stringContaining('trustedProxies') });
+  expect(rig.backends.opened).toBe(1);
+  rig.set({ 'trust/proxies': { ranges: ['127.0.0.1'] } });
+  expect(await tunnelled()).toMatchObject({ status: 200, body: 'plain' });
 });
 
 test('an authority finds both kinds of challenges, also where everything is redirected', async () => {

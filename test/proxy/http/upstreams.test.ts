@@ -59,7 +59,7 @@ test('a `url` that leads back to its route gives 508', async () => {
 test('`dashboard` refuses plain HTTP, and reports missing peers as the API does', async () => {
   const rig = await startRig();
   rig.route({ dashboard: true, tls: 'auto' });
-  expect(await rig.ask('/')).toMatchObject({ status: 503, body: expect.stringContaining('needs HTTPS') });
+  expect(await rig.ask('/')).toMatchObject({ status: 308, body: expect.stringContaining('needs HTTPS') });
   rig.set({ 'trust/proxies': { ranges: ['127.0.0.1'] } });
   const { status, body } = await rig.ask('/api/apply', {
     method: 'POST',

@@ -49,7 +49,7 @@ export class GitFollowCommand extends OutputCommand {
     description: 'NAME=VALUE for its Compose file; repeatable',
   });
   prune = Option.Boolean('--prune', {
-    description: 'Delete services, jobs and routes that a commit no longer lists',
+    description: 'Delete services and jobs that a commit no longer lists',
   });
   previews = Option.String('--previews', {
     description: 'Deploy previews of the branches that match this glob',

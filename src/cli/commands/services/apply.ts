@@ -55,7 +55,7 @@ export class ApplyCommand extends FollowCommand {
   });
   prune = Option.Boolean('--prune', false, {
     description:
-      'Delete the services, jobs, routes, alert rules and channels that this metadata.name no longer lists',
+      'Delete the services, jobs, alert rules and channels that this metadata.name no longer lists',
   });
   protected override readonly takesClusters = true;
 

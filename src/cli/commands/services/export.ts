@@ -10,6 +10,7 @@ import { collectionOf } from '../../../model/kinds.ts';
 import { briefService, inOrder } from '../../../model/manifest/brief-service.ts';
 import { askedIn, askedInJob, documentOf, togetherFor } from '../../../model/manifest/manifest.ts';
 import { hasOwnFiles } from '../../../model/manifest/workload-rules.ts';
+import { fileMatcher } from '../../../model/network/route-files.ts';
 import type { Channel, Job, Route, Secret, Service, Volume } from '../../../model/objects.ts';
 import { exactSize } from '../../../model/quantity.ts';
 import { secretsOf } from '../../../model/security/secret-references.ts';
@@ -34,7 +35,7 @@ export class ExportCommand extends ClientCommand {
     category: 'Apps',
     description: 'Print apps, services, jobs and routes as a manifest that can be applied again.',
     details:
-      'The manifest includes the routes to the services, their volumes and generated secrets without the contents, and omits default values. Files stored in the cluster are referenced by digest.',
+      'The manifest includes the routes of their file, their volumes and generated secrets without the contents, and omits default values. Files stored in the cluster are referenced by digest.',
     examples: [
       ['Export a service', '$0 export hello > orion.yaml'],
       ['Export an app', '$0 export app/photos > orion.yaml'],
@@ -178,11 +179,16 @@ function exported(owner: string, chosen: readonly Exportable[], known: Known): s
   const isOwn = (one: Exportable): boolean => ownerOf(one) === owner;
   const services = chosen.filter((one) => one.kind === 'Service').filter(isOwn);
   const jobs = chosen.filter((one) => one.kind === 'Job').filter(isOwn);
+  // Applying the manifest would delete the other routes of the same file.
+  const isOfFile = fileMatcher([...services, ...jobs].map(({ metadata }) => metadata));
   const routes = objects
     .of('Route')
     .filter(isOwn)
     .filter(
-      (route) => chosen.includes(route) || services.some((one) => one.metadata.name === route.spec.service),
+      (route) =>
+        chosen.includes(route) ||
+        isOfFile(route) ||
+        services.some((one) => one.metadata.name === route.spec.service),
     );
   const manifest = documentOf({
     owner,

@@ -28,6 +28,7 @@ import { replicaUrl } from '../../project/replica-url.ts';
 import { objectsNow } from '../inspect/observe.ts';
 import { applyFiles, applyViews } from './apply.ts';
 import { FollowCommand } from './follow-command.ts';
+import { withInactiveRoutes } from './inactive-routes.ts';
 import { settledApp } from './protect/progress.ts';
 import type { ComposeStart } from './start-compose.ts';
 import { changeOfFiles, type Imported, recordFiles } from './start-files.ts';
@@ -120,7 +121,10 @@ export abstract class ImportingCommand extends FollowCommand {
     const options = { prune, bindTo: compose?.bindTo, stderr: this.context.stderr };
     labelAsImported(draft);
     try {
-      const files = await ManifestFiles.of(documentOfDraft(draft), this.context);
+      const files = await ManifestFiles.of(
+        documentOfDraft(prune ? draft : await withInactiveRoutes(client, draft)),
+        this.context,
+      );
       await compose?.prepare(files.manifests, () => applyFiles(client, files, { ...options, dryRun: true }));
       return await applyFiles(client, files, options);
     } catch (error) {

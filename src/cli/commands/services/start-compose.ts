@@ -36,6 +36,7 @@ import { localNodesOf } from '../../local-nodes.ts';
 import { LiveLines } from '../../output/live-lines.ts';
 import type { TableStyle } from '../../output/table.ts';
 import { keepProject } from './kept-compose.ts';
+import { findLocalTraefik } from './local-traefik.ts';
 import { findHome, type Home, type Planning } from './protect/home.ts';
 import { planOn } from './protect/planner.ts';
 import { followConversion, readAppStatus } from './protect/progress.ts';
@@ -420,6 +421,7 @@ export async function readCluster(client: OrionClient): Promise<ClusterState> {
           : { kind: 'some', name },
     stacks: stackFactsOf(await readStackSource(client, mode === 'locked'), services, nodes, settings.items),
     listenerOn: name === undefined ? undefined : describeHolder,
+    localTraefik: name === undefined ? undefined : await findLocalTraefik(),
     data: dataFactsOf({
       ...clusterSizeOf(status),
       nodes,

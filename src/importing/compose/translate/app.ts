@@ -27,6 +27,8 @@ export interface Cluster {
   readonly stacks?: StackFacts | undefined;
   /** The program that listens on a TCP port of this machine, if that is a node. */
   readonly listenerOn?: ((port: number) => string | undefined) | undefined;
+  /** A container of Traefik on this machine, if that is a node. */
+  readonly localTraefik?: string | undefined;
   /** Those of this machine's engine, if that is a node. */
   readonly engineAddresses?: EngineAddresses | undefined;
   /** Which of its nodes run on this machine, and so have the files next to the Compose file. */

@@ -10,8 +10,17 @@ import { Names } from './names.ts';
 /** The keys with which a container joins a namespace of another one, and the options that they become. */
 export const namespaceKeys = { network_mode: 'network', pid: 'pid', ipc: 'ipc' } as const;
 
+const namesOf = ({ name, services, inactive }: Project): Names =>
+  new Names(name, [...services.keys(), ...inactive.keys()]);
+
+/** The names in the cluster of the services whose profiles are not chosen. */
+export function inactiveNamesOf(project: Project): readonly string[] {
+  const names = namesOf(project);
+  return [...project.inactive.keys()].map((title) => names.of(title));
+}
+
 export function membersOf(project: Project, findings: Findings): ReadonlyMap<string, Member> {
-  const names = new Names(project.name, [...project.services.keys(), ...project.inactive.keys()]);
+  const names = namesOf(project);
   for (const [title, profiles] of project.inactive) {
     findings.note(`Left out: ${title}, which runs only with --profile ${profiles.join(' or ')}.`);
   }

@@ -62,7 +62,7 @@ export const sharedNetworksOf = (member: Member, app: App): readonly JoinedNetwo
   joinedNetworksOf(member, app).filter((one) => one.kind !== 'own' && isBridge(one));
 
 /** The nodes whose engine has the network. */
-const nodesWith = ({ cluster }: App, { name }: JoinedNetwork): readonly string[] =>
+export const nodesWith = ({ cluster }: App, { name }: JoinedNetwork): readonly string[] =>
   (cluster?.stacks?.networks ?? []).filter((one) => one.name === name).map(({ node }) => node);
 
 /** Those that the setting `orion-hosts` lists. */

@@ -4,6 +4,7 @@
 // M2. A redirect is also a way to close a path, such as /admin.
 
 import type { Middlewares } from '../../../model/network/middlewares.ts';
+import { protections } from '../../../model/network/stack-facts.ts';
 import { type Groups, type Labels, listIn } from './traefik-labels.ts';
 
 export interface Effects {
@@ -21,8 +22,6 @@ export interface Definitions {
   readonly own: Groups;
   /** For the others, by their full names in lower case. */
   readonly shared: ReadonlyMap<string, Middlewares[string]>;
-  /** Traefik keeps serving the sites, so doubt costs only a route (T5 of traefik.ts). */
-  readonly isStrict: boolean;
 }
 
 interface Context extends Definitions {
@@ -34,7 +33,7 @@ interface Context extends Definitions {
 
 /** Adds the effects of the middlewares `names`, in their order. */
 export function addMiddlewares(effects: Effects, names: readonly string[], context: Context): void {
-  const { provider, own, shared, isStrict, spend, forwardAuthOf } = context;
+  const { provider, own, shared, spend, forwardAuthOf } = context;
   const seen = new Set<string>();
   const pending = names.toReversed();
   for (let middleware = pending.pop(); middleware !== undefined; middleware = pending.pop()) {
@@ -56,7 +55,7 @@ export function addMiddlewares(effects: Effects, names: readonly string[], conte
     else {
       for (const [key, value] of settings) {
         if (key === 'chain.middlewares') for (const next of listIn(value).toReversed()) pending.push(next);
-        else if (isStrict && key === 'redirectregex.regex' && namesPath(value))
+        else if (key === 'redirectregex.regex' && namesPath(value))
           effects.guards.push(`the middleware ${middleware} (redirectregex)`); // M2
         else addSetting(effects, middleware, key, value);
       }
@@ -71,9 +70,6 @@ const namesPath = (regex: string): boolean =>
 const isUnchanged = ({ options, prefixes }: Effects): boolean =>
   prefixes.length === 0 && !('forwardAuth' in options || 'requestHeaders' in options);
 
-/** The options that restrict access. A route has one of each. */
-export const protections = ['allow', 'auth', 'forwardAuth'];
-
 function addOptions(effects: Effects, middleware: string, added: object | undefined): void {
   const { options, guards } = effects;
   if (added === undefined) return void guards.push(`the middleware ${middleware}`);
@@ -81,7 +77,11 @@ function addOptions(effects: Effects, middleware: string, added: object | undefi
     guards.push(`the middleware ${middleware} (forwardAuth)`);
   for (const [key, value] of Object.entries(added)) {
     const before = options[key];
-    if (protections.includes(key) && before !== undefined && JSON.stringify(before) !== JSON.stringify(value))
+    if (
+      protections.some((one) => one === key) &&
+      before !== undefined &&
+      JSON.stringify(before) !== JSON.stringify(value)
+    )
       guards.push(`the middleware ${middleware} (${key})`);
     else options[key] = /headers$/i.test(key) ? Object.assign({}, before, value) : value;
   }

@@ -1,28 +1,33 @@
 // Traefik's labels as routes.
 //
 // T1. A router with a guard (traefik-middlewares.ts) is left out, and with it every route of the service that could serve the same requests.
-// T2. If the app brings its own proxy, it gets no routes, and its containers keep their labels.
-// T3. A container on a shared network keeps its labels, too, for a Traefik in another stack. It also gets routes, which take over
-//     once that Traefik frees ports 80 and 443. It gets none while a service of orion uses these ports.
+// T2. If the app brings its own Traefik, or a proxy at port 80 or 443, it gets no routes, and its containers keep their labels.
+// T3. A container on a shared network keeps its labels, too, for a Traefik in another stack. It also gets routes if their
+//     entry points are known (traefik-entry-points.ts), and no service of orion uses ports 80 and 443.
 // T4. Behind a proxy that the setting `orion-hosts` lists, a container keeps its labels on any network, and gets routes only as
 //     that setting says.
-// T5. There, whatever may close a part of a site counts as a guard. Elsewhere, that would refuse files that earlier releases accept.
-// T6. A route matches whole segments, so `/login.php` can escape a protected `/login`. That is a guard there and in an adopted app.
+// T5. Whatever may close a part of a site counts as a guard.
+// T6. A route matches whole segments, so `/login.php` can escape a protected `/login`. That is a guard, too.
 
 import { isLoopback } from '../../../lib/address.ts';
 import { validOrUndefined } from '../../../model/documents/yaml-setting.ts';
 import { hostProblem, serverUrlProblem } from '../../../model/manifest/route-rules.ts';
-import { parseMiddlewares } from '../../../model/network/middlewares.ts';
+import { entryPointKey, parseMiddlewares } from '../../../model/network/middlewares.ts';
+import { isTraefik } from '../../../model/network/own-proxies.ts';
+import { isPrivateHost, localAddresses } from '../../../model/network/private-hosts.ts';
 import { isBelow } from '../../../model/network/route-choice.ts';
+import { nameOfRoute } from '../../../model/network/route-names.ts';
 import { middlewaresSetting } from '../../../model/network/setting-names.ts';
+import { protections } from '../../../model/network/stack-facts.ts';
 import { costOfSearch } from '../load/budget.ts';
-import type { App, Member } from './app.ts';
+import { type App, imageNameOf, type Member } from './app.ts';
 import { serviceOnRoutePorts } from './port-conflicts.ts';
 import { listedTargetsOf, portAt } from './ports.ts';
 import { addRoute, proxyOf } from './routes.ts';
 import { isBehindProxy, ownProxiesOf, proxyNetworksOf, sharedNetworksOf } from './shared-networks.ts';
-import { type Groups, groupsBelow, isSecure, isWeb, type Labels, listIn } from './traefik-labels.ts';
-import { addMiddlewares, type Definitions, type Effects, protections } from './traefik-middlewares.ts';
+import { type Entry, entryOf, type Front, frontOf } from './traefik-entry-points.ts';
+import { type Groups, groupsBelow, isWeb, type Labels, listIn } from './traefik-labels.ts';
+import { addMiddlewares, type Definitions, type Effects } from './traefik-middlewares.ts';
 import { type Match, matchesOf } from './traefik-rule.ts';
 
 interface Router extends Effects {
@@ -30,11 +35,15 @@ interface Router extends Effects {
   readonly matches: readonly Match[] | undefined;
   /** It listens for plain HTTP only. */
   readonly isPlain: boolean;
+  readonly priority: number;
+  /** Absent if its entry point is known, or its routes exist. */
+  readonly unknown?: Exclude<Entry, { kind: 'known' }>;
 }
 
 /** What applies to every router of a container. */
 interface Entrance {
   readonly middlewares: Definitions;
+  readonly front: Front;
   /** Those of the entry points. */
   readonly first: readonly string[];
   readonly tls: boolean;
@@ -42,15 +51,24 @@ interface Entrance {
   readonly port: number | undefined;
 }
 
-const isTraefik = (name: string): boolean => /^traefik\./i.test(name);
+const isOfTraefik = (name: string): boolean => /^traefik\./i.test(name);
+
+const runsTraefik = (member: Member): boolean =>
+  isTraefik(imageNameOf(member), [
+    ...['command', 'args'].flatMap(
+      (field) => (member.draft.get(field) as string[] | string | undefined) ?? [],
+    ),
+    ...member.env.keys(),
+  ]);
 
 /** Adds routes for Traefik's labels, and removes the labels that no Traefik can use. */
 export function addTraefikRoutes(app: App, labelsByMember: ReadonlyMap<Member, Map<string, string>>): void {
   const own = new Map<Member, Labels>();
-  const proxy = proxyOf(app);
+  const onWebPorts = proxyOf(app);
+  const proxy = onWebPorts ?? [...app.members.values()].find(runsTraefik);
   for (const [member, labels] of labelsByMember) {
     const ofSwarm = member.service.get('deploy')?.get('labels')?.entries() ?? [];
-    const found = [...labels].filter(([name]) => isTraefik(name));
+    const found = [...labels].filter(([name]) => isOfTraefik(name));
     if (proxy === undefined) {
       const isKept = found.length > 0 && keepLabels(member, labels, app);
       if (!isKept) for (const [name] of found) labels.delete(name);
@@ -61,14 +79,14 @@ export function addTraefikRoutes(app: App, labelsByMember: ReadonlyMap<Member, M
         );
         continue;
       }
-      for (const [name, field] of ofSwarm) if (isTraefik(name)) found.push([name, field.text()]);
+      for (const [name, field] of ofSwarm) if (isOfTraefik(name)) found.push([name, field.text()]);
       own.set(
         member,
         new Map(found.map(([name, value]) => [name.toLowerCase().slice('traefik.'.length), value])),
       );
     } else if (found.length > 0) {
       app.findings.say(
-        `Traefik's labels stay on the containers, because ${proxy.title} publishes port 80 or 443. For orion's routes instead, remove that service and import again.`,
+        `Traefik's labels stay on the containers, because ${proxy.title} ${proxy === onWebPorts ? 'publishes port 80 or 443' : 'serves them'}. For orion's routes instead, remove that service and import again.`,
       );
     }
   }
@@ -85,11 +103,11 @@ export function addTraefikRoutes(app: App, labelsByMember: ReadonlyMap<Member, M
     const [routes, other] = proxies.flatMap((one) => one.routes ?? []);
     if (proxies.length > 0 && (routes === undefined || other !== undefined)) {
       const names = proxies.map((one) => one.app).join(' or ');
-      member.draft.say(`Traefik's labels become no routes, which could be less restricted than ${names}.`);
+      member.draft.say(
+        `Traefik's labels become no routes, which could be less restricted than ${names}. ${ownRouteHint}`,
+      );
     } else if (
-      /^(?:false|0)$/i.test(
-        labels.get('enable') ?? String(routes === undefined || routes.exposedByDefault === true),
-      )
+      !isOn(labels.get('enable') ?? String(routes === undefined || routes.exposedByDefault === true))
     ) {
       member.draft.note("Left out: Traefik's labels, which are disabled.");
     } else {
@@ -98,8 +116,15 @@ export function addTraefikRoutes(app: App, labelsByMember: ReadonlyMap<Member, M
           .flatMap((all) => Object.entries(all ?? {}))
           .map(([name, options]) => [name.toLowerCase(), options]),
       );
+      const hasOpenEntryPoints = !Object.keys(routes?.middlewares ?? {}).some((one) =>
+        one.endsWith(entryPointKey('')),
+      );
       addRoutesOf(app, member, labels, {
-        middlewares: { provider: 'docker', own: middlewares, shared, isStrict: routes !== undefined },
+        middlewares: { provider: 'docker', own: middlewares, shared },
+        front:
+          routes === undefined
+            ? frontOf(networkOwnerOf(member, app), app)
+            : { kind: 'read', hasOpenEntryPoints },
         first: routes?.first ?? [],
         tls: routes?.tls === true,
         port: routes?.ports?.[`${app.name}/${member.title}`],
@@ -107,6 +132,12 @@ export function addTraefikRoutes(app: App, labelsByMember: ReadonlyMap<Member, M
     }
   }
 }
+
+const ownRouteHint =
+  'For a route, give the service x-orion: { host: HOST }, with allow or auth if it needs them.';
+
+/** Traefik ignores a container whose `enable` is no boolean. */
+const isOn = (flag: string): boolean => /^(?:true|t|1)$/i.test(flag);
 
 /** T3, T4. False if no Traefik can reach it. */
 function keepLabels(member: Member, labels: Map<string, string>, app: App): boolean {
@@ -136,6 +167,8 @@ function addRoutesOf(app: App, member: Member, labels: Labels, entrance: Entranc
   const all = groupsBelow(labels, 'http.routers.');
   const services = groupsBelow(labels, 'http.services.');
   const routers = [...all].map(([name, own]) => routerOf(app, name, own, entrance));
+  // A Traefik that orion has not read may serve only containers that ask for it.
+  const isUnasked = entrance.front.kind === 'unread' && !labels.has('enable');
   const known =
     /^(?:enable$|(?:docker|swarm)\.network$|http\.(?:routers\.|middlewares\.|services\.[^.]+\.loadbalancer\.server\.(?:port|scheme)$))/;
   const others = [...labels.keys()].filter((name) => !known.test(name));
@@ -146,24 +179,27 @@ function addRoutesOf(app: App, member: Member, labels: Labels, entrance: Entranc
   draft.note("Traefik's labels become spec.routes.");
   for (const router of routers) {
     const name = escapingName(member, router, routers);
-    if (name === undefined) continue;
-    if (entrance.middlewares.isStrict || app.adapts || app.storage.adoptedOn !== undefined)
-      router.guards.push(`its protection of longer names (${name})`); // T6
-    else
-      draft.say(
-        `The route for Traefik's router ${router.name} protects its path and what is below, but not a longer name such as ${name}.`,
-      );
+    if (name !== undefined) router.guards.push(`its protection of longer names (${name})`); // T6
+    const superior = superiorOf(member, router, routers);
+    if (superior !== undefined) router.guards.push(`the priority of the router ${superior.name}`);
   }
-  const closed = routers.filter(({ guards }) => guards.length > 0);
+  const closed = routers.filter(({ guards, unknown }) => guards.length > 0 || unknown?.kind === 'closed');
   // Of two routers for one place, such as for HTTP and HTTPS, the stricter one counts.
-
   for (const router of routers.toSorted((a, b) => strictness(b) - strictness(a))) {
     const { name } = router;
     const closedMatches = closed.reduce((sum, { matches = [] }) => sum + 1 + matches.length, 0);
     member.service.spend(costOfSearch(closedMatches * (router.matches?.length ?? 1) + member.ports.length));
     const target =
-      problemOf(router, closed) ?? targetOf(member, services, all.get(name)?.get('service'), entrance);
-    if (typeof target === 'string') {
+      problemOf(router, closed) ??
+      (isUnasked && !hasRoutes(app, router)
+        ? 'Traefik may ignore it: add the label traefik.enable=true.'
+        : undefined) ??
+      targetOf(member, services, all.get(name)?.get('service'), entrance);
+    // The router for HTTPS stands for both.
+    const isRedundant =
+      router.isPlain &&
+      routers.some((one) => !one.isPlain && all.get(one.name)?.get('rule') === all.get(name)?.get('rule'));
+    if (typeof target === 'string' && !(isRedundant && router.unknown?.kind === 'closed')) {
       draft.add(
         isBehindProxy(member, app) ? 'check' : 'todo',
         `Left out: Traefik's router ${name} (${all.get(name)?.get('rule') ?? 'no rule'}), because ${target}`,
@@ -172,7 +208,7 @@ function addRoutesOf(app: App, member: Member, labels: Labels, entrance: Entranc
     const isAdded = typeof target === 'number' && addRouter(app, member, router, target);
     if (protectionsOf(router) === 0) continue;
     // T5. A route with a host wins over one without, whatever their paths.
-    const mayLose = entrance.middlewares.isStrict && router.matches?.some(({ host }) => host === undefined);
+    const mayLose = router.matches?.some(({ host }) => host === undefined);
     if (!isAdded || mayLose === true) closed.push(router);
   }
 }
@@ -198,13 +234,31 @@ function escapingName({ service }: Member, router: Router, all: readonly Router[
   return escaping && longer(escaping);
 }
 
+/** A protected router that Traefik prefers for the requests of `router`, whose longer path would win among routes. */
+function superiorOf({ service }: Member, router: Router, all: readonly Router[]): Router | undefined {
+  const { matches = [], options, priority } = router;
+  return all.find((other) => {
+    service.spend(costOfSearch(1));
+    const isStricter = protections.some((key) => key in other.options && !(key in options));
+    if (other.priority < priority || !isStricter || (other.isPlain && 'tls' in options)) return false;
+    service.spend(costOfSearch(matches.length * (other.matches?.length ?? 0)));
+    return other.matches?.some(({ host, path = '/' }) =>
+      matches.some(
+        (own) => own.host === host && (own.path ?? '/') !== path && isBelow(own.path ?? '/', path),
+      ),
+    );
+  });
+}
+
 /** Why `router` cannot become routes. `closed`: the protected routers that do not. */
 function problemOf(
-  { matches, guards, options, isPlain }: Router,
+  { matches, guards, options, isPlain, unknown }: Router,
   closed: readonly Router[],
 ): string | undefined {
   if (guards.length > 0)
     return `without ${guards.join(' and ')} it could be open to everyone. Add a route with auth or allow${guards.some((one) => /^the middleware \S+$/.test(one)) ? `, or define it in the setting ${middlewaresSetting}` : ''}.`;
+  if (unknown?.kind === 'closed')
+    return `it could be more open than ${unknown.doubt}. If that serves everyone, ${unknown.hint}. Otherwise put its allow or auth between the braces.`;
   if (
     matches === undefined ||
     matches.some(({ host }) => host !== undefined && hostProblem(host) !== undefined)
@@ -224,7 +278,7 @@ function problemOf(
 function addRouter(
   app: App,
   member: Member,
-  { name, matches = [], options, prefixes, dropped }: Router,
+  { name, matches = [], options, prefixes, dropped, unknown }: Router,
   target: number,
 ): boolean {
   member.service.spend(costOfSearch(2 * prefixes.length * matches.length));
@@ -232,10 +286,18 @@ function addRouter(
   const lost = [...dropped, ...unused.map((prefix) => `stripprefix ${prefix}`)];
   if (lost.length > 0)
     member.draft.say(`Left out of the route for Traefik's router ${name}: ${lost.join(', ')}.`);
+  const isLimited = (host = '.'): boolean =>
+    unknown !== undefined && !('allow' in options) && !isPrivateHost(host);
+  const limited = matches.filter(({ host }) => isLimited(host)).map(({ host = '*' }) => host);
+  if (limited.length > 0)
+    member.draft.say(
+      `Only private addresses reach ${[...new Set(limited)].join(', ')}, because orion does not know ${unknown?.doubt}. To serve everyone, ${unknown?.hint}, and start again.`,
+    );
   const added = matches.map(({ host, path = '/' }) =>
     addRoute(app, member, target, {
       host,
       path,
+      ...(isLimited(host) && { allow: localAddresses }),
       ...options,
       ...(prefixes.includes(path) && { strip: true }),
     }),
@@ -270,14 +332,20 @@ function targetOf(
   return Number.isInteger(port) && port > 0 ? port : 'the file does not name its port: add it to expose.';
 }
 
-function routerOf(app: App, name: string, labels: Labels, { middlewares, first, tls }: Entrance): Router {
+function routerOf(
+  app: App,
+  name: string,
+  labels: Labels,
+  { middlewares, front, first, tls }: Entrance,
+): Router {
   const { model } = app.project;
   const entryPoints = listIn(labels.get('entrypoints'));
-
+  const entry = entryOf(entryPoints, front, middlewares.shared);
   const isPlain = entryPoints.length > 0 && entryPoints.every(isWeb);
   const router: Router = {
     name,
     isPlain,
+    priority: Number(labels.get('priority')) || (labels.get('rule') ?? '').length,
     matches: matchesOf(labels.get('rule') ?? '', (values) => model.spend({ values, chars: 0 })),
     options: {},
     prefixes: [],
@@ -286,28 +354,47 @@ function routerOf(app: App, name: string, labels: Labels, { middlewares, first, 
   };
 
   const hasTls = labels.get('tls') !== 'false' && [...labels.keys()].some((key) => key.startsWith('tls'));
-  if (hasTls || (tls && !isPlain) || (entryPoints.length > 0 && entryPoints.every(isSecure)))
-    router.options['tls'] = 'auto';
-  // Another entry point may listen on a private address, and TLS options may ask for client certificates.
-  if (entryPoints.length > 0 && !entryPoints.some((one) => isSecure(one) || isWeb(one))) {
-    router.guards.push(`the entry point ${entryPoints.join(', ')}`);
-  }
+  if (hasTls || tls || entry.isSecure) router.options['tls'] = 'auto';
+  // A parent's middlewares come first, and TLS options may ask for client certificates.
+  if (labels.has('parentrefs')) router.guards.push(`the parent router ${labels.get('parentrefs')}`);
   if (labels.has('tls.options')) router.guards.push(`the TLS options ${labels.get('tls.options')}`);
   // T5. Such as noop@internal, which answers every request with an error.
   const service = labels.get('service') ?? '';
-  if (middlewares.isStrict && /@(?!docker$|swarm$)/.test(service))
-    router.guards.push(`the service ${service}`);
+  if (/@(?!docker$|swarm$)/.test(service)) router.guards.push(`the service ${service}`);
   router.dropped.push(
     ...[...labels.keys()].filter(
       (key) => !/^(?:rule|entrypoints|service|middlewares|tls|tls\.certresolver)$/.test(key),
     ),
   );
-  addMiddlewares(router, [...first, ...listIn(labels.get('middlewares'))], {
-    ...middlewares,
-    spend: (cost) => model.spend(cost),
-    forwardAuthOf: (settings) => forwardAuthOf(app, settings),
+  addMiddlewares(
+    router,
+    [
+      ...(entry.kind === 'known' && entry.key !== undefined ? [entry.key] : []),
+      ...first,
+      ...listIn(labels.get('middlewares')),
+    ],
+    {
+      ...middlewares,
+      spend: (cost) => model.spend(cost),
+      forwardAuthOf: (settings) => forwardAuthOf(app, settings),
+    },
+  );
+  const isKnown = entry.kind === 'known' || (entry.mayStay && hasRoutes(app, router));
+  return { ...router, guards: [...new Set(router.guards)], ...(!isKnown && { unknown: entry }) };
+}
+
+/** Whether the app has the routes of a router already, with no protection that it lacks (E4 of traefik-entry-points.ts). */
+function hasRoutes({ name, cluster, project }: App, { matches = [], options }: Router): boolean {
+  const routes = cluster?.stacks?.routes ?? [];
+  project.model.spend(costOfSearch(routes.length * matches.length));
+  return matches.every(({ host, path = '/' }) => {
+    const wanted = nameOfRoute({ ...(host !== undefined && { host }), path });
+    const found = routes.find((one) => one.app === name && one.name === wanted);
+    return (
+      found !== undefined &&
+      [...(found.protections ?? []), ...(found.hasTls ? ['tls'] : [])].every((key) => key in options)
+    );
   });
-  return { ...router, guards: [...new Set(router.guards)] };
 }
 
 /** The setting `orion-proxy` replaces `trustforwardheader`, and responses are streamed. */

@@ -5,7 +5,6 @@ import { basicAuth } from './basic-auth.ts';
 import { bodyLimit } from './body-limit.ts';
 import { canary } from './canary.ts';
 import { compress } from './compress.ts';
-import { dashboard } from './dashboard.ts';
 import { forwardAuth } from './forward-auth.ts';
 import { httpsRedirect } from './https-redirect.ts';
 import { loopGuard } from './loop-guard.ts';
@@ -21,7 +20,6 @@ import { strip } from './strip.ts';
 
 export const middleware: readonly Middleware[] = [
   httpsRedirect, // first, so that no password is requested over plain HTTP
-  dashboard,
   allow,
   basicAuth,
   loopGuard,

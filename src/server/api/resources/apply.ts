@@ -16,6 +16,7 @@ import { sharedDirectoryOf, writersWarningsOf } from '../../../model/volumes/wri
 import type { ApplyResponse } from '../../../protocol/api/api.ts';
 import type { ArchiveName } from '../../../protocol/api/archives.ts';
 import type { Applied } from '../../peer/control-plane.ts';
+import { isPartial } from '../../state/apply/removed-routes.ts';
 import { rowsOf } from '../../state/rows.ts';
 import { isStrict } from '../../state/segments.ts';
 import type { View } from '../../state/view.ts';
@@ -31,6 +32,7 @@ import { sealFileKeys } from './file-keys.ts';
 import { isolationWarnings } from './isolation-notices.ts';
 import { keepWarnings } from './keep-warnings.ts';
 import { networkWarnings, nodeNetworkWarnings } from './network-warnings.ts';
+import { routesWithoutCa, stayingRoutes } from './route-warnings.ts';
 import { candidatesFor } from './secrets.ts';
 import { versionWarnings } from './version-warnings.ts';
 
@@ -98,8 +100,7 @@ async function apply(call: Call, read: () => Promise<Content>): Promise<FastifyR
     await context.controlPlane.readBarrier(Math.min(catchUpMs, leftMs(body))).catch(() => undefined);
   const warnings = [
     ...stopped(view, response),
-    ...idleRoutes(view, response),
-    ...plainModelRoutes(command),
+    ...routeWarnings(view, command, response),
     ...volumeWriterWarnings(view, manifests),
     ...keepWarnings(view, index, (volume) => context.ports.addVolumeReports(volume, view)),
     ...networkWarnings(view, manifests),
@@ -149,8 +150,7 @@ async function tried(
     warnings: [
       ...warnings,
       ...stopped(view, response),
-      ...idleRoutes(view, response),
-      ...plainModelRoutes(command),
+      ...routeWarnings(view, command, response),
       ...directoryWriterWarnings(command.manifests),
       ...mistakesOf(command),
     ],
@@ -170,6 +170,13 @@ const stopped = (view: View, { changes }: ApplyResponse): readonly string[] =>
     const hold = service && action !== 'unchanged' ? holdOfService(service) : undefined;
     return verdictUnder(hold, 'edit') === 'wait' ? `service "${name}" changes after ${hold?.title}` : [];
   });
+
+const routeWarnings = (view: View, command: ApplyCommand, response: ApplyResponse): readonly string[] => [
+  ...idleRoutes(view, response),
+  ...(isPartial(command) ? [] : stayingRoutes(view, command.manifests, response)),
+  ...routesWithoutCa(view, command.manifests),
+  ...plainModelRoutes(command),
+];
 
 /** Routes that lose their service: those of other owners, which stay. */
 export function idleRoutes(view: View, { changes }: ApplyResponse): readonly string[] {

@@ -6,7 +6,6 @@ import type { Manifest } from '../../../model/command.ts';
 import { asService, serviceNameOf } from '../../../model/jobs/jobs.ts';
 import { sharesLoopback } from '../../../model/network/client-source.ts';
 import { clusterNamesOf, composeNamesOf, placesNaming } from '../../../model/network/mentions.ts';
-import { isPrivateRoute } from '../../../model/network/private-hosts.ts';
 import { publishedNumbers, servicePorts } from '../../../model/network/published-ports.ts';
 import {
   isClosed,
@@ -47,7 +46,6 @@ export function isolationNotices(view: View): readonly Notice[] {
     ...undividedApps(services),
     ...services.flatMap(unpublishedPorts),
     ...namesBehind(barriers, view),
-    ...privateRoutes(view),
     ...workersOf(view.nodes.values()).flatMap(unableNode),
     ...refusalsAt(barriers, view),
     ...segments.flatMap((segment) => separationsOf(segment, segments)),
@@ -128,14 +126,6 @@ function unableNode(node: Node): Notice | readonly [] {
   if (obstacle === undefined || !node.status.runtimes.includes('container')) return [];
   const apps = reliesOnEngine(node) ? 'no app with an internal network' : 'no isolated app';
   return notice('node', [], `node/${node.metadata.name} gets ${apps}, because ${obstacle}`);
-}
-
-function privateRoutes(view: View): readonly Notice[] {
-  const hosts = new Set(
-    [...view.table('route').values()].flatMap(({ spec }) => (isPrivateRoute(spec) ? (spec.host ?? []) : [])),
-  );
-  const message = `only clients with private addresses reach ${[...hosts].join(', ')}: to admit others, give the route "allow"`;
-  return hosts.size === 0 ? [] : [notice('route', [], message)];
 }
 
 /** Before isolation is strict, they are those that will exist once every app has been started again. */

@@ -37,6 +37,7 @@ import { refusedModels } from './models.ts';
 import { absorbNetworks, keepIsolation, recordNetworkNames, refusedNetworks } from './networks.ts';
 import { outcomeOf, prunedBy, rootOf } from './outcome.ts';
 import { portIssues } from './ports.ts';
+import { removedRoutes, routeStatusIn } from './removed-routes.ts';
 import { refusedRenames } from './renames.ts';
 import { mayFix, retryFailedDependents } from './retries.ts';
 import {
@@ -102,10 +103,15 @@ export function applyManifests(
     }
   }
   for (const { owner, routes = [], jobs = [], commit } of manifests) {
-    for (const route of routes) changes.push(applyRoute(overlay, owner, route));
+    const status = routeStatusIn(overlay, manifests, owner);
+    for (const route of routes) changes.push(applyRoute(overlay, owner, route, status));
     for (const job of jobs) changes.push(applyJob(overlay, owner, job, commit));
   }
   if (prune) changes.push(...pruneOwners(overlay, manifests));
+  for (const route of removedRoutes(overlay, command)) {
+    overlay.delete(route);
+    changes.push({ kind: 'Route', name: route.metadata.name, action: 'deleted' });
+  }
   retryFailedDependents(overlay, changes); // M6
   settleNetworks(
     overlay,

@@ -4,6 +4,7 @@
 import type { Manifest, ManifestRoute, ManifestService } from '../../../model/command.ts';
 import type { Job, Route, Service, ServiceSpec } from '../../../model/objects.ts';
 import type { Overlay } from '../overlay.ts';
+import { removedRoutes } from './removed-routes.ts';
 import type { CommandOf } from './validate.ts';
 
 interface Placed {
@@ -22,8 +23,9 @@ export const rootOf = (manifests: readonly Manifest[], number: number): string =
 
 export function outcomeOf(
   overlay: Overlay,
-  { manifests, prune }: Pick<CommandOf<'manifest.apply'>, 'manifests' | 'prune'>,
+  request: Pick<CommandOf<'manifest.apply'>, 'manifests' | 'prune' | 'ifMatch' | 'ifNoneMatch'>,
 ): Outcome {
+  const { manifests, prune } = request;
   const services = manifests.flatMap(({ services }, number) =>
     services.map(({ name, spec }, at) => {
       return { name, spec, path: `${rootOf(manifests, number)}spec.services[${at}]` };
@@ -32,7 +34,7 @@ export function outcomeOf(
   const routes = manifests.flatMap(({ owner, routes = [] }, number) =>
     routes.map((route, at) => ({ ...route, owner, path: `${rootOf(manifests, number)}spec.routes[${at}]` })),
   );
-  const gone = new Set(prune ? prunedBy(overlay, manifests) : []);
+  const gone = new Set(prune ? prunedBy(overlay, manifests) : removedRoutes(overlay, request));
   const listed = {
     Service: new Set(services.map(({ name }) => name)),
     Route: new Set(routes.map(({ name }) => name)),

@@ -1,4 +1,4 @@
-// Routes: applied with manifests, deleted separately.
+// Routes: applied with manifests, and deleted by them (removed-routes.ts) or separately.
 // T1. Each host and path has one route, and a name belongs to the owner that applied it first.
 // T2. Everything that a route names exists when it is created or changed. Its service may be deleted later:
 //     the route then responds with 503, and applying it again changes nothing.
@@ -9,6 +9,7 @@ import { limits } from '../../../lib/limits.ts';
 import type { ApplyResult, ManifestRoute, ObjectChange } from '../../../model/command.ts';
 import { servicePorts } from '../../../model/network/published-ports.ts';
 import { coversHost, placeOfRoute } from '../../../model/network/route-names.ts';
+import type { Route } from '../../../model/objects.ts';
 import { keepsNoSecrets } from '../../../model/security/security.ts';
 import type { Overlay } from '../overlay.ts';
 import { same } from '../same.ts';
@@ -122,12 +123,19 @@ function missingFor(
   return issues;
 }
 
-export function applyRoute(overlay: Overlay, owner: string, { name, spec }: ManifestRoute): ObjectChange {
+export function applyRoute(
+  overlay: Overlay,
+  owner: string,
+  { name, spec }: ManifestRoute,
+  status: Route['status'],
+): ObjectChange {
   const existing = overlay.get('route', name);
-  if (existing !== undefined && same(existing.spec, spec))
+  if (existing !== undefined && same(existing.spec, spec)) {
+    if (!same(existing.status, status)) overlay.put('route', { ...existing, status });
     return { kind: 'Route', name, action: 'unchanged' };
+  }
   const metadata = existing?.metadata ?? overlay.metadata({ name, labels: {}, owner });
-  overlay.put('route', { kind: 'Route', metadata, spec, status: {} });
+  overlay.put('route', { kind: 'Route', metadata, spec, status });
   return { kind: 'Route', name, action: existing === undefined ? 'created' : 'updated' };
 }
 

@@ -4,9 +4,11 @@ import { forgetLostBackups } from '../apply/lost-backups.ts';
 import type { Overlay } from '../overlay.ts';
 import { grantMounts } from './grant-mounts.ts';
 import { migrateNetworks } from './networks-of-level-6.ts';
+import { recordRouteFiles } from './route-files.ts';
 
 export function migrateToLevel6(overlay: Overlay): void {
   forgetLostBackups(overlay);
   grantMounts(overlay);
   migrateNetworks(overlay);
+  recordRouteFiles(overlay);
 }

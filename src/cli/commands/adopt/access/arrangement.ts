@@ -60,11 +60,14 @@ export function arrange(projects: readonly HostProject[], setting: Setting): Arr
   const proxies = findProxies(all, {
     usesWebPorts: ofCluster.some((one) => includesPort(one, 80) || includesPort(one, 443)),
   });
-  // Without its entry, the next start of an app would drop the middlewares of the entry points from its routes.
+  // Without its entry, the next start of an app would not know the restrictions that its sites had.
+  const hasSites = (app: string): boolean => cluster.stacks?.traefikSites?.includes(app) === true;
   const stillRestricts = ({ routes, serves }: OwnProxy): boolean =>
-    (routes?.first?.length ?? 0) > 0 &&
     serves.some(
-      (app) => hasBegun(app) && !proxies.some(({ served }) => served.some(({ name }) => name === app)),
+      (app) =>
+        ((routes?.first?.length ?? 0) > 0 || hasSites(app)) &&
+        hasBegun(app) &&
+        !proxies.some(({ served }) => served.some(({ name }) => name === app)),
     );
   const entries = [
     ...proxies.map((proxy) =>

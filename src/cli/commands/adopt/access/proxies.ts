@@ -7,7 +7,7 @@
 
 import { isLoopback } from '../../../../lib/address.ts';
 import type { OwnProxy } from '../../../../model/network/hosts.ts';
-import { hasSiteLabels, isPublic, proxyKindOf } from '../../../../model/network/own-proxies.ts';
+import { hasSiteLabels, isPublic, isTraefik, proxyKindOf } from '../../../../model/network/own-proxies.ts';
 import { isInCluster, type Subject } from '../relations.ts';
 import { draftedOf, isRunning, type Program, programsOf } from './programs.ts';
 import { readTraefik, type Traefik } from './traefik.ts';
@@ -34,6 +34,9 @@ const publishes = ({ ports }: Program, port: number): boolean =>
 
 export const isTunnel = ({ image }: Program): boolean => proxyKindOf(image) === 'tunnel';
 
+const runsTraefik = ({ image, words, variables }: Program): boolean =>
+  isTraefik(image, [...words, ...Object.keys(variables)]);
+
 const networksOf = (programs: readonly Program[]): readonly string[] => [
   ...new Set(programs.flatMap(({ networks }) => networks)),
 ];
@@ -41,7 +44,7 @@ const networksOf = (programs: readonly Program[]): readonly string[] => [
 function serves(proxy: Program, program: Program): boolean {
   if (program.networks.some((name) => proxy.networks.includes(name))) return true;
   // It reads the labels of every container, and may reach one through the host.
-  if (proxy.image === 'traefik' && hasSiteLabels(program)) return true;
+  if (runsTraefik(proxy) && hasSiteLabels(program)) return true;
   if (proxy.network !== 'host') return false;
   return (
     hasSiteLabels(program) ||
@@ -57,7 +60,7 @@ function isProxy(program: Program, others: readonly Program[]): boolean {
   const isOpen = network === 'host' || ports.some(isPublic);
   // Without a port, it is behind another proxy, and stands for its own app.
   if (kind === 'names') return isOpen;
-  if (kind !== undefined) return true;
+  if (kind !== undefined || runsTraefik(program)) return true;
   if (!webServers.test(image)) return servesOthers && publishes(program, 443);
   const hasWebPort = network === 'host' || publishes(program, 80) || publishes(program, 443);
   return hasWebPort && servesOthers;

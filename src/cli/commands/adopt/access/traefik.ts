@@ -15,8 +15,14 @@ import {
 import { addMiddlewares, type Effects } from '../../../../importing/compose/translate/traefik-middlewares.ts';
 import { matchesOf } from '../../../../importing/compose/translate/traefik-rule.ts';
 import { isWildcard } from '../../../../lib/address.ts';
+import { groupBy } from '../../../../lib/group-by.ts';
 import type { OwnProxy } from '../../../../model/network/hosts.ts';
-import { type Middlewares, middlewaresSchema } from '../../../../model/network/middlewares.ts';
+import {
+  defaultEntryPoint,
+  entryPointKey,
+  type Middlewares,
+  middlewaresSchema,
+} from '../../../../model/network/middlewares.ts';
 import { mountedFilesOf } from './mounted-files.ts';
 import type { Program } from './programs.ts';
 
@@ -61,7 +67,7 @@ export function readTraefik(program: Program, all: readonly Program[]): Traefik 
       entries.length > 0 &&
       entries.every(([name, own]) => isSecure(name) || below(own, 'http.redirections.').size > 0),
     first: [...new Set(entries.flatMap(([, own]) => listIn(own.get('http.middlewares'))))],
-    middlewares,
+    middlewares: { ...middlewares, ...openEntryPointsOf(options) },
   };
   return { routes, dropped, text };
 }
@@ -90,7 +96,13 @@ function optionsOf({ words, variables }: Program): Labels {
       ? [[name.slice('TRAEFIK_'.length).toLowerCase().replaceAll('_', '.'), value] as const]
       : [],
   );
-  return new Map(flags.length > 0 ? flags : fromVariables);
+  if (flags.length === 0) return new Map(fromVariables);
+  // A repeated flag adds to a list.
+  const lists = [...groupBy(flags, ([name]) => name)].filter(([name]) => name.endsWith('.middlewares'));
+  return new Map([
+    ...flags,
+    ...lists.map(([name, all]) => [name, all.map(([, value]) => value).join()] as const),
+  ]);
 }
 
 /** In the form of labels. Undefined for TOML, and for a template. */
@@ -117,16 +129,39 @@ function flattened(files: ReadonlyMap<string, string>): Labels | undefined {
   return labels;
 }
 
+/** Without any, Traefik has one for plain HTTP. */
+function entryPointsOf(options: Labels): readonly (readonly [string, Labels])[] {
+  const found = groupsBelow(options, 'entrypoints.');
+  return found.size > 0 ? [...found] : [['http', new Map([['address', ':80']])]];
+}
+
+const isDefault = (own: Labels): boolean => !isOff(own.get('asdefault') ?? 'false');
+
+/** Those that `entryProblemOf` has checked, but none that only redirects. */
+function openEntryPointsOf(options: Labels): Middlewares {
+  const all = entryPointsOf(options);
+  const open = all.filter(
+    ([name, own]) => (isWeb(name) || isSecure(name)) && below(own, 'http.redirections.').size === 0,
+  );
+  const hasTls = ([name, own]: (typeof all)[number]): boolean =>
+    isSecure(name) || [...own.keys()].some((key) => /^http\.tls\b/.test(key));
+  const optionsFor = (entries: typeof all): Middlewares[string] =>
+    entries.every(hasTls) ? { tls: 'auto' } : {};
+  const defaults = open.filter(([, own]) => isDefault(own) || !all.some(([, other]) => isDefault(other)));
+  return Object.fromEntries([
+    ...open.map((entry) => [entryPointKey(entry[0]), optionsFor([entry])]),
+    ...(defaults.length === 0 ? [] : [[entryPointKey(defaultEntryPoint), optionsFor(defaults)]]),
+  ]);
+}
+
 function entryProblemOf({ ports, network }: Program, options: Labels): string | undefined {
   if (![...options.keys()].some((name) => name.startsWith('providers.docker')))
     return 'it does not seem to read labels';
   if (options.has('providers.docker.constraints')) return 'it has constraints';
-  const found = groupsBelow(options, 'entrypoints.');
-  const entries = found.size > 0 ? [...found] : [['http', new Map([['address', ':80']])] as const];
+  const entries = entryPointsOf(options);
   for (const [name, own] of entries) {
     const wanted = isWeb(name) ? 80 : isSecure(name) ? 443 : undefined;
-    if (wanted === undefined && !isOff(own.get('asdefault') ?? 'false'))
-      return `its default entry point is ${name}`;
+    if (wanted === undefined && isDefault(own)) return `its default entry point is ${name}`;
     if (wanted === undefined) continue;
     const port = Number(/^(?:0\.0\.0\.0|\[::\])?:(\d+)(?:\/tcp)?$/.exec(own.get('address') ?? '')?.[1]);
     const isOpen =
@@ -139,9 +174,9 @@ function entryProblemOf({ ports, network }: Program, options: Labels): string | 
     if (!isOpen) return `its entry point ${name} is not at port ${wanted} of all addresses`;
     if (own.has('http.tls.options')) return `its entry point ${name} has TLS options`;
   }
-  return entries.some(([name]) => isWeb(name) || isSecure(name))
+  return Object.keys(openEntryPointsOf(options)).length > 0
     ? undefined
-    : 'it has no entry point web or websecure';
+    : 'it serves no router at an entry point web or websecure';
 }
 
 /** Undefined if the rule may match any host. */
@@ -196,7 +231,6 @@ function middlewaresIn(dynamic: Labels): { middlewares: Middlewares; dropped: re
       provider: 'file',
       own,
       shared: new Map(),
-      isStrict: true,
       spend: () => {},
       forwardAuthOf: () => undefined,
     });
