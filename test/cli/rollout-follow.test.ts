@@ -106,7 +106,10 @@ test('the rollout of a service with ports ends when the proxies listen, or say w
     return at({ ...one, status: { ...one.status, ...status } }, version);
   };
   const witness = box('witness', 5);
-  const others = [box('lost', 5, { state: 'down' }), { ...witness, spec: { ...witness.spec, witness: true } } as const];
+  const others = [
+    box('lost', 5, { state: 'down' }),
+    { ...witness, spec: { ...witness.spec, witness: true } } as const,
+  ];
   const nodes = [...others, box('pi-1', 5), box('pi-2', 5)];
   const { end, told } = await follow(
     ['hello'],

@@ -61,7 +61,9 @@ test('a route can get another name in one step, and the response shows the delet
 test('an edit of one service keeps the routes, with a precondition or as the editor writes it', () => {
   const lab = labWith(both);
   const ifMatch = lab.service('web').metadata.resourceVersion;
-  expect(lab.run({ ...asked('shop', `{ services: [${web}] }`), ifMatch } as CommandBody)).toMatchObject({ kind: 'applied' });
+  expect(lab.run({ ...asked('shop', `{ services: [${web}] }`), ifMatch } as CommandBody)).toMatchObject({
+    kind: 'applied',
+  });
   const edited = lab.service('web');
   const manifest = withRoutesOfFile(singleManifest(edited), edited, lab.state.table('route').values());
   const { spec } = manifest as { readonly spec: object };
