@@ -24,6 +24,7 @@ import { Tunnels } from './tunnels/tunnels.ts';
 import { updateModule } from './updates/module.ts';
 import { upgradeModule } from './upgrades/module.ts';
 import { UsageMeter } from './usage/meter.ts';
+import { Handover } from './users/handover.ts';
 import { volumeBackupModule } from './volume-backups/module.ts';
 import { conversionModule } from './volumes/conversion/module.ts';
 import { volumeHistoryModule } from './volumes/history/module.ts';
@@ -44,7 +45,8 @@ export function createModules(host: ModuleHost, core: CoreNeeds) {
   // First, since it thaws what an earlier agent left frozen, and others kill what that agent left running.
   const pausing = new Pausing({ ...host, running: () => host.supervisor().running });
   const hooks = new Hooks({ ...host, pausing });
-  const sources = new Sources(host);
+  const handover = host.machine.apps && new Handover(host, host.machine.apps);
+  const sources = new Sources(host, handover);
   const tunnels = new Tunnels({ ...host, pausing, openGateway: () => network.openGateway() });
   const reconciler: VolumeReconciler = new VolumeReconciler({
     ...host,
@@ -54,7 +56,7 @@ export function createModules(host: ModuleHost, core: CoreNeeds) {
     isDeleted: (uid) => volumes.isDeleted(uid),
     onPlace: () => volumes.onPlace(),
   });
-  const volumes = new Volumes({ ...host, reconciler });
+  const volumes = new Volumes({ ...host, reconciler, handover });
   const backups = volumeBackupModule(host, { reconciler, sources });
   const keeper = volumeHistoryModule(host, { reconciler, tunnels });
   const versions = versionModule(host, { reconciler });
@@ -112,6 +114,6 @@ export function createModules(host: ModuleHost, core: CoreNeeds) {
     pausing,
     reconciler,
   ];
-  const forSteps = { pausing, hooks, sources, builds, files, volumes, keeper, versions };
+  const forSteps = { pausing, hooks, sources, builds, files, volumes, keeper, versions, handover };
   return { lifecycles, ...forSteps, reconciler, network, otel, maskedLogs, git, isolations };
 }

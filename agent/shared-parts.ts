@@ -27,6 +27,7 @@ import { EventLoops } from './runtimes/process/event-loops.ts';
 import { createRuntimes } from './runtimes/runtimes.ts';
 import { Masking } from './secrets/masking.ts';
 import { SecretOpening } from './secrets/opening.ts';
+import { secretDirectory } from './secrets/secret-files.ts';
 import { DesiredSet } from './session/desired.ts';
 import { PeerBook } from './session/peers.ts';
 import { Side } from './session/side.ts';
@@ -43,7 +44,7 @@ export interface SharedParts {
   readonly insecure: boolean;
   readonly timing: AgentTiming;
   readonly users: Users;
-  /** The user of processes with its environment, if it is not the agent's. */
+  /** The user of `--run-as` with its environment, if it is not the agent's. */
   readonly user: SystemUser | undefined;
   readonly log: Log;
   readonly clock: Clock;
@@ -117,10 +118,16 @@ export function createSharedParts(
   const hasContainers = (): boolean =>
     callbacks.assigned().some(({ workload }) => workload.runtime === 'container');
   const names = createNames({ directory, agentId, hasContainers, onChange: callbacks.onNames, log });
-  const eventLoops = new EventLoops(agentId, directory, { memory, user });
-  const secrets = new SecretOpening(agentId, directory, user);
+  const eventLoops = new EventLoops(agentId, directory, memory);
+  const runFileOf = (assignmentId: string): string => records.runFileOf(assignmentId);
+  const places = { directory, secrets: secretDirectory(agentId, directory), runFileOf };
+  const machine = new Machine(
+    join(directory, 'programs'),
+    user,
+    memory === undefined ? undefined : { ...places, memory },
+  );
+  const secrets = new SecretOpening(agentId, directory, machine);
   const masking = new Masking(directory, secrets, log);
-  const machine = new Machine(join(directory, 'programs'), user);
   const forRuntimes = { agentId, nodeId, directory, eventLoops, cgroups, secrets, machine, archives, names };
   const runtimes = createRuntimes({
     ...forRuntimes,
@@ -128,7 +135,7 @@ export function createSharedParts(
     isSecure,
     onReport: callbacks.onRuntimeReport,
     logFileOf: (assignmentId) => logs.pathOf(assignmentId),
-    runFileOf: (assignmentId) => records.runFileOf(assignmentId),
+    runFileOf,
   });
   const facts = {
     insecure,

@@ -8,6 +8,7 @@ import type { Workload } from '../../src/model/objects.ts';
 import type { GpuUsage, MachineFacts } from '../../src/model/scheduling/machine-facts.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { Interpreters } from '../runtimes/interpreters.ts';
+import { AppUsers, type UserPlaces } from '../users/app-users.ts';
 import type { SystemUser } from '../users/users.ts';
 import { listDevices } from './devices.ts';
 import { findDisks } from './disks.ts';
@@ -18,8 +19,9 @@ const listMax = 64;
 const driverMs = 2_000;
 
 export class Machine {
-  /** The user of workloads; undefined: the agent's. */
+  /** That of `--run-as`; undefined: the agent's. */
   readonly user: SystemUser | undefined;
+  readonly apps: AppUsers | undefined;
   readonly interpreters: Interpreters;
   readonly #gpus = new Gpus();
   #disks: MachineFacts['disks'] = [];
@@ -27,9 +29,15 @@ export class Machine {
   #hasGit = false;
 
   /** `linksDirectory` is the agent's directory for links to programs. */
-  constructor(linksDirectory: string, user?: SystemUser) {
+  constructor(linksDirectory: string, user?: SystemUser, places?: UserPlaces) {
     this.user = user;
     this.interpreters = new Interpreters({ linksDirectory, user });
+    this.apps = user && places && new AppUsers({ ...places, shared: user, interpreters: this.interpreters });
+  }
+
+  /** The user of all programs of a replica; undefined: the agent's. May throw. */
+  userOf(assigned: Assigned): SystemUser | undefined {
+    return this.apps?.of(assigned) ?? this.user;
   }
 
   get facts(): MachineFacts {

@@ -138,7 +138,7 @@ export class Hooks implements Lifecycle {
           return pausing.admit(assigned, (onStarted) => runHook({ ...hook, onStarted }, limit));
         }
         const opening = secrets.prefix(assigned, occasion.hook === 'beforeStart' ? 'start' : 'again');
-        const { prefix, ...surroundings } = invocationAs(this.#options.machine.user, {
+        const { prefix, ...surroundings } = invocationAs(this.#options.machine.userOf(assigned), {
           cwd: workload.path,
           environment: variables,
           secretNames: secretNamesOf(workload),

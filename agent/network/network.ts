@@ -32,6 +32,7 @@ import type { ModuleHost } from '../module.ts';
 import type { Otel } from '../otel/otel.ts';
 import { isOwnDirectory } from '../private-directory.ts';
 import type { Status } from '../replicas/status.ts';
+import { ClientRules } from './clients/client-rules.ts';
 import { Isolation } from './isolation.ts';
 import { KnownRows } from './known-rows.ts';
 import { KnownSecrets } from './known-secrets.ts';
@@ -65,6 +66,7 @@ const logPollMs = 60_000;
 export class Network implements Lifecycle {
   readonly address: SharedAddress;
   readonly strict: StrictIsolation;
+  readonly clients: ClientRules;
   /** Undefined if this agent leaves the machine's network alone. */
   readonly kernel: KernelPorts | undefined;
   readonly #options: NetworkOptions;
@@ -126,6 +128,7 @@ export class Network implements Lifecycle {
     });
     this.#routes = new ServiceRoutes(options, () => this.#rows.segments !== undefined);
     this.strict = new StrictIsolation(options, this.#routes, () => this.#sendReport());
+    this.clients = new ClientRules(options, this.#rows, () => this.#sendReport());
     recordGuarded(directory, this.#rows.services);
     this.kernel =
       options.names && new KernelPorts({ ...options, rows: this.#rows, onChange: () => this.#onKernel() });
@@ -151,6 +154,7 @@ export class Network implements Lifecycle {
   start(): void {
     this.#decide();
     this.kernel?.start();
+    this.clients.follow();
   }
 
   /** Lets the leader send only the rows that this agent lacks. */
@@ -235,6 +239,7 @@ export class Network implements Lifecycle {
   }
 
   #onRows(): void {
+    this.clients.request();
     this.#followSegments();
     this.#followNames();
     const { members } = this.#rows;
@@ -246,6 +251,7 @@ export class Network implements Lifecycle {
   onStatus({ state }: Status): void {
     this.#sendReplicasSoon();
     this.kernel?.request();
+    this.clients.request();
     if (state === 'running') this.#options.names?.onReplicaStart();
     if (this.#rows.sharedNetworks !== undefined) this.#routes.update();
   }
@@ -295,6 +301,7 @@ export class Network implements Lifecycle {
       this.#leaveProxy(),
       this.#options.names?.leave(),
       this.strict.leave(),
+      this.clients.leave(),
       this.kernel?.leave(),
     ]);
   }
@@ -317,6 +324,7 @@ export class Network implements Lifecycle {
     this.#link.close();
     this.#rows.close();
     this.strict.close();
+    this.clients.close();
     this.kernel?.close();
     this.#options.names?.close();
   }
@@ -442,6 +450,7 @@ export class Network implements Lifecycle {
     const { names, send } = this.#options;
     const problems = [
       this.strict.problem ?? [],
+      this.clients.problem ?? [],
       names?.problem ?? [],
       this.#proxy.problems ?? [],
       this.kernel?.problems ?? [],

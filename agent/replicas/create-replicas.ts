@@ -45,13 +45,17 @@ export function createReplicas(host: ModuleHost, modules: Modules, start: number
     modelNamesOf: (service) => network.modelNamesOf(service),
     isRecovering: (service) => network.isRecovering(service),
     faultOf: (assigned) => reconciler.faultOf(assigned),
+    hasFormerUser: (assigned) => modules.handover?.isOutdated(assigned) === true,
     hasWritten: (assigned) => modules.sources.written.hasWritten(assigned),
     drainSecondsOf: (assigned) => network.drainSecondsOf(assigned),
   });
   reconciler.onFault(() => supervisor.checkFaults());
   const acceptance = new Acceptance({
     ...host,
-    run: (set) => supervisor.apply(set),
+    run: (set) => {
+      supervisor.apply(set);
+      network.clients.request();
+    },
     isHere: (assignmentId) => supervisor.has(assignmentId),
     nextSequence,
     onStatus,

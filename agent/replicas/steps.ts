@@ -26,12 +26,14 @@ import type { ReplicaStep } from './step.ts';
 
 export function replicaSteps(
   { directory, runtimes, logs, records, lease, names, archives }: SharedParts,
-  { sources, builds, files, volumes, keeper, versions, hooks, pausing, network }: Modules,
+  { sources, builds, files, volumes, keeper, versions, hooks, pausing, network, handover }: Modules,
   { ports, healthFiles }: { readonly ports: PortBook; readonly healthFiles: HealthFiles },
 ): readonly ReplicaStep[] {
   const mounts = mountStep(directory, records, runtimes);
   return [
     logRetentionStep(logs),
+    ...(handover === undefined ? [] : [handover.earlyStep]),
+    network.clients.step,
     // Slow preparation, while the old replica may still run.
     sourceStep(sources),
     builds.step,
@@ -44,6 +46,7 @@ export function replicaSteps(
     keeper.earlyStep,
     holdStep,
     // The old replica has stopped, if it had to.
+    ...(handover === undefined ? [] : [handover.step]),
     sources.written.step,
     volumes.step,
     keeper.step,
@@ -51,6 +54,7 @@ export function replicaSteps(
     isolationStep(network.strict),
     namespaceStep(runtimes),
     portStep(ports),
+    network.clients.step,
     filesStep(runtimes),
     mounts,
     versions.step,

@@ -138,6 +138,8 @@ interface SupervisorOptions extends Pick<
   readonly modelNamesOf: (service: string) => readonly string[];
   /** Why a replica must not go on, such as a failed disk. It is stopped as if it were unhealthy. */
   readonly faultOf: (assigned: Assigned) => string | undefined;
+  /** Whether it has to restart, because its files pass to another user. */
+  readonly hasFormerUser?: (assigned: Assigned) => boolean;
   /** The service's `rollout.drainSeconds` while this replica has open requests, otherwise 0. */
   readonly drainSecondsOf: (assigned: Assigned) => number;
   /** Whether it has data next to its source. */
@@ -715,15 +717,21 @@ export class Supervisor {
       if (phase.kind !== 'starting' && phase.kind !== 'running') continue;
       const runtime = this.#runtimeOf(unit);
       const fault = runtime.faultOf?.(assigned) ?? this.#options.faultOf(assigned);
+      const change =
+        runtime.isRewired?.(assigned) === true
+          ? 'its networks have changed'
+          : this.#options.hasFormerUser?.(assigned) === true
+            ? 'its user has changed'
+            : undefined;
       if (unit.adopted && !runtime.isAlive(phase.process)) void this.#onEnded(unit, phase.process);
       else if (fault !== undefined) this.#onUnhealthy(assigned.assignmentId, phase.process, fault);
       else if (
         !isAttempt(assigned) &&
         assigned.mustNotRestart !== true &&
-        runtime.isRewired?.(assigned) === true &&
+        change !== undefined &&
         !this.#options.pausing.pausedTimeOf(assigned.assignmentId).isPaused // It would miss the signal, or spoil a copy.
       ) {
-        this.#options.logs.note(assigned.assignmentId, 'restarting this replica: its networks have changed');
+        this.#options.logs.note(assigned.assignmentId, `restarting this replica: ${change}`);
         this.#input(unit, { kind: 'outdated', process: phase.process, isServing: this.#isServing(unit) });
       }
     }
@@ -985,11 +993,12 @@ function addImageMounts(unit: Unit, next: Assigned): void {
 }
 
 /**
- * Takes over changes for the next start: secrets sealed to a new key, other dependencies, or an image pinned by a revert. They
+ * Takes over changes for the next start: secrets sealed to a new key, other dependencies, its user, or an image pinned by a revert. They
  * need no save, since the next agent reads them from the set.
  */
-function changeNextStart(unit: Unit, { secrets, urls, pin, storedImage, buildFailure }: Assigned): void {
-  if ((secrets ?? urls ?? pin ?? storedImage ?? buildFailure) === undefined) return;
+function changeNextStart(unit: Unit, next: Assigned): void {
+  const { secrets, urls, pin, storedImage, buildFailure, user, access } = next;
+  if ((secrets ?? urls ?? pin ?? storedImage ?? buildFailure ?? access) === undefined) return;
   const { assigned } = unit.replica;
   const changed = {
     ...(secrets !== undefined && { secrets }),
@@ -997,6 +1006,8 @@ function changeNextStart(unit: Unit, { secrets, urls, pin, storedImage, buildFai
     ...(pin && { pin }),
     ...(storedImage && { storedImage }),
     ...(buildFailure !== undefined && { buildFailure }),
+    ...(user && { user }),
+    ...(access && { access }),
   };
   unit.replica = { ...unit.replica, assigned: { ...assigned, ...changed } };
 }

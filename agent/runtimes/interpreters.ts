@@ -119,6 +119,12 @@ export class Interpreters {
     return directory;
   }
 
+  /** The interpreter that runs the entry of `workload`. */
+  programFor({ runtime, runtimeVersion }: Workload): string | undefined {
+    const name = names.find((one) => one === runtime);
+    return name && this.choose(name, runtimeVersion)?.program;
+  }
+
   /** Looks for installations again (I2). */
   async search(): Promise<void> {
     this.#search ??= this.#searchEverywhere().finally(() => (this.#search = undefined));

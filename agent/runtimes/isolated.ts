@@ -34,6 +34,7 @@ export function forIsolation(assigned: Assigned, position: number): Assigned {
     storedImage,
     urls,
     mountRules,
+    user,
   } = assigned;
   const { app: _app, mounts: all = [], devices: _devices, container = {}, ...rest } = workload;
   const mounts = all
@@ -58,6 +59,7 @@ export function forIsolation(assigned: Assigned, position: number): Assigned {
     ...(storedImage !== undefined && { storedImage }),
     ...(urls !== undefined && { urls }),
     ...(mountRules !== undefined && { mountRules }),
+    ...(user !== undefined && { user }),
   };
 }
 

@@ -41,7 +41,7 @@ export interface OpeningRequest {
   readonly secrets: NonNullable<Assigned['secrets']>;
   /** Replaced versions, which a running process may still have and print (masking.ts). */
   readonly earlier?: readonly NamedSecret[];
-  /** The `--run-as` user. */
+  /** That of the replica, if it is not the agent's. */
   readonly user?: SystemUser | undefined;
 }
 
@@ -58,18 +58,24 @@ unset __secrets
 shift 3
 exec "$@"`;
 
+interface WorkloadUsers {
+  /** That of `--run-as`. */
+  readonly user: SystemUser | undefined;
+  userOf(assigned: Assigned): SystemUser | undefined;
+}
+
 export class SecretOpening {
   readonly #directory: string;
   /** Where files of replicas are kept. */
   readonly #files: string;
-  readonly #user: SystemUser | undefined;
+  readonly #users: WorkloadUsers | undefined;
 
-  /** `directory`: the agent's. `user`: that of `--run-as`. */
-  constructor(agentId: string, directory: string, user?: SystemUser) {
-    this.#user = user;
+  /** `directory`: the agent's. */
+  constructor(agentId: string, directory: string, users?: WorkloadUsers) {
+    this.#users = users;
     this.#directory = directory;
     this.#files = secretDirectory(agentId, directory);
-    if (user !== undefined) makeSecretDirectory(this.#files, directory, user);
+    if (users?.user !== undefined) makeSecretDirectory(this.#files, directory, users.user);
   }
 
   /** What the shell that starts a replica runs before its program; empty without secrets. May throw. */
@@ -92,22 +98,24 @@ export class SecretOpening {
   }
 
   /** Removes the secret files of an ended replica. */
-  release({ assignmentId, workload }: Assigned): void {
+  release(assigned: Assigned): void {
+    const { assignmentId, workload } = assigned;
     if (workload.usedSecrets === undefined) return;
     const directory = this.filesOf(assignmentId);
     // A link on a share that hangs stays, and leads nowhere.
     const reachable = workload.usedSecrets.files.filter(({ path }) => !hangs(resolve(workload.path, path)));
     const files = { path: workload.path, files: reachable };
-    if (this.#user === undefined) unlinkSecretFiles(directory, files);
+    const shared = this.#users?.user;
+    if (shared === undefined) unlinkSecretFiles(directory, files);
     else if (workload.image === undefined && fs.existsSync(directory)) {
-      performNowAs(this.#user, { kind: 'unlinkSecrets', directory, files });
+      performNowAs(this.#users?.userOf(assigned) ?? shared, { kind: 'unlinkSecrets', directory, files });
     }
     removeTreeSync(directory);
   }
 
   /** Takes the files of running containers away from the user of `--run-as`, who owned them before a conversion. */
   protect(replicas: readonly Assigned[]): void {
-    if (this.#user === undefined) return;
+    if (this.#users?.user === undefined) return;
     for (const { assignmentId, workload } of replicas) {
       if (workload.image !== undefined) takeTree(this.filesOf(assignmentId));
     }
@@ -130,13 +138,14 @@ export class SecretOpening {
   }
 
   /** S2. Returns the path of the request, or undefined without secrets. May throw. */
-  writeRequest({ assignmentId, workload, secrets = {} }: Assigned): string | undefined {
+  writeRequest(assigned: Assigned): string | undefined {
+    const { assignmentId, workload, secrets = {} } = assigned;
     const { usedSecrets, path } = workload;
     if (usedSecrets === undefined) return undefined;
-    const user = this.#user;
+    const user = this.#users?.userOf(assigned);
     const directory = this.filesOf(assignmentId);
     if (usedSecrets.files.length > 0) {
-      makeSecretDirectory(this.#files, this.#directory, user);
+      makeSecretDirectory(this.#files, this.#directory, this.#users?.user);
       if (user === undefined) makePrivate(directory);
       else if (workload.image === undefined) giveDirectory(directory, user, 0o700);
       else takeTree(directory);

@@ -41,7 +41,7 @@ export function makeSecretDirectory(
   user: SystemUser | undefined,
 ): void {
   if (user === undefined) makePrivate(directory);
-  else takeDirectory(directory, { mode: 0o750, gid: user.gid });
+  else takeDirectory(directory, { mode: 0o751, gid: user.gid });
   const owner = join(directory, ownerName);
   if (fs.lstatSync(owner, { throwIfNoEntry: false }) === undefined) fs.symlinkSync(agentDirectory, owner);
 }

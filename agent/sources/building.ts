@@ -42,7 +42,7 @@ export async function runBuild(options: BuildOptions): Promise<string | undefine
     return `this node has no ${runtimeText(workload)}: ${installText(workload)}`;
   }
   const limit = AbortSignal.timeout(sourceLimits.buildMs);
-  const { prefix, cwd, environment } = invocationAs(machine.user, {
+  const { prefix, cwd, environment } = invocationAs(machine.userOf(options.assigned), {
     cwd: versionDirectory,
     environment: variablesOf(options),
   });

@@ -14,6 +14,7 @@ import { whileWanted } from '../deadline.ts';
 import { buildVariable, endLeft } from '../hooks/left-programs.ts';
 import type { Lifecycle } from '../lifecycle.ts';
 import type { ModuleHost } from '../module.ts';
+import type { Handover } from '../users/handover.ts';
 import { giveDirectory } from '../users/ownership.ts';
 import { resultAs } from '../users/user-files.ts';
 import { runBuild } from './building.ts';
@@ -49,10 +50,10 @@ export class Sources implements Lifecycle {
   readonly #working = new Set<string>();
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(host: ModuleHost) {
+  constructor(host: ModuleHost, handover?: Handover) {
     this.#host = host;
     this.#versions = new Versions(host.directory, host.log);
-    this.written = new WrittenFiles(host, this.#versions);
+    this.written = new WrittenFiles(host, this.#versions, handover);
     endLeft(host.agentId, `${buildVariable}=`);
   }
 
@@ -173,9 +174,9 @@ export class Sources implements Lifecycle {
     const note = (text: string): void => logs.note(assigned.assignmentId, text);
     note(`fetching its files (${Math.ceil(source.bytes / 1024)}Ki)`);
     await fetchArchive(source, archive, { archives, signal });
-    const { user } = this.#host.machine;
+    const user = this.#host.machine.userOf(assigned);
     if (user === undefined) mkdirSync(versionDirectory, { mode: 0o755 });
-    else giveDirectory(versionDirectory, user, 0o755);
+    else giveDirectory(versionDirectory, user, 0o700);
     const limits = { bytesMax: source.bytes, entriesMax: sourceLimits.entriesMax };
     await resultAs(
       user,

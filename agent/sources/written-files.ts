@@ -16,6 +16,7 @@ import { KeyedQueue } from '../keyed-queue.ts';
 import type { ModuleHost } from '../module.ts';
 import { isAttempt } from '../replicas/attempt.ts';
 import { failure, type Launch, type ReplicaStep } from '../replicas/step.ts';
+import type { Handover } from '../users/handover.ts';
 import { type FileOperation, resultAs } from '../users/user-files.ts';
 import { sourceLimits } from './limits.ts';
 import { dataIn, divide, type Entries, entriesIn, writtenOf } from './listing.ts';
@@ -28,6 +29,7 @@ const waitingLevel = 6;
 export class WrittenFiles {
   readonly #host: ModuleHost;
   readonly #versions: Versions;
+  readonly #handover: Handover | undefined;
   readonly #queue = new KeyedQueue();
   /** By id: the replicas that have their files, and no process yet. */
   readonly #starting = new Map<string, Assigned>();
@@ -36,7 +38,8 @@ export class WrittenFiles {
   #timer: NodeJS.Timeout | undefined;
   #isClosed = false;
 
-  constructor(host: ModuleHost, versions: Versions) {
+  constructor(host: ModuleHost, versions: Versions, handover?: Handover) {
+    this.#handover = handover;
     this.#host = host;
     this.#versions = versions;
   }
@@ -160,13 +163,16 @@ export class WrittenFiles {
     // Before the files are read: a replica that ends meanwhile may have written more.
     const active = this.#activeIn(key);
     const written = await this.#writtenIn(key);
+    const hasData = dataIn(written) !== undefined;
+    if (written.size > 0 && (await this.#handover?.takeEarlierVersion(assigned, from, { hasData })) === false)
+      return;
     const { taken, left, outdated } = divide(written, {
       entries: written.size === 0 ? new Map() : await entriesIn(directory),
       listing: await versions.listingOf(own),
       isInUse: this.#activeIn(own).length > 0,
     });
-    await this.#perform({ kind: 'unlinkFiles', directory }, outdated);
-    await this.#perform({ kind: 'linkFiles', from, directory }, taken);
+    await this.#perform(assigned, { kind: 'unlinkFiles', directory }, outdated);
+    await this.#perform(assigned, { kind: 'linkFiles', from, directory }, taken);
     this.#enter(assigned, own);
     const dataAmong = (paths: readonly string[]): string | undefined => {
       const chosen = new Set(paths);
@@ -182,16 +188,16 @@ export class WrittenFiles {
     if (active.some((one) => one.service === service)) return;
     const services = versions.usersOf(key).services.filter((one) => one !== service);
     const isLeft = services.length + active.length === 0;
-    versions.changeUsers(key, ({ hasData }) => ({
+    versions.changeUsers(key, (before) => ({
       services,
-      hasData: stays !== undefined || (hasData && !isLeft),
+      hasData: stays !== undefined || (before.hasData && !isLeft),
     }));
-    if (isLeft) await this.#perform({ kind: 'unlinkFiles', directory: from }, taken);
+    if (isLeft) await this.#perform(assigned, { kind: 'unlinkFiles', directory: from }, taken);
   }
 
-  async #perform(operation: FileOperation, paths: readonly string[]): Promise<void> {
+  async #perform(assigned: Assigned, operation: FileOperation, paths: readonly string[]): Promise<void> {
     if (paths.length > 0)
-      await resultAs(this.#host.machine.user, operation, Readable.from(JSON.stringify(paths)));
+      await resultAs(this.#host.machine.userOf(assigned), operation, Readable.from(JSON.stringify(paths)));
   }
 
   /** Records that the service of `assigned` uses the directory `key`. */

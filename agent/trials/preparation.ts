@@ -28,10 +28,8 @@ export interface TrialParts extends Pick<SharedParts, 'directory' | 'runtimes' |
 /** Creates the parents of a volume's data in the directory of a trial, and returns the path of that data. */
 export function placeVolume(directory: string, name: string): string {
   const volumes = volumesDirectoryOf(directory);
-  for (const path of [volumes, join(volumes, name)]) {
-    fs.mkdirSync(path, { recursive: true });
-    fs.chmodSync(path, 0o711);
-  }
+  fs.mkdirSync(join(volumes, name), { recursive: true, mode: 0o700 }); // A process gets access when it starts.
+  fs.chmodSync(volumes, 0o711);
   return join(volumes, name, dataName);
 }
 
@@ -107,6 +105,7 @@ export async function createVolumes(
     for (const mount of assigned.workload.volumes ?? []) {
       const data = placeVolume(directory, mount.volume);
       if (runtime.copyFromImage === undefined) continue;
+      if (runtime.mountsAsRoot?.() !== true) fs.chmodSync(join(data, '..'), 0o711);
       if (!fs.existsSync(data)) {
         await runtime.createMountSource(assigned, data);
         created.add(data);

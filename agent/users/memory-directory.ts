@@ -18,7 +18,7 @@ const filesInMemory = (): readonly fs.Dirent[] =>
 export function openMemoryDirectory(agentId: string, user: SystemUser): string {
   const directory = memoryDirectoryOf(agentId);
   const isNew = fs.lstatSync(directory, { throwIfNoEntry: false })?.uid !== 0;
-  takeDirectory(directory, { mode: 0o710, gid: user.gid });
+  takeDirectory(directory, { mode: 0o711, gid: user.gid });
   if (!isNew) return directory;
   for (const name of fs.readdirSync(directory)) removeTreeSync(join(directory, name));
   // Services keep their event-loop file open, so it can move.

@@ -69,6 +69,13 @@ export function giveDirectory(path: string, { uid, gid }: SystemUser, mode: numb
   fs.lchownSync(path, uid, gid);
 }
 
+/** Lets only this group pass through a directory of root. It writes only what differs. */
+export function openOnlyTo(gid: number, directory: string): void {
+  const stats = fs.statSync(directory);
+  if (stats.gid !== gid) fs.chownSync(directory, 0, gid);
+  if ((stats.mode & 0o777) !== 0o710) fs.chmodSync(directory, 0o710);
+}
+
 /** Replaces `path` with a new private file of `user`, or of the agent without one. */
 export function createFileFor(user: SystemUser | undefined, path: string, data: string | Uint8Array): void {
   fs.rmSync(path, { force: true });

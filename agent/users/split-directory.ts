@@ -2,10 +2,11 @@
 // as the user of its services, while these keep running.
 //
 //   ./                root 0755; its files are 0600
-//   replicas/, logs/  root 0710; the user can open the files that it owns there, but cannot replace them
-//   sources/          root 0750; each version's directory belongs to the user
-//   volumes/          root 0710; each volume's directory and marker are root's, and its data keeps its owners
-//   files/            root 0710; the user can read a named file whose digest it knows
+//   replicas/, logs/  root 0711, 0710; a user can open the files that it owns there, but cannot replace them
+//   sources/          root 0755; each version's directory belongs to the user of its app, and is closed to others
+//   volumes/          root 0710, or 0711 once apps have users (handover.ts); each volume's directory and marker are root's, and its data keeps its owners
+//   files/            root 0711; a user can read a named file whose digest it knows
+//   users/            those of apps (app-users.ts)
 //   home/             the user's, if it cannot write its own home directory
 
 import * as fs from 'node:fs';
@@ -21,8 +22,13 @@ import { isAlive } from '../runtimes/process/process-table.ts';
 import { readRun } from '../runtimes/process/shim.ts';
 import { hangs, hangsAt, reach } from '../shares/shares.ts';
 import { dataName, isDiskMissing, volumesDirectoryOf } from '../volumes/paths.ts';
+import { isAppId } from './ids.ts';
 import { type Access, giveDirectory, takeDirectory, takeTree } from './ownership.ts';
 import { commandAs, type SystemUser } from './users.ts';
+
+/** Exists once each volume is closed by its own directory. */
+export const closedMarkerOf = (dataDirectory: string): string =>
+  join(dataDirectory, 'users', 'volumes-closed');
 
 /** Call while no other agent uses the directory. Throws CONFIG_INVALID. */
 export function splitDirectory(dataDirectory: string, user: SystemUser): void {
@@ -53,27 +59,32 @@ export function splitDirectory(dataDirectory: string, user: SystemUser): void {
       if (!isDirectory(entry)) takeTree(entry, 0o600);
   }
   for (const entry of take(join(path, 'programs'), { mode: 0o755 })) takeDirectory(entry, { mode: 0o755 });
-  for (const entry of take(join(path, 'sources'), { mode: 0o750, gid: user.gid })) {
+  for (const entry of take(join(path, 'sources'), { mode: 0o755, gid: user.gid })) {
     if (!isDirectory(entry)) takeTree(entry, 0o600);
-    else if (fs.lstatSync(entry).uid === 0) giveVersion(entry, user);
+    else if (!isAppId(fs.lstatSync(entry).uid)) {
+      giveVersion(entry, user);
+      fs.chmodSync(entry, 0o700);
+    }
   }
-  for (const entry of take(filesDirectoryOf(path), { mode: 0o710, gid: user.gid })) takeTree(entry);
+  for (const entry of take(filesDirectoryOf(path), { mode: 0o711, gid: user.gid })) takeTree(entry);
   // Without their disk, only the replicas with volumes fail. A link of another user is replaced, wherever it leads.
   const volumes = volumesDirectoryOf(path);
   const isAway =
     (hangs(volumes) && owner === 0) || (isDiskMissing(volumes) && fs.lstatSync(volumes).uid === 0);
-  for (const entry of isAway ? [] : take(volumes, { mode: 0o710, gid: user.gid })) {
+  const hasAppUsers = fs.existsSync(closedMarkerOf(path));
+  for (const entry of isAway ? [] : take(volumes, { mode: hasAppUsers ? 0o711 : 0o710, gid: user.gid })) {
     if (hangsAt(reach(entry))) continue;
     if (!isDirectory(entry)) takeTree(entry, 0o600);
     else {
-      takeDirectory(entry, { mode: fs.lstatSync(entry).mode & 0o711 }); // The mode says whether processes use it.
+      const { mode, gid } = fs.lstatSync(entry); // They say which processes use it (H2 of handover.ts).
+      takeDirectory(entry, { mode: mode & 0o711, gid });
       for (const name of fs.readdirSync(entry)) {
         if (name !== dataName && !isDirectory(join(entry, name))) takeTree(join(entry, name), 0o600);
       }
     }
   }
   const shared = ['replicas', 'logs'].flatMap((name) =>
-    take(join(path, name), { mode: 0o710, gid: user.gid }),
+    take(join(path, name), { mode: name === 'logs' ? 0o710 : 0o711, gid: user.gid }),
   );
   const running = new Set(shared.filter(isRunningShim).map((runFile) => basename(runFile, '.run')));
   for (const entry of shared) {

@@ -1,4 +1,4 @@
-// The users that a root agent runs other programs as: `--run-as` for workloads, `--proxy-as` for the proxy, and one for git.
+// The users that a root agent runs other programs as: `--run-as` for workloads (app-users.ts), `--proxy-as` for the proxy, and one for git.
 //
 // Why setpriv(1) and not the `uid` option of `spawn`: that option clears the supplementary groups, and cannot grant a capability.
 //
@@ -136,6 +136,10 @@ function privilegedGroupIds(): ReadonlySet<number> {
   const engineGroup = engine?.uid === 0 ? engine.gid : 0; // A rootless engine gives no more than its user has.
   return new Set([0, engineGroup, ...entries.map((entry) => Number(entry.split(':')[2]))]);
 }
+
+/** Whether a user or a group of the machine has this id. */
+export const isKnownId = (id: number): boolean =>
+  ['passwd', 'group'].some((table) => query('getent', table, String(id)) !== '');
 
 /** The fields of passwd(5) for a name or a uid. */
 function passwdEntry(user: string): readonly string[] | undefined {

@@ -38,6 +38,7 @@ import type { ModuleHost } from '../module.ts';
 import type { Status } from '../replicas/status.ts';
 import { type Failure, failureIf, type Launch, type ReplicaStep } from '../replicas/step.ts';
 import { retryAfterSilence } from '../shares/shares.ts';
+import type { Handover } from '../users/handover.ts';
 import { isEmpty, type VolumeDirectories } from './directories.ts';
 import type { VolumeReconciler } from './orders/reconciler.ts';
 import { markerName } from './paths.ts';
@@ -45,6 +46,7 @@ import { seed, type Seeder, seedLate } from './seeding.ts';
 
 interface VolumesOptions extends ModuleHost {
   readonly reconciler: VolumeReconciler;
+  readonly handover?: Handover | undefined;
 }
 
 export class Volumes implements Lifecycle {
@@ -243,12 +245,12 @@ export class Volumes implements Lifecycle {
   async #provide(launch: Launch, mount: VolumeMount): Promise<string | undefined> {
     const { volume: name } = mount;
     const { assigned } = launch.replica;
-    const { runtimes, user } = this.#options;
+    const { runtimes, machine } = this.#options;
     const seeder: Seeder = {
       assigned,
       mount,
       runtime: runtimes[assigned.workload.runtime],
-      user,
+      user: machine.userOf(assigned),
     };
     const claimNow = (): VolumeClaim | undefined => launch.latest().volumes?.find((one) => one.name === name);
     const waitWhile = (holds: () => boolean): Promise<unknown> => until(() => !launch.isWanted() || !holds());
@@ -336,7 +338,11 @@ export class Volumes implements Lifecycle {
       this.#options.reconciler.onChange();
     }
     directories.link(name);
-    if (runtime.mountsAsRoot?.() !== true) directories.openPath(name);
+    const { handover } = this.#options;
+    if (runtime.mountsAsRoot?.() !== true) {
+      if (handover === undefined) directories.openPath(name);
+      else await handover.takeVolume(assigned, name, directories.pathOf(name));
+    }
     const path = join(directories.dataOf(name), mount.subPath ?? '');
     // A device may freeze (D1 of devices/device.ts). The kernel has the path in memory afterwards.
     await fs.promises.access(path).catch(() => runtime.createMountSource(assigned, path));

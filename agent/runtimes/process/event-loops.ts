@@ -29,20 +29,11 @@ export class EventLoops {
   readonly #prefix: string;
   readonly #copy: string;
   readonly #memory: string;
-  readonly #user: SystemUser | undefined;
   #isCopied = false;
 
-  /** `directory`: the agent's. `memory`: the directory of the files (L1). `user`: that of workloads. */
-  constructor(
-    agentId: string,
-    directory: string,
-    {
-      memory = '/dev/shm',
-      user,
-    }: { readonly memory?: string | undefined; readonly user?: SystemUser | undefined } = {},
-  ) {
+  /** `directory`: the agent's. `memory`: the directory of the files (L1). */
+  constructor(agentId: string, directory: string, memory = '/dev/shm') {
     this.#memory = memory;
-    this.#user = user;
     this.#prefix = `orion-lag-${agentId}-`;
     // L2: a user's files in /dev/shm may be removed at logout, and only root's programs can change their user.
     this.#copy =
@@ -50,13 +41,13 @@ export class EventLoops {
   }
 
   /** Node's options for measuring the event loop. Undefined if that is disabled or impossible. */
-  begin(assigned: Assigned): NodeOptions | undefined {
+  begin(assigned: Assigned, user?: SystemUser): NodeOptions | undefined {
     if (!isMeasured(assigned)) return undefined;
     const file = this.#fileOf(assigned.assignmentId);
     try {
       if (!fs.existsSync(this.#memory)) return undefined;
       if (!this.#isCopied) this.#install();
-      createFileFor(this.#user, file, '');
+      createFileFor(user, file, '');
     } catch {
       return undefined; // L3
     }

@@ -15,7 +15,9 @@ import { createOutput, hasOutput, outputDirectoryOf } from '../../replicas/outpu
 import type { OpeningMode } from '../../secrets/opening.ts';
 import { attachProgram } from '../../tunnels/program.ts';
 import { attachTerminal } from '../../tunnels/terminal.ts';
-import { createFileFor } from '../../users/ownership.ts';
+import { changeOwner } from '../../users/change-owner.ts';
+import { isAppId } from '../../users/ids.ts';
+import { createFileFor, openOnlyTo } from '../../users/ownership.ts';
 import { invocationAs } from '../../users/unprivileged.ts';
 import { performAs, resultAs } from '../../users/user-files.ts';
 import type { SystemUser } from '../../users/users.ts';
@@ -73,7 +75,6 @@ const withoutCgroup = { cpu: 'has no effect', memory: 'is only checked every few
 export class ProcessRuntime implements Runtime {
   readonly #options: RuntimeOptions;
   readonly #entries: Entries;
-  readonly #user: SystemUser | undefined;
   /** Ids of the assignments whose process this agent saw alive (T4 of process-table.ts). */
   readonly #seen = new Set<string>();
   /** The last killed processes of each assignment, until they are gone. */
@@ -82,27 +83,35 @@ export class ProcessRuntime implements Runtime {
   constructor(options: RuntimeOptions, entries: Entries = programs) {
     this.#options = options;
     this.#entries = entries;
-    this.#user = options.machine.user;
   }
 
   isInstalled(): Promise<boolean> {
     return Promise.resolve(this.#entries.isInstalled());
   }
 
-  async writeFiles({ assignmentId, workload: { path, files = [] } }: Assigned): Promise<string | undefined> {
+  async writeFiles(assigned: Assigned): Promise<string | undefined> {
+    const { assignmentId } = assigned;
+    const { path, files = [] } = assigned.workload;
     if (files.length === 0) return undefined;
     const operation = { kind: 'writeSettings', files: { assignmentId, workload: { path, files } } } as const;
-    return (await resultAs(this.#user, operation)) || undefined;
+    return (await resultAs(this.#userOf(assigned), operation)) || undefined;
   }
 
-  createMountSource(_assigned: Assigned, path: string): Promise<void> {
-    return createDirectoryAs(this.#user, path);
+  /** An administrator may have given its parent to the user of `--run-as`. */
+  async createMountSource(assigned: Assigned, path: string): Promise<void> {
+    const [user, shared] = [this.#userOf(assigned), this.#options.machine.user];
+    await createDirectoryAs(user, path).catch(async (error: unknown) => {
+      if (user === undefined || shared === undefined || user.uid === shared.uid) throw error;
+      await createDirectoryAs(shared, path).catch(() => Promise.reject(error));
+      await changeOwner(path, { from: shared.uid, to: user.uid });
+    });
   }
 
   prepare(assigned: Assigned): void {
     const runFile = this.#options.runFileOf(assigned.assignmentId);
-    if (this.#user === undefined) fs.rmSync(userFileOf(runFile), { force: true });
-    else createFileFor(this.#user, userFileOf(runFile), '');
+    const user = this.#userOf(assigned);
+    if (user === undefined) fs.rmSync(userFileOf(runFile), { force: true });
+    else createFileFor(user, userFileOf(runFile), '');
     beginRun(runFile);
     if (isRecorded(assigned)) beginRecording(runFile);
   }
@@ -113,12 +122,13 @@ export class ProcessRuntime implements Runtime {
     const obstacle = this.#entries.obstacle(workload);
     if (obstacle !== undefined) return { kind: 'failed', message: obstacle };
     const runFile = runFileOf(assignmentId);
-    const sentFile = this.#user === undefined ? runFile : userFileOf(runFile);
+    const user = this.#userOf(options.assigned);
+    const sentFile = user === undefined ? runFile : userFileOf(runFile);
     const recorded = isRecorded(options.assigned) ? recording(sentFile) : undefined;
-    const measured = this.#options.eventLoops.begin(options.assigned);
+    const measured = this.#options.eventLoops.begin(options.assigned, user);
     const limits = this.#limitsOf(workload);
     const isFreezable = workload.volumes !== undefined;
-    const output = hasOutput(workload) ? { ORION_OUTPUT: createOutput(runFile, this.#user) } : undefined;
+    const output = hasOutput(workload) ? { ORION_OUTPUT: createOutput(runFile, user) } : undefined;
     const started = await launch({
       ...options,
       argv: this.#argvOf(output ? withMount(workload, outputDirectoryOf(runFile)) : workload, options.ports, [
@@ -240,23 +250,32 @@ export class ProcessRuntime implements Runtime {
 
   /** In the sandbox, its volumes are at the paths of the live ones. */
   async isolate({ assigned: plain, directory: scratch, ports }: IsolateOptions): Promise<Isolated> {
-    const { directory, secrets } = this.#options;
+    const { directory, secrets, machine } = this.#options;
     const assigned = withVolumePaths(directory, plain);
     const { workload } = assigned;
+    const user = machine.apps?.chooseForTrial(assigned) ?? machine.user;
     const source = volumesDirectoryOf(scratch);
     for (const { volume, subPath = '' } of workload.volumes ?? []) {
       const data = join(source, volume, dataName);
-      if (fs.existsSync(data)) continue;
-      for (const path of [data, join(data, subPath)]) await createDirectory(path, this.#user);
+      const { uid } = fs.lstatSync(data, { throwIfNoEntry: false }) ?? {};
+      if (uid === undefined)
+        for (const path of [data, join(data, subPath)]) await createDirectory(path, user);
+      else if (user !== undefined && uid !== user.uid && (uid === machine.user?.uid || isAppId(uid)))
+        await changeOwner(data, { from: uid, to: user.uid });
+      if (user !== undefined) openOnlyTo(user.gid, join(source, volume));
     }
     const sandbox = await openSandbox({
       base: fs.mkdtempSync(join(scratch, 'sandbox-')),
       shared: { source, target: fs.realpathSync(volumesDirectoryOf(directory)) },
       aliases: diskRootsOf(directory),
-      own: { path: secrets.filesOf(assigned.assignmentId), uid: this.#user?.uid ?? 0 },
-      paths: [directory, workload.path, this.#user?.home ?? '/root', ...this.#argvOf(workload)],
+      own: { path: secrets.filesOf(assigned.assignmentId), uid: user?.uid ?? 0 },
+      paths: [directory, workload.path, machine.user?.home ?? '/root', ...this.#argvOf(workload)],
     });
-    const stop = (): Promise<void> => sandbox.close().finally(() => secrets.forget(assigned.assignmentId));
+    const stop = (): Promise<void> =>
+      sandbox.close().finally(() => {
+        secrets.forget(assigned.assignmentId);
+        machine.apps?.forget(assigned);
+      });
     const run = (
       argv: readonly string[],
       mode: OpeningMode,
@@ -285,22 +304,32 @@ export class ProcessRuntime implements Runtime {
     };
   }
 
-  async isFolder({ workload }: Assigned, path: string): Promise<boolean> {
-    return (await resultAs(this.#user, { kind: 'isFolder', directory: workload.path, path })) === 'true';
+  async isFolder(assigned: Assigned, path: string): Promise<boolean> {
+    return (
+      (await resultAs(this.#userOf(assigned), {
+        kind: 'isFolder',
+        directory: assigned.workload.path,
+        path,
+      })) === 'true'
+    );
   }
 
-  readPath({ workload }: Assigned, path: string): Promise<Readable> {
-    return performAs(this.#user, { kind: 'copyOut', directory: workload.path, path });
+  async readPath(assigned: Assigned, path: string): Promise<Readable> {
+    return performAs(this.#userOf(assigned), { kind: 'copyOut', directory: assigned.workload.path, path });
   }
 
-  async writePath({ workload }: Assigned, path: string, tar: Readable): Promise<void> {
-    await resultAs(this.#user, { kind: 'copyIn', directory: workload.path, path }, tar);
+  async writePath(assigned: Assigned, path: string, tar: Readable): Promise<void> {
+    await resultAs(this.#userOf(assigned), { kind: 'copyIn', directory: assigned.workload.path, path }, tar);
+  }
+
+  #userOf(assigned: Assigned): SystemUser | undefined {
+    return this.#options.machine.userOf(assigned);
   }
 
   #besideOf(options: BesideOptions, mode: OpeningMode = 'again'): RepeatedProgramOptions {
     const { agentId, nodeId, machine, secrets } = this.#options;
     const { workload } = options.assigned;
-    const { prefix, cwd, environment } = invocationAs(this.#user, {
+    const { prefix, cwd, environment } = invocationAs(this.#userOf(options.assigned), {
       cwd: workload.path,
       environment: environmentOf({ ...options, agentId, nodeId, machine }),
       secretNames: secretNamesOf(workload),
@@ -363,7 +392,7 @@ export class ProcessRuntime implements Runtime {
   #familyOf(assignmentId: string, leader: Handle): Family {
     const run = this.#runOf(assignmentId);
     // A service can write the run file of an unprivileged shim, so it must not be able to name a session for root to kill.
-    const isMarked = run?.isMarked === true || this.#user !== undefined;
+    const isMarked = run?.isMarked === true || this.#options.machine.user !== undefined;
     return {
       agentId: this.#options.agentId,
       assignmentId,

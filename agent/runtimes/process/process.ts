@@ -43,7 +43,7 @@ export interface LaunchOptions extends ProcessStartOptions {
   readonly variables: Readonly<Record<string, string>>;
   readonly agentId: string;
   readonly nodeId: string;
-  readonly machine: Pick<Machine, 'user' | 'pathFor' | 'gpuVariables'>;
+  readonly machine: Pick<Machine, 'userOf' | 'pathFor' | 'gpuVariables'>;
   readonly logFile: string;
   /** Where the shim records the process's state. `beginRun` created it. */
   readonly runFile: string;
@@ -61,7 +61,6 @@ export const scriptFileOf = (runFile: string): string => `${runFile}.sh`;
 export async function launch(options: LaunchOptions): Promise<Started> {
   const { workload, assignmentId } = options.assigned;
   const { argv, agentId, logFile, runFile } = options;
-  const { user } = options.machine;
   const words = [...argv, ...Object.values(workload.env)];
   if (words.some((word) => word.includes('\0'))) {
     return {
@@ -73,6 +72,7 @@ export async function launch(options: LaunchOptions): Promise<Started> {
   try {
     fs.rmSync(pipePathOf(logFile), { force: true });
     fs.closeSync(fs.openSync(logFile, 'a', 0o600));
+    const user = options.machine.userOf(options.assigned);
     const input = inputOf(workload);
     if (input !== undefined) createFileFor(user, inputFileOf(runFile), input);
     const { prefix, cwd, environment } = invocationAs(user, {
@@ -172,7 +172,10 @@ export function endOfRun(
   const { kind, code } = run.end;
   if (run.unopened !== undefined) return { kind: 'notExecuted', message: run.unopened };
   if (kind === 'notExecuted' && code === noDirectoryStatus && isThere(workload.path)) {
-    return { kind, message: `the user of services may not enter the working directory ${workload.path}` };
+    return {
+      kind,
+      message: `its user may not enter the working directory ${workload.path}: open that to the group of services, such as \`orion\``,
+    };
   }
   if (kind === 'notExecuted') {
     const errno = code === 127 ? 'ENOENT' : 'EACCES';
@@ -190,7 +193,7 @@ type OwnOptions = Pick<LaunchOptions, 'assigned' | 'ports' | 'agentId' | 'nodeId
 
 export function environmentOf(options: OwnOptions): Record<string, string> {
   const { machine, assigned } = options;
-  const { user } = machine;
+  const user = machine.userOf(assigned);
   const own = { ...inheritedEnvironment(), ...user?.variables };
   return variablesOf(options, {
     ...own,

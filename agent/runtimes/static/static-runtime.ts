@@ -83,8 +83,8 @@ export class StaticRuntime extends ProcessRuntime {
     const port = present(ports[workload.ports[0]?.name ?? ''], 'a site has a port');
     const mountPoint = mountPointOf(workload.path);
     let host = this.#hosts.get(mountPoint);
-    if (host?.acceptsSites !== true)
-      this.#hosts.set(mountPoint, (host = new Host(this.#options.machine.user)));
+    const { apps, user } = this.#options.machine;
+    if (host?.acceptsSites !== true) this.#hosts.set(mountPoint, (host = new Host(apps?.ofSites ?? user)));
     if (host.pid === undefined) throw new Error(`cannot start ${process.execPath}`);
     this.#usage.record(this.#runFileOf(assigned), host.pid);
     host.add({ site: siteOf(workload), port }, channel);

@@ -5,6 +5,7 @@
 // renamed in variables with QUEUE in their name.
 
 import { fnv1a } from '../../lib/fnv.ts';
+import { previewValuePrefixOf } from '../../model/preview-mark.ts';
 
 const nameCharsMax = 63;
 const labelCharsMax = 40;
@@ -24,7 +25,7 @@ export const previewName = (name: string, label: string): string => fitted(`${na
 
 /** The secret or setting that users set for the previews of a repository, in place of `name`. */
 export const suppliedName = (repository: string, name: string): string =>
-  fitted(`${repository}-preview-${name}`);
+  fitted(`${previewValuePrefixOf(repository)}${name}`);
 
 /** A wildcard stays the first label. */
 export const previewHost = (host: string, label: string): string =>

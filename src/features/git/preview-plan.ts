@@ -11,12 +11,12 @@ import { programsIn } from '../../model/jobs/jobs.ts';
 import { modelLimits } from '../../model/limits.ts';
 import { parseManifests, renderManifests } from '../../model/manifest/manifest.ts';
 import type { Sections } from '../../model/manifest/sections.ts';
-import type { JobSpec, ServiceSpec } from '../../model/objects.ts';
+import type { JobSpec } from '../../model/objects.ts';
 import { isExternalModel } from '../../model/services/models.ts';
 import { volumeNamesOf } from '../../model/services/volumes.ts';
 import { previewProgram } from './preview-program.ts';
 import { previewRoute } from './preview-route.ts';
-import { allowed, type PreviewOptions, PreviewScope, targetOf, unlessEmpty } from './preview-scope.ts';
+import { allowed, type PreviewOptions, PreviewScope, unlessEmpty } from './preview-scope.ts';
 import { previewService } from './preview-service.ts';
 
 interface Plan {
@@ -34,7 +34,8 @@ export function previewOf(
   if (programs.length > modelLimits.appMembersMax)
     throw new OrionError('INVALID', `A preview has at most ${modelLimits.appMembersMax} services and jobs.`);
   const scope = new PreviewScope(manifest, values, options);
-  const app = programs.some(({ spec }) => spec.app !== undefined || needsNetwork(spec))
+  // Nodes know the containers of a preview by the network of its app.
+  const app = programs.some(({ spec }) => spec.app !== undefined || spec.runtime === 'container')
     ? scope.owner
     : undefined;
   const volumes = [...new Set(programs.flatMap(({ spec }) => volumeNamesOf(spec)))];
@@ -89,12 +90,6 @@ const productionRoutes = ({ repository, view }: PreviewOptions): readonly Manife
   [...view.table('route').values()]
     .filter(({ spec }) => view.table('service').get(spec.service ?? '')?.metadata.owner === repository)
     .map(({ metadata, spec }) => ({ name: metadata.name, spec }));
-
-/** Outside an app, this container would be on the network of its node. */
-const needsNetwork = (spec: ServiceSpec): boolean =>
-  spec.runtime === 'container' &&
-  spec.container?.network !== 'none' &&
-  spec.ports.every((port) => targetOf(spec, port) === undefined);
 
 function previewJob(
   scope: PreviewScope,

@@ -16,6 +16,7 @@ import { skipTestLabel, trialPortOf } from '../../model/volumes/backups.ts';
 import type { Assigned } from '../../protocol/agent/agent.ts';
 import type { TrialService } from '../../protocol/agent/backup-orders.ts';
 import { assignedSet } from '../../server/dispatcher/assigned.ts';
+import { identitiesIn } from '../../server/state/app-users.ts';
 import { builtImageName, withBuiltImage } from '../../server/state/apply/built-images.ts';
 import { mountRulesFor } from '../../server/state/apply/privileges.ts';
 import { rowsOf } from '../../server/state/rows.ts';
@@ -179,7 +180,8 @@ export function replicaOf(view: View, service: Service, node: string): Assigned 
     .assignmentsOfService(name)
     .filter((one) => one.status.state === 'running' && one.spec.node === node);
   const replica = assignedSet(running).find(({ desired }) => desired === 'running');
-  if (replica !== undefined) return replica;
+  const identity = identitiesIn(view).get(name);
+  if (replica !== undefined) return { ...replica, ...identity };
   const { pushed, kept, level } = view.revisionsOf(name).at(-1) ?? {};
   const workload = workloadWith(
     spec,
@@ -201,5 +203,6 @@ export function replicaOf(view: View, service: Service, node: string): Assigned 
     ...(health && { health }),
     ...(storedImage && { storedImage }),
     ...mountRulesFor(rowsOf(view), service),
+    ...identity,
   };
 }

@@ -54,6 +54,27 @@ export const assignedSchema = z.strictObject({
   isShared: z.literal(true).optional(),
   /** Under strict isolation. It may change while the replica runs, which may restart it. */
   attachment: attachmentSchema.optional(),
+  /** Of a process, from level 6 (src/server/state/app-users.ts). It may change while the replica runs, and applies from its next start. */
+  user: z
+    .strictObject({
+      id: z.int(),
+      app: z.string(),
+      /** Those of its volumes that containers mount, too. */
+      containerVolumes: z.array(z.string()),
+      /** The app has run under an earlier level, so it may have files in the home of `--run-as`. */
+      hadSharedUser: z.literal(true).optional(),
+    })
+    .optional(),
+  /** Of a process, or a container of a preview. It may change while the replica runs. */
+  access: z
+    .strictObject({
+      /** Their networks are its own. */
+      apps: z.array(z.string()),
+      /** The closed services that it may connect to. A preview may connect to no other service. */
+      reaches: z.array(z.string()),
+      isPreview: z.literal(true).optional(),
+    })
+    .optional(),
   buildFailure: z.string().optional(),
   /** It overrides `pin` and `workload.image`. */
   storedImage: imageVariantSchema.optional(),

@@ -49,6 +49,7 @@ import { reattachedBy } from './attachments.ts';
 import { reorderedBy } from './dependencies.ts';
 import { type AgentLocking, AgentEnrolment } from './enrolment.ts';
 import { newHooks } from './hooks.ts';
+import { Identities } from './identities.ts';
 import { dispatcherLimits } from './limits.ts';
 import { NetworkFeed } from './network-feed.ts';
 import { NetworkSecrets } from './network-secrets.ts';
@@ -98,6 +99,7 @@ export class Dispatcher implements LogSource, SessionHost {
   readonly log: Log;
   readonly onEvent: SessionHost['onEvent'];
   readonly withSecrets: WithSecrets;
+  readonly identities = new Identities();
   readonly pacer: Pacer;
   /** Resource usage of replicas and nodes. */
   readonly usage: FleetUsage;
@@ -317,6 +319,7 @@ export class Dispatcher implements LogSource, SessionHost {
     for (const session of this.#sessions) session.redirect(); // G2
     for (const part of this.#network) part.reset();
     this.traffic.reset();
+    this.identities.reset();
     for (const listener of this.agents.sessionListeners) listener.onTerm?.(term);
   }
 
@@ -332,10 +335,13 @@ export class Dispatcher implements LogSource, SessionHost {
       else if (isUnreachable(after)) this.#byNode.get(name)?.session.end('its node was unreachable');
     }
     for (const listener of this.agents.sessionListeners) listener.onChanges?.(changes);
-    if (this.#sessions.size === 0) return;
+    if (this.#sessions.size === 0) return this.identities.reset();
     const { view } = this.controlPlane;
     const resent = [reorderedBy, reprioritizedBy, reattachedBy].flatMap((find) => find(changes, view));
-    for (const [node, assigned] of changesByNode(changes, resent)) {
+    for (const [node, assigned] of changesByNode(changes, [
+      ...resent,
+      ...this.identities.changedBy(changes, view),
+    ])) {
       this.#byNode.get(node)?.session.sendChanges(index, assigned);
     }
     for (const [node, assignmentIds] of removedAttempts(changes))

@@ -40,6 +40,7 @@ import { assignedSet, type AssignedChange } from './assigned.ts';
 import { withAttachment } from './attachments.ts';
 import { withDependencies } from './dependencies.ts';
 import { hooksOfNode, reportHook, type RunMessage, startEvent } from './hooks.ts';
+import type { Identities } from './identities.ts';
 import { dispatcherLimits } from './limits.ts';
 import { LogStreams } from './log-streams.ts';
 import { withNetworking } from './network.ts';
@@ -67,6 +68,7 @@ export interface SessionHost {
    */
   claim(session: Session, agent: AgentIdentity): Promise<string | undefined>;
   readonly withSecrets: WithSecrets;
+  readonly identities: Identities;
   readonly agents: AgentHub;
   onLive(session: Session, node: string): void;
   /** Records an event that no change of an object causes. */
@@ -528,7 +530,7 @@ export class Session implements AgentSession {
     const { view } = this.#host.controlPlane;
     return [withNetworking, withAttachment, withDependencies, withPriority].reduce(
       (one, add) => add(one, view),
-      this.#host.withSecrets(agent.nodeId, assigned),
+      this.#host.identities.add(this.#host.withSecrets(agent.nodeId, assigned), view),
     );
   }
 
