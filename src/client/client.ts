@@ -6,6 +6,7 @@
 
 import type { Silence, SilenceBody } from '../features/alerts/schema.ts';
 import type { CertificateBody } from '../features/certificates/schema.ts';
+import type { OidcAccount } from '../features/oidc/schema.ts';
 import type { Queue } from '../features/queues/schema.ts';
 import type { CheckBody, Checked } from '../features/updates/schema.ts';
 import type { Upgrade, UpgradeBody } from '../features/upgrades/schema.ts';
@@ -694,13 +695,23 @@ export class OrionClient {
     });
   }
 
-  /** The remembered devices of the caller's token; for an admin, of all tokens. */
+  /** The remembered devices and phones of the caller's token; for an admin, of all tokens. */
   async devices(options: ReadOptions = {}): Promise<readonly RememberedDevice[]> {
     return (await this.#read<{ items: RememberedDevice[] }>('/api/session/devices', { ...options })).items;
   }
 
   async revokeDevice(id: string): Promise<void> {
     await this.#connection.text({ method: 'DELETE', path: `/api/session/devices/${encodeURIComponent(id)}` });
+  }
+
+  /** The accounts to which the emails in `orion-oidc` are bound. */
+  async accounts(): Promise<readonly OidcAccount[]> {
+    return (await this.#read<{ items: OidcAccount[] }>('/api/oidc/accounts')).items;
+  }
+
+  /** The next account that logs in with `email` then gets its role. */
+  async unbindAccount(email: string): Promise<void> {
+    await this.#connection.text({ method: 'DELETE', path: `/api/oidc/accounts/${encodeURIComponent(email)}` });
   }
 
   /** The caller's name and role. */

@@ -32,6 +32,7 @@ import type {
 import type { Fenced, Preconditions } from './preconditions.ts';
 import type { Reason } from './refusals/reason.ts';
 import type { MachineFacts } from './scheduling/machine-facts.ts';
+import type { AccountCommand } from './security/accounts.ts';
 import type { KeyLimits } from './security/key-limits.ts';
 import type { LoginCommand } from './security/logins.ts';
 import type { TokenRole } from './security/roles.ts';
@@ -242,6 +243,7 @@ export type CommandBody =
   /** Refused if this session of the dashboard has ended already. */
   | { readonly kind: 'session.end'; readonly token: string; readonly session: Session }
   | LoginCommand
+  | AccountCommand
   /** Its lost assignments go with it. A node that has volumes needs `force`, and so does one that is not down. */
   | ({ readonly kind: 'node.delete'; readonly name: string; readonly force?: true } & Preconditions)
   /** Whether the node takes new replicas; true also ends a drain. */
@@ -561,6 +563,10 @@ export const commandKinds: Readonly<Record<CommandBody['kind'], true>> = {
   'device.add': true,
   'device.use': true,
   'device.revoke': true,
+  'phone.offer': true,
+  'phone.add': true,
+  'account.bind': true,
+  'account.unbind': true,
   'invitation.create': true,
   'invitation.use': true,
   'node.delete': true,

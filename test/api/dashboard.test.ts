@@ -9,6 +9,7 @@ import { gunzipSync } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { limits } from '../../src/lib/limits.ts';
 import type { Token } from '../../src/model/objects.ts';
+import { deviceIdOf } from '../../src/model/security/logins.ts';
 import { loginFragment } from '../../src/model/security/sessions.ts';
 import type { LoginLink, SessionResponse } from '../../src/protocol/api/tokens.ts';
 import { httpsLocationOf } from '../../src/server/api/dashboard/https-redirect.ts';
@@ -76,7 +77,13 @@ const linkCode = async (headers: Headers = bearer): Promise<string> =>
   (await post('/api/session/links', headers)).json<LoginLink>().path.replace(`/${loginFragment}`, '');
 
 async function logInPhone(session: Headers): Promise<Headers> {
-  peer.answer = () => ({ kind: 'done' });
+  peer.answer = (command) => {
+    if (command.kind !== 'phone.add') return { kind: 'done' };
+    const { phone } = command;
+    const devices = [{ ...phone, id: deviceIdOf(phone.session), createdMs: 0, usedMs: 0 }];
+    peer.view.security.put({ kind: 'Logins', token: 'ann', clusterId: peer.view.clusterId, devices });
+    return { kind: 'done' };
+  };
   return (await logIn({ authorization: `Link ${await linkCode(session)}` })).ticket;
 }
 
@@ -94,7 +101,7 @@ describe('files', () => {
     expect([statusCode, body === 'page']).toEqual([status, status === 200]);
   });
 
-  test('assets are compressed and cached; the page is revalidated, with the current peers in its policy', async () => {
+  test('assets are compressed and cached; the page is revalidated, with only the ports of the current peers in its policy', async () => {
     const asset = await get('/assets/a.js', { 'accept-encoding': 'gzip, br' });
     expect(gunzipSync(asset.rawPayload).toString()).toBe('script');
     expect(asset.headers['cache-control']).toContain('immutable');
@@ -103,7 +110,7 @@ describe('files', () => {
     const { statusCode, headers } = await get('/', { 'if-none-match': String(etag) });
     expect([statusCode, headers['cache-control']]).toEqual([304, 'no-cache']);
     expect(headers['content-security-policy']).toContain(
-      "connect-src 'self' https://pi-2:6060 wss://pi-2:6060 https://*:7070 wss://*:7070;",
+      "connect-src 'self' https://*:6060 wss://*:6060 https://*:7070 wss://*:7070;",
     );
   });
 });

@@ -8,6 +8,7 @@ import type { CommandBody } from '../../src/model/command.ts';
 import { invitationFragment, loginFragment } from '../../src/model/security/sessions.ts';
 import type { LoginLink, RememberedDevice, SessionResponse } from '../../src/protocol/api/tokens.ts';
 import { browserName } from '../../src/server/api/dashboard/browser-name.ts';
+import { loginStepsMax } from '../../src/server/api/login-rate.ts';
 import { routeTable } from '../../src/server/route-table.ts';
 import { SessionSeal } from '../../src/server/security/session-seal.ts';
 import { contentsOf } from '../../src/server/state/contents.ts';
@@ -146,8 +147,9 @@ test('a revocation ends all sessions of the device, with the first one and a pho
   const sessions = [first, later, ticketOf(await phoneOf(later))];
   await send('POST', devices, later);
   const listed = await listFor('ann');
-  expect([listed.length, ...(await Promise.all(sessions.map(statusFor)))]).toEqual([1, 200, 200, 200]);
-  await send('DELETE', `${devices}/${listed[0]?.id}`, bearer('root'));
+  expect([listed.length, ...(await Promise.all(sessions.map(statusFor)))]).toEqual([2, 200, 200, 200]);
+  await send('DELETE', `${devices}/${listed[1]?.id}`, bearer('root'));
+  expect(await listFor('ann')).toEqual([]);
   expect(await Promise.all(sessions.map(statusFor))).toEqual([401, 401, 401]);
 });
 
@@ -165,10 +167,55 @@ test('a remembered browser that logs in again stays one device, which a logout f
   const { send, logIn, remember, listFor } = setUp();
   const cookie = deviceCookieOf(await remember('ann'));
   expect((await logIn({ ...bearer('ann'), ...cookie })).json()).not.toHaveProperty('rememberable');
-  const asOther = await logIn({ ...bearer('root'), ...cookie });
-  expect(asOther.json()).toMatchObject({ name: 'root', rememberable: true });
-  await send('DELETE', '/api/session', { ...ticketOf(asOther), ...cookie });
+  await send('DELETE', '/api/session', { ...ticketOf(await logIn(bearer('root'))), ...cookie });
   expect(await listFor('root')).toEqual([]);
+});
+
+test('a login as another user replaces the remembered one, and a renewal in an older tab does not', async () => {
+  const { logIn, remember, listFor } = setUp();
+  const older = ticketOf(await logIn(bearer('ann')));
+  const cookie = deviceCookieOf(await remember('root'));
+  expect(deviceCookieOf(await logIn({ ...older, ...cookie }))).toEqual({});
+  expect(await listFor('root')).toHaveLength(1);
+  const asOther = await logIn({ ...bearer('ann'), ...cookie });
+  expect(asOther.json()).toMatchObject({ name: 'ann', rememberable: true });
+  expect(deviceCookieOf(asOther)['cookie']).toMatch(/-device=$/);
+  expect([await listFor('root'), (await logIn(cookie)).statusCode]).toEqual([[], 401]);
+});
+
+test('a phone is listed after its parent has timed out, and can be revoked', async () => {
+  const { clock, send, logIn, statusFor, listFor, phoneOf } = setUp();
+  const parent = ticketOf(await logIn(bearer('ann')));
+  let phone = ticketOf(await phoneOf(parent));
+  for (let step = 0; step < 3; step += 1) {
+    clock.skip(limits.sessionIdleMs / 2);
+    phone = ticketOf(await logIn(phone));
+  }
+  const listed = await listFor('root');
+  expect([await statusFor(parent), listed]).toMatchObject([401, [{ token: 'ann', endsAt: expect.any(String) }]]);
+  await send('DELETE', `${devices}/${listed[0]?.id}`, bearer('root'));
+  expect([await statusFor(phone), await listFor('root')]).toEqual([401, []]);
+});
+
+test('a new QR code cancels the earlier one, and works once', async () => {
+  const { send, logIn } = setUp();
+  const parent = ticketOf(await logIn(bearer('ann')));
+  const newCode = async (): Promise<Headers> => {
+    const { path } = (await send('POST', '/api/session/links', parent)).json<LoginLink>();
+    return { authorization: `Link ${path.replace(`/${loginFragment}`, '')}` };
+  };
+  const [old, current] = [await newCode(), await newCode()];
+  const responses = [await logIn(old), await logIn(current), await logIn(current)];
+  expect(responses.map(({ statusCode }) => statusCode)).toEqual([401, 200, 401]);
+});
+
+test('an address gets a limited rate of the login steps that need no token', async () => {
+  const { clock, send } = setUp();
+  const check = async () => (await send('POST', `${invitations}/check`, {}, { code: 'x' })).statusCode;
+  for (let step = 0; step < loginStepsMax; step += 1) expect(await check()).toBe(401);
+  expect(await check()).toBe(429);
+  clock.skip(1_000);
+  expect([await check(), await check()]).toEqual([401, 429]);
 });
 
 test("a device's phone is not remembered, gives no access, and logs out alone", async () => {
@@ -182,7 +229,7 @@ test("a device's phone is not remembered, gives no access, and logs out alone", 
   );
   for (const { method, path, linked } of granting) {
     const { statusCode } = await send(
-      method === 'get' ? 'GET' : 'POST',
+      method === 'get' ? 'GET' : method === 'delete' ? 'DELETE' : 'POST',
       path.replace('{name}', 'x'),
       ticketOf(phone),
     );

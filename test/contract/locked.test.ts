@@ -92,7 +92,7 @@ async function askOidc(): Promise<void> {
   };
   await refuse('start', { redirectUri });
   await ask('put /api/secrets/{name}', { data: provider.secret }, cluster, 'oidc');
-  const data = provider.setting({ groups: { family: 'readonly' } });
+  const data = provider.setting({ groups: { family: 'readonly' }, emails: { 'ann@example.org': 'readonly' } });
   await request(`${cluster.peerUrls()[0]}/api/settings/orion-oidc`, {
     method: 'PUT',
     security: cluster.security,
@@ -103,8 +103,10 @@ async function askOidc(): Promise<void> {
   const { url, flow } = (await ask('post /api/oidc/start', { redirectUri })) as OidcFlow;
   await ask('post /api/oidc/finish', {
     flow,
-    query: await provider.visit(url, { sub: 'ann', groups: ['family'] }),
+    query: await provider.visit(url, { sub: 'ann', email: 'ann@example.org', groups: ['family'] }),
   });
+  await ask('get /api/oidc/accounts');
+  await ask('delete /api/oidc/accounts/{name}', undefined, cluster, 'ann@example.org');
   await refuse('start', { redirectUri: 'here' });
   await refuse('finish', { flow, query: '' });
   await refuse('finish', { flow, query: await provider.visit(url, { sub: 'eve' }) });

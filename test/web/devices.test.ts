@@ -197,6 +197,26 @@ describe.skipIf(!hasChromium)('devices and invitations', () => {
     );
   });
 
+  test('an invitation replaces the remembered admin, and the audit names each step', async () => {
+    const page = await newPage(originOf('peer-1') + (await clientOf().loginLink()).path);
+    await button(page, 'Remember this device').click();
+    await see(page, 'This device is remembered');
+    const { path } = await clientOf().inviteUser({ name: 'hal', role: 'readonly' });
+    await page.goto('about:blank');
+    await page.goto(originOf('peer-1') + path);
+    await page.getByLabel('Remember this device').uncheck();
+    await button(page, 'Accept and log in').click();
+    await untilIn(page);
+    await clientOf().delete('tokens', 'hal');
+    await see(page, 'Your session has ended');
+
+    await page.goto('about:blank');
+    await page.goto(`${originOf('peer-1')}/audit${(await clientOf().loginLink()).path.slice(1)}`);
+    await see(page, 'invited hal (readonly), created token hal (readonly)');
+    await see(page, /revoked device \w+ \(Chrome on Linux\) of root/);
+    await see(page, 'revoked token hal (readonly)');
+  });
+
   test('the form says what a role permits, and its link ends with the token', async () => {
     const page = await newPage(originOf('peer-1') + (await clientOf().loginLink()).path);
     await untilIn(page);

@@ -198,6 +198,15 @@ test.skipIf(!hasChromium || !hasZbar)(
     await see(phone, 'idle');
 
     await button(page, 'Done').click();
+    await visit(page, '/devices');
+    await button(page.getByRole('row', { name: 'by QR code' }), 'Revoke').click();
+    await button(page.getByRole('dialog'), 'Revoke').click();
+    await see(phone, 'Your session has ended');
+    await button(page, 'Log in a phone').click();
+    await phone.goto(await scan(page));
+    await see(phone, 'idle');
+
+    await button(page, 'Done').click();
     await button(page, 'Log out').click();
     await see(phone, 'Your session has ended');
     expect(errors).toEqual([]);

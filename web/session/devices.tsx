@@ -1,4 +1,4 @@
-// The remembered devices: the user's own, and for an admin all. They are no objects, so the watch does not carry them.
+// The remembered devices, and the phones that a QR code has logged in: the user's own, and for an admin all. They are no objects, so the watch does not carry them.
 
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
@@ -19,7 +19,7 @@ import { hub, useSession } from './session.ts';
 const columns: readonly Column<RememberedDevice>[] = [
   {
     title: 'DEVICE',
-    cell: ({ browser, isCurrent }) => [span(browser, 'strong'), span(isCurrent ? ' (this one)' : '', 'dim')],
+    cell: ({ browser, endsAt, isCurrent }) => [span(browser, 'strong'), span(endsAt === undefined ? '' : ', by QR code', 'dim'), span(isCurrent ? ' (this one)' : '', 'dim')],
   },
   { title: 'TOKEN', cell: ({ token }) => token },
   { title: 'LAST USED', cell: ({ usedAt }) => dayText(usedAt) },
@@ -40,11 +40,11 @@ export function Devices(): VNode {
   return (
     <>
       <div class="row spread">
-        <p class="dim">A remembered device stays logged in for {deviceIdleDays} days after its last use.</p>
+        <p class="dim">A remembered device stays logged in for {deviceIdleDays} days after its last use, and a phone with a QR code for up to a day.</p>
         {isRememberable && <button onClick={() => void rememberDevice()}>Remember this device</button>}
       </div>
       <Table
-        label="Remembered devices"
+        label="Devices"
         cells={{ ACTION: revokeButton }}
         body={{
           kind: 'table',

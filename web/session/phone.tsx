@@ -79,12 +79,12 @@ function Instructions({ offer }: { readonly offer: Offer }): VNode {
     <>
       <p>
         Scan the code with the camera. Anyone who scans it is logged in as <strong>{printable(name)}</strong>{' '}
-        until your session ends.
+        for up to a day, until you log out or revoke the phone under Devices.
       </p>
       <figure class="phone-code">
         {minutes > 0 && <QrCode text={origin + offer.path} />}
         <figcaption class={minutes > 0 ? 'dim small' : 'notice warn'} aria-live="polite">
-          {minutes > 0 ? `It works once, within ${minutes} min.` : 'This code has expired.'}
+          {minutes > 0 ? `It works once, within ${minutes} min. A new code cancels it.` : 'This code has expired.'}
         </figcaption>
       </figure>
       <label class="field">

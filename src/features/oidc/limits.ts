@@ -16,6 +16,8 @@ export const oidcLimits = {
   /** Steps that wait for the provider, on one peer and from one address. The next gets RATE_LIMITED. */
   stepsMax: 32,
   stepsPerClientMax: 4,
+  /** A subject, by the standard. A longer one gets no role by email. */
+  subjectCharsMax: 255,
   /** The name of a user in the audit. */
   nameCharsMax: 100,
   /** A text of the provider in a refusal. */

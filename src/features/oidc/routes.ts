@@ -2,8 +2,8 @@
 //
 // O1. Peers keep nothing between the steps. The browser holds the secrets of its login, sealed with a key of the cluster, so any peer
 //     can finish it under any leader, and the provider's response is useless in another browser.
-// O2. No step writes to the log. The result is a login link, and the audit records the user when the page uses it.
-// O3. The steps that wait for the provider are bounded, and no other way to log in depends on it.
+// O2. Only the first login with an email that has a role writes to the log (accounts.ts). The result is a login link, and the audit records the user when the page uses it.
+// O3. The steps that wait for the provider are bounded in number and rate, and no other way to log in depends on it.
 
 import { present } from '../../lib/assert.ts';
 import { OrionError } from '../../lib/errors.ts';
@@ -22,11 +22,13 @@ import { clientAddressOf } from '../../server/api/client-address.ts';
 import { type ApiContext, sendJson } from '../../server/api/context.ts';
 import { type Call, handle, type Handler } from '../../server/api/handle.ts';
 import { apiLimits } from '../../server/api/limits.ts';
+import { LoginRate } from '../../server/api/login-rate.ts';
 import type { BodyText } from '../../server/api/request.ts';
-import { jsonResponse, type Spec, unavailable } from '../../server/api/spec/route.ts';
+import { jsonResponse, type Spec, writing } from '../../server/api/spec/route.ts';
 import type { PeerHost } from '../../server/feature.ts';
 import { oidcOptionsIn } from '../../server/state/provider-protection.ts';
 import { type Rows, rowsOf } from '../../server/state/rows.ts';
+import { accountRoutes, accountSpec, claimEmail } from './accounts.ts';
 import { admit } from './admission.ts';
 import { oidcLimits } from './limits.ts';
 import type { Challenge, Provider } from './provider.ts';
@@ -35,6 +37,7 @@ import type { OidcFlow, OidcProvider } from './schema.ts';
 const common = { access: 'public', tag: 'tokens' } as const;
 
 export const oidcSpec = {
+  ...accountSpec,
   provider: {
     ...common,
     method: 'get',
@@ -59,7 +62,7 @@ export const oidcSpec = {
     summary: 'Exchange the response of the provider for a login link',
     body: { schema: 'OidcFinishBody', required: true },
     responses: { 200: jsonResponse('LoginLink', 'the link, whose session ends within a day') },
-    errors: ['INVALID', 'NOT_FOUND', 'CONFLICT', 'UNAUTHENTICATED', ...unavailable],
+    errors: ['INVALID', 'NOT_FOUND', 'CONFLICT', 'UNAUTHENTICATED', ...writing],
   },
 } as const satisfies Spec;
 
@@ -77,6 +80,8 @@ const flowPurpose = 'oidc flow';
 export function oidcRoutes(host: OidcHost): readonly Handler[] {
   const bounded = boundSteps();
   return [
+    ...accountRoutes,
+
     handle(oidcSpec.provider, async ({ context, reply }) => {
       const options = context.access.isLocked() ? oidcOptionsIn(rowsOf(context.unredactedView)) : undefined;
       const provider: OidcProvider = options === undefined ? {} : { host: providerHostOf(options) };
@@ -84,7 +89,7 @@ export function oidcRoutes(host: OidcHost): readonly Handler[] {
     }),
 
     handle(oidcSpec.start, ({ context, request, reply, readBody }) =>
-      bounded(request, async () => {
+      bounded(context, request, async () => {
         const { redirectUri } = await readBody();
         const { rows, options, providerId } = configurationOf(context);
         const { url, challenge } = await (await providerFor(host, rows, options)).start(redirectUri);
@@ -96,7 +101,7 @@ export function oidcRoutes(host: OidcHost): readonly Handler[] {
     ),
 
     handle(oidcSpec.finish, ({ context, request, reply, readBody }) =>
-      bounded(request, async () => {
+      bounded(context, request, async () => {
         const { flow, query } = await readBody();
         // This comes first, so that a made-up flow does not reach the leader.
         const { challenge, providerId: startedWith } = openFlow(context, flow);
@@ -104,17 +109,16 @@ export function oidcRoutes(host: OidcHost): readonly Handler[] {
         const { rows, options, providerId } = configurationOf(context);
         if (providerId !== startedWith) throw expired();
         const user = await (await providerFor(host, rows, options)).finish(challenge, query);
-        const { name, grant } = admit(rows, options, user, {
-          redirectUri: challenge.redirectUri,
-          peerApis: context.controlPlane.peerApis(),
-        });
+        const isTaken = await claimEmail({ context, request }, options, user);
+        const callback = { redirectUri: challenge.redirectUri, peerApis: context.controlPlane.peerApis() };
+        const { name, grant } = admit(rows, options, user, callback, isTaken);
         context.log({ user: name, subject: user.subject, role: grant.role }, 'user logged in through OIDC');
         const startedMs = context.clock.wallMs();
         const code = context.sessionCredentials.issue('link', {
           name,
           uid: providerId,
           generation: rows.security.cluster?.secrets.at(-1)?.generation ?? 0,
-          oidc: { ...grant, endsMs: startedMs + oidcLoginMs },
+          oidc: { ...grant, subject: user.subject, endsMs: startedMs + oidcLoginMs },
           session: { id: randomId(), startedMs, endsMs: startedMs + apiLimits.loginLinkMs },
         });
         const link: LoginLink = {
@@ -128,9 +132,11 @@ export function oidcRoutes(host: OidcHost): readonly Handler[] {
 }
 
 /** O3. The returned function runs a step, or throws TOO_LARGE or RATE_LIMITED. */
-function boundSteps(): <T>(request: Call['request'], step: () => Promise<T>) => Promise<T> {
+function boundSteps(): <T>(context: ApiContext, request: Call['request'], step: () => Promise<T>) => Promise<T> {
   const clients: string[] = [];
-  return async (request, step) => {
+  const rate = new LoginRate();
+  return async (context, request, step) => {
+    rate.take(context, request);
     if (((request.body as BodyText | null | undefined)?.text.length ?? 0) > oidcLimits.bodyCharsMax)
       throw new OrionError('TOO_LARGE', `The body has more than ${oidcLimits.bodyCharsMax} characters.`);
     const client = clientAddressOf(request.raw.socket);

@@ -26,11 +26,19 @@ const finishBodySchema = z.strictObject({
   query: z.string().describe('The query with which the provider has returned the browser.'),
 });
 
+const accountSchema = z.strictObject({
+  email: z.string().describe('In lower case.'),
+  subject: z.string().describe('The id of the account at the provider.'),
+  username: z.string().optional().describe('Its name at its first login.'),
+  boundAt: z.string().describe('RFC 3339.'),
+});
+
+export type OidcAccount = z.infer<typeof accountSchema>;
 export type OidcProvider = z.infer<typeof providerSchema>;
 export type OidcFlow = z.infer<typeof flowSchema>;
 
 export const oidcModel = {
   commands: {},
   bodies: { OidcStartBody: startBodySchema, OidcFinishBody: finishBodySchema },
-  responses: { OidcProvider: providerSchema, OidcFlow: flowSchema },
+  responses: { OidcProvider: providerSchema, OidcFlow: flowSchema, OidcAccountList: z.strictObject({ items: z.array(accountSchema) }) },
 } satisfies FeatureModel;

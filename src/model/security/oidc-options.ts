@@ -118,6 +118,8 @@ export const grantsOf = ({ roles: granted }: OidcOptions): readonly RoleGrant[] 
 export interface OidcLogin extends RoleGrant {
   /** No session of this login goes beyond this time. */
   readonly endsMs: number;
+  /** Absent in the logins of 0.5.0. */
+  readonly subject?: string;
 }
 
 export const oidcLoginMs = 86_400_000;

@@ -4,6 +4,7 @@
 // opened only with the credentials of a peer or the recovery key.
 
 import type { TakeoverRow } from '../takeover.ts';
+import type { AccountRow } from './accounts.ts';
 import type { LoginsRow } from './logins.ts';
 import type { EndedSessionsRow } from './sessions.ts';
 
@@ -146,6 +147,7 @@ export type SecurityRecord =
   | SealedSecretRow
   | EndedSessionsRow
   | LoginsRow
+  | AccountRow
   | TakeoverRow;
 
 /** The details that a machine submitted, and the certificate that it received. */

@@ -56,7 +56,7 @@ export const deadlines: Readonly<Record<string, Deadline>> = {
   'POST /api/hubs': { ms: 37_000 },
   // The provider has 10 s, and the second step first waits for a leader.
   'POST /api/oidc/start': { ms: 12_000, changesNothing: true },
-  'POST /api/oidc/finish': { ms: 17_000, changesNothing: true },
+  'POST /api/oidc/finish': { ms: 22_000 },
   // A delivery outlasts an election.
   'POST /hooks/{name}': { ms: 9_000 },
   'POST /api/queues/{name}/requeue': bulk,

@@ -7,15 +7,16 @@
 // L5. A connection is closed when its token becomes invalid or its machine is removed, so that no watch, session or download
 //     outlives a revocation.
 // L6. A dashboard session acts as its token until either expires or is revoked. It also ends with the session that logged it in,
-//     and then leaves no credential behind. The sessions of a remembered device end with it.
+//     and then leaves no credential behind. The sessions of a remembered device or a phone end with its record.
 // L7. The session of a user of the OpenID Connect provider has no token. It ends after a day, or when `orion-oidc` no longer grants
-//     its role.
+//     its role. A role by email also needs that email to be bound to the user's account.
 
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Clock } from '../../lib/clock.ts';
 import { OrionError } from '../../lib/errors.ts';
 import type { Token } from '../../model/objects.ts';
+import { emailKeyOf } from '../../model/security/accounts.ts';
 import { findDevice, loginsOf } from '../../model/security/logins.ts';
 import {
   isStillGranted,
@@ -36,7 +37,7 @@ import {
 } from './dashboard/credentials.ts';
 import { apiLimits, servingLimits } from './limits.ts';
 import type { Guard } from './spec/route.ts';
-import { isLimited, TokenConnections, type TokenSubject } from './token-connections.ts';
+import { isLimited, ownDeviceOf, TokenConnections, type TokenSubject } from './token-connections.ts';
 
 export type Caller =
   | {
@@ -204,24 +205,25 @@ export class Callers {
     const token = this.#credentials.open(credential);
     if (token === undefined) return undefined;
     // A follower may not have applied a new device yet. Without a quorum, a revoked one must still reach the login form.
-    if (this.#lacksDevice(token)) await this.#controlPlane.readBarrier().catch(() => {});
+    const isLink = credential.form === 'link';
+    if (this.#lacksDevice(token, isLink)) await this.#controlPlane.readBarrier().catch(() => {});
     // A peer that has just restarted may not know the token or the provider yet, and its refusal would log the user out.
     const { view } = this.#controlPlane;
     const source =
       token.oidc === undefined ? view.table('token').get(token.name) : this.#oidcRole(token.uid, token.oidc);
     if (source === undefined && credential.form !== 'device') await this.#controlPlane.readBarrier();
-    const role = this.#roleOf(token);
+    const role = this.#roleOf(token, isLink);
     if (role === undefined || role === 'model') return undefined;
-    if (credential.form !== 'link') this.#connections.onRequest(socket, token); // L5
+    if (!isLink) this.#connections.onRequest(socket, token); // L5
     return { kind: 'person', name: token.name, role, token };
   }
 
   /** Undefined for a token that has expired, was revoked or whose key was forgotten, and for a session that has ended. */
-  #roleOf(subject: TokenSubject): TokenRole | undefined {
+  #roleOf(subject: TokenSubject, isLink = false): TokenRole | undefined {
     const { name, uid, session, parent, oidc, generation = Infinity } = subject;
     const { view } = this.#controlPlane;
     if (generation < (view.security.cluster?.secrets[0]?.generation ?? 0)) return undefined;
-    if (this.#isOver(name, session) || this.#isOver(name, parent) || this.#lacksDevice(subject))
+    if (this.#isOver(name, session) || this.#isOver(name, parent) || this.#lacksDevice(subject, isLink))
       return undefined;
     if (oidc !== undefined) return oidc.endsMs > this.#clock.wallMs() ? this.#oidcRole(uid, oidc) : undefined;
     const object = view.table('token').get(name);
@@ -233,14 +235,20 @@ export class Callers {
 
   /** The role of an OpenID Connect login, if the setting still grants it (L7). */
   #oidcRole(providerId: string, login: OidcLogin): Role | undefined {
-    return isStillGranted(this.#controlPlane.view.settings.get(oidcSetting), providerId, login)
-      ? login.role
-      : undefined;
+    const { settings, security, level } = this.#controlPlane.view;
+    const isOwn = (): boolean => {
+      const account = security.account(emailKeyOf(login.key));
+      return account !== undefined && account.subject === login.subject;
+    };
+    const isGranted = isStillGranted(settings.get(oidcSetting), providerId, login);
+    return isGranted && (login.list === 'groups' || level < 6 || isOwn()) ? login.role : undefined;
   }
 
-  #lacksDevice({ name, device }: TokenSubject): boolean {
-    if (device === undefined) return false;
-    return findDevice(loginsOf(this.#controlPlane.view, name, this.#clock.wallMs()), device) === undefined;
+  /** The link of a QR code is no phone yet. */
+  #lacksDevice(subject: TokenSubject, isLink: boolean): boolean {
+    const { view } = this.#controlPlane;
+    const id = isLink || view.level < 6 ? subject.device : ownDeviceOf(subject);
+    return id !== undefined && findDevice(loginsOf(view, subject.name, this.#clock.wallMs()), id) === undefined;
   }
 
   #isOver(token: string, session: Session | undefined): boolean {
@@ -307,7 +315,7 @@ export const invalidSession = (form: CredentialForm): OrionError =>
   new OrionError(
     'UNAUTHENTICATED',
     form === 'link'
-      ? 'This link was used already, or has expired. Scan a new QR code, or run `orion ui`.'
+      ? 'This link was used already, has expired, or was replaced. Scan a new QR code, or run `orion ui`.'
       : form === 'grant'
         ? 'This link has expired: start the download again.'
         : 'This session has ended: log in again.',

@@ -1,6 +1,7 @@
 // Tracks connections by their token or certificate, and closes them, with their watches and log streams, when that becomes invalid.
 
 import type { Clock } from '../../lib/clock.ts';
+import { deviceIdOf } from '../../model/security/logins.ts';
 import type { OidcLogin } from '../../model/security/oidc-options.ts';
 import type { Session } from '../../model/security/sessions.ts';
 import { cut } from './cuts.ts';
@@ -24,6 +25,10 @@ export interface TokenSubject {
 
 /** Whether it must not create a token, an invitation or a device, which would outlive it. */
 export const isLimited = ({ parent, oidc }: TokenSubject): boolean => (parent ?? oidc) !== undefined;
+
+/** The id under which its browser is listed: that of a phone, or of a remembered device. */
+export const ownDeviceOf = ({ session, parent, device }: TokenSubject): string | undefined =>
+  parent === undefined || session === undefined ? device : deviceIdOf(session);
 
 interface Socket {
   once(event: 'close', listener: () => void): unknown;

@@ -81,6 +81,7 @@ export function* contentsInSteps(rows: Iterable<Row>): Generator<undefined, Cont
         level = row;
         break;
       case 'Security':
+      case 'Account':
       case 'Credential':
       case 'EndedSessions':
       case 'Invite':

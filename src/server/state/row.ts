@@ -64,6 +64,7 @@ type RecordTable =
   | 'credential'
   | 'invite'
   | 'logins'
+  | 'account'
   | 'sessions'
   | 'message'
   | 'sealed';
@@ -114,6 +115,8 @@ export function keyOf(row: Exclude<Row, BundleRow> | Pick<BundleRow, 'kind' | 'f
       return rowKey('sessions', row.token);
     case 'Logins':
       return rowKey('logins', row.token);
+    case 'Account':
+      return rowKey('account', row.email);
     case 'Invite':
       return rowKey('invite', row.id);
     case 'Message':

@@ -1,5 +1,6 @@
 // Stores a cluster's security records (src/model/security/security.ts), which are few and rarely written.
 
+import type { AccountRow } from '../../model/security/accounts.ts';
 import type { LoginsRow } from '../../model/security/logins.ts';
 import type {
   CredentialRow,
@@ -52,6 +53,18 @@ export class SecurityRecords implements SecurityView {
 
   logins(token: string): LoginsRow | undefined {
     return this.#rows.get(rowKey('logins', token)) as LoginsRow | undefined;
+  }
+
+  namesWithLogins(): readonly string[] {
+    return this.values().flatMap((row) => (row.kind === 'Logins' ? row.token : []));
+  }
+
+  account(email: string): AccountRow | undefined {
+    return this.#rows.get(rowKey('account', email)) as AccountRow | undefined;
+  }
+
+  accounts(): readonly AccountRow[] {
+    return this.values().filter((row) => row.kind === 'Account');
   }
 
   secret(name: string): SealedSecretRow | undefined {

@@ -26,6 +26,7 @@ import { firstLevel } from '../../model/level.ts';
 import type { Assignment, Event, Node, Run, Service, Setting } from '../../model/objects.ts';
 import type { LevelRow, OperationRow, RevisionRow } from '../../model/records.ts';
 import { type Reason, renderReason } from '../../model/refusals/reason.ts';
+import { describeAccessChange } from './access-changes.ts';
 import { replyWithoutRun, type MembersChanged, outcomeOf, remember } from './apply/operation.ts';
 import { afterCommand } from './apply/registry.ts';
 import { runCommand } from './apply/run.ts';
@@ -272,8 +273,12 @@ export class State implements View {
       origin && replyWithoutRun(operations, origin, (kind, name, index) => this.#found(kind, name, index));
     if (answer !== undefined) return { result: answer, changes: [] };
     const { result, sealed } = this.#execute(command, entry, origin?.role, run);
+    const message = origin && result.kind !== 'refused' ? describeAccessChange(this, command, sealed.changes) : undefined;
     this.#store(entry, sealed);
-    if (origin !== undefined) remember(operations, origin, entry, outcomeOf(command, result));
+    if (origin !== undefined) {
+      const outcome = outcomeOf(command, result);
+      remember(operations, origin, entry, message === undefined ? outcome : { ...outcome, message });
+    }
     return { result: withMessage(result), changes: sealed.changes };
   }
 

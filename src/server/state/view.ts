@@ -5,6 +5,7 @@ import type { MessageKey, MessageRow, MessageState, QueueCounts } from '../../mo
 import type { RowOf, TableName } from '../../model/kinds.ts';
 import type { Assignment, Event, Node, Run, Service, Setting } from '../../model/objects.ts';
 import type { OperationRow, RevisionRow } from '../../model/records.ts';
+import type { AccountRow } from '../../model/security/accounts.ts';
 import type { LoginsRow } from '../../model/security/logins.ts';
 import type {
   CredentialRow,
@@ -37,6 +38,11 @@ export interface SecurityView {
   endedSessions(token: string): EndedSessionsRow | undefined;
   /** Read it through `loginsOf`, which leaves out what is no longer valid. */
   logins(token: string): LoginsRow | undefined;
+  /** The names that have such a record, sorted. */
+  namesWithLogins(): readonly string[];
+  /** Read it through `boundAccount`, which leaves out those of another provider. */
+  account(email: string): AccountRow | undefined;
+  accounts(): readonly AccountRow[];
   /** The sealed value of a service's secret. */
   secret(name: string): SealedSecretRow | undefined;
   secrets(): readonly SealedSecretRow[];

@@ -2,12 +2,14 @@
 
 import { Option } from 'clipanion';
 import { randomBytes } from 'node:crypto';
+import type { OidcAccount } from '../../../features/oidc/schema.ts';
 import { parseLifetime } from '../../../lib/duration.ts';
 import { OrionError } from '../../../lib/errors.ts';
 import type { KeyLimits } from '../../../model/security/key-limits.ts';
 import { type TokenRole, tokenRoles } from '../../../model/security/roles.ts';
 import type { RememberedDevice } from '../../../protocol/api/tokens.ts';
 import { roleTexts } from '../../../views/role-texts.ts';
+import { printable } from '../../../views/text.ts';
 import { dayText } from '../../../views/time.ts';
 import { parseCount } from '../../arguments.ts';
 import { objectName } from '../../kinds.ts';
@@ -30,9 +32,16 @@ export function parseRole<Role extends TokenRole>(text: string, roles: readonly 
 const deviceColumns: readonly Column<RememberedDevice>[] = [
   { title: 'ID', cell: ({ id }) => id },
   { title: 'TOKEN', cell: ({ token }) => token },
-  { title: 'DEVICE', cell: ({ browser }) => browser },
+  { title: 'DEVICE', cell: ({ browser, endsAt }) => (endsAt === undefined ? browser : `${browser}, by QR code`) },
   { title: 'ADDED', cell: ({ createdAt }) => dayText(createdAt) },
   { title: 'USED', cell: ({ usedAt }) => dayText(usedAt) },
+];
+
+const accountColumns: readonly Column<OidcAccount>[] = [
+  { title: 'EMAIL', cell: ({ email }) => email },
+  { title: 'USER', cell: ({ username = '' }) => username },
+  { title: 'SUBJECT', cell: ({ subject }) => printable(subject) },
+  { title: 'BOUND', cell: ({ boundAt }) => dayText(boundAt) },
 ];
 
 export class TokenCreateCommand extends OutputCommand {
@@ -107,13 +116,32 @@ export class TokenListCommand extends KindCommand {
   };
 
   listsDevices = Option.Boolean('--devices', false, {
-    description: 'List the remembered devices of your token instead; as admin, of all tokens',
+    description: 'List the remembered devices and phones of your token instead; as admin, of all tokens',
+  });
+  listsAccounts = Option.Boolean('--accounts', false, {
+    description: 'List the accounts of single sign-on to which emails are bound instead',
   });
 
   protected override async run(): Promise<void> {
-    if (!this.listsDevices) return this.showAll('Token');
+    if (!this.listsDevices && !this.listsAccounts) return this.showAll('Token');
     if (this.watch || Object.keys(this.selectors()).length > 0)
-      throw new OrionError('USAGE', '--devices takes neither --watch nor a selector');
+      throw new OrionError('USAGE', '--devices and --accounts take neither --watch nor a selector');
+    return this.listsDevices ? this.#showDevices() : this.#showAccounts();
+  }
+
+  async #showAccounts(): Promise<void> {
+    const items = await this.client().accounts();
+    await this.show(
+      { items },
+      {
+        table: (_, style) => (items.length === 0 ? '' : renderTable(accountColumns, items, style)),
+        names: () => items.map(({ email }) => email),
+      },
+    );
+    if (items.length === 0 && this.showsTable) this.say('no email is bound to an account');
+  }
+
+  async #showDevices(): Promise<void> {
     const items = await this.client().devices();
     await this.show(
       { items },
@@ -135,10 +163,17 @@ export class TokenRevokeCommand extends OutputCommand {
 
   name = Option.String({ name: 'NAME' });
   isDevice = Option.Boolean('--device', false, {
-    description: 'NAME is the id of a remembered device: revoke only that',
+    description: 'NAME is the id of a remembered device or a phone: revoke only that',
+  });
+  isAccount = Option.Boolean('--account', false, {
+    description: 'NAME is an email of single sign-on: bind it to the next account that logs in with it',
   });
 
   protected override async run(): Promise<void> {
+    if (this.isAccount) {
+      await this.client().unbindAccount(this.name);
+      return this.showOutcome({ kind: 'Account', name: this.name, action: 'revoked' }, [`account/${this.name}`], 'revoked');
+    }
     if (!this.isDevice) return this.deleteObject('Token', this.name, 'revoked');
     const id = this.name.replace(/^device\//, '');
     await this.client().revokeDevice(id);

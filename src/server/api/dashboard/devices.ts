@@ -10,7 +10,7 @@ import { callerOf, tokenOf } from '../callers.ts';
 import { accepted, type ApiContext, sendJson } from '../context.ts';
 import { handle, handleKeyless, type Handler } from '../handle.ts';
 import { consistency, fresh, jsonResponse, nothing, type Spec, unavailable, writing } from '../spec/route.ts';
-import { sparing } from '../token-connections.ts';
+import { ownDeviceOf, sparing } from '../token-connections.ts';
 import { browserName } from './browser-name.ts';
 import type { Logins } from './logins.ts';
 
@@ -20,7 +20,7 @@ export const deviceSpec = {
   list: {
     ...common,
     method: 'get',
-    summary: 'List remembered devices',
+    summary: 'List remembered devices, and phones that a QR code has logged in',
     description: 'An admin gets all of them, and other callers those of their own token.',
     query: [consistency],
     responses: { 200: fresh(jsonResponse('DeviceList', 'the devices')) },
@@ -39,7 +39,7 @@ export const deviceSpec = {
     ...common,
     method: 'delete',
     path: '/api/session/devices/{name}',
-    summary: 'Revoke a remembered device, by its id',
+    summary: 'Revoke a device, by its id',
     responses: { 204: nothing('no connected peer accepts the device or its sessions any more') },
     errors: ['NOT_FOUND', ...writing],
   },
@@ -80,21 +80,24 @@ function visibleDevices(
 ): readonly RememberedDevice[] {
   const nowMs = clock.wallMs();
   const own = tokenOf(raw);
-  return [...view.table('token').values()]
-    .filter(({ metadata }) => callerOf(raw).role === 'admin' || metadata.uid === own?.uid)
-    .filter(({ spec }) => spec.expiresAt === undefined || Date.parse(spec.expiresAt) > nowMs)
-    .map(({ metadata }) => metadata.name)
-    .toSorted()
+  const isValid = (name: string): boolean => {
+    const expiresAt = view.table('token').get(name)?.spec.expiresAt;
+    return expiresAt === undefined || Date.parse(expiresAt) > nowMs;
+  };
+  return view.security
+    .namesWithLogins()
+    .filter((name) => (callerOf(raw).role === 'admin' || name === own?.name) && isValid(name))
     .flatMap((token) =>
       loginsOf(view, token, nowMs)
         .devices.toReversed()
-        .map(({ id, browser, createdMs, usedMs }) => ({
+        .map(({ id, browser, createdMs, usedMs, session, parent }) => ({
           id,
           token,
           browser,
           createdAt: timestamp(createdMs),
           usedAt: timestamp(usedMs),
-          isCurrent: id === own?.device,
+          endsAt: parent && timestamp(Math.min(session.endsMs, parent.endsMs)),
+          isCurrent: own !== undefined && id === ownDeviceOf(own),
         })),
     );
 }

@@ -12,6 +12,7 @@ import { timestamp } from '../../state/timestamp.ts';
 import { admitAs, tokenOf } from '../callers.ts';
 import { accepted, type ApiContext, sendJson } from '../context.ts';
 import { handle, handleKeyless, type Handler } from '../handle.ts';
+import { LoginRate } from '../login-rate.ts';
 import { requireSigner } from '../resources/tokens.ts';
 import { jsonResponse, type Spec, unavailable, writing } from '../spec/route.ts';
 import { browserName } from './browser-name.ts';
@@ -54,6 +55,8 @@ export const invitationSpec = {
 } as const satisfies Spec;
 
 export function invitationRoutes(credentials: SessionCredentials, logins: Logins): readonly Handler[] {
+  const rate = new LoginRate();
+
   /** Throws UNAUTHENTICATED, with the reason. */
   async function open(context: ApiContext, code: string): Promise<readonly [InvitationSubject, Invitation]> {
     const subject = context.access.isLocked() ? credentials.openInvitation(code) : undefined;
@@ -81,12 +84,14 @@ export function invitationRoutes(credentials: SessionCredentials, logins: Logins
       } satisfies InvitationLink);
     }),
 
-    handle(invitationSpec.check, async ({ context, reply, readBody }) => {
+    handle(invitationSpec.check, async ({ context, request, reply, readBody }) => {
+      rate.take(context, request);
       const [, invitation] = await open(context, (await readBody()).code);
       return sendJson(reply, 200, invitation);
     }),
 
     handleKeyless(invitationSpec.accept, async ({ context, request, reply, readBody }, origin) => {
+      rate.take(context, request);
       const { code, remember = false } = await readBody();
       const [{ author: _author, ...subject }, { name, role }] = await open(context, code);
       const session = logins.newSession();
@@ -103,7 +108,7 @@ export function invitationRoutes(credentials: SessionCredentials, logins: Logins
       accepted(result);
       admitAs(request.raw, { kind: 'person', name, role }, 'public');
       const login = { ...subject, session, ...(remember && { device: deviceIdOf(session) }) };
-      return logins.respond(reply, login, { isNewDevice: remember });
+      return logins.respond(reply, login, { isNew: true, isNewDevice: remember });
     }),
   ];
 }

@@ -1,6 +1,6 @@
 // The end of every login and renewal: gives the browser its ticket and cookies, and records the use of its device.
 
-import type { FastifyReply } from 'fastify';
+import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { IncomingMessage } from 'node:http';
 import type { Clock } from '../../../lib/clock.ts';
 import { randomId } from '../../../lib/hash.ts';
@@ -11,6 +11,7 @@ import { callerOf } from '../callers.ts';
 import { isForwarded } from '../client-address.ts';
 import { sendJson } from '../context.ts';
 import { apiLimits } from '../limits.ts';
+import { keylessOrigin } from '../submit.ts';
 import { isLimited, type TokenSubject } from '../token-connections.ts';
 import type { SessionCredentials, SessionSubject } from './credentials.ts';
 import { isCrossOrigin } from './origins.ts';
@@ -40,19 +41,24 @@ export class Logins {
     return subject && this.#usedMs(subject) !== undefined ? subject : undefined;
   }
 
-  /** For a caller that was admitted as the token of `login`. `isNewDevice`: this request has added its device. */
-  respond(reply: FastifyReply, login: SessionSubject, { isNewDevice = false } = {}): FastifyReply {
+  /** For a caller that was admitted as the token of `login`. `isNew`: it is no renewal. `isNewDevice`: this request has added its device. */
+  respond(reply: FastifyReply, login: SessionSubject, { isNew = false, isNewDevice = false } = {}): FastifyReply {
     const { raw } = reply.request;
     const remembered = this.rememberedAs(raw);
     const subject = withDevice(login, remembered);
     const isOwn = !isLimited(subject); // A phone has the token and the device of its parent.
     const isRemembered = isOwn && subject.device !== undefined;
+    // Otherwise the page would return to the earlier login, and its role, when this one ends.
+    const isReplaced = remembered !== undefined && (isNewDevice || (isNew && remembered.uid !== login.uid));
+    if (isReplaced && remembered.device !== subject.device) this.#revoke(reply.request, remembered);
     if (!isCrossOrigin(raw)) {
       reply.header('set-cookie', this.#credentials.cookie(raw, 'cookie', subject));
       const { session: _session, ...device } = subject;
       // A ticket alone must not bring back the cookie of a device.
       if (isRemembered && (isNewDevice || remembered?.device === subject.device))
         reply.header('set-cookie', this.#credentials.cookie(raw, 'device', device));
+      else if (isNew && remembered?.uid !== login.uid && this.#credentials.findCookie(raw, 'device') !== undefined)
+        reply.header('set-cookie', this.#credentials.cookie(raw, 'device', undefined));
     }
     if (isRemembered) this.#maybeRecordUse(subject);
     const { view } = this.#controlPlane;
@@ -65,6 +71,11 @@ export class Logins {
       ...(isOwn && !isRemembered && { rememberable: true }),
       ...(isOwn && isInvited(view.table('token').get(subject.name)?.metadata.labels) && { invited: true }),
     });
+  }
+
+  /** It does not wait. Without a quorum the record stays, but the browser has lost its cookie. */
+  #revoke(request: FastifyRequest, { name: token, device: id = '' }: TokenSubject): void {
+    this.#controlPlane.propose({ kind: 'device.revoke', token, id }, keylessOrigin(request)).catch(() => {});
   }
 
   /** It does not wait, since a login must work without a quorum. After a failure, the next renewal tries again. */

@@ -31,8 +31,16 @@ export class PageOrigins {
     this.#isLocked = isLocked;
   }
 
+  /** The peers, for a Content-Security-Policy. Anyone can read that, so a secure cluster names only their ports (O2). */
+  policySources(request: IncomingMessage): readonly string[] {
+    return this.#peers(request).map(({ protocol, hostname, port }) => {
+      const isNamed = !this.#isLocked() && /^[a-z\d.-]+$/.test(hostname); // A policy cannot name an IPv6 address.
+      return `${protocol}//${isNamed ? hostname : '*'}${port === '' ? '' : `:${port}`}`;
+    });
+  }
+
   /** With the scheme of `request`: the members of a cluster that was locked later keep their `http:` URLs. */
-  peers({ socket }: IncomingMessage): readonly URL[] {
+  #peers({ socket }: IncomingMessage): readonly URL[] {
     const scheme = 'encrypted' in socket || this.#isLocked() ? 'https:' : 'http:';
     const urls = this.#apis().map((api) => api.replace(/^https?:/, scheme));
     return urls.filter((url) => URL.canParse(url)).map((url) => new URL(url));
@@ -45,7 +53,7 @@ export class PageOrigins {
     const page = new URL(origin);
     const isHost = (name: string): boolean =>
       this.#isLocked() || name === page.hostname || (localNames.has(name) && localNames.has(page.hostname));
-    return this.peers(request).some(
+    return this.#peers(request).some(
       ({ protocol, hostname, port }) => protocol === page.protocol && port === page.port && isHost(hostname),
     );
   }

@@ -27,7 +27,7 @@ export function dashboardPages(directory: string, origins: PageOrigins): ServePa
     if (file === undefined) return false;
     reply.headers({
       'cache-control': isAsset ? 'public, max-age=31536000, immutable' : 'no-cache',
-      'content-security-policy': contentPolicy(origins.peers(request.raw), file),
+      'content-security-policy': contentPolicy(origins.policySources(request.raw), file),
       'cross-origin-resource-policy': 'same-origin',
       'referrer-policy': 'same-origin',
       'x-content-type-options': 'nosniff',
@@ -45,12 +45,8 @@ function send({ headers }: FastifyRequest, reply: FastifyReply, file: DashboardF
   reply.type(file.type).send(isGzipped ? file.gzipped : file.plain);
 }
 
-function contentPolicy(peers: readonly URL[], { styleHashes }: DashboardFile): string {
-  const sources = peers.flatMap(({ protocol, hostname, port }) => {
-    const host = /^[a-z\d.-]+$/.test(hostname) ? hostname : '*'; // A policy cannot name an IPv6 address.
-    const source = `${protocol}//${host}${port === '' ? '' : `:${port}`}`;
-    return [source, source.replace('http', 'ws')];
-  });
+function contentPolicy(peers: readonly string[], { styleHashes }: DashboardFile): string {
+  const sources = peers.flatMap((source) => [source, source.replace('http', 'ws')]);
   return [
     "default-src 'none'",
     "script-src 'self'",

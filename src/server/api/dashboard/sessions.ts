@@ -2,6 +2,7 @@
 
 import type { FastifyRequest } from 'fastify';
 import { OrionError } from '../../../lib/errors.ts';
+import type { CommandBody } from '../../../model/command.ts';
 import { parseFields } from '../../../model/documents/parse-fields.ts';
 import { loginFragment, type Session } from '../../../model/security/sessions.ts';
 import { downloadLinkSchema } from '../../../model/volumes/files-schema.ts';
@@ -13,7 +14,8 @@ import { apiLimits } from '../limits.ts';
 import { jsonResponse, nothing, type Spec, writing } from '../spec/route.ts';
 import { keylessOrigin } from '../submit.ts';
 import { isLimited, sparing } from '../token-connections.ts';
-import type { SessionCredentials } from './credentials.ts';
+import { browserName } from './browser-name.ts';
+import type { SessionCredentials, SessionSubject } from './credentials.ts';
 import type { Logins } from './logins.ts';
 
 const common = { access: 'readonly', tag: 'tokens' } as const;
@@ -43,9 +45,9 @@ export const sessionSpec = {
     method: 'post',
     path: '/api/session/links',
     summary: 'Make a single-use login link for the token of the caller',
-    description: 'The link of a session starts one that ends with it, and that cannot make links.',
+    description: 'The link of a session starts one that ends with it, and that cannot make links. It cancels the earlier such link of the token.',
     responses: { 200: jsonResponse('LoginLink', 'the link') },
-    errors: [],
+    errors: writing,
   },
   grantDownload: {
     ...common,
@@ -66,12 +68,12 @@ export function sessionRoutes(credentials: SessionCredentials, logins: Logins): 
       const { name, role } = callerOf(request.raw);
       const token = tokenOf(request.raw);
       if (token === undefined) return sendJson(reply, 200, { name, role });
-      let { session } = token;
-      if (session !== undefined && credentials.find(request.raw)?.form === 'link') {
-        if (!(await endSession(context, request, name, session))) throw invalidSession('link');
-        session = undefined;
-      }
-      return logins.respond(reply, { ...token, session: session ?? logins.newSession() });
+      const isLink = credentials.find(request.raw)?.form === 'link';
+      if (token.session !== undefined && !isLink) return logins.respond(reply, { ...token, session: token.session });
+      const login = { ...token, session: logins.newSession() };
+      if (token.session !== undefined && !(await useLink(context, request, token.session, login)))
+        throw invalidSession('link');
+      return logins.respond(reply, login, { isNew: true });
     }),
 
     handle(sessionSpec.end, async ({ context, request, reply }) => {
@@ -86,12 +88,12 @@ export function sessionRoutes(credentials: SessionCredentials, logins: Logins): 
       const own = token.device === undefined || isLimited(token) ? logins.rememberedAs(request.raw) : token;
       await sparing(request.raw.socket, async () => {
         if (own?.device !== undefined) await forgetDevice(context, request, own.name, own.device);
-        await endSession(context, request, name, session);
+        await proposeOnce(context, request, { kind: 'session.end', token: name, session });
       });
       return reply.code(204).send();
     }),
 
-    handle(sessionSpec.createLink, async ({ request, reply }) => {
+    handle(sessionSpec.createLink, async ({ context, request, reply }) => {
       const token = tokenOf(request.raw);
       if (token === undefined) return sendJson(reply, 200, { path: '/' } satisfies LoginLink);
       const { session: parent } = token;
@@ -101,11 +103,12 @@ export function sessionRoutes(credentials: SessionCredentials, logins: Logins): 
           'Another session logged this one in. Make the link there, or with `orion ui`.',
         );
       }
-      const code = credentials.issue('link', {
-        ...token,
-        ...(parent && { parent }),
-        session: logins.newSession(apiLimits.loginLinkMs),
-      });
+      const session = logins.newSession(apiLimits.loginLinkMs);
+      if (parent !== undefined && context.unredactedView.level >= 6) {
+        const offer = { kind: 'phone.offer', token: { name: token.name, uid: token.uid }, link: session } as const;
+        if (!(await proposeOnce(context, request, offer))) throw invalidSession('ticket');
+      }
+      const code = credentials.issue('link', { ...token, ...(parent && { parent }), session });
       const link: LoginLink = { path: `/${loginFragment}${code}`, ttlSeconds: apiLimits.loginLinkMs / 1_000 };
       return sendJson(reply, 200, link);
     }),
@@ -120,17 +123,18 @@ export function sessionRoutes(credentials: SessionCredentials, logins: Logins): 
   ];
 }
 
-/** False if another request ended it first. It takes no Idempotency-Key, which would let a link succeed twice. */
-async function endSession(
-  { controlPlane }: ApiContext,
-  request: FastifyRequest,
-  token: string,
-  session: Session,
-): Promise<boolean> {
-  const { result } = await controlPlane.propose(
-    { kind: 'session.end', token, session },
-    keylessOrigin(request),
-  );
+/** Uses `link` up for `login`. False if it was used or replaced. */
+function useLink(context: ApiContext, request: FastifyRequest, link: Session, login: SessionSubject): Promise<boolean> {
+  const { name, uid, session, parent, device: parentDevice } = login;
+  if (parent === undefined || context.unredactedView.level < 6)
+    return proposeOnce(context, request, { kind: 'session.end', token: name, session: link });
+  const phone = { session, parent, parentDevice, browser: browserName(request.headers['user-agent']) };
+  return proposeOnce(context, request, { kind: 'phone.add', token: { name, uid }, link: link.id, phone });
+}
+
+/** False if another request has ended its session first. It takes no Idempotency-Key, which would let a link succeed twice. */
+async function proposeOnce({ controlPlane }: ApiContext, request: FastifyRequest, command: CommandBody): Promise<boolean> {
+  const { result } = await controlPlane.propose(command, keylessOrigin(request));
   if (result.kind === 'refused' && result.code === 'CONFLICT') return false;
   accepted(result);
   return true;

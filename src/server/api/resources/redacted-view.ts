@@ -66,6 +66,9 @@ class RedactedView implements View {
       invite: () => undefined,
       endedSessions: () => undefined,
       logins: () => undefined,
+      namesWithLogins: () => [],
+      account: () => undefined,
+      accounts: () => [],
       secret: () => undefined,
       secrets: () => [],
     };

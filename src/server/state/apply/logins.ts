@@ -1,4 +1,4 @@
-// Remembered devices and invitations (src/model/security/logins.ts).
+// Remembered devices, phones and invitations (src/model/security/logins.ts).
 
 import type { ApplyResult } from '../../../model/command.ts';
 import {
@@ -13,6 +13,7 @@ import {
   type NewDevice,
   type TokenRef,
 } from '../../../model/security/logins.ts';
+import { oidcUserPrefix } from '../../../model/security/oidc-options.ts';
 import { hasEnded } from '../../../model/security/sessions.ts';
 import { stateLimits } from '../limits.ts';
 import type { Overlay } from '../overlay.ts';
@@ -61,6 +62,25 @@ export function revokeDevice(overlay: Overlay, { token, id }: CommandOf<'device.
   return { kind: 'deleted' };
 }
 
+export function offerPhoneLink(overlay: Overlay, { token, link }: CommandOf<'phone.offer'>): ApplyResult {
+  const { security, timeMs } = overlay;
+  if (!exists(overlay, token)) return refused('CONFLICT', ['session-ended']);
+  // No revocation of a token deletes the record of a provider's user.
+  for (const name of security.namesWithLogins().filter((one) => one.startsWith(oidcUserPrefix))) {
+    const row = loginsOf(overlay, name, timeMs);
+    if (row.devices.length === 0 && (row.phoneLink?.endsMs ?? 0) <= timeMs) security.delete(row);
+  }
+  security.put({ ...loginsOf(overlay, token.name, timeMs), phoneLink: link });
+  return done;
+}
+
+export function addPhone(overlay: Overlay, { token, link, phone }: CommandOf<'phone.add'>): ApplyResult {
+  const { phoneLink, ...row } = loginsOf(overlay, token.name, overlay.timeMs);
+  if (phoneLink?.id !== link) return refused('CONFLICT', ['session-ended']);
+  overlay.security.put(row);
+  return addDevice(overlay, { token, device: phone });
+}
+
 export function createInvitation(overlay: Overlay, command: CommandOf<'invitation.create'>): ApplyResult {
   const result = invitedToken(overlay, command);
   if (result.kind !== 'refused')
@@ -99,9 +119,9 @@ function removeDevice(overlay: Overlay, row: LoginsRow, device: Device): void {
 }
 
 const exists = (overlay: Overlay, { name, uid }: TokenRef): boolean =>
-  overlay.get('token', name)?.metadata.uid === uid;
+  name.startsWith(oidcUserPrefix) || overlay.get('token', name)?.metadata.uid === uid;
 
 const countDevices = (overlay: Overlay): number =>
-  overlay
-    .tokens()
-    .reduce((sum, { metadata }) => sum + loginsOf(overlay, metadata.name, overlay.timeMs).devices.length, 0);
+  overlay.security
+    .namesWithLogins()
+    .reduce((sum, name) => sum + loginsOf(overlay, name, overlay.timeMs).devices.length, 0);

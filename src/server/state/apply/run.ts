@@ -2,6 +2,7 @@
 
 import type { Command, ApplyResult } from '../../../model/command.ts';
 import type { Overlay } from '../overlay.ts';
+import { bindAccount, unbindAccount } from './accounts.ts';
 import { placeApp } from './app.ts';
 import { reportAssignments } from './assignment-report.ts';
 import {
@@ -19,7 +20,7 @@ import { placeAttempt } from './job-attempt.ts';
 import { cancelRun, expireRun, runJob, setRunWaiting } from './job-run.ts';
 import { deleteJob, tickJob } from './job.ts';
 import { raiseLevel } from './level.ts';
-import { addDevice, createInvitation, revokeDevice, useDevice, useInvitation } from './logins.ts';
+import { addDevice, addPhone, createInvitation, offerPhoneLink, revokeDevice, useDevice, useInvitation } from './logins.ts';
 import { drainNode, evictReplicas, labelNode, scheduleNode, setDrained, trustNode } from './maintenance.ts';
 import { applyManifests } from './manifest.ts';
 import { deleteNode, endLeases, registerNode, setNodeState, setUnreachable } from './node.ts';
@@ -124,6 +125,14 @@ export function runCommand(overlay: Overlay, command: Command, term: number): Ap
       return useDevice(overlay, command);
     case 'device.revoke':
       return revokeDevice(overlay, command);
+    case 'phone.offer':
+      return offerPhoneLink(overlay, command);
+    case 'phone.add':
+      return addPhone(overlay, command);
+    case 'account.bind':
+      return bindAccount(overlay, command);
+    case 'account.unbind':
+      return unbindAccount(overlay, command);
     case 'invitation.create':
       return createInvitation(overlay, command);
     case 'invitation.use':
