@@ -3,11 +3,15 @@
 // A1. Credentials are in no argument, variable or URL. git's credential store gives them only to the protocol, host and port of
 //     the remote, so no redirect, submodule or .lfsconfig takes them elsewhere.
 // A2. ssh trusts only `knownHosts`, which is the same on all nodes. Only a poll without it accepts a new key.
+// A3. Loopback and `http://NAME.orion` get a token without the user's consent, so neither DNS nor `http.proxy` may lead them elsewhere.
 
+import { lookup } from 'node:dns/promises';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { isLoopback } from '../../src/lib/address.ts';
 import type { GitUrl } from '../../src/model/git-remote.ts';
+import { isServiceHost, plainOriginOf } from '../../src/model/plain-tokens.ts';
 import { trustedCertificates } from '../../src/platform/pki/system-cas.ts';
 import type { GitCall } from '../../src/protocol/agent/git.ts';
 import type { GitCredentials } from './credentials.ts';
@@ -67,9 +71,19 @@ export function setUpAccess(
   return {
     GIT_ALLOW_PROTOCOL: `https:http:ssh:git${url.protocol === 'file' ? ':file' : ''}`,
     GIT_TERMINAL_PROMPT: '0',
+    ...(url.protocol === 'http' && plainOriginOf(remote.url) === undefined && { no_proxy: url.hostname }), // A3
     GIT_SSH_COMMAND: 'ssh -F "$HOME/ssh_config"',
     ...(remote.ca !== undefined && { GIT_SSL_CAINFO: write('ca.pem', ...trustedCertificates(remote.ca)) }),
   };
+}
+
+/** A3. Throws if the token would leave this machine for `url`. */
+export async function assertServiceIsLocal(url: string): Promise<void> {
+  const host = /^http:\/\/([^/:]+)/.exec(url)?.[1];
+  if (host === undefined || !isServiceHost(host)) return;
+  const found = await lookup(host, { all: true });
+  if (!found.every(({ address }) => isLoopback(address)))
+    throw new Error(`${host} is no service of this cluster, so the token would go there unencrypted: use https or ssh`);
 }
 
 /** Writes a private file in the home, and returns its path. */

@@ -9,7 +9,7 @@ import type { Credentials } from '../../src/platform/pki/credentials.ts';
 import { openSecret } from '../../src/platform/pki/secrets.ts';
 import { serveHelper } from '../../src/platform/process/serve-helper.ts';
 import { gitCallLimits, type ListResult } from '../../src/protocol/agent/git.ts';
-import { readKnownHosts, setUpAccess, withHint } from './access.ts';
+import { assertServiceIsLocal, readKnownHosts, setUpAccess, withHint } from './access.ts';
 import { type GitCredentials, masked, parseGitCredentials } from './credentials.ts';
 import { reportStatus } from './forges.ts';
 import type { RemoteRequest, RemoteResult } from './remote.ts';
@@ -39,6 +39,8 @@ async function perform({ call, url, keyFile, user, checkout }: RemoteRequest): P
     process.setgid?.(user.gid);
     process.setuid?.(user.uid);
   }
+  if (credentials.login !== undefined)
+    await assertServiceIsLocal(call.type === 'git.report' ? (remote.forgeUrl ?? remote.url) : remote.url);
   Object.assign(process.env, setUpAccess(call, url, credentials));
   switch (call.type) {
     case 'git.list': {

@@ -131,6 +131,7 @@ export async function serverCertificate(): Promise<{
   const certificate = await issueHere({
     kind: 'authority',
     commonName: 'localhost',
+    permitted: { names: ['localhost'], addresses: ['127.0.0.0/8', '::1/128'] },
     ...validity,
     publicKey: root.publicKey,
     signingKey: root.privateKey,

@@ -26,6 +26,23 @@ const failure = (message: string, kind = 'failed'): object => ({
 const isInProcessList = (text: string): boolean =>
   execFileSync('ps', ['-eww', '-o', 'args'], { encoding: 'utf8' }).includes(text);
 
+test('a token follows neither a redirect nor a submodule to another server', async () => {
+  const agent = new GitAgent();
+  const received: (string | undefined)[] = [];
+  const other = await serve(({ headers }, response) => {
+    received.push(headers.authorization);
+    response.writeHead(401, { 'www-authenticate': 'Basic realm="other"' }).end();
+  });
+  const moved = await serve(({ url }, response) => response.writeHead(301, { location: other + url }).end());
+  const shop = new Repository(site);
+  shop.git('submodule', 'add', new Repository(site).path, 'theme');
+  shop.git('submodule', 'set-url', 'theme', `${other}/theme.git`);
+  shop.commit();
+  expect(await agent.list({ url: `${moved}/a.git`, secret: 'sesame' })).toEqual(failure('Username'));
+  expect(await agent.prepare({ url: await shop.serve(), secret: 'sesame' }, shop.head)).toEqual(failure('Username'));
+  expect(new Set(received)).toEqual(new Set([undefined]));
+});
+
 test('a poll writes nothing, and a commit is prepared after its branch has moved on', async () => {
   const agent = new GitAgent();
   const shop = new Repository(site);

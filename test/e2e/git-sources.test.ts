@@ -89,6 +89,12 @@ test('without git-lfs, the error names it', async () => {
   await expect(checkedOut(path, '')).rejects.toThrow(/data\/model\.bin .*git-lfs is not installed/);
 });
 
+test('the password in the URL of a source is not sent over HTTP', async () => {
+  await expect(checkedOut('http://ada:hunter2@git.invalid/a.git', '')).rejects.toThrow(
+    'unencrypted to http://git.invalid/a.git',
+  );
+});
+
 test('a submodule comes from its local clone or its server, but a remote repository cannot name a local one', async () => {
   const theme = new Repository({ 'a.css': 'pinned' });
   const shop = new Repository({});

@@ -48,7 +48,7 @@ export function tokenFor(cluster: Cluster, name: string): Promise<string> {
 export async function equip(cluster: Cluster, recovery = newRecoveryKey().publicKey): Promise<Signer> {
   const nowMs = Date.now();
   const domain = newDomain();
-  const signer = signerOf(domain, await newCa(domain, nowMs, issueHere));
+  const signer = signerOf(domain, await newCa({ domain }, nowMs, issueHere));
   const identities: readonly Identity[] = [
     ...cluster.peers.map(({ id }) => ({ role: 'peer', name: id }) as const),
     ...cluster.agents.map(({ id }) => ({ role: 'agent', name: id }) as const),

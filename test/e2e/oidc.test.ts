@@ -123,7 +123,7 @@ test('an email belongs to the first account that uses it, until an admin unbinds
   await configure(provider.setting({ groups: { family: 'readonly' }, emails: { 'kim@example.org': 'admin' } }));
   const kim = { sub: 'kim', preferred_username: 'kim', email: 'kim@example.org' };
   const first = await logIn(provider, kim);
-  expect([first.role, await admin.accounts()]).toMatchObject(['admin', [{ email: kim.email, subject: 'kim' }]]);
+  expect([first, await admin.accounts()]).toMatchObject([{ role: 'admin', name: 'oidc:kim@example.org' }, [{ email: kim.email, subject: 'kim' }]]);
   const ben = { sub: 'ben', preferred_username: 'ben', email: 'Kim@example.org', groups: ['family'] };
   expect(await logIn(provider, ben)).toMatchObject({ name: 'oidc:ben', role: 'readonly' });
   const again = { ...kim, sub: 'kim-2' };

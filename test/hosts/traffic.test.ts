@@ -69,7 +69,7 @@ test.skipIf(!canHost)(
     await orion('cluster', 'lock', '--finish');
     cluster.security = new CredentialFile(cluster.peer(first.name).dataDir).current;
 
-    const authority = await newCa(host, Date.now(), issueHere);
+    const authority = await newCa({ domain: host }, Date.now(), issueHere);
     const setCertificate = async (): Promise<void> => {
       await writeCertificate(first, authority);
       await orion('cert', 'set', 'shop', '--chain', 'chain.pem', '--key', 'key.pem');

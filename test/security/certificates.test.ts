@@ -1,13 +1,14 @@
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { issueHere } from '../../src/platform/pki/certificate.ts';
 import { type Identity, identityOf, newDomain } from '../../src/platform/pki/identity.ts';
-import { type Authority, crossCertificate, issueLeaf, newCa } from '../../src/platform/pki/issuing.ts';
+import { type Authority, crossCertificate, issueLeaf, newCa, validity } from '../../src/platform/pki/issuing.ts';
 import { newKeyPair } from '../../src/platform/pki/key-pairs.ts';
 import { domainOf, fingerprintOf, Trust } from '../../src/platform/pki/trust.ts';
+import { isGood } from '../../src/server/security/validity.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
 
 const nowMs = Date.parse('2026-01-01');
@@ -18,7 +19,7 @@ type NamedAuthority = Authority & { readonly domain: string };
 
 const caOf = async (domain: string): Promise<NamedAuthority> => ({
   domain,
-  ...(await newCa(domain, nowMs, issueHere)),
+  ...(await newCa({ domain }, nowMs, issueHere)),
 });
 
 async function leafOf(authority: NamedAuthority): Promise<X509Certificate> {
@@ -48,6 +49,39 @@ test('the cluster knows its own certificates by their signature, and OpenSSL acc
   const fingerprint = ['x509', '-in', certificate, '-noout', '-fingerprint', '-sha256'];
   const printed = execFileSync('openssl', fingerprint, { encoding: 'utf8' });
   expect(printed.replaceAll(':', '').toLowerCase()).toContain(fingerprintOf(leaf));
+});
+
+test('a CA signs for private addresses and those of its peers, also through the CA before it', async () => {
+  const scope = { domain: newDomain(), addresses: ['10.0.0.1', '203.0.113.5'] };
+  const ca = await newCa(scope, nowMs, issueHere);
+  const { publicKey } = newKeyPair();
+  const directory = await tempDirectory();
+  const verify = (root: string, leaf: string, cross = root): string => {
+    for (const [name, pem] of Object.entries({ root, leaf, cross })) writeFileSync(join(directory, name), pem);
+    const args = `verify -attime ${nowMs / 1_000} -CAfile root -untrusted cross leaf`.split(' ');
+    const { stdout, stderr } = spawnSync('openssl', args, { cwd: directory, encoding: 'utf8' });
+    return /OK|subtree violation/.exec(stdout + stderr)?.[0] ?? stderr;
+  };
+  const forged = (address: string): Promise<string> => {
+    const issuer = { signingKey: ca.privateKey, issuer: ca.certificate };
+    const subject = { commonName: 'pi', names: [`pi.${scope.domain}`], addresses: [address], publicKey };
+    return issueHere({ kind: 'leaf', ...subject, ...issuer, ...validity(nowMs, dayMs) });
+  };
+  const leaves = await Promise.all(['192.168.1.9', '203.0.113.5', '203.0.113.6', '2001:db8::1'].map(forged));
+  const expected = ['OK', 'OK', 'subtree violation', 'subtree violation'];
+  expect(leaves.map((leaf) => verify(ca.certificate, leaf))).toEqual(expected);
+
+  const before = await newCa({ ...scope, addresses: ['203.0.113.5', '203.0.113.6'] }, nowMs, issueHere);
+  const caKey = new X509Certificate(ca.certificate).publicKey.export({ type: 'spki', format: 'pem' }).toString();
+  const cross = await crossCertificate({ ...scope, publicKey: caKey }, before, nowMs, issueHere);
+  expect(leaves.map((leaf) => verify(before.certificate, leaf, cross))).toEqual(expected);
+
+  // A peer with another public address keeps a certificate that is valid for the rest, and does not renew it forever.
+  const addresses = ['::1', '10.0.0.2', '198.51.100.7'];
+  const later = await issueLeaf({ ...ca, ...scope }, { identity: pi1, publicKey, addresses }, nowMs, issueHere);
+  expect(verify(ca.certificate, later)).toBe('OK');
+  expect(addresses.map((one) => new X509Certificate(later).checkIP(one))).toEqual(['::1', '10.0.0.2', undefined]);
+  expect(isGood(new X509Certificate(later), { signer: ca, addresses, nowMs })).toBe(true);
 });
 
 test('an authority of the same name is foreign, and so is one that merely comes along', async () => {

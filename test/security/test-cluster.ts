@@ -26,7 +26,7 @@ export interface TestCluster {
 
 /** `domain`: default a new one. */
 export async function testCluster(domain = newDomain()): Promise<TestCluster> {
-  const authority = await newCa(domain, Date.now(), issueHere);
+  const authority = await newCa({ domain }, Date.now(), issueHere);
   const credentialsOf: TestCluster['credentialsOf'] = async (identity, nowMs = Date.now()) => {
     const { publicKey, privateKey } = newKeyPair();
     const subject = { identity, publicKey, addresses: ['127.0.0.1'] };

@@ -3,6 +3,7 @@
 import type { VNode } from 'preact';
 import { type AppForm, defaultName, labels, type TextField } from '../../src/importing/form/fields.ts';
 import { portOfImage } from '../../src/importing/image-ports.ts';
+import { plainOriginOf } from '../../src/model/plain-tokens.ts';
 import { templates } from '../../src/model/templates/templates.ts';
 import { useSession } from '../session/session.ts';
 import { Text, type TextProps, Variables } from './inputs.tsx';
@@ -25,6 +26,7 @@ export function AppFields(props: Props): VNode {
   const { source } = form;
   const isSecure = useSession().isLocked;
   const isProgram = source === 'image' || source === 'git';
+  const plainOrigin = form.token.trim() === '' ? undefined : plainOriginOf(form.url.trim());
   const text = (field: TextField, more: Partial<TextProps>): VNode => (
     <Text
       key={field}
@@ -51,6 +53,16 @@ export function AppFields(props: Props): VNode {
             disabled: !isSecure,
             hint: `For a private repository. ${isSecure ? 'It becomes a secret.' : 'It needs a secure cluster.'}`,
           })}
+          {plainOrigin !== undefined && (
+            <label class="row">
+              <input
+                type="checkbox"
+                checked={form.allowedOrigin === plainOrigin}
+                onChange={({ currentTarget }) => edit({ allowedOrigin: currentTarget.checked ? plainOrigin : undefined })}
+              />
+              Send the token unencrypted to {plainOrigin}
+            </label>
+          )}
         </>
       )}
       {source === 'template' && <Choice {...props} field="template" legend="App" titles={templateTitles} />}

@@ -5,7 +5,7 @@
 //     that can sign only for that host. A browser that trusts them is thus exposed only for these hosts, and existing CAs stay
 //     valid.
 
-import { isIP, isIPv6 } from 'node:net';
+import { isIP } from 'node:net';
 import { localAddresses, localNames } from '../../model/network/private-hosts.ts';
 import { localCasSecret } from '../../model/security/own-secrets.ts';
 import {
@@ -18,7 +18,7 @@ import {
   validity,
 } from '../../platform/pki/issuing.ts';
 import { newKeyPair } from '../../platform/pki/key-pairs.ts';
-import { permits } from '../../platform/pki/name-constraints.ts';
+import { permits, prefixOf } from '../../platform/pki/name-constraints.ts';
 import type { KeptTexts } from '../../server/security/kept-texts.ts';
 
 export interface LocalCa extends Authority {
@@ -94,4 +94,3 @@ const commonNameMax = 64;
 const plain = (name: string): string => name.replaceAll(/[^\w .:-]/g, '').slice(0, commonNameMax);
 
 const withoutStar = (host: string): string => host.replace(/^\*\./, '');
-const prefixOf = (address: string): string => `${address}/${isIPv6(address) ? 128 : 32}`;

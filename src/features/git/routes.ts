@@ -3,6 +3,7 @@
 import type { FastifyInstance } from 'fastify';
 import { OrionError } from '../../lib/errors.ts';
 import { namePattern, nameRule } from '../../model/names.ts';
+import { plainTokenWarning } from '../../model/plain-tokens.ts';
 import { renderReason } from '../../model/refusals/reason.ts';
 import { restrictedRoleOf } from '../../server/api/callers.ts';
 import { sendJson } from '../../server/api/context.ts';
@@ -24,9 +25,13 @@ interface GitParts {
 export const gitRoutes = ({ polls, planner }: GitParts): readonly Handler[] => [
   handleDeletion(gitSpec.delete, 'repository.delete'),
 
-  handleUpdate(gitSpec.put, async ({ params: { name }, readBody }) => {
-    const spec = await readBody();
+  handleUpdate(gitSpec.put, async ({ context, params: { name }, readBody }) => {
+    const { allowHttp = false, ...spec } = await readBody();
     assertName(name);
+    if (!allowHttp && plainTokenWarning(spec) !== undefined) {
+      await context.controlPlane.readBarrier();
+      refuseHttp(plainTokenWarning(spec, context.unredactedView.table('repository').get(name)?.spec));
+    }
     return { kind: 'repository.put', name, spec };
   }),
 
@@ -50,8 +55,9 @@ export const gitRoutes = ({ polls, planner }: GitParts): readonly Handler[] => [
   }),
 
   handle(gitSpec.plan, async ({ context, request, reply, params: { name }, readBody, isLeader, forward }) => {
-    const body = await readBody();
+    const { allowHttp = false, ...body } = await readBody();
     assertName(name);
+    if (!allowHttp) refuseHttp(plainTokenWarning({ ...body, credentials: body.token ?? body.credentials }));
     await context.controlPlane.readBarrier();
     const protection =
       restrictedRoleOf(request.raw) &&
@@ -75,6 +81,10 @@ export const gitRoutes = ({ polls, planner }: GitParts): readonly Handler[] => [
     { parsers: discardBody },
   ),
 ];
+
+function refuseHttp(warning: string | undefined): void {
+  if (warning !== undefined) throw invalid([{ path: 'url', message: `${warning}: use https or ssh, or agree with allowHttp` }]);
+}
 
 function assertName(name: string): void {
   if (!namePattern.test(name)) throw invalid([{ path: 'metadata.name', message: nameRule }]);

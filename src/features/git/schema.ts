@@ -82,8 +82,16 @@ export const repositoryBodySchema = gitRemoteSchema.extend({
     ),
 });
 
-const planBodySchema = repositoryBodySchema
+const putBodySchema = repositoryBodySchema.extend({
+  allowHttp: z
+    .boolean()
+    .optional()
+    .describe('Agrees that the token goes unencrypted to a new http:// server. It is not stored. Default: false.'),
+});
+
+const planBodySchema = putBodySchema
   .pick({
+    allowHttp: true,
     url: true,
     credentials: true,
     knownHosts: true,
@@ -171,7 +179,7 @@ const repositorySchema = z.strictObject({
 });
 
 export type Repository = z.infer<typeof repositorySchema>;
-export type RepositoryBody = z.input<typeof repositoryBodySchema>;
+export type RepositoryBody = z.input<typeof putBodySchema>;
 export type PlanBody = z.infer<typeof planBodySchema>;
 export type Deployment = z.infer<typeof deploymentSchema>;
 export type Report = z.infer<typeof reportSchema>;
@@ -225,7 +233,7 @@ export const gitModel = {
     'preview.remove': true,
   }),
   objects: { Repository: repositorySchema },
-  bodies: { RepositoryBody: repositoryBodySchema, RepositoryPlanBody: planBodySchema },
+  bodies: { RepositoryBody: putBodySchema, RepositoryPlanBody: planBodySchema },
   refusals: {
     'too-many-repositories': (max: number) => `A cluster follows at most ${max} repositories.`,
     'owner-of-preview': (name: string, preview: string) =>

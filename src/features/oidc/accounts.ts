@@ -73,6 +73,7 @@ export async function claimEmail(
     const account = { email, scope: subjectScopeOf(options), subject, username: username && quoted(username) };
     const origin = { ...keylessOrigin(request), actor: nameOf(user) };
     accepted((await controlPlane.propose({ kind: 'account.bind', account }, origin)).result);
+    await controlPlane.readBarrier(); // A follower may not have applied it yet.
   }
   return boundAccount(view.security, options, email)?.subject !== subject;
 }

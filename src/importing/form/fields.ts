@@ -32,6 +32,8 @@ export interface AppForm extends Readonly<Record<TextField, string>> {
   readonly source: 'image' | 'git' | 'template' | 'compose';
   readonly template: keyof typeof templates;
   readonly variables: readonly Variable[];
+  /** The `http://` origin to which the user has agreed to send the token. */
+  readonly allowedOrigin?: string | undefined;
 }
 
 export const emptyForm: AppForm = { ...emptyTexts, source: 'image', template: 'postgres', variables: [] };

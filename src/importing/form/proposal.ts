@@ -7,6 +7,7 @@ import { OrionError } from '../../lib/errors.ts';
 import { type RandomRecipe, randomSecret } from '../../lib/random-secret.ts';
 import type { ClusterFacts, StoredValue, UnsetUse } from '../../model/commit-plan.ts';
 import { publishedNumbers } from '../../model/network/published-ports.ts';
+import { plainOriginOf } from '../../model/plain-tokens.ts';
 import { Passwords } from '../../model/templates/passwords.ts';
 import { templates } from '../../model/templates/templates.ts';
 import type { RepositoryPlan } from '../../protocol/api/deploy.ts';
@@ -151,12 +152,16 @@ function ofTemplate({ form, env, facts: { isSecure } }: Input): Part {
  */
 async function ofRepository(input: Input): Promise<Part> {
   const { name, form, env, facts } = input;
+  const token = form.token.trim() || undefined;
+  const origin = token && plainOriginOf(form.url.trim());
+  if (origin !== undefined && origin !== form.allowedOrigin)
+    throw fieldError(labels.token, `it would go unencrypted to ${origin}: use https or ssh, or agree below`);
   const source = {
+    ...(origin !== undefined && { allowHttp: true }),
     url: form.url.trim(),
     branch: form.branch.trim() || undefined,
     path: form.directory.trim() || undefined,
   };
-  const token = form.token.trim() || undefined;
   const variables = Object.keys(env).length > 0 ? env : undefined;
   const { basis, ...plan } = await input.planRepository(name, { ...source, token, variables });
   const manifests = [JSON.parse(plan.manifests) as WrittenManifest | WrittenManifest[]].flat();

@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { isOrionError, messageOf, OrionError } from '../../lib/errors.ts';
 import { boundedCommit, type Commit } from '../../model/commit.ts';
+import { plainOriginOf } from '../../model/plain-tokens.ts';
 import { removeTreeSync } from '../fs/remove-tree.ts';
 import { type Git, gitIn, recordsOf, withoutPassword } from './git.ts';
 import { fetchLfsFiles, withoutLfs } from './lfs.ts';
@@ -62,6 +63,11 @@ export async function checkOutInto(directory: string, place: GitPlace, depth = 0
     throw new OrionError(
       'USAGE',
       `"${revision}" is not a revision of ${reported}: name a branch, a tag or a commit`,
+    );
+  if (reported !== url && depth === 0 && plainOriginOf(url) !== undefined)
+    throw new OrionError(
+      'USAGE',
+      `the credentials in the URL would go unencrypted to ${reported}: use https or ssh, or remove them, and let git ask`,
     );
   const git = gitIn(directory);
   try {

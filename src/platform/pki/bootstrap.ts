@@ -60,7 +60,8 @@ export async function foundCluster(options: BootstrapOptions): Promise<Founded> 
     { identity: { role: 'agent', name: agent.name }, addresses: [], file: emptyFile(agent) } as const,
   ]);
   const domain = newDomain();
-  const signer = signerOf(domain, await newCa(domain, nowMs, issue));
+  const scope = { domain, addresses: founders.flatMap(({ addresses }) => addresses) };
+  const signer = signerOf(domain, await newCa(scope, nowMs, issue));
   const { certificate: authority, fingerprint } = signer;
   const trust = { authorities: [authority], crosses: [] };
   const made = await Promise.all(

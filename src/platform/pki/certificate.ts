@@ -16,7 +16,7 @@ import {
 } from '@peculiar/x509';
 import { createPrivateKey, createPublicKey, type KeyObject, webcrypto } from 'node:crypto';
 import type { CertificateOrder } from './issuing.ts';
-import { constraintsOf, constraintsTo } from './name-constraints.ts';
+import { constraintsOf } from './name-constraints.ts';
 
 const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
 
@@ -41,13 +41,13 @@ export async function issueHere(order: CertificateOrder): Promise<string> {
   return certificate.toString('pem');
 }
 
-const caExtensions = ({ commonName, permitted }: CertificateOrder & { kind: 'authority' }): Extension[] => [
+const caExtensions = ({ permitted }: CertificateOrder & { kind: 'authority' }): Extension[] => [
   new BasicConstraintsExtension(true, undefined, true),
   new KeyUsagesExtension(KeyUsageFlags.keyCertSign | KeyUsageFlags.cRLSign, true),
   new Extension(
     '2.5.29.30',
     true,
-    permitted === undefined ? constraintsTo([commonName], []) : constraintsOf(permitted),
+    constraintsOf(permitted),
   ),
 ];
 

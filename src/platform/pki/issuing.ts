@@ -1,10 +1,12 @@
 // Issues a cluster's CA, peer, agent and proxy certificates. Keys are ECDSA P-256, which browsers accept, too.
 
 import { limits } from '../../lib/limits.ts';
+import { localAddresses } from '../../model/network/private-hosts.ts';
 import { callHelper } from '../process/call-helper.ts';
 import { quickTool } from '../process/run.ts';
 import { hostNameOf, type Identity, proxyNamesOf } from './identity.ts';
 import { newKeyPair } from './key-pairs.ts';
+import { permits, prefixOf, signableBy } from './name-constraints.ts';
 
 const dayMs = 86_400_000;
 /** How long a certificate of a peer or an agent is valid. It is renewed when a third of that has passed. */
@@ -33,8 +35,7 @@ export interface Permitted {
 export type CertificateOrder =
   | (OrderCommon & {
       readonly kind: 'authority';
-      /** Absent: names below `commonName`, and every address. */
-      readonly permitted?: Permitted;
+      readonly permitted: Permitted;
     })
   | (OrderCommon & {
       readonly kind: 'leaf';
@@ -54,16 +55,29 @@ export interface Authority {
   readonly privateKey: string;
 }
 
-/** A new CA for the cluster with this domain (identity.ts). */
+/** What the CA of a cluster signs for, besides private addresses. Users import it into their browsers. */
+export interface CaScope {
+  /** See identity.ts. */
+  readonly domain: string;
+  /** Those of the peers. */
+  readonly addresses?: readonly string[];
+}
+
+function permittedIn({ domain, addresses = [] }: CaScope): Permitted {
+  const others = addresses.filter((one) => !permits({ names: [], addresses: localAddresses }, one));
+  return { names: [domain], addresses: [...localAddresses, ...new Set(others.map(prefixOf))] };
+}
+
 export async function newCa(
-  domain: string,
+  scope: CaScope,
   nowMs: number,
   issue: Issue = issueElsewhere,
 ): Promise<Authority> {
   const { publicKey, privateKey } = newKeyPair();
   const certificate = await issue({
     kind: 'authority',
-    commonName: domain,
+    commonName: scope.domain,
+    permitted: permittedIn(scope),
     ...validity(nowMs, caMs),
     publicKey,
     signingKey: privateKey,
@@ -73,7 +87,7 @@ export async function newCa(
 
 /** Cross-signs `next` with the previous CA, so that machines that trust the old one can follow (trust.ts, T2). */
 export function crossCertificate(
-  next: { readonly domain: string; readonly publicKey: string },
+  next: CaScope & { readonly publicKey: string },
   before: Authority,
   nowMs: number,
   issue: Issue = issueElsewhere,
@@ -81,6 +95,7 @@ export function crossCertificate(
   return issue({
     kind: 'authority',
     commonName: next.domain,
+    permitted: permittedIn(next),
     ...validity(nowMs, caMs),
     publicKey: next.publicKey,
     signingKey: before.privateKey,
@@ -101,7 +116,7 @@ export function issueLeaf(
     kind: 'leaf',
     commonName: identity.name,
     names: [name],
-    addresses,
+    addresses: signableBy(authority.certificate, addresses),
     ...validity(nowMs, leafMs),
     publicKey,
     signingKey: authority.privateKey,

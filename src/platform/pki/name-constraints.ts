@@ -1,13 +1,11 @@
 // Name constraints of a CA (RFC 5280 §4.2.1.10): SEQUENCE { permitted [0] { subtree … }, excluded [1] { subtree … } }.
 
+import { X509Certificate } from 'node:crypto';
 import { BlockList, isIP, isIPv6 } from 'node:net';
+import { rememberLast } from '../../lib/remember-last.ts';
 import type { Permitted } from './issuing.ts';
 
-/** These names with all below them; IP addresses by their prefixes. A type of which there is none is not constrained. */
-export const constraintsTo = (names: readonly string[], addresses: readonly string[]): Buffer =>
-  tagged(0x30, trees(0xa0, [...names.map(nameTree), ...addresses.map(addressTree)]));
-
-/** The same, and nothing else: a type of which there is none is excluded. */
+/** These names with all below them, IP addresses by their prefixes, and nothing else: a type of which there is none is excluded. */
 export function constraintsOf({ names, addresses }: Permitted): Buffer {
   const permitted = trees(0xa0, [...names.map(nameTree), ...addresses.map(addressTree)]);
   const excluded = [
@@ -28,6 +26,49 @@ export function permits({ names, addresses }: Permitted, host: string): boolean 
   return list.check(host, isIPv6(host) ? 'ipv6' : 'ipv4');
 }
 
+/** The prefix that has only `address`. */
+export const prefixOf = (address: string): string => `${address}/${isIPv6(address) ? 128 : 32}`;
+
+/** Those of `addresses` for which this CA of a cluster may sign. Clients refuse a certificate that has another one, for all its names. */
+export function signableBy(ca: string, addresses: readonly string[]): readonly string[] {
+  const subtrees = addressTreesOf(ca);
+  if (subtrees.length === 0) return addresses; // It is from before 0.6.0.
+  return addresses.filter((address) => {
+    const bytes = bytesOf(address);
+    const isIn = (tree: Buffer): boolean =>
+      tree.length === 2 * bytes.length &&
+      bytes.every((byte, at) => (byte & tree.readUInt8(bytes.length + at)) === tree.readUInt8(at));
+    return subtrees.some(isIn);
+  });
+}
+
+/** The id of the extension, and that it is critical. */
+const extensionHead = Buffer.from('0603551d1e0101ff', 'hex');
+
+/** The permitted addresses in a certificate of {@link constraintsOf}, each followed by its mask. */
+const addressTreesOf = rememberLast((ca: string): readonly Buffer[] => {
+  const { raw } = new X509Certificate(ca);
+  const at = raw.indexOf(extensionHead);
+  if (at < 0) return [];
+  let rest: Buffer = raw.subarray(at + extensionHead.length);
+  for (let depth = 0; depth < 3; depth += 1) [rest] = split(rest); // OCTET STRING, SEQUENCE, permitted
+  const found: Buffer[] = [];
+  while (rest.length > 0) {
+    const [subtree, next] = split(rest);
+    if (subtree[0] === 0x87) found.push(split(subtree)[0]);
+    rest = next;
+  }
+  return found;
+});
+
+/** The content of the first value of DER, and what follows that value. */
+function split(der: Buffer): readonly [content: Buffer, rest: Buffer] {
+  const size = der.readUInt8(1);
+  const start = size < 0x80 ? 2 : 2 + (size & 0x7f);
+  const end = start + (size < 0x80 ? size : der.readUIntBE(2, size & 0x7f));
+  return [der.subarray(start, end), der.subarray(end)];
+}
+
 const trees = (tag: number, subtrees: readonly Buffer[]): Buffer => tagged(tag, Buffer.concat(subtrees));
 
 const nameTree = (name: string): Buffer => tagged(0x30, tagged(0x82, Buffer.from(name, 'ascii')));
@@ -35,10 +76,13 @@ const nameTree = (name: string): Buffer => tagged(0x30, tagged(0x82, Buffer.from
 /** The address, and its mask. */
 function addressTree(prefix: string): Buffer {
   const [address = '', bits = ''] = prefix.split('/');
-  const bytes = isIPv6(address) ? encodeIpv6(address) : Buffer.from(address.split('.').map(Number));
+  const bytes = bytesOf(address);
   const mask = bytes.map((_, index) => 0xff & (0xff00 >> Math.min(8, Math.max(0, Number(bits) - index * 8))));
   return tagged(0x30, tagged(0x87, Buffer.concat([bytes, mask])));
 }
+
+const bytesOf = (address: string): Buffer =>
+  isIPv6(address) ? encodeIpv6(address) : Buffer.from(address.split('.').map(Number));
 
 function encodeIpv6(address: string): Buffer {
   const [head = [], tail = []] = address

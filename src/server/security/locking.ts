@@ -38,6 +38,7 @@ import { problemError } from '../../protocol/api/problem.ts';
 import type { ControlPlane, PeerView } from '../peer/control-plane.ts';
 import type { ClusterSecurity } from './cluster-security.ts';
 import type { Enrolment } from './enrolment.ts';
+import { peerAddressesOf } from './peer-addresses.ts';
 import { isHere, plainMachines, speaksPlain } from './plain-machines.ts';
 import { proposeSecurity } from './proposal.ts';
 
@@ -168,7 +169,7 @@ export class Locking {
     });
     const offers = (await Promise.all(asked)).filter((one) => one !== undefined);
     const domain = newDomain();
-    const signer = signerOf(domain, await newCa(domain, wallMs(), issue));
+    const signer = signerOf(domain, await newCa({ domain, addresses: peerAddressesOf(controlPlane) }, wallMs(), issue));
     const secret = newSecret(1);
     const boxes = [
       ['recovery', recoveryKey] as const,

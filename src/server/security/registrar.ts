@@ -38,6 +38,7 @@ import {
   newInvitation,
 } from '../../platform/pki/invitation.ts';
 import { crossCertificate, type Issue, issueProxyLeaf, newCa } from '../../platform/pki/issuing.ts';
+import { signableBy } from '../../platform/pki/name-constraints.ts';
 import { presentedBy } from '../../platform/pki/presented.ts';
 import { provedKey } from '../../platform/pki/proved-machine.ts';
 import { keyHashOf, parsePublicKey } from '../../platform/pki/public-key.ts';
@@ -55,6 +56,7 @@ import type { SecretKey } from '../../protocol/api/secrets.ts';
 import type { ControlPlane } from '../peer/control-plane.ts';
 import type { ClusterSecurity } from './cluster-security.ts';
 import { openSealed, sealedFor } from './own-secret.ts';
+import { peerAddressesOf } from './peer-addresses.ts';
 import { plainMachines } from './plain-machines.ts';
 import { proposeSecurity } from './proposal.ts';
 import { isGood } from './validity.ts';
@@ -86,6 +88,8 @@ export class Registrar {
     const { cluster } = controlPlane.view.security;
     const current = cluster?.authorities.at(-1)?.fingerprint;
     const secretKey = this.#secretKey();
+    const ca = cluster?.authorities.at(-1)?.certificate;
+    const outside = peerAddressesOf(controlPlane).filter((one) => ca !== undefined && signableBy(ca, [one]).length === 0);
     return {
       mode: security.mode,
       authorities: (cluster?.authorities ?? []).map(({ fingerprint, expires, certificate }) => ({
@@ -101,6 +105,7 @@ export class Registrar {
         renewed: authority === current,
       })),
       plain: plainMachines(controlPlane),
+      ...(outside.length > 0 && { unsignedAddresses: outside }),
       ...(secretKey !== undefined && { secretKey }),
       localAuthorities: this.#options.localCas(),
     };
@@ -233,10 +238,11 @@ export class Registrar {
       throw new OrionError('CONFLICT', message);
     }
     const { domain } = signer;
-    const next = signerOf(domain, await newCa(domain, wallMs(), issue));
+    const scope = { domain, addresses: peerAddressesOf(controlPlane) };
+    const next = signerOf(domain, await newCa(scope, wallMs(), issue));
     const publicKey = new X509Certificate(next.certificate).publicKey.export({ type: 'spki', format: 'pem' });
     const cross = await crossCertificate(
-      { domain, publicKey: publicKey.toString() },
+      { ...scope, publicKey: publicKey.toString() },
       signer,
       wallMs(),
       issue,

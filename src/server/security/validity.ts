@@ -2,6 +2,7 @@
 
 import { X509Certificate } from 'node:crypto';
 import { rememberLast } from '../../lib/remember-last.ts';
+import { signableBy } from '../../platform/pki/name-constraints.ts';
 
 /** A peer checks its own certificate against the same CA every few seconds. */
 const verifierOf = rememberLast((ca: string): ((leaf: X509Certificate) => boolean) => {
@@ -19,7 +20,7 @@ export function isGood(
   },
 ): boolean {
   const isCurrent = verifierOf(now.signer.certificate)(leaf);
-  return isCurrent && !isDue(leaf, now.nowMs) && hasAddresses(leaf, now.addresses);
+  return isCurrent && !isDue(leaf, now.nowMs) && hasAddresses(leaf, signableBy(now.signer.certificate, now.addresses));
 }
 
 /**

@@ -6,6 +6,7 @@ import { parseGitCredentials } from '../../../agent/git/credentials.ts';
 import { findForge, projectApiOf, reportStatus } from '../../../agent/git/forges.ts';
 import { present } from '../../../src/lib/assert.ts';
 import { type GitRemote, parseGitUrl } from '../../../src/model/git-remote.ts';
+import { plainTokenWarning, type TokenUse } from '../../../src/model/plain-tokens.ts';
 import { serveRaw, upgrade } from '../../platform/raw-server.ts';
 import { serve } from './repository.ts';
 
@@ -37,6 +38,21 @@ test.each([
   '/srv/b\n',
   '../b.git',
 ])('%j is refused', (url) => expect(parseGitUrl(url)).toBeUndefined());
+
+test.each<[Partial<TokenUse>, string | undefined]>([
+  [{ url: 'http://nas.lan:3000/a.git' }, 'http://nas.lan:3000'],
+  [{ url: 'http://localhost.example.org/a.git' }, 'http://localhost.example.org'],
+  [{ url: 'http://old.lan/other.git', credentials: 'other' }, 'http://old.lan'],
+  [{ url: 'git@nas.lan:a.git', forgeUrl: 'http://nas.lan' }, 'http://nas.lan'],
+  [{ url: 'git@nas.lan:a.git', forgeUrl: 'http://nas.lan', forge: 'none' }, undefined],
+  [{ url: 'http://nas.lan/a.git', credentials: undefined }, undefined],
+  [{ url: 'http://old.lan/other.git' }, undefined],
+  [{ url: 'http://[::1]:3000/a.git' }, undefined],
+  [{ url: 'http://gitea.orion:3000/a.git' }, undefined],
+])('%j needs consent for %s', (change, origin) => {
+  const before = { url: 'http://old.lan/a.git', credentials: 'token' };
+  expect(plainTokenWarning({ ...before, ...change }, before)?.split(' ').at(-1)).toBe(origin);
+});
 
 test('a secret holds a token, a key or both, and its error quotes nothing', () => {
   const sshKey = '-----BEGIN OPENSSH PRIVATE KEY-----\nabc\n-----END OPENSSH PRIVATE KEY-----\n';

@@ -325,15 +325,15 @@ journey(
     });
 
     step(
-      'a private repository is built in 5 clicks, and its next commit keeps what the form has set',
+      'a private repository over HTTP is built in 6 clicks, and its next commit keeps what the form has set',
       async () => {
         const push = (version: string): string =>
           commit(lab, 'site', { Dockerfile: `FROM ${image}\nCMD ${greeter(version)}\n` });
         const clicks = await countClicks(page, async () => {
           await openForm('Git repository');
+          await fill({ 'Repository URL': push('v3'), 'Token or SSH key': gitToken });
+          await page.getByLabel('Send the token unencrypted').check();
           await plan({
-            'Repository URL': push('v3'),
-            'Token or SSH key': gitToken,
             'App port': '8080',
             'Host name': 'site.home.arpa',
             ...variables({ GREETING: 'hey', API_TOKEN: 'hunter5' }),
@@ -343,7 +343,7 @@ journey(
           await deploy('site');
           await open('site', 'v3 hey hunter5');
         });
-        expect(clicks).toBe(5);
+        expect(clicks).toBe(6);
         await laptop.orion('git', 'sync', 'site');
         expect((await get<Service>('service/site')).status.revision).toBe(1);
         push('v4');
@@ -357,7 +357,9 @@ journey(
         commit(lab, 'stack', { 'compose.yaml': composeFile(version, 8002) });
       await openForm('Git repository');
       await plan({ 'Repository URL': push('v1') }, 'Cannot read the repository');
-      await plan({ 'Token or SSH key': gitToken }, /compose.yaml:7.*WORD is required/);
+      await plan({ 'Token or SSH key': gitToken }, 'it would go unencrypted');
+      await page.getByLabel('Send the token unencrypted').check();
+      await plan({}, /compose.yaml:7.*WORD is required/);
       await plan(variables({ WORD: 'moin', PASSWORD: 'hunter6' }));
       await deploy('stack');
       const url = await open('stack', 'v1 moin hunter6');

@@ -9,6 +9,7 @@ import { gitLimits } from '../../../features/git/limits.ts';
 import type { Repository, RepositoryBody } from '../../../features/git/schema.ts';
 import { parseLifetime } from '../../../lib/duration.ts';
 import { isOrionError, messageOf, OrionError } from '../../../lib/errors.ts';
+import { plainTokenWarning } from '../../../model/plain-tokens.ts';
 import { parseVariables } from '../../arguments.ts';
 import { confirm } from '../../confirm.ts';
 import { listItems } from '../../connection/endpoints.ts';
@@ -75,15 +76,17 @@ export class GitFollowCommand extends OutputCommand {
     description: 'Reset an option, such as previews, credentials or branch; repeatable',
   });
   unsetVariables = Option.Array('--unset-env', [], { description: 'Remove a variable; repeatable' });
-  yes = Option.Boolean('--yes', false, { description: 'Do not ask before previews are deleted' });
+  yes = Option.Boolean('--yes', false, { description: 'Do not ask before previews are deleted, or a token is sent over http://' });
 
   protected override async run(): Promise<void> {
     const options = await this.#options();
     const client = this.client();
     const before = await findObject(client, 'repositories', this.name);
     const { body, dropped } = mergeOptions(before?.spec, options);
+    const exposure = plainTokenWarning(body, before?.spec);
+    if (exposure !== undefined) await this.#confirm(`${exposure}, where others in the network can read it`);
     if (before !== undefined) await this.#confirmDeletions(client, before, body);
-    const repository = await this.#put(client, before, body);
+    const repository = await this.#put(client, before, exposure === undefined ? body : { ...body, allowHttp: true });
     const { url, branch, role, paused } = repository.spec;
     const object = objectName('Repository', this.name);
     await this.showOutcome(repository, [object], `follows ${url}${branch === undefined ? '' : `#${branch}`}`);
@@ -122,7 +125,10 @@ export class GitFollowCommand extends OutputCommand {
 
   async #confirmDeletions(client: OrionClient, before: Repository, body: RepositoryBody): Promise<void> {
     const consequence = deletionsBy(before, body, await listItems(client, 'volumes'), Date.now());
-    if (consequence === undefined) return;
+    if (consequence !== undefined) await this.#confirm(consequence);
+  }
+
+  async #confirm(consequence: string): Promise<void> {
     if (this.yes) this.say(`warning: ${consequence}`);
     else await confirm(this.context, consequence);
   }
