@@ -83,7 +83,9 @@ export async function assertServiceIsLocal(url: string): Promise<void> {
   if (host === undefined || !isServiceHost(host)) return;
   const found = await lookup(host, { all: true });
   if (!found.every(({ address }) => isLoopback(address)))
-    throw new Error(`${host} is no service of this cluster, so the token would go there unencrypted: use https or ssh`);
+    throw new Error(
+      `${host} is no service of this cluster, so the token would go there unencrypted: use https or ssh`,
+    );
 }
 
 /** Writes a private file in the home, and returns its path. */

@@ -711,7 +711,10 @@ export class OrionClient {
 
   /** The next account that logs in with `email` then gets its role. */
   async unbindAccount(email: string): Promise<void> {
-    await this.#connection.text({ method: 'DELETE', path: `/api/oidc/accounts/${encodeURIComponent(email)}` });
+    await this.#connection.text({
+      method: 'DELETE',
+      path: `/api/oidc/accounts/${encodeURIComponent(email)}`,
+    });
   }
 
   /** The caller's name and role. */

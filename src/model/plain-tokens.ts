@@ -29,4 +29,6 @@ export function plainTokenWarning(use: TokenUse, before?: TokenUse): string | un
 }
 
 const originsOf = ({ url, credentials, forge, forgeUrl = '' }: TokenUse): readonly string[] =>
-  credentials === undefined ? [] : [url, forge === 'none' ? '' : forgeUrl].flatMap((one) => plainOriginOf(one) ?? []);
+  credentials === undefined
+    ? []
+    : [url, forge === 'none' ? '' : forgeUrl].flatMap((one) => plainOriginOf(one) ?? []);

@@ -192,7 +192,10 @@ test('a phone is listed after its parent has timed out, and can be revoked', asy
     phone = ticketOf(await logIn(phone));
   }
   const listed = await listFor('root');
-  expect([await statusFor(parent), listed]).toMatchObject([401, [{ token: 'ann', endsAt: expect.any(String) }]]);
+  expect([await statusFor(parent), listed]).toMatchObject([
+    401,
+    [{ token: 'ann', endsAt: expect.any(String) }],
+  ]);
   await send('DELETE', `${devices}/${listed[0]?.id}`, bearer('root'));
   expect([await statusFor(phone), await listFor('root')]).toEqual([401, []]);
 });

@@ -92,7 +92,10 @@ async function askOidc(): Promise<void> {
   };
   await refuse('start', { redirectUri });
   await ask('put /api/secrets/{name}', { data: provider.secret }, cluster, 'oidc');
-  const data = provider.setting({ groups: { family: 'readonly' }, emails: { 'ann@example.org': 'readonly' } });
+  const data = provider.setting({
+    groups: { family: 'readonly' },
+    emails: { 'ann@example.org': 'readonly' },
+  });
   await request(`${cluster.peerUrls()[0]}/api/settings/orion-oidc`, {
     method: 'PUT',
     security: cluster.security,

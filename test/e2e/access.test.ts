@@ -95,9 +95,14 @@ journey('roles, a rotation and the removal of a machine', (step) => {
       });
 
       const plain = { url: 'http://git.invalid/a.git', credentials: 'own' };
-      const unencrypted = { code: 'INVALID', message: expect.stringContaining('unencrypted') };
+      const unencrypted = {
+        code: 'INVALID',
+        issues: [{ path: 'url', message: expect.stringContaining('unencrypted') }],
+      };
       await expect(client.repository('plain').follow(plain)).rejects.toMatchObject(unencrypted);
-      await expect(client.repository('plain').plan({ url: plain.url, token: 't' })).rejects.toMatchObject(unencrypted);
+      await expect(client.repository('plain').plan({ url: plain.url, token: 't' })).rejects.toMatchObject(
+        unencrypted,
+      );
       const follow = `git follow plain ${url} --credentials own --forge-url http://git.invalid`;
       expect((await run(follow)).stderr).toMatch(/unencrypted to http:\/\/git.invalid.*--yes/);
       for (const args of [`${follow} --yes`, 'git follow plain --every 1h', 'git rm plain --yes'])

@@ -39,7 +39,9 @@ test('a token follows neither a redirect nor a submodule to another server', asy
   shop.git('submodule', 'set-url', 'theme', `${other}/theme.git`);
   shop.commit();
   expect(await agent.list({ url: `${moved}/a.git`, secret: 'sesame' })).toEqual(failure('Username'));
-  expect(await agent.prepare({ url: await shop.serve(), secret: 'sesame' }, shop.head)).toEqual(failure('Username'));
+  expect(await agent.prepare({ url: await shop.serve(), secret: 'sesame' }, shop.head)).toEqual(
+    failure('Username'),
+  );
   expect(new Set(received)).toEqual(new Set([undefined]));
 });
 

@@ -120,20 +120,31 @@ test('an issuer may end in a slash, and an email counts only if it is verified',
 
 test('an email belongs to the first account that uses it, until an admin unbinds it', async () => {
   const provider = await useProvider();
-  await configure(provider.setting({ groups: { family: 'readonly' }, emails: { 'kim@example.org': 'admin' } }));
+  await configure(
+    provider.setting({ groups: { family: 'readonly' }, emails: { 'kim@example.org': 'admin' } }),
+  );
   const kim = { sub: 'kim', preferred_username: 'kim', email: 'kim@example.org' };
   const first = await logIn(provider, kim);
-  expect([first, await admin.accounts()]).toMatchObject([{ role: 'admin', name: 'oidc:kim@example.org' }, [{ email: kim.email, subject: 'kim' }]]);
+  expect([first, await admin.accounts()]).toMatchObject([
+    { role: 'admin', name: 'oidc:kim@example.org' },
+    [{ email: kim.email, subject: 'kim' }],
+  ]);
   const ben = { sub: 'ben', preferred_username: 'ben', email: 'Kim@example.org', groups: ['family'] };
   expect(await logIn(provider, ben)).toMatchObject({ name: 'oidc:ben', role: 'readonly' });
   const again = { ...kim, sub: 'kim-2' };
-  expect(await logIn(provider, again)).toMatchObject(refusal('FORBIDDEN', /revoke --account kim@example\.org/));
+  expect(await logIn(provider, again)).toMatchObject(
+    refusal('FORBIDDEN', /revoke --account kim@example\.org/),
+  );
 
   const link = await call('POST /api/session/links', { peer: 2, authorization: `Ticket ${first.ticket}` });
   const { body: phone } = await useLink(link.body);
   expect(await admin.devices()).toMatchObject([{ token: 'oidc:kim@example.org' }]);
 
-  const env = { ORION_TOKEN: credentials.token, ORION_CA: credentials.ca, ORION_PEERS: cluster.peerUrls().join() };
+  const env = {
+    ORION_TOKEN: credentials.token,
+    ORION_CA: credentials.ca,
+    ORION_PEERS: cluster.peerUrls().join(),
+  };
   expect((await orion(['token', 'ls', '--accounts'], env)).stdout).toMatch(/^kim@example.org +kim +kim /m);
   expect((await orion(['token', 'revoke', '--account', 'KIM@example.org'], env)).stdout).toContain('revoked');
   expect(await logIn(provider, again)).toMatchObject({ role: 'admin' });

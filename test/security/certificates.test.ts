@@ -5,7 +5,13 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { issueHere } from '../../src/platform/pki/certificate.ts';
 import { type Identity, identityOf, newDomain } from '../../src/platform/pki/identity.ts';
-import { type Authority, crossCertificate, issueLeaf, newCa, validity } from '../../src/platform/pki/issuing.ts';
+import {
+  type Authority,
+  crossCertificate,
+  issueLeaf,
+  newCa,
+  validity,
+} from '../../src/platform/pki/issuing.ts';
 import { newKeyPair } from '../../src/platform/pki/key-pairs.ts';
 import { domainOf, fingerprintOf, Trust } from '../../src/platform/pki/trust.ts';
 import { isGood } from '../../src/server/security/validity.ts';
@@ -57,7 +63,8 @@ test('a CA signs for private addresses and those of its peers, also through the 
   const { publicKey } = newKeyPair();
   const directory = await tempDirectory();
   const verify = (root: string, leaf: string, cross = root): string => {
-    for (const [name, pem] of Object.entries({ root, leaf, cross })) writeFileSync(join(directory, name), pem);
+    for (const [name, pem] of Object.entries({ root, leaf, cross }))
+      writeFileSync(join(directory, name), pem);
     const args = `verify -attime ${nowMs / 1_000} -CAfile root -untrusted cross leaf`.split(' ');
     const { stdout, stderr } = spawnSync('openssl', args, { cwd: directory, encoding: 'utf8' });
     return /OK|subtree violation/.exec(stdout + stderr)?.[0] ?? stderr;
@@ -72,15 +79,26 @@ test('a CA signs for private addresses and those of its peers, also through the 
   expect(leaves.map((leaf) => verify(ca.certificate, leaf))).toEqual(expected);
 
   const before = await newCa({ ...scope, addresses: ['203.0.113.5', '203.0.113.6'] }, nowMs, issueHere);
-  const caKey = new X509Certificate(ca.certificate).publicKey.export({ type: 'spki', format: 'pem' }).toString();
+  const caKey = new X509Certificate(ca.certificate).publicKey
+    .export({ type: 'spki', format: 'pem' })
+    .toString();
   const cross = await crossCertificate({ ...scope, publicKey: caKey }, before, nowMs, issueHere);
   expect(leaves.map((leaf) => verify(before.certificate, leaf, cross))).toEqual(expected);
 
   // A peer with another public address keeps a certificate that is valid for the rest, and does not renew it forever.
   const addresses = ['::1', '10.0.0.2', '198.51.100.7'];
-  const later = await issueLeaf({ ...ca, ...scope }, { identity: pi1, publicKey, addresses }, nowMs, issueHere);
+  const later = await issueLeaf(
+    { ...ca, ...scope },
+    { identity: pi1, publicKey, addresses },
+    nowMs,
+    issueHere,
+  );
   expect(verify(ca.certificate, later)).toBe('OK');
-  expect(addresses.map((one) => new X509Certificate(later).checkIP(one))).toEqual(['::1', '10.0.0.2', undefined]);
+  expect(addresses.map((one) => new X509Certificate(later).checkIP(one))).toEqual([
+    '::1',
+    '10.0.0.2',
+    undefined,
+  ]);
   expect(isGood(new X509Certificate(later), { signer: ca, addresses, nowMs })).toBe(true);
 });
 

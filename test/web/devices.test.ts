@@ -209,6 +209,7 @@ describe.skipIf(!hasChromium)('devices and invitations', () => {
     await untilIn(page);
     await clientOf().delete('tokens', 'hal');
     await see(page, 'Your session has ended');
+    expect(await button(page, 'Log out').count()).toBe(0);
 
     await page.goto('about:blank');
     await page.goto(`${originOf('peer-1')}/audit${(await clientOf().loginLink()).path.slice(1)}`);

@@ -58,7 +58,9 @@ export function AppFields(props: Props): VNode {
               <input
                 type="checkbox"
                 checked={form.allowedOrigin === plainOrigin}
-                onChange={({ currentTarget }) => edit({ allowedOrigin: currentTarget.checked ? plainOrigin : undefined })}
+                onChange={({ currentTarget }) =>
+                  edit({ allowedOrigin: currentTarget.checked ? plainOrigin : undefined })
+                }
               />
               Send the token unencrypted to {plainOrigin}
             </label>

@@ -19,7 +19,11 @@ import { hub, useSession } from './session.ts';
 const columns: readonly Column<RememberedDevice>[] = [
   {
     title: 'DEVICE',
-    cell: ({ browser, endsAt, isCurrent }) => [span(browser, 'strong'), span(endsAt === undefined ? '' : ', by QR code', 'dim'), span(isCurrent ? ' (this one)' : '', 'dim')],
+    cell: ({ browser, endsAt, isCurrent }) => [
+      span(browser, 'strong'),
+      span(endsAt === undefined ? '' : ', by QR code', 'dim'),
+      span(isCurrent ? ' (this one)' : '', 'dim'),
+    ],
   },
   { title: 'TOKEN', cell: ({ token }) => token },
   { title: 'LAST USED', cell: ({ usedAt }) => dayText(usedAt) },
@@ -40,7 +44,10 @@ export function Devices(): VNode {
   return (
     <>
       <div class="row spread">
-        <p class="dim">A remembered device stays logged in for {deviceIdleDays} days after its last use, and a phone with a QR code for up to a day.</p>
+        <p class="dim">
+          A remembered device stays logged in for {deviceIdleDays} days after its last use, and a phone with a
+          QR code for up to a day.
+        </p>
         {isRememberable && <button onClick={() => void rememberDevice()}>Remember this device</button>}
       </div>
       <Table

@@ -84,7 +84,9 @@ function Instructions({ offer }: { readonly offer: Offer }): VNode {
       <figure class="phone-code">
         {minutes > 0 && <QrCode text={origin + offer.path} />}
         <figcaption class={minutes > 0 ? 'dim small' : 'notice warn'} aria-live="polite">
-          {minutes > 0 ? `It works once, within ${minutes} min. A new code cancels it.` : 'This code has expired.'}
+          {minutes > 0
+            ? `It works once, within ${minutes} min. A new code cancels it.`
+            : 'This code has expired.'}
         </figcaption>
       </figure>
       <label class="field">

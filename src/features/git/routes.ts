@@ -83,7 +83,8 @@ export const gitRoutes = ({ polls, planner }: GitParts): readonly Handler[] => [
 ];
 
 function refuseHttp(warning: string | undefined): void {
-  if (warning !== undefined) throw invalid([{ path: 'url', message: `${warning}: use https or ssh, or agree with allowHttp` }]);
+  if (warning !== undefined)
+    throw invalid([{ path: 'url', message: `${warning}: use https or ssh, or agree with allowHttp` }]);
 }
 
 function assertName(name: string): void {

@@ -86,7 +86,9 @@ const putBodySchema = repositoryBodySchema.extend({
   allowHttp: z
     .boolean()
     .optional()
-    .describe('Agrees that the token goes unencrypted to a new http:// server. It is not stored. Default: false.'),
+    .describe(
+      'Agrees that the token goes unencrypted to a new http:// server. It is not stored. Default: false.',
+    ),
 });
 
 const planBodySchema = putBodySchema

@@ -6,7 +6,15 @@ import { boundAccount, emailKeyOf, grantedEmailsOf, subjectScopeOf } from '../..
 import type { OidcOptions } from '../../model/security/oidc-options.ts';
 import { accepted, sendJson } from '../../server/api/context.ts';
 import { type Call, handle, handleKeyless, type Handler } from '../../server/api/handle.ts';
-import { consistency, fresh, jsonResponse, nothing, type Spec, unavailable, writing } from '../../server/api/spec/route.ts';
+import {
+  consistency,
+  fresh,
+  jsonResponse,
+  nothing,
+  type Spec,
+  unavailable,
+  writing,
+} from '../../server/api/spec/route.ts';
 import { keylessOrigin } from '../../server/api/submit.ts';
 import { oidcOptionsIn } from '../../server/state/provider-protection.ts';
 import { rowsOf } from '../../server/state/rows.ts';
@@ -45,7 +53,12 @@ export const accountRoutes: readonly Handler[] = [
     const items = view.security
       .accounts()
       .filter(({ scope }) => options !== undefined && scope === subjectScopeOf(options))
-      .map(({ email, subject, username, boundMs }): OidcAccount => ({ email, subject, username, boundAt: timestamp(boundMs) }));
+      .map(({ email, subject, username, boundMs }): OidcAccount => ({
+        email,
+        subject,
+        username,
+        boundAt: timestamp(boundMs),
+      }));
     return sendJson(reply, 200, { items });
   }),
 
@@ -69,8 +82,16 @@ export async function claimEmail(
   const { subject, username } = user;
   const email = emailKeyOf(user.email ?? '');
   if (view.level < 6 || !user.isEmailVerified || !grantedEmailsOf(options).has(email)) return false;
-  if (subject.length <= oidcLimits.subjectCharsMax && boundAccount(view.security, options, email) === undefined) {
-    const account = { email, scope: subjectScopeOf(options), subject, username: username && quoted(username) };
+  if (
+    subject.length <= oidcLimits.subjectCharsMax &&
+    boundAccount(view.security, options, email) === undefined
+  ) {
+    const account = {
+      email,
+      scope: subjectScopeOf(options),
+      subject,
+      username: username && quoted(username),
+    };
     const origin = { ...keylessOrigin(request), actor: nameOf(user) };
     accepted((await controlPlane.propose({ kind: 'account.bind', account }, origin)).result);
     await controlPlane.readBarrier(); // A follower may not have applied it yet.

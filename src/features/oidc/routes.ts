@@ -132,7 +132,11 @@ export function oidcRoutes(host: OidcHost): readonly Handler[] {
 }
 
 /** O3. The returned function runs a step, or throws TOO_LARGE or RATE_LIMITED. */
-function boundSteps(): <T>(context: ApiContext, request: Call['request'], step: () => Promise<T>) => Promise<T> {
+function boundSteps(): <T>(
+  context: ApiContext,
+  request: Call['request'],
+  step: () => Promise<T>,
+) => Promise<T> {
   const clients: string[] = [];
   const rate = new LoginRate();
   return async (context, request, step) => {

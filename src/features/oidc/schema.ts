@@ -40,5 +40,9 @@ export type OidcFlow = z.infer<typeof flowSchema>;
 export const oidcModel = {
   commands: {},
   bodies: { OidcStartBody: startBodySchema, OidcFinishBody: finishBodySchema },
-  responses: { OidcProvider: providerSchema, OidcFlow: flowSchema, OidcAccountList: z.strictObject({ items: z.array(accountSchema) }) },
+  responses: {
+    OidcProvider: providerSchema,
+    OidcFlow: flowSchema,
+    OidcAccountList: z.strictObject({ items: z.array(accountSchema) }),
+  },
 } satisfies FeatureModel;

@@ -177,7 +177,8 @@ export const coreRefusals = {
 
   // Tokens, invitations and the CA.
   'session-ended': () => 'This session has ended already.',
-  'no-account': (email: string) => `The email "${email}" is bound to no account. \`orion token ls --accounts\` lists those that are.`,
+  'no-account': (email: string) =>
+    `The email "${email}" is bound to no account. \`orion token ls --accounts\` lists those that are.`,
   'no-device': (id: string) => `There is no device "${id}". \`orion token ls --devices\` lists them.`,
   'too-many-devices': (max: number) =>
     `A cluster remembers at most ${max} devices: ask an admin to revoke unused ones.`,

@@ -105,11 +105,14 @@ interface LoginsSource {
 export function loginsOf({ clusterId, security }: LoginsSource, token: string, nowMs: number): LoginsRow {
   const row = security.logins(token);
   if (row?.clusterId !== clusterId) return { kind: 'Logins', token, clusterId, devices: [] }; // D3
-  const isOpen = (one: Session): boolean => nowMs < one.endsMs && !hasEnded(one, security.endedSessions(token));
+  const isOpen = (one: Session): boolean =>
+    nowMs < one.endsMs && !hasEnded(one, security.endedSessions(token));
   const isValid = ({ usedMs, session, parent, parentDevice }: Device): boolean =>
     parent === undefined
       ? nowMs < usedMs + deviceUseMs + deviceIdleMs
-      : isOpen(session) && isOpen(parent) && (parentDevice === undefined || findDevice(row, parentDevice) !== undefined); // D5
+      : isOpen(session) &&
+        isOpen(parent) &&
+        (parentDevice === undefined || findDevice(row, parentDevice) !== undefined); // D5
   return { ...row, devices: row.devices.filter(isValid) };
 }
 

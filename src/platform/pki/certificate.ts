@@ -44,11 +44,7 @@ export async function issueHere(order: CertificateOrder): Promise<string> {
 const caExtensions = ({ permitted }: CertificateOrder & { kind: 'authority' }): Extension[] => [
   new BasicConstraintsExtension(true, undefined, true),
   new KeyUsagesExtension(KeyUsageFlags.keyCertSign | KeyUsageFlags.cRLSign, true),
-  new Extension(
-    '2.5.29.30',
-    true,
-    constraintsOf(permitted),
-  ),
+  new Extension('2.5.29.30', true, constraintsOf(permitted)),
 ];
 
 const leafExtensions = ({

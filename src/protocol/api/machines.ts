@@ -158,7 +158,11 @@ export const securityResponseSchema = z.strictObject({
     )
     .readonly()
     .describe('the trusted CAs, the current one last'),
-  unsignedAddresses: z.array(z.string()).readonly().optional().describe('public addresses of peers for which only the next CA can sign'),
+  unsignedAddresses: z
+    .array(z.string())
+    .readonly()
+    .optional()
+    .describe('public addresses of peers for which only the next CA can sign'),
   machines: z
     .array(
       z.strictObject({

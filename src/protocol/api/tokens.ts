@@ -60,7 +60,10 @@ const deviceSchema = z.strictObject({
   browser: z.string().describe('Such as `Firefox on Linux`.'),
   createdAt: z.string().describe('RFC 3339.'),
   usedAt: z.string().describe('RFC 3339. It is updated at most once a day.'),
-  endsAt: z.string().optional().describe('Only of a phone that a QR code has logged in: when its session ends at the latest. RFC 3339.'),
+  endsAt: z
+    .string()
+    .optional()
+    .describe('Only of a phone that a QR code has logged in: when its session ends at the latest. RFC 3339.'),
   isCurrent: z.boolean().describe('The session of the caller belongs to it.'),
 });
 

@@ -248,7 +248,9 @@ export class Callers {
   #lacksDevice(subject: TokenSubject, isLink: boolean): boolean {
     const { view } = this.#controlPlane;
     const id = isLink || view.level < 6 ? subject.device : ownDeviceOf(subject);
-    return id !== undefined && findDevice(loginsOf(view, subject.name, this.#clock.wallMs()), id) === undefined;
+    return (
+      id !== undefined && findDevice(loginsOf(view, subject.name, this.#clock.wallMs()), id) === undefined
+    );
   }
 
   #isOver(token: string, session: Session | undefined): boolean {

@@ -1,8 +1,8 @@
 // Limits how often one address may call the steps of a login that need no token. They make a peer call the provider or the leader.
 
 import { OrionError } from '../../lib/errors.ts';
-import type { ApiContext } from './context.ts';
 import { clientAddressOf } from './client-address.ts';
+import type { ApiContext } from './context.ts';
 import type { Call } from './handle.ts';
 import { servingLimits } from './limits.ts';
 

@@ -169,7 +169,10 @@ export class Locking {
     });
     const offers = (await Promise.all(asked)).filter((one) => one !== undefined);
     const domain = newDomain();
-    const signer = signerOf(domain, await newCa({ domain, addresses: peerAddressesOf(controlPlane) }, wallMs(), issue));
+    const signer = signerOf(
+      domain,
+      await newCa({ domain, addresses: peerAddressesOf(controlPlane) }, wallMs(), issue),
+    );
     const secret = newSecret(1);
     const boxes = [
       ['recovery', recoveryKey] as const,

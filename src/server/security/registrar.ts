@@ -89,7 +89,9 @@ export class Registrar {
     const current = cluster?.authorities.at(-1)?.fingerprint;
     const secretKey = this.#secretKey();
     const ca = cluster?.authorities.at(-1)?.certificate;
-    const outside = peerAddressesOf(controlPlane).filter((one) => ca !== undefined && signableBy(ca, [one]).length === 0);
+    const outside = peerAddressesOf(controlPlane).filter(
+      (one) => ca !== undefined && signableBy(ca, [one]).length === 0,
+    );
     return {
       mode: security.mode,
       authorities: (cluster?.authorities ?? []).map(({ fingerprint, expires, certificate }) => ({

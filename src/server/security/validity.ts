@@ -20,7 +20,11 @@ export function isGood(
   },
 ): boolean {
   const isCurrent = verifierOf(now.signer.certificate)(leaf);
-  return isCurrent && !isDue(leaf, now.nowMs) && hasAddresses(leaf, signableBy(now.signer.certificate, now.addresses));
+  return (
+    isCurrent &&
+    !isDue(leaf, now.nowMs) &&
+    hasAddresses(leaf, signableBy(now.signer.certificate, now.addresses))
+  );
 }
 
 /**

@@ -31,7 +31,8 @@ function describeCommand({ security }: Pick<View, 'security'>, command: CommandB
     return [`accepted the invitation of ${token.name}`, ...remembered];
   }
   if (command.kind === 'device.add') return [`remembered ${nameOf(command.device, command.token.name)}`];
-  if (command.kind === 'phone.add') return [`logged in ${nameOf(command.phone, command.token.name)} by QR code`];
+  if (command.kind === 'phone.add')
+    return [`logged in ${nameOf(command.phone, command.token.name)} by QR code`];
   if (command.kind === 'device.revoke') {
     const isIt = ({ id }: Device): boolean => id === command.id;
     const device = security.logins(command.token)?.devices.find(isIt);

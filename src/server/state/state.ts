@@ -273,7 +273,8 @@ export class State implements View {
       origin && replyWithoutRun(operations, origin, (kind, name, index) => this.#found(kind, name, index));
     if (answer !== undefined) return { result: answer, changes: [] };
     const { result, sealed } = this.#execute(command, entry, origin?.role, run);
-    const message = origin && result.kind !== 'refused' ? describeAccessChange(this, command, sealed.changes) : undefined;
+    const message =
+      origin && result.kind !== 'refused' ? describeAccessChange(this, command, sealed.changes) : undefined;
     this.#store(entry, sealed);
     if (origin !== undefined) {
       const outcome = outcomeOf(command, result);

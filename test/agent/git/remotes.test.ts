@@ -51,7 +51,11 @@ test.each<[Partial<TokenUse>, string | undefined]>([
   [{ url: 'http://gitea.orion:3000/a.git' }, undefined],
 ])('%j needs consent for %s', (change, origin) => {
   const before = { url: 'http://old.lan/a.git', credentials: 'token' };
-  expect(plainTokenWarning({ ...before, ...change }, before)?.split(' ').at(-1)).toBe(origin);
+  expect(
+    plainTokenWarning({ ...before, ...change }, before)
+      ?.split(' ')
+      .at(-1),
+  ).toBe(origin);
 });
 
 test('a secret holds a token, a key or both, and its error quotes nothing', () => {

@@ -131,7 +131,10 @@ export class ClusterInviteCommand extends OutputCommand {
 const namesIn = ({ machines }: SecurityResponse): readonly string[] =>
   machines.map(({ role, name }) => objectName(role, name));
 
-function renderSecurity({ mode, authorities, machines, token, unsignedAddresses }: SecurityResponse, style: TableStyle): string {
+function renderSecurity(
+  { mode, authorities, machines, token, unsignedAddresses }: SecurityResponse,
+  style: TableStyle,
+): string {
   if (mode === 'open')
     return 'This cluster is insecure: nothing is encrypted, and there are no certificates.\n';
   const [current, ...earlier] = authorities.toReversed();
@@ -143,7 +146,9 @@ function renderSecurity({ mode, authorities, machines, token, unsignedAddresses 
     lines.push(`the cluster waits for ${late} of ${machines.length} machines before it drops the earlier CA`);
   }
   if (unsignedAddresses !== undefined)
-    lines.push(`browsers and curl refuse ${unsignedAddresses.join(', ')}, for which this CA cannot sign: run \`orion cert rotate\`, and import the new CA`);
+    lines.push(
+      `browsers and curl refuse ${unsignedAddresses.join(', ')}, for which this CA cannot sign: run \`orion cert rotate\`, and import the new CA`,
+    );
   if (token !== undefined) lines.push(`earlier access tokens are revoked; yours is now ${token}`);
   return `${renderTable(machineColumns, machines, style)}\n${lines.join('\n')}\n`;
 }

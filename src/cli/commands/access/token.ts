@@ -32,7 +32,10 @@ export function parseRole<Role extends TokenRole>(text: string, roles: readonly 
 const deviceColumns: readonly Column<RememberedDevice>[] = [
   { title: 'ID', cell: ({ id }) => id },
   { title: 'TOKEN', cell: ({ token }) => token },
-  { title: 'DEVICE', cell: ({ browser, endsAt }) => (endsAt === undefined ? browser : `${browser}, by QR code`) },
+  {
+    title: 'DEVICE',
+    cell: ({ browser, endsAt }) => (endsAt === undefined ? browser : `${browser}, by QR code`),
+  },
   { title: 'ADDED', cell: ({ createdAt }) => dayText(createdAt) },
   { title: 'USED', cell: ({ usedAt }) => dayText(usedAt) },
 ];
@@ -172,7 +175,11 @@ export class TokenRevokeCommand extends OutputCommand {
   protected override async run(): Promise<void> {
     if (this.isAccount) {
       await this.client().unbindAccount(this.name);
-      return this.showOutcome({ kind: 'Account', name: this.name, action: 'revoked' }, [`account/${this.name}`], 'revoked');
+      return this.showOutcome(
+        { kind: 'Account', name: this.name, action: 'revoked' },
+        [`account/${this.name}`],
+        'revoked',
+      );
     }
     if (!this.isDevice) return this.deleteObject('Token', this.name, 'revoked');
     const id = this.name.replace(/^device\//, '');

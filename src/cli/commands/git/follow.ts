@@ -76,7 +76,9 @@ export class GitFollowCommand extends OutputCommand {
     description: 'Reset an option, such as previews, credentials or branch; repeatable',
   });
   unsetVariables = Option.Array('--unset-env', [], { description: 'Remove a variable; repeatable' });
-  yes = Option.Boolean('--yes', false, { description: 'Do not ask before previews are deleted, or a token is sent over http://' });
+  yes = Option.Boolean('--yes', false, {
+    description: 'Do not ask before previews are deleted, or a token is sent over http://',
+  });
 
   protected override async run(): Promise<void> {
     const options = await this.#options();
@@ -86,7 +88,11 @@ export class GitFollowCommand extends OutputCommand {
     const exposure = plainTokenWarning(body, before?.spec);
     if (exposure !== undefined) await this.#confirm(`${exposure}, where others in the network can read it`);
     if (before !== undefined) await this.#confirmDeletions(client, before, body);
-    const repository = await this.#put(client, before, exposure === undefined ? body : { ...body, allowHttp: true });
+    const repository = await this.#put(
+      client,
+      before,
+      exposure === undefined ? body : { ...body, allowHttp: true },
+    );
     const { url, branch, role, paused } = repository.spec;
     const object = objectName('Repository', this.name);
     await this.showOutcome(repository, [object], `follows ${url}${branch === undefined ? '' : `#${branch}`}`);

@@ -42,7 +42,11 @@ export class Logins {
   }
 
   /** For a caller that was admitted as the token of `login`. `isNew`: it is no renewal. `isNewDevice`: this request has added its device. */
-  respond(reply: FastifyReply, login: SessionSubject, { isNew = false, isNewDevice = false } = {}): FastifyReply {
+  respond(
+    reply: FastifyReply,
+    login: SessionSubject,
+    { isNew = false, isNewDevice = false } = {},
+  ): FastifyReply {
     const { raw } = reply.request;
     const remembered = this.rememberedAs(raw);
     const subject = withDevice(login, remembered);
@@ -57,7 +61,11 @@ export class Logins {
       // A ticket alone must not bring back the cookie of a device.
       if (isRemembered && (isNewDevice || remembered?.device === subject.device))
         reply.header('set-cookie', this.#credentials.cookie(raw, 'device', device));
-      else if (isNew && remembered?.uid !== login.uid && this.#credentials.findCookie(raw, 'device') !== undefined)
+      else if (
+        isNew &&
+        remembered?.uid !== login.uid &&
+        this.#credentials.findCookie(raw, 'device') !== undefined
+      )
         reply.header('set-cookie', this.#credentials.cookie(raw, 'device', undefined));
     }
     if (isRemembered) this.#maybeRecordUse(subject);

@@ -45,7 +45,8 @@ export const sessionSpec = {
     method: 'post',
     path: '/api/session/links',
     summary: 'Make a single-use login link for the token of the caller',
-    description: 'The link of a session starts one that ends with it, and that cannot make links. It cancels the earlier such link of the token.',
+    description:
+      'The link of a session starts one that ends with it, and that cannot make links. It cancels the earlier such link of the token.',
     responses: { 200: jsonResponse('LoginLink', 'the link') },
     errors: writing,
   },
@@ -69,7 +70,8 @@ export function sessionRoutes(credentials: SessionCredentials, logins: Logins): 
       const token = tokenOf(request.raw);
       if (token === undefined) return sendJson(reply, 200, { name, role });
       const isLink = credentials.find(request.raw)?.form === 'link';
-      if (token.session !== undefined && !isLink) return logins.respond(reply, { ...token, session: token.session });
+      if (token.session !== undefined && !isLink)
+        return logins.respond(reply, { ...token, session: token.session });
       const login = { ...token, session: logins.newSession() };
       if (token.session !== undefined && !(await useLink(context, request, token.session, login)))
         throw invalidSession('link');
@@ -105,7 +107,11 @@ export function sessionRoutes(credentials: SessionCredentials, logins: Logins): 
       }
       const session = logins.newSession(apiLimits.loginLinkMs);
       if (parent !== undefined && context.unredactedView.level >= 6) {
-        const offer = { kind: 'phone.offer', token: { name: token.name, uid: token.uid }, link: session } as const;
+        const offer = {
+          kind: 'phone.offer',
+          token: { name: token.name, uid: token.uid },
+          link: session,
+        } as const;
         if (!(await proposeOnce(context, request, offer))) throw invalidSession('ticket');
       }
       const code = credentials.issue('link', { ...token, ...(parent && { parent }), session });
@@ -124,7 +130,12 @@ export function sessionRoutes(credentials: SessionCredentials, logins: Logins): 
 }
 
 /** Uses `link` up for `login`. False if it was used or replaced. */
-function useLink(context: ApiContext, request: FastifyRequest, link: Session, login: SessionSubject): Promise<boolean> {
+function useLink(
+  context: ApiContext,
+  request: FastifyRequest,
+  link: Session,
+  login: SessionSubject,
+): Promise<boolean> {
   const { name, uid, session, parent, device: parentDevice } = login;
   if (parent === undefined || context.unredactedView.level < 6)
     return proposeOnce(context, request, { kind: 'session.end', token: name, session: link });
@@ -133,7 +144,11 @@ function useLink(context: ApiContext, request: FastifyRequest, link: Session, lo
 }
 
 /** False if another request has ended its session first. It takes no Idempotency-Key, which would let a link succeed twice. */
-async function proposeOnce({ controlPlane }: ApiContext, request: FastifyRequest, command: CommandBody): Promise<boolean> {
+async function proposeOnce(
+  { controlPlane }: ApiContext,
+  request: FastifyRequest,
+  command: CommandBody,
+): Promise<boolean> {
   const { result } = await controlPlane.propose(command, keylessOrigin(request));
   if (result.kind === 'refused' && result.code === 'CONFLICT') return false;
   accepted(result);

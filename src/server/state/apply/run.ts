@@ -20,7 +20,15 @@ import { placeAttempt } from './job-attempt.ts';
 import { cancelRun, expireRun, runJob, setRunWaiting } from './job-run.ts';
 import { deleteJob, tickJob } from './job.ts';
 import { raiseLevel } from './level.ts';
-import { addDevice, addPhone, createInvitation, offerPhoneLink, revokeDevice, useDevice, useInvitation } from './logins.ts';
+import {
+  addDevice,
+  addPhone,
+  createInvitation,
+  offerPhoneLink,
+  revokeDevice,
+  useDevice,
+  useInvitation,
+} from './logins.ts';
 import { drainNode, evictReplicas, labelNode, scheduleNode, setDrained, trustNode } from './maintenance.ts';
 import { applyManifests } from './manifest.ts';
 import { deleteNode, endLeases, registerNode, setNodeState, setUnreachable } from './node.ts';
