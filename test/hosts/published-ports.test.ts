@@ -1,6 +1,7 @@
 // Every box answers for a service whose only replica listens on the loopback of one of them.
 
 import { expect, onTestFinished, test } from 'vitest';
+import { present } from '../../src/lib/assert.ts';
 import type { Node } from '../../src/model/objects.ts';
 import { request } from '../e2e/http.ts';
 import { echoScript } from '../e2e/services.ts';
@@ -8,7 +9,7 @@ import { startCluster } from './cluster.ts';
 import { canHost, Hosts } from './hosts.ts';
 
 test.skipIf(!canHost)(
-  'a published port leads to the replica from every box, also while no peer answers',
+  'a published port leads to the replica from every box but a witness, also while no peer answers',
   async () => {
     const hosts = await Hosts.start(['pi-1', 'pi-2', 'pi-3']);
     onTestFinished(() => hosts.close());
@@ -43,6 +44,14 @@ test.skipIf(!canHost)(
     expect(first).toHaveLength(9);
     const nodes = await cluster.list<Node>('nodes');
     expect(nodes.map(({ status }) => status.proxy?.problems)).toEqual([undefined, undefined, undefined]);
+
+    const spare = present(boxes.find(({ name }) => name !== replica?.spec.node), 'two boxes have no replica');
+    const witnessUrl = `${(await cluster.leader()).api}/api/nodes/${spare.name}/witness`;
+    const atSpare = await spare.reach(`http://${spare.address}:3000`);
+    await request(witnessUrl, { method: 'POST' });
+    await cluster.until('a witness closes the port', () => request(atSpare).then(() => false, () => true));
+    await request(witnessUrl.replace(/witness$/, 'unwitness'), { method: 'POST' });
+    await cluster.until('all boxes answer again', answers);
 
     await Promise.all(cluster.peers.map((peer) => peer.kill()));
     await Promise.all(cluster.agents.map((agent) => agent.kill()));

@@ -33,7 +33,7 @@ export type Entry =
       readonly isSecure: boolean;
       readonly doubt: string;
       readonly hint: string;
-      /** E4. */
+      /** An existing route may stay as it is (E4). */
       readonly mayStay: boolean;
     };
 
