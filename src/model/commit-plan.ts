@@ -8,7 +8,7 @@ import { definingFilesSchema } from './defining-files.ts';
 import { nameSchema } from './name-schema.ts';
 import { servicePorts } from './network/published-ports.ts';
 import { stackFactsOf, stackFactsSchema, type StackSource } from './network/stack-facts.ts';
-import { serviceSchema, type Setting } from './objects.ts';
+import { routeSchema, serviceSchema, type Setting } from './objects.ts';
 import { mayHaveEngine } from './scheduling/node.ts';
 import { sourceSchema } from './services/source-schema.ts';
 
@@ -55,8 +55,9 @@ export const clusterFactsSchema = z.object({
   isSecure: z.boolean(),
   /** No node runs containers. */
   lacksEngine: z.literal(true).optional(),
-  /** The service with the app's name. A commit without a manifest keeps its replicas, variables and ports. */
+  /** The service with the app's name. A commit without a manifest keeps its replicas, variables, ports and routes. */
   service: serviceSchema.optional(),
+  routes: z.array(routeSchema).optional(),
   /** Names of the settings and volumes that an earlier commit may have created. */
   settings: z.array(z.string()),
   volumes: z.array(z.string()),
@@ -113,6 +114,7 @@ export function clusterFactsOf(
     objects.map(({ metadata }) => metadata.name).filter((name) => name.startsWith(app.slice(0, prefixChars)));
   const services = cluster.services.filter(({ metadata }) => metadata.owner === app);
   const service = services.find(({ metadata }) => metadata.name === app);
+  const routes = (cluster.stacks?.routes ?? []).filter(({ metadata }) => metadata.owner === app);
   const stacks =
     cluster.stacks && stackFactsOf(cluster.stacks, cluster.services, cluster.nodes ?? [], cluster.settings);
   const data = dataFactsOf(cluster, app);
@@ -122,6 +124,7 @@ export function clusterFactsOf(
     ...(stacks && { stacks }),
     ...(!mayHaveEngine(cluster.nodes ?? []) && { lacksEngine: true }),
     ...(service !== undefined && { service }),
+    ...(service !== undefined && routes.length > 0 && { routes }),
     settings: namesOf(cluster.settings),
     takenPorts: cluster.services
       .flatMap(({ spec }) => servicePorts(spec))

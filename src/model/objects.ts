@@ -763,7 +763,7 @@ const secretSchema = z.strictObject({
   status: z.strictObject({}).describe('Always empty.'),
 });
 
-const routeSchema = z.strictObject({
+export const routeSchema = z.strictObject({
   ...objectHead('Route'),
   spec: routeSpecSchema.describe('The desired state.'),
   status: z

@@ -23,6 +23,7 @@ import {
 import type { Commit } from '../model/commit.ts';
 import { renderManifests } from '../model/manifest/manifest.ts';
 import { ownedManifest } from '../model/manifest/owned.ts';
+import { withRoutesOfFile } from '../model/manifest/single.ts';
 import { isHttpPort } from '../model/network/port-schemes.ts';
 import { assertInCheckout, inCheckout } from './checkout.ts';
 import { type Definition, definitionBy, detectDefinition } from './definition.ts';
@@ -201,8 +202,9 @@ async function started(program: Program, { app, cluster, publish }: PlanRequest)
   const port = publish ?? (detectsPort ? defaultPort(program, app, cluster) : undefined);
   const wishes = { name: app, publish: port, replicas: undefined, env: {}, detectsPort };
   const { manifest, notes } = startedService(program, wishes, cluster.service);
+  const whole = cluster.service && withRoutesOfFile(manifest, cluster.service, cluster.routes ?? []);
   return {
-    files: await ManifestFiles.of(manifest, context),
+    files: await ManifestFiles.of(whole ?? manifest, context),
     notes: [`${app} runs ${program.description}`, ...notes],
     basis: 'detected',
   };

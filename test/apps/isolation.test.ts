@@ -328,7 +328,7 @@ journey(
         image: `${registry.address}/notes:1.0`,
         depends_on: { db: { condition: 'service_healthy' } },
         ports: ['8080:80'],
-        labels: ['traefik.http.routers.notes.rule=Host(`notes.example.org`)'],
+        labels: ['traefik.enable=true', 'traefik.http.routers.notes.rule=Host(`notes.example.org`)'],
         networks: ['edge', 'back'],
       };
       write('notes', {
@@ -337,6 +337,7 @@ journey(
         volumes: { db: {} },
         'x-orion': { update: { tags: '^1' }, copies: 1 },
       });
+      await lab.orion('setting', 'set', 'orion-middlewares', 'default@entrypoint: {}');
       await orion('start notes/compose.yaml --wait');
       await openOnly(...lab.nodes);
 

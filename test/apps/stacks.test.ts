@@ -225,7 +225,11 @@ journey(
       },
     );
 
-    step("orion's route takes over once that proxy is gone", async () => {
+    step("orion's route takes over once its entry point is defined, and that proxy is gone", async () => {
+      const [, definition = ''] = /add "(.*?)" to the setting/.exec(await start('wiki', wiki)) ?? [];
+      expect(await lab.cluster.list('routes')).toEqual([]);
+      await lab.orion('setting', 'set', 'orion-middlewares', definition);
+      await start('wiki', wiki);
       await compose('old', 'rm', '--stop', '--force');
       await untilServed(80, 'wiki.test', /pages/);
     });

@@ -5,10 +5,12 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
 import { parseRemoteUrl } from '../../src/cli/deploy/push-arguments.ts';
-import { commitPlanSchema } from '../../src/model/commit-plan.ts';
+import { clusterFactsOf, commitPlanSchema } from '../../src/model/commit-plan.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import { planCommit, type PlannedCommit, type PlanRequest } from '../../src/project/plan.ts';
 import { folderWith } from '../importing/folder.ts';
+import { Lab } from '../state/lab.ts';
+import { asked, service as written } from '../state/written.ts';
 
 type Files = Readonly<Record<string, string>>;
 
@@ -166,3 +168,12 @@ test.each([['compose.yaml'], ['Dockerfile'], ['package.json'], ['orion.yaml']])(
     await expect(planIn(root, { files: [file] })).rejects.toThrow(/the commit has no .* --file FILE/);
   },
 );
+
+test('a commit without a manifest keeps the routes of its service, which it would otherwise delete', async () => {
+  const lab = new Lab();
+  lab.run(asked('shop', `{ services: [${written('shop', '[{ name: http }]')}], routes: [{ host: shop.lan, service: shop }] }`));
+  const stacks = { isAdmin: true, routes: [...lab.state.table('route').values()] };
+  const facts = clusterFactsOf('shop', { ...cluster, voters: 1, services: [lab.service('shop')], stacks });
+  const { plan } = await planIn(folderWith(node), { cluster: facts });
+  expect(parseManifests(plan.manifests, 'json')[0]?.routes).toMatchObject([{ name: 'shop-lan' }]);
+});

@@ -101,7 +101,15 @@ test.each<[string, Given, unknown]>([
   expect(accessOf(given)).toEqual(access);
 });
 
-test.each<Given>([{ labels: secure }, { labels: secure, localTraefik: 'gate' }, { localTraefik: 'gate' }])(
+const twins = [
+  'routers.a.rule=Host(`shop.example.org`)',
+  'routers.a.entrypoints=websecure',
+  'routers.shop.entrypoints=web',
+  'routers.shop.middlewares=up',
+  'middlewares.up.redirectscheme.scheme=https',
+];
+
+test.each<Given>([{ labels: secure }, { labels: twins }, { labels: secure, localTraefik: 'gate' }, { localTraefik: 'gate' }])(
   'the hint for %j leads to an open route',
   (given) => {
     const [, middlewares] =

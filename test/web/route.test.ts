@@ -98,10 +98,10 @@ test("a client does not get the node's identity", async () => {
 });
 
 test('the audit names the client, also behind a trusted proxy', async () => {
-  const headers = { authorization: `Bearer ${credentials.token}`, 'x-forwarded-for': '203.0.113.7' };
+  const headers = { authorization: `Bearer ${credentials.token}`, 'x-forwarded-for': '192.168.7.7' };
   for (const [localAddress, from] of [
     ['127.0.0.8', '127.0.0.8'],
-    [tunnel, '203.0.113.7'],
+    [tunnel, '192.168.7.7'],
   ]) {
     await client.putSetting('motd', 'hello');
     await statusOf('/api/settings/motd', headers, { method: 'DELETE', localAddress });

@@ -194,7 +194,7 @@ export class NodeWitnessCommand extends NodeCommand {
     category: 'Cluster',
     description: 'Let a machine only vote.',
     details:
-      'A witness gets no replicas, copies, builds or shared address, stores no images, and needs no container engine. A node that has apps or copies is drained first, and this command waits for that. It is refused if the other machines are too few for the copies of a volume.',
+      'A witness gets no replicas, copies, builds or shared address, serves no ports, stores no images, and needs no container engine. A node that has apps or copies is drained first, and this command waits for that. It is refused if the other machines are too few for the copies of a volume.',
     examples: [
       ['pi-3 is too small for apps', '$0 node witness pi-3'],
       ['Use it for apps again', '$0 node witness pi-3 --off'],

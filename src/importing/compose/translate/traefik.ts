@@ -166,7 +166,11 @@ function addRoutesOf(app: App, member: Member, labels: Labels, entrance: Entranc
   const { draft } = member;
   const all = groupsBelow(labels, 'http.routers.');
   const services = groupsBelow(labels, 'http.services.');
-  const routers = [...all].map(([name, own]) => routerOf(app, name, own, entrance));
+  const listed = [...all].map(([name, own]) => routerOf(app, name, own, entrance));
+  // A router for HTTPS stands for its twin for HTTP, whose entry point then need not be known.
+  const ruleOf = ({ name }: Router): string | undefined => all.get(name)?.get('rule');
+  const secureRules = new Set(listed.filter((one) => !one.isPlain && 'tls' in one.options).map(ruleOf));
+  const routers = listed.filter((one) => !(one.isPlain && one.unknown && secureRules.has(ruleOf(one))));
   // A Traefik that orion has not read may serve only containers that ask for it.
   const isUnasked = entrance.front.kind === 'unread' && !labels.has('enable');
   const known =
@@ -195,14 +199,10 @@ function addRoutesOf(app: App, member: Member, labels: Labels, entrance: Entranc
         ? 'Traefik may ignore it: add the label traefik.enable=true.'
         : undefined) ??
       targetOf(member, services, all.get(name)?.get('service'), entrance);
-    // The router for HTTPS stands for both.
-    const isRedundant =
-      router.isPlain &&
-      routers.some((one) => !one.isPlain && all.get(one.name)?.get('rule') === all.get(name)?.get('rule'));
-    if (typeof target === 'string' && !(isRedundant && router.unknown?.kind === 'closed')) {
+    if (typeof target === 'string') {
       draft.add(
         isBehindProxy(member, app) ? 'check' : 'todo',
-        `Left out: Traefik's router ${name} (${all.get(name)?.get('rule') ?? 'no rule'}), because ${target}`,
+        `Left out: Traefik's router ${name} (${ruleOf(router) ?? 'no rule'}), because ${target}`,
       );
     }
     const isAdded = typeof target === 'number' && addRouter(app, member, router, target);
