@@ -171,7 +171,12 @@ test.each([['compose.yaml'], ['Dockerfile'], ['package.json'], ['orion.yaml']])(
 
 test('a commit without a manifest keeps the routes of its service, which it would otherwise delete', async () => {
   const lab = new Lab();
-  lab.run(asked('shop', `{ services: [${written('shop', '[{ name: http }]')}], routes: [{ host: shop.lan, service: shop }] }`));
+  lab.run(
+    asked(
+      'shop',
+      `{ services: [${written('shop', '[{ name: http }]')}], routes: [{ host: shop.lan, service: shop }] }`,
+    ),
+  );
   const stacks = { isAdmin: true, routes: [...lab.state.table('route').values()] };
   const facts = clusterFactsOf('shop', { ...cluster, voters: 1, services: [lab.service('shop')], stacks });
   const { plan } = await planIn(folderWith(node), { cluster: facts });

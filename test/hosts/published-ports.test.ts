@@ -45,11 +45,19 @@ test.skipIf(!canHost)(
     const nodes = await cluster.list<Node>('nodes');
     expect(nodes.map(({ status }) => status.proxy?.problems)).toEqual([undefined, undefined, undefined]);
 
-    const spare = present(boxes.find(({ name }) => name !== replica?.spec.node), 'two boxes have no replica');
+    const spare = present(
+      boxes.find(({ name }) => name !== replica?.spec.node),
+      'two boxes have no replica',
+    );
     const witnessUrl = `${(await cluster.leader()).api}/api/nodes/${spare.name}/witness`;
     const atSpare = await spare.reach(`http://${spare.address}:3000`);
     await request(witnessUrl, { method: 'POST' });
-    await cluster.until('a witness closes the port', () => request(atSpare).then(() => false, () => true));
+    await cluster.until('a witness closes the port', () =>
+      request(atSpare).then(
+        () => false,
+        () => true,
+      ),
+    );
     await request(witnessUrl.replace(/witness$/, 'unwitness'), { method: 'POST' });
     await cluster.until('all boxes answer again', answers);
 

@@ -109,14 +109,16 @@ const twins = [
   'middlewares.up.redirectscheme.scheme=https',
 ];
 
-test.each<Given>([{ labels: secure }, { labels: twins }, { labels: secure, localTraefik: 'gate' }, { localTraefik: 'gate' }])(
-  'the hint for %j leads to an open route',
-  (given) => {
-    const [, middlewares] =
-      /add "(.*?)" to the setting orion-middlewares/.exec(appOf(given).summary.join()) ?? [];
-    expect(accessOf({ ...given, stacks: { middlewares } })).toEqual(open(given.labels && 'auto'));
-  },
-);
+test.each<Given>([
+  { labels: secure },
+  { labels: twins },
+  { labels: secure, localTraefik: 'gate' },
+  { localTraefik: 'gate' },
+])('the hint for %j leads to an open route', (given) => {
+  const [, middlewares] =
+    /add "(.*?)" to the setting orion-middlewares/.exec(appOf(given).summary.join()) ?? [];
+  expect(accessOf({ ...given, stacks: { middlewares } })).toEqual(open(given.labels && 'auto'));
+});
 
 test('a longer path does not escape a protected router with a higher priority', () => {
   const labels = [
