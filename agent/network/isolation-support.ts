@@ -18,9 +18,10 @@ export interface IsolationSupport extends NftablesSupport {
 /** What the machine lacks, with a hint. */
 export function isolationProblemIn(support: IsolationSupport): string | undefined {
   const { mayConfigure, areNamesOff, isRootless } = support;
-  const andEngine = isRootless === true ? ', with an engine that runs as root' : '';
-  if (!mayConfigure) return `${unprivileged.user} with CAP_NET_ADMIN: run it as root${andEngine}`;
-  if (areNamesOff) return `${unprivileged.names}: remove that variable`;
+  const andEngine = isRootless === true ? ' and an engine that runs as root' : '';
+  if (!mayConfigure)
+    return `${unprivileged.user} with CAP_NET_ADMIN: run it as root, with ORION_NAMES=on${andEngine}`;
+  if (areNamesOff) return `${unprivileged.names}: start it with ORION_NAMES=on`;
   if (isRootless === true) return 'its container engine is rootless: use one that runs as root';
   return nftablesProblemIn(support);
 }

@@ -96,7 +96,10 @@ async function deploy(
   command: readonly string[],
 ): Promise<void> {
   mkdirSync(join(machine.disk, name));
-  writeFileSync(join(machine.disk, name, 'compose.yaml'), JSON.stringify({ services }));
+  writeFileSync(
+    join(machine.disk, name, 'compose.yaml'),
+    JSON.stringify({ services, 'x-orion': { reachable: 'cluster' } }),
+  );
   await machine.run('env', '-C', join(diskPath, name), ...command);
 }
 

@@ -180,7 +180,6 @@ journey(
 
     step('they do the same under orion, on one node', async () => {
       survey.forget();
-      await orion('setting set orion-isolation strict');
       await openOnly(lab.node);
       for (const project of projectsOf(generated)) await orion(`start ${project}/compose.yaml`);
       await expectIsolation(generated);

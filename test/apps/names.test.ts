@@ -68,8 +68,23 @@ const services = [
     dependsOn: ['db'],
     ...on('pi-2'),
   },
-  { name: 'shared', image, command: ['sleep', '1000'], dependsOn: ['db'], ...on('pi-2') },
+  {
+    name: 'shared',
+    image,
+    command: ['sleep', '1000'],
+    container: { network: 'host' },
+    dependsOn: ['db'],
+    ...on('pi-2'),
+  },
   { name: 'plain', path: '/', command: ['sleep', '1000'], dependsOn: ['db'], ...on('pi-2') },
+  {
+    name: 'portless',
+    image,
+    command: server('private', 6_379),
+    health: { ready: { http: '/', port: 6_379, everySeconds: 1 } },
+    dependsOn: ['db'],
+    ...on('pi-2'),
+  },
 ];
 
 journey(
@@ -111,7 +126,8 @@ journey(
       for (const { box } of lab.nodes) await lab.orion('node', 'label', box.name, `box=${box.name}`);
       untouched = await changes(second.box);
       await lab.apply('shop', { services });
-      for (const name of ['db', 'rival', 'own', 'shared', 'plain']) await lab.cluster.untilRuns(name, 1);
+      for (const name of ['db', 'rival', 'own', 'shared', 'plain', 'portless'])
+        await lab.cluster.untilRuns(name, 1);
       for (const url of ['db.orion:5432', 'rival.orion:5432', 'own.orion']) {
         await untilFetched(second.box, `http://${url}/`);
       }
@@ -122,11 +138,27 @@ journey(
       expect(untouched).toBe('127.0.0.1 localhost\n127.0.1.1 pi-2\n');
     });
 
-    step.each(['own', 'shared', 'plain'])('%s reaches services by their names and URLs', async (client) => {
-      const urls = 'db.orion:5432 db.orion:18000 rival.orion:5432 own.orion own.orion:8080';
-      const script = `for url in $ORION_URL_DB ${urls.replaceAll(/\S+/g, 'http://$&')}; do busybox wget -qO- $url; done`;
-      expect((await lab.exec(client, script)).stdout).toBe('rows\nrows\nrows\nrival\nhello\nhello\n');
-    });
+    step.each(['own', 'shared', 'plain', 'portless'])(
+      '%s reaches services by their names and URLs',
+      async (client) => {
+        const urls = 'db.orion:5432 db.orion:18000 rival.orion:5432 own.orion own.orion:8080';
+        const script = `for url in $ORION_URL_DB ${urls.replaceAll(/\S+/g, 'http://$&')}; do busybox wget -qO- $url; done`;
+        expect((await lab.exec(client, script)).stdout).toBe('rows\nrows\nrows\nrival\nhello\nhello\n');
+      },
+    );
+
+    step(
+      'a container without ports passes its check, and no other machine reaches it, even with a route',
+      async () => {
+        await lab.replicaOf('portless');
+        const address = (await lab.exec('portless', 'busybox hostname -i')).stdout.trim();
+        expect(await lab.fetch(second.box, `http://${address}:6379/`)).toBe('private\n');
+        await shell(first.box, `ip route add ${address} via ${second.box.address}`);
+        for (const host of [second.box.address, address])
+          await expect(lab.fetch(first.box, `http://${host}:6379/`)).rejects.toThrow(Error);
+        await shell(first.box, `ip route del ${address}`);
+      },
+    );
 
     step('in the containers of a preview, the names of production lead to the preview', async () => {
       const [db, , , shared] = services;

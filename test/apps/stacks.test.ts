@@ -108,7 +108,7 @@ journey(
           networks: ['edge', 'default'],
           labels: [
             'traefik.enable=true',
-            'traefik.http.routers.wiki.rule=Host(`wiki.test`)',
+            'traefik.http.routers.wiki.rule=Host(`wiki.example.org`)',
             'traefik.http.services.wiki.loadbalancer.server.port=5432',
           ],
         }),
@@ -152,6 +152,7 @@ journey(
           services: {
             db: store('rows', {
               container_name: 'postgres',
+              'x-orion': { reachable: 'cluster' },
               networks: { data: { aliases: ['cache', 'sql'] } },
             }),
             hidden: store('hidden'),
@@ -215,8 +216,8 @@ journey(
         );
         expect(await start('wiki', wiki)).toMatch(/edge.*only while it runs on pi-2/);
         expect((await lab.replicaOf('wiki-app')).spec.node).toBe('pi-2');
-        await untilServed(80, 'wiki.test', /pages/);
-        await untilServed(81, 'wiki.test', /Server: Caddy[^]*pages/);
+        await untilServed(80, 'wiki.example.org', /pages/);
+        await untilServed(81, 'wiki.example.org', /Server: Caddy[^]*pages/);
         expect(await wget('wiki-app', 'legacy:5433')).toBe('not moved');
         // Podman's DNS server has no order among the networks of a container.
         expect(await wget('wiki-app', isDocker ? 'cache:5432' : 'wiki-cache:5432')).toBe('own cache');
@@ -231,7 +232,7 @@ journey(
       await lab.orion('setting', 'set', 'orion-middlewares', definition);
       await start('wiki', wiki);
       await compose('old', 'rm', '--stop', '--force');
-      await untilServed(80, 'wiki.test', /pages/);
+      await untilServed(80, 'wiki.example.org', /pages/);
     });
 
     step('a Traefik that orion runs gets the line that frees its port, and then finds the app', async () => {
@@ -249,7 +250,7 @@ journey(
       await lab.orion(...command.split(' '));
       await lab.orion('node', 'cordon', 'pi-1');
       await start('gate', project);
-      await untilServed(80, 'wiki.test', /pages/);
+      await untilServed(80, 'wiki.example.org', /pages/);
       expect(await start('wiki', wiki)).toMatch(/no routes, because gate-traefik uses port 80/);
     });
 

@@ -86,6 +86,7 @@ export function synchronousVolume(): ReturnType<Scenario> {
     },
 
     async '--protect suggests sync for a database, and x-orion converts its volume'() {
+      await first.type('orion setting set orion-isolation off'); // These kernels lack nftables (own-kernel.sh).
       await first.type(`orion node cordon ${first.name}`);
       const [, suggested] = /add `(x-orion: .*)`/.exec(await start()) ?? assert.fail('it suggests nothing');
       await first.type(`orion node uncordon ${first.name}`);

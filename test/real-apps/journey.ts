@@ -5,7 +5,6 @@ import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { UpdateResult } from '../../src/model/services/update-schema.ts';
-import { until } from '../e2e/until.ts';
 import { first, second, third } from '../machines/fleet.ts';
 import { control } from '../machines/machine.ts';
 import type { Steps } from '../machines/steps.ts';
@@ -87,14 +86,7 @@ export function journey(): Steps {
       await assertIntact();
     },
 
-    'isolation becomes strict, and stays so for all further steps': async () => {
-      assert.deepEqual(await connections(), [true, true, true]);
-      assert.match(await first.type('orion setting set orion-isolation strict 2>&1'), /gitea/);
-      await until('Gitea is on its own networks', async () => {
-        const names = await second.root(`docker ps --filter label=orion.app=gitea --format '{{.Networks}}'`);
-        return names.match(/gitea\.link/g)?.length === 2;
-      });
-      await forAllApps((app) => untilReady(app, orionSite(first, app)));
+    'they are isolated as their networks say': async () => {
       assert.deepEqual(await connections(), [false, true, false]);
       await assertIntact();
     },

@@ -5,11 +5,11 @@ import { hasOwnNetwork } from '../../agent/runtimes/containers/container-network
 import type { CommandBody } from '../../src/model/command.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import { isRewired, segmentsOf } from '../../src/model/network/segments.ts';
-import { isolationNotices } from '../../src/server/api/resources/isolation-notices.ts';
+import { isolationNotices, isolationWarnings } from '../../src/server/api/resources/isolation-notices.ts';
 import { nodeNetworkWarnings } from '../../src/server/api/resources/network-warnings.ts';
 import { segmentsRowOf } from '../../src/server/state/segments.ts';
 import { checkNodes } from '../../src/views/explain/why.ts';
-import { setIsolation, shop, start } from '../importing/isolated-cluster.ts';
+import { imported, manifestOf, setIsolation, shop, start } from '../importing/isolated-cluster.ts';
 import { like } from '../wording.ts';
 import { Lab, newState } from './lab.ts';
 import { secure } from './roles.ts';
@@ -152,6 +152,10 @@ test('a node that cannot enforce isolation keeps the apps from before, also chan
   start(lab, 'wiki', 'services: { web: { image: app } }');
   expect(['blog-web', 'blog-cache', 'wiki-web'].map((one) => fits(lab, one))).toEqual([true, true, false]);
   expect(segmentsRowOf(lab.state)?.closed).toContain('blog-web');
+  const wiki = manifestOf(imported(lab, 'wiki', 'services: { web: { image: app } }'));
+  expect(isolationWarnings(lab.state, [wiki])).toEqual([
+    like('app/wiki waits … install the package nftables …'),
+  ]);
 });
 
 test.for(['strict', 'off'] as const)('a cluster that has set %s stays as it was', (text) => {

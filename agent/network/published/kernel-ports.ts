@@ -180,13 +180,16 @@ export class KernelPorts {
         rows.some(({ isSingle, home }) => isSingle ?? home) ||
         rows.some((row) => row.ports.some(({ target }) => target)) ||
         this.#hasListeners ||
+        this.#containers.hasStandalone ||
         Object.values(ports.nodes).some(({ listening }) => listening),
     };
   }
 
   async #carry(): Promise<void> {
     const { nodeId: node, rows, directory } = this.#options;
-    const open = this.#open;
+    // No proxy runs while no service has a port.
+    const open =
+      this.#open ?? ([...rows.services.values()].some(({ ports }) => ports.length > 0) ? undefined : []);
     if (open === undefined) return; // K1
     const { ruleset, isNew } = await this.#readFirewall();
     const { reported, live, isProxied } = this.#firewall;
@@ -224,7 +227,10 @@ export class KernelPorts {
     // The user's rules for published ports must not begin to apply to connections by name.
     const named = live?.rules.some(isDenial) === true ? [] : plan.named;
     const bridges = [...containerBridges, ...routedDevices().filter((one) => /^br-[\da-f]{12}$/.test(one))];
-    const body = rulesOf({ ...plan, named }, { lan, bridges, separatesBridges: separatesBridges(ruleset) });
+    const body = rulesOf(
+      { ...plan, named },
+      { lan, bridges, separatesBridges: separatesBridges(ruleset), standalone: this.#containers.standalone },
+    );
     try {
       if (isNew) await placeAcceptance(ruleset.iptables, true);
     } finally {

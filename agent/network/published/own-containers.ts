@@ -15,6 +15,9 @@ import type { Container } from './plan.ts';
 type Host = Pick<ModuleHost, 'agentId' | 'runtimes' | 'supervisor'>;
 type Running = Supervisor['running'][number];
 
+const isStandalone = ({ assigned: { workload } }: Running): boolean =>
+  workload.runtime === 'container' && workload.app === undefined && hasOwnNetwork(workload);
+
 export class OwnContainers {
   readonly #host: Host;
   #ports: readonly BridgePort[] = [];
@@ -62,6 +65,18 @@ export class OwnContainers {
       const proxyProtocol = proxyProtocolPorts(workload) ?? [];
       return { service, revision, condition, address, ports: innerPorts(workload, ports), proxyProtocol };
     });
+  }
+
+  get hasStandalone(): boolean {
+    return this.#running.some(isStandalone);
+  }
+
+  /** The addresses of those on the engine's default bridge. Those of a rootless engine are not on this machine. */
+  get standalone(): readonly string[] {
+    if (this.#host.runtimes.container.isRootless === true) return [];
+    return this.#running
+      .filter(isStandalone)
+      .flatMap(({ process }) => this.#addresses.get(process.pid) ?? []);
   }
 
   /** Adds where each replica sees a stand-in as the source (K4 of src/proxy/loopback.ts). */

@@ -7,13 +7,15 @@
 //     the tracking table, and a flow starts again when its port leads elsewhere.
 // R5. An ICMP error about a response, such as "fragmentation needed", takes the way of the port that it quotes.
 // R6. After a move, the new node passes the packets of connections that it has not seen begin to the previous one.
+// R7. A container outside an app is on the engine's default bridge, which is not orion's to close. So its address is closed to other
+//     machines and bridges, as bridge-firewall.ts does for an app.
 
 import { fnv1a } from '../../../src/lib/fnv.ts';
 import { groupBy } from '../../../src/lib/group-by.ts';
 import { addressText, type Spans } from '../../../src/model/network/address-spans.ts';
 import { routedRange } from '../../../src/model/network/service-address.ts';
 import { macvlan } from '../../address/link.ts';
-import { carriedMark, localMark, passedTtl } from './marks.ts';
+import { carriedMark, isCarried, localMark, passedTtl } from './marks.ts';
 import type { Carried, Named, Plan } from './plan.ts';
 import { type Lan, probeChains, probeRules } from './way-probe.ts';
 
@@ -24,10 +26,22 @@ export interface Surroundings {
   readonly bridges: readonly string[];
   /** The firewall drops packets from one bridge to another, so containers reach each other through the proxy. */
   readonly separatesBridges: boolean;
+  /** The addresses of the containers outside apps (R7). */
+  readonly standalone?: readonly string[];
 }
 
 /** The TTL of a packet that was passed on a second time (R6). */
 const returnedTtl = 4;
+
+/** Closes these addresses to new connections that orion has not translated (R7). */
+const closingChain = (addresses: readonly string[]): string =>
+  addresses.length === 0
+    ? ''
+    : `chain standalone { type filter hook forward priority -1
+  ${isCarried} accept
+  iifname { "docker0", "podman0", "cni-podman0" } accept
+  ip daddr { ${addresses.join(', ')} } ct state new drop
+}`;
 
 /** The body of a table of the family `ip`. Engines translate addresses at priority -100, and the names of services at -120. */
 export function rulesOf({ carried, named }: Pick<Plan, 'carried' | 'named'>, around: Surroundings): string {
@@ -37,6 +51,7 @@ export function rulesOf({ carried, named }: Pick<Plan, 'carried' | 'named'>, aro
   const onlyCarried = `ip daddr { 127.0.0.0/8, ${routedRange} } accept`;
   return `
 ${namedChains(named)}
+${closingChain(around.standalone ?? [])}
 chain names_prerouting { type nat hook prerouting priority -130
   ${around.separatesBridges ? '' : fromBridges('names')}
 }

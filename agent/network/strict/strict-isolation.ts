@@ -22,6 +22,11 @@ import { refusedSet, strictRulesOf, withFormer } from './rules.ts';
 
 type Host = Pick<ModuleHost, 'agentId' | 'runtimes' | 'names' | 'supervisor' | 'log'>;
 
+function withKernelHint(error: unknown): never {
+  if (!messageOf(error).includes('not supported')) throw error;
+  throw new Error(`${messageOf(error)}: use a kernel with CONFIG_NF_TABLES_INET`, { cause: error });
+}
+
 export class StrictIsolation {
   readonly #host: Host;
   readonly #onChange: () => void;
@@ -115,7 +120,7 @@ export class StrictIsolation {
     const problem = await findIsolationProblem(runtimes.container);
     this.#reliesOnEngine = row.isDefault === true && isUnprivileged(problem);
     if (this.#reliesOnEngine) return;
-    if (problem === undefined) return this.#load(row);
+    if (problem === undefined) return this.#load(row).catch(withKernelHint);
     if (names !== undefined) await this.#load(row).catch(() => {}); // `problem` explains the error.
     if (runtimes.container.isRootless !== undefined) throw new Error(problem); // Without an engine, it does not matter.
   }

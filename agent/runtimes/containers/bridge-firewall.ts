@@ -2,7 +2,6 @@
 //
 // Engines turn on IP forwarding. Podman then lets any machine of the LAN reach every port of a container, given a route to its address.
 // Docker before 28 does so for ports that are published on loopback. The ports that orion publishes stay open.
-// Podman also lets an app reach every port of the containers on its default bridge, which Docker does not.
 
 import { messageOf } from '../../../src/lib/errors.ts';
 import { isCarried } from '../../network/published/marks.ts';
@@ -46,7 +45,6 @@ table inet ${bridge} {
     type filter hook forward priority -1
     ${isCarried} accept
     oifname "${bridge}" iifname != "${bridge}" ct state new drop
-    iifname "${bridge}" oifname { "podman0", "cni-podman0" } ct state new ct status & dnat == 0 drop
   }
 }`;
 

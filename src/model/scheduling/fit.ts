@@ -5,7 +5,6 @@ import { agentSupports } from '../capabilities.ts';
 import { jobNameOf } from '../jobs/jobs.ts';
 import { modelLimits } from '../limits.ts';
 import { isPortless } from '../network/client-source.ts';
-import { isolationSetting } from '../network/segments.ts';
 import type { Assignment, Node, Resources, Service, ServiceSpec, Workload } from '../objects.ts';
 import { mebibytes } from '../quantity.ts';
 import { boundNode } from '../services/binding.ts';
@@ -17,7 +16,7 @@ import { obstacleToSync } from '../volumes/mirrors.ts';
 import { obstacleInDisks, placeProblem } from '../volumes/places.ts';
 import { missingDevices } from './devices.ts';
 import { type FreeGpu, gpusBeside, gpusOf, gpusWith, gpusWithout, isUnused, missingGpus } from './gpus.ts';
-import { isolationProblemOf, needsFirewall, obstacleToIsolation } from './isolation.ts';
+import { isolationProblemOf, needsFirewall, obstacleToIsolation, withoutIsolationHint } from './isolation.ts';
 import { diskProblem, isSchedulable } from './node.ts';
 import { demandingFields, unsupportedFields } from './older-agents.ts';
 import { isUnreported, requiredPaths, unmetPaths, unmetPathText } from './paths.ts';
@@ -144,8 +143,7 @@ const isolationFilter = (obstacleOf: (node: Node) => string | undefined): FitFil
   check: (service, node) => !needsFirewall(service, node) || obstacleOf(node) === undefined,
   explain: (count) => `${count === 1 ? '1 node' : `${count} nodes`} cannot enforce strict isolation`,
   detail: (_, node) => (obstacleOf(node) === undefined ? 'enforces it' : 'cannot enforce it'),
-  remedy: (_, node) =>
-    `on ${node.metadata.name}, ${obstacleOf(node)}; or do without isolation: orion setting set ${isolationSetting} off`,
+  remedy: (_, node) => `on ${node.metadata.name}, ${obstacleOf(node)}; ${withoutIsolationHint}`,
 });
 export const canIsolate = isolationFilter(obstacleToIsolation);
 const hasRuntime: FitFilter = {

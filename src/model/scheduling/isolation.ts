@@ -4,7 +4,7 @@
 // so the networks of the engine separate them, as under Compose. Only a container on internal networks alone needs the firewall.
 
 import { agentSupports } from '../capabilities.ts';
-import { asksForIsolation, isOnlyInternal, type Member } from '../network/segments.ts';
+import { asksForIsolation, isolationSetting, isOnlyInternal, type Member } from '../network/segments.ts';
 import type { Node } from '../objects.ts';
 
 /** Begins the problem that the agent reports with those of its proxy while its rules fail. */
@@ -13,6 +13,9 @@ export const isolationFailurePrefix = 'Cannot enforce strict isolation on this m
 /** Why the node cannot enforce it, with a hint. It is known whether or not isolation is strict. */
 export const isolationProblemOf = (node: Node): string | undefined =>
   agentSupports(node, 'level5') ? node.status.isolationProblem : 'its agent is older than 0.5.0: upgrade it';
+
+/** Follows the hint of a problem. */
+export const withoutIsolationHint = `or do without isolation: orion setting set ${isolationSetting} off`;
 
 /** How the problems of such an agent begin. */
 export const unprivileged = {

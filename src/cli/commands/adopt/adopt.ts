@@ -31,7 +31,7 @@ import { imagesOn, readMachine } from './machine.ts';
 import { stopAndWait, watchForClients } from './new-app.ts';
 import { commandsToRestore, restore, retire } from './originals.ts';
 import { type Machine, planAdoption, type Step } from './plan.ts';
-import { assertConvertible, pushLocalImages } from './preparation.ts';
+import { assertConvertible, assertIsolable, pushLocalImages } from './preparation.ts';
 import { isInCluster, sharedNetworksOf, staysOn, type Subject } from './relations.ts';
 import { assumedCluster, type Setting } from './subjects.ts';
 import { planViews } from './table.ts';
@@ -291,6 +291,7 @@ export class AdoptCommand extends ImportingCommand {
   async #prepare(subject: Subject, node: string, begun: Begun | undefined): Promise<Begun | undefined> {
     const { name, project } = subject;
     try {
+      await assertIsolable(this.client(), node, subject);
       await assertConvertible(this.client(), node, subject);
       if (begun !== undefined) return begun;
       const say = (text: string): void => this.say(printable(`${name}: ${text}`));

@@ -2,6 +2,12 @@
 
 import type { OrionClient } from '../../../client/index.ts';
 import { messageOf, OrionError } from '../../../lib/errors.ts';
+import type { ServiceSpec } from '../../../model/objects.ts';
+import {
+  obstacleToIsolation,
+  reliesOnEngine,
+  withoutIsolationHint,
+} from '../../../model/scheduling/isolation.ts';
 import { isSystemPath } from '../../../model/services/system-paths.ts';
 import { conversionLimits } from '../../../model/volumes/conversion-schema.ts';
 import { engineSocket } from '../../../platform/engine/engine-socket.ts';
@@ -16,6 +22,20 @@ import type { Subject } from './relations.ts';
 const registryMs = 15_000;
 
 const refusal = (text: string): OrionError => new OrionError('CONFLICT', text);
+
+/** Its app would wait for a node while its containers are stopped. Throws CONFLICT. */
+export async function assertIsolable(client: OrionClient, name: string, { draft }: Subject): Promise<void> {
+  const node = await client.get('nodes', name);
+  const obstacle = obstacleToIsolation(node);
+  if (obstacle === undefined || node.status.isStrict === undefined) return;
+  const members = (draft?.services ?? []).filter((one) => one.get('reachable') !== undefined);
+  const isSealed = (one: (typeof members)[number]): boolean =>
+    (one.get('networks') as ServiceSpec['networks'])?.every(({ internal }) => internal) === true;
+  if (members.some((one) => isSealed(one) || !reliesOnEngine(node)))
+    throw refusal(
+      `${name} cannot keep it apart from other apps, because ${obstacle}; ${withoutIsolationHint}`,
+    );
+}
 
 /** `--protect` would replace data that the agent does not find with an empty volume. Throws CONFLICT. */
 export async function assertConvertible(

@@ -20,7 +20,12 @@ import {
 } from '../../../model/network/segments.ts';
 import { canShare } from '../../../model/network/shared-networks.ts';
 import type { Node, Service } from '../../../model/objects.ts';
-import { obstacleToIsolation, reliesOnEngine } from '../../../model/scheduling/isolation.ts';
+import {
+  needsFirewall,
+  obstacleToIsolation,
+  reliesOnEngine,
+  withoutIsolationHint,
+} from '../../../model/scheduling/isolation.ts';
 import { workersOf } from '../../../model/scheduling/witness.ts';
 import { joinedServiceOf } from '../../../model/services/container-options.ts';
 import { isLive } from '../../../model/services/replica.ts';
@@ -61,9 +66,22 @@ export function isolationWarnings(view: View, manifests: readonly Manifest[]): r
       ...jobs.map(({ name }) => serviceNameOf(name)),
     ]),
   );
-  return namesBehind(barriersIn(view), view)
+  const names = namesBehind(barriersIn(view), view)
     .filter(({ services }) => services.some((name) => applied.has(name)))
     .map(({ message }) => message);
+  const services = [...applied].flatMap((name) => view.services.get(name) ?? []);
+  return [...byApp(services).flatMap(([app, members]) => withoutNode(app, members, view)), ...names];
+}
+
+/** The warning for an app that no node with an engine can isolate. */
+function withoutNode(app: string | undefined, members: readonly Service[], view: View): readonly string[] {
+  const nodes = workersOf(view.nodes.values()).filter(({ status }) => status.runtimes.includes('container'));
+  const hints = nodes.flatMap((node) => {
+    const obstacle = members.some((one) => needsFirewall(one, node)) ? obstacleToIsolation(node) : undefined;
+    return obstacle === undefined ? [] : `on ${node.metadata.name}, ${obstacle}`;
+  });
+  if (hints.length === 0 || hints.length < nodes.length) return [];
+  return [`app/${app} waits for a node that can isolate it: ${[...hints, withoutIsolationHint].join('; ')}`];
 }
 
 const nameOf = ({ metadata }: Service): string => metadata.name;

@@ -19,8 +19,9 @@ import {
   segmentsOf,
   withOwnNetworks,
 } from '../../../model/network/segments.ts';
+import { canShare } from '../../../model/network/shared-networks.ts';
 import type { Job, Service, ServiceSpec } from '../../../model/objects.ts';
-import { isolationProblemOf, needsFirewall } from '../../../model/scheduling/isolation.ts';
+import { needsFirewall, obstacleToIsolation } from '../../../model/scheduling/isolation.ts';
 import { workersOf } from '../../../model/scheduling/witness.ts';
 import type { FormerDefaults } from '../../../model/services/former-defaults-schema.ts';
 import type { Overlay } from '../overlay.ts';
@@ -77,7 +78,9 @@ export function keepJobDefaults(overlay: Overlay, name: string, spec: Job['spec'
 }
 
 const servicesOf = (overlay: Overlay, app: string): readonly Service[] =>
-  overlay.membersOf(app).filter(({ metadata }) => jobNameOf(metadata.name) === undefined);
+  overlay
+    .membersOf(app)
+    .filter(({ metadata, spec }) => jobNameOf(metadata.name) === undefined && canShare(spec));
 
 export function markOneNetwork(overlay: Overlay, services: readonly Service[], isSet: boolean): void {
   for (const service of services) {
@@ -99,12 +102,12 @@ export function settleNetworks(overlay: Overlay, written: readonly ManifestServi
 }
 
 /** Whether the app must stay on one network (F3). */
-export function needsOneNetwork(overlay: Overlay, app: string, mayRestart: boolean): boolean {
+function needsOneNetwork(overlay: Overlay, app: string, mayRestart: boolean): boolean {
   const members = overlay.membersOf(app).map(withOwnNetworks);
   const losesNode = workersOf(overlay.nodes()).some(
     (node) =>
       node.status.runtimes.includes('container') &&
-      isolationProblemOf(node) !== undefined &&
+      obstacleToIsolation(node) !== undefined &&
       members.some((member) => needsFirewall(member, node)),
   );
   const segments = segmentsOf(members);

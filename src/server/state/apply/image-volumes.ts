@@ -8,7 +8,6 @@
 // I4. A manifest without `imageVolumes` turns it on for a new container with one replica. An existing one stays on or off.
 
 import { agentSupports } from '../../../model/capabilities.ts';
-import { withFormerNetwork } from '../../../model/network/client-source.ts';
 import type { Assignment, Service, ServiceSpec, Workload } from '../../../model/objects.ts';
 import {
   hasOneReplica,
@@ -74,7 +73,7 @@ export function keepImageVolumes(overlay: Overlay, service: Service, earlier: Se
 export function runsWorkload({ spec, status }: Assignment, workload: Workload): boolean {
   const inEngine = status.data?.imageVolumes ?? [];
   return (
-    same(withoutImageMounts(withFormerNetwork(spec.workload)), withoutImageMounts(workload)) &&
+    same(withoutImageMounts(spec.workload), withoutImageMounts(workload)) &&
     !imageMountsOf(workload).some(({ target = '' }) => inEngine.includes(target))
   );
 }

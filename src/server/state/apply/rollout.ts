@@ -8,6 +8,7 @@ import { unreachable } from '../../../lib/assert.ts';
 import type { ApplyResult, RolloutAction } from '../../../model/command.ts';
 import { firstLevel } from '../../../model/level.ts';
 import type { Setback } from '../../../model/metadata.ts';
+import { withFormerNetwork } from '../../../model/network/client-source.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
 import type { Reason } from '../../../model/refusals/reason.ts';
@@ -202,7 +203,13 @@ function takeOver(overlay: Overlay, service: Service, target: RevisionRow): void
   for (const row of overlay.assignmentsOfService(metadata.name)) {
     const { serviceUid, index } = row.spec;
     if (serviceUid !== metadata.uid || !isLive(row) || !holdsSlot(row)) continue;
-    if (!runsWorkload(row, workload) || (row.spec.gpus?.length ?? 0) !== gpuCountOf(spec)) continue;
+    // The migration to level 6 has written the network into the revisions, but not into the replicas.
+    const running = overlay.level < 6 ? row.spec.workload : withFormerNetwork(row.spec.workload);
+    if (
+      !runsWorkload({ ...row, spec: { ...row.spec, workload: running } }, workload) ||
+      (row.spec.gpus?.length ?? 0) !== gpuCountOf(spec)
+    )
+      continue;
     const { storedImage } = storedImageFor(overlay, currentOf(overlay, service)?.pushed, row.spec.node);
     if (spec.image !== undefined && row.spec.storedImage?.config.digest !== storedImage?.config.digest)
       continue;

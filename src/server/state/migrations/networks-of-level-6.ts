@@ -1,15 +1,15 @@
 // Level 6 gives a container without ports a network of its own, and makes isolation strict. Existing services keep the connections
 // that the state shows, and no replica restarts (../apply/former-defaults.ts).
 
-import { groupBy } from '../../../lib/group-by.ts';
 import { eventLimits } from '../../../lib/limits.ts';
 import { asService } from '../../../model/jobs/jobs.ts';
 import { isPortless, onNodeNetwork } from '../../../model/network/client-source.ts';
 import { placesNaming } from '../../../model/network/mentions.ts';
 import { isClosed, isLeftOpen, isolationSetting, isStrictText } from '../../../model/network/segments.ts';
+import { canShare } from '../../../model/network/shared-networks.ts';
 import type { Job, Service } from '../../../model/objects.ts';
 import { recordEvent } from '../apply/event.ts';
-import { markOneNetwork, needsOneNetwork, withMark } from '../apply/former-defaults.ts';
+import { markOneNetwork, withMark } from '../apply/former-defaults.ts';
 import { markNodes } from '../apply/isolation.ts';
 import { currentOf } from '../apply/revision.ts';
 import type { Overlay } from '../overlay.ts';
@@ -20,15 +20,15 @@ export function migrateNetworks(overlay: Overlay): void {
   const setting = overlay.get('setting', isolationSetting);
   if (isStrictText(setting?.spec.data)) return;
   // Before 0.5.0, an import stored neither `reachable` nor which networks are internal.
-  const older = overlay.services().filter(isLeftOpen);
-  for (const service of older) putReachable(overlay, service, 'networks');
+  for (const service of overlay.services().filter(isLeftOpen)) putReachable(overlay, service, 'networks');
   if (setting !== undefined) return;
   openNamed(overlay);
-  for (const [app, services] of groupBy(overlay.services(), ({ spec }) => spec.app)) {
-    if (app === undefined) continue;
-    const isOlder = older.some(({ spec }) => spec.app === app);
-    markOneNetwork(overlay, services, isOlder || needsOneNetwork(overlay, app, false));
-  }
+  // Also for an app with one network: a node shows only later whether it can load the rules.
+  markOneNetwork(
+    overlay,
+    overlay.services().filter(({ spec }) => canShare(spec)),
+    true,
+  );
 }
 
 /** Replicas keep their workloads, whose level tells the agent the same. */
