@@ -1,6 +1,6 @@
 // Remembered devices and invitations, in Chromium against a secure cluster. The peers run with the shifted clock of the chaos tests.
 
-import { renameSync, writeFileSync } from 'node:fs';
+import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
@@ -161,6 +161,17 @@ describe.skipIf(!hasChromium)('devices and invitations', () => {
     await button(page.getByRole('dialog'), 'Revoke').click();
     await page.getByRole('row', { name: 'eve' }).waitFor({ state: 'detached' });
     await see(other, 'Your session has ended');
+  });
+
+  test('`orion ui` keeps its link out of the arguments of the browser', async () => {
+    const [program, saved] = [join(cluster.directory, 'browser'), join(cluster.directory, 'arguments')];
+    writeFileSync(program, `#!/bin/sh\necho "$@" > ${saved}.new && /bin/mv ${saved}.new ${saved}\n`, { mode: 0o755 });
+    const env = { ORION_TOKEN: credentials.token, ORION_CA: credentials.ca, BROWSER: program, DISPLAY: ':0' };
+    const ui = orion(['ui', '--peers', cluster.peer('peer-1').api], env);
+    const url = await cluster.until('the browser is started', () => readFileSync(saved, 'utf8').trim());
+    expect(url).toMatch(/^http:\/\/127.0.0.1:\d+\/$/);
+    await untilIn(await newPage(url));
+    expect((await ui).exitCode).toBe(0);
   });
 
   test('an invitation survives a preview, logs in once, and its code is in no URL or Referer', async () => {

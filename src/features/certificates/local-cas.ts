@@ -14,11 +14,10 @@ import {
   type Issue,
   issueElsewhere,
   leafMs,
-  type Permitted,
   validity,
 } from '../../platform/pki/issuing.ts';
 import { newKeyPair } from '../../platform/pki/key-pairs.ts';
-import { permits, prefixOf } from '../../platform/pki/name-constraints.ts';
+import { permits, type Permitted, prefixOf } from '../../platform/pki/name-constraints.ts';
 import type { KeptTexts } from '../../server/security/kept-texts.ts';
 
 export interface LocalCa extends Authority {

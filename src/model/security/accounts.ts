@@ -1,8 +1,12 @@
 // Binds each email in `orion-oidc` to the first account of the provider that logs in with it. Users can often edit their email, and a
 // provider may tell apart two spellings that are one address here. Only the subject identifies an account.
 
-import { hash128 } from '../../lib/hash.ts';
-import type { OidcOptions } from './oidc-options.ts';
+/** The part of `orion-oidc` that matters here. */
+interface OidcOptions {
+  readonly issuer: string;
+  readonly clientId: string;
+  readonly roles: { readonly emails: object };
+}
 
 export interface Account {
   /** See {@link emailKeyOf}. */
@@ -29,7 +33,7 @@ export const emailKeyOf = (email: string): string => email.replaceAll(/[A-Z]/g, 
 
 /** A subject has its meaning only at one provider, which may give each client other ones. */
 export const subjectScopeOf = ({ issuer, clientId }: OidcOptions): string =>
-  hash128(JSON.stringify([issuer, clientId]));
+  `${issuer} ${clientId}`;
 
 /** The emails that have a role, as keys. */
 export const grantedEmailsOf = ({ roles }: OidcOptions): ReadonlySet<string> =>

@@ -6,7 +6,7 @@ import { callHelper } from '../process/call-helper.ts';
 import { quickTool } from '../process/run.ts';
 import { hostNameOf, type Identity, proxyNamesOf } from './identity.ts';
 import { newKeyPair } from './key-pairs.ts';
-import { permits, prefixOf, signableBy } from './name-constraints.ts';
+import { permits, type Permitted, prefixOf, signableBy } from './name-constraints.ts';
 
 const dayMs = 86_400_000;
 /** How long a certificate of a peer or an agent is valid. It is renewed when a third of that has passed. */
@@ -23,12 +23,6 @@ interface OrderCommon {
   readonly signingKey: string;
   /** PEM of the issuer's certificate; absent: it signs itself. */
   readonly issuer?: string;
-}
-
-/** What a CA may sign for: DNS names with their subdomains, and IP prefixes such as 10.0.0.0/8. */
-export interface Permitted {
-  readonly names: readonly string[];
-  readonly addresses: readonly string[];
 }
 
 /** For the process that issues it (issuing-main.ts). */

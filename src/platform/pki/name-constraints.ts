@@ -3,7 +3,12 @@
 import { X509Certificate } from 'node:crypto';
 import { BlockList, isIP, isIPv6 } from 'node:net';
 import { rememberLast } from '../../lib/remember-last.ts';
-import type { Permitted } from './issuing.ts';
+
+/** What a CA may sign for: DNS names with their subdomains, and IP prefixes such as 10.0.0.0/8. */
+export interface Permitted {
+  readonly names: readonly string[];
+  readonly addresses: readonly string[];
+}
 
 /** These names with all below them, IP addresses by their prefixes, and nothing else: a type of which there is none is excluded. */
 export function constraintsOf({ names, addresses }: Permitted): Buffer {

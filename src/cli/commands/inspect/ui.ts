@@ -7,6 +7,7 @@ import { messageOf } from '../../../lib/errors.ts';
 import { lastingOrigins } from '../../connection/dashboard-origin.ts';
 import type { Context } from '../../context.ts';
 import { ClientCommand } from '../../orion-command.ts';
+import { handOver } from './link-handover.ts';
 
 export class UiCommand extends ClientCommand {
   static override paths = [['ui'], ['dashboard']];
@@ -35,17 +36,24 @@ export class UiCommand extends ClientCommand {
     if (isLocked) stderr.write(`This link works once, within ${ttlSeconds / 60} minutes.\n`);
     const browser = this.onlyPrint ? undefined : browserOf(env);
     if (browser === undefined) return;
-    const child = spawn(browser, [url], { env, detached: true, stdio: 'ignore' });
-    await once(child, 'spawn').catch((error: unknown) => {
+    const open = async (target: string): Promise<void> => {
+      const child = spawn(browser, [target], { env, detached: true, stdio: 'ignore' });
+      child.unref();
+      await once(child, 'spawn');
+    };
+    // Without a desktop, BROWSER opens the link on another machine, as in a remote editor.
+    await (isLocked && hasDesktop(env) ? handOver(url, open) : open(url)).catch((error: unknown) => {
       stderr.write(`The browser did not start (${messageOf(error)}): open the link yourself.\n`);
     });
-    child.unref();
   }
 }
 
+const hasDesktop = ({ DISPLAY, WAYLAND_DISPLAY }: Context['env']): boolean => (DISPLAY ?? WAYLAND_DISPLAY) !== undefined;
+
 /** Undefined without a desktop, as over SSH. */
-function browserOf({ BROWSER, DISPLAY, WAYLAND_DISPLAY }: Context['env']): string | undefined {
+function browserOf(env: Context['env']): string | undefined {
+  const { BROWSER } = env;
   if (BROWSER !== undefined && BROWSER !== '') return BROWSER;
   if (process.platform === 'darwin') return 'open';
-  return (DISPLAY ?? WAYLAND_DISPLAY) === undefined ? undefined : 'xdg-open';
+  return hasDesktop(env) ? 'xdg-open' : undefined;
 }
