@@ -165,7 +165,9 @@ describe.skipIf(!hasChromium)('devices and invitations', () => {
 
   test('`orion ui` keeps its link out of the arguments of the browser', async () => {
     const [program, saved] = [join(cluster.directory, 'browser'), join(cluster.directory, 'arguments')];
-    writeFileSync(program, `#!/bin/sh\necho "$@" > ${saved}.new && /bin/mv ${saved}.new ${saved}\n`, { mode: 0o755 });
+    writeFileSync(program, `#!/bin/sh\necho "$@" > ${saved}.new && /bin/mv ${saved}.new ${saved}\n`, {
+      mode: 0o755,
+    });
     const env = { ORION_TOKEN: credentials.token, ORION_CA: credentials.ca, BROWSER: program, DISPLAY: ':0' };
     const ui = orion(['ui', '--peers', cluster.peer('peer-1').api], env);
     const url = await cluster.until('the browser is started', () => readFileSync(saved, 'utf8').trim());

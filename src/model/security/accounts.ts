@@ -32,8 +32,7 @@ export type AccountCommand =
 export const emailKeyOf = (email: string): string => email.replaceAll(/[A-Z]/g, (one) => one.toLowerCase());
 
 /** A subject has its meaning only at one provider, which may give each client other ones. */
-export const subjectScopeOf = ({ issuer, clientId }: OidcOptions): string =>
-  `${issuer} ${clientId}`;
+export const subjectScopeOf = ({ issuer, clientId }: OidcOptions): string => `${issuer} ${clientId}`;
 
 /** The emails that have a role, as keys. */
 export const grantedEmailsOf = ({ roles }: OidcOptions): ReadonlySet<string> =>

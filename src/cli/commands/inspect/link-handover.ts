@@ -13,7 +13,8 @@ const handoverMs = 30_000;
 export async function handOver(link: string, open: (url: string) => Promise<void>): Promise<void> {
   const done = new AbortController();
   const server = createServer(({ socket }, response) => {
-    if (!isOfOwnUser(socket)) return void response.writeHead(403).end('Open the link that `orion ui` has printed.\n');
+    if (!isOfOwnUser(socket))
+      return void response.writeHead(403).end('Open the link that `orion ui` has printed.\n');
     response.writeHead(302, { location: link, 'cache-control': 'no-store' }).end(() => done.abort());
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');

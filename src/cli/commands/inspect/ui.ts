@@ -48,7 +48,8 @@ export class UiCommand extends ClientCommand {
   }
 }
 
-const hasDesktop = ({ DISPLAY, WAYLAND_DISPLAY }: Context['env']): boolean => (DISPLAY ?? WAYLAND_DISPLAY) !== undefined;
+const hasDesktop = ({ DISPLAY, WAYLAND_DISPLAY }: Context['env']): boolean =>
+  (DISPLAY ?? WAYLAND_DISPLAY) !== undefined;
 
 /** Undefined without a desktop, as over SSH. */
 function browserOf(env: Context['env']): string | undefined {
