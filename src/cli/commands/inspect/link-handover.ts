@@ -13,9 +13,9 @@ const handoverMs = 30_000;
 export async function handOver(link: string, open: (url: string) => Promise<void>): Promise<void> {
   const done = new AbortController();
   const server = createServer(({ socket }, response) => {
-    if (!isOfOwnUser(socket))
-      return void response.writeHead(403).end('Open the link that `orion ui` has printed.\n');
-    response.writeHead(302, { location: link, 'cache-control': 'no-store' }).end(() => done.abort());
+    if (isOfOwnUser(socket))
+      response.writeHead(302, { location: link, 'cache-control': 'no-store' }).end(() => done.abort());
+    else response.writeHead(403).end('Open the link that `orion ui` has printed.\n');
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const timer = setTimeout(() => done.abort(), handoverMs);
