@@ -12,7 +12,8 @@
 
 import * as fs from 'node:fs';
 import { delimiter, isAbsolute, join, resolve } from 'node:path';
-import { appIds } from '../../src/model/services/app-users.ts';
+import { appIds, isAppId } from '../../src/model/services/app-users.ts';
+import { engineSocket } from '../../src/platform/engine/engine-socket.ts';
 import { namesIn } from '../../src/platform/fs/directories.ts';
 import { removeTreeSync } from '../../src/platform/fs/remove-tree.ts';
 import { builtPath } from '../../src/platform/helper-programs.ts';
@@ -21,8 +22,9 @@ import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { Interpreters } from '../runtimes/interpreters.ts';
 import { bootId } from '../runtimes/process/process-table.ts';
 import { userFileOf } from '../runtimes/process/shim.ts';
-import { isAppId, localIdOf } from './ids.ts';
+import { localIdOf } from './ids.ts';
 import { namedPathsOf } from './named-paths.ts';
+import { noTracingPrefix } from './no-tracing.ts';
 import { giveDirectory, takeDirectory } from './ownership.ts';
 import { type Needs, privateView } from './private-view.ts';
 import type { SystemUser } from './users.ts';
@@ -50,7 +52,7 @@ export class AppUsers {
   readonly shared: SystemUser;
   readonly #options: AppUsersOptions;
   readonly #directory: string;
-  /** By assignment, from the beginning of a start. */
+  /** By assignment. */
   readonly #chosen = new Map<string, number>();
   /** By the leader's id. */
   readonly #localIds = new Map<number, number>();
@@ -76,7 +78,9 @@ export class AppUsers {
     const runFile = this.#options.runFileOf(assigned.assignmentId);
     if (!fs.existsSync(runFile)) return this.wantedIdOf(assigned);
     const { uid = this.shared.uid } = fs.lstatSync(userFileOf(runFile), { throwIfNoEntry: false }) ?? {};
-    return uid === 0 ? this.wantedIdOf(assigned) : uid; // Root takes the files of a replica that has ended.
+    if (uid === 0) return this.wantedIdOf(assigned); // Root takes the files of a replica that has ended.
+    this.#chosen.set(assigned.assignmentId, uid);
+    return uid;
   }
 
   /** Sets the user of the replica's next start. */
@@ -125,7 +129,11 @@ export class AppUsers {
         ...shared.variables,
         TMPDIR: view?.replaced.includes('/tmp') === true ? '/tmp' : join(own, 'tmp'),
       },
-      confinement: view && [...(shared.confinement ?? []), ...view.prefix],
+      confinement: [
+        ...(shared.confinement ?? []),
+        ...(view?.prefix ?? []),
+        ...(engineSocket() === undefined ? [] : noTracingPrefix),
+      ],
     };
   }
 

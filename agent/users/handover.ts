@@ -15,6 +15,7 @@ import { messageOf } from '../../src/lib/errors.ts';
 import { hash128 } from '../../src/lib/hash.ts';
 import { isWithin } from '../../src/lib/posix-path.ts';
 import { until } from '../../src/lib/until.ts';
+import { isAppId } from '../../src/model/services/app-users.ts';
 import { volumeNamesOf } from '../../src/model/services/volumes.ts';
 import { namesIn } from '../../src/platform/fs/directories.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
@@ -34,7 +35,6 @@ import {
   hasFilesOf,
   openToGroup,
 } from './change-owner.ts';
-import { isAppId } from './ids.ts';
 import { namedPathsOf } from './named-paths.ts';
 import { openOnlyTo } from './ownership.ts';
 import { closedMarkerOf } from './split-directory.ts';

@@ -3,15 +3,9 @@
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { appIds } from '../../src/model/services/app-users.ts';
+import { spareIds } from '../../src/model/services/app-users.ts';
 import { readOr } from '../../src/platform/process/proc-files.ts';
 import { isKnownId } from './users.ts';
-
-/** `[from, to)`. Debian reserves them, and systemd leaves them out (UIDS-GIDS.md). */
-const spareIds = { from: 60_706, to: 61_184 } as const;
-
-export const isAppId = (id: number): boolean =>
-  [appIds, spareIds].some(({ from, to }) => id >= from && id < to);
 
 /** Whether a line of the file has a range with `id`. `at`: the field of its first id. The last field is its length. */
 const isInRanges = (id: number, file: string, at: number): boolean =>

@@ -38,6 +38,7 @@ export function privateView(
   for (const { shared, own, frame = own } of replacements) {
     const kept = keptIn(shared, needs);
     if (kept === undefined) continue;
+    lines.push(`if [ -d ${quote(own)} ]; then`); // The sandbox of a trial has its own /dev/shm.
     for (const name of kept) {
       const source = quote(join(shared, name));
       takeDirectory(join(frame, name), { mode: 0o700 });
@@ -45,8 +46,7 @@ export function privateView(
         `if cd -P ${source} 2> /dev/null && [ "$PWD" = ${source} ]; then ${bind('.', join(frame, name))}; fi`,
       );
     }
-    // The sandbox of a trial has its own /dev/shm.
-    lines.push(`[ ! -d ${quote(own)} ] || ${bind(kept.length === 0 ? own : frame, shared)}`);
+    lines.push(bind(kept.length === 0 ? own : frame, shared), 'fi');
     replaced.push(shared);
   }
   return { prefix: ['/bin/sh', '-c', [...lines, 'cd /', 'exec "$@"'].join('\n'), 'orion'], replaced };

@@ -14,6 +14,7 @@ import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { OrionError } from '../../src/lib/errors.ts';
+import { isAppId } from '../../src/model/services/app-users.ts';
 import { quickTool, tryRunSync } from '../../src/platform/process/run.ts';
 import { makeDirectory } from '../files.ts';
 import { filesDirectoryOf } from '../llm/paths.ts';
@@ -22,7 +23,6 @@ import { isAlive } from '../runtimes/process/process-table.ts';
 import { readRun } from '../runtimes/process/shim.ts';
 import { hangs, hangsAt, reach } from '../shares/shares.ts';
 import { dataName, isDiskMissing, volumesDirectoryOf } from '../volumes/paths.ts';
-import { isAppId } from './ids.ts';
 import { type Access, giveDirectory, takeDirectory, takeTree } from './ownership.ts';
 import { commandAs, type SystemUser } from './users.ts';
 

@@ -10,7 +10,7 @@
 // ORION_TEST_ENGINE picks the engine (engine-name.ts).
 
 import * as fs from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { present } from '../../src/lib/assert.ts';
 import type { Assignment } from '../../src/model/objects.ts';
 import { isReady } from '../../src/model/services/replica.ts';
@@ -54,8 +54,13 @@ export class AppLab {
     this.directory = fs.mkdtempSync(join(hosts.directory, 'files-'));
   }
 
-  /** Resolves when every node is ready and has {@link image}. `hasNames`: the agents provide NAME.orion. `program`: the main.js of the daemons. */
-  static async start({ nodes: count = 1, hasNames = false, program = mainFile } = {}): Promise<AppLab> {
+  /** Resolves when every node is ready and has {@link image}. `hasNames`: the agents provide NAME.orion. `program`: the main.js of the daemons. `hasUsers`: the agents have `--run-as nobody`. */
+  static async start({
+    nodes: count = 1,
+    hasNames = false,
+    program = mainFile,
+    hasUsers = false,
+  } = {}): Promise<AppLab> {
     const names = Array.from({ length: count }, (_, at) => `pi-${at + 1}`);
     const hosts = await Hosts.start([...names, 'laptop'], { ownHostsFiles: hasNames || isUnpacked });
     const engines = new Map<Box, LabEngine>();
@@ -67,6 +72,10 @@ export class AppLab {
         nodes: [...engines.keys()],
         prepare({ peers, agents }) {
           for (const one of [...peers, ...agents]) one.mainFile = program;
+          for (const agent of hasUsers ? agents : []) {
+            Object.assign(agent, { args: [...agent.args, '--run-as', 'nobody'] });
+            for (const path of [hosts.directory, dirname(dirname(agent.dataDir))]) fs.chmodSync(path, 0o755);
+          }
         },
         variablesOf: (box) => [
           `CONTAINER_HOST=unix://${engines.get(box)?.socket}`,

@@ -3,18 +3,22 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import * as fs from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer, text } from 'node:stream/consumers';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { Machine } from '../../agent/fingerprint/machine.ts';
 import { ProcessRuntime } from '../../agent/runtimes/process/process-runtime.ts';
 import { Versions } from '../../agent/sources/versions.ts';
+import { placeVolume } from '../../agent/trials/preparation.ts';
+import { localIdOf } from '../../agent/users/ids.ts';
 import { memoryDirectoryOf } from '../../agent/users/memory-directory.ts';
+import { noTracingPrefix } from '../../agent/users/no-tracing.ts';
 import { splitDirectory } from '../../agent/users/split-directory.ts';
 import { commandAs, resolveUsers, type SystemUser } from '../../agent/users/users.ts';
 import { present } from '../../src/lib/assert.ts';
 import type { Workload } from '../../src/model/objects.ts';
+import { appIds, spareIds } from '../../src/model/services/app-users.ts';
 import { newBoxKeys } from '../../src/platform/pki/sealing.ts';
 import { sealSecretFor } from '../../src/platform/pki/secrets.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
@@ -476,6 +480,145 @@ describe.skipIf(!canRun)('--run-as', () => {
       `can modify ${parent}`,
     );
     await expect(splitAgent(leader, { dataDir: parent })).rejects.toThrow('contains other files');
+  });
+});
+
+describe.skipIf(!canRun)('the users of apps', () => {
+  const ids = { shop: appIds.from + 2, blog: appIds.from + 4, preview: appIds.from + 5 };
+  const claim = { name: 'data', uid: 'uid', epoch: 1 };
+  const volumes = [{ volume: 'data' }];
+  const ofApp = (app: keyof typeof ids, replica: Assigned, more: object = {}): Assigned => ({
+    ...replica,
+    user: { id: ids[app], app, containerVolumes: [], ...more },
+    access: { apps: [], reaches: [], ...(app === 'preview' && { isPreview: true }) },
+  });
+  const ofService = (name: string, line: string, workload: Partial<Workload> = {}): Assigned => ({
+    ...assigned(name, shell(`${line}; echo end; exec sleep 1000`, workload)),
+    service: name,
+    ...(workload.volumes && { volumes: [claim] }),
+  });
+  const outputOf = async (dataDir: string, id: string): Promise<readonly string[]> =>
+    (await logged(dataDir, id, 'end\n')).split('\n').filter((line) => !/^(\[orion]|end$|$)/.test(line));
+
+  async function createVolume(leader: FakeGateway, replica: Assigned): Promise<void> {
+    leader.desire({ ...replica, volumes: [{ ...claim, isNew: true }] });
+    await leader.status(replica.assignmentId, { state: 'starting' });
+    const version = { epoch: 0, term: 1, version: 0 };
+    leader.broadcast({ type: 'volumes.orders', version, wallMs: Date.now(), groups: [], discard: [] });
+    await until('the volume is reported', () => leader.messages.some(({ type }) => type === 'volumes'));
+  }
+
+  test('another app and a preview can neither read nor kill what an app has, whatever its umask', async () => {
+    const [leader, peer] = await Promise.all([leaderWithHooks(), ArchivePeer.open()]);
+    const dataDir = await splitAgent(leader, { peers: [leader.url, peer.url] });
+    const ofGroup = join(directoryOfNobody(), 'file');
+    fs.chmodSync(dirname(ofGroup), 0o770);
+    fs.writeFileSync(ofGroup, 'of the group');
+    const files = '"$PWD/own" "$ORION_VOLUME_DATA/own" "$HOME/own" /var/tmp/orion-own /dev/shm/orion-own';
+    const line = `umask 0; for f in ${files}; do echo "$f" | tee "$f"; done; cat built; node -p 'os.userInfo().username'`;
+    const workload = { path: '/', source: await peer.take({ a: '' }), build: 'id -un > built', volumes };
+    const shop = ofApp('shop', withSecret(ofService('shop', line, workload)));
+    await createVolume(leader, shop);
+    leader.desire(shop);
+    const { pid } = await leader.status('shop', { state: 'running' });
+    const output = await outputOf(dataDir, 'shop');
+    expect(output.slice(5)).toEqual(['orion-shop', 'orion-shop']);
+
+    const token = join(dirname(output[0] ?? ''), 'token');
+    const paths = [...output.slice(0, 5), token, `/proc/${pid}/environ`, ofGroup].join(' ');
+    const tries = `for f in ${paths}; do if cat $f > /dev/null; then echo $f; fi; done 2> /dev/null; kill -0 ${pid} 2> /dev/null && echo kills`;
+    const path = temporaryDirectory();
+    fs.chmodSync(path, 0o755);
+    fs.writeFileSync(join(path, 'try'), tries, { mode: 0o644 });
+    const others = { blog: 'blog', preview: 'preview', worker: 'shop' } as const;
+    const env = { KEEPS: dirname(ofGroup) };
+    const replicas = Object.entries(others).map(([name, app]) =>
+      ofApp(app, ofService(name, 'sh try', { path, env })),
+    );
+    leader.desire(shop, ...replicas);
+    expect(await outputOf(dataDir, 'worker')).toEqual(
+      expect.arrayContaining([...output.slice(0, 5), token, 'kills']),
+    );
+    expect(await outputOf(dataDir, 'blog')).toEqual([ofGroup]);
+    expect(await outputOf(dataDir, 'preview')).toEqual([]);
+  });
+
+  test('replicas of the shared user run on, and pass their files to the user of their app when one of them starts', async () => {
+    const leader = await leaderWithHooks();
+    const dataDir = await splitAgent(leader);
+    const path = directoryOfNobody();
+    const write = (files: string): string => `umask 077; for f in ${files}; do id -un >> "$f" || exit; done`;
+    const rows = '$ORION_VOLUME_DATA/rows';
+    const web = ofService('web', write(`${rows} own $HOME/own`), { path, volumes });
+    const worker = ofService('worker', write(rows), { volumes });
+    await createVolume(leader, web);
+    leader.desire(web, worker);
+    const { pid = 0 } = await leader.status('web', { state: 'running' });
+    await Promise.all([outputOf(dataDir, 'web'), outputOf(dataDir, 'worker')]);
+
+    const attempt = {
+      ...assigned('job', shell(write(rows), { volumes, restart: 'never' })),
+      volumes: [claim],
+    };
+    leader.desire(...[web, worker, attempt].map((one) => ofApp('shop', one, { hadSharedUser: true })));
+    await leader.status('job', { reason: 'COMPLETED' });
+    const linesOf = (...file: readonly string[]): readonly string[] =>
+      read(...file)
+        .trim()
+        .split('\n');
+    expect(linesOf(dataDir, 'volumes/data/data/rows')).toEqual(['nobody', 'nobody', 'nobody']);
+
+    process.kill(pid, 'SIGKILL');
+    await until('both have written again', () => linesOf(dataDir, 'volumes/data/data/rows').length === 5);
+    await until('web has started', () => read(dataDir, 'logs/web.log').match(/^end$/gm)?.length === 2);
+    expect(linesOf(dataDir, 'volumes/data/data/rows').slice(3)).toEqual(['orion-shop', 'orion-shop']);
+    for (const directory of [path, join(dataDir, `users/${ids.shop}/home`)])
+      expect(linesOf(directory, 'own')).toEqual(['nobody', 'orion-shop']);
+  });
+
+  test('a trial runs as the user of its app, on data that the shared user had', async () => {
+    const [directory, scratch] = [temporaryDirectory(), temporaryDirectory()];
+    const memory = fs.mkdtempSync('/dev/shm/orion-test-');
+    onTestFinished(() => fs.rmSync(memory, { recursive: true }));
+    for (const path of [directory, scratch, memory]) fs.chmodSync(path, 0o711);
+    fs.mkdirSync(join(directory, 'volumes'));
+    const data = placeVolume(scratch, 'data');
+    fs.mkdirSync(data, 0o700);
+    fs.chownSync(data, nobody().uid, nobody().gid);
+    const options = runtimeOptions(directory);
+    const machine = new Machine(directory, nobody(), { ...options, memory, secrets: memory });
+    const workload = shell('id -un > "$ORION_VOLUME_DATA/by"', { path: '/', volumes });
+    const trial = await new ProcessRuntime({ ...options, machine }).isolate({
+      assigned: ofApp('shop', assigned('a', workload)),
+      directory: scratch,
+      ports: {},
+      signal: new AbortController().signal,
+    });
+    onTestFinished(() => trial.stop());
+    expect(await until('it has ended', () => trial.endOf())).toMatchObject({
+      output: '',
+      hasSucceeded: true,
+    });
+    expect(read(data, 'by')).toBe('orion-shop\n');
+  });
+
+  test('an app gets a spare id if the machine has a user with its own', () => {
+    const directory = temporaryDirectory();
+    const spare = localIdOf(nobody().uid, directory);
+    expect([spare, localIdOf(nobody().uid, directory)]).toEqual([spareIds.from, spareIds.from]);
+    expect([localIdOf(0, directory), localIdOf(ids.shop, directory)]).toEqual([spare + 1, ids.shop]);
+  });
+
+  const hasLandlock = Number(spawnSync('perl', ['-e', 'print syscall(444, 0, 0, 1)']).stdout) >= 2;
+
+  test.runIf(hasLandlock)('a program cannot enter the root of another process with its user id', async () => {
+    const [program = '', ...args] = commandAs(nobody(), ['sh', '-c', 'echo; exec sleep 1000']);
+    const other = spawn(program, args, { cwd: '/' });
+    onTestFinished(() => void other.kill('SIGKILL'));
+    await once(other.stdout, 'data');
+    const line = `cd ${directoryOfNobody()} && mkdir -p a/b && ln -f $(mktemp -p a) a/b && test -d /proc/${other.pid}/root/etc; echo $? $(ls a/b | wc -l)`;
+    expect(runAsNobody('sh', '-c', line).stdout).toBe('0 1\n');
+    expect(runAsNobody(...noTracingPrefix, 'sh', '-c', line).stdout).toBe('1 2\n');
   });
 });
 

@@ -176,12 +176,12 @@ test.skipIf(!canHost)(
       until(`${line} shows ${text}`, async () => (await machine.type(line)).stdout.includes(text));
 
     await install();
-    await untilShows(`cat ${volume}/data/starts`, 'orion\n');
+    await untilShows(`cat ${volume}/data/starts`, 'orion-web\n');
     expect((await machine.type('orion cluster backup')).exitCode).toBe(0);
     expect((await machine.type('orion uninstall --data --yes')).stderr).toContain('--volumes');
     expect(machine.files('/var/lib/orion/kept-backups')).toHaveLength(1);
     await install();
-    await untilShows(`cat ${volume}/data/starts`, 'orion\norion\n');
+    await untilShows(`cat ${volume}/data/starts`, 'orion-web\norion-web\n');
     machine.put('/home/ann/archive/photo', 'lake');
     const mountShare = `mount --mkdir --bind /home/ann/archive ${volume}/data/share`;
     const withShare = await machine.type(`${mountShare} && orion uninstall --data --volumes --yes`);

@@ -114,6 +114,17 @@ test.for([false, true])(
   },
 );
 
+test.runIf(process.getuid?.() === 0)(
+  'a file from before its app had a user is restored for that user',
+  async () => {
+    const bench = new Bench(
+      'touch old/own old/other; chown 999 old old/own; chown 70 old/other; chown 2000200002 live',
+    );
+    for (const path of ['own', 'other']) await bench.restore(path);
+    expect(bench.sh('stat -c %u live/own live/other')).toBe('2000200002\n70\n');
+  },
+);
+
 test('links are neither read nor written through', async () => {
   const bench = new Bench(`mkdir old/d; echo old | tee old/d/a old/a; ln -s ../outside old/out
     ln -s ../outside live/d; ln -s ../outside/a live/a; ln -s ../outside/a live/${temporaryName}`);

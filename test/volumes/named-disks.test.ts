@@ -9,7 +9,7 @@ import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { readLock } from '../../agent/lock.ts';
 import { diskProblem, mountProblem } from '../../agent/mounts/guard.ts';
-import { resolveUsers } from '../../agent/users/users.ts';
+import { commandAs, resolveUsers } from '../../agent/users/users.ts';
 import { Copies } from '../../agent/volumes/copier/copies.ts';
 import { Journal } from '../../agent/volumes/copier/journal.ts';
 import { entriesIn } from '../../agent/volumes/directories.ts';
@@ -20,6 +20,7 @@ import { NamedDisks } from '../../agent/volumes/places/named-disks.ts';
 import { present } from '../../src/lib/assert.ts';
 import { MiB } from '../../src/lib/limits.ts';
 import type { Node } from '../../src/model/objects.ts';
+import { isAppId } from '../../src/model/services/app-users.ts';
 import { placeOf } from '../../src/model/volumes/places.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { VolumeOrders } from '../../src/protocol/agent/volume-orders.ts';
@@ -329,10 +330,11 @@ describe.skipIf(!isRoot)('in a cluster', () => {
     step.skipIf(user === undefined)('a service of `--run-as` owns its files on the disk', async () => {
       const { node = '' } = (await rig.volume('films')).status;
       const [replica] = await rig.cluster.running('films');
-      for (const path of [`/proc/${replica?.status.pid}`, join(rootOf(node), 'films/data')])
-        expect(fs.statSync(path).uid).toBe(user?.uid);
+      const { uid } = fs.statSync(`/proc/${replica?.status.pid}`);
+      expect([isAppId(uid), fs.statSync(join(rootOf(node), 'films/data')).uid]).toEqual([true, uid]);
+      const asApp = { uid, gid: uid, groups: [user?.gid ?? uid] };
       const canList = (path: string): boolean =>
-        spawnSync('ls', [join(rootOf(node), path)], asUser).status === 0;
+        spawnSync('/usr/bin/env', commandAs(asApp, ['ls', join(rootOf(node), path)])).status === 0;
       expect(['films/data', '.', '.kept', '.copies'].filter(canList)).toEqual(['films/data']);
     });
 

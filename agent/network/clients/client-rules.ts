@@ -126,9 +126,11 @@ export class ClientRules {
   }
 
   #wantedBody(): string {
-    const clients = this.#phase === 'leaving' ? [] : this.#clients();
-    if (clients.length === 0) return '';
     const rows = this.#rows;
+    const hasLimits =
+      rows.segments !== undefined || this.#host.assigned().some(({ access }) => access?.isPreview);
+    const clients = this.#phase !== 'leaving' && hasLimits ? this.#clients() : [];
+    if (clients.length === 0) return '';
     const reported = new Map(this.#host.supervisor().statuses.map((one) => [one.assignmentId, one.ports]));
     const local = this.#host.assigned().map(({ assignmentId, service }) => ({
       service,

@@ -83,10 +83,14 @@ export function clientRulesOf(all: readonly Client[], targets: Targets): string 
 function rulesOf(client: Client, targets: Targets): readonly string[] {
   const { isPreview, bridges, reaches } = client;
   const ownPorts = targets.local.flatMap(({ service, ports }) => (reaches.includes(service) ? ports : []));
+  // A name can be chosen so that it has the address of another service.
+  const all = isPreview ? targets.services.keys() : targets.closed;
+  const taken = new Set([...all].filter((name) => !reaches.includes(name)).map(addressOfService));
+  const isUnique = (name: string): boolean => !taken.has(addressOfService(name));
   const way = client.uid === undefined ? 'fib daddr oifname' : 'oifname';
   return [
-    ...matching('ip daddr', reaches.flatMap(addressesOf), 'accept'),
-    ...renamingsOf(client, targets).map(({ match }) => `${match} accept`),
+    ...matching('ip daddr', reaches.filter(isUnique).flatMap(addressesOf), 'accept'),
+    ...renamingsOf(client, targets).flatMap(({ match, name }) => (isUnique(name) ? `${match} accept` : [])),
     ...loopback.flatMap((address) => toPorts(address, ownPorts, 'accept')),
     isPreview ? 'jump production' : 'jump closed',
     'fib daddr type { local, broadcast, multicast } accept',
@@ -121,11 +125,16 @@ function productionRules({ services, local, nodes }: Targets): readonly string[]
 function renamingsOf(
   { uid, renamed }: Client,
   { services }: Targets,
-): readonly { match: string; to: string }[] {
+): readonly { match: string; name: string; to: string }[] {
+  const numbersOf = (service: string, portName: string): readonly number[] => {
+    const { port, aliases = [] } = services.get(service)?.ports.find(({ name }) => name === portName) ?? {};
+    return port === undefined ? [] : [port, ...aliases];
+  };
   return Object.entries(uid === undefined ? {} : renamed).flatMap(([known, name]) =>
-    (services.get(name)?.ports ?? []).flatMap(({ protocol, port, aliases = [] }) =>
+    (services.get(name)?.ports ?? []).flatMap(({ name: portName, protocol, port }) =>
       [addressOfService, routedAddressOf].map((addressOf) => ({
-        match: `ip daddr ${addressOf(known)} ${protocol} dport ${setOf([port, ...aliases])}`,
+        match: `ip daddr ${addressOf(known)} ${protocol} dport ${setOf([known, name].flatMap((one) => numbersOf(one, portName)))}`,
+        name,
         to: `${addressOfService(name)}:${port}`,
       })),
     ),

@@ -11,6 +11,7 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { messageOf, OrionError } from '../../../src/lib/errors.ts';
+import { isAppId } from '../../../src/model/services/app-users.ts';
 import type { PathRestored } from '../../../src/model/volumes/files-schema.ts';
 import { syncFileSystem } from '../../file-systems/operations.ts';
 import { applyPass, withSpaceCheck } from '../copier/applier.ts';
@@ -53,6 +54,8 @@ export class PathRestore {
   readonly #replaced: Entry[] = [];
   /** The directories above the current entry that are not in that list yet. */
   #parents: Entry[] = [];
+  /** Of the volume's root. */
+  #owners: { readonly before: number; readonly now: number } | undefined;
 
   constructor(tree: Tree, to: Destination, signal: AbortSignal) {
     this.#tree = tree;
@@ -97,11 +100,23 @@ export class PathRestore {
       } else if (change.kind === 'put' && isInSubtreeOrParent(change.entry.path, path)) {
         await finish();
         const content = join(this.#to.scratch, String(this.#steps.length)); // It overwrites one that needed no step.
-        last = { entry: change.entry, content, file: fs.openSync(content, 'w+', 0o600) };
+        last = {
+          entry: this.#withPresentOwner(change.entry),
+          content,
+          file: fs.openSync(content, 'w+', 0o600),
+        };
         fs.ftruncateSync(last.file, change.entry.size);
       } else throw new Error(`The transfer has data that is not part of ${quotePath(path)}.`);
     }
     await finish();
+  }
+
+  /** The volume may have passed to the user of an app since (../../users/handover.ts). The first entry is its root. */
+  #withPresentOwner(entry: Entry): Entry {
+    if (entry.path === '')
+      this.#owners = { before: entry.uid, now: this.#tree.entryAt('')?.uid ?? entry.uid };
+    const { before, now = 0 } = this.#owners ?? {};
+    return entry.uid === before && isAppId(now) ? { ...entry, uid: now } : entry;
   }
 
   async #plan(entry: Entry, content: string, file: number): Promise<void> {

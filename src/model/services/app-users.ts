@@ -5,3 +5,9 @@
  * group of the servers of static sites.
  */
 export const appIds = { from: 2_000_200_000, to: 2_147_000_000 } as const;
+
+/** For machines that cannot have those (agent/users/ids.ts). Debian reserves them, and systemd leaves them out (UIDS-GIDS.md). */
+export const spareIds = { from: 60_706, to: 61_184 } as const;
+
+export const isAppId = (id: number): boolean =>
+  [appIds, spareIds].some(({ from, to }) => id >= from && id < to);
