@@ -55,6 +55,7 @@ test("a preview has its own volume for an image's VOLUME, which goes with it", a
   lab.register('a', { runtimes: ['container'] });
   const spec = { services, imageVolumes: { failover: 'auto' } };
   await rig.push(spec, { branch: 'x' });
+  lab.run({ kind: 'app.place', fence: lab.fence, app: 'shop-x', node: 'a' });
   const assignmentId = lab.place('web--x', 0, 'a');
   rig.run({ kind: 'volume.provide', fence: lab.fence, node: 'a', assignmentId, paths: ['/data'] });
   expect(await rig.push(spec, { branch: 'x' })).not.toMatchObject({ state: 'failed' });
