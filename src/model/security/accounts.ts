@@ -8,7 +8,7 @@ interface OidcOptions {
   readonly roles: { readonly emails: object };
 }
 
-export interface Account {
+interface Account {
   /** See {@link emailKeyOf}. */
   readonly email: string;
   /** See {@link subjectScopeOf}. */
