@@ -1,9 +1,14 @@
 // The commands around strict isolation: the list before it takes effect, `why` and `doctor`.
 
 import { expect, test } from 'vitest';
+import { assertIsolable } from '../../src/cli/commands/adopt/preparation.ts';
 import { examineIsolation } from '../../src/cli/install/isolation-check.ts';
 import { OrionClient } from '../../src/client/client.ts';
+import { messageOf } from '../../src/lib/errors.ts';
+import { unprivileged } from '../../src/model/scheduling/isolation.ts';
 import type { IsolationNotice } from '../../src/protocol/api/isolation.ts';
+import { imported } from '../importing/isolated-cluster.ts';
+import { Lab } from '../state/lab.ts';
 import { like } from '../wording.ts';
 import { FakeApi } from './fake-api.ts';
 import { service } from './objects.ts';
@@ -73,3 +78,25 @@ test('doctor recommends it, and warns of the API of an insecure cluster', async 
     { check: 'isolation', state: 'warning', remedy: like('`orion setting set orion-isolation strict` …') },
   ]);
 });
+
+test.for([
+  ['nft is missing: install the package nftables', false, true],
+  [`${unprivileged.user}: run it as root`, true, true],
+  [`${unprivileged.user}: run it as root`, false, false],
+] as const)(
+  'adoption on a node where %s, of an app that is internal: %s',
+  async ([problem, internal, isRefused]) => {
+    const lab = new Lab();
+    lab.register('a', {
+      facts: { arch: 'x64', gpus: [], disks: [], runtimes: [], isolationProblem: problem },
+    });
+    const { url } = await FakeApi.start({ 'GET /api/nodes/a': { body: lab.node('a') } });
+    const text = `services: { db: { image: app } }\nnetworks: { default: { internal: ${internal} } }`;
+    const refusal = await assertIsolable(
+      new OrionClient({ peers: [url] }),
+      'a',
+      imported(lab, 'shop', text).draft,
+    ).then(() => '', messageOf);
+    expect(refusal.includes(problem)).toBe(isRefused);
+  },
+);

@@ -291,7 +291,7 @@ export class AdoptCommand extends ImportingCommand {
   async #prepare(subject: Subject, node: string, begun: Begun | undefined): Promise<Begun | undefined> {
     const { name, project } = subject;
     try {
-      await assertIsolable(this.client(), node, subject);
+      await assertIsolable(this.client(), node, subject.draft);
       await assertConvertible(this.client(), node, subject);
       if (begun !== undefined) return begun;
       const say = (text: string): void => this.say(printable(`${name}: ${text}`));

@@ -24,7 +24,11 @@ const registryMs = 15_000;
 const refusal = (text: string): OrionError => new OrionError('CONFLICT', text);
 
 /** Its app would wait for a node while its containers are stopped. Throws CONFLICT. */
-export async function assertIsolable(client: OrionClient, name: string, { draft }: Subject): Promise<void> {
+export async function assertIsolable(
+  client: Pick<OrionClient, 'get'>,
+  name: string,
+  draft: Subject['draft'],
+): Promise<void> {
   const node = await client.get('nodes', name);
   const obstacle = obstacleToIsolation(node);
   if (obstacle === undefined || node.status.isStrict === undefined) return;
