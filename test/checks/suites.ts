@@ -298,6 +298,7 @@ export const groups: readonly Group[] = [
     needing('compose docker', machines('machines-protect', 'protect protect-podman')),
     needing('docker', machines('machines-everyday', 'everyday firewalls')),
     machines('machines-networks', 'networks'),
+    machines('machines-access', 'access'),
     needing('compose docker registry', machines('machines-ports', 'ports', allCores)),
     needing(
       'compose docker real-apps registry restic-current',

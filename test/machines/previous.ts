@@ -8,6 +8,7 @@ import { until } from '../e2e/until.ts';
 import { olderRelease, previousRelease, type Release, releasedLevels } from '../released/build.ts';
 import { startApp, visitApp } from './compose-app.ts';
 import { first, importDatabaseImage, migrate, onAll, second, third, untilDoctorIsContent } from './fleet.ts';
+import { assertFormerAppsStartAgain, assertFormerAppsWork, startFormerApps } from './former-defaults.ts';
 import { control } from './machine.ts';
 import { installLineIn, releaseFile } from './release-install.ts';
 import { installed, startSteady, underLoad } from './release-upgrade.ts';
@@ -77,6 +78,9 @@ export const older: Scenario = () => ({
 export const previous: Scenario = () => ({
   ...stepsToInstall(previousRelease),
 
+  'it runs apps that call each other by name, a portless container, a mount in /srv and a process':
+    startFormerApps,
+
   'upgrade --cluster fails no request, restarts no replica, and loses no row': async () => {
     const before = await processesOfReplicas();
     const rows = await visitApp(first);
@@ -90,7 +94,11 @@ export const previous: Scenario = () => ({
     await ledger.ledgerWriter.assertNothingLost();
     assert.ok((await visitApp(third)) > rows, 'the app has kept its rows');
     assert.deepEqual(await processesOfReplicas(), before);
+    await assertFormerAppsWork(1);
   },
+
+  'those apps also work after their unchanged files are started again, and after a restart':
+    assertFormerAppsStartAgain,
 
   'after a pulled plug, the database fails over, and the app returns with its machine': async () => {
     const rows = await visitApp(first);
