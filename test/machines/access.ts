@@ -186,7 +186,7 @@ export const access: Scenario = () => ({
 
     const services = [
       { name: 'site', ...container(''), ports },
-      { name: 'site-worker', ...program('exec sleep 9999') },
+      { name: 'site-worker', source: '.', command: ['sleep', '9999'] },
     ];
     await writeFile(
       'site/orion.yaml',
@@ -196,7 +196,10 @@ export const access: Scenario = () => ({
       git -c user.name=Ann -c user.email=ann@example.org commit -qm 'Add the site'; git branch feat`);
     await first.root('systemd-run -q --uid=tester git daemon --export-all --base-path=/home/tester');
     await first.type(`orion git follow site git://${first.address}/site --every 2s --previews feat`);
-    await until('the preview runs', async () => (await previews()).length === services.length);
+    await until('the preview runs', async () => {
+      assert.equal((await previews()).length, services.length, await first.type('orion describe repository/site'));
+      return true;
+    });
   },
 
   'each app finds its own marks': async () => {
