@@ -192,7 +192,7 @@ export const access: Scenario = () => ({
       'site/orion.yaml',
       manifestOf('site', { services, routes: [{ host: 'site.example.org', service: 'site' }] }),
     );
-    await first.type(`set -e; cd site; git init -q -b main; git add .
+    await first.type(`set -e; cd site; echo site > README; git init -q -b main; git add .
       git -c user.name=Ann -c user.email=ann@example.org commit -qm 'Add the site'; git branch feat`);
     await first.root('systemd-run -q --uid=tester git daemon --export-all --base-path=/home/tester');
     await first.type(`orion git follow site git://${first.address}/site --every 2s --previews feat`);
