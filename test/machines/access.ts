@@ -173,7 +173,7 @@ export const access: Scenario = () => ({
       name: 'ledger',
       ...program(`echo started; echo MARK_VOLUME > $ORION_VOLUME_LEDGER/rows; ${serve}`),
       env: { TEXT: 'MARK_PROCESS', LISTEN: '127.0.0.1:', PASSWORD: '${secrets.password}' },
-      ports: [{ name: 'http' }],
+      ports: [{ name: 'http', port: 8_080 }],
       mounts: [{ volume: 'ledger' }],
     };
     await apply('ledger', { services: [ledger] });
