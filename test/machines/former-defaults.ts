@@ -6,7 +6,7 @@ import { first, machines, second } from './fleet.ts';
 import { control } from './machine.ts';
 import { importWebImage, manifestOf, serve, webImage, writeFile } from './web-image.ts';
 
-const portlessPort = 8_090;
+const portlessPort = 8_093;
 const container = { image: webImage, container: { pull: 'never' } };
 
 const composeFiles = {
