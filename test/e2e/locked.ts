@@ -48,12 +48,12 @@ export function tokenFor(cluster: Cluster, name: string): Promise<string> {
 export async function equip(cluster: Cluster, recovery = newRecoveryKey().publicKey): Promise<Signer> {
   const nowMs = Date.now();
   const domain = newDomain();
-  const signer = signerOf(domain, await newCa({ domain }, nowMs, issueHere));
+  const addresses = [...new Set(cluster.peers.map(({ api }) => new URL(api).hostname))];
+  const signer = signerOf(domain, await newCa({ domain, addresses }, nowMs, issueHere));
   const identities: readonly Identity[] = [
     ...cluster.peers.map(({ id }) => ({ role: 'peer', name: id }) as const),
     ...cluster.agents.map(({ id }) => ({ role: 'agent', name: id }) as const),
   ];
-  const addresses = [...new Set(cluster.peers.map(({ api }) => new URL(api).hostname))];
   const machines = await Promise.all(
     identities.map((identity) => machineOf(signer, identity, addresses, nowMs)),
   );

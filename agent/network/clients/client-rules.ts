@@ -144,6 +144,7 @@ export class ClientRules {
       services: rows.services,
       closed: rows.segments?.closed ?? [],
       local,
+      hasContainers: this.#host.assigned().some(({ workload }) => workload.runtime === 'container'),
       nodes,
     });
   }

@@ -31,6 +31,8 @@ export interface Targets {
   readonly closed: readonly string[];
   /** The replicas of this node. */
   readonly local: readonly { readonly service: string; readonly ports: readonly number[] }[];
+  /** Whether any of them is a container. */
+  readonly hasContainers: boolean;
   /** The IPv4 addresses of the nodes, and the one that they share. */
   readonly nodes: readonly string[];
 }
@@ -42,7 +44,7 @@ const loopback = ['ip daddr 127.0.0.0/12', 'ip6 daddr ::1'];
 
 /** The body of a table of the family `inet`. Empty if there is nothing to limit. */
 export function clientRulesOf(all: readonly Client[], targets: Targets): string {
-  const clients = all.filter(({ isPreview }) => isPreview || targets.closed.length > 0);
+  const clients = all.filter(({ isPreview }) => isPreview || targets.closed.length > 0 || targets.hasContainers);
   if (clients.length === 0) return '';
   const hasPreviews = clients.some(({ isPreview }) => isPreview);
   const chains = clients.map((client, at) => chainOf(`client_${at}`, rulesOf(client, targets)));
@@ -95,7 +97,7 @@ function rulesOf(client: Client, targets: Targets): readonly string[] {
     isPreview ? 'jump production' : 'jump closed',
     'fib daddr type { local, broadcast, multicast } accept',
     ...matching(way, bridges.map(quoted), 'accept'),
-    ...(isPreview ? containerBridges : ['orion*']).map((name) => `${way} "${name}" goto refuse`), // C2
+    ...containerBridges.map((name) => `${way} "${name}" goto refuse`), // C2
   ];
 }
 
