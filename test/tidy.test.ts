@@ -156,6 +156,7 @@ const renamers = [
   'agent/logs/file.ts',
   'agent/logs/marks.ts',
   'agent/secrets/secret-files.ts',
+  'agent/users/change-owner.ts',
   'agent/sources/versions.ts',
   'agent/users/memory-directory.ts',
   'agent/volume-backups/repository.ts',

@@ -199,7 +199,7 @@ export const coverage: readonly Entry[] = [
      Certificate.conditions.cause.message Volume.isCatchingUp Node.isStrict Node.files Node.resumable Node.engineNetworks Node.proxy.port Node.proxy.dns Node.proxy.routePorts
      Node.proxy.firewall Node.proxy.guarded Node.proxy.listening Service.homeFirewall Node.isOutdated
      Service.formerDefaults.hostNetwork Service.formerDefaults.open Service.formerDefaults.oneNetwork
-     Job.formerDefaults.hostNetwork Job.formerDefaults.open Job.formerDefaults.oneNetwork
+     Job.formerDefaults.hostNetwork Job.formerDefaults.open Job.formerDefaults.oneNetwork Route.appliedWith
      Assignment.sequence Assignment.pid Assignment.startedAt Assignment.finishedAt Assignment.ports Assignment.exitCode
      Assignment.preparation Assignment.image Assignment.exposed Assignment.data Assignment.progressAt Assignment.readySince
      Service.fallback.revision Service.fallback.appRevision Repository.deployments.files Repository.deployments.accepted

@@ -26,7 +26,7 @@ test.each([
 
 // Released builds send most requests without a line break.
 test.each([
-  ['secretMasker', '{"credentials":"/nowhere","secrets":[],"texts":["a"]}', null, 'null', /^$/],
+  ['secretMasker', '{"credentials":"/nowhere","secrets":[["a",{}]],"texts":["a"]}', null, 'null', /^$/],
   ['containerSecrets', '{"opening":"/nowhere"}', 1, '', /^[^\n]*\/nowhere[^\n]*$/],
   ['userFiles', '{"kind":"isFolder","directory":"/","path":"."}\n', null, 'true', /^$/],
   ['userFiles', '{\n', 1, '', /^\{"message":".+","isOrionError":false\}$/],
