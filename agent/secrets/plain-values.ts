@@ -14,7 +14,7 @@ const isLong = (value: string): boolean => value.length >= valueCharsMin;
 
 /** An option, such as `--requirepass VALUE` or `--api-key=VALUE`, counts as a variable of that name. */
 function optionsOf({ command = [], args }: Workload): readonly (readonly [string, string])[] {
-  const words = [...command, ...args];
+  const words = [...command, ...args].flatMap((word) => word.split(/[\s;'"]+/)); // It may be a script.
   return words.map((word, at) => {
     const [, name, value] = /^--?([\w.-]+)=(.*)/s.exec(word) ?? [];
     return [name ?? /^--?([\w.-]+)$/.exec(words[at - 1] ?? '')?.[1] ?? '', value ?? word];
@@ -31,14 +31,16 @@ export const needsMasking = ({ workload }: { readonly workload: Workload }): boo
   workload.usedSecrets !== undefined || plainPasswordsOf(workload).length > 0;
 
 /**
- * What is masked in its log for the role `readonly`: every variable, file and input, since any of them can be a password.
+ * What is masked in its log for the role `readonly`: every variable, argument, file and input, since any of them can be a password.
  * Undefined if that role gets no log, because the agent cannot mask it.
  */
 export function hiddenValuesOf(workload: Workload): readonly string[] | undefined {
   if (hasSecrets(workload)) return undefined;
-  const { env, files = [], run } = workload;
+  const { env, command = [], args, files = [], run } = workload;
   const values = [
     ...Object.values(env),
+    // Not a script: most of what a program prints is in it.
+    ...[...command.slice(1), ...args].filter((word) => !/[\s(]/.test(word)),
     ...files.map(({ data }) => data),
     run?.input?.data ?? '',
     ...plainPasswordsOf(workload),

@@ -13,6 +13,7 @@
 import * as fs from 'node:fs';
 import { delimiter, isAbsolute, join, resolve } from 'node:path';
 import { appIds, isAppId } from '../../src/model/services/app-users.ts';
+import { volumeNamesOf } from '../../src/model/services/volumes.ts';
 import { engineSocket } from '../../src/platform/engine/engine-socket.ts';
 import { namesIn } from '../../src/platform/fs/directories.ts';
 import { removeTreeSync } from '../../src/platform/fs/remove-tree.ts';
@@ -65,9 +66,19 @@ export class AppUsers {
     this.#directory = join(options.directory, 'users');
   }
 
-  /** The user that the leader has given to the replica. */
-  wantedIdOf({ user }: Assigned): number {
-    return user === undefined ? this.shared.uid : this.#localIdOf(user.id);
+  /** The agent's directories in memory, which have files of all apps. */
+  get memoryDirectories(): readonly string[] {
+    return [this.#options.memory, this.#options.secrets];
+  }
+
+  /**
+   * The user that the leader has given to the replica. One that has used a container's volume as the shared user keeps that user: an image
+   * may have the same id, so its files cannot be told from the container's.
+   */
+  wantedIdOf({ user, workload }: Assigned): number {
+    if (user === undefined) return this.shared.uid;
+    const isBound = user.hadSharedUser === true && volumeNamesOf(workload).some((name) => user.containerVolumes.includes(name));
+    return isBound ? this.shared.uid : this.#localIdOf(user.id);
   }
 
   /** The user of its present or last start (A2). */

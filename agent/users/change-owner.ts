@@ -1,7 +1,9 @@
 // Passes the files of one user to another, or opens them to a group. Programs of that user may still run, so no link is followed.
 
 import * as fs from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join, relative, resolve } from 'node:path';
+import { isAppId } from '../../src/model/services/app-users.ts';
+import { namesIn } from '../../src/platform/fs/directories.ts';
 import { removeTree } from '../../src/platform/fs/remove-tree.ts';
 import { bulkTool, quickTool, run, tryRun } from '../../src/platform/process/run.ts';
 import { rename } from '../file-systems/operations.ts';
@@ -32,6 +34,19 @@ export async function directoryAt(path: string): Promise<Directory | undefined> 
   );
 }
 
+/** As in the kernel. */
+const linksMax = 40;
+
+/** Whether `path` leads through a link that an app has made, and so anywhere that the app likes. */
+export async function hasLinkOfApp(path: string, depth = 0): Promise<boolean> {
+  if (path === '/') return false;
+  if (depth > linksMax || (await hasLinkOfApp(dirname(path), depth))) return true;
+  const entry = await fs.promises.lstat(path).catch(() => undefined);
+  if (entry?.isSymbolicLink() !== true) return false;
+  const target = resolve(await fs.promises.realpath(dirname(path)), await fs.promises.readlink(path));
+  return isAppId(entry.uid) || hasLinkOfApp(target, depth + 1);
+}
+
 export async function hasFilesOf(uid: number, path: string): Promise<boolean> {
   return (
     (await tryRun(['find', path, '-xdev', '-uid', String(uid), '-print', '-quit'], bulkTool)).stdout !== ''
@@ -46,11 +61,12 @@ export async function changeOwner(
   await run(['chown', '-R', '-h', '-P', `--from=+${from}`, `+${to}`, '--', path], bulkTool);
 }
 
-/** Gives the group of `shared` the rights of the owner, on the files of `uid` and on new ones. It runs as that owner. */
-export async function openToGroup(path: string, uid: number, shared: SystemUser): Promise<void> {
+/** Gives the group of `shared` the rights of the owner, on the files of `uid` and on new ones, except in `spared`. It runs as that owner. */
+export async function openToGroup(path: string, uid: number, shared: SystemUser, spared: readonly string[]): Promise<void> {
+  const pruned = spared.flatMap((one) => ['-path', `./${relative(path, one).replaceAll(/[*?[\\]/g, '\\$&')}`, '-prune', '-o']);
   const change = ['-exec', 'chgrp', `+${shared.gid}`, '{}', '+', '-exec', 'chmod', 'g=u', '{}', '+'];
   const inherit = ['-type', 'd', '-exec', 'chmod', 'g+s', '{}', '+'];
-  const find = ['find', '.', '-xdev', '-uid', String(uid), '!', '-type', 'l', ...change, ...inherit];
+  const find = ['find', '.', '-xdev', ...pruned, '-uid', String(uid), '!', '-type', 'l', ...change, ...inherit];
   const command = [
     '/bin/sh',
     '-c',
@@ -74,6 +90,9 @@ const notCopied = [
   '.local/share/fnm',
   '.local/share/mise',
 ];
+
+export const hasHomeFiles = ({ home }: SystemUser): boolean =>
+  fs.existsSync(home) && namesIn(home).some((name) => !notCopied.includes(name));
 
 /** Fills the home of `user`, in the directory `own`, from that of `shared`. No program of `user` may have run yet. */
 export async function copyHome(shared: SystemUser, user: SystemUser, own: string): Promise<void> {

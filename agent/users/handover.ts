@@ -5,9 +5,9 @@
 //     not be, or if an attempt of a job starts, the new replica takes that former user instead.
 // H2. Only an app's user can enter its versions and its volumes, whatever the modes of the files in them.
 // H3. A volume goes to the user as a whole, except for the files of containers that mount it, too.
-// H4. In the directories on the host that it runs in or names, the files of the shared user go to the app, once. If another app or a person needs them
-//     too, they are opened to the shared user's group instead.
-// H5. An app that has run as the shared user starts with a copy of that user's home.
+// H4. In the directories on the host that it runs in or names, the files of the shared user go to the app, once. If another app, a
+//     container, another node or a person may need them too, they are opened to the shared user's group instead.
+// H5. An app that has run as the shared user starts with a copy of that user's home, made while none of its replicas runs.
 
 import * as fs from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
@@ -22,7 +22,7 @@ import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { KeyedQueue } from '../keyed-queue.ts';
 import type { ModuleHost } from '../module.ts';
 import { failure, type Launch, type ReplicaStep } from '../replicas/step.ts';
-import { hangs } from '../shares/shares.ts';
+import { hangs, isOnShare } from '../shares/shares.ts';
 import { ensureMode } from '../volumes/directories.ts';
 import { dataName, overlaps, volumesDirectoryOf } from '../volumes/paths.ts';
 import { diskRootsOf } from '../volumes/places/disk-records.ts';
@@ -33,6 +33,8 @@ import {
   type Directory,
   directoryAt,
   hasFilesOf,
+  hasHomeFiles,
+  hasLinkOfApp,
   openToGroup,
 } from './change-owner.ts';
 import { namedPathsOf } from './named-paths.ts';
@@ -103,7 +105,7 @@ export class Handover {
   async #prepare(assigned: Assigned): Promise<void> {
     const users = this.#users;
     const wanted = users.wantedIdOf(assigned);
-    const fixed = this.#sharersOf(assigned).find(
+    const fixed = [...this.#sharersOf(assigned), ...this.#inFormerHome(assigned)].find(
       (one) => users.idOf(one) !== wanted && (!mayRestart(assigned) || !this.#canChange(one)),
     );
     const id = fixed === undefined ? wanted : users.idOf(fixed);
@@ -112,10 +114,26 @@ export class Handover {
     await this.#queue.take([`home ${id}`], async () => {
       const user = users.of(assigned);
       await this.#once(id, 'home', async () => {
-        if (assigned.user?.hadSharedUser === true) await copyHome(users.shared, user, users.directoryOf(id)); // H5
+        if (assigned.user?.hadSharedUser !== true) return;
+        this.#evict(this.#inFormerHome(assigned));
+        await until(() => this.#inFormerHome(assigned).length === 0, { timeoutMs: evictionMs });
+        const [other] = this.#inFormerHome(assigned);
+        if (other !== undefined) throw new Error(`${other.service} uses its home as another user: stop it once`);
+        await copyHome(users.shared, user, users.directoryOf(id)); // H5
       });
     });
     if (!this.#areFormerVolumesClosed) await this.#closeFormerVolumes();
+  }
+
+  /** H5. The replicas of its app that may still write to the home that it is to get a copy of. */
+  #inFormerHome(assigned: Assigned): readonly Assigned[] {
+    const users = this.#users;
+    const { user } = assigned;
+    if (user?.hadSharedUser !== true || fs.existsSync(this.#markerOf(users.wantedIdOf(assigned), 'home'))) return [];
+    const others = this.#activeBeside(assigned).filter(
+      (one) => one.user?.id === user.id && users.idOf(one) === users.shared.uid,
+    );
+    return hasHomeFiles(users.shared) ? others : [];
   }
 
   /** H2. Gives the directory of a version to the user of `assigned`. No replica of another user may run in it. */
@@ -276,9 +294,10 @@ export class Handover {
     if (id === shared.uid || paths.length === 0) return [];
     const { directory } = this.#host;
     const { workload, user } = assigned;
-    const ofAgent = [fs.realpathSync(directory), ...diskRootsOf(directory)];
+    const ofAgent = [fs.realpathSync(directory), ...diskRootsOf(directory), ...this.#users.memoryDirectories];
     const found = new Map<string, Directory>();
     for (const path of paths) {
+      if (!isOnShare(path) && (await hasLinkOfApp(path))) continue;
       const isGiven = [workload.path, ...(workload.mounts ?? []).map(({ source }) => source)].some(
         (one) => resolve(one) === path,
       );
@@ -288,7 +307,7 @@ export class Handover {
       if (!isGiven && isWithin(shared.home, [entry.path])) continue; // H5
       const isOpen = (entry.mode & 0o2070) === (0o2000 | ((entry.mode & 0o700) >> 3));
       if (entry.uid === shared.uid || isAppId(entry.uid)) {
-        const mayTake = entry.uid === shared.uid || isGiven || user?.hadSharedUser === true;
+        const mayTake = entry.uid === shared.uid || user?.hadSharedUser === true;
         if (mayTake && !isOpen) found.set(entry.path, entry);
       } else if (!isSystemPath(entry.path)) {
         await this.#once(id, entry.path, async () => {
@@ -304,13 +323,20 @@ export class Handover {
     const { shared } = this.#users;
     const [id, entry] = [this.#users.idOf(assigned), await directoryAt(path)];
     if (id === shared.uid || entry === undefined) return;
+    // An image may have the id of the shared user, and a database refuses a directory that is open to a group.
+    const mounted = this.#host
+      .assigned()
+      .flatMap((one) => (isProcess(one) ? [] : (one.workload.mounts ?? [])))
+      .flatMap(({ source }) => (overlaps(source, path) ? source : []));
     const isNeeded =
       uid !== shared.uid ||
+      mounted.length > 0 ||
+      isOnShare(path) ||
       isPerson(uid) ||
       isWithin(shared.home, [entry.path]) ||
       this.#host.assigned().some((one) => one.user?.id !== assigned.user?.id && this.#usesAny(one, [path]));
     const change = isNeeded
-      ? openToGroup(entry.path, uid, shared)
+      ? openToGroup(entry.path, uid, shared, mounted.filter((one) => !isWithin(path, [one])))
       : changeOwner(entry.path, { from: uid, to: id });
     const problem = await change.then(() => 'its file system ignores the change', messageOf);
     const after = await directoryAt(path);
@@ -324,9 +350,13 @@ export class Handover {
 
   /** Runs `work` until it has once ended without returning false, for this user and subject. */
   async #once(id: number, subject: string, work: () => Promise<boolean | void>): Promise<void> {
-    const marker = join(this.#users.directoryOf(id), `done-${hash128(subject)}`);
+    const marker = this.#markerOf(id, subject);
     if (!fs.existsSync(marker) && (await work()) !== false)
       fs.writeFileSync(marker, '', { mode: 0o600, flush: true });
+  }
+
+  #markerOf(id: number, subject: string): string {
+    return join(this.#users.directoryOf(id), `done-${hash128(subject)}`);
   }
 
   /** H2 for the volumes that the shared user still has. An earlier release left them open to its group, and so to all apps. */

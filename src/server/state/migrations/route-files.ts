@@ -1,4 +1,5 @@
-// Gives each route the file that it most likely came from (src/model/network/route-files.ts): that of its service.
+// Gives each route the file that it most likely came from (src/model/network/route-files.ts): that of its service. A route that may
+// have been applied by itself gets none, so that no push or start deletes it. The next apply that lists it records its file.
 
 import { groupBy } from '../../../lib/group-by.ts';
 import { routeStatusFor } from '../../../model/network/route-files.ts';
@@ -11,7 +12,7 @@ export function recordRouteFiles(overlay: Overlay): void {
   );
   for (const route of overlay.routes()) {
     const own = services.get(route.metadata.owner) ?? [];
-    const served = own.filter(({ name }) => name === route.spec.service);
-    overlay.put('route', { ...route, status: routeStatusFor(served.length > 0 ? served : own) });
+    const served = own.filter(({ name }) => name === route.spec.service && overlay.get('service', name)?.status.commit === undefined);
+    if (served.length > 0 || own.length === 0) overlay.put('route', { ...route, status: routeStatusFor(served) });
   }
 }
