@@ -77,7 +77,9 @@ export class AppUsers {
    */
   wantedIdOf({ user, workload }: Assigned): number {
     if (user === undefined) return this.shared.uid;
-    const isBound = user.hadSharedUser === true && volumeNamesOf(workload).some((name) => user.containerVolumes.includes(name));
+    const isBound =
+      user.hadSharedUser === true &&
+      volumeNamesOf(workload).some((name) => user.containerVolumes.includes(name));
     return isBound ? this.shared.uid : this.#localIdOf(user.id);
   }
 

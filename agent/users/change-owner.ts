@@ -62,11 +62,33 @@ export async function changeOwner(
 }
 
 /** Gives the group of `shared` the rights of the owner, on the files of `uid` and on new ones, except in `spared`. It runs as that owner. */
-export async function openToGroup(path: string, uid: number, shared: SystemUser, spared: readonly string[]): Promise<void> {
-  const pruned = spared.flatMap((one) => ['-path', `./${relative(path, one).replaceAll(/[*?[\\]/g, '\\$&')}`, '-prune', '-o']);
+export async function openToGroup(
+  path: string,
+  uid: number,
+  shared: SystemUser,
+  spared: readonly string[],
+): Promise<void> {
+  const pruned = spared.flatMap((one) => [
+    '-path',
+    `./${relative(path, one).replaceAll(/[*?[\\]/g, '\\$&')}`,
+    '-prune',
+    '-o',
+  ]);
   const change = ['-exec', 'chgrp', `+${shared.gid}`, '{}', '+', '-exec', 'chmod', 'g=u', '{}', '+'];
   const inherit = ['-type', 'd', '-exec', 'chmod', 'g+s', '{}', '+'];
-  const find = ['find', '.', '-xdev', ...pruned, '-uid', String(uid), '!', '-type', 'l', ...change, ...inherit];
+  const find = [
+    'find',
+    '.',
+    '-xdev',
+    ...pruned,
+    '-uid',
+    String(uid),
+    '!',
+    '-type',
+    'l',
+    ...change,
+    ...inherit,
+  ];
   const command = [
     '/bin/sh',
     '-c',

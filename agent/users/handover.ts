@@ -118,7 +118,8 @@ export class Handover {
         this.#evict(this.#inFormerHome(assigned));
         await until(() => this.#inFormerHome(assigned).length === 0, { timeoutMs: evictionMs });
         const [other] = this.#inFormerHome(assigned);
-        if (other !== undefined) throw new Error(`${other.service} uses its home as another user: stop it once`);
+        if (other !== undefined)
+          throw new Error(`${other.service} uses its home as another user: stop it once`);
         await copyHome(users.shared, user, users.directoryOf(id)); // H5
       });
     });
@@ -129,7 +130,8 @@ export class Handover {
   #inFormerHome(assigned: Assigned): readonly Assigned[] {
     const users = this.#users;
     const { user } = assigned;
-    if (user?.hadSharedUser !== true || fs.existsSync(this.#markerOf(users.wantedIdOf(assigned), 'home'))) return [];
+    if (user?.hadSharedUser !== true || fs.existsSync(this.#markerOf(users.wantedIdOf(assigned), 'home')))
+      return [];
     const others = this.#activeBeside(assigned).filter(
       (one) => one.user?.id === user.id && users.idOf(one) === users.shared.uid,
     );
@@ -336,7 +338,12 @@ export class Handover {
       isWithin(shared.home, [entry.path]) ||
       this.#host.assigned().some((one) => one.user?.id !== assigned.user?.id && this.#usesAny(one, [path]));
     const change = isNeeded
-      ? openToGroup(entry.path, uid, shared, mounted.filter((one) => !isWithin(path, [one])))
+      ? openToGroup(
+          entry.path,
+          uid,
+          shared,
+          mounted.filter((one) => !isWithin(path, [one])),
+        )
       : changeOwner(entry.path, { from: uid, to: id });
     const problem = await change.then(() => 'its file system ignores the change', messageOf);
     const after = await directoryAt(path);

@@ -576,6 +576,45 @@ describe.skipIf(!canRun)('the users of apps', () => {
       expect(linesOf(directory, 'own')).toEqual(['nobody', 'orion-shop']);
   });
 
+  test('an app gets its home with the last write of each of its replicas', async () => {
+    const leader = await leaderWithHooks();
+    const dataDir = await splitAgent(leader);
+    const web = ofService('web', 'true');
+    const worker = ofService(
+      'worker',
+      `id -un >> $HOME/last; trap 'echo ended >> $HOME/last; exit' TERM; echo end; sleep 999 & wait`,
+    );
+    leader.desire(web, worker);
+    const { pid = 0 } = await leader.status('web', { state: 'running' });
+    await outputOf(dataDir, 'worker');
+    leader.desire(
+      ...[web, worker].map((one) => ofApp('shop', one, { hadSharedUser: true })),
+      ofApp('blog', ofService('blog', 'true')),
+    );
+    await outputOf(dataDir, 'blog'); // The agent has the new users.
+    process.kill(pid, 'SIGKILL');
+    await until(
+      'the worker has started again',
+      () => read(dataDir, 'logs/worker.log').match(/^end$/gm)?.length === 2,
+    );
+    expect(read(dataDir, `users/${ids.shop}/home/last`)).toBe('nobody\nended\norion-shop\n');
+  });
+
+  test('a link of one app opens no directory of another', async () => {
+    const leader = await leaderWithHooks();
+    const dataDir = await splitAgent(leader);
+    const [own, other] = [directoryOfNobody(), directoryOfNobody()];
+    expect(
+      spawnSync('sh', [
+        '-ec',
+        `chown ${ids.shop} ${other}; chmod 700 ${other}; ln -s ${other} ${own}/link; chown -h ${ids.blog} ${own}/link`,
+      ]).status,
+    ).toBe(0);
+    const blog = ofService('blog', 'ls $UPLOADS/ 2>&- || echo refused', { env: { UPLOADS: `${own}/link` } });
+    leader.desire(ofApp('blog', blog, { hadSharedUser: true }));
+    expect(await outputOf(dataDir, 'blog')).toEqual(['refused']);
+  });
+
   test('a trial runs as the user of its app, on data that the shared user had', async () => {
     const [directory, scratch] = [temporaryDirectory(), temporaryDirectory()];
     const memory = fs.mkdtempSync('/dev/shm/orion-test-');

@@ -20,6 +20,7 @@ const manifests = {
   portless: {
     ...container,
     env: { TEXT: 'portless' },
+    rollout: { strategy: 'recreate' },
     command: ['sh', '-c', `PORT=${portlessPort}; ${serve}`],
   },
   films: {

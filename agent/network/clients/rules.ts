@@ -44,7 +44,9 @@ const loopback = ['ip daddr 127.0.0.0/12', 'ip6 daddr ::1'];
 
 /** The body of a table of the family `inet`. Empty if there is nothing to limit. */
 export function clientRulesOf(all: readonly Client[], targets: Targets): string {
-  const clients = all.filter(({ isPreview }) => isPreview || targets.closed.length > 0 || targets.hasContainers);
+  const clients = all.filter(
+    ({ isPreview }) => isPreview || targets.closed.length > 0 || targets.hasContainers,
+  );
   if (clients.length === 0) return '';
   const hasPreviews = clients.some(({ isPreview }) => isPreview);
   const chains = clients.map((client, at) => chainOf(`client_${at}`, rulesOf(client, targets)));

@@ -12,7 +12,10 @@ export function recordRouteFiles(overlay: Overlay): void {
   );
   for (const route of overlay.routes()) {
     const own = services.get(route.metadata.owner) ?? [];
-    const served = own.filter(({ name }) => name === route.spec.service && overlay.get('service', name)?.status.commit === undefined);
-    if (served.length > 0 || own.length === 0) overlay.put('route', { ...route, status: routeStatusFor(served) });
+    const served = own.filter(
+      ({ name }) => name === route.spec.service && overlay.get('service', name)?.status.commit === undefined,
+    );
+    if (served.length > 0 || own.length === 0)
+      overlay.put('route', { ...route, status: routeStatusFor(served) });
   }
 }
