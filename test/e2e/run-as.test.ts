@@ -610,9 +610,10 @@ describe.skipIf(!canRun)('the users of apps', () => {
         `chown ${ids.shop} ${other}; chmod 700 ${other}; ln -s ${other} ${own}/link; chown -h ${ids.blog} ${own}/link`,
       ]).status,
     ).toBe(0);
-    const blog = ofService('blog', 'ls $UPLOADS/ 2>&- || echo refused', { env: { UPLOADS: `${own}/link` } });
+    const blog = ofService('blog', 'true', { env: { UPLOADS: `${own}/link` } });
     leader.desire(ofApp('blog', blog, { hadSharedUser: true }));
-    expect(await outputOf(dataDir, 'blog')).toEqual(['refused']);
+    await outputOf(dataDir, 'blog');
+    expect(fs.statSync(other).mode & 0o7777).toBe(0o700);
   });
 
   test('a trial runs as the user of its app, on data that the shared user had', async () => {

@@ -197,7 +197,11 @@ export const access: Scenario = () => ({
     await first.root('systemd-run -q --uid=tester git daemon --export-all --base-path=/home/tester');
     await first.type(`orion git follow site git://${first.address}/site --every 2s --previews feat`);
     await until('the preview runs', async () => {
-      assert.equal((await previews()).length, services.length, await first.type('orion describe repository/site'));
+      assert.equal(
+        (await previews()).length,
+        services.length,
+        await first.type('orion describe repository/site'),
+      );
       return true;
     });
   },
