@@ -44,6 +44,17 @@ const byLevel: Readonly<Record<number, Lasting>> = {
   },
 };
 
+/** The one change of level 6 to these specs: a container without ports, outside an app, names the network that it had by default. */
+export const withHostNetworks = (contents: Contents): Contents =>
+  JSON.parse(JSON.stringify(contents), (key, value) =>
+    key === 'spec' &&
+    value.runtime === 'container' &&
+    value.app === undefined &&
+    (value.ports ?? []).length === 0
+      ? { ...value, container: { network: 'host', ...value.container } }
+      : value,
+  );
+
 /** By collection and name. */
 export async function contentsOf({ client, release }: Site): Promise<Contents> {
   const contents: Record<string, unknown> = {};
@@ -65,5 +76,5 @@ export async function contentsOf({ client, release }: Site): Promise<Contents> {
     }
   }
   contents['queue'] = await client.queue('waiting').peek();
-  return contents;
+  return JSON.parse(JSON.stringify(contents)); // Without undefined values, as in a fixture.
 }

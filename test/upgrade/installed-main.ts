@@ -23,7 +23,7 @@ import {
   releasedCommits,
   releasedLevels,
 } from '../released/build.ts';
-import { type Contents, contentsOf } from '../released/contents.ts';
+import { type Contents, contentsOf, withHostNetworks } from '../released/contents.ts';
 import { clientFor, eventually, type Machine } from '../released/installed.ts';
 import { assertManifestUnchanged, publishedUrl } from '../released/samples/basics.ts';
 import { probeSamples, usesOf, writeSamples } from '../released/samples/list.ts';
@@ -152,7 +152,8 @@ async function assertIntact(level: number): Promise<void> {
   await probeSamples(site);
   await assertSameStates();
   assert.deepEqual(await site.untilReplicas(), before.replicas);
-  assert.deepEqual(await contentsOf(site), before.contents);
+  const expected = level === supportedLevel ? withHostNetworks(before.contents) : before.contents;
+  assert.deepEqual(await contentsOf(site), expected);
 }
 
 async function assertSameStates(): Promise<void> {
