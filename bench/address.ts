@@ -19,7 +19,7 @@ import { canHost, Hosts } from '../test/hosts/hosts.ts';
 import { hasAddress, Router, sharedAddress, type Visit } from '../test/hosts/router.ts';
 import { median } from './median.ts';
 
-const addresses = { orion: sharedAddress, keepalived: '198.18.200.20' } as const;
+const addresses = { orion: sharedAddress, keepalived: '10.218.200.20' } as const;
 const port = 3_000;
 
 /** Seconds from the pulled plug. */

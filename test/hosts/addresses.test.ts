@@ -25,7 +25,7 @@ test.skipIf(!canHost)(
     for (const box of hosts.boxes) await box.crash();
     const before = hosts.boxes.map(({ address }) => address);
     // One gets the former address of another: another peer answers there now.
-    const after = ['198.18.7.1', before[0] ?? '', '198.18.7.3'];
+    const after = ['10.218.7.1', before[0] ?? '', '10.218.7.3'];
     for (const [i, box] of hosts.boxes.entries()) await readdress(cluster, box, after[i] ?? '');
     for (const box of hosts.boxes) box.boot();
 

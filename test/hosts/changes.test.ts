@@ -106,7 +106,7 @@ journey(
       const [follower, ...rest] = cluster.peers.filter((peer) => peer !== leader) as [Peer, Peer];
       await whileWriting('one', rest, async () => {
         for (const [i, { id }] of [leader, follower].entries()) {
-          await readdress(cluster, hosts.box(id), `198.18.7.${i + 1}`);
+          await readdress(cluster, hosts.box(id), `10.218.7.${i + 1}`);
           await untilFound(hosts, cluster);
         }
       });
@@ -131,7 +131,7 @@ journey(
 
     step('all boxes get other addresses at once', async () => {
       await whileWriting('all', cluster.peers, async () => {
-        for (const [i, box] of hosts.boxes.entries()) await readdress(cluster, box, `198.18.8.${i + 1}`);
+        for (const [i, box] of hosts.boxes.entries()) await readdress(cluster, box, `10.218.8.${i + 1}`);
         await untilFound(hosts, cluster);
       });
       await orion('context', 'add', 'home', urls()[0] ?? '', '--replace');

@@ -26,11 +26,8 @@ import { Namespace, whyNoNamespaces } from './namespace.ts';
 export const canHost = whyNoNamespaces === undefined;
 if (!canHost) process.stderr.write(`${whyNoNamespaces}: skipping tests that need several hosts\n`);
 
-/** For `allow`: a route with a private host does not take the boxes for private clients. */
-export const boxRange = '198.18.0.0/15';
-
-/** Of the n-th box. 198.18.0.0/15 is set aside for test networks (RFC 2544): no real machine has an address in it. */
-const addressOf = (n: number): string => `198.18.${Math.floor(n / 256)}.${n % 256}`;
+/** Of the n-th box. It is private, as in a home, and exists only in the namespaces of the boxes. */
+const addressOf = (n: number): string => `10.218.${Math.floor(n / 256)}.${n % 256}`;
 const portOf = (index: number): string => `port-${index + 1}`;
 /** A Linux bridge has 1,024 ports. */
 const boxesMax = 1_000;

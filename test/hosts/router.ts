@@ -10,7 +10,7 @@ import type { Hosts } from './hosts.ts';
 import { Namespace } from './namespace.ts';
 
 /** Free in every test network. */
-export const sharedAddress = '198.18.200.10';
+export const sharedAddress = '10.218.200.10';
 
 /** In the other half of the range for tests. */
 const [outerAddress, clientAddress] = ['198.19.0.1', '198.19.0.2'];

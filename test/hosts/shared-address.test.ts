@@ -143,7 +143,7 @@ journey(
       const traces =
         'ip address; ip route show table local; nft list tables; grep -H . /proc/sys/net/ipv4/conf/eth0/arp_*';
       await cluster.until('the nodes are clean', () =>
-        nodes.every(({ inside }) => !/orion|198\.18\.200|arp_ignore:1/.test(inside.do('sh', '-c', traces))),
+        nodes.every(({ inside }) => !/orion|10\.218\.200|arp_ignore:1/.test(inside.do('sh', '-c', traces))),
       );
       expect((await laptop.orion('address', 'unset')).stdout).toBe('no shared address is set\n');
       expect((await laptop.orion('context', 'ls', '-o', 'json')).stdout).not.toContain(api);

@@ -9,7 +9,6 @@ import type { Run, Setting } from '../../src/model/objects.ts';
 import { steadyLoad } from '../e2e/steady-load.ts';
 import { until } from '../e2e/until.ts';
 import type { Box } from '../hosts/box.ts';
-import { boxRange } from '../hosts/hosts.ts';
 import { journeyOnSite } from './on-site.ts';
 import { serveWebhook, type Webhook } from './webhook.ts';
 
@@ -36,7 +35,7 @@ const shop = {
       rollout: { healthySeconds: 1 },
     },
   ],
-  routes: [{ host: new URL(url).host, service: 'web', tls: 'auto', allow: [boxRange] }],
+  routes: [{ host: new URL(url).host, service: 'web', tls: 'auto' }],
   jobs: [{ name: 'report', source: 'shop', runtime: 'node', entry: 'report.cjs', dependsOn: ['web'] }],
 };
 

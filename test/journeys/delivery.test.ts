@@ -5,7 +5,6 @@ import { image } from '../agent/containers/engine.ts';
 import type { Outcome } from '../cli/terminal.ts';
 import { Clone } from '../deploy/clone.ts';
 import { timeoutWithin, until } from '../e2e/until.ts';
-import { boxRange } from '../hosts/hosts.ts';
 import { hasChromium, launchBrowser, openTab, see } from '../web/browser.ts';
 import { journeyOnSite } from './on-site.ts';
 import { manifestOf } from './site.ts';
@@ -24,7 +23,7 @@ const manifest = manifestOf('blog', {
       rollout: { healthySeconds: 0 },
     },
   ],
-  routes: [{ host: new URL(url).host, service: 'web', tls: 'auto', allow: [boxRange] }],
+  routes: [{ host: new URL(url).host, service: 'web', tls: 'auto' }],
 });
 
 /** The build computes the page, so the result is in no file of the repository. */

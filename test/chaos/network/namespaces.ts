@@ -76,7 +76,7 @@ export class NamespaceNetwork implements Network {
     this.#moves += 1;
     this.hosts
       .box(host.name)
-      .readdress(`198.18.${8 + Math.floor(this.#moves / 250)}.${1 + (this.#moves % 250)}`);
+      .readdress(`10.218.${8 + Math.floor(this.#moves / 250)}.${1 + (this.#moves % 250)}`);
   }
 
   close(): Promise<void> {
