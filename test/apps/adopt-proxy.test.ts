@@ -199,12 +199,7 @@ journey(
         together: true,
         services: [{ name: 'first', image, command: command[0], args: command.slice(1), ports }],
       });
-      await orion(
-        'setting',
-        'set',
-        'orion-middlewares',
-        `sso@file: { allow: [${lab.stranger.address}], forwardAuth: { url: "${login}" } }`,
-      );
+      await orion('setting', 'set', 'orion-middlewares', `sso@file: { forwardAuth: { url: "${login}" } }`);
       await until(() => sitesAt(host), asUnderCompose);
     });
     afterAll(() => lab.close());

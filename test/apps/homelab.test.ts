@@ -55,8 +55,7 @@ describe.skipIf(!canRunApps || !hasPrograms)('examples/homelab', () => {
     ];
     const user = await lab.cluster.until('the route responds', async () => {
       writeFileSync(ca, await orion('cert authority'));
-      // The other boxes have no private addresses.
-      const { exitCode, stdout, stderr } = await lab.node.box.run('curl', [
+      const { exitCode, stdout, stderr } = await lab.stranger.run('curl', [
         ...options,
         'https://git.home.arpa/api/v1/users/owner',
       ]);
