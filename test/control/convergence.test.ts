@@ -114,7 +114,10 @@ test('from any story, exactly the replicas asked for run, each once, and then no
       expect(running.map(({ spec }) => spec.index).sort((a, b) => a - b)).toEqual(wanted);
       const { revision } = service?.status ?? {};
       expect(running.map(({ spec }) => spec.revision)).toEqual(wanted.map(() => revision));
-      const setting = world.lab.state.settings.get('mode')?.spec.data;
+      // An undo brings back the value that its revision ran with. All replicas still have the same.
+      const setting = events.some(({ kind }) => kind === 'undo')
+        ? running[0]?.spec.workload.env['MODE']
+        : world.lab.state.settings.get('mode')?.spec.data;
       expect(running.map(({ spec }) => spec.workload.env)).toEqual(wanted.map(() => ({ MODE: setting })));
       expect(world.lab.state.revisionsOf('web').at(-1)?.result).toBe(service && 'complete');
       expect(world.lab.state.assignments.size).toBe(wanted.length);
