@@ -110,9 +110,12 @@ export function albumSteps(step: Step, site: Site): void {
     await until('it has stored photos', () => inWeb('ls /photos/3'));
   });
 
-  step('its backups are one set, and the volume without one is named', async () => {
+  step('its backup names the volume without one', async () => {
     const { exitCode, stderr } = await attempt('volume', 'backup', 'app/album');
     expect([exitCode, stderr]).toEqual([0, expect.stringContaining('album-cache is not backed up')]);
+  });
+
+  step('its backups are one set, and that of a single volume is none', async () => {
     await site.orion('volume', 'backup', 'album-photos');
     const backups = (await history()).moments.filter(
       ({ entries }) => entries['album-photos']?.kind === 'backup',
@@ -144,8 +147,12 @@ export function albumSteps(step: Step, site: Site): void {
     expect(stderr).not.toContain('Zr4nW8cYb2Hs');
   });
 
-  step('the next agent cleans up after one that was killed during a test', async () => {
+  step('it gets a test that passes', async () => {
     await deploy('true');
+    expect(await volume()).toMatchObject({ phase: 'ready' });
+  });
+
+  step('the next agent cleans up after one that was killed during a test', async () => {
     const { node } = await volume();
     const agent = agentOf(node);
     const testing = attempt('volume', 'test', 'app/album');
