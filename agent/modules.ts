@@ -27,6 +27,7 @@ import { UsageMeter } from './usage/meter.ts';
 import { Handover } from './users/handover.ts';
 import { volumeBackupModule } from './volume-backups/module.ts';
 import { conversionModule } from './volumes/conversion/module.ts';
+import { volumeFilesModule } from './volumes/files/module.ts';
 import { volumeHistoryModule } from './volumes/history/module.ts';
 import { VolumeReconciler } from './volumes/orders/reconciler.ts';
 import { Pausing } from './volumes/pausing/pausing.ts';
@@ -47,7 +48,12 @@ export function createModules(host: ModuleHost, core: CoreNeeds) {
   const hooks = new Hooks({ ...host, pausing });
   const handover = host.machine.apps && new Handover(host, host.machine.apps);
   const sources = new Sources(host, handover);
-  const tunnels = new Tunnels({ ...host, pausing, openGateway: () => network.openGateway() });
+  const tunnels: Tunnels = new Tunnels({
+    ...host,
+    pausing,
+    openGateway: () => network.openGateway(),
+    copyInVolume: async (...copy) => (await volumeFiles()).copy(...copy),
+  });
   const reconciler: VolumeReconciler = new VolumeReconciler({
     ...host,
     pausing,
@@ -59,6 +65,7 @@ export function createModules(host: ModuleHost, core: CoreNeeds) {
   const volumes = new Volumes({ ...host, reconciler, handover });
   const backups = volumeBackupModule(host, { reconciler, sources });
   const keeper = volumeHistoryModule(host, { reconciler, tunnels });
+  const volumeFiles = volumeFilesModule(host, { reconciler, tunnels });
   const versions = versionModule(host, { reconciler });
   const builds = new Builds(host);
   const files = namedFileModule(host, { members, tunnels });

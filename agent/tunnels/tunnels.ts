@@ -20,7 +20,7 @@ import { connectLoopback } from '../../src/platform/net/sockets.ts';
 import { FrameSocket, writeTo } from '../../src/platform/tunnels/frame-socket.ts';
 import type { AgentDown } from '../../src/protocol/agent/agent.ts';
 import { type TunnelFrame } from '../../src/protocol/agent/tunnel-frames.ts';
-import { terminalSizeSchema, type TunnelRequest } from '../../src/protocol/agent/tunnel.ts';
+import { type Storage, terminalSizeSchema, type TunnelRequest } from '../../src/protocol/agent/tunnel.ts';
 import { prefaceOf } from '../checks/probes.ts';
 import { endLeftIf } from '../hooks/left-programs.ts';
 import type { Lifecycle } from '../lifecycle.ts';
@@ -37,6 +37,11 @@ type RequestOf<Kind extends TunnelRequest['kind']> = Extract<TunnelRequest, { ki
 interface TunnelsOptions extends ModuleHost {
   readonly pausing: Pausing;
   readonly openGateway: () => Promise<Socket>;
+  /** `orion cp` while no replica runs. */
+  readonly copyInVolume: (
+    request: RequestOf<'read' | 'write'> & { readonly storage: Storage },
+    ...tunnel: [frames: FrameSocket, signal: AbortSignal, input: Readable]
+  ) => Promise<void>;
 }
 
 /** What is at the end of a tunnel. */
@@ -73,8 +78,12 @@ export class Tunnels implements Lifecycle {
     );
   }
 
-  #onRequest({ id, assignmentId, request }: Message): void {
+  #onRequest({ id, assignmentId, request, storage }: Message): void {
     const replica = this.#options.supervisor().liveOf(assignmentId);
+    if (replica === undefined && storage !== undefined && 'path' in request)
+      return this.onTransfer(id, (...tunnel) =>
+        this.#options.copyInVolume({ ...request, storage }, ...tunnel),
+      );
     this.#connect(id, (socket) => {
       if (replica === undefined) return refuse(socket, 'The replica is no longer running.');
       const tunnel = { replica, pausing: this.#options.pausing, onReplicaGone: () => {} };

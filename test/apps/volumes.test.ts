@@ -161,6 +161,45 @@ describe.skipIf(!canRunApps)('volumes of containers', () => {
     );
   });
 
+  test('`orion cp` reaches the volumes of a service that crashes or is stopped, and follows no link there', async () => {
+    const mounts = [
+      { volume: 'repaired', target: '/state' },
+      { volume: 'repaired', target: '/app.conf', subPath: 'first.txt' },
+    ];
+    await deploy('repaired', { mounts: mounts.slice(0, 1) });
+    const check = 'busybox grep -q fixed /app.conf && exec busybox sleep 3600';
+    await lab.apply('repaired', {
+      services: [{ name: 'repaired', image, ...idle, mounts, command: ['sh', '-c', check] }],
+    });
+    await failureOf('repaired');
+    const data = dataOf('repaired');
+    fs.chownSync(join(data, 'first.txt'), 999, 998);
+    fs.writeFileSync(join(lab.directory, 'fixed.conf'), 'fixed');
+    const cp = (from: string, to: string) => lab.orion('cp', from, to);
+    await lab.cluster.until(
+      'it waits for its next start',
+      async () => (await failureOf('repaired')).restarts >= 3,
+    );
+    expect(await cp('fixed.conf', 'repaired:/app.conf')).toMatchObject({ exitCode: 0 });
+    await lab.cluster.untilRuns('repaired', 1);
+    expect(fs.statSync(join(data, 'first.txt'))).toMatchObject({ uid: 999, gid: 998 });
+
+    expect(await lab.orion('stop', 'repaired', '--wait')).toMatchObject({ exitCode: 0 });
+    expect(await cp('repaired:/state', 'copied')).toMatchObject({ exitCode: 0 });
+    expect(fs.readFileSync(join(lab.directory, 'copied/first.txt'), 'utf8')).toBe('fixed');
+    expect(await cp('copied', 'repaired:/state')).toMatchObject({ exitCode: 0 });
+    expect(fs.readFileSync(join(data, 'copied/first.txt'), 'utf8')).toBe('fixed');
+    fs.symlinkSync(lab.directory, join(data, 'out'));
+    for (const [from, to] of [
+      ['fixed.conf', 'repaired:/state/out/planted'],
+      ['repaired:/state/out/fixed.conf', 'stolen'],
+    ] as const)
+      expect((await cp(from, to)).stderr).toContain('leads through a link');
+    expect((await cp('repaired:/etc/passwd', '.')).stderr).toContain('only its volumes can be reached');
+    expect((await lab.exec('repaired', 'true')).stderr).toContain('No replica of repaired runs');
+    await lab.apply('repaired', { services: [] });
+  });
+
   test('a volume of the engine is imported once no container writes to it, and keeps its owners', async () => {
     const { engine } = lab.node;
     const importing = (volume: string): ReturnType<AppLab['orion']> =>

@@ -148,8 +148,7 @@ export function albumSteps(step: Step, site: Site): void {
   });
 
   step('it gets a test that passes', async () => {
-    await deploy('true');
-    expect(await volume()).toMatchObject({ phase: 'ready' });
+    expect(await deploy('true')).toContain('album-db');
   });
 
   step('the next agent cleans up after one that was killed during a test', async () => {

@@ -12,6 +12,7 @@ import { thinReaderOptions } from '../copier/thin-data.ts';
 import { Tree } from '../copier/tree.ts';
 import { Work } from '../copier/work.ts';
 import { dataName } from '../paths.ts';
+import { type ArchiveJob, pack, unpack } from './archives.ts';
 import { assertNoJournal } from './databases.ts';
 import { modifiedTimeText, noSuchPath, notDirectory, notFile, pageFilesMax } from './listing.ts';
 import { packParcel, unpackParcel } from './parcel.ts';
@@ -33,6 +34,7 @@ export interface ReadJob {
 
 export type FileJob =
   | ReadJob
+  | ArchiveJob
   | { readonly action: 'restore'; readonly path: string; readonly to: Destination };
 
 const types = { file: 'file', link: 'file', directory: 'directory', symlink: 'link', fifo: 'other' } as const;
@@ -42,7 +44,11 @@ export async function* outputOf(
   job: FileJob,
   input: AsyncIterable<Buffer>,
   signal: AbortSignal,
-): AsyncGenerator<Buffer | string> {
+): AsyncGenerator<Uint8Array | string> {
+  if ('shownPath' in job) {
+    yield* job.action === 'pack' ? pack(job, signal) : unpack(job, input, signal);
+    return;
+  }
   const path = ['', ...namesInPath(job.path)].join(separator);
   if (job.action === 'restore') {
     const restore = new PathRestore(new Tree(job.to.data), job.to, signal);

@@ -6,13 +6,15 @@
 // Q2. The restores of one volume take turns.
 
 import { existsSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, relative, resolve } from 'node:path';
 import { type Readable, Writable } from 'node:stream';
 import { finished } from 'node:stream/promises';
 import { isOrionError, OrionError } from '../../../src/lib/errors.ts';
+import { isWithin } from '../../../src/lib/posix-path.ts';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import { compareGenerations } from '../../../src/model/volumes/generations.ts';
 import type { FrameSocket } from '../../../src/platform/tunnels/frame-socket.ts';
+import type { Storage } from '../../../src/protocol/agent/tunnel.ts';
 import type { FilesRequest } from '../../../src/protocol/agent/volume-files.ts';
 import type { GroupOrder } from '../../../src/protocol/agent/volume-orders.ts';
 import type { ModuleHost } from '../../module.ts';
@@ -27,6 +29,7 @@ import { versionLabelIn } from '../versions/store.ts';
 import { runJob, type Transfer } from './helper.ts';
 import type { ReadJob } from './jobs.ts';
 import { parcelEnd } from './parcel.ts';
+import type { Destination } from './restore.ts';
 
 /** Each request has a helper process. */
 const requestsMax = 8;
@@ -35,12 +38,13 @@ const slotKinds = { list: 'query', download: 'download', send: 'restore' } as co
 type Data<Kind> = Extract<FilesRequest['data'], { kind: Kind }>;
 type Reading = Omit<ReadJob, 'from'> & { readonly volume: VolumeId };
 type Host = VolumeHost & { readonly directories: VolumeDirectories };
-type Node = Pick<ModuleHost, 'nodeId' | 'directory' | 'assigned'>;
+type Node = Pick<ModuleHost, 'nodeId' | 'directory' | 'supervisor'>;
+type Claim = Pick<FilesRequest, 'action' | 'volume' | 'data'>;
 
 export class FileRequests implements VolumeExtension {
   readonly #host: Host;
   readonly #node: Node;
-  readonly #running = new Map<FilesRequest, AbortController>();
+  readonly #running = new Map<Claim, AbortController>();
   /** By uid: the last restore in line. */
   readonly #restores = new Map<string, Promise<void>>();
 
@@ -69,19 +73,74 @@ export class FileRequests implements VolumeExtension {
       write: (chunk: Buffer, _encoding, done) => void frames.send('output', chunk).then(() => done()),
       final: (done) => void frames.send('output').then(() => done()),
     });
-    const controller = new AbortController();
     try {
-      this.#admit();
-      this.#running.set(request, controller);
-      this.onOrders();
-      await this.#run(request, { input, output, signal: AbortSignal.any([closed, controller.signal]) });
+      await this.#claiming(request, closed, (signal) => this.#run(request, { input, output, signal }));
     } catch (cause) {
       throw isOrionError(cause) ? new Error(`${cause.code}: ${cause.message}`, { cause }) : cause;
-    } finally {
-      this.#running.delete(request);
     }
     if (request.action === 'send') output.write(parcelEnd);
     await finished(output.end());
+  }
+
+  /** `orion cp` for a service that does not run. */
+  async copy(
+    {
+      kind,
+      path,
+      storage,
+    }: { readonly kind: 'read' | 'write'; readonly path: string; readonly storage: Storage },
+    frames: FrameSocket,
+    closed: AbortSignal,
+    input: Readable,
+  ): Promise<void> {
+    const shownPath = resolve(storage.path, path);
+    const mounts = storage.mounts
+      .map((mount) => ({
+        mount,
+        target: mount.target ?? join(this.#host.directories.dataOf(mount.volume), mount.subPath ?? ''),
+      }))
+      .toSorted((a, b) => b.target.length - a.target.length);
+    const found = mounts.find(({ target }) => isWithin(shownPath, [target]));
+    if (found === undefined)
+      throw new Error(
+        `The service does not run, so only its volumes can be reached: ${mounts.map(({ target }) => target).join(', ')}.`,
+      );
+    const { id: volume, epoch, subPath = '', readOnly } = found.mount;
+    if (kind === 'write' && readOnly === true) throw new Error(`${found.target} is mounted read-only.`);
+    const action = kind === 'read' ? 'pack' : 'unpack';
+    const job = { action, path: join('/', subPath, relative(found.target, shownPath)), shownPath } as const;
+    const output = new Writable({
+      write: (chunk: Buffer, _encoding, done) =>
+        void frames
+          .send('output', action === 'unpack' && String(chunk) !== 'folder' ? '' : chunk)
+          .then(() => done()),
+    });
+    const claim = {
+      action: kind === 'read' ? 'send' : 'restore',
+      volume,
+      data: { kind: 'live', epoch },
+    } as const;
+    await this.#claiming(claim, closed, (signal) =>
+      this.#withDestination(volume, job.path.slice(1), (to) =>
+        runJob({ ...job, to }, { input, output, signal }),
+      ),
+    );
+  }
+
+  async #claiming(
+    claim: Claim,
+    closed: AbortSignal,
+    run: (signal: AbortSignal) => Promise<void>,
+  ): Promise<void> {
+    this.#admit();
+    const controller = new AbortController();
+    this.#running.set(claim, controller);
+    try {
+      this.onOrders();
+      await run(AbortSignal.any([closed, controller.signal]));
+    } finally {
+      this.#running.delete(claim);
+    }
   }
 
   #admit(): void {
@@ -94,7 +153,9 @@ export class FileRequests implements VolumeExtension {
 
   #run({ action, data, ...rest }: FilesRequest, transfer: Transfer): Promise<void> {
     if (action === 'restore')
-      return this.#inTurn(rest.volume, () => this.#restore(rest.volume, rest.path, transfer));
+      return this.#withDestination(rest.volume, rest.path, (to) =>
+        runJob({ action, path: rest.path, to }, transfer),
+      );
     const reading = { ...rest, action };
     if (data.kind === 'kept') return this.#readKept(reading, data, transfer);
     if (data.kind === 'copy') return this.#readCopy(reading, data, transfer);
@@ -103,24 +164,27 @@ export class FileRequests implements VolumeExtension {
   }
 
   /** Runs the restores of one volume one after the other (Q2). */
-  #inTurn({ uid }: VolumeId, restore: () => Promise<void>): Promise<void> {
+  #withDestination(volume: VolumeId, path: string, run: (to: Destination) => Promise<void>): Promise<void> {
+    const { uid } = volume;
+    const restore = (): Promise<void> => this.#restore(volume, path, run);
     const own = this.#restores.get(uid)?.then(restore, restore) ?? restore();
     this.#restores.set(uid, own);
     return own.finally(() => this.#restores.get(uid) === own && this.#restores.delete(uid));
   }
 
-  async #restore(volume: VolumeId, path: string, transfer: Transfer): Promise<void> {
+  async #restore(volume: VolumeId, path: string, run: (to: Destination) => Promise<void>): Promise<void> {
     const { layout } = this.#host;
-    const { data, isUsed } = this.#liveOf(volume);
-    const mounted = (isUsed ? this.#node.assigned() : [])
-      .flatMap(({ workload }) => workload.volumes ?? [])
+    const { data } = this.#liveOf(volume);
+    const mounted = this.#node
+      .supervisor()
+      .running.flatMap(({ assigned }) => assigned.workload.volumes ?? [])
       .flatMap((mount) => (mount.volume === volume.name ? (mount.subPath ?? []) : []));
     const time = new Date(layout.clock.nowMs()).toISOString();
     const version = versionLabelIn(this.#host.directories.pathOf(volume.name));
     const record = { ...keptRecordOf(volume, 'replaced', time), only: path, version };
     await layout.withScratch((scratch) => {
       const to = { data, scratch, kept: layout.keptNextTo(scratch), mounted, record };
-      return runJob({ action: 'restore', path, to }, transfer).finally(() => this.#host.onChange());
+      return run(to).finally(() => this.#host.onChange());
     }, layout.sites.ofName(volume.name));
   }
 

@@ -1,9 +1,8 @@
-// Adds kept data, imports, exports and access to single files to the volumes of this node.
+// Adds kept data, imports and exports to the volumes of this node.
 
 import { keepGroup } from '../../../src/protocol/agent/keeping.ts';
 import type { AgentModule } from '../../module.ts';
 import type { Tunnels } from '../../tunnels/tunnels.ts';
-import type { FileRequests } from '../files/requests.ts';
 import type { VolumeReconciler } from '../orders/reconciler.ts';
 import { exportVolume } from './export.ts';
 import { OtherGroups } from './other-groups.ts';
@@ -43,15 +42,6 @@ export const volumeHistoryModule: AgentModule<Needs, RolloutKeeper> = (host, { r
     tunnels.onTransfer(id, (frames, signal) =>
       exportVolume(reconciler, volume, frames, signal, withExcluded),
     ),
-  );
-  let files: Promise<FileRequests> | undefined;
-  const loadFiles = async (): Promise<FileRequests> => {
-    const requests = new (await import('../files/requests.ts')).FileRequests(reconciler, host);
-    reconciler.extend(requests);
-    return requests;
-  };
-  on('volumes.files', ({ id, request }) =>
-    tunnels.onTransfer(id, async (...tunnel) => (await (files ??= loadFiles())).serve(request, ...tunnel)),
   );
   return keeper;
 };

@@ -12,6 +12,7 @@
 //     has the whole file, there is only `exit`.
 
 import { z } from 'zod';
+import { volumeIdSchema, volumeMountSchema } from '../../model/services/volume-schema.ts';
 import { agentMessage } from './declare.ts';
 
 export const terminalSizeSchema = z.strictObject({
@@ -34,18 +35,33 @@ export const tunnelRequestSchema = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('write'), path: z.string().max(4_096) }),
 ]);
 
+/** Where a service has its files while no replica runs. */
+const storageSchema = z.strictObject({
+  /** Its working directory. */
+  path: z.string(),
+  mounts: z.array(volumeMountSchema.extend({ id: volumeIdSchema, epoch: z.int() })),
+});
+
 /** The agent opens a tunnel with this id (`tunnelHeader`), and does what the client asks for. */
 export const tunnelOrder = agentMessage({
   type: 'tunnel',
-  body: { id: z.string().max(64), assignmentId: z.string(), request: tunnelRequestSchema },
+  body: {
+    id: z.string().max(64),
+    assignmentId: z.string(),
+    request: tunnelRequestSchema,
+    storage: storageSchema.optional(),
+  },
 });
 
 export type TunnelRequest = z.infer<typeof tunnelRequestSchema>;
+export type Storage = z.infer<typeof storageSchema>;
 export type TerminalSize = z.infer<typeof terminalSizeSchema>;
 
 /** The replica at the other end. */
 export interface TunnelTarget {
-  readonly assignment: string;
+  /** Undefined: none runs, so only the files in `storage` can be reached. */
+  readonly assignment: string | undefined;
+  readonly storage: Storage | undefined;
   readonly service: string;
   readonly index: number;
   readonly node: string;

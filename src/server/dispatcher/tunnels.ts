@@ -22,7 +22,12 @@ import { noticeEnd, passMessages } from '../../platform/tunnels/joining.ts';
 import { portStream } from '../../platform/tunnels/port-stream.ts';
 import type { AgentDown } from '../../protocol/agent/agent.ts';
 import { encodeFrame, tunnelFrames } from '../../protocol/agent/tunnel-frames.ts';
-import { type TunnelRequest, tunnelRequestSchema, type TunnelTarget } from '../../protocol/agent/tunnel.ts';
+import {
+  type Storage,
+  type TunnelRequest,
+  tunnelRequestSchema,
+  type TunnelTarget,
+} from '../../protocol/agent/tunnel.ts';
 import type { View } from '../state/view.ts';
 import type { Agents } from './agents.ts';
 import type { Upgrade } from './relay.ts';
@@ -70,14 +75,12 @@ export class Tunnels {
       .assignmentsOfService(service)
       .filter(({ spec }) => index === undefined || spec.index === index);
     const [best] = rows.filter(isRunning).toSorted(byUse);
-    const who = index === undefined ? `No replica of ${service}` : `Replica ${index} of ${service}`;
-    if (best === undefined) {
-      const runs = index === undefined ? 'runs' : 'does not run';
-      throw new OrionError('CONFLICT', `${who} ${runs} now: run \`orion why ${service}\` for details.`);
-    }
-    const { node } = best.spec;
+    const stored = (index ?? 0) === 0 ? storageOf(this.#options.view, service) : undefined;
+    const node = best?.spec.node ?? stored?.node;
+    if (node === undefined) throw new OrionError('CONFLICT', notRunning(service, index));
     this.assertReachable(node);
-    return { assignment: best.metadata.name, service, index: best.spec.index, node };
+    const storage = stored?.node === node ? stored.storage : undefined;
+    return { assignment: best?.metadata.name, storage, service, index: best?.spec.index ?? 0, node };
   }
 
   /** Throws BUSY. */
@@ -100,8 +103,17 @@ export class Tunnels {
       cancel();
       const request = isBinary ? undefined : parsedRequest(data);
       if (request === undefined) return fail(tunnel, 'Invalid tunnel request.');
+      const { assignment, service } = target;
+      const storage = request.kind === 'read' || request.kind === 'write' ? target.storage : undefined;
+      if ((assignment ?? storage) === undefined) return fail(tunnel, notRunning(service, undefined));
       this.#audit(target, request, caller);
-      this.#ask(tunnel, (id) => ({ type: 'tunnel', id, assignmentId: target.assignment, request }));
+      this.#ask(tunnel, (id) => ({
+        type: 'tunnel',
+        id,
+        assignmentId: assignment ?? '',
+        request,
+        ...(storage && { storage }),
+      }));
     });
   }
 
@@ -246,6 +258,26 @@ export class Tunnels {
     if (!this.#options.agents.send(node, orderFor(id)))
       fail(tunnel, `Node ${node} is not connected any more.`);
   }
+}
+
+const notRunning = (service: string, index: number | undefined): string =>
+  `${index === undefined ? `No replica of ${service} runs` : `Replica ${index} of ${service} does not run`} now: run \`orion why ${service}\` for details.`;
+
+/** Undefined for a service without volumes that have data. They are all on one node. */
+function storageOf(
+  view: View,
+  service: string,
+): { readonly node: string; readonly storage: Storage } | undefined {
+  const { path = '/', volumes = [] } = view.services.get(service)?.spec ?? {};
+  const found = volumes.flatMap((mount) => {
+    const row = view.table('volume').get(mount.volume);
+    return row?.status.phase === 'ready' ? [{ mount, row }] : [];
+  });
+  const mounts = found.map(({ mount, row: { metadata, status } }) =>
+    Object.assign({ id: { name: metadata.name, uid: metadata.uid }, epoch: status.epoch }, mount),
+  );
+  const node = found[0]?.row.status.node;
+  return node === undefined ? undefined : { node, storage: { path, mounts } };
 }
 
 const newId = (): string => randomBytes(24).toString('base64url');

@@ -23,7 +23,7 @@ export class CpCommand extends ClientCommand {
     category: 'Inspection',
     description: 'Copy files and directories from or to a replica.',
     details:
-      'Relative paths in a replica start at its working directory. If the target is a directory, the copy is placed inside it. Links that point outside the copied tree are refused. Use - instead of a local path for a tar file on standard input or output. A tar file for a container may have such links, and may be gzipped.',
+      'Relative paths in a replica start at its working directory. While a service is stopped or crashes, its volumes can still be reached. If the target is a directory, the copy is placed inside it. Links that point outside the copied tree are refused. Use - instead of a local path for a tar file on standard input or output. A tar file for a container may have such links, and may be gzipped.',
     examples: [
       ['Copy a directory from replica 0', '$0 cp web/0:uploads ./uploads'],
       ['Copy a file to replica 0', '$0 cp config.json web/0:config.json'],
