@@ -5,6 +5,7 @@
 //     leaves no directory that Compose would start on half of the data.
 
 import { Option } from 'clipanion';
+import { join } from 'node:path';
 import type { OrionClient } from '../../../client/index.ts';
 import { ejectedProject, type EjectedService } from '../../../importing/eject/project.ts';
 import { OrionError } from '../../../lib/errors.ts';
@@ -108,7 +109,7 @@ export class EjectCommand extends ClientCommand {
     const loads = new Map<string, boolean>();
     for (const { image, file } of images) {
       if (file === undefined) continue;
-      loads.set(`docker load -i ${file}`, await engine.load(image, directory.pathOf(file), signal));
+      loads.set(file, await engine.load(image, directory.pathOf(file), signal));
     }
     const notes = notesOn(app, volumes, (await client.listAll('routes')).items);
 
@@ -126,14 +127,18 @@ export class EjectCommand extends ClientCommand {
     if (whyWritten !== undefined)
       this.say(`note: compose.yaml is written from the app, because ${printable(whyWritten)}`);
     for (const note of notes) this.say(`note: ${printable(note)}`);
-    const elsewhere = [...loads.keys(), ...externalNetworks.map((name) => `docker network create ${name}`)];
+    const elsewhere = [
+      ...Array.from(loads.keys(), (file) => `docker load -i ${file}`),
+      ...externalNetworks.map((name) => `docker network create ${name}`),
+    ];
     if (elsewhere.length > 0)
       this.say(`note: on another machine, first run: ${printable(elsewhere.join('; '))}`);
+    // Only the user who has filled the directory can enter it.
+    const sudo = this.context.env['SUDO_USER'] === undefined ? [] : ['sudo'];
     const commands = [
-      lineOf({ kind: 'words', words: ['cd', this.target] }),
-      ...[...loads].flatMap(([command, isDone]) => (isDone ? [] : command)),
-      'docker compose up -d',
-    ];
+      ...[...loads].flatMap(([file, isDone]) => (isDone ? [] : [['load', '-i', join(this.target, file)]])),
+      ['compose', '--project-directory', this.target, 'up', '-d'],
+    ].map((words) => lineOf({ kind: 'words', words: [...sudo, 'docker', ...words] }));
     this.print(`app/${app.name} is stopped, and its volumes stay. Continue it: ${commands.join(' && ')}\n`);
   }
 
