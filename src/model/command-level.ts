@@ -3,6 +3,7 @@
 
 import type { CommandBody, Manifest } from './command.ts';
 import { rangeLevel } from './network/port-ranges.ts';
+import { waitForLevel } from './services/dependencies.ts';
 import { imageVolumesLevel } from './services/image-volumes.ts';
 import { hasLayer, layerLevel } from './services/layer.ts';
 
@@ -23,6 +24,8 @@ function levelOfManifests(manifests: readonly Manifest[]): LevelNeed | undefined
   if (specs.some(({ imageVolumes }) => imageVolumes === 'off'))
     return { level: imageVolumesLevel, feature: '`imageVolumes: off`' };
   if (specs.some(hasLayer)) return { level: layerLevel, feature: 'The layer of an adopted container' };
+  if (specs.some(({ waitFor }) => waitFor !== undefined))
+    return { level: waitForLevel, feature: '`waitFor`' };
   const hasRange = specs.some(({ publish = {} }) =>
     Object.values(publish).some(({ count }) => count !== undefined),
   );

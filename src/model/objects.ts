@@ -281,6 +281,12 @@ export const serviceSpecSchema = z.strictObject({
     .describe(
       'Services that must be available before its first replicas, or a run, start. In an app, one with `restart: never` must have exited with status 0.',
     ),
+  waitFor: z
+    .record(nameSchema, z.enum(['started', 'settled']))
+    .optional()
+    .describe(
+      'Dependencies that need not be ready. started: it only has to have started. settled: it may also have failed, or fail its ready check.',
+    ),
   restartWith: z
     .array(nameSchema)
     .min(1)
@@ -555,7 +561,7 @@ export const replicaReportShape = {
     .string()
     .optional()
     .describe(
-      'An upper-case code, such as CRASH_LOOP, UNHEALTHY, NOT_READY, SPAWN_FAILED, HOOK_FAILED, STOPPED, OOM, EXIT_UNKNOWN, SET_NOT_SAVED, VOLUME_MISSING, NODE_DOWN.',
+      'An upper-case code, such as CRASH_LOOP, UNHEALTHY, NOT_READY, SPAWN_FAILED, HOOK_FAILED, STOPPED, OOM, EXITED, EXIT_UNKNOWN, SET_NOT_SAVED, VOLUME_MISSING, NODE_DOWN.',
     ),
   message: z.string().optional().describe('A description of the failure, with its last log lines.'),
 };

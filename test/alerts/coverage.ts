@@ -35,7 +35,7 @@ export const coverage: readonly Entry[] = [
   alerted('Spread=Manual Spread=MoveFailed', 'service-not-spread'),
   alerted(
     `Assignment.state=failed Assignment.reason Assignment.message Assignment.restarts Assignment.crashes
-     Assignment.crashes.reason replica=CRASHED replica=CRASH_LOOP replica=OOM replica=EXIT_UNKNOWN replica=UNHEALTHY
+     Assignment.crashes.reason replica=CRASHED replica=CRASH_LOOP replica=OOM replica=EXITED replica=EXIT_UNKNOWN replica=UNHEALTHY
      replica=NOT_READY replica=PORT_IN_USE replica=FILE_FAILED replica=SPAWN_FAILED replica=SOURCE_FAILED replica=FETCH_FAILED
      replica=IMAGE_FAILED replica=BUILD_FAILED replica=VOLUME_MISSING replica=KEEP_FAILED replica=HOOK_FAILED
      replica=SET_NOT_SAVED`,

@@ -4,7 +4,10 @@ import { expect, test } from 'vitest';
 import type { Cluster } from '../../src/importing/compose/translate/app.ts';
 import { dataFactsOf } from '../../src/model/data-facts.ts';
 import { importLabel } from '../../src/model/import-label.ts';
+import { oldestLevel, supportedLevel } from '../../src/model/level.ts';
+import { AppWorld } from '../control/app-world.ts';
 import { DataWorld } from '../control/data-world.ts';
+import { Lab, newState } from '../state/lab.ts';
 import { appOf } from './compose-app.ts';
 
 const order = (value: string, replicas = 1): object => ({
@@ -147,4 +150,106 @@ test('the old replica runs until the step of the new revision has succeeded', as
   await start(world, project('missing'));
   expect(world.running('app-web').map(({ spec }) => spec.revision)).toEqual([1]);
   expect(world.condition('app-web', 'Progressing')).toMatch(/^False DependencyFailed/);
+});
+
+const after = (condition: string, required = true): object => ({
+  depends_on: { db: { condition, required } },
+});
+
+test.each([
+  [{ depends_on: ['db'] }, { 'app-db': 'started' }],
+  [{ links: ['db'] }, { 'app-db': 'started' }],
+  [{ network_mode: 'service:db' }, { 'app-db': 'started' }],
+  [{ network_mode: 'service:db', ...after('service_healthy') }, undefined],
+  [after('service_healthy', false), { 'app-db': 'settled' }],
+  [after('service_completed_successfully'), undefined],
+])('%j gets waitFor: %j', (web, waitFor) => {
+  expect(appOf({ db: {}, web }).service('web').waitFor).toEqual(waitFor);
+});
+
+test('a plain dependency only has to start: at first, in a rollout and after a move', async () => {
+  const world = new AppWorld();
+  const services = { db: {}, web: after('service_started'), api: after('service_healthy') };
+  world.readiness = ({ spec }) => spec.service !== 'app-db';
+  await start(world, services);
+  expect(world.created).toEqual(['app-db@n1', 'app-web@n1']);
+  await start(world, services, { A: '1' });
+  expect(world.running('app-web').map(({ spec }) => spec.revision)).toEqual([2]);
+  await world.pullPlug('n1');
+  expect(world.where('app')).toEqual(['app-db@n2', 'app-web@n2']);
+});
+
+test('a dependency that cannot start holds a plain dependent back', async () => {
+  const world = new AppWorld();
+  world.nodeFault = ({ spec }) =>
+    spec.service === 'app-db' ? { reason: 'BUILD_FAILED', message: 'no such file' } : undefined;
+  await start(world, { db: {}, web: after('service_started') });
+  expect(world.rows('app-web')).toEqual([]);
+});
+
+test('an optional dependency is awaited until its check has failed', async () => {
+  const world = new AppWorld();
+  world.readiness = ({ spec }) => spec.service !== 'app-db';
+  await start(world, { db: {}, web: after('service_healthy', false) });
+  expect(world.rows('app-web')).toEqual([]);
+  const { name } = world.rows('app-db')[0]!.metadata;
+  world.run(world.lab.reporting(name, 'running', { ready: false, reason: 'NOT_READY' }));
+  await world.tick();
+  await world.settle();
+  expect(world.running('app-web')).toHaveLength(1);
+});
+
+test('an import of the previous release waits for a first result, and its file then brings the conditions', () => {
+  const lab = new Lab(newState(), oldestLevel);
+  const { manifest } = appOf({ db: {}, web: after('service_started') });
+  const apply = (hasConditions: boolean): unknown => {
+    const services = manifest.services.map(({ name, spec: { waitFor, ...spec } }) => ({
+      name,
+      labels: { [importLabel]: 'here' },
+      spec: hasConditions && waitFor ? Object.assign(spec, { waitFor }) : spec,
+    }));
+    return lab.run({ kind: 'manifest.apply', manifests: [{ ...manifest, services }], prune: false });
+  };
+  apply(false);
+  lab.raiseLevel(supportedLevel);
+  expect(lab.service('app-web').spec.waitFor).toEqual({ 'app-db': 'settled' });
+  expect(apply(true)).toMatchObject({ changes: [{ action: 'unchanged' }, { action: 'unchanged' }] });
+  expect(lab.service('app-web')).toMatchObject({
+    spec: { waitFor: { 'app-db': 'started' } },
+    status: { revision: 1 },
+  });
+});
+
+test.each([
+  ['a database', {}, 5, 'EXITED'],
+  ['a server that exits at once', { expose: [80] }, 0, 'EXITED'],
+  ['a short command', {}, 0, 'COMPLETED'],
+  ['a client that sets something up', after('service_started'), 60, 'COMPLETED'],
+  ['a worker', after('service_started'), 600, 'EXITED'],
+])('%s that exits with status 0', async (_what, one, seconds, reason) => {
+  const world = new AppWorld();
+  await start(world, { db: {}, one });
+  world.lab.time = Date.parse(world.rows('app-one')[0]?.status.readySince ?? '') + seconds * 1_000;
+  await world.exit('app-one');
+  expect(world.rows('app-one')).toMatchObject([{ status: { reason } }]);
+  expect(world.condition('app-one', 'Available')).toMatch(reason === 'EXITED' ? /^False/ : /^True/);
+});
+
+test('a service that has exited stays down after a move, and any start or restart runs it again', async () => {
+  const world = new AppWorld();
+  const services = { db: { expose: [5432] }, once: {}, web: after('service_healthy') };
+  await start(world, services);
+  await world.exit('app-db');
+  await world.submit({ kind: 'node.drain', name: 'n1' });
+  expect(world.where('app')).toEqual(['app-once@n2', 'app-web@n2']);
+  for (const runAgain of [
+    () => start(world, services),
+    () => world.submit({ kind: 'app.start', name: 'app' }),
+    () => world.submit({ kind: 'app.restart', name: 'app' }),
+  ]) {
+    await world.exit('app-once');
+    await runAgain();
+    expect(world.where('app')).toEqual(['app-db@n2', 'app-once@n2', 'app-web@n2']);
+    await world.exit('app-db');
+  }
 });

@@ -5,6 +5,7 @@ import type { ApplyResult, ObjectChange } from '../../model/command.ts';
 import type { Service } from '../../model/objects.ts';
 import { pastedFormName } from '../../model/pasted-form.ts';
 import { isCompleted } from '../../model/services/replica.ts';
+import { startsAgain } from '../../server/state/apply/ended-services.ts';
 import { startJobs, stopJobs } from '../../server/state/apply/job-stop.ts';
 import { applyManifests } from '../../server/state/apply/manifest.ts';
 import { restartService, undoService } from '../../server/state/apply/service.ts';
@@ -86,7 +87,9 @@ function stopApp(overlay: Overlay, app: AppMembers): ApplyResult {
 function startApp(overlay: Overlay, app: AppMembers): ApplyResult {
   startJobs(overlay, app.name);
   return changeServices(app, (name, service) =>
-    isStopped(service) ? startService(overlay, { kind: 'service.start', name }) : undefined,
+    isStopped(service) || startsAgain(overlay, service)
+      ? startService(overlay, { kind: 'service.start', name })
+      : undefined,
   );
 }
 
@@ -97,7 +100,8 @@ function restartApp(overlay: Overlay, app: AppMembers, command: CommandOf<'app.r
   return changeServices(app, (name, service) => {
     const { image, dockerfile } = service.spec;
     const pull = command.pull === true && image !== undefined && dockerfile === undefined;
-    if (isStopped(service) || (!pull && hasCompleted(overlay, service))) return undefined;
+    const isDone = hasCompleted(overlay, service) && !startsAgain(overlay, service);
+    if (isStopped(service) || (!pull && isDone)) return undefined;
     return restartService(overlay, { kind: 'service.restart', name, ...(pull && { pull }) });
   });
 }

@@ -4,7 +4,7 @@
 import type { OrionObject } from '../../model/objects.ts';
 
 const shownFields = new Set(
-  `replicas stopped runtime image ports resources scale placement dependsOn restartWith restart app model schedule job service node index revision
+  `replicas stopped runtime image ports resources scale placement dependsOn waitFor restartWith restart app model schedule job service node index revision
    desired host hosts path models public drain metric above below forSeconds severity alert subject until`.split(
     /\s+/,
   ),

@@ -36,6 +36,7 @@ export function previewService(
       wasm: spec.wasm,
       namedFiles: spec.namedFiles,
       onIsolation: spec.onIsolation,
+      waitFor: previewConditions(scope, spec),
       restartWith: spec.restartWith?.map((one) => scope.name(one)),
       imageVolumes:
         spec.runtime === 'container' && spec.imageVolumes !== 'off'
@@ -154,4 +155,11 @@ function previewActions(scope: PreviewScope, actions: readonly HookAction[] = []
     }),
   );
   return unlessEmpty(kept.filter(({ command }) => command !== undefined));
+}
+
+function previewConditions(scope: PreviewScope, { waitFor = {} }: ServiceSpec): ServiceSpec['waitFor'] {
+  const kept = Object.entries(waitFor).filter(([name]) => scope.services.has(name));
+  return kept.length === 0
+    ? undefined
+    : Object.fromEntries(kept.map(([name, one]) => [scope.name(name), one]));
 }

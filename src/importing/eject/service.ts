@@ -34,7 +34,7 @@ const nonEmpty = <Item>(items: readonly Item[]): readonly Item[] | undefined =>
 
 /** Values are not escaped for Compose's interpolation, and absent ones are undefined. */
 export function composeServiceOf(spec: ServiceSpec, neighbours: Neighbours): object {
-  const { container = {}, stop, resources, dependsOn, restartWith } = spec;
+  const { container = {}, stop, resources, dependsOn, waitFor, restartWith } = spec;
   const { titleOf, conditionOf } = neighbours;
   const joined = (mode: string | undefined): string | undefined =>
     mode?.replace(/(?<=^service:).*/, (service) => titleOf(service));
@@ -51,7 +51,11 @@ export function composeServiceOf(spec: ServiceSpec, neighbours: Neighbours): obj
       Object.fromEntries(
         dependsOn.map((one) => [
           titleOf(one),
-          { condition: conditionOf(one), restart: restartWith?.includes(one) || undefined },
+          {
+            condition: waitFor?.[one] === 'started' ? 'service_started' : conditionOf(one),
+            required: waitFor?.[one] === 'settled' ? false : undefined,
+            restart: restartWith?.includes(one) || undefined,
+          },
         ]),
       ),
     healthcheck: healthcheckOf(spec),

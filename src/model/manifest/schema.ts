@@ -258,6 +258,7 @@ export const manifestServiceSchema = z.strictObject({
   reachable: stored.reachable,
   priority: stored.priority,
   dependsOn: describedAs(stored.dependsOn, z.array(nameSchema).max(32).optional()),
+  waitFor: stored.waitFor,
   restartWith: describedAs(stored.restartWith, z.array(nameSchema).max(32).optional()),
   onIsolation: describedAs(stored.onIsolation, z.enum(['keep', 'stop']).optional()),
   rollout: stored.rollout,

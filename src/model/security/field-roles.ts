@@ -57,6 +57,7 @@ export const fieldRoles: Readonly<
   everyNode: 'developer',
   placement: 'developer',
   dependsOn: 'developer',
+  waitFor: 'developer',
   restartWith: 'developer',
   update: 'developer',
   onIsolation: 'developer',

@@ -7,6 +7,8 @@ import { joinedServiceOf, namespaceOptions } from './container-options.ts';
 export const dependencyMissing = 'DependencyMissing';
 export const dependencyFailed = 'DependencyFailed';
 
+export const waitForLevel = 6;
+
 /** A one-shot step of an app. Its dependents in the app wait until it has exited with status 0. */
 export const isStep = ({ app, restart }: Partial<Pick<ServiceSpec, 'app' | 'restart'>>): boolean =>
   app !== undefined && restart === 'never';

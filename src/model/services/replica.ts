@@ -6,8 +6,9 @@ import type { Assignment, Node, Service, ServiceSpec, Workload } from '../object
 /** Its program exited and will not be restarted. It keeps its slot, but reserves nothing. */
 export function isEnded({ spec, status }: Assignment): boolean {
   if (status.state === 'exited') return spec.workload.restart !== 'always' && status.reason !== 'ISOLATED';
+  if (status.state !== 'failed') return false;
   return (
-    status.state === 'failed' && (spec.workload.restart === 'never' || isFinalCrash(spec.workload, status))
+    spec.workload.restart === 'never' || status.reason === 'EXITED' || isFinalCrash(spec.workload, status)
   );
 }
 
@@ -26,6 +27,10 @@ export function isCompleted(assignment: Assignment): boolean {
   const { state, reason } = assignment.status;
   return state === 'exited' && reason !== 'STOPPED' && isEnded(assignment);
 }
+
+/** Its program runs, or has run and was not stopped. */
+export const hasRun = ({ status: { state, restarts, exitCode, reason } }: Assignment): boolean =>
+  state === 'running' || (reason !== 'STOPPED' && (restarts > 0 || exitCode !== undefined));
 
 /** Its agent has stopped it, as in a shutdown, and it may run again. */
 export const isInterrupted = ({ spec, status }: Assignment): boolean =>
@@ -131,6 +136,7 @@ export function workloadOf(
     health: _health,
     onIsolation: _onIsolation,
     dependsOn: _dependsOn,
+    waitFor: _waitFor,
     restartWith: _restartWith,
     rollout: _rollout,
     priority: _priority,
@@ -156,6 +162,7 @@ type AroundWorkload =
   | 'health'
   | 'onIsolation'
   | 'dependsOn'
+  | 'waitFor'
   | 'restartWith'
   | 'rollout'
   | 'priority'
@@ -181,6 +188,8 @@ export const replicaReasons = {
   ISOLATED: { cause: 'request' },
   /** Its program exited with status 0. */
   COMPLETED: { cause: 'program' },
+  /** A server of a Compose file exited with status 0, and is not restarted. Agents report COMPLETED. */
+  EXITED: { cause: 'program' },
   /** Its program exited with another status, or was killed. */
   CRASHED: { cause: 'program' },
   /** Its program exited several times in quick succession. */

@@ -50,7 +50,7 @@ import {
   type SchedulingView,
 } from './scheduler/scheduler.ts';
 import { type Claim, Standings } from './scheduler/standings.ts';
-import { isAvailable } from './services/dependencies.ts';
+import { isAvailable, mayEndWait } from './services/dependencies.ts';
 import type { Sightings } from './services/rollout-progress.ts';
 import { reconcileService, type ServicePlan } from './services/service-reconciler.ts';
 
@@ -238,6 +238,8 @@ export class Control {
       }
       if (row?.kind === 'Run') this.#enqueue(run, [serviceNameOf(row.spec.job)]);
       if (row?.kind === 'Assignment') this.#enqueue(run, [row.spec.service]);
+      if (before?.kind === 'Assignment' && after?.kind === 'Assignment' && mayEndWait(before, after))
+        this.#onNewCapacity(run);
       if (before?.kind === 'Node' && after?.kind === 'Node' && mayMoveReplicas(before, after)) {
         const replicas = this.#options.view.assignmentsOfNode(after.metadata.name);
         this.#enqueue(run, new Set(replicas.map(({ spec }) => spec.service)));

@@ -51,7 +51,7 @@ export function failureOf(replica: Assignment): Failure {
 
 /** The program ended by itself, so only its output can explain why. */
 export const isExit = ({ reason }: Failure): boolean =>
-  reason === 'CRASHED' || reason === 'CRASH_LOOP' || reason === 'EXIT_UNKNOWN';
+  reason === 'CRASHED' || reason === 'CRASH_LOOP' || reason === 'EXITED' || reason === 'EXIT_UNKNOWN';
 
 /** One line whose end a table may cut: `Error: no database (exited with code 1)`. */
 export function failureLine(failure: Failure): string {

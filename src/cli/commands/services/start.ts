@@ -130,7 +130,10 @@ export class StartCommand extends ImportingCommand {
     }
     const services = await writeServices(client, this.names, async (name) => client.start(name));
     const names = services.map(({ metadata }) => metadata.name);
-    const wasRunning = service?.spec.stopped !== true && names.length === 1;
+    const wasRunning =
+      names.length === 1 &&
+      service?.spec.stopped !== true &&
+      service?.status.revision === services[0]?.status.revision;
     const outcome = wasRunning
       ? `was not stopped: orion restart ${names[0] ?? ''} replaces its replicas`
       : 'started';

@@ -1,7 +1,9 @@
 // How many replicas of a service run, in which order services start, and when they are replaced and restarted.
 
+import { levelIn } from '../../../model/network/stack-facts.ts';
 import { composeDefaultsLabel } from '../../../model/services/compose-defaults.ts';
-import { sharesPorts } from '../../../model/services/container-options.ts';
+import { joinedServiceOf, sharesPorts } from '../../../model/services/container-options.ts';
+import { waitForLevel } from '../../../model/services/dependencies.ts';
 import type { Field } from '../load/field.ts';
 import type { App, Member } from './app.ts';
 import { isOnEveryNode } from './every-node.ts';
@@ -78,7 +80,8 @@ export function setLifecycle(member: Member, app: App, steps: ReadonlySet<string
   if (app.storage.services.length > 0)
     draft.label(composeDefaultsLabel, restartPolicyOf(service) === undefined ? 'restart' : '');
   setRestart(member, app, steps.has(title));
-  setDependencies(member, app, steps);
+  setDependencies(member, app);
+  setConditions(member, app);
 }
 
 function setUpdateOrder({ service, draft, container }: Member, replicas: number): void {
@@ -150,10 +153,10 @@ function setRestart({ service, draft, container }: Member, { project, storage }:
   }
 }
 
-function setDependencies(member: Member, { project, members }: App, steps: ReadonlySet<string>): void {
+function setDependencies(member: Member, { project, members }: App): void {
   const { service, draft } = member;
   const dependencies = dependenciesOf(service);
-  const names = dependencies.flatMap(({ title, condition, isRequired, field }) => {
+  const names = dependencies.flatMap(({ title, isRequired, field }) => {
     const other = members.get(title);
     if (other === undefined) {
       const profile = project.inactive.get(title)?.[0];
@@ -167,14 +170,6 @@ function setDependencies(member: Member, { project, members }: App, steps: Reado
       draft.add(isRequired ? 'check' : 'note', `It does not wait for ${title}, which is left out.`);
       return [];
     }
-    if (!isRequired) draft.note(`It waits for ${title}, although Compose does not require it.`, 'dependsOn');
-    if (
-      condition === 'service_started' &&
-      (steps.has(title) || other.service.get('healthcheck') !== undefined)
-    ) {
-      const state = steps.has(title) ? 'has ended' : 'is ready';
-      draft.note(`It waits until ${title} ${state}; Compose waits only until that has started.`, 'dependsOn');
-    }
     return [other.draft.name];
   });
   if (names.length > 0) draft.set('dependsOn', names);
@@ -187,4 +182,19 @@ function setDependencies(member: Member, { project, members }: App, steps: Reado
   });
   if (restarting.length === 0) return;
   draft.set('restartWith', restarting);
+}
+
+/** `dependsOn` alone waits for health, or for the end of a step. */
+function setConditions({ service, draft }: Member, { members, cluster }: App): void {
+  if (levelIn(cluster?.stacks) < waitForLevel) return;
+  const joined = ['network_mode', 'pid', 'ipc']
+    .flatMap((key) => joinedServiceOf(service.get(key)?.text() ?? '') ?? [])
+    .map((title) => ({ title, condition: 'service_started', isRequired: true }));
+  const dependencies = new Map([...joined, ...dependenciesOf(service)].map((one) => [one.title, one]));
+  const conditions = [...dependencies.values()].flatMap(({ title, condition, isRequired }) => {
+    const name = members.get(title)?.draft.name;
+    if (name === undefined || (isRequired && condition !== 'service_started')) return [];
+    return [[name, condition === 'service_started' ? 'started' : 'settled'] as const];
+  });
+  if (conditions.length > 0) draft.set('waitFor', Object.fromEntries(conditions));
 }

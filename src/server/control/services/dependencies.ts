@@ -7,14 +7,15 @@
 // W4. A new service or job waits for the replicas of a deleted one that write to the same data.
 // W5. Nothing starts while an operation of its volume suspends it.
 // W6. A revision that has completed does not wait for the failed rollouts of others: any revision of a dependency
-//     will do, and a later revision of a step may have failed.
+//     will do, also one that has ended, and a later revision of a step may have failed.
 // W7. A new revision waits for a rollout that will restart a service of its `restartWith`. It would otherwise start twice.
 // W8. A job waits while an update has stopped its app, and until that has ended.
 // W9. A service or job that has left a lost node waits for the lease of that node.
+// W10. `waitFor` ends the wait of W1 or W2 earlier: once the dependency has started, or once it has also failed.
 
 import { blockingHold } from '../../../model/holds/admission.ts';
 import { operationSuspending, scopeOfUser } from '../../../model/holds/scope.ts';
-import type { Service } from '../../../model/objects.ts';
+import type { Assignment, Service } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
 import { isJobMember, pinsOf } from '../../../model/scheduling/app.ts';
 import { indexesOf } from '../../../model/scheduling/every-node.ts';
@@ -29,12 +30,20 @@ import {
 import { awaitedLease } from '../../../model/services/leases.ts';
 import { isRevert, progressingType, stoppedReason } from '../../../model/services/progress.ts';
 import { formerWriter } from '../../../model/services/recreate.ts';
-import { isCompleted, isEnded, isHeld, isLive, isUnknown } from '../../../model/services/replica.ts';
+import {
+  hasRun,
+  isCompleted,
+  isEnded,
+  isHeld,
+  isLive,
+  isReady,
+  isUnknown,
+} from '../../../model/services/replica.ts';
 import { sharesOf } from '../../../model/services/written-data.ts';
 import { rowsOf } from '../../state/rows.ts';
 import type { View } from '../../state/view.ts';
 import type { Wait } from '../wait.ts';
-import { currentOf, slotsOf } from './slots.ts';
+import { currentOf, isStuck, slotsOf } from './slots.ts';
 
 /** What `service`, or the job that it stands for, waits for; a failure comes first. Undefined if it may start. */
 export function awaited(service: Service, view: View): Wait | undefined {
@@ -48,6 +57,7 @@ export function awaited(service: Service, view: View): Wait | undefined {
   const { app } = service.spec;
   const waits = dependenciesOf(service.spec).flatMap(({ name }): Wait | [] => {
     const dependency = view.services.get(name);
+    if (dependency !== undefined && hasGoneFarEnough(dependency, service, view)) return [];
     if (app !== undefined && dependency?.spec.app === app)
       return hasCurrentReplica(service, view) ? [] : (waitInAppFor(service, dependency, view) ?? []);
     return isAvailable(dependency) || hasStarted(service, view) ? [] : { subject: `the service ${name}` };
@@ -59,6 +69,21 @@ export function awaited(service: Service, view: View): Wait | undefined {
     waitForData(service, view)
   );
 }
+
+/** W10. */
+function hasGoneFarEnough(dependency: Service, service: Service, view: View): boolean {
+  const { name } = dependency.metadata;
+  const { waitFor = {} } = service.spec;
+  if (!Object.hasOwn(waitFor, name)) return false;
+  const slots = slotsOf(dependency, view.assignmentsOfService(name));
+  const old = revisionOf(service, view)?.result === 'complete' ? slots.flatMap((slot) => slot.old) : []; // W6
+  const replicas = [...currentOf(slots), ...old].filter(isLive);
+  return replicas.some(waitFor[name] === 'started' ? hasRun : isStuck);
+}
+
+/** Whether this change of a replica can end a wait (W10), although its service is not available. */
+export const mayEndWait = (before: Assignment, after: Assignment): boolean =>
+  !isReady(after) && [hasRun, isStuck].some((holds) => holds(after) && !holds(before));
 
 /** W9. Apply checks the node that is chosen. */
 function waitForLease(service: Service, view: View): Wait | undefined {
@@ -107,7 +132,11 @@ function waitInAppFor(service: Service, dependency: Service, view: View): Wait |
   const wait = waitInApp(dependency, view);
   const own = revisionOf(service, view);
   if (wait === undefined || own?.result !== 'complete') return wait;
-  if (!isStep(dependency.spec)) return isAvailable(dependency) ? undefined : wait;
+  if (!isStep(dependency.spec)) {
+    const current = currentOf(slotsOf(dependency, view.assignmentsOfService(dependency.metadata.name)));
+    const hasExited = current.some(({ status }) => status.reason === 'EXITED');
+    return isAvailable(dependency) || hasExited ? undefined : wait;
+  }
   const isLater = (revisionOf(dependency, view)?.index ?? 0) > own.index;
   return isLater && wait.failure !== undefined ? undefined : wait;
 }

@@ -8,6 +8,7 @@ import { isCompleted, isEnded, isInterrupted, isLive, isReady } from '../../../m
 import type { Overlay } from '../overlay.ts';
 import { mayRunAgain } from './assignment-stop.ts';
 import { bindReported } from './binding.ts';
+import { withUnexpectedExit } from './ended-services.ts';
 import { recordImage } from './image-pin.ts';
 import { reportAttempt } from './job-attempt.ts';
 import { recordJobImage } from './job-image.ts';
@@ -22,7 +23,7 @@ export function reportAssignments(overlay: Overlay, command: CommandOf<'assignme
     if (assignment === undefined || assignment.spec.node !== command.node) continue;
     if (assignment.status.state === 'lost') continue; // A4
     if (report.sequence <= assignment.status.sequence) continue; // A2
-    const reported = withReport(assignment, report, overlay);
+    const reported = withUnexpectedExit(overlay, withReport(assignment, report, overlay), assignment.status);
     bindReported(overlay, reported);
     if (isAttempt(assignment)) {
       recordJobImage(overlay, assignment, report);

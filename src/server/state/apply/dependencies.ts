@@ -19,7 +19,11 @@ export function dependencyIssues(
       return { name, spec, isJob: list === 'jobs', root: `${rootOf(number)}spec.${list}[${at}]` };
     }),
   );
-  if (!listed.some(({ spec }) => dependenciesOf(spec).length > 0 || spec.restartWith !== undefined))
+  if (
+    !listed.some(
+      ({ spec }) => dependenciesOf(spec).length > 0 || (spec.restartWith ?? spec.waitFor) !== undefined,
+    )
+  )
     return [];
   const wanted = new Map(listed.filter(({ isJob }) => !isJob).map(({ name, spec }) => [name, spec]));
   const specOf = (name: string): ServiceSpec | undefined =>
@@ -43,6 +47,11 @@ export function dependencyIssues(
       else if (!isJob && stuck.has(name) && stuck.has(dependency))
         add(`"${dependency}" would never start, because services wait for each other`);
       if (issues.length >= limits.issuesMax) return issues;
+    }
+    for (const other of Object.keys(spec.waitFor ?? {})) {
+      if (dependenciesOf(spec).some((one) => one.name === other)) continue;
+      const message = `"${other}" must be in dependsOn`;
+      if (issues.push({ path: `${root}.waitFor.${other}`, message }) >= limits.issuesMax) return issues;
     }
     for (const [at, other] of (spec.restartWith ?? []).entries()) {
       const isMember = spec.app !== undefined && specOf(other)?.app === spec.app;

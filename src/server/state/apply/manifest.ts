@@ -12,19 +12,23 @@ import type { Issue } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
 import { appNameOf } from '../../../model/apps.ts';
 import type { ApplyResult, Manifest, ManifestService, ObjectChange } from '../../../model/command.ts';
+import { importLabel } from '../../../model/import-label.ts';
 import { serviceNameOf } from '../../../model/jobs/jobs.ts';
 import { reachableWrittenLabel } from '../../../model/network/segments.ts';
 import type { Service, ServiceSpec } from '../../../model/objects.ts';
 import { composeDefaultsLabel, withFormerDefaults } from '../../../model/services/compose-defaults.ts';
+import { waitForLevel } from '../../../model/services/dependencies.ts';
 import type { SectionApplier } from '../feature.ts';
 import type { Overlay } from '../overlay.ts';
 import { same } from '../same.ts';
+import { withField } from '../with-field.ts';
 import { refusedApps } from './app.ts';
 import { updateSupervision } from './assignment.ts';
 import { bindNew } from './bind-to.ts';
 import { takeLeftData } from './binding.ts';
 import { commitAfter } from './commit.ts';
 import { dependencyIssues } from './dependencies.ts';
+import { startsAgain } from './ended-services.ts';
 import { storeFileKeys } from './file-keys.ts';
 import { forgetDefaults, keepDefaults, settleNetworks } from './former-defaults.ts';
 import { withImageDefault, withImageMounts } from './image-volumes.ts';
@@ -242,7 +246,10 @@ function applyService(
   );
   const row = existing && currentOf(overlay, existing);
   const hasOtherValues = !isEdit && changedValues(overlay, row, { spec }).length > 0;
-  const isRevised = hasOtherValues || (existing !== undefined && mayFix(overlay, existing, spec));
+  const runsAgain =
+    existing !== undefined && composeDefaultsLabel in written.labels && startsAgain(overlay, existing);
+  const isRevised =
+    hasOtherValues || runsAgain || (existing !== undefined && mayFix(overlay, existing, spec));
   const { [reachableWrittenLabel]: _isWritten, ...storedLabels } = written.labels;
   const labels = overlay.level >= 6 ? storedLabels : written.labels;
   const wanted = absorbDefaults(overlay, existing, { ...written, labels, spec }, isRevised);
@@ -254,9 +261,16 @@ function applyService(
   }
   const kept = isEdit ? row?.kept : undefined; // M5
   // M2.
-  if (!hasOtherValues && same(existing.spec, wanted.spec) && same(existing.metadata.labels, wanted.labels)) {
-    acceptRevert(overlay, existing);
-    return 'unchanged';
+  if (!hasOtherValues && !runsAgain && same(existing.metadata.labels, wanted.labels)) {
+    const learned = withConditionsOf(overlay, existing, wanted);
+    if (same(learned.spec, wanted.spec)) {
+      if (learned !== existing) {
+        overlay.put('service', learned);
+        syncCurrentRevision(overlay, learned);
+      }
+      acceptRevert(overlay, learned);
+      return 'unchanged';
+    }
   }
   const updated: Service = {
     ...existing,
@@ -281,6 +295,13 @@ function applyService(
       updateSupervision(overlay, updated);
   }
   return 'updated';
+}
+
+/** An import below level 6 has dropped the conditions of `depends_on`. To get them is no change of the file. */
+function withConditionsOf(overlay: Overlay, existing: Service, { labels, spec }: ManifestService): Service {
+  const isEarlier = importLabel in labels && (currentOf(overlay, existing)?.level ?? 0) < waitForLevel;
+  if (!isEarlier || same(existing.spec.waitFor, spec.waitFor)) return existing;
+  return { ...existing, spec: withField(existing.spec, 'waitFor', spec.waitFor) };
 }
 
 /** `written` without the defaults of later releases, unless it needs a new revision anyway. `isRevised`: values or a fix cause one. */

@@ -9,7 +9,7 @@ import { same } from '../same.ts';
 import { currentOf, repeatRevision } from './revision.ts';
 
 /** Fields outside the workload that can keep a replica from becoming ready. */
-const startFields = ['health', 'hooks', 'placement', 'dependsOn'] as const;
+const startFields = ['health', 'hooks', 'placement', 'dependsOn', 'waitFor'] as const;
 
 /** A service that still serves with its complete revision is left alone, and so is a program that runs at most once. */
 function isRetriable(overlay: Overlay, service: Service): boolean {

@@ -10,9 +10,10 @@ import type { Service, ServiceSpec } from '../../../model/objects.ts';
 import { activeUpdate, awaitsUpdate } from '../../../model/services/updates.ts';
 import type { Overlay } from '../overlay.ts';
 import { withField } from '../with-field.ts';
+import { startsAgain } from './ended-services.ts';
 import { maybeStartJobs } from './job-stop.ts';
 import { preemptUpdates } from './preemption.ts';
-import { currentOf } from './revision.ts';
+import { currentOf, repeatRevision } from './revision.ts';
 import { type CommandOf, notFound, unmetPrecondition } from './validate.ts';
 
 /** S1: `wanted` with the `stopped` flag of `before`. */
@@ -34,6 +35,10 @@ const stopped = (service: Service): Service =>
 export function startService(overlay: Overlay, command: CommandOf<'service.start'>): ApplyResult {
   const held = overlay.get('service', command.name);
   if (held !== undefined) maybeStartJobs(overlay, held); // S4
+  if (held !== undefined && startsAgain(overlay, held) && unmetPrecondition(command, held) === undefined) {
+    repeatRevision(overlay, held);
+    return { kind: 'object', created: false, object: overlay.get('service', command.name) ?? held };
+  }
   return change(overlay, command, (service) => {
     if (service.spec.stopped !== true) return service;
     const started = withNewDeadline(overlay, {

@@ -2,6 +2,7 @@
 
 import { forgetLostBackups } from '../apply/lost-backups.ts';
 import type { Overlay } from '../overlay.ts';
+import { migrateComposeLifecycle } from './compose-lifecycle.ts';
 import { grantMounts } from './grant-mounts.ts';
 import { migrateNetworks } from './networks-of-level-6.ts';
 import { recordRouteFiles } from './route-files.ts';
@@ -11,4 +12,5 @@ export function migrateToLevel6(overlay: Overlay): void {
   grantMounts(overlay);
   migrateNetworks(overlay);
   recordRouteFiles(overlay);
+  migrateComposeLifecycle(overlay);
 }
