@@ -381,6 +381,7 @@ export class Volumes implements Lifecycle {
     const fields = { volume: volume.name, uid: volume.uid };
     try {
       const endRemoval = this.#options.reconciler.beginRemoval();
+      await this.#options.reconciler.paths.remove(volume);
       await this.#options.reconciler.synchronous.remove(volume.uid);
       await this.#turns.take([volume.name], () => this.#directories.retire(volume));
       const mounts = await this.#directories.purge(volume);

@@ -14,6 +14,7 @@ export const helperPrograms = {
   copier: 'agent/volumes/replication/main.js',
   crashProbe: 'src/server/storage/crash-probe-main.js',
   gitRemote: 'agent/git/remote-main.js',
+  hostPaths: 'agent/volumes/host-paths/main.js',
   imageBuilder: 'agent/builds/build-main.js',
   lagRecorder: 'agent/runtimes/process/lag-recorder.cjs',
   mirrorTunnel: 'agent/volumes/devices/tunnel-main.js',

@@ -19,7 +19,7 @@ import { labelNames } from '../../runtimes/containers/container-body.ts';
 import type { ImportEngine, ImportSource, ListedContainer } from '../history/import-source.ts';
 import { contains, type ResolvedPath, resolvePath } from './sharing.ts';
 
-interface ForeignContainer extends ListedContainer {
+export interface Container extends ListedContainer {
   readonly Id: string;
 }
 
@@ -32,18 +32,22 @@ interface Inspected {
   readonly Config?: { readonly Volumes?: object | null };
 }
 
-const labelOf = ({ Labels }: ListedContainer, name: string): string | undefined =>
+export const labelOf = ({ Labels }: ListedContainer, name: string): string | undefined =>
   Labels?.[`com.docker.compose.${name}`];
 
-const nameOf = ({ Names }: ListedContainer): string => Names[0]?.replace(/^\//, '') ?? '';
+export const nameOf = ({ Names }: ListedContainer): string => Names[0]?.replace(/^\//, '') ?? '';
 
 const isRunning = ({ State = '' }: ListedContainer): boolean =>
   ['running', 'paused', 'restarting'].includes(State);
 
-export async function listForeign(engine: ImportEngine): Promise<readonly ForeignContainer[]> {
+export const isForeign = ({ Labels }: ListedContainer): boolean => Labels?.[labelNames.agent] === undefined;
+
+export const listForeign = async (engine: ImportEngine): Promise<readonly Container[]> =>
+  (await listContainers(engine)).filter(isForeign);
+
+export async function listContainers(engine: ImportEngine): Promise<readonly Container[]> {
   try {
-    const all = await engine.ask<readonly ForeignContainer[]>({ path: '/containers/json?all=1' });
-    return all.filter(({ Labels }) => Labels?.[labelNames.agent] === undefined);
+    return await engine.ask<readonly Container[]>({ path: '/containers/json?all=1' });
   } catch (error) {
     if (error instanceof EngineGone) return [];
     throw error;
@@ -157,7 +161,7 @@ export async function leftoversOf(
   engine: ImportEngine,
 ): Promise<Leftovers> {
   const containers = await listForeign(engine);
-  const having = (label: string, value: string | undefined): readonly ForeignContainer[] =>
+  const having = (label: string, value: string | undefined): readonly Container[] =>
     containers.filter(
       (one) => value !== undefined && labelOf(one, label) === value && labelOf(one, 'oneoff') !== 'True',
     );

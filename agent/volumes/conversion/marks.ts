@@ -1,5 +1,5 @@
 // Computes and compares *marks*: fingerprints by which the original of a conversion is recognised after it
-// was renamed or copied. These functions block, so only the helper process marks-main.ts calls them.
+// was renamed or copied. These functions block, so only helper processes call them.
 //
 // Nothing is written to an original, so the marks come from what it has: its inode, and the names, sizes and
 // times of its files.
@@ -29,7 +29,7 @@ function attempt<T>(read: () => T): T | undefined {
 }
 
 /** The time of birth tells a reused inode apart, and the node a cloned disk. */
-function inodeMarkOf(node: string, path: string): string | undefined {
+export function inodeMarkOf(node: string, path: string): string | undefined {
   const { ino, birthtimeNs = 0n } = attempt(() => fs.statSync(path, { bigint: true })) ?? {};
   return birthtimeNs === 0n ? undefined : hash128(`${node} ${ino} ${birthtimeNs}`);
 }

@@ -33,13 +33,13 @@ interface Others {
 
 export class Surveyor {
   readonly #surroundings: Surroundings;
-  readonly #volumes: Pick<VolumeReconciler, 'place' | 'layout'>;
+  readonly #volumes: Pick<VolumeReconciler, 'place' | 'layout' | 'paths'>;
   // One survey waits for several of these, so each must stay until the last one is done.
   readonly #sizes = new Measurements<number>({ isKept: true });
   readonly #hardLinks = new Measurements<string[]>({ isKept: true });
   readonly #recognitions = new Measurements<Awaited<ReturnType<typeof findFormers>>>({ isKept: false });
 
-  constructor(surroundings: Surroundings, volumes: Pick<VolumeReconciler, 'place' | 'layout'>) {
+  constructor(surroundings: Surroundings, volumes: Pick<VolumeReconciler, 'place' | 'layout' | 'paths'>) {
     this.#surroundings = surroundings;
     this.#volumes = volumes;
   }
@@ -81,10 +81,18 @@ export class Surveyor {
     try {
       const unusual = original.kind === 'path' ? await unusualPath(original.path) : undefined;
       if (unusual !== undefined) return unusual;
+      const record =
+        original.kind === 'path'
+          ? this.#volumes.paths.recordAt(resolved(original.path) ?? original.path)
+          : undefined;
+      if (record !== undefined && record.phase !== 'returned') {
+        const refusal = `it shows the volume ${record.name} of the app ${record.app}`;
+        return { kind: record.file === undefined ? 'directory' : 'file', isCovered: true, refusal };
+      }
       const { source, path } = await findOriginal(original, this.#surroundings);
       const stats = fs.statSync(path);
       const kind = stats.isFile() ? 'file' : 'directory';
-      if (editedSince !== undefined) return { kind, ...(await findEdit(path, editedSince)) };
+      if (editedSince !== undefined) return { kind, ...(await findEdit(path, record?.time ?? editedSince)) };
       const location = await resolvePath(path);
       const found: Finding = {
         kind,

@@ -37,7 +37,10 @@ export const volumeHistoryModule: AgentModule<Needs, RolloutKeeper> = (host, { r
   serve(keepGroup, ({ keep, stage }, session) =>
     keeper.keepForOther(keep, stage, session).then((error) => ({ error })),
   );
-  on('volumes.forget', (message) => removal.onForget(message));
+  on('volumes.forget', (message) => {
+    removal.onForget(message);
+    void reconciler.paths.forget(message.id);
+  });
   on('volumes.export', ({ id, volume, withExcluded }) =>
     tunnels.onTransfer(id, (frames, signal) =>
       exportVolume(reconciler, volume, frames, signal, withExcluded),

@@ -65,7 +65,7 @@ export interface Staging extends Work {
 
 /** What an extension adds to the node's report. */
 export type ExtensionState = Partial<
-  Pick<VolumeState, 'progress' | 'warnings' | 'notices' | 'results' | 'devices'>
+  Pick<VolumeState, 'progress' | 'warnings' | 'notices' | 'results' | 'devices' | 'kept'>
 >;
 
 export interface VolumeExtension {

@@ -55,7 +55,7 @@ export function buildNodeState(
       const disk = contents.copies.get(copy.uid);
       return disk === undefined ? copy : Object.assign({ disk }, copy);
     }),
-    kept: kept.map(describeKept),
+    kept: [...kept.map(describeKept), ...work.flatMap((one) => one.kept ?? [])],
     ...(notices.length > 0 && { notices }),
     ...(devices.length > 0 && { devices }),
     fences: fenced.length === 0 ? [] : acknowledgedFences(fenced, [...(desired.set ?? []), ...assigned()]),

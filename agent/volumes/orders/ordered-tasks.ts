@@ -25,6 +25,8 @@ export interface TaskContext {
   readonly ownership: Ownership;
   readonly extensions: readonly VolumeExtension[];
   readonly isUsed: (name: string) => boolean;
+  /** Ends the writes through the converted paths of these volumes. */
+  readonly seal: (volumes: readonly VolumeId[], signal: AbortSignal) => Promise<void>;
   readonly copy: (request: CopyRequest, work: Work) => Promise<Generations>;
   /** Makes all writes to a synchronous volume durable on its mirror. */
   readonly flush: (volume: VolumeId, signal: AbortSignal) => Promise<void>;
@@ -83,6 +85,7 @@ function moveTasks({ volumes }: GroupOrder, context: TaskContext): Task[] {
   // The orders hold new starts back, so a volume without users stays so.
   if (step === 'stopping' || volumes.some(({ name }) => context.isUsed(name))) return [];
   const run = async (work: Work): Promise<Generations> => {
+    await context.seal(volumes, work.signal);
     const generations = await send({ volumes, to, isFinal: true }, work);
     work.signal.throwIfAborted();
     context.ownership.handOver(copied, id, generations);

@@ -35,6 +35,7 @@ import type { ModuleHost } from '../../module.ts';
 import { unmountOverlays } from '../../trials/overlays.ts';
 import { clockReading } from '../clocks.ts';
 import { VolumeDirectories } from '../directories.ts';
+import { HostPaths } from '../host-paths/host-paths.ts';
 import { VolumeLayout } from '../layout.ts';
 import { volumesDirectoryOf } from '../paths.ts';
 import type { Pausing } from '../pausing/pausing.ts';
@@ -81,6 +82,7 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
   readonly layout: VolumeLayout;
   readonly directories: VolumeDirectories;
   readonly synchronous: Synchronous;
+  readonly paths: HostPaths;
   readonly withGenerations: VolumeHost['withGenerations'];
   readonly #options: ReconcilerOptions;
   readonly #faults: Faults;
@@ -118,7 +120,8 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
 
   /** Throws CONFIG_INVALID if the saved orders are damaged. */
   constructor(options: ReconcilerOptions) {
-    const { directory, nodeId, isUsed, send, log } = options;
+    const { directory, nodeId, send, log } = options;
+    const isUsed = (name: string): boolean => options.isUsed(name) || this.paths.holds(name);
     const onChange = (): void => this.onChange();
     this.#options = options;
     const place = (this.place = new Place({
@@ -186,8 +189,18 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
     );
     this.synchronous = new Synchronous(this.#parts, {
       ...options,
+      isHeld: isUsed,
       onChange,
       run: (...call) => this.run(...call),
+    });
+    this.paths = new HostPaths(this.#parts, {
+      ...options,
+      isUsable: (volume) => {
+        const claim = this.synchronous.claimOf(volume);
+        return this.#ordersSource === 'session' && this.startBlocker(claim) === undefined;
+      },
+      isSettled: (volume) => this.synchronous.isReadyFor(this.synchronous.claimOf(volume)),
+      onChange,
     });
     options.credentials.onChange(onChange);
     options.on('volumes.orders', (message) => this.#onOrders(message));
@@ -256,6 +269,7 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
     for (const extension of this.#extensions) extension.close?.();
     this.#ownership.close();
     this.#watch.close();
+    this.paths.close();
     this.#sizes.close();
     this.#reporter.reset();
     this.#copier.process.close();
@@ -351,6 +365,7 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
     if (contents === undefined || !this.#areSteady(copied) || !this.#faults.confirms(copied))
       return this.#review();
     refreshLineages(this.#parts, contents, copied);
+    this.paths.review();
     this.#report(contents);
   }
 
@@ -451,6 +466,7 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
       return `the ${volume.operation.kind} of its volume ${name}`;
     if (ownership.has(claim) && !this.synchronous.isReadyFor(claim))
       return `the device of its volume ${name}`;
+    if (this.paths.isChanging(name)) return `the path of its volume ${name}`;
     const mayGetOrders = performance.now() - this.#assignmentsMs < this.#options.timing.volumeOrdersMs;
     // The first orders of a session may name a copy that is ahead.
     const needsOrders = group?.fence !== undefined || (mayGetOrders && this.#options.session.hasMetPeer);
@@ -534,6 +550,7 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
     if (this.place.problem === undefined) this.#ownership.review(isConfirmed);
     this.#faults.review(isConfirmed);
     this.synchronous.review();
+    this.paths.review();
     this.#isCopierWanted = configureCopier(this.#parts, this.#options);
     if (this.#ordersSource !== 'disk') this.#reconcileTasks(); // C2
     this.#contents = readContents(this.#parts, this.#options.nodeId);
@@ -544,7 +561,11 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
   #report(contents: Contents): void {
     const isKnown = this.#copier.state !== undefined || !this.#isCopierWanted; // C5
     if (!isKnown || this.synchronous.isLoading || this.#awaitsOrdersAfterTakeover) return;
-    const work = [this.#tasks.state(), ...this.#extensions.map((one) => one.state?.() ?? {})];
+    const work = [
+      this.#tasks.state(),
+      this.paths.state(),
+      ...this.#extensions.map((one) => one.state?.() ?? {}),
+    ];
     this.#reporter.report(buildNodeState(this.#parts, contents, work, this.#options));
   }
 
@@ -555,6 +576,7 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
       ownership: this.#ownership,
       extensions: this.#extensions,
       isUsed: this.#options.isUsed,
+      seal: (volumes, signal) => this.paths.seal(volumes, signal),
       copy: async (request, work) => {
         assertReadable(this.#parts, request.volumes, request.to !== undefined);
         configureCopier(this.#parts, this.#options);

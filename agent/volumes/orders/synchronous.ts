@@ -4,7 +4,7 @@
 import { join } from 'node:path';
 import { messageOf } from '../../../src/lib/errors.ts';
 import { hash128 } from '../../../src/lib/hash.ts';
-import type { VolumeClaim } from '../../../src/model/services/volume-schema.ts';
+import type { VolumeClaim, VolumeEpoch } from '../../../src/model/services/volume-schema.ts';
 import { mountsVolume } from '../../../src/model/services/volumes.ts';
 import type { Members } from '../../../src/platform/pki/members.ts';
 import type { DeviceOrder } from '../../../src/protocol/agent/device-orders.ts';
@@ -17,6 +17,8 @@ import type { ExtensionState, Staging, VolumeExtension } from './extension.ts';
 import type { VolumeParts } from './parts.ts';
 
 interface Options extends ModuleHost, Pick<DevicesHost, 'isUsed' | 'run' | 'onChange'> {
+  /** Like `isUsed`, but a converted path that shows the volume counts, too. */
+  readonly isHeld: (name: string) => boolean;
   readonly pausing: Pausing;
   readonly members: () => Members | undefined;
 }
@@ -49,6 +51,12 @@ export class Synchronous implements VolumeExtension {
       },
       (error: unknown) => log({ error: messageOf(error) }, 'cannot load the code of synchronous volumes'),
     );
+  }
+
+  /** The claim that a replica would get now. */
+  claimOf({ name, uid, epoch }: VolumeEpoch): VolumeClaim {
+    const isSync = this.orders.some((one) => one.uid === uid && one.device !== undefined);
+    return { name, uid, epoch, ...(isSync && { isSync }) };
   }
 
   /** Whether the files are where the claim says, and can be used. */
@@ -105,6 +113,7 @@ export class Synchronous implements VolumeExtension {
       this.#options;
     return {
       ...this.#options,
+      isUsed: this.#options.isHeld,
       layout,
       directories,
       memory: `/run/orion-devices-${hash128(directory)}`,

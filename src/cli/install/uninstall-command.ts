@@ -3,6 +3,7 @@
 import { Option } from 'clipanion';
 import { existsSync, readdirSync } from 'node:fs';
 import { MachineNames } from '../../../agent/network/names/machine-names.ts';
+import { returnPaths } from '../../../agent/volumes/host-paths/leaving.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { removeTreeSync } from '../../platform/fs/remove-tree.ts';
 import { confirm } from '../confirm.ts';
@@ -83,6 +84,7 @@ export class UninstallCommand extends MachineCommand {
     else this.say(consequence);
     await programs.stopAgent(agentDirectory(directory), { services: true });
     assertDevicesClosed(directory, this.system);
+    for (const sentence of await returnPaths(agentDirectory(directory), hasVolumes)) this.say(sentence);
     if (installed.length > 0) await services.remove();
     // An agent that was not running has left them.
     if (this.system.isRoot) await new MachineNames(agentDirectory(directory), this.system.root).remove();

@@ -4,17 +4,23 @@
 
 import { present } from '../../lib/assert.ts';
 import { isWithin, join, relative } from '../../lib/posix-path.ts';
-import type { Manifest, Refusal } from '../../model/command.ts';
+import type { ApplyResult, Manifest, Refusal } from '../../model/command.ts';
 import type { Job, Service, ServiceSpec, Volume } from '../../model/objects.ts';
 import { dataMountsOf, keptVolumesOf, normalPath } from '../../model/services/binding.ts';
 import type { Binding } from '../../model/services/data-schema.ts';
 import { imageMountOf } from '../../model/services/image-volumes.ts';
 import type { VolumeMount } from '../../model/services/volume-schema.ts';
 import { writesVolume } from '../../model/services/volumes.ts';
-import { byTarget, replacedBy, type Replacement, usesOriginalLabel } from '../../model/volumes/conversion.ts';
+import {
+  byTarget,
+  isShown,
+  replacedBy,
+  type Replacement,
+  usesOriginalLabel,
+} from '../../model/volumes/conversion.ts';
 import type { Original } from '../../model/volumes/status-schema.ts';
 import { writersOf } from '../../model/volumes/writers.ts';
-import { refused } from '../../server/state/apply/validate.ts';
+import { type CommandOf, refused } from '../../server/state/apply/validate.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { withField } from '../../server/state/with-field.ts';
 
@@ -152,6 +158,20 @@ function withoutOriginals(binding: Binding, { paths, images }: MountChange): rea
     images.every(({ target }) => normalPath(target) !== normalPath(path)),
   );
   return mounts.length + imageVolumes.length === 0 ? [] : [{ ...binding, mounts, imageVolumes }];
+}
+
+/** Leaves out a path that a service on its node still mounts as it is. */
+export function showPaths(overlay: Overlay, { app, view }: CommandOf<'volume.showPaths'>): ApplyResult {
+  const members = [...overlay.services(), ...overlay.jobs()];
+  for (const volume of overlay.volumes()) {
+    const { original } = volume.status;
+    if (original?.app !== app || original.source.kind !== 'path' || original.view === view) continue;
+    const { path } = original.source;
+    const isMounted = members.some(({ spec }) => dataMountsOf(spec).some((one) => isWithin(one, [path])));
+    if (view === 'original' ? original.view !== undefined : !isMounted || isShown(original))
+      overlay.put('volume', { ...volume, status: { ...volume.status, original: { ...original, view } } });
+  }
+  return { kind: 'done' };
 }
 
 /** Refuses a manifest that mounts an original again (N4). */

@@ -42,7 +42,7 @@ import { type CommandOf, notFound, refused, stale } from '../../server/state/app
 import type { Overlay } from '../../server/state/overlay.ts';
 import { trialFor, versionToStart } from '../../server/state/trials.ts';
 import { withField } from '../../server/state/with-field.ts';
-import { mountConvertedVolumes } from './apply-conversion.ts';
+import { showPaths, mountConvertedVolumes } from './apply-conversion.ts';
 import { startEmpty, volumesToEmpty } from './apply-emptying.ts';
 import { commitEpoch, mirrorOriginOf } from './apply-epoch.ts';
 import { planOtherVersion, withOtherVersion } from './apply-other-version.ts';
@@ -64,6 +64,7 @@ type Begin = CommandOf<'volume.begin'>;
 export const operationAppliers = {
   'volume.begin': beginOperation,
   'volume.convert': beginConversion,
+  'volume.showPaths': showPaths,
   'volume.evacuate': evacuate,
   'volume.stop': inStep(['preparing'], stopUsers),
   'volume.finish': inStep(['stopping'], finish),
@@ -349,7 +350,7 @@ function commit(
 }
 
 const originalsOf = (
-  { time }: Overlay,
+  { time, level }: Overlay,
   { to, volumes }: ActiveOperation,
   { readAt = {}, marks = {} }: CommandOf<'volume.commit'>,
 ): ReadonlyMap<string, Original> =>
@@ -365,6 +366,7 @@ const originalsOf = (
                 node: to,
                 readAt: readAt[name] ?? time,
                 ...(Object.hasOwn(marks, name) && { marks: marks[name] }),
+                ...(level >= 6 && operation.conversion.source.kind === 'path' && { view: 'volume' as const }),
               },
             ] as const,
           ],

@@ -4,6 +4,7 @@ import { OrionError } from '../../lib/errors.ts';
 import { nameSchema } from '../../model/name-schema.ts';
 import { workersOf } from '../../model/scheduling/witness.ts';
 import type { Former } from '../../model/volumes/conversion-schema.ts';
+import { isShown } from '../../model/volumes/conversion.ts';
 import { surveyOriginals } from '../../protocol/agent/survey.ts';
 import { sendJson } from '../../server/api/context.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
@@ -12,6 +13,7 @@ import { action } from '../../server/api/spec/object-writes.ts';
 import {
   idempotencyKey,
   jsonResponse,
+  nothing,
   type Spec,
   submitting,
   unavailable,
@@ -61,6 +63,18 @@ export const conversionSpec = {
     responses: { 202: operationBegun },
     errors: ['INVALID', ...submitting],
   },
+  showPaths: {
+    method: 'post',
+    path: '/api/apps/{name}/paths',
+    access: 'admin',
+    tag: 'volumes',
+    summary: "Choose what an app's converted paths show",
+    description: 'Their nodes follow in the background. The app need not exist.',
+    headers: [idempotencyKey],
+    body: { schema: 'ShowPathsBody', required: true },
+    responses: { 204: nothing('the cluster has recorded it') },
+    errors: ['INVALID', ...submitting],
+  },
 } as const satisfies Spec;
 
 export interface ConversionParts {
@@ -71,7 +85,7 @@ export interface ConversionParts {
 
 const formersIn = (view: View): Former[] =>
   [...view.table('volume').values()].flatMap(({ metadata, status: { original } }) => {
-    if (original?.source.kind !== 'path') return [];
+    if (original?.source.kind !== 'path' || isShown(original)) return [];
     const { node, readAt, marks } = original;
     return { volume: metadata.name, node, path: original.source.path, readAt, marks };
   });
@@ -125,5 +139,13 @@ export const conversionRoutes = ({ agents, states, spareBytesOf }: ConversionPar
     const id = originOf(request).operation;
     await commit({ kind: 'volume.convert', id, app: name, to: node, volumes });
     return sendJson(reply, 202, { id });
+  }),
+
+  handle(conversionSpec.showPaths, async ({ reply, params: { name }, view, readBody, commit }) => {
+    const body = await readBody();
+    if (view.level < 6)
+      throw new OrionError('CONFLICT', 'Not all peers run release 0.6.0 yet: see `orion cluster status`.');
+    await commit({ kind: 'volume.showPaths', app: name, view: body.view });
+    return reply.code(204).send();
   }),
 ];

@@ -26,6 +26,7 @@ import {
   composeDataBodySchema,
   composeDataListSchema,
   convertBodySchema,
+  showPathsBodySchema,
   surveyBodySchema,
   surveySchema,
 } from '../../model/volumes/conversion-schema.ts';
@@ -127,6 +128,7 @@ export const volumeModel = {
     ComposeDataBody: composeDataBodySchema,
     SurveyBody: surveyBodySchema,
     ConvertBody: convertBodySchema,
+    ShowPathsBody: showPathsBodySchema,
   },
   responses: {
     ComposeDataList: composeDataListSchema,

@@ -4,7 +4,12 @@ import { z } from 'zod';
 import { nameSchema } from '../name-schema.ts';
 import { firewallsSchema } from '../network/port-facts-schema.ts';
 import { diskNameSchema } from './place-schema.ts';
-import { conversionShape, originalMarksSchema, originalSourceSchema } from './status-schema.ts';
+import {
+  conversionShape,
+  originalMarksSchema,
+  originalSourceSchema,
+  pathViewSchema,
+} from './status-schema.ts';
 
 export const conversionLimits = {
   /** The originals of one survey or conversion. A group has no more volumes. */
@@ -31,6 +36,8 @@ export const convertBodySchema = z.strictObject({
     .refine((all) => new Set(all.map(({ volume }) => volume)).size === all.length, 'a volume is listed twice')
     .describe('They change together.'),
 });
+
+export const showPathsBodySchema = z.strictObject({ view: pathViewSchema });
 
 const pathSchema = z
   .string()
@@ -107,6 +114,7 @@ const findingSchema = z.strictObject({
   refusal: z.string().optional().describe('Why it cannot fill a volume.'),
   canMove: z.boolean().optional().describe('It can be renamed into a volume.'),
   bytes: z.number().optional().describe('The disk space that it takes.'),
+  isCovered: z.boolean().optional().describe('It shows a volume, or the note about one.'),
   edited: z.string().optional().describe('A file that has changed since `editedSince`.'),
   isPartlySearched: z.boolean().optional().describe('It is too large to be searched for changes in time.'),
   within: z.array(z.string()).optional().describe('The neighbours that lead to it, or into it.'),

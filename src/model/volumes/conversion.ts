@@ -8,12 +8,15 @@
 //     Before that entry, only the app changes an original. After it, no undo or revert returns to one.
 // N3. Only a volume without data is filled.
 // N4. A manifest of the app cannot return to an original by accident, as an old file would.
-// N5. An original is also recognised under another path, by marks that the entry of N2 records
+// N5. An original that stays at its path is also recognised under another path, by marks that the entry of N2 records
 //     (agent/volumes/conversion/marks.ts).
+// N6. From level 6, the path of an original shows its volume (agent/volumes/host-paths/host-paths.ts). Earlier
+//     conversions get that once a user has agreed.
 
 import { fnv1a } from '../../lib/fnv.ts';
 import { basename, relative } from '../../lib/posix-path.ts';
 import type { VolumeMount } from '../services/volume-schema.ts';
+import type { Original } from './status-schema.ts';
 
 /** On the services of an app that `orion start` protects. */
 export const protectLabel = 'orion/protect';
@@ -36,6 +39,10 @@ export const usesOriginalLabel = 'orion/uses-original';
 
 /** On a service that mounts a path which `x-orion.local` keeps on its node. A path is not a valid label, so it has a digest. */
 export const localPathLabel = (path: string): string => `orion/local-${fnv1a(path).toString(36)}`;
+
+/** Whether the path of an original shows its volume (N6). */
+export const isShown = (original: Pick<Original, 'view'> | undefined): boolean =>
+  (original?.view ?? 'original') !== 'original';
 
 /** A path of a node, and the volume that takes its place. */
 export interface Replacement {

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { nameSchema } from '../name-schema.ts';
 import type { Fenced } from '../preconditions.ts';
 import type { Converted } from './conversion-schema.ts';
-import type { DataSource, Generation, OriginalMarks } from './status-schema.ts';
+import type { DataSource, Generation, OriginalMarks, PathView } from './status-schema.ts';
 import type { VersionChange } from './version-changes.ts';
 
 export const moveBodySchema = z.strictObject({
@@ -73,11 +73,14 @@ export type OperationCommand =
       readonly to: string;
       readonly volumes: readonly Converted[];
     }
+  /** Sets what the converted paths of an app show. */
+  | { readonly kind: 'volume.showPaths'; readonly app: string; readonly view: PathView }
   | (Fenced & (OperationStep | Evacuation));
 
 export const operationCommandKinds = {
   'volume.begin': true,
   'volume.convert': true,
+  'volume.showPaths': true,
   'volume.evacuate': true,
   'volume.stop': true,
   'volume.finish': true,

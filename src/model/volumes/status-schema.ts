@@ -96,10 +96,15 @@ const conversionSchema = z.strictObject({
   ...conversionShape,
 });
 
+export const pathViewSchema = z
+  .enum(['volume', 'read-only', 'original'])
+  .describe('What its path shows on that node. read-only: the volume, which takes no writes there.');
+
 const originalSchema = conversionSchema.extend({
   node: z.string().describe('The node that has the original.'),
   readAt: time.describe("When it was last read, by that node's clock."),
   marks: originalMarksSchema.optional().describe('Digests by which it is recognised under another path.'),
+  view: pathViewSchema.optional().describe('What its path shows. Absent: the original, as up to 0.5.0.'),
 });
 
 /** The data that a restore or an import puts into a volume. */
@@ -233,10 +238,10 @@ export const keptSchema = z.strictObject({
       'It is from before a rollout, was set aside after a failover, or was replaced by a restore or import.',
     ),
   cause: z
-    .enum(['collapse', 'superseded', 'damage', 'spare'])
+    .enum(['collapse', 'superseded', 'damage', 'spare', 'original'])
     .optional()
     .describe(
-      'Takes the place of `reason`. collapse: the volume then lost most of its data; superseded: the volume continued from other data; damage: later data may be damaged; spare: a former copy.',
+      'Takes the place of `reason`. collapse: the volume then lost most of its data; superseded: the volume continued from other data; damage: later data may be damaged; spare: a former copy; original: the files from before its conversion.',
     ),
   time: time.describe('The moment that its data shows.'),
   path: z.string().max(4_096).describe('Its directory.'),
@@ -494,6 +499,7 @@ export type Device = z.infer<typeof deviceSchema>;
 export type Mirror = z.infer<typeof mirrorSchema>;
 export type Origin = z.infer<typeof originSchema>;
 export type OriginalSource = z.infer<typeof originalSourceSchema>;
+export type PathView = z.infer<typeof pathViewSchema>;
 export type Original = z.infer<typeof originalSchema>;
 export type DataSource = z.infer<typeof dataSourceSchema>;
 export type VolumeOperation = z.infer<typeof operationSchema>;

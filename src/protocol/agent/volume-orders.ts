@@ -16,6 +16,7 @@ import {
   operationSchema,
   originalMarksSchema,
   originSchema,
+  pathViewSchema,
   pauseSchema,
   progressSchema,
 } from '../../model/volumes/status-schema.ts';
@@ -98,6 +99,18 @@ const keptTransferSchema = z.strictObject({
   megabytesPerSecond: z.number(),
 });
 
+/** A path of the node that a conversion has turned into this volume (agent/volumes/host-paths/host-paths.ts). */
+const pathOrderSchema = volumeIdSchema.extend({
+  app: z.string(),
+  node: z.string(),
+  path: z.string(),
+  isFile: z.boolean(),
+  marks: originalMarksSchema.optional(),
+  view: pathViewSchema,
+  /** A service or job mounts the volume. */
+  isUsed: z.boolean(),
+});
+
 export const volumeOrdersShape = {
   /** The identities that the cluster has recorded. This field and the next two are not saved with the orders. */
   places: z
@@ -108,6 +121,8 @@ export const volumeOrdersShape = {
   /** The node's named disks. Absent: none. */
   disks: z.array(z.strictObject({ name: z.string(), path: z.string() })).optional(),
   groups: z.array(groupOrderSchema),
+  /** Absent: none. */
+  paths: z.array(pathOrderSchema).optional(),
   /** Copies that are no longer needed, unless they are newer than `epoch`. A directory of an earlier epoch is set aside. */
   discard: z.array(
     volumeEpochSchema.extend({
@@ -260,6 +275,7 @@ export const volumeOrders = [
 
 export type VolumeFault = z.infer<typeof faultSchema>;
 export type KeptTransfer = z.infer<typeof keptTransferSchema>;
+export type PathOrder = z.infer<typeof pathOrderSchema>;
 export type Witness = z.infer<typeof witnessSchema>;
 export type GroupOrder = z.infer<typeof groupOrderSchema>;
 export type VolumeOrders = z.infer<z.ZodObject<typeof volumeOrdersShape>>;

@@ -17,6 +17,7 @@ const reasons: Readonly<Record<Kept['reason'] | KeptCause, string>> = {
   superseded: 'superseded by other data',
   damage: 'kept because of damage',
   spare: 'kept from a former copy',
+  original: 'the original from before the conversion',
 };
 
 export function whatOf(entry: HistoryEntry): string {
@@ -26,7 +27,8 @@ export function whatOf(entry: HistoryEntry): string {
     case 'backup':
       return entry.isOfOtherSide === true ? 'backup by the other side of a takeover or restore' : entry.kind;
     case 'kept':
-      if (entry.only !== undefined) return `only ${entry.only}, replaced by a restore`;
+      if (entry.only !== undefined && entry.cause !== 'original')
+        return `only ${entry.only}, replaced by a restore`;
       return reasons[entry.cause ?? entry.reason];
     default:
       return unreachable(entry);

@@ -18,6 +18,7 @@ import { agrees, confirm } from '../../confirm.ts';
 import { exitFailed, exitInterrupted, exitOk } from '../../exit.ts';
 import { isTerminal } from '../../is-terminal.ts';
 import { ImportingCommand } from '../services/importing-command.ts';
+import { restoreOriginals } from '../services/protect/paths.ts';
 import { ComposeStart, Detached, readCluster } from '../services/start-compose.ts';
 import { ownerOf, programsIn } from '../services/start-owner.ts';
 import { reloadProxies, storeEntry } from './access/apply.ts';
@@ -221,6 +222,7 @@ export class AdoptCommand extends ImportingCommand {
         this.context,
         `the conversion of ${name} cannot continue, so this starts its containers again`,
       );
+    if (cluster !== assumedCluster) await restoreOriginals(this.client(), name);
     const result = await this.#restore(name, presentIn(project, entry));
     this.say(`${titles[result]}: ${name}`);
     if (result === 'returned') this.#journal.end(name);
@@ -323,8 +325,10 @@ export class AdoptCommand extends ImportingCommand {
       const exists = (await programsIn(client)).some((one) => ownerOf(one) === name);
       // After an error of this command, an app that exists may well be working.
       const isLost = exists ? end === 'unready' : end !== 'detached';
-      if (isLost && (!exists || (await this.#withdraw(client, name, present, wasReached))))
+      if (isLost && (!exists || (await this.#withdraw(client, name, present, wasReached)))) {
+        if (!exists) await restoreOriginals(client, name);
         return await this.#restore(name, present);
+      }
     } catch (error) {
       this.reportError(error);
     } finally {
@@ -334,9 +338,7 @@ export class AdoptCommand extends ImportingCommand {
       `${name} may not be running. Run the same command again to continue, or add --skip ${name} for the others.`,
     );
     if (present.length > 0)
-      this.say(
-        `To return to its data from before instead: orion delete app ${name}; ${commandsToRestore(present)}`,
-      );
+      this.say(`To return to Compose instead: orion delete app ${name}; ${commandsToRestore(present)}`);
     return 'unfinished';
   }
 
@@ -393,6 +395,7 @@ export class AdoptCommand extends ImportingCommand {
     await stopAndWait(client, app, stopMs);
     this.say(`app/${app} has not become ready, and is stopped. It keeps its volumes.`);
     if (originals.length === 0 || ((await wasReached()) && !(await this.#agreesToReturn(app)))) return false;
+    await restoreOriginals(client, app);
     await client.deleteApp(app);
     return true;
   }

@@ -3,12 +3,14 @@
 import { Option } from 'clipanion';
 import { OrionError } from '../../../lib/errors.ts';
 import { volumeInUse } from '../../../model/services/volumes.ts';
+import { printable } from '../../../views/text.ts';
 import { appNameOfTarget, orApp, readApp } from '../../apps.ts';
 import { confirm } from '../../confirm.ts';
 import { objectName, parseTarget } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
 import { findVolume } from '../../volume-argument.ts';
 import { planDeletion } from '../apps/deletion.ts';
+import { notesOnReturn } from './protect/paths.ts';
 
 export class DeleteCommand extends OutputCommand {
   static override paths = [['delete']];
@@ -64,7 +66,8 @@ export class DeleteCommand extends OutputCommand {
     const deleted = changes.map((one) => objectName(one.kind, one.name));
     await this.showOutcome({ kind: 'App', name, action: 'deleted', changes, kept }, deleted, 'deleted');
     for (const warning of warnings) this.say(`warning: ${warning}`);
-    for (const note of notes) this.say(`note: ${note}`);
+    for (const note of [...notes, ...(await notesOnReturn(client, name))])
+      this.say(printable(`note: ${note}`));
   }
 
   async #deleteVolume(name: string): Promise<void> {

@@ -9,7 +9,7 @@ import type { Protection } from '../../../importing/compose/translate/storage.ts
 import { lossesText, variablesFor } from '../../../importing/losses.ts';
 import type { Neighbours } from '../../../importing/other-users.ts';
 import type { ProtectionPlan } from '../../../importing/protection.ts';
-import { OrionError } from '../../../lib/errors.ts';
+import { isOrionError, OrionError } from '../../../lib/errors.ts';
 import type { Manifest } from '../../../model/command.ts';
 import { clusterSizeOf, dataFactsOf, nodeLabel } from '../../../model/data-facts.ts';
 import { asService } from '../../../model/jobs/jobs.ts';
@@ -18,6 +18,7 @@ import { stackFactsOf } from '../../../model/network/stack-facts.ts';
 import type { Node, Volume } from '../../../model/objects.ts';
 import { workersOf } from '../../../model/scheduling/witness.ts';
 import { imageMountsOf } from '../../../model/services/image-volumes.ts';
+import { isShown } from '../../../model/volumes/conversion.ts';
 import { readDefaultAddresses } from '../../../platform/engine/default-addresses.ts';
 import { engineSocket } from '../../../platform/engine/engine-socket.ts';
 import { Engine } from '../../../platform/engine/engine.ts';
@@ -38,6 +39,7 @@ import type { TableStyle } from '../../output/table.ts';
 import { keepProject } from './kept-compose.ts';
 import { findLocalTraefik } from './local-traefik.ts';
 import { findHome, type Home, type Planning } from './protect/home.ts';
+import { pathsOf } from './protect/paths.ts';
 import { planOn } from './protect/planner.ts';
 import { followConversion, readAppStatus } from './protect/progress.ts';
 import { recogniseOriginals } from './protect/stale-originals.ts';
@@ -70,6 +72,7 @@ interface ClusterState {
   readonly nodes: readonly Node[];
   readonly volumes: readonly Volume[];
   readonly localNode: string | undefined;
+  readonly mayShowPaths: boolean;
 }
 
 /** The user has stopped waiting for a conversion, which continues. */
@@ -176,6 +179,7 @@ export class ComposeStart {
     }
     await storeValues(client, draft, { env: context.env, say, dryRun });
     await this.#labelNode();
+    await this.#offerPaths(dryRun);
     const { isSecure } = this.#state.cluster;
     const whyNot = await keepProject(client, { draft, manifests, isSecure, dryRun });
     if (whyNot !== undefined) say(`note: the cluster keeps no copy of the Compose file, because ${whyNot}`);
@@ -241,6 +245,26 @@ export class ComposeStart {
   get #mayAsk(): boolean {
     const { stdin, stderr } = this.#terminal.context;
     return !this.#request.yes && isTerminal(stdin) && isTerminal(stderr);
+  }
+
+  /** A script without `--yes` changes no path that an earlier release has converted. */
+  async #offerPaths(dryRun: () => Promise<unknown>): Promise<void> {
+    const { name, data } = this.draft;
+    const { context, say } = this.#terminal;
+    const outdated = pathsOf(this.#state.volumes, name).filter(
+      ({ volume }) => data.volumes.has(volume.metadata.name) && !isShown(volume.status.original),
+    );
+    if (outdated.length === 0 || !this.#state.mayShowPaths) return;
+    const paths = printable(outdated.map(({ node, path }) => `${node}:${path}`).join(', '));
+    say(`These paths still have the files from before the conversion: ${paths}`);
+    const question = 'Show the current data there, and keep those files out of sight? [y/N] ';
+    if (!this.#request.yes && !(this.#mayAsk && (await agrees(context, question))))
+      return say(`note: \`${commandOf(this.#request, '--yes')}\` shows the current data there`);
+    await dryRun();
+    await this.#client.showPaths(name, 'volume').catch((error: unknown) => {
+      if (!isOrionError(error, 'FORBIDDEN')) throw error;
+      say('note: they stay as they are, since a change needs the role admin');
+    });
   }
 
   async #confirmLosses(manifests: readonly Manifest[]): Promise<void> {
@@ -429,7 +453,7 @@ export async function readCluster(client: OrionClient): Promise<ClusterState> {
       volumes,
     }),
   };
-  return { cluster, nodes, volumes, localNode: name };
+  return { cluster, nodes, volumes, localNode: name, mayShowPaths: (status.level?.active ?? 0) >= 6 };
 }
 
 function commandOf(

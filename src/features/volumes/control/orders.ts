@@ -43,7 +43,7 @@ import { membersAwaitingVersion } from './version-members.ts';
 
 export type CopyOrders = Pick<
   VolumeOrders,
-  'groups' | 'discard' | 'endangered' | 'disks' | 'devices' | 'awaitingVersion' | 'keptTransfers'
+  'groups' | 'paths' | 'discard' | 'endangered' | 'disks' | 'devices' | 'awaitingVersion' | 'keptTransfers'
 >;
 
 /** By node. Nodes without orders are absent. */
@@ -84,6 +84,22 @@ export function ordersByNode(facts: VolumeFacts): ReadonlyMap<string, CopyOrders
     const order = { ...discardOrderOf(volume), epoch: abandonedEpoch + 1 };
     for (const { node, kind, uid, epoch } of facts.states.named(order.name))
       if (kind === 'directory' && uid === order.uid && epoch <= abandonedEpoch) of(node).discard.push(order); // D4
+  }
+  for (const { metadata, status } of facts.view.table('volume').values()) {
+    if (status.original?.view === undefined || status.original.source.kind !== 'path') continue;
+    const { app, node, source, isFile = false, marks, view } = status.original;
+    const [{ name, uid }, isUsed] = [metadata, status.usedBy.length > 0];
+    (of(node).paths ??= []).push({
+      name,
+      uid,
+      app,
+      node,
+      path: source.path,
+      isFile,
+      view,
+      isUsed,
+      ...(marks && { marks }),
+    });
   }
   for (const [node, { kept }] of facts.states.current) {
     const endangered = [

@@ -30,12 +30,10 @@ export function renderPlan(
   const copied = conversions.filter(({ isMove }) => isMove !== true);
   const remarks = [
     ...offers.map((offer) => printable(offerText(offer, node))),
-    ...(copied.length > 0 ? ['What is copied also stays where it is.'] : []),
-    ...(conversions.length > 0
-      ? [
-          'Later edits of an original have no effect: change a file with `orion cp`, or first list its path in x-orion.local.',
-        ]
+    ...(conversions.some(({ source }) => source.kind === 'path')
+      ? [`Each path shows its volume while the app is on ${node}.`]
       : []),
+    ...(copied.length > 0 ? ['The originals are kept.'] : []),
     ...(conversions.length > 0 && isSecure
       ? ['The role developer can use these volumes, unless the app has other options that need admin.']
       : []),

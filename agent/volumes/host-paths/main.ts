@@ -1,0 +1,55 @@
+// Carries out one request about a converted path (request.ts). It prints the problems of single containers
+// as JSON, or else an error.
+
+import { messageOf } from '../../../src/lib/errors.ts';
+import { ConvertedPath } from './converted-path.ts';
+import { cover, forget, giveBack, undo } from './covering.ts';
+import type { PathRequest } from './request.ts';
+import { Views } from './views.ts';
+
+function carryOut({
+  agentDirectory,
+  uid,
+  wish,
+  order,
+  containers = [],
+  replicas,
+}: PathRequest): readonly string[] {
+  let path = ConvertedPath.read(agentDirectory, uid);
+  if (path?.record.phase === 'returning') giveBack(path, undefined);
+  if (order !== undefined) path = cover(agentDirectory, order, path);
+  if (path === undefined) return [];
+  const views = new Views(path, replicas);
+  switch (wish.kind) {
+    case 'show':
+      views.show(wish.data, wish.isWritable, containers);
+      break;
+    case 'hide':
+    case 'seal':
+      views.withdraw(wish.kind === 'seal');
+      break;
+    case 'forget':
+      forget(path);
+      break;
+    case 'undo':
+      views.withdraw(false);
+      undo(path);
+      views.releaseParts();
+      break;
+    case 'return':
+      if (path.record.phase !== 'returned') {
+        views.withdraw(false);
+        giveBack(path, wish.data, wish.isDeleted);
+        views.releaseParts();
+      }
+      if (wish.isDeleted) path.removeRecord();
+  }
+  return views.problems;
+}
+
+try {
+  process.stdout.write(JSON.stringify(carryOut(JSON.parse(process.argv[2] ?? '') as PathRequest)));
+} catch (error) {
+  process.stderr.write(messageOf(error));
+  process.exitCode = 1;
+}
