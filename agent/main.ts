@@ -85,7 +85,7 @@ async function start(agent: Components): Promise<void> {
   agent.secrets.protect(supervisor.assigned);
   agent.cgroups.prune();
   agent.eventLoops.prune(isAssigned);
-  agent.secrets.prune(isAssigned);
+  agent.secrets.prune((id) => isAssigned(agent.runtimes.container.kept.find(id)?.holder ?? id));
   for (const module of modules.lifecycles) module.start?.();
   agent.session.start();
   agent.renewal.start();

@@ -44,7 +44,11 @@ export type Modules = ReturnType<typeof createModules>;
 export function createModules(host: ModuleHost, core: CoreNeeds) {
   const members = (): Members | undefined => network.members;
   // First, since it thaws what an earlier agent left frozen, and others kill what that agent left running.
-  const pausing = new Pausing({ ...host, running: () => host.supervisor().running });
+  const pausing = new Pausing({
+    ...host,
+    running: () => host.supervisor().running,
+    placeOf: (assignmentId) => host.runtimes.container.placeOf(assignmentId),
+  });
   const hooks = new Hooks({ ...host, pausing });
   const handover = host.machine.apps && new Handover(host, host.machine.apps);
   const sources = new Sources(host, handover);

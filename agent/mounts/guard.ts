@@ -46,15 +46,18 @@ export class MountGuard {
 
   /**
    * The mounts to give to the engine. Throws if one leaves the permitted directories. `engineSocket`: only an engine that runs as root
-   * needs pins, and can reach them.
+   * needs pins, and can reach them. `place`: of a kept container that does not run. Its pins are made again, under the same names.
    */
   mountsOf(
     assigned: Assigned,
     engineSocket: string,
     diskRoots: readonly string[] = [],
+    place?: string,
   ): Promise<readonly Mount[]> {
-    const pins = join(this.#directory, assigned.assignmentId);
-    return this.#turns.take([assigned.assignmentId], () =>
+    const owner = place ?? assigned.assignmentId;
+    const pins = join(this.#directory, owner);
+    if (place !== undefined) this.release(place).catch(() => {}); // A pin that is left is covered.
+    return this.#turns.take([owner], () =>
       callApart(
         sourcesOf(assigned),
         'verifiedMounts',
@@ -63,6 +66,7 @@ export class MountGuard {
         pins,
         engineSocket,
         diskRoots,
+        place !== undefined,
       ),
     );
   }
@@ -85,8 +89,9 @@ export function verifiedMounts(
   pins: string,
   engineSocket: string,
   diskRoots: readonly string[],
+  isKept = false,
 ): readonly Mount[] {
-  const verified = (mount: Mount): Mount => {
+  const verified = (mount: Mount, position: number): Mount => {
     const verify = verifierOf(mount, assigned, diskRoots);
     if (verify === undefined) return mount;
     const file = fs.openSync(mount.source, pathOnly); // G1
@@ -94,7 +99,10 @@ export function verifiedMounts(
       const resolved = fs.readlinkSync(`/proc/self/fd/${file}`);
       verify(resolved);
       const needsPin = canPin() && fs.statSync(engineSocket).uid === 0;
-      return { ...mount, source: needsPin ? pinIn(pins, file, mount) : resolved };
+      return {
+        ...mount,
+        source: needsPin ? pinIn(pins, file, mount, isKept ? String(position) : undefined) : resolved,
+      };
     } finally {
       fs.closeSync(file);
     }
@@ -102,11 +110,14 @@ export function verifiedMounts(
   return (assigned.workload.mounts ?? []).map(verified);
 }
 
-/** G2. A pin is named after its inode, so restarts and hooks share it. Only with a shared propagation do mounts in it reach the node. */
-function pinIn(directory: string, file: number, { propagation }: Mount): string {
+/**
+ * G2. Without `name`, a pin is named after its inode, so restarts and hooks share it. Only with a shared propagation do mounts in it
+ * reach the node.
+ */
+function pinIn(directory: string, file: number, { propagation }: Mount, name: string | undefined): string {
   const isShared = propagation === 'shared' || propagation === 'rshared';
   const stats = fs.fstatSync(file, { bigint: true });
-  const pin = join(directory, inodeOf(stats) + (isShared ? '-shared' : ''));
+  const pin = join(directory, (name ?? inodeOf(stats)) + (isShared ? '-shared' : ''));
   if (isPinned(pin, inodeOf(stats))) return pin;
   fs.mkdirSync(stats.isDirectory() ? pin : directory, { recursive: true, mode: 0o700 });
   if (!stats.isDirectory()) fs.closeSync(fs.openSync(pin, 'a', 0o600));

@@ -10,6 +10,7 @@ import { messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
 import type { Log } from '../../src/lib/log.ts';
 import {
+  composeKey,
   keptPortsKey,
   membersKey,
   namesKey,
@@ -109,6 +110,10 @@ export class KnownRows {
 
   get sharedNetworks(): NetworkRowOf['networks'] | undefined {
     return this.#rows.get(networksKey) as NetworkRowOf['networks'] | undefined;
+  }
+
+  get compose(): NetworkRowOf['compose'] | undefined {
+    return this.#rows.get(composeKey) as NetworkRowOf['compose'] | undefined;
   }
 
   get segments(): NetworkRowOf['segments'] | undefined {

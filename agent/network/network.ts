@@ -220,8 +220,11 @@ export class Network implements Lifecycle {
 
   #followNames(): void {
     const { names, runtimes } = this.#options;
-    const { networks } = runtimes.container;
-    if (this.#rows.version !== undefined) networks.follow(this.#rows.sharedNetworks);
+    const { networks, containerNames } = runtimes.container;
+    if (this.#rows.version !== undefined) {
+      networks.follow(this.#rows.sharedNetworks);
+      containerNames.follow(this.#rows.compose?.services);
+    }
     names?.update(this.#isWitness ? undefined : this.#rows.named, networks.bridges);
     names?.share(this.#rows.sharedNetworks);
   }

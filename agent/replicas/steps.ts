@@ -53,7 +53,7 @@ export function replicaSteps(
     proxyStep(names, (service) => runtimes.container.networks.has(service)),
     isolationStep(network.strict),
     namespaceStep(runtimes),
-    portStep(ports),
+    portStep(ports, runtimes.container.kept),
     network.clients.step,
     filesStep(runtimes),
     mounts,

@@ -183,6 +183,13 @@ export class SecretOpening {
     return join(this.#directory, 'replicas', `${encodeURIComponent(assignmentId)}.secrets`);
   }
 
+  /** Creates and returns `filesOf`, for a container. */
+  makeFilesOf(place: string): string {
+    makeSecretDirectory(this.#files, this.#directory, this.#users?.user);
+    makePrivate(this.filesOf(place));
+    return this.filesOf(place);
+  }
+
   /** Where the files of a replica are kept. */
   filesOf(assignmentId: string): string {
     return join(this.#files, encodeURIComponent(assignmentId));

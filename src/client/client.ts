@@ -390,8 +390,11 @@ export class OrionClient {
   }
 
   /** Stops all services of an app in one write. */
-  async stopApp(name: string, options: WriteOptions = {}): Promise<ApplyResponse> {
-    return this.#write('POST', `${appPath(name)}/stop`, {}, options);
+  async stopApp(
+    name: string,
+    options: WriteOptions & { readonly eject?: boolean } = {},
+  ): Promise<ApplyResponse> {
+    return this.#write('POST', `${appPath(name)}/stop`, { eject: options.eject }, options);
   }
 
   async startApp(name: string, options: WriteOptions = {}): Promise<ApplyResponse> {

@@ -1,10 +1,10 @@
 // Lists the running containers on the bridges of this machine, and declares the repair of an engine's rules for them.
 
 import { statSync } from 'node:fs';
-import type { Engine } from '../../../src/platform/engine/engine.ts';
 import { sourceAddressTo } from '../../../src/platform/net/interfaces.ts';
 import { isLinkName } from '../../runtimes/containers/app-bridges.ts';
 import { labelNames } from '../../runtimes/containers/container-body.ts';
+import type { ContainerRuntime } from '../../runtimes/containers/container-runtime.ts';
 import { subnetAround } from '../../runtimes/containers/subnets.ts';
 import type { Ruleset } from './ruleset.ts';
 
@@ -48,7 +48,7 @@ interface Listed {
 
 /** The bridges of a rootless engine are in another namespace, and so are left out. One in `known` stays if it loses its address. */
 export async function listBridgePorts(
-  engine: Engine,
+  { engine, kept }: Pick<ContainerRuntime, 'engine' | 'kept'>,
   agentId: string,
   known: readonly BridgePort[],
 ): Promise<readonly BridgePort[]> {
@@ -60,7 +60,7 @@ export async function listBridgePorts(
       .filter(([network, { Gateway }]) => Boolean(Gateway) && !isLinkName(network)) // Engines have no rules for a link.
       .map(([network, { IPAddress, IPPrefixLen, Gateway }]) => ({
         container: Id,
-        assignmentId: isReplica ? Labels[labelNames.assignment] : undefined,
+        assignmentId: isReplica ? (kept.holderOf(Id) ?? Labels[labelNames.assignment]) : undefined,
         network,
         address: IPAddress,
         subnet: subnetAround(IPAddress, IPPrefixLen),

@@ -93,7 +93,10 @@ export class DataPaths implements Lifecycle {
     this.#isDocker = !(await engine.isPodman());
     const pids = this.#pids;
     if (pids !== this.#listed.pids)
-      this.#listed = { pids, ports: await listBridgePorts(engine, agentId, this.#listed.ports) };
+      this.#listed = {
+        pids,
+        ports: await listBridgePorts(this.#host.runtimes.container, agentId, this.#listed.ports),
+      };
     const { ports } = this.#listed;
     if (ports.length === 0 && !this.#isDocker) return;
     if (this.#repair === undefined) return this.#probe(undefined);

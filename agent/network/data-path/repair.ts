@@ -52,7 +52,7 @@ export class FirewallRepair {
     if (isDeepStrictEqual([ruleset, known], this.#intact)) return state;
     this.#intact = undefined;
     await this.#restoreOwnTables(ruleset); // F1
-    const loss = await rules.findLoss(ruleset, await listBridgePorts(engine, agentId, known));
+    const loss = await rules.findLoss(ruleset, await listBridgePorts(runtimes.container, agentId, known));
     if (loss === undefined) {
       this.#intact = [ruleset, known];
       this.#failure = undefined;

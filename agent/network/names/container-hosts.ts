@@ -17,8 +17,8 @@ import { renamedHosts } from './renamed-hosts.ts';
 import { sharedHosts } from './shared-hosts.ts';
 
 interface Written {
-  readonly hosts: Hosts;
-  readonly shared: SharedNetworks | undefined;
+  /** The container's hosts file. */
+  readonly path: string | undefined;
   /** The names of other apps that the container got from shared networks. */
   readonly seen: Hosts;
 }
@@ -43,18 +43,17 @@ export class ContainerHosts {
       try {
         const renamed = JSON.parse(Labels[labelNames.renamed] ?? '{}') as Record<string, string>;
         const before = this.#written.get(Id);
-        if (before?.hosts === hosts && before.shared === shared) {
-          written.set(Id, before);
-          continue;
-        }
+        const path = before === undefined ? await this.#pathOf(Id) : before.path;
         // A hook keeps the shared names that it was created with.
         const service = labelNames.command in Labels ? '' : (Labels[labelNames.service] ?? '');
         const seen = sharedHosts(shared, service);
         const member = shared && memberOf(shared, service);
         const isShared = (name: string): boolean =>
           before?.seen.has(name) === true || member?.ownNames.includes(name.toLowerCase()) === false;
-        await this.#write(Id, new Map([...renamedHosts(hosts, renamed), ...seen]), isShared);
-        written.set(Id, { hosts, shared, seen });
+        // Also without a change: the engine makes the file again when it restarts the container.
+        if (path !== undefined)
+          this.#write(path, new Map([...renamedHosts(hosts, renamed), ...seen]), isShared);
+        written.set(Id, { path, seen });
       } catch (error) {
         if (!isStatus(error, 404) && !isErrno(error, 'ENOENT')) failures.push(error); // Otherwise it is gone.
       }
@@ -63,11 +62,14 @@ export class ContainerHosts {
     if (failures.length > 0) throw failures[0];
   }
 
-  async #write(container: string, hosts: Hosts, isShared: (name: string) => boolean): Promise<void> {
+  async #pathOf(container: string): Promise<string | undefined> {
     const { HostsPath: path } = await this.#engine.ask<{ readonly HostsPath?: string }>({
       path: `/containers/${container}/json`,
     });
-    if (path?.includes(`/${container}/`) !== true) return; // C1
+    return path?.includes(`/${container}/`) === true ? path : undefined; // C1
+  }
+
+  #write(path: string, hosts: Hosts, isShared: (name: string) => boolean): void {
     const { uid } = fs.statSync(this.#engine.socket);
     const { O_RDWR, O_NOFOLLOW, O_NONBLOCK } = fs.constants;
     const file = fs.openSync(path, O_RDWR | O_NOFOLLOW | O_NONBLOCK);

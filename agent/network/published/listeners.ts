@@ -7,7 +7,7 @@ import { isAttempt } from '../../replicas/attempt.ts';
 import { markOf } from '../../runtimes/process/process-table.ts';
 import { type Listener, Sockets } from './sockets.ts';
 
-type Host = Pick<ModuleHost, 'agentId' | 'supervisor'>;
+type Host = Pick<ModuleHost, 'agentId' | 'runtimes' | 'supervisor'>;
 
 export class Listeners {
   readonly sockets = new Sockets();
@@ -33,7 +33,7 @@ export class Listeners {
 
   /** Those of `all` that belong to them, and serve `address`. */
   among(all: readonly Listener[], address: string | undefined): NonNullable<PortFacts['listening']> {
-    const { agentId, supervisor } = this.#host;
+    const { agentId, supervisor, runtimes } = this.#host;
     const { services } = this;
     if (services.size === 0) return [];
     const isYoung = supervisor().statuses.some(
@@ -42,7 +42,12 @@ export class Listeners {
     );
     clearTimeout(this.#timer);
     if (isYoung) this.#timer = setTimeout(this.#onDue, agentLimits.listenerScanMs).unref();
-    const byMark = new Map([...services].map(([id, service]) => [String(markOf(agentId, id)), service]));
+    const byMark = new Map(
+      [...services].map(([id, service]) => [
+        String(markOf(agentId, runtimes.container.placeOf(id))),
+        service,
+      ]),
+    );
     const serving = all.filter(({ host = address }) => host === address);
     const marks = this.sockets.marksOf(serving, new Set(byMark.keys()));
     const found = serving.flatMap(({ protocol, port, inode }) => {

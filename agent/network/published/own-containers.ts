@@ -40,7 +40,7 @@ export class OwnContainers {
         return { id, pid, gateway, key: `${id} ${pid} ${gateway}` };
       });
     if (containers.every(({ key }) => this.#listed.has(key))) return;
-    this.#ports = await listBridgePorts(runtimes.container.engine, agentId, this.#ports);
+    this.#ports = await listBridgePorts(runtimes.container, agentId, this.#ports);
     const found = containers.flatMap(({ id, pid, gateway, key }) => {
       const own = this.#ports.filter(({ assignmentId }) => assignmentId === id);
       const port =

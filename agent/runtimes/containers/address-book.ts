@@ -115,6 +115,13 @@ export class AddressBook {
     this.#save({ ...record, leases: withLease(record.leases, lease) });
   }
 
+  /** A kept container starts for another assignment. */
+  handOver(container: string, assignmentId: string): void {
+    const handed = (lease: Lease): Lease =>
+      lease.container === container ? { ...lease, assignmentId } : lease;
+    for (const record of this.networks) this.#save({ ...record, leases: record.leases.map(handed) });
+  }
+
   /** The container is not on the network. The address stays with its replica. */
   release(network: string, container: string): void {
     const record = this.find(network);

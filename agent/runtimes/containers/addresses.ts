@@ -19,7 +19,7 @@ import { isolatedApp } from '../isolated.ts';
 import type { RuntimeOptions } from '../runtime.ts';
 import { AddressBook, type Claimant, type Lease } from './address-book.ts';
 import { labelNames } from './container-body.ts';
-import { type Listed, listContainers } from './container-list.ts';
+import { indexOf, type Listed, listContainers, ownNameOf } from './container-list.ts';
 import type { FixedAddress } from './container-network.ts';
 import { type NetworkState, subnetLabel, subnetOf } from './subnets.ts';
 
@@ -117,7 +117,7 @@ export class Addresses {
     for (const network of new Set(networks)) {
       if (network !== 'bridge' && network !== 'podman') await this.#read(network, containers);
     }
-    const started = new Set(containers.filter(({ State }) => State === 'running').map(nameOf));
+    const started = new Set(containers.filter(({ State }) => State === 'running').map(ownNameOf));
     for (const name of this.#unknown) if (started.has(name) || !names.has(name)) this.#unknown.delete(name);
     this.#hasAdopted = true;
   }
@@ -142,7 +142,7 @@ export class Addresses {
     const containers = (await listContainers(this.#engine, this.#agentId)).filter(
       ({ Labels }) => (Labels[labelNames.app] ?? isolatedApp) !== isolatedApp,
     );
-    return { containers, names: new Set([...before, ...pending(), ...containers.map(nameOf)]) };
+    return { containers, names: new Set([...before, ...pending(), ...containers.map(ownNameOf)]) };
   }
 
   /** Updates the book from the engine. Undefined unless the network is a bridge with IPv4. */
@@ -199,11 +199,9 @@ export function claimantOf(listed: Listed): Claimant {
   const assigned = {
     assignmentId: Labels[labelNames.assignment] ?? '',
     service: Labels[labelNames.service] ?? '',
-    index: Number(Labels[labelNames.replica]?.split('-').at(-1)),
+    index: indexOf(listed),
   };
-  return claimantFor(nameOf(listed), assigned, labelNames.command in Labels);
+  return claimantFor(ownNameOf(listed), assigned, labelNames.command in Labels);
 }
-
-const nameOf = ({ Names }: Listed): string => Names?.[0]?.replace(/^\//, '') ?? '';
 
 const withoutPrefix = (address: string): string => address.split('/')[0] ?? '';

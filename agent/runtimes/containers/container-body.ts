@@ -49,6 +49,10 @@ export const labelNames = {
   command: 'orion.command',
   /** `removable` if its anonymous volumes are removed with it, otherwise `adopted`. Containers of released agents lack it. */
   volumes: 'orion.volumes',
+  /** On a container that is kept (K1 of kept.ts). */
+  place: 'orion.place',
+  /** On a container that only occupies a name: the service. */
+  placeholder: 'orion.placeholder',
 } as const;
 
 /** Watchtower and Ouroboros skip a container with these labels. A replacement would run outside the agent's control. */
@@ -86,6 +90,8 @@ export interface BodyOptions extends Omit<NetworkOptions, 'isHook'> {
   readonly files: readonly Mounted[];
   /** For its label. */
   readonly command?: string | undefined;
+  /** For its label. */
+  readonly place?: string | undefined;
 }
 
 /** Throws if the node lacks a device or a file that an option names. */
@@ -157,7 +163,7 @@ export const hasTerminal = ({ container, run }: Workload): boolean =>
   container?.tty === true && run?.input === undefined;
 
 function labelsOf(options: BodyOptions): Readonly<Record<string, string>> {
-  const { assigned, agentId, hasAdoptedVolumes, command } = options;
+  const { assigned, agentId, hasAdoptedVolumes, command, place } = options;
   const { service, index, assignmentId, workload } = assigned;
   const owners = Object.values(options.owners).join(',');
   return {
@@ -172,6 +178,7 @@ function labelsOf(options: BodyOptions): Readonly<Record<string, string>> {
     [labelNames.renamed]: JSON.stringify(workload.renamed ?? {}),
     ...(owners !== '' && { [labelNames.owners]: owners }),
     ...(command !== undefined && { [labelNames.command]: command }),
+    ...(place !== undefined && { [labelNames.place]: place }),
   };
 }
 

@@ -14,6 +14,8 @@ export interface ContainerRun {
   readonly boot: string;
   /** The container's id, recorded before it starts. */
   readonly container?: string;
+  /** Of a container that is restarted: when its previous run began, in the engine's words. */
+  readonly startedBefore?: string;
   /** See log-copy.ts. */
   readonly logPath?: string;
   readonly process?: Handle;

@@ -1,16 +1,19 @@
 // The container runtime. The engine and its containers outlive the agent. Their processes are local, so liveness, resource usage
 // and most signals need no engine.
 //
-// C1. Each start creates a new container, named after the replica. Names are unique in the engine, so the previous one is removed
-//     first.
-// C2. The run file names a container before it starts. A container that it does not name has never run.
+// C1. The container of a Compose service is kept: the next start of its index restarts it, also for another assignment, unless its
+//     definition differs (kept.ts). Any other start creates a new container, and removes the previous one first.
+// C2. The run file names a container before it starts. A container that it does not name has not run for this start.
 // C3. A container has ended once its process has exited and the engine has delivered its exit code and all output
 //     (live-container.ts).
 // C4. The handle is the container's first process. If that exited before the agent could inspect it, the handle is an impossible
 //     process.
-// C5. At startup, the agent removes containers that have its label but no replica. It never touches any other.
+// C5. At startup, the agent removes containers that have its label, but neither a replica nor a place. Of other containers, it
+//     removes only the stopped originals of an app (M3 of names.ts).
 // C6. A container that shares a namespace with another one, its owner, starts only while that runs, and is restarted when that has
 //     ended. Until then it keeps the old namespace, which the engine has disconnected.
+// C7. Only the agent can start a kept container (gate.ts), after the same steps as for a new one. It writes the files and pins again,
+//     and the engine resolves the mounts again, so the container gets the data that is live now.
 
 import * as fs from 'node:fs';
 import { constants } from 'node:os';
@@ -59,14 +62,17 @@ import { Containers } from './containers.ts';
 import { EngineChoice } from './engine-choice.ts';
 import { EngineNetworks } from './engine-networks.ts';
 import { attachInContainer, outputOf, runInContainer } from './exec.ts';
+import { closeGate, tieGate } from './gate.ts';
 import { exposedPortsOf, imageCheckOf, stopSignalOf } from './image-defaults.ts';
 import type { ImageDisk } from './image-disk.ts';
 import type { ImageCopy } from './image-files.ts';
 import { ImageVolumes } from './image-volumes.ts';
 import { Images } from './images.ts';
 import { InnerFiles } from './inner-files.ts';
+import { KeptContainers } from './kept.ts';
 import { type ContainerState, LiveContainer } from './live-container.ts';
 import { LogCopy } from './log-copy.ts';
+import { ContainerNames } from './names.ts';
 import { PulledImages } from './pulled-images.ts';
 
 export class ContainerRuntime implements Runtime {
@@ -76,6 +82,8 @@ export class ContainerRuntime implements Runtime {
   readonly imageVolumes: ImageVolumes;
   readonly networks: EngineNetworks;
   readonly addresses: Addresses;
+  readonly kept: KeptContainers;
+  readonly containerNames: ContainerNames;
   readonly #options: RuntimeOptions;
   readonly #choice: EngineChoice;
   readonly #images: Images;
@@ -101,16 +109,27 @@ export class ContainerRuntime implements Runtime {
     this.#images = images;
     this.imageDisk = images.disk;
     this.addresses = new Addresses(engine, options);
-    this.networks = new EngineNetworks(engine, this.addresses, options);
+    const kept = new KeptContainers(options);
+    const holderOf = (container: string): string | undefined => kept.holderOf(container);
+    this.kept = kept;
+    this.networks = new EngineNetworks(engine, this.addresses, { ...options, holderOf });
+    this.containerNames = new ContainerNames(
+      { engine, kept, discard: (place) => this.#containers.discard(place) },
+      options,
+    );
     this.#containers = new Containers(
       {
         engine,
         images,
         volumes,
         addresses: this.addresses,
-        beforeStart: ({ service, assignmentId }) => this.networks.prepare(service, assignmentId),
+        kept,
+        beforeStart: async (assigned) => {
+          await this.containerNames.beforeStart(assigned);
+          await this.networks.prepare(assigned.service, assigned.assignmentId);
+        },
         ownersOf: (assigned) => this.#ownersOf(assigned),
-        endOf: (container) => [...this.#live.values()].find((one) => one.container === container)?.over,
+        endOf: (container) => [...this.#live.values()].findLast((one) => one.container === container)?.over,
       },
       options,
     );
@@ -130,6 +149,7 @@ export class ContainerRuntime implements Runtime {
       await this.#containers.takeOver();
       void this.addresses.adopt();
       void this.networks.scan();
+      void this.containerNames.scan();
       return true;
     } catch (error) {
       this.#problem = messageOf(error);
@@ -165,9 +185,16 @@ export class ContainerRuntime implements Runtime {
     }
   }
 
-  prepare({ assignmentId }: Assigned): void {
+  prepare(assigned: Assigned): void {
+    const { assignmentId } = assigned;
     this.#live.delete(assignmentId);
     writeRun(this.#options.runFileOf(assignmentId), { format: 1, boot: bootId });
+    if (this.containerNames.composeOf(assigned) !== undefined) this.kept.take(assigned);
+  }
+
+  /** The id from which the marks of a replica's processes are derived. */
+  placeOf(assignmentId: string): string {
+    return this.kept.heldBy(assignmentId)?.id ?? assignmentId;
   }
 
   async start({ assigned, ports, onExit }: StartOptions): Promise<Started> {
@@ -244,6 +271,7 @@ export class ContainerRuntime implements Runtime {
     return [
       ...(this.#live.get(assignmentId)?.run.warnings ?? []),
       ...this.networks.warningsOf(assignmentId),
+      ...[this.containerNames.warningOf(assignmentId) ?? []].flat(),
       ...(this.#refusals.get(assignmentId) ?? []),
     ];
   }
@@ -280,8 +308,13 @@ export class ContainerRuntime implements Runtime {
   async find(assigned: Assigned, handle: Handle | undefined): Promise<Found> {
     const { assignmentId } = assigned;
     const run = readRun(this.#options.runFileOf(assignmentId));
-    const marked = findStarted(this.#options.agentId).get(assignmentId);
+    const marked = findStarted(this.#options.agentId).get(this.placeOf(assignmentId));
     const known = [handle, run?.process, marked].find((one) => one !== undefined && isAlive(one));
+    const place = this.kept.heldBy(assignmentId);
+    // The previous agent may have died with the gate open (C7).
+    if (place !== undefined && known === undefined) closeGate(this.#options.secrets.filesOf(place.id));
+    if (place !== undefined && known !== undefined)
+      tieGate(this.#options.secrets.filesOf(place.id), known.pid);
     if (run?.container === undefined) {
       if (known !== undefined) return { kind: 'alive', handle: known }; // Its run file was lost.
       return { kind: run?.boot === bootId ? 'neverStarted' : 'unknown' }; // C2
@@ -292,7 +325,10 @@ export class ContainerRuntime implements Runtime {
       return handle === undefined ? { kind: 'unknown' } : { kind: 'ended', handle };
     }
     const started =
-      known ?? handle ?? run.process ?? (await this.#containers.handleOf(assigned, run.container));
+      known ??
+      handle ??
+      run.process ??
+      (await this.#containers.handleOf(assigned, run.container, run.startedBefore));
     if (started === undefined) return { kind: 'neverStarted' };
     const live = this.#watch(assigned, { ...run, process: started });
     if (isAlive(started)) return { kind: 'alive', handle: started };
@@ -326,7 +362,7 @@ export class ContainerRuntime implements Runtime {
   }
 
   measure({ assignmentId }: Assigned, handle: Handle): Measured | undefined {
-    const used = usageOf(markOf(this.#options.agentId, assignmentId), handle);
+    const used = usageOf(markOf(this.#options.agentId, this.placeOf(assignmentId)), handle);
     return used && { ...used, eventLoopLagMs: undefined };
   }
 
@@ -340,7 +376,7 @@ export class ContainerRuntime implements Runtime {
       container === undefined || socket === undefined || process.getuid?.() === 0
         ? []
         : killCommand(socket, container);
-    return { handle, mark: markOf(this.#options.agentId, assigned.assignmentId), killer };
+    return { handle, mark: markOf(this.#options.agentId, this.placeOf(assigned.assignmentId)), killer };
   }
 
   isGone(assigned: Assigned, handle: Handle): boolean {
@@ -484,7 +520,13 @@ export class ContainerRuntime implements Runtime {
 
   release(assigned: Assigned): void {
     const container = this.#containerOf(assigned);
-    if (container !== undefined) void this.#containers.remove(container).catch(() => {}); // C5
+    const place = this.kept.heldBy(assigned.assignmentId);
+    const rename = (): Promise<void> => this.containerNames.scan();
+    if (place !== undefined) {
+      this.#containers.release(place);
+      void rename();
+    } else if (container !== undefined && this.kept.all.every((one) => one.container?.id !== container))
+      void this.#containers.remove(container).then(rename, () => {}); // C5
     this.#options.secrets.release(assigned);
   }
 

@@ -1,9 +1,10 @@
-// Creates, starts and removes this agent's containers (C1, C2, C4 and C5 of container-runtime.ts).
+// Creates, starts, restarts and removes this agent's containers (C1, C2, C4, C5 and C7 of container-runtime.ts).
 
 import * as fs from 'node:fs';
 import { text } from 'node:stream/consumers';
 import { unrefClock } from '../../../src/lib/clock.ts';
-import { hash128, randomHex } from '../../../src/lib/hash.ts';
+import { messageOf } from '../../../src/lib/errors.ts';
+import { randomHex } from '../../../src/lib/hash.ts';
 import { sleep, until } from '../../../src/lib/until.ts';
 import { jobNameOf } from '../../../src/model/jobs/jobs.ts';
 import { onNodeNetwork, sharesLoopback } from '../../../src/model/network/client-source.ts';
@@ -36,9 +37,16 @@ import { type Addresses, claimantFor } from './addresses.ts';
 import { networksOf, partsOf } from './app-bridges.ts';
 import { AppNetworks } from './app-networks.ts';
 import type { Mounted } from './body-part.ts';
-import { bodyOf, labelNames, type Ulimit, type VolumeNames } from './container-body.ts';
+import {
+  bodyOf,
+  type ContainerBody,
+  hasTerminal,
+  labelNames,
+  type Ulimit,
+  type VolumeNames,
+} from './container-body.ts';
 import { outputInContainer, shareWithEngine, writeContainerFiles } from './container-files.ts';
-import { type Listed, listContainers } from './container-list.ts';
+import { type Listed, listContainers, nameForPlace } from './container-list.ts';
 import {
   aliasesOf,
   type FixedAddress,
@@ -54,14 +62,17 @@ import {
   readImageUse,
   writeImageUse,
 } from './container-run.ts';
+import { closeGate, gateMountOf, openGate, tieGate } from './gate.ts';
 import { imageCheckOf, type ImageFacts, stopSignalOf } from './image-defaults.ts';
 import { copyImagePath, type ImageCopy } from './image-files.ts';
 import { idOf } from './image-pins.ts';
 import { resolveUser } from './image-user.ts';
 import { hasAdopted, type ImageVolumes } from './image-volumes.ts';
 import type { Images } from './images.ts';
+import { definitionOf, type KeptContainers, type Place } from './kept.ts';
 import { unpackLayer } from './layer.ts';
 import type { ContainerState } from './live-container.ts';
+import { endOfOutput } from './log-copy.ts';
 import { LogPositionFile } from './log-position.ts';
 import { callWithSecrets } from './secret-call.ts';
 import { shareVolumesOf } from './share-volumes.ts';
@@ -72,20 +83,28 @@ const retryMs = 1_000;
 /** How late an engine may notice a container's exit. */
 const lateMs = 5_000;
 const endedStates = new Set(['exited', 'stopped', 'removing', 'dead']);
+const restartableStates = new Set(['created', 'exited', 'stopped']);
+/** A program that fails within this time has failed at its start. */
+const startMs = 10_000;
+/** The messages of Docker and Podman for a network that was removed, or an address that was taken, while the container was stopped. */
+const lostNetworkPattern =
+  /network \S+ not found|network not found|Address already in use|is already allocated to container/;
 
 interface Made {
   readonly Id: string;
   readonly Warnings?: readonly string[] | null;
 }
 
-type Created = Required<Pick<ContainerRun, 'container' | 'owners' | 'warnings'>>;
+type Created = Required<Pick<ContainerRun, 'container' | 'owners' | 'warnings'>> &
+  Pick<ContainerRun, 'startedBefore'>;
 
 interface Parts {
   readonly engine: Engine;
   readonly images: Images;
   readonly volumes: ImageVolumes;
   readonly addresses: Addresses;
-  /** Called for a replica whose container was created. */
+  readonly kept: KeptContainers;
+  /** Called for a replica whose container exists. */
   readonly beforeStart: (assigned: Assigned) => Promise<void>;
   /** C6 of container-runtime.ts. Throws if one does not run. */
   readonly ownersOf: (assigned: Assigned) => readonly NamespaceOwner[];
@@ -106,6 +125,8 @@ interface Creation {
   readonly variables: Readonly<Record<string, string>>;
   /** Names the container and the directories of its files. */
   readonly place: string;
+  /** Set if `place` is that of a kept container. */
+  readonly kept?: Place | undefined;
   /** See `labelNames`. */
   readonly command?: string;
   /** It gets the names on the shared networks of its service. An isolated container does not. */
@@ -120,6 +141,7 @@ export class Containers {
   readonly #volumes: ImageVolumes;
   readonly #networks: AppNetworks;
   readonly #addresses: Addresses;
+  readonly #kept: KeptContainers;
   readonly #beforeStart: Parts['beforeStart'];
   readonly #ownersOf: Parts['ownersOf'];
   readonly #endOf: Parts['endOf'];
@@ -140,7 +162,7 @@ export class Containers {
   #isPruned = false;
 
   constructor(
-    { engine, images, volumes, addresses, beforeStart, ownersOf, endOf }: Parts,
+    { engine, images, volumes, addresses, kept, beforeStart, ownersOf, endOf }: Parts,
     options: RuntimeOptions,
   ) {
     this.#engine = engine;
@@ -148,6 +170,7 @@ export class Containers {
     this.#volumes = volumes;
     this.#networks = new AppNetworks(engine, options.agentId, addresses.book);
     this.#addresses = addresses;
+    this.#kept = kept;
     this.#beforeStart = beforeStart;
     this.#ownersOf = ownersOf;
     this.#endOf = endOf;
@@ -166,18 +189,38 @@ export class Containers {
     return this.#networks.protect();
   }
 
-  /** Creates and starts a container. `begin` records what the next agent needs, before the start. Throws if it cannot run. */
+  /** Starts the replica's kept container, or a new one. `begin` records what the next agent needs, before the start. Throws if it cannot run. */
   async run(
     assigned: Assigned,
     ports: Readonly<Record<string, number>>,
     begin: (run: ContainerRun) => void,
   ): Promise<ContainerRun> {
+    const kept = this.#kept.heldBy(assigned.assignmentId);
+    if (kept === undefined) return this.#run(assigned, ports, begin, undefined);
+    const directory = this.#options.secrets.makeFilesOf(kept.id);
+    try {
+      const run = await this.#run(assigned, ports, begin, kept);
+      tieGate(directory, run.process?.pid ?? endedPid); // C7
+      return run;
+    } catch (error) {
+      closeGate(directory);
+      throw error;
+    }
+  }
+
+  async #run(
+    assigned: Assigned,
+    ports: Readonly<Record<string, number>>,
+    begin: (run: ContainerRun) => void,
+    kept: Place | undefined,
+  ): Promise<ContainerRun> {
     const { assignmentId, workload } = assigned;
+    const name = this.#nameOf(assigned, kept?.id ?? assignmentId);
     const { facts, volumes, created } = await this.#withNetwork(assigned, async () => {
-      await this.remove(this.#nameOf(assigned, assignmentId)); // C1
+      await (kept === undefined ? this.remove(name) : this.#removeStrays(assigned, kept)); // C1
       const base = await this.#baseOf(assigned);
       await this.#refuseSecondWriter(assigned, base.volumes);
-      return { ...base, created: await this.#make(assigned, ports, base) };
+      return { ...base, created: await this.#make(assigned, ports, base, kept) };
     });
     const { container } = created;
     const stopSignal = stopSignalOf(workload, facts);
@@ -191,10 +234,20 @@ export class Containers {
     const parts = partsOf(assigned.attachment);
     const run = { format: 1, boot: bootId, ...created, parts, memoryKills: memoryKills() } as const;
     begin(run);
-    new LogPositionFile(this.positionFileOf(assignmentId)).begin();
+    const position =
+      created.startedBefore === undefined
+        ? undefined
+        : await endOfOutput({
+            engine: this.#engine,
+            container,
+            logPath: await this.#logPathOf(container),
+            hasTerminal: hasTerminal(workload),
+          });
+    new LogPositionFile(this.positionFileOf(assignmentId)).begin(position);
     fs.closeSync(fs.openSync(this.#options.logFileOf(assignmentId), 'a', 0o600));
     try {
       await this.#beforeStart(assigned);
+      if (kept !== undefined) openGate(this.#options.secrets.filesOf(kept.id));
       await this.#start(container, inputOf(workload));
       const logPath = await this.#logPathOf(container);
       const process = await this.#identify(assigned, container);
@@ -202,10 +255,55 @@ export class Containers {
       begin(started);
       return started;
     } catch (error) {
-      this.#addresses.onStartFailed(this.#nameOf(assigned, assignmentId), error);
-      await this.remove(container).catch(() => {}); // Otherwise the next start does it (C1).
+      this.#addresses.onStartFailed(name, error);
+      // A kept container stays with its files and its name, unless it can never start again, or may have started.
+      const state = kept && (await this.#stateOf(container).catch(() => undefined));
+      if (kept === undefined || state?.State.Running === true || lostNetworkPattern.test(messageOf(error)))
+        await this.remove(container).catch(() => {}); // Otherwise the next start does it (C1).
       throw explain(error, assigned);
     }
+  }
+
+  /** Removes the containers of the index that have no place and have ended, and those that `place` has not recorded. */
+  async #removeStrays({ service, index }: Assigned, place: Place): Promise<void> {
+    for (const { Id, State, Labels } of await listContainers(this.#engine, this.#options.agentId)) {
+      if (Labels[labelNames.replica] !== `${service}-${index}` || labelNames.command in Labels) continue;
+      const own = Labels[labelNames.place];
+      if (own === place.id && Id !== place.container?.id) await this.remove(Id);
+      else if (own === undefined && State !== 'running') await this.#removeIfEnded(Id);
+    }
+  }
+
+  /** The state of a kept container, if it can run `body`. Otherwise it is removed (C1). */
+  async #reuse(
+    { container }: Place,
+    definition: string,
+    body: ContainerBody,
+  ): Promise<ContainerState | undefined> {
+    if (container === undefined) return undefined;
+    const state = await this.#stateOf(container.id).catch((error: unknown) => {
+      if (!isStatus(error, 404, 500)) throw error;
+    });
+    const isFit =
+      state !== undefined && restartableStates.has(state.State.Status) && !lacksHosts(state, body);
+    if (isFit && container.definition === definition) return state;
+    await this.remove(container.id);
+    return undefined;
+  }
+
+  /** Frees the place of a replica that has ended. Its container stays, without its secrets and its pins. */
+  release(place: Place): void {
+    removeTreeSync(this.#options.secrets.filesOf(place.id)); // C7
+    this.#mountGuard.release(place.id).catch(() => {}); // A pin that is left ends with the next boot.
+    this.#kept.release(place);
+  }
+
+  /** For a place that is free. */
+  async discard({ id, container }: Place): Promise<void> {
+    this.#kept.forget(id); // First, so that no replica takes it meanwhile. C5 covers a failure.
+    this.removeFiles(id);
+    this.#options.secrets.forget(id);
+    if (container !== undefined) await this.remove(container.id);
   }
 
   /** Undefined before its first container. */
@@ -291,9 +389,9 @@ export class Containers {
   async #refuseSecondWriter({ assignmentId }: Assigned, volumes: VolumeNames): Promise<void> {
     const names = Object.values(volumes);
     if (names.length === 0) return;
-    for (const { State, Labels } of await listContainers(this.#engine, this.#options.agentId)) {
-      const { [labelNames.assignment]: other = '', [labelNames.command]: command } = Labels;
-      if (State !== 'running' || command !== undefined || other === assignmentId) continue;
+    for (const { Id, State, Labels } of await listContainers(this.#engine, this.#options.agentId)) {
+      const other = this.#kept.holderOf(Id) ?? Labels[labelNames.assignment] ?? '';
+      if (State !== 'running' || labelNames.command in Labels || other === assignmentId) continue;
       const shared = Object.values(this.useOf(other)?.volumes ?? {}).find((name) => names.includes(name));
       if (shared !== undefined) throw new Error(`the replica ${other} still uses the volume ${shared}`);
     }
@@ -312,9 +410,10 @@ export class Containers {
   }
 
   /** The process of a created container. Undefined if it has never run and no longer can. */
-  async handleOf(assigned: Assigned, container: string): Promise<Handle | undefined> {
+  async handleOf(assigned: Assigned, container: string, startedBefore?: string): Promise<Handle | undefined> {
     try {
       const state = await this.#stateOf(container);
+      if (startedBefore !== undefined && state.State.StartedAt === startedBefore) return undefined;
       if (state.State.Status !== 'created') return await this.#identify(assigned, container);
       // Without force, so the engine refuses if a start is still in flight.
       await this.#engine.perform({
@@ -419,11 +518,16 @@ export class Containers {
     return `${this.#options.runFileOf(assignmentId)}.files`;
   }
 
-  #nameOf({ service, index }: Assigned, place: string): string {
-    return `orion-${service.replace('/', '-')}-${index}-${hash128(`${this.#options.agentId} ${place}`).slice(0, 12)}`;
+  #nameOf(assigned: Assigned, place: string): string {
+    return nameForPlace(this.#options.agentId, assigned, place);
   }
 
-  async #make(assigned: Assigned, ports: Readonly<Record<string, number>>, base: Base): Promise<Created> {
+  async #make(
+    assigned: Assigned,
+    ports: Readonly<Record<string, number>>,
+    base: Base,
+    kept: Place | undefined,
+  ): Promise<Created> {
     const { agentId, nodeId, machine } = this.#options;
     const { workload } = assigned;
     const inner = innerPorts(workload, ports);
@@ -432,7 +536,9 @@ export class Containers {
       {},
     );
     if (hasOutput(workload)) variables['ORION_OUTPUT'] = outputInContainer;
-    return this.#create({ assigned, ports, base, variables, place: assigned.assignmentId, isLive: true });
+    const place = kept?.id ?? assigned.assignmentId;
+    variables[assignmentVariable] = place;
+    return this.#create({ assigned, ports, base, variables, place, kept, isLive: true });
   }
 
   /** Loopback addresses are unreachable from a separate network. */
@@ -552,6 +658,10 @@ export class Containers {
     const create = (address?: FixedAddress): Promise<Created> => this.#createOn(network, address, options);
     for (const other of this.#addresses.predecessorsOf(claimant)) await this.#removeIfEnded(other);
     const created = await (app === isolatedApp ? create() : this.#addresses.lease(network, claimant, create));
+    if (created.startedBefore !== undefined) {
+      this.#addresses.book.handOver(claimant.container, assigned.assignmentId);
+      return { ...created, warnings: [...warnings, ...created.warnings] }; // It is still on its other networks.
+    }
     const Aliases = aliasesOf({ assigned, isHook: command !== undefined });
     try {
       for (const link of links) await this.#connect(this.#networks.nameOf(link), claimant, Aliases);
@@ -586,7 +696,7 @@ export class Containers {
     address: FixedAddress | undefined,
     options: Creation,
   ): Promise<Created> {
-    const { ports, base, variables, place, command, joined } = options;
+    const { ports, base, variables, place, kept, command, joined } = options;
     const assigned = withSupplied(options.assigned, this.#engine.socket);
     const { facts, volumes } = base;
     const { agentId, secrets } = this.#options;
@@ -602,6 +712,7 @@ export class Containers {
       variables,
     );
     const mounted = [...files.mounted, ...(await this.#unpackFiles(assigned, place, base, files.mounted))];
+    if (kept !== undefined) mounted.push(gateMountOf(secrets.filesOf(place)));
     const ulimits = await this.#ulimitsOf(place);
     // The agent runs the checks. Podman 4.3 would keep a timer even for a check that is disabled.
     const hasCheck = (facts.Config?.Healthcheck?.Test?.length ?? 0) > 1;
@@ -630,9 +741,11 @@ export class Containers {
         assigned,
         this.#engine.socket,
         diskRootsOf(this.#options.directory),
+        kept?.id,
       ),
       files: mounted,
       command,
+      place: kept?.id,
     });
     const path = await this.#engine.versioned(`/containers/create?name=${this.#nameOf(assigned, place)}`);
     const opening = secrets.writeRequest(assigned);
@@ -646,6 +759,15 @@ export class Containers {
       files: files.secrets,
       substitute: workload.container?.substitute,
     } as const;
+    const own = [...warnings, ...forgoneWarningsOf(options.assigned)];
+    const definition = kept === undefined ? '' : definitionOf(assigned, body);
+    const reused = kept && (await this.#reuse(kept, definition, body));
+    if (reused !== undefined) {
+      if (opening !== undefined && files.secrets.length > 0)
+        await text(await callWithSecrets({ ...call, kind: 'files', opening }));
+      return { container: reused.Id, owners, warnings: own, startedBefore: reused.State.StartedAt ?? '' };
+    }
+    if (kept !== undefined) openGate(secrets.filesOf(place)); // Docker checks the sources of mounts.
     const { Id, Warnings } =
       opening === undefined
         ? await this.#engine.ask<Made>({
@@ -658,11 +780,8 @@ export class Containers {
       await this.remove(Id);
       throw error;
     });
-    return {
-      container: Id,
-      owners,
-      warnings: [...warnings, ...forgoneWarningsOf(options.assigned), ...(Warnings ?? [])],
-    };
+    if (kept !== undefined) this.#kept.record(place, { id: Id, definition, ports });
+    return { container: Id, owners, warnings: [...own, ...(Warnings ?? [])] };
   }
 
   /** V1 of share-volumes.ts. Both engines accept a volume that exists. */
@@ -737,7 +856,7 @@ export class Containers {
   }
 
   async #identify({ assignmentId }: Assigned, container: string): Promise<Handle> {
-    const mark = String(markOf(this.#options.agentId, assignmentId));
+    const mark = String(markOf(this.#options.agentId, this.#kept.heldBy(assignmentId)?.id ?? assignmentId));
     const find = async (): Promise<Handle | undefined> => {
       const { Pid, Running } = (await this.#stateOf(container)).State;
       if (!Running || Pid === 0) return endedHandle(container);
@@ -790,13 +909,15 @@ export class Containers {
     return this.#pruning;
   }
 
-  /** Removes the containers that have this agent's label but no replica (C5 of container-runtime.ts). */
+  /** Removes the containers that have this agent's label but neither a replica nor a place (C5 of container-runtime.ts). */
   async #prune(): Promise<void> {
     const { agentId, runFileOf } = this.#options;
     for (const { Id, Labels } of await listContainers(this.#engine, agentId)) {
       const { [labelNames.command]: command, [labelNames.assignment]: assignmentId = '' } = Labels;
       const isNeeded = command === undefined ? fs.existsSync(runFileOf(assignmentId)) : command === this.#id;
-      if (isNeeded) continue;
+      const isKept =
+        labelNames.placeholder in Labels || this.#kept.find(Labels[labelNames.place]) !== undefined;
+      if (isNeeded || isKept) continue;
       await this.remove(Id);
       if (isIsolatedId(assignmentId)) this.#removeIsolatedFiles(assignmentId);
     }
@@ -804,6 +925,20 @@ export class Containers {
     this.#isPruned = true;
   }
 }
+
+/**
+ * The engine starts a container with the names of services that it was created with, and the agent adds later ones only afterwards.
+ * That is too late for a program that needs one at its start.
+ */
+function lacksHosts({ State, HostConfig }: ContainerState, body: ContainerBody): boolean {
+  const { ExtraHosts = [] } = body['HostConfig'] as { readonly ExtraHosts?: readonly string[] };
+  const ranMs = Date.parse(State.FinishedAt ?? '') - Date.parse(State.StartedAt ?? '');
+  const hasFailed = State.ExitCode > 0 && State.ExitCode < 128 && ranMs >= 0 && ranMs < startMs;
+  const had = new Set(HostConfig?.ExtraHosts?.map(hostOf));
+  return hasFailed && ExtraHosts.some((entry) => !had.has(hostOf(entry)));
+}
+
+const hostOf = (entry: string): string => entry.split(':')[0] ?? '';
 
 const assignmentOf = ({ Labels }: Listed): string => Labels[labelNames.assignment] ?? '';
 

@@ -63,12 +63,17 @@ interface Replica {
   readonly claimant: Claimant;
 }
 
+interface Options extends Pick<RuntimeOptions, 'agentId' | 'onReport'> {
+  /** K3 of kept.ts. */
+  readonly holderOf?: (container: string) => string | undefined;
+}
+
 const bridgeOption = 'com.docker.network.bridge.name';
 
 export class EngineNetworks {
   readonly #engine: Engine;
   readonly #addresses: Addresses;
-  readonly #options: Pick<RuntimeOptions, 'agentId' | 'onReport'>;
+  readonly #options: Options;
   readonly #updater = new Updater(() => this.#update().catch(() => {})); // The next scan retries.
   #shared: SharedNetworks | undefined;
   /** Until the network rows have arrived, no container leaves a network. */
@@ -84,7 +89,7 @@ export class EngineNetworks {
   /** Called when `joinable`, `bridges` or `joinsCustomBridge` may have changed. */
   onChange: (() => void) | undefined;
 
-  constructor(engine: Engine, addresses: Addresses, options: Pick<RuntimeOptions, 'agentId' | 'onReport'>) {
+  constructor(engine: Engine, addresses: Addresses, options: Options) {
     this.#engine = engine;
     this.#addresses = addresses;
     this.#options = options;
@@ -165,13 +170,18 @@ export class EngineNetworks {
     const shared = this.#shared;
     const replicas = (await listContainers(this.#engine, agentId))
       .filter(({ Labels }) => Labels[labelNames.app] !== undefined && !(labelNames.command in Labels))
-      .filter(({ State }) => State !== 'exited')
-      .map((listed): Replica => ({
-        container: listed.Id,
-        service: listed.Labels[labelNames.service] ?? '',
-        assignmentId: listed.Labels[labelNames.assignment] ?? '',
-        claimant: claimantOf(listed),
-      }));
+      .flatMap((listed): Replica | [] => {
+        const holder = this.#options.holderOf?.(listed.Id);
+        if (listed.State === 'exited' && holder === undefined) return [];
+        const assignmentId = holder ?? listed.Labels[labelNames.assignment] ?? '';
+        const claimant = { ...claimantOf(listed), assignmentId };
+        return {
+          container: listed.Id,
+          service: listed.Labels[labelNames.service] ?? '',
+          assignmentId,
+          claimant,
+        };
+      });
     const failures = new Map<string, string>();
     for (const { name, creates, internal } of replicas.flatMap(({ service }) =>
       this.#membershipsOf(service),

@@ -15,8 +15,8 @@ const podmanEventsMs = 1_000;
 const shortRunMs = 2_000;
 const queryMs = 5_000;
 
-interface PodmanContainer {
-  /** Older releases omit `StoppedByUser`. */
+interface Inspected {
+  /** Docker and older releases of Podman omit `StoppedByUser`. */
   readonly State: {
     readonly StartedAt: string;
     readonly FinishedAt: string;
@@ -45,14 +45,16 @@ async function isShuttingDown(): Promise<boolean> {
 
 async function didDockerStop(engine: Engine, container: string): Promise<boolean> {
   const filters = JSON.stringify({ container: [container], event: ['kill', 'die'] });
-  const actions = await actionsOf(engine, { since: '1', until: String(Date.now() / 1_000), filters });
+  const { State } = await engine.ask<Inspected>({ path: `/containers/${container}/json` });
+  const since = String(Date.parse(State.StartedAt) / 1_000); // A kept container has events of earlier runs.
+  const actions = await actionsOf(engine, { since, until: String(Date.now() / 1_000), filters });
   // Docker keeps its events in memory, so a restart loses that of the exit.
   return actions.includes('kill') || !actions.includes('die');
 }
 
 async function didPodmanStop(engine: Engine, container: string): Promise<boolean> {
-  const inspect = (): Promise<PodmanContainer> =>
-    engine.ask<PodmanContainer>({ path: `/v4.0.0/libpod/containers/${container}/json` });
+  const inspect = (): Promise<Inspected> =>
+    engine.ask<Inspected>({ path: `/v4.0.0/libpod/containers/${container}/json` });
   let { State } = await inspect();
   if (Date.parse(State.FinishedAt) - Date.parse(State.StartedAt) >= shortRunMs) {
     await sleep(podmanEventsMs, { clock: unrefClock });

@@ -29,6 +29,7 @@ export interface ContainerState {
   /** Its id. */
   readonly Image: string;
   readonly Config?: { readonly Image?: string; readonly Labels?: Readonly<Record<string, string>> | null };
+  readonly HostConfig?: { readonly ExtraHosts?: readonly string[] | null };
   readonly Mounts?: readonly {
     readonly Type: string;
     readonly Name?: string;
@@ -40,6 +41,8 @@ export interface ContainerState {
     readonly Pid: number;
     readonly ExitCode: number;
     readonly OOMKilled: boolean;
+    readonly StartedAt?: string;
+    readonly FinishedAt?: string;
   };
 }
 

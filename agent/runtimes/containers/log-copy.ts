@@ -4,6 +4,7 @@
 // L2. The engine's buffer is bounded (container-body.ts). If a container exceeds it while no agent runs, the oldest output is
 //     lost.
 
+import { statSync } from 'node:fs';
 import { unrefClock } from '../../../src/lib/clock.ts';
 import { sleep } from '../../../src/lib/until.ts';
 import { isStatus, type Engine } from '../../../src/platform/engine/engine.ts';
@@ -103,6 +104,24 @@ export class LogCopy {
       position = next;
     }
   }
+}
+
+/** Where the output of a container that does not run ends, so that a restart copies only what is new. */
+export async function endOfOutput({
+  engine,
+  container,
+  logPath,
+  hasTerminal,
+}: Omit<LogCopyOptions, 'logFile' | 'positionFile'>): Promise<LogPosition> {
+  let position: LogPosition = { second: Math.floor(Date.now() / 1_000), entries: 0, total: 0 };
+  if (logPath !== undefined) {
+    const { ino: inode, size: offset } = statSync(logPath);
+    return { ...position, place: { inode, offset } };
+  }
+  const path = `/containers/${container}/logs?stdout=1&stderr=1&timestamps=1&since=${position.second}`;
+  for await (const { entries } of entriesOfStream(await engine.open({ path }), hasTerminal))
+    position = entries.reduce(positionAfter, position);
+  return position;
 }
 
 /** Entries of the two streams may be slightly out of order. Older ones do not change the position's second. */

@@ -33,9 +33,9 @@ export class LogPositionFile {
     this.#path = path;
   }
 
-  /** For a new container. */
-  begin(): void {
-    fs.writeFileSync(this.#path, textOf(logStart), { mode: 0o600 });
+  /** Before a start. `position`: the end of the container's earlier output. */
+  begin(position = logStart): void {
+    fs.writeFileSync(this.#path, textOf(position), { mode: 0o600 });
   }
 
   /** `arrived` is the number of bytes after the position that are already in `logFile`. */

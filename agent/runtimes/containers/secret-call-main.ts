@@ -4,6 +4,7 @@
 import { isUtf8 } from 'node:buffer';
 import { chmodSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { Readable } from 'node:stream';
 import { substituted, withSubstitutedCommand } from '../../../src/model/services/substitution.ts';
 import { requestStream, type StreamedResponse } from '../../../src/platform/net/request.ts';
 import { serveHelper } from '../../../src/platform/process/serve-helper.ts';
@@ -19,7 +20,9 @@ await serveHelper(async function* (call: SecretCall): AsyncGenerator<string | Bu
   yield* body;
 });
 
-function send(call: SecretCall): Promise<StreamedResponse> {
+function send(
+  call: SecretCall,
+): Promise<Pick<StreamedResponse, 'status'> & { readonly body: AsyncIterable<Buffer> }> {
   const opening = readRequest(call.opening);
   const secretOf = openAll(opening);
   const { headers, body } = withSecrets(call, secretOf, () =>
@@ -29,6 +32,7 @@ function send(call: SecretCall): Promise<StreamedResponse> {
       throw new Error(`a secret in the variable ${name} is no text: a container gets it as a file`);
     }),
   );
+  if (call.kind === 'files') return Promise.resolve({ status: 204, body: Readable.from([]) });
   const { timeoutMs = agentLimits.imageAnswerMs } = call;
   const silence = new AbortController();
   const late = new Error(

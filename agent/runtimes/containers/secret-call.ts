@@ -23,7 +23,8 @@ interface CallBase {
 export type SecretCall = CallBase &
   (
     | {
-        readonly kind: 'create';
+        /** `files` only writes them, for a container that exists. */
+        readonly kind: 'create' | 'files';
         /** The variables with secrets are added to it. */
         readonly body: ContainerBody;
         /** Written first. */

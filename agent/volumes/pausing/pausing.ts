@@ -33,6 +33,8 @@ const pollMs = 10;
 const devicePauseMsMax = 7 * 86_400_000;
 
 export interface PausingOptions extends Pick<SharedParts, 'directory' | 'agentId' | 'cgroups'> {
+  /** The id that marks the processes of a replica, if it is not that of its assignment. */
+  readonly placeOf?: (assignmentId: string) => string;
   /** All replicas on this node, running or not. */
   readonly assigned: () => readonly Assigned[];
   readonly running: () => readonly { readonly assigned: Assigned; readonly process: Handle }[];
@@ -227,14 +229,15 @@ export class Pausing implements Lifecycle {
   }
 
   #searchFor(volumes: readonly string[], uses = writesTo): ProcessSearch {
-    const { agentId, running } = this.#options;
+    const { agentId, running, placeOf } = this.#options;
     const users = this.#usersOf(volumes, uses);
+    const ids = users.map(({ assignmentId }) => placeOf?.(assignmentId) ?? assignmentId);
     return new ProcessSearch({
       agentId,
-      assignmentIds: users.map(({ assignmentId }) => assignmentId),
+      assignmentIds: ids,
       services: users.map(({ service }) => service),
       marks: [
-        ...users.map(({ assignmentId }) => markOf(agentId, assignmentId)),
+        ...ids.map((id) => markOf(agentId, id)),
         ...this.#activitiesOn(volumes).flatMap(({ mark }) => mark ?? []),
       ],
       pids: running()

@@ -3,6 +3,7 @@
 import { Option } from 'clipanion';
 import { existsSync, readdirSync } from 'node:fs';
 import { MachineNames } from '../../../agent/network/names/machine-names.ts';
+import { freeNames } from '../../../agent/runtimes/containers/placeholders.ts';
 import { returnPaths } from '../../../agent/volumes/host-paths/leaving.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { removeTreeSync } from '../../platform/fs/remove-tree.ts';
@@ -88,6 +89,9 @@ export class UninstallCommand extends MachineCommand {
     if (installed.length > 0) await services.remove();
     // An agent that was not running has left them.
     if (this.system.isRoot) await new MachineNames(agentDirectory(directory), this.system.root).remove();
+    await freeNames(agentDirectory(directory)).catch((error: unknown) =>
+      this.say(`warning: its stopped containers stay, with the label orion.agent: ${messageOf(error)}`),
+    );
     const releases = this.system.isRoot ? services.releases() : [];
     if (releases.length > 0) this.say(`the program is kept; \`sudo rm -r ${releases.join(' ')}\` removes it`);
     if (!hasData) return;

@@ -10,7 +10,7 @@ import { startJobs, stopJobs } from '../../server/state/apply/job-stop.ts';
 import { applyManifests } from '../../server/state/apply/manifest.ts';
 import { restartService, undoService } from '../../server/state/apply/service.ts';
 import { deleteSetting } from '../../server/state/apply/setting.ts';
-import { startService, stopService } from '../../server/state/apply/stopping.ts';
+import { markEjected, startService, stopService } from '../../server/state/apply/stopping.ts';
 import { type CommandOf, refused } from '../../server/state/apply/validate.ts';
 import type { Rule } from '../../server/state/command-roles.ts';
 import type { Applier, FeatureState, SectionApplier } from '../../server/state/feature.ts';
@@ -35,7 +35,7 @@ export const appActionState = {
   },
   // Each object that a command changes is checked, too (change-roles.ts).
   roles: {
-    'app.stop': { name: allServices },
+    'app.stop': { name: allServices, eject: 'developer' },
     'app.start': { name: allServices },
     'app.restart': { name: allServices, pull: 'developer' },
     'app.undo': { name: 'developer', revision: 'developer' },
@@ -76,11 +76,13 @@ function changeServices(
 
 const isStopped = ({ spec }: Service): boolean => spec.stopped === true;
 
-function stopApp(overlay: Overlay, app: AppMembers): ApplyResult {
+function stopApp(overlay: Overlay, app: AppMembers, { eject }: CommandOf<'app.stop'>): ApplyResult {
   stopJobs(overlay, app.name);
-  return changeServices(app, (name, service) =>
-    isStopped(service) ? undefined : stopService(overlay, { kind: 'service.stop', name }),
-  );
+  return changeServices(app, (name, service) => {
+    const result = isStopped(service) ? undefined : stopService(overlay, { kind: 'service.stop', name });
+    if (eject === true && overlay.level >= 6) markEjected(overlay, name);
+    return result;
+  });
 }
 
 /** The reconciler holds each service back until its dependencies are available. */

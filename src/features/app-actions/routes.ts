@@ -43,7 +43,7 @@ const action = <Body extends BodyName>(
 });
 
 export const appActionSpec = {
-  stop: action('stop', 'StopBody', {
+  stop: action('stop', 'AppStopBody', {
     summary: 'Stop all services and jobs of an app',
     description: 'Until it is started, its jobs run only on request.',
   }),
@@ -75,12 +75,17 @@ export const appActionSpec = {
 } as const satisfies Spec;
 
 export const appActionRoutes: readonly Handler[] = [
-  ...(['stop', 'start', 'protect'] as const).map((verb) =>
+  ...(['start', 'protect'] as const).map((verb) =>
     handle(appActionSpec[verb], async (call) => {
       await call.readFields();
       return run(call, { kind: `app.${verb}`, name: call.params.name });
     }),
   ),
+
+  handle(appActionSpec.stop, async (call) => {
+    const { eject } = await call.readBody();
+    return run(call, { kind: 'app.stop', name: call.params.name, ...(eject === true && { eject }) });
+  }),
 
   handle(appActionSpec.restart, async (call) => {
     const { pull } = await call.readBody();

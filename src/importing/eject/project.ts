@@ -52,7 +52,7 @@ type Keys = Readonly<Record<string, unknown>>;
 
 export function ejectedProject(app: EjectedApp): EjectedProject {
   const { services, kept } = app;
-  // Under this name, Compose replaces the containers that an adoption has left, and other projects know its networks.
+  // Under this name, Compose replaces the containers that an earlier release has left, and other projects know its networks.
   const name = kept?.name ?? app.name;
   const titles = new Map(kept?.services.map((one) => [one.name, one.title]));
   const titleOf = (service: string): string => titles.get(service) ?? service;

@@ -8,6 +8,7 @@
 import { z } from 'zod';
 import { limits } from '../../lib/limits.ts';
 import { keyLimitsSchema } from '../security/key-limits.ts';
+import { composeServiceSchema } from '../services/compose-row-schema.ts';
 import { modelSchema } from '../services/model-schema.ts';
 import { addressSpecSchema, addressStatusSchema } from './address-schema.ts';
 import { portFactsSchema } from './port-facts-schema.ts';
@@ -98,6 +99,8 @@ export const networkRowSchemas = {
   }),
   /** {@link segmentsKey}: who may reach whom, while isolation is strict (segments.ts). */
   segments: segmentsRowSchema,
+  /** {@link composeKey}: the services of Compose apps, by name. */
+  compose: z.strictObject({ services: z.record(z.string(), composeServiceSchema) }),
   /** The `model` of a service. `created` is in seconds since 1970. */
   model: modelSchema.extend({ wakeSeconds: z.number(), created: z.int() }),
   /** Leaders up to 0.5.0 send some routes in `level3`, which replaces the other fields. Agents have saved such rows. */
@@ -213,6 +216,8 @@ export const namesKey = 'feature/names' satisfies NetworkKey;
 export const networksKey = 'networks/all' satisfies NetworkKey;
 
 export const keptPortsKey = 'kept/ports' satisfies NetworkKey;
+
+export const composeKey = 'compose/all' satisfies NetworkKey;
 
 export const portsKey = 'ports/all' satisfies NetworkKey;
 

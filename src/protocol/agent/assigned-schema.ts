@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import { attachmentSchema } from '../../model/network/segment-schema.ts';
 import { workloadSchema } from '../../model/objects.ts';
+import { composeServiceSchema } from '../../model/services/compose-row-schema.ts';
 import { mountRulesSchema } from '../../model/services/container-schema.ts';
 import { replicaDataSchema } from '../../model/services/data-schema.ts';
 import { healthSchema } from '../../model/services/health.ts';
@@ -52,6 +53,8 @@ export const assignedSchema = z.strictObject({
   priority: z.number().optional(),
   /** Its service is in the row of shared networks, which may arrive later. */
   isShared: z.literal(true).optional(),
+  /** Its entry in the row of Compose services, which may arrive later. */
+  compose: composeServiceSchema.optional(),
   /** Under strict isolation. It may change while the replica runs, which may restart it. */
   attachment: attachmentSchema.optional(),
   /** Of a process, from level 6 (src/server/state/app-users.ts). It may change while the replica runs, and applies from its next start. */

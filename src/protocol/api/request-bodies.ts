@@ -64,6 +64,12 @@ export const bodySchemas = {
   }),
   ProtectBody: z.strictObject({}),
   StopBody: z.strictObject({}),
+  AppStopBody: z.strictObject({
+    eject: z
+      .boolean()
+      .optional()
+      .describe('Also remove its containers, so that Compose can use their names until the app is started.'),
+  }),
   StartBody: z.strictObject({}),
   CordonBody: z.strictObject({}),
   DrainBody: drainBodySchema,

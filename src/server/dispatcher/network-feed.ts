@@ -10,7 +10,13 @@
 import type { Clock } from '../../lib/clock.ts';
 import { limits } from '../../lib/limits.ts';
 import type { Pacer } from '../../lib/pacer.ts';
-import { type NetworkKey, networksKey, portsKey, segmentsKey } from '../../model/network/network-rows.ts';
+import {
+  composeKey,
+  type NetworkKey,
+  networksKey,
+  portsKey,
+  segmentsKey,
+} from '../../model/network/network-rows.ts';
 import { proxySetting } from '../../model/network/setting-names.ts';
 import type { AgentDown, SetVersion } from '../../protocol/agent/agent.ts';
 import { digestOfRows } from '../../protocol/agent/network-digest.ts';
@@ -87,7 +93,7 @@ export class NetworkFeed {
       if (this.#rows.has(key)) this.#touched.add(key);
     if (!this.#rows.has('trust/proxies') && settings.get(proxySetting) !== undefined)
       this.#touched.add('trust/proxies');
-    if (!this.#rows.has(portsKey) && level >= 6) this.#touched.add(portsKey);
+    if (!this.#rows.has(portsKey) && level >= 6) this.#touched.add(portsKey).add(composeKey);
     this.#touchMembers();
     if (this.#touched.size > 0) this.#pumpLater();
   }

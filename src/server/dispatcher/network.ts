@@ -9,6 +9,7 @@ import { dnsSetting, localZones } from '../../model/network/dns-zones.ts';
 import { hostsIn, keptPortsOf } from '../../model/network/hosts.ts';
 import type { NetworkKey, NetworkKind, NetworkRowOf } from '../../model/network/network-rows.ts';
 import {
+  composeKey,
   keptPortsKey,
   membersKey,
   namesKey,
@@ -45,6 +46,7 @@ import { isStrict, segmentsRowOf } from '../state/segments.ts';
 import { sharingIn } from '../state/shared-networks.ts';
 import type { RowChange, View } from '../state/view.ts';
 import { changesSegments } from './attachments.ts';
+import { composeKeys, composeRow, composeServiceOf } from './compose-row.ts';
 
 type Row = NetworkRowOf[NetworkKind];
 
@@ -68,6 +70,7 @@ export function networkKeys(view: View): readonly NetworkKey[] {
     keptPortsKey,
     portsKey,
     segmentsKey,
+    composeKey,
     'trust/proxies',
     'api/peers',
     'keys/all',
@@ -124,6 +127,7 @@ function usesNames(view: View): boolean {
 /** The keys of the rows that a change of an object may affect. */
 export const keysOfChange = (change: RowChange): readonly NetworkKey[] =>
   ownKeysOf(change).concat(
+    composeKeys(change),
     changesPrivileges(change) ? networksKey : [],
     changesSegments(change) ? [segmentsKey, networksKey, keptPortsKey] : [],
   );
@@ -199,6 +203,8 @@ export function networkRow(
       return portsRow(view);
     case 'segments':
       return segmentsRowOf(view);
+    case 'compose':
+      return composeRow(view);
     case 'model':
       return modelRow(view.services.get(name ?? ''));
     case 'route':
@@ -231,11 +237,16 @@ export function networkRow(
   }
 }
 
-/** Adds the URLs of the services that a replica depends on, and whether it is on a shared network. */
+/** Adds the URLs of the services that a replica depends on, whether it is on a shared network, and its name under Compose. */
 export function withNetworking(plain: Assigned, view: View): Assigned {
   const { services } = view;
   const shared = plain.workload.app === undefined ? undefined : sharingIn(view)?.row;
-  const assigned: Assigned = shared && memberOf(shared, plain.service) ? { ...plain, isShared: true } : plain;
+  const compose = composeServiceOf(services.get(plain.service), view);
+  const assigned: Assigned = {
+    ...plain,
+    ...(shared && memberOf(shared, plain.service) && { isShared: true }),
+    ...(compose && { compose }),
+  };
   const owner = services.get(assigned.service) ?? view.table('job').get(jobNameOf(assigned.service) ?? '');
   const { dependsOn } = owner?.spec ?? {};
   if (dependsOn === undefined || assigned.desired === 'stopped') return assigned;

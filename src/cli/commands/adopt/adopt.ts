@@ -30,7 +30,7 @@ import { saveFile } from './host/written-file.ts';
 import { type Begun, Journal, presentIn } from './journal.ts';
 import { imagesOn, readMachine } from './machine.ts';
 import { stopAndWait, watchForClients } from './new-app.ts';
-import { commandsToRestore, restore, retire } from './originals.ts';
+import { arePresent, awaitNames, commandsToRestore, restore, retire } from './originals.ts';
 import { type Machine, planAdoption, type Step } from './plan.ts';
 import { assertConvertible, assertIsolable, pushLocalImages } from './preparation.ts';
 import { isInCluster, sharedNetworksOf, staysOn, type Subject } from './relations.ts';
@@ -61,7 +61,7 @@ export class AdoptCommand extends ImportingCommand {
     category: 'Apps',
     description: 'Take over the Compose projects and containers of this machine, with their data.',
     details:
-      'It plans what the engine runs, or the projects below each DIR, and asks. It then stops one project after the other, and starts it as `orion start` does. The original containers and data stay. After an interruption, the same command continues.',
+      'It plans what the engine runs, or the projects below each DIR, and asks. It then stops one project after the other, and starts it as `orion start` does. Once the app works, its containers take the names of the originals, whose volumes stay. After an interruption, the same command continues.',
     examples: [
       ['Show the plan; this needs no cluster', '$0 adopt --dry-run'],
       ['Take over all but one project', '$0 adopt --skip pihole'],
@@ -319,7 +319,10 @@ export class AdoptCommand extends ImportingCommand {
     try {
       this.say(`${name}: stopping it for the conversion. If this command is interrupted, run it again.`);
       const end = await this.#start(client, step, { ...begun, originals: present });
-      if (end === 'ready') return 'adopted';
+      if (end === 'ready') {
+        if (present.length > 0) await this.#sayKeptOriginals(step.subject);
+        return 'adopted';
+      }
       // This needs no cluster, whose failure may have been the cause.
       if (end === 'refused' && !isInCluster(step.subject)) return await this.#restore(name, present);
       const exists = (await programsIn(client)).some((one) => ownerOf(one) === name);
@@ -337,7 +340,7 @@ export class AdoptCommand extends ImportingCommand {
     this.say(
       `${name} may not be running. Run the same command again to continue, or add --skip ${name} for the others.`,
     );
-    if (present.length > 0)
+    if (present.length > 0 && (await arePresent(this.#engine, present).catch(() => true)))
       this.say(`To return to Compose instead: orion delete app ${name}; ${commandsToRestore(present)}`);
     return 'unfinished';
   }
@@ -385,6 +388,17 @@ export class AdoptCommand extends ImportingCommand {
     return 'ready';
   }
 
+  /** The agent cannot remove those of another engine. */
+  async #sayKeptOriginals({ name, draft }: Subject): Promise<void> {
+    const left = await awaitNames(this.#engine, draft).catch(() => []);
+    if (left.length > 0)
+      this.say(
+        printable(
+          `warning: orion has not replaced ${left.join(', ')} in this engine: do not start ${name} there`,
+        ),
+      );
+  }
+
   /** D2. Stops the app. Returns whether it has also deleted it, which frees its ports for the originals. */
   async #withdraw(
     client: OrionClient,
@@ -394,7 +408,8 @@ export class AdoptCommand extends ImportingCommand {
   ): Promise<boolean> {
     await stopAndWait(client, app, stopMs);
     this.say(`app/${app} has not become ready, and is stopped. It keeps its volumes.`);
-    if (originals.length === 0 || ((await wasReached()) && !(await this.#agreesToReturn(app)))) return false;
+    if (originals.length === 0 || !(await arePresent(this.#engine, originals))) return false;
+    if ((await wasReached()) && !(await this.#agreesToReturn(app))) return false;
     await restoreOriginals(client, app);
     await client.deleteApp(app);
     return true;

@@ -1,14 +1,19 @@
-// Stops the containers that an app replaces, and brings them back. None is ever removed.
+// Stops the containers that an app replaces, and brings them back. The agent removes them once the app has worked
+// (agent/runtimes/containers/names.ts).
 
 import { restartTextOf } from '../../../importing/containers/settings.ts';
 import { messageOf } from '../../../lib/errors.ts';
-import { sleep } from '../../../lib/until.ts';
-import type { Engine } from '../../../platform/engine/engine.ts';
+import { sleep, until } from '../../../lib/until.ts';
+import { containerNameLabel, usualNameOf } from '../../../model/services/compose-names.ts';
+import { type Engine, ignoreMissing } from '../../../platform/engine/engine.ts';
 import { inspect, setRestartPolicy, startContainer, stopContainer } from './host/operations.ts';
 import type { Original } from './journal.ts';
+import type { Subject } from './relations.ts';
 
 /** How long the proxy may take to close the ports of a deleted app. */
 const portsFreeMs = 15_000;
+/** How long the agent may take to replace the originals. */
+const namesMs = 10_000;
 const pollMs = 250;
 
 /** In groups, each of which needs only earlier ones. */
@@ -31,6 +36,27 @@ export async function retire(engine: Engine, originals: readonly Original[]): Pr
     originals.map(async (one) => ({ ...one, startedAt: (await inspect(engine, one.id)).State.StartedAt })),
   );
 }
+
+/** The names of the app's containers that are not orion's yet, after a while. */
+export async function awaitNames(engine: Engine, draft: Subject['draft']): Promise<readonly string[]> {
+  const names = (draft?.services ?? []).map(
+    (one) =>
+      (one.get('labels') as Record<string, string> | undefined)?.[containerNameLabel] ??
+      usualNameOf(one.name),
+  );
+  let left = names;
+  const areTaken = async (): Promise<boolean> => {
+    const holders = await Promise.all(names.map((name) => inspect(engine, name).catch(ignoreMissing)));
+    left = names.filter((_, at) => holders[at]?.Config.Labels?.['orion.agent'] === undefined);
+    return left.length === 0;
+  };
+  await until(areTaken, { timeoutMs: namesMs, everyMs: pollMs });
+  return left;
+}
+
+/** Whether the engine still has all of them. */
+export const arePresent = async (engine: Engine, originals: readonly Original[]): Promise<boolean> =>
+  (await Promise.all(originals.map(({ id }) => inspect(engine, id).catch(ignoreMissing)))).every(Boolean);
 
 /** Returns a line for each container that is not as it was. */
 export async function restore(engine: Engine, originals: readonly Original[]): Promise<readonly string[]> {

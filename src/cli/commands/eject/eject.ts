@@ -94,6 +94,7 @@ export class EjectCommand extends ClientCommand {
     const { services, secrets, images } = await copyServices(app, copying);
     const { items: all } = await client.listAll('services');
     const others = all.filter((one) => appNameOf(one) !== app.name);
+    const names = app.services.map(({ metadata }) => metadata.name);
     const { files, whyWritten, externalNetworks } = ejectedProject({
       name: app.name,
       services,
@@ -103,7 +104,7 @@ export class EjectCommand extends ClientCommand {
         ofOthers: new Set(others.flatMap(({ spec }) => spec.networks ?? []).map(({ name }) => name)),
         existing: await engine.networks(),
       },
-      containers: await engine.containers(),
+      containers: await engine.containers(names),
       movedPorts: await movedPortsHere(client, app.name),
     });
     const loads = new Map<string, boolean>();
@@ -122,7 +123,10 @@ export class EjectCommand extends ClientCommand {
       }
       await assertUntouched();
       await directory.complete(files);
+      await client.stopApp(app.name, { eject: true });
     });
+    if (!(await engine.awaitRemoval(names)))
+      this.say('warning: its stopped containers still have the names that Compose needs: see `orion doctor`');
 
     if (whyWritten !== undefined)
       this.say(`note: compose.yaml is written from the app, because ${printable(whyWritten)}`);

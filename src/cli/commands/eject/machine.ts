@@ -6,6 +6,7 @@
 import { createReadStream, existsSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
 import type { OrionClient } from '../../../client/index.ts';
+import { until } from '../../../lib/until.ts';
 import { hostsIn, type KeptPort, movedPortsOf } from '../../../model/network/hosts.ts';
 import { hostsSetting } from '../../../model/network/setting-names.ts';
 import type { ServiceSpec } from '../../../model/objects.ts';
@@ -16,6 +17,16 @@ import type { Environment } from '../../connection/context-file.ts';
 import { localNodesOf } from '../../local-nodes.ts';
 
 type Labels = Readonly<Record<string, string>> | null;
+
+interface Container {
+  readonly Names: readonly string[];
+  readonly Labels?: Labels;
+}
+
+const isOf = (services: readonly string[], { Labels }: Container): boolean =>
+  services.includes(Labels?.['orion.service'] ?? Labels?.['orion.placeholder'] ?? '');
+
+const removalMs = 15_000;
 
 /** An engine may respond only once it has the whole image. */
 const loadMs = 60 * 60_000;
@@ -56,9 +67,20 @@ export class LocalEngine {
     return new Map(all.map(({ Name, Labels }) => [Name, Labels?.['com.docker.compose.network']]));
   }
 
-  /** By name: its Compose project. */
-  async containers(): Promise<ReadonlyMap<string, string | undefined>> {
-    const all = await this.#list<{ Names: readonly string[]; Labels?: Labels }>('/containers/json?all=1');
+  /** Resolves when the agent has removed the containers of `services`, or with false after a while. */
+  async awaitRemoval(services: readonly string[]): Promise<boolean> {
+    const areGone = async (): Promise<boolean> =>
+      !(await this.#containers()).some((one) => isOf(services, one));
+    return (await until(areGone, { timeoutMs: removalMs, everyMs: 250 })) === true;
+  }
+
+  #containers(): Promise<readonly Container[]> {
+    return this.#list<Container>('/containers/json?all=1');
+  }
+
+  /** By name: its Compose project. Those of `services` are left out, since the ejection frees their names. */
+  async containers(services: readonly string[]): Promise<ReadonlyMap<string, string | undefined>> {
+    const all = (await this.#containers()).filter((one) => !isOf(services, one));
     return new Map(
       all.flatMap(({ Names, Labels }) =>
         Names.map((name) => [name.slice(1), Labels?.['com.docker.compose.project']] as const),

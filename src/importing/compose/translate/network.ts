@@ -1,6 +1,9 @@
 // The names under which containers find each other. Without strict isolation, all networks of a project become one.
 
+import { labelsSchema } from '../../../model/metadata.ts';
 import { isolationSetting } from '../../../model/network/segments.ts';
+import { levelIn } from '../../../model/network/stack-facts.ts';
+import { containerNameLabel, usualNameOf } from '../../../model/services/compose-names.ts';
 import { costOfSearch } from '../load/budget.ts';
 import type { Field } from '../load/field.ts';
 import type { App, Member } from './app.ts';
@@ -19,6 +22,7 @@ export function setNames(member: Member, app: App): void {
   const { title, service, draft, container } = member;
   const { network } = container;
   const containerName = containerNameOf(app.project, title);
+  labelName(member, app, containerName);
   if (typeof network === 'string' && network.startsWith('service:')) return;
   const hostname = service.get('hostname')?.text() || undefined;
   Object.assign(container, {
@@ -37,6 +41,13 @@ export function setNames(member: Member, app: App): void {
     ...linkedNamesOf(app, title),
   ];
   container['aliases'] = [...new Set(aliases)].filter((alias) => alias !== draft.name);
+}
+
+function labelName({ draft }: Member, { cluster }: App, name: string): void {
+  if (name === usualNameOf(draft.name) || levelIn(cluster?.stacks) < 6) return;
+  if (labelsSchema.safeParse({ name }).success) draft.label(containerNameLabel, name);
+  else
+    draft.say(`Its container is named ${usualNameOf(draft.name)}, because ${name} is no valid label value.`);
 }
 
 function linkedNamesOf(app: App, title: string): Iterable<string> {

@@ -17,6 +17,7 @@ import { serviceNameOf } from '../../../model/jobs/jobs.ts';
 import { reachableWrittenLabel } from '../../../model/network/segments.ts';
 import type { Service, ServiceSpec } from '../../../model/objects.ts';
 import { composeDefaultsLabel, withFormerDefaults } from '../../../model/services/compose-defaults.ts';
+import { containerNameLabel } from '../../../model/services/compose-names.ts';
 import { waitForLevel } from '../../../model/services/dependencies.ts';
 import type { SectionApplier } from '../feature.ts';
 import type { Overlay } from '../overlay.ts';
@@ -261,8 +262,9 @@ function applyService(
   }
   const kept = isEdit ? row?.kept : undefined; // M5
   // M2.
-  if (!hasOtherValues && !runsAgain && same(existing.metadata.labels, wanted.labels)) {
-    const learned = withConditionsOf(overlay, existing, wanted);
+  const named = withContainerName(overlay, existing, wanted.labels[containerNameLabel]);
+  if (!hasOtherValues && !runsAgain && same(named.metadata.labels, wanted.labels)) {
+    const learned = withConditionsOf(overlay, named, wanted);
     if (same(learned.spec, wanted.spec)) {
       if (learned !== existing) {
         overlay.put('service', learned);
@@ -302,6 +304,16 @@ function withConditionsOf(overlay: Overlay, existing: Service, { labels, spec }:
   const isEarlier = importLabel in labels && (currentOf(overlay, existing)?.level ?? 0) < waitForLevel;
   if (!isEarlier || same(existing.spec.waitFor, spec.waitFor)) return existing;
   return { ...existing, spec: withField(existing.spec, 'waitFor', spec.waitFor) };
+}
+
+/** Release 0.5.0 stored no name, and the file is unchanged if only that is new. */
+function withContainerName(overlay: Overlay, service: Service, name: string | undefined): Service {
+  const { metadata } = service;
+  if (overlay.level < 6 || name === undefined || containerNameLabel in metadata.labels) return service;
+  return {
+    ...service,
+    metadata: { ...metadata, labels: { ...metadata.labels, [containerNameLabel]: name } },
+  };
 }
 
 /** `written` without the defaults of later releases, unless it needs a new revision anyway. `isRevised`: values or a fix cause one. */

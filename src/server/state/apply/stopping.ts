@@ -7,6 +7,7 @@
 
 import type { ApplyResult } from '../../../model/command.ts';
 import type { Service, ServiceSpec } from '../../../model/objects.ts';
+import { ejectedAnnotation } from '../../../model/services/compose-names.ts';
 import { activeUpdate, awaitsUpdate } from '../../../model/services/updates.ts';
 import type { Overlay } from '../overlay.ts';
 import { withField } from '../with-field.ts';
@@ -32,6 +33,14 @@ export function stopService(overlay: Overlay, command: CommandOf<'service.stop'>
 const stopped = (service: Service): Service =>
   withResumes({ ...service, spec: { ...service.spec, stopped: true } }, undefined);
 
+/** For a stopped service. Its next start ends that. */
+export function markEjected(overlay: Overlay, name: string): void {
+  const service = overlay.get('service', name);
+  if (service === undefined) return;
+  const annotations = { ...service.metadata.annotations, [ejectedAnnotation]: 'true' };
+  overlay.put('service', { ...service, metadata: { ...service.metadata, annotations } });
+}
+
 export function startService(overlay: Overlay, command: CommandOf<'service.start'>): ApplyResult {
   const held = overlay.get('service', command.name);
   if (held !== undefined) maybeStartJobs(overlay, held); // S4
@@ -41,8 +50,10 @@ export function startService(overlay: Overlay, command: CommandOf<'service.start
   }
   return change(overlay, command, (service) => {
     if (service.spec.stopped !== true) return service;
+    const { [ejectedAnnotation]: _ejected, ...annotations } = service.metadata.annotations;
     const started = withNewDeadline(overlay, {
       ...service,
+      metadata: { ...service.metadata, annotations },
       spec: withField(service.spec, 'stopped', undefined),
     });
     return awaitsUpdate(service) ? withResumes(started, true) : started; // S3
