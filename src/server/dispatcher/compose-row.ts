@@ -14,7 +14,7 @@ import {
 import type { ComposeService } from '../../model/services/compose-row-schema.ts';
 import { isLive } from '../../model/services/replica.ts';
 import { volumeNamesOf } from '../../model/services/volumes.ts';
-import { adoptedLabel } from '../../model/volumes/conversion.ts';
+import { adoptedLabel, isShown } from '../../model/volumes/conversion.ts';
 import type { RowChange, View } from '../state/view.ts';
 
 const hasNames = (service: Service): boolean =>
@@ -72,8 +72,8 @@ function namesOf(service: Service): ComposeService {
   };
 }
 
-/** Undefined also for an app that an earlier release has taken over: that has promised to keep its originals. */
-export function homeOf(members: readonly Service[], view: View): ComposeService['home'] {
+/** An earlier release has promised to keep the originals of its apps. That holds until the user lets their paths show the volumes. */
+function homeOf(members: readonly Service[], view: View): ComposeService['home'] {
   const originals = [...new Set(members.flatMap(({ spec }) => volumeNamesOf(spec)))]
     .flatMap((name) => view.table('volume').get(name)?.status.original ?? [])
     .filter(({ app, source }) => source.kind !== 'image' && members.some(({ spec }) => spec.app === app));
@@ -81,7 +81,7 @@ export function homeOf(members: readonly Service[], view: View): ComposeService[
     members.map(({ metadata }) => metadata.labels[adoptedLabel]).find(Boolean) ?? originals[0]?.node;
   const histories = members.map(({ metadata }) => view.revisionsOf(metadata.name));
   const isNew = histories.flat().every(({ level = 0 }) => level >= 6);
-  if (node === undefined || !isNew) return undefined;
+  if (node === undefined || !(isNew || originals.some(isShown))) return undefined;
   return {
     node,
     sources: originals

@@ -320,7 +320,7 @@ export class AdoptCommand extends ImportingCommand {
       this.say(`${name}: stopping it for the conversion. If this command is interrupted, run it again.`);
       const end = await this.#start(client, step, { ...begun, originals: present });
       if (end === 'ready') {
-        if (present.length > 0) await this.#sayKeptOriginals(step.subject);
+        if (present.length > 0) await this.#guardOriginals(client, step.subject);
         return 'adopted';
       }
       // This needs no cluster, whose failure may have been the cause.
@@ -388,15 +388,13 @@ export class AdoptCommand extends ImportingCommand {
     return 'ready';
   }
 
-  /** The agent cannot remove those of another engine. */
-  async #sayKeptOriginals({ name, draft }: Subject): Promise<void> {
+  /** The agent cannot remove those of another engine, so they must not be able to write. */
+  async #guardOriginals(client: OrionClient, { name, draft }: Subject): Promise<void> {
     const left = await awaitNames(this.#engine, draft).catch(() => []);
-    if (left.length > 0)
-      this.say(
-        printable(
-          `warning: orion has not replaced ${left.join(', ')} in this engine: do not start ${name} there`,
-        ),
-      );
+    if (left.length === 0) return;
+    await client.showPaths(name, 'read-only');
+    const why = `orion has not replaced ${left.join(', ')} in this engine`;
+    this.say(printable(`warning: the directories of ${name} are read-only on this machine, because ${why}`));
   }
 
   /** D2. Stops the app. Returns whether it has also deleted it, which frees its ports for the originals. */
