@@ -50,9 +50,10 @@ export function writeFile(path: string, text: string): void {
 }
 
 /** Atomic, also for a directory on several branches. No service may be able to replace a parent of either path. */
-export function rename(from: string, to: string): void {
-  const { branches = [] } = traitsOf(dirname(from));
-  if (branches.length > 0 && fs.statSync(dirname(from)).dev === fs.statSync(dirname(to)).dev)
+export function rename(from: string | Buffer, to: string | Buffer): void {
+  const [source, target] = [dirname(from.toString()), dirname(to.toString())];
+  const { branches = [] } = traitsOf(source);
+  if (branches.length > 0 && fs.statSync(source).dev === fs.statSync(target).dev)
     renameInPool(from, to, branches);
   else fs.renameSync(from, to);
 }

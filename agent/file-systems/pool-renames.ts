@@ -30,14 +30,18 @@ export const poolPathOfEntry = (path: string | Buffer): PoolPath => {
 };
 
 /** Both paths are on the pool with these branches. */
-export function renameInPool(source: string, target: string, branches: readonly string[]): void {
+export function renameInPool(
+  source: string | Buffer,
+  target: string | Buffer,
+  branches: readonly string[],
+): void {
   const [from, to] = [poolPathOfEntry(source), poolPathOfEntry(target)];
   const having = branches.filter((branch) => statOn(branch, from) !== undefined);
   const moved = having.flatMap((branch) => fileIdOn(branch, from) ?? []);
   const replaced = branches.flatMap((branch) =>
     having.includes(branch) ? [] : (fileIdOn(branch, to) ?? []),
   );
-  const root = markedRootOf(dirname(target));
+  const root = markedRootOf(dirname(target.toString()));
   assertNoGap(root);
   for (const branch of having) extendTo(branch, dirname(to), branches);
   const [part] = root === undefined || moved.length + replaced.length < 2 ? [] : partsOf(root);

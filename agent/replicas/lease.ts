@@ -105,6 +105,11 @@ export class Lease {
     });
   }
 
+  /** Like {@link publish}, unless that was called before. */
+  keepPublished(): void {
+    if (!this.#isPublished) this.publish();
+  }
+
   /** Writes the file for the guard, now and at every renewal. */
   publish(): void {
     this.#isPublished = true;

@@ -34,8 +34,13 @@ import { keepsNoSecrets } from '../model/security/security.ts';
 import type { Rehearsal } from '../model/services/rehearsal-schema.ts';
 import type { StoredImage } from '../model/services/stored-image.ts';
 import type { SignedTakeover } from '../model/takeover.ts';
-import type { ComposeData, ConvertBody, Survey, SurveyBody } from '../model/volumes/conversion-schema.ts';
-import type { PathView } from '../model/volumes/status-schema.ts';
+import type {
+  ComposeData,
+  ConvertBody,
+  ShowPathsBody,
+  Survey,
+  SurveyBody,
+} from '../model/volumes/conversion-schema.ts';
 import { loggedAppOf, type LogLine, logSubjectOf } from '../protocol/agent/logs.ts';
 import type { NodeHistory, ServiceUsage, Usage, UsageRange } from '../protocol/agent/usage.ts';
 import type {
@@ -315,9 +320,9 @@ export class OrionClient {
   }
 
   /** Sets what the converted paths of an app show on their node. */
-  async showPaths(app: string, view: PathView, options: WriteOptions = {}): Promise<void> {
+  async showPaths(app: string, body: ShowPathsBody, options: WriteOptions = {}): Promise<void> {
     const path = `${appPath(app)}/paths`;
-    await this.#connection.text({ method: 'POST', path, ...jsonBody({ view }), ...keyOf(options) });
+    await this.#connection.text({ method: 'POST', path, ...jsonBody(body), ...keyOf(options) });
   }
 
   /** Copies, backs up, moves, fails over and restores a volume. */

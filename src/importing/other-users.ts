@@ -12,7 +12,7 @@ import type { HostPath } from './compose/translate/storage.ts';
 
 /** What `orion adopt` knows about the other projects of the machine. */
 export interface Neighbours {
-  /** The containers of backup tools and file managers. The user has been told that they lose sight of the data. */
+  /** The containers of backup tools and file managers. They keep no data on the machine. */
   readonly tools: readonly string[];
   /** The paths that other projects need, whether or not they have containers. */
   readonly mounts: readonly { readonly project: string; readonly source: string }[];
@@ -30,7 +30,7 @@ export interface Surroundings {
 export interface OtherUser {
   /** Such as `the app player`. */
   readonly title: string;
-  /** False if it may lose sight of the files. The plan then names it. */
+  /** False if it can do without the files while the app is away. */
   readonly needsFiles: boolean;
 }
 

@@ -59,7 +59,7 @@ export async function planProtectionOf(
 export const protectionEffects = ({ node, rows }: Plan): readonly string[] => [
   ...(rows.some(({ conversion }) => conversion)
     ? [
-        `The app keeps running during the copy, and restarts once. The originals stay on ${node}, but later edits there have no effect: leave out a directory that you or other programs write to, and list it in \`x-orion.local\`. The role developer can use the new volumes.`,
+        `The app keeps running during the copy, and restarts once. Each path shows its volume while the app is on ${node}, and the originals are kept. The role developer can use the new volumes.`,
       ]
     : []),
   `If its machine is down for ${automaticFailover.afterSeconds} seconds, the app continues on another one from the last copy. It then lacks the writes since that copy, usually those of a minute.`,

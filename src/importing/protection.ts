@@ -348,7 +348,8 @@ function convert(
     fileSystem?.places.includes(disk ?? defaultPlace) === false
       ? ` from the disk at ${fileSystem.mountPoint}`
       : '';
-  const others = new Set(otherUsersOf(path, finding, situation).map(({ title }) => title));
+  // A path shows its volume.
+  const others = new Set(path ? [] : otherUsersOf(path, finding, situation).map(({ title }) => title));
   const remarks = [
     `${isMove ? 'moved' : 'copied'}${from} into the volume ${volume} on ${disk === undefined ? "the agent's disk" : `the disk ${disk}`}`,
     ...(mayMove && !isMove ? ['it cannot be renamed'] : []),

@@ -41,4 +41,7 @@ test('a conversion begins, and fills no volume that has data', async () => {
   await ask(convert, '422 INVALID', into('files', 'files'));
   const { id } = await ask<{ id: string }>(convert, '202', into('files'));
   expect(world.row('files').status.operation).toMatchObject({ id, conversion: { app: 'new', source } });
+  const paths = 'post /api/apps/{name}/paths';
+  await ask(paths, '204', { path: { name: 'new' }, body: { view: 'volume' } });
+  await ask(paths, '422 INVALID', { path: { name: 'new' }, body: { moved: { files: 'relative' } } });
 });

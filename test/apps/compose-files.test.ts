@@ -1,6 +1,6 @@
 // `orion start` with files next to a Compose file: from a node, from a machine that is not one, and with the data of Compose.
 
-import { cpSync, linkSync, mkdirSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
+import { linkSync, mkdirSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { OrionClient } from '../../src/client/index.ts';
@@ -221,21 +221,96 @@ describe.skipIf(!canRunApps)('files next to a Compose file', () => {
       await outputOf(lab.orion('delete', 'app', 'photos', '--yes'));
     });
 
-    test('no project starts on an outdated original, and the hint gets the current data', async () => {
+    test('a converted path shows its volume, also in a running container, and a move loses no write', async () => {
+      const host = (script: string): Promise<Outcome> => onNode('inbox', 'sh', '-c', script);
+      const inBackup = (script: string): Promise<string> =>
+        outputOf(
+          onNode(
+            'watcher',
+            join(programs, 'compose/bin/docker-compose'),
+            'exec',
+            '-T',
+            'web',
+            'sh',
+            '-c',
+            script,
+          ),
+        );
+      const expectShown = (text: string): Promise<unknown> =>
+        lab.cluster.until(`the path shows ${text}`, async () => {
+          const seen = [await outputOf(host('cat data/rows')), await inBackup('cat /source/inbox/data/rows')];
+          return seen.every((one) => one === `${text}\n`);
+        });
+      define('inbox', ['./data:/data', './conf:/conf']);
+      define('watcher', [`${lab.directory}:/source:ro`], { network_mode: 'none' });
+      put('inbox/data/rows', 'january\n');
+      put('inbox/conf', 'light\n');
+      await compose('watcher', 'up', '-d');
+      await start('inbox');
+      await inApp('inbox', 'echo june > /data/rows');
+      await expectShown('june');
+      await expect(inBackup('echo > /source/inbox/data/rows')).rejects.toThrow('Read-only');
+      await outputOf(host('echo scan > data/scan; echo dark > conf'));
+      expect(await inApp('inbox', 'cat /data/scan /conf')).toBe('scan\ndark\n');
+
+      const volume = present(
+        /inbox-data-\w+/.exec(await outputOf(lab.orion('get', 'volumes', '-o', 'name'))),
+        'it has a volume',
+      )[0];
+      const move = (node: string): Promise<Outcome> => lab.orion('volume', 'move', volume, node);
+      const writer = await outputOf(host('sleep 9999 >> data/log 2> /dev/null & echo $!'));
+      expect((await move('pi-2').finally(() => process.kill(Number(writer)))).stderr).toMatch(
+        /sleep .* open for writing/,
+      );
+      await expectShown('june');
+      const writing = host(
+        'cd data; n=0; while echo $((n + 1)) >> count; do n=$((n + 1)); sleep 0.05; done; echo $n',
+      );
+      await outputOf(move('pi-2'));
+      await lab.replicaOf('inbox-web');
+      expect(await inApp('inbox', 'echo july > /data/rows; tail -1 /data/count')).toBe(
+        (await writing).stdout,
+      );
+      expect(await inBackup('ls /source/inbox/data')).toBe('ORION-README.txt\n');
+      expect((await host('ls data; touch data/lost')).stdout).toBe('ORION-README.txt\n');
+      await outputOf(move('pi-1'));
+      await expectShown('july');
+
+      put('imported/rows', 'august\n');
+      await outputOf(lab.orion('volume', 'import', volume, '--from', `pi-1:${at('imported')}`));
+      await expectShown('august');
+
+      await outputOf(lab.orion('delete', 'app', 'inbox', '--yes'));
+      expect(await outputOf(host('cat data/rows conf data.before-orion/rows conf.before-orion'))).toBe(
+        'august\ndark\njanuary\nlight\n',
+      );
+      await start('inbox');
+      await lab.cluster.until('the path shows the volume again', () => outputOf(host('mountpoint data')));
+      const [original = ''] =
+        /original-\w+/.exec(await outputOf(lab.orion('volume', 'history', volume))) ?? [];
+      await outputOf(lab.orion('volume', 'forget', volume, original, '--yes'));
+      await outputOf(lab.orion('delete', 'app', 'inbox', '--yes'));
+      await outputOf(lab.orion('delete', 'volume', volume, '--yes'));
+      expect(await outputOf(host('echo new > data/new; ls -d data*; cat data/rows'))).toBe(
+        'data\ndata.before-orion\naugust\n',
+      );
+      await compose('watcher', 'down');
+    });
+
+    test('the path of a renamed project follows it, and no other app starts on it', async () => {
       define('notes', ['./data:/data']);
       put('notes/data/rows', 'january\n');
       await start('notes');
       await inApp('notes', 'echo june > /data/rows');
       await outputOf(lab.orion('delete', 'app', 'notes', '--yes'));
-      cpSync(at('notes'), at('copied'), { recursive: true });
       renameSync(at('notes'), at('journal'));
-      await expectRefusal('copied', /the volume notes-data-/);
       await expectRefusal('journal', /the volume notes-data-.* `orion start compose.yaml --name notes`/);
       await start('journal', '--name', 'notes');
-      expect(await inApp('notes', 'cat /data/rows')).toBe('june\n');
-      define('copied', ['./data:/data'], {}, { 'x-orion': { local: ['./data'] } });
-      await start('copied');
-      expect(await inApp('copied', 'cat /data/rows')).toBe('january\n');
+      expect(await inApp('notes', 'cat /data/rows; echo july > /data/rows')).toBe('june\n');
+      await lab.cluster.until(
+        'the new path shows the volume',
+        async () => (await outputOf(onNode('journal', 'cat', 'data/rows'))) === 'july\n',
+      );
     });
 
     test('splits nothing that apps share, whichever starts first', async () => {

@@ -93,9 +93,7 @@ test('a tool above all data is left and named, and ties no app', () => {
     'notes | adopt | yes',
     'wiki | adopt | yes',
   ]);
-  expect(plan.warnings).toEqual([
-    expect.stringMatching(/^keeper will see only the outdated originals of notes, wiki: back up/),
-  ]);
+  expect(plan.warnings).toEqual([]);
   expect(plan.steps[1]).toMatchObject({ item: { bytes: 1000 }, neighbours: { tools: ['keeper-web-1'] } });
   expect(planOf(all, withVolumes(filled('notes'))).steps[0]?.item.action).toBe('leave');
 });
@@ -115,7 +113,7 @@ test('a backup that reads the volumes and directories of apps one by one ties no
   ]);
   expect(rowsOf(plan)).toEqual([
     'db | adopt | yes',
-    expect.stringMatching(/^nightly \| leave .* originals of db, notes: back up/),
+    expect.stringMatching(/^nightly \| leave .* engine's volumes of db: back up/),
     'notes | adopt | yes',
     'outbox | adopt | no | /data/outbox stays on this machine: nightly uses it, too',
   ]);
@@ -126,10 +124,11 @@ test('a program with the root directory is warned of outdated data, unless it is
   const plan = planOf([
     project('cron', { volumes }),
     project('load', { image: 'netdata', volumes }),
+    project('db', { volumes: ['rows:/data'] }, { top: { volumes: { rows: {} } } }),
     withData('notes'),
   ]);
   expect(plan.warnings).toEqual([
-    expect.stringMatching(/^cron will see only the outdated originals of notes/),
+    expect.stringMatching(/^cron will see only outdated files in the engine's volumes of db:/),
   ]);
 });
 

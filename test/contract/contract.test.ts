@@ -73,7 +73,7 @@ beforeAll(async () => {
     (tag, path) =>
       !elsewhere.has(tag) &&
       !/^\/api\/(volumes\/{name}|apps\/{name}\/volumes)\//.test(path) &&
-      !/\/((add|remove|accept)-disk|survey|compose-data|convert)$/.test(path),
+      !/\/((add|remove|accept)-disk|survey|compose-data|convert|paths)$/.test(path),
   );
   const { id, api, raft } = joiner;
   sound = soundAsks({ manifest: manifestOf(cluster, 'contract'), joiner: { id, api, raft } });

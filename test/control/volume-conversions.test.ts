@@ -43,6 +43,23 @@ const mountsOf = (world: OperationWorld, name: string): unknown[] =>
     }) => [volumes, mounts.map(({ source }) => source)].flat(),
   );
 
+test('a path shows its volume until it gets its original back, and follows its project', async () => {
+  const world = await running();
+  await convert(world);
+  const viewAfter = (view: 'volume' | 'original', moved = {}): unknown => {
+    expect(world.run({ kind: 'volume.showPaths', app: 'shop', view, moved })).toEqual({ kind: 'done' });
+    return world.volume().original?.view;
+  };
+  expect(world.volume().original?.view).toBe('volume');
+  expect([viewAfter('original'), viewAfter('volume'), viewAfter('original')]).toEqual([
+    'original',
+    'volume',
+    'original',
+  ]);
+  expect(viewAfter('volume', { data: '/srv/moved/db' })).toBe('volume');
+  expect(world.volume().original?.source).toEqual({ kind: 'path', path: '/srv/moved/db' });
+});
+
 test('the app runs during the copy, is stopped for the last one, and starts on the volume', async () => {
   const world = await running();
   expect(begin(world)).toEqual({ kind: 'done' });

@@ -1,9 +1,11 @@
 // Finds what a cluster's agents started and did not take along: services outlive everything above them, also a test.
 // A service writes to a log file in its agent's directory, so whoever has one open as its output belongs to it.
 
+import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, readlinkSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { proxySocket } from '../../agent/network/proxy-socket.ts';
+import { readMountTable } from '../../src/platform/fs/mount-table.ts';
 import { until } from './until.ts';
 
 const otherPids = (): number[] =>
@@ -80,9 +82,18 @@ export async function removeTestDirectory(directory: string): Promise<void> {
       return true;
     } catch (error) {
       for (const pid of otherPids().filter(usesIt)) process.kill(pid, 'SIGKILL');
+      releaseConvertedPaths(directory);
       throw error;
     }
   });
+}
+
+/** An agent leaves mounts of volumes at converted paths, and immutable notes below them. */
+function releaseConvertedPaths(directory: string): void {
+  for (const { point, root } of readMountTable())
+    if (point.startsWith(`${directory}/`) && /\/volumes\/[^/]+\/data\b/.test(root))
+      spawnSync('umount', ['--lazy', point]);
+  spawnSync('chattr', ['-Rf', '-i', directory]);
 }
 
 function argumentsOf(pid: number): readonly string[] {

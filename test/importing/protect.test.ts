@@ -270,10 +270,7 @@ describe('--protect', () => {
     expect(resultsWith('/link', { above: ['/link'] })).toEqual([stays, copied]);
     expect(resultsWith('/link', { within: ['/link'] })).toEqual([stays, copied]);
     expect(resultsWith('/')).toEqual([copied, copied]);
-    expect(resultsWith(dirname(path))).toEqual([
-      copied,
-      expect.stringMatching(/^copied.*the app player will not see/),
-    ]);
+    expect(resultsWith(dirname(path))).toEqual([copied, copied]);
     const stopped = { container: 'player-1', project: 'player', isRunning: false, isWritable: false };
     expect(resultsWith('/other', { foreignMounts: [stopped] })).toEqual([copied, copied]);
   });

@@ -63,8 +63,6 @@ export const protect =
     const socket = engine === 'docker' ? '/run/docker.sock' : '/run/podman/podman.sock';
     const compose = (app: string, words: string): Promise<string> =>
       second.root(`cd /home/tester/${app}; DOCKER_HOST=unix://${socket} /share/docker-compose ${words}`);
-    const checksum = (): Promise<string> =>
-      second.root('cd /home/tester/photos; find library postgres -type f | sort | xargs cat | sha256sum');
     const items = { photos: ['compose'], documents: ['compose'], home: ['compose'] };
     return {
       [`three machines with ${engine}`]: async () => {
@@ -96,10 +94,9 @@ export const protect =
         assert.match(stderr, /docker compose -p photos stop/);
         assert.equal(await first.type('orion get volumes -o name'), '');
       },
-      'after `docker compose stop`, one command protects an app, and leaves its original as it was':
+      'after `docker compose stop`, one command protects an app, and its paths show the volumes':
         async () => {
           for (const app of apps) await compose(app, 'stop');
-          const before = await checksum();
           assert.match(await start('photos', ''), /^photos survives .* by itself/);
           assert.match(await start('documents', '--move --yes'), /^documents survives .* by itself/);
           for (const app of ['photos', 'documents'] as const) {
@@ -107,8 +104,7 @@ export const protect =
             await request(third, app, 'orion');
             items[app].push('orion');
           }
-          assert.equal(await checksum(), before);
-          await second.root('test ! -e /srv/export');
+          await second.root('mountpoint /home/tester/photos/library && mountpoint /srv/export');
         },
       'an app that runs without protection says so, and loses no write when it gets it': async () => {
         assert.match(await start('home', '--no-protect'), /^home does not survive .*--protect/);
@@ -134,13 +130,14 @@ export const protect =
         );
         await second.type(`orion exec home -- sh -c 'rm /config/items/w*; echo compose > /var/history.db'`);
       },
-      'a later start changes nothing, and notices an edit of an original': async () => {
+      'a later start changes nothing, and an edit of a converted path reaches the app': async () => {
         await second.root('echo late > /home/tester/home/config/late');
         for (const app of apps) {
           const output = await second.type(`cd ~/${app} && orion start compose.yaml 2>&1`);
           assert.doesNotMatch(output, / (created|updated)$/m);
-          assert.equal(/config\/late has changed/.test(output), app === 'home', output);
+          assert.doesNotMatch(output, /has changed/);
         }
+        assert.equal((await second.type('orion exec home -- cat /config/late')).trim(), 'late');
       },
       'after a pulled plug, they respond elsewhere with their data, without a command': async () => {
         for (const app of apps) {

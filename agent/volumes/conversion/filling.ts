@@ -14,6 +14,7 @@ import type { OriginalSource, VolumeOperation } from '../../../src/model/volumes
 import { bulkTool, run } from '../../../src/platform/process/run.ts';
 import { syncFileSystem } from '../../file-systems/operations.ts';
 import { assertUnused } from '../history/import-source.ts';
+import type { HostPaths } from '../host-paths/host-paths.ts';
 import type { VolumeExtension, VolumeHost } from '../orders/extension.ts';
 import { stageMove } from '../orders/moved-original.ts';
 import type { Task } from '../orders/tasks.ts';
@@ -24,6 +25,7 @@ import { readMarks } from './recognition.ts';
 
 interface Options extends Surroundings {
   readonly host: VolumeHost;
+  readonly paths: Pick<HostPaths, 'onLastCopy'>;
   readonly log: Log;
 }
 
@@ -85,6 +87,7 @@ async function finish(filling: Filling, work: Work, options: Options): Promise<v
   if (fs.existsSync(layout.pathOf('staged', entry))) return;
   const { path, source } = await findChecked(filling, options);
   await assertUnused(source, path, engine);
+  if (filling.source.kind === 'path') options.paths.onLastCopy(filling.volume.uid);
   await layout.withScratch(async (directory) => {
     if (filling.isFile === true)
       await copyFile(path, join(directory, dataName, mountedNameOf(filling)), work);

@@ -19,7 +19,7 @@ export const conversionModule: AgentModule<{ readonly reconciler: VolumeReconcil
   const { engine, imageVolumes } = runtimes.container;
   const surroundings = { engine, imageVolumes, nodeId, agentDirectory: directory };
   const surveyor = new Surveyor(surroundings, reconciler);
-  reconciler.extend(conversions({ ...surroundings, host: reconciler, log }));
+  reconciler.extend(conversions({ ...surroundings, host: reconciler, paths: reconciler.paths, log }));
   serve(surveyOriginals, async (body) => ({
     ...(await surveyor.survey(body)),
     ...(body.readsAddresses === true && { engineAddresses: await readDefaultAddresses(engine) }),

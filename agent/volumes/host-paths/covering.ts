@@ -16,7 +16,7 @@ import { fileSystemOf, readMountTable } from '../../../src/platform/fs/mount-tab
 import { removalCommand, removeTreeSync } from '../../../src/platform/fs/remove-tree.ts';
 import { bulkTool, quickTool, tryRunSync } from '../../../src/platform/process/run.ts';
 import type { PathOrder } from '../../../src/protocol/agent/volume-orders.ts';
-import { syncDirectory } from '../../file-systems/operations.ts';
+import { rename, syncDirectory, syncFileSystem } from '../../file-systems/operations.ts';
 import { inodeMarkOf } from '../conversion/marks.ts';
 import { ConvertedPath, openPlain, pathOfOpen, pinned, statsOf } from './converted-path.ts';
 import { noteName, type PathRecord, recordsDirectoryOf } from './record.ts';
@@ -54,6 +54,9 @@ export function cover(agentDirectory: string, order: PathOrder, known?: Converte
     else coverFile(path.record, original);
     path.update({ phase: 'covered', time: new Date().toISOString() });
   }
+  // The project has moved, while its path had only the note.
+  if (statsOf(path.record.path) === undefined && isNote(notePathOf(order.path, path.record)))
+    path.update({ path: fs.realpathSync(order.path) });
   if (order.isUsed) path.update({ wasUsed: true });
   return path;
 }
@@ -111,7 +114,7 @@ function mayWrite(path: string): boolean {
 }
 
 /** Creates it if it is missing. */
-function openStash({ stash }: PathRecord): string {
+export function openStash({ stash }: PathRecord): string {
   let opened = '';
   for (const path of [dirname(stash), stash]) {
     if (statsOf(path) === undefined) fs.mkdirSync(pinned(path), 0o700);
@@ -141,8 +144,8 @@ function coverFile(record: PathRecord, original: string): void {
   const [file, note] = [pinned(record.path), join(dirname(original), 'note')];
   if (!isNote(file)) {
     fs.writeFileSync(note, noteOf(record), { flush: true });
-    if (statsOf(file) !== undefined) fs.renameSync(file, original);
-    fs.renameSync(note, file);
+    if (statsOf(file) !== undefined) rename(file, original);
+    rename(note, file);
     for (const one of [original, file]) syncDirectory(dirname(one));
   }
   lock(pathOfOpen(openPlain(record.path)), record.mode);
@@ -185,28 +188,28 @@ function moveEntries(from: string, to: string): void {
   for (const name of fs.readdirSync(from, 'latin1').filter((one) => one !== stashesName)) {
     let free = name;
     while (fs.lstatSync(at(to, free), { throwIfNoEntry: false }) !== undefined) free += '~';
-    fs.renameSync(at(from, name), at(to, free));
+    rename(at(from, name), at(to, free));
   }
   for (const one of [to, from]) syncDirectory(one);
 }
 
 /** Puts the original back. The path must show no volume. */
-export function undo(path: ConvertedPath): void {
+export async function undo(path: ConvertedPath): Promise<void> {
   if (path.record.phase === 'returned') return;
   const stash = openStash(path.record);
   if (statsOf(join(stash, 'original')) !== undefined) {
     removeTreeSync(join(stash, 'next'));
-    fs.renameSync(join(stash, 'original'), join(stash, 'next'));
+    rename(join(stash, 'original'), join(stash, 'next'));
   }
   path.update({ phase: 'returning' });
-  giveBack(path, undefined);
+  await giveBack(path);
 }
 
 /**
  * Gives the path the files of `data`, and puts the original next to it. Without `data`, the note stays. The
  * path must show no volume.
  */
-export function giveBack(path: ConvertedPath, data: string | undefined, mayTake = false): void {
+export async function giveBack(path: ConvertedPath, data?: string, mayTake = false): Promise<void> {
   if (path.record.phase === 'covering') return undo(path);
   const { record } = path;
   const stash = openStash(record);
@@ -214,7 +217,7 @@ export function giveBack(path: ConvertedPath, data: string | undefined, mayTake 
   // The user may have removed the project. Its original then stays in the stash.
   if (statsOf(record.path) !== undefined || statsOf(next) !== undefined) {
     if (record.phase === 'covered' && data !== undefined)
-      stageData(join(data, record.file ?? ''), stash, mayTake);
+      await stageData(join(data, record.file ?? ''), stash, mayTake);
     path.update({ phase: 'returning' });
     fill(record, next);
     if (statsOf(original) !== undefined) putNextTo(record.path, original);
@@ -225,7 +228,7 @@ export function giveBack(path: ConvertedPath, data: string | undefined, mayTake 
   path.update({ phase: 'returned', hasOriginal: false, time: new Date().toISOString() });
 }
 
-function stageData(source: string, stash: string, mayTake: boolean): void {
+async function stageData(source: string, stash: string, mayTake: boolean): Promise<void> {
   const [copy, next] = [join(stash, 'copy'), join(stash, 'next')];
   if (statsOf(source) === undefined) return; // An earlier attempt has taken it.
   for (const one of [copy, next]) removeTreeSync(one);
@@ -233,10 +236,12 @@ function stageData(source: string, stash: string, mayTake: boolean): void {
   const bytes = Number.parseInt(tryRunSync(['du', '-skx', '--', source], bulkTool).stdout, 10) * 1_024;
   const reflink = bytes < readDiskSpaceSync(stash).freeBytes * 0.9 ? 'auto' : 'always';
   const { error } = tryRunSync(['cp', '-ax', `--reflink=${reflink}`, '--', source, copy], bulkTool);
-  const failure = error ?? tryRunSync(['sync', '-f', `${stash}/.`], bulkTool).error;
-  if (failure === undefined) return fs.renameSync(copy, next);
+  if (error === undefined) {
+    await syncFileSystem(stash);
+    return rename(copy, next);
+  }
   removeTreeSync(copy);
-  throw new Error(reflink === 'always' ? 'its disk has no space for a copy of the volume' : failure.reason);
+  throw new Error(reflink === 'always' ? 'its disk has no space for a copy of the volume' : error.reason);
 }
 
 function fill({ path, file, mode }: PathRecord, next: string): void {
@@ -248,7 +253,7 @@ function fill({ path, file, mode }: PathRecord, next: string): void {
   if (stats === undefined) return;
   if (file !== undefined || target === undefined) {
     const taken = pinned(path);
-    fs.renameSync(next, taken);
+    rename(next, taken);
     return syncDirectory(dirname(taken));
   }
   if (isNote(join(target, noteName))) fs.rmSync(join(target, noteName));
@@ -267,7 +272,7 @@ function putNextTo(path: string, original: string): void {
 
 function tryRename(from: string, to: string): boolean {
   try {
-    fs.renameSync(from, to);
+    rename(from, to);
   } catch (error) {
     if (isErrno(error, 'EXDEV', 'EBUSY')) return false;
     throw error;

@@ -82,6 +82,8 @@ export class HostPaths {
   readonly #expiry: Expiry;
   /** By uid. */
   readonly #entries = new Map<string, Entry>();
+  /** By uid: when the last copy of a conversion began, until its path is covered. */
+  readonly #lastCopies = new Map<string, number>();
   #timer: NodeJS.Timeout | undefined;
   #lookedMs = -Infinity;
 
@@ -111,6 +113,11 @@ export class HostPaths {
     return records.find(isCovered) ?? records.toSorted((a, b) => b.time.localeCompare(a.time))[0];
   }
 
+  /** Call it before the last copy of a conversion. */
+  onLastCopy(uid: string): void {
+    this.#lastCopies.set(uid, Date.now());
+  }
+
   review(): void {
     for (const order of this.#parts.orders.current.paths ?? []) this.#entryOf(order);
     if (this.#entries.size === 0) return;
@@ -122,6 +129,7 @@ export class HostPaths {
     const users = this.#options
       .assigned()
       .filter(({ workload }) => fenced.some(({ name }) => mountsVolume(workload, name)));
+    if (fenced.length > 0) this.#options.lease.keepPublished();
     this.#expiry.watch(
       fenced.map(({ uid }) => uid),
       Math.max(0, ...users.map((one) => stageDelayMs(one, 'ended'))),
@@ -146,6 +154,7 @@ export class HostPaths {
   /** Returns the path of a deleted volume, before its files are removed (H5). */
   async remove({ name, uid }: VolumeId): Promise<void> {
     const entry = this.#entries.get(uid);
+    this.#lastCopies.delete(uid);
     if (entry === undefined) return;
     while (entry.isBusy) await until(() => !entry.isBusy);
     const { directories } = this.#parts;
@@ -336,6 +345,9 @@ export class HostPaths {
     const { directory: agentDirectory, runtimes, supervisor, isUsed } = this.#options;
     const { engine } = runtimes.container;
     const order = ['show', 'hide'].includes(wish.kind) ? this.#orderOf(uid) : undefined;
+    const sinceMs = this.#lastCopies.get(uid);
+    this.#lastCopies.delete(uid);
+    const isUnused = record === undefined && !isUsed(name) && this.#hasFiles(name);
     if (order !== undefined && !isCovered(record))
       await assertUnused({ kind: 'path', path: order.path }, resolved(order.path) ?? order.path, engine);
     const containers = wish.kind === 'show' ? await processesOf(neighbours.containers, engine) : [];
@@ -345,6 +357,10 @@ export class HostPaths {
       uid,
       wish: wish.kind === 'show' && neighbours.rival !== undefined ? { ...wish, isWritable: false } : wish,
       order,
+      lastCopy:
+        isUnused && sinceMs !== undefined
+          ? { data: this.#parts.directories.dataOf(name), sinceMs }
+          : undefined,
       containers,
       replicas: isUsed(name) ? running.map(({ process }) => process.pid) : undefined,
     });

@@ -1,24 +1,24 @@
 // Carries out one request about a converted path (request.ts). It prints the problems of single containers
 // as JSON, or else an error.
 
+import { join } from 'node:path';
 import { messageOf } from '../../../src/lib/errors.ts';
 import { ConvertedPath } from './converted-path.ts';
-import { cover, forget, giveBack, undo } from './covering.ts';
+import { cover, forget, giveBack, openStash, undo } from './covering.ts';
+import { copyLateWrites } from './late-writes.ts';
 import type { PathRequest } from './request.ts';
 import { Views } from './views.ts';
 
-function carryOut({
-  agentDirectory,
-  uid,
-  wish,
-  order,
-  containers = [],
-  replicas,
-}: PathRequest): readonly string[] {
+async function carryOut(request: PathRequest): Promise<readonly string[]> {
+  const { agentDirectory, uid, wish, order, containers = [], replicas, lastCopy } = request;
   let path = ConvertedPath.read(agentDirectory, uid);
-  if (path?.record.phase === 'returning') giveBack(path, undefined);
+  if (path?.record.phase === 'returning') await giveBack(path);
   if (order !== undefined) path = cover(agentDirectory, order, path);
   if (path === undefined) return [];
+  if (lastCopy !== undefined && path.record.hasOriginal) {
+    const original = join(openStash(path.record), 'original');
+    await copyLateWrites(original, join(lastCopy.data, path.record.file ?? ''), lastCopy.sinceMs);
+  }
   const views = new Views(path, replicas);
   switch (wish.kind) {
     case 'show':
@@ -33,13 +33,13 @@ function carryOut({
       break;
     case 'undo':
       views.withdraw(false);
-      undo(path);
+      await undo(path);
       views.releaseParts();
       break;
     case 'return':
       if (path.record.phase !== 'returned') {
         views.withdraw(false);
-        giveBack(path, wish.data, wish.isDeleted);
+        await giveBack(path, wish.data, wish.isDeleted);
         views.releaseParts();
       }
       if (wish.isDeleted) path.removeRecord();
@@ -48,7 +48,7 @@ function carryOut({
 }
 
 try {
-  process.stdout.write(JSON.stringify(carryOut(JSON.parse(process.argv[2] ?? '') as PathRequest)));
+  process.stdout.write(JSON.stringify(await carryOut(JSON.parse(process.argv[2] ?? '') as PathRequest)));
 } catch (error) {
   process.stderr.write(messageOf(error));
   process.exitCode = 1;

@@ -25,6 +25,8 @@ export interface PathRequest {
   readonly wish: Wish;
   /** Covers the path first, unless it is covered. */
   readonly order?: PathOrder | undefined;
+  /** The conversion has just ended, and nothing has used its `data` (late-writes.ts). */
+  readonly lastCopy?: { readonly data: string; readonly sinceMs: number } | undefined;
   /** A process of each container that should get a view, if it can see the path. */
   readonly containers?: readonly number[];
   /** The processes of the replicas that mount the volume. Absent: none uses it, or is about to. */

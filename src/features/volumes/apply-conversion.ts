@@ -160,16 +160,19 @@ function withoutOriginals(binding: Binding, { paths, images }: MountChange): rea
   return mounts.length + imageVolumes.length === 0 ? [] : [{ ...binding, mounts, imageVolumes }];
 }
 
-/** Leaves out a path that a service on its node still mounts as it is. */
-export function showPaths(overlay: Overlay, { app, view }: CommandOf<'volume.showPaths'>): ApplyResult {
-  const members = [...overlay.services(), ...overlay.jobs()];
+/** A path that a service still mounts as it is keeps its original. */
+export function showPaths(overlay: Overlay, command: CommandOf<'volume.showPaths'>): ApplyResult {
+  const moved = new Map(Object.entries(command.moved ?? {}));
+  const mounted = [...overlay.services(), ...overlay.jobs()].flatMap(({ spec }) => dataMountsOf(spec));
   for (const volume of overlay.volumes()) {
-    const { original } = volume.status;
-    if (original?.app !== app || original.source.kind !== 'path' || original.view === view) continue;
-    const { path } = original.source;
-    const isMounted = members.some(({ spec }) => dataMountsOf(spec).some((one) => isWithin(one, [path])));
-    if (view === 'original' ? original.view !== undefined : !isMounted || isShown(original))
-      overlay.put('volume', { ...volume, status: { ...volume.status, original: { ...original, view } } });
+    const before = volume.status.original;
+    if (before?.app !== command.app || before.source.kind !== 'path') continue;
+    const path = moved.get(volume.metadata.name) ?? before.source.path;
+    const isLeftAlone = !isShown(before) && mounted.some((one) => isWithin(one, [path]));
+    const view = (isLeftAlone ? undefined : command.view) ?? before.view;
+    if (view === before.view && path === before.source.path) continue;
+    const original = { ...before, source: { ...before.source, path }, ...(view && { view }) };
+    overlay.put('volume', { ...volume, status: { ...volume.status, original } });
   }
   return { kind: 'done' };
 }

@@ -43,7 +43,7 @@ export const volumeRoles: CommandRoles<VolumeCommand> = {
     id: 'developer',
     to: 'developer',
   },
-  'volume.showPaths': { view: () => ['import-needs-admin'], app: 'developer' },
+  'volume.showPaths': { app: () => ['import-needs-admin'], view: 'developer', moved: 'developer' },
   'volume.failover': {
     volumes: ({ volumes }, privileges) => each(volumes, privileges),
     emptied: ({ emptied = [] }, privileges) => each(emptied, privileges),

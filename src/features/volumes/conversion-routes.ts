@@ -4,7 +4,6 @@ import { OrionError } from '../../lib/errors.ts';
 import { nameSchema } from '../../model/name-schema.ts';
 import { workersOf } from '../../model/scheduling/witness.ts';
 import type { Former } from '../../model/volumes/conversion-schema.ts';
-import { isShown } from '../../model/volumes/conversion.ts';
 import { surveyOriginals } from '../../protocol/agent/survey.ts';
 import { sendJson } from '../../server/api/context.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
@@ -85,7 +84,7 @@ export interface ConversionParts {
 
 const formersIn = (view: View): Former[] =>
   [...view.table('volume').values()].flatMap(({ metadata, status: { original } }) => {
-    if (original?.source.kind !== 'path' || isShown(original)) return [];
+    if (original?.source.kind !== 'path') return [];
     const { node, readAt, marks } = original;
     return { volume: metadata.name, node, path: original.source.path, readAt, marks };
   });
@@ -145,7 +144,7 @@ export const conversionRoutes = ({ agents, states, spareBytesOf }: ConversionPar
     const body = await readBody();
     if (view.level < 6)
       throw new OrionError('CONFLICT', 'Not all peers run release 0.6.0 yet: see `orion cluster status`.');
-    await commit({ kind: 'volume.showPaths', app: name, view: body.view });
+    await commit({ kind: 'volume.showPaths', app: name, ...body });
     return reply.code(204).send();
   }),
 ];

@@ -154,7 +154,7 @@ export const volumeModel = {
     'conversion-blocked': (app: string, cause: Phrase) =>
       `The data of "${app}" cannot become volumes: ${cause}.`,
     'original-mounted': (service: string, path: string, volume: string) =>
-      `"${service}" would write to ${path}, whose data has been in the volume "${volume}" since it was protected. Mount that volume, as \`orion start\` does. To return to the old files, give the service the label ${usesOriginalLabel}, or list the path in x-orion.local.`,
+      `"${service}" would write to ${path}, whose data has been in the volume "${volume}" since it was protected. Mount that volume, as \`orion start\` does. To use the path instead, give the service the label ${usesOriginalLabel}, or list the path in x-orion.local.`,
     'import-needs-admin': () => 'An import reads any directory of a node. This needs the role admin.',
     'volume-changed': (name: string) =>
       `The volume "${name}" has changed: see \`orion describe volume ${name}\`.`,

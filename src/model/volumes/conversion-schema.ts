@@ -37,12 +37,18 @@ export const convertBodySchema = z.strictObject({
     .describe('They change together.'),
 });
 
-export const showPathsBodySchema = z.strictObject({ view: pathViewSchema });
-
 const pathSchema = z
   .string()
   .max(4_096)
   .regex(/^\/[^\0]*$/, 'must be an absolute path');
+
+export const showPathsBodySchema = z.strictObject({
+  view: pathViewSchema.optional().describe('What they show. Absent: as before.'),
+  moved: z
+    .record(nameSchema, pathSchema)
+    .optional()
+    .describe('By volume: its new path, after a move of the project.'),
+});
 
 const composeProjectSchema = z.strictObject({
   name: z.string().max(255).describe('Its name in Compose.'),
@@ -243,6 +249,7 @@ export const composeDataListSchema = z.strictObject({
 export type ComposeData = z.infer<typeof composeDataListSchema>['items'][number];
 export type Converted = z.infer<typeof convertedSchema>;
 export type ConvertBody = z.infer<typeof convertBodySchema>;
+export type ShowPathsBody = z.infer<typeof showPathsBodySchema>;
 export type SurveyBody = z.infer<typeof surveyBodySchema>;
 export type Survey = z.infer<typeof surveySchema>;
 export type Finding = z.infer<typeof findingSchema>;

@@ -3,8 +3,8 @@
 import { z } from 'zod';
 import { nameSchema } from '../name-schema.ts';
 import type { Fenced } from '../preconditions.ts';
-import type { Converted } from './conversion-schema.ts';
-import type { DataSource, Generation, OriginalMarks, PathView } from './status-schema.ts';
+import type { Converted, ShowPathsBody } from './conversion-schema.ts';
+import type { DataSource, Generation, OriginalMarks } from './status-schema.ts';
 import type { VersionChange } from './version-changes.ts';
 
 export const moveBodySchema = z.strictObject({
@@ -74,7 +74,7 @@ export type OperationCommand =
       readonly volumes: readonly Converted[];
     }
   /** Sets what the converted paths of an app show. */
-  | { readonly kind: 'volume.showPaths'; readonly app: string; readonly view: PathView }
+  | ({ readonly kind: 'volume.showPaths'; readonly app: string } & ShowPathsBody)
   | (Fenced & (OperationStep | Evacuation));
 
 export const operationCommandKinds = {

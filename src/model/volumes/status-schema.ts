@@ -499,7 +499,6 @@ export type Device = z.infer<typeof deviceSchema>;
 export type Mirror = z.infer<typeof mirrorSchema>;
 export type Origin = z.infer<typeof originSchema>;
 export type OriginalSource = z.infer<typeof originalSourceSchema>;
-export type PathView = z.infer<typeof pathViewSchema>;
 export type Original = z.infer<typeof originalSchema>;
 export type DataSource = z.infer<typeof dataSourceSchema>;
 export type VolumeOperation = z.infer<typeof operationSchema>;

@@ -392,7 +392,7 @@ export class AdoptCommand extends ImportingCommand {
   async #guardOriginals(client: OrionClient, { name, draft }: Subject): Promise<void> {
     const left = await awaitNames(this.#engine, draft).catch(() => []);
     if (left.length === 0) return;
-    await client.showPaths(name, 'read-only');
+    await client.showPaths(name, { view: 'read-only' });
     const why = `orion has not replaced ${left.join(', ')} in this engine`;
     this.say(printable(`warning: the directories of ${name} are read-only on this machine, because ${why}`));
   }

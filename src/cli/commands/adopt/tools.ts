@@ -1,7 +1,7 @@
 // Backup tools and file managers, which mount the data of other projects and would tie them together. Pure.
 //
-// T1. A mount of another project's data either keeps that data on the machine, or the plan warns that it will show outdated data.
-//     So a wrong guess here costs a failover or a needless warning, but hides nothing.
+// T1. A tool goes on seeing a converted path. A volume of the engine either stays on the machine, or the plan warns that the tool
+//     will see outdated data. So a wrong guess here costs a failover or a needless warning, but hides nothing.
 //
 // A tool is recognised by its name, or because it mounts the directory of another project, or all data of two. Any other
 // program keeps the data that it mounts on the host. A dashboard that mounts their parent to show the use of a disk stays
@@ -88,7 +88,11 @@ export class Tools {
     const mounts = mountsOf(subject).filter(
       (one) => !isMeter(one) && (this.#mounts.has(one) || isSystemPath(one.path)),
     );
-    const lost = new Set(mounts.flatMap((mount) => coveredBy(mount, subject, this.#all)).filter(isTaken));
+    const isWatched = (place: Place): boolean =>
+      place.volume !== undefined && mounts.some((mount) => watches(mount, subject, place));
+    const lost = new Set(
+      this.#all.filter((one) => one !== subject && isTaken(one) && dataOf(one).some(isWatched)),
+    );
     if (lost.size === 0) return undefined;
     const [backups, files] = ['back up with x-orion.backup', 'reach files with `orion cp`'];
     const replacement = mounts.every((one) => isBackup(one, subject))
@@ -96,6 +100,6 @@ export class Tools {
       : mounts.every(({ image }) => fileManagers.test(image))
         ? files
         : `${backups}, and ${files}`;
-    return `${subject.name} will see only the outdated originals of ${[...lost].map(({ name }) => name).join(', ')}: ${replacement} instead`;
+    return `${subject.name} will see only outdated files in the engine's volumes of ${[...lost].map(({ name }) => name).join(', ')}: ${replacement} instead`;
   }
 }

@@ -39,7 +39,7 @@ import type { TableStyle } from '../../output/table.ts';
 import { keepProject } from './kept-compose.ts';
 import { findLocalTraefik } from './local-traefik.ts';
 import { findHome, type Home, type Planning } from './protect/home.ts';
-import { pathsOf } from './protect/paths.ts';
+import { type ConvertedPath, movedPaths, pathsOf } from './protect/paths.ts';
 import { planOn } from './protect/planner.ts';
 import { followConversion, readAppStatus } from './protect/progress.ts';
 import { recogniseOriginals } from './protect/stale-originals.ts';
@@ -179,7 +179,7 @@ export class ComposeStart {
     }
     await storeValues(client, draft, { env: context.env, say, dryRun });
     await this.#labelNode();
-    await this.#offerPaths(dryRun);
+    await this.#updatePaths(dryRun);
     const { isSecure } = this.#state.cluster;
     const whyNot = await keepProject(client, { draft, manifests, isSecure, dryRun });
     if (whyNot !== undefined) say(`note: the cluster keeps no copy of the Compose file, because ${whyNot}`);
@@ -247,24 +247,34 @@ export class ComposeStart {
     return !this.#request.yes && isTerminal(stdin) && isTerminal(stderr);
   }
 
-  /** A script without `--yes` changes no path that an earlier release has converted. */
-  async #offerPaths(dryRun: () => Promise<unknown>): Promise<void> {
+  /** Makes the converted paths show their volumes, also after a move of the project. */
+  async #updatePaths(dryRun: () => Promise<unknown>): Promise<void> {
     const { name, data } = this.draft;
+    const { volumes, localNode, mayShowPaths } = this.#state;
+    if (!mayShowPaths) return;
+    const paths = pathsOf(volumes, name).filter(({ volume }) => data.volumes.has(volume.metadata.name));
+    const moved = movedPaths(paths, data.converted, localNode);
+    const outdated = paths.filter(({ volume }) => !isShown(volume.status.original));
+    const shows = outdated.length > 0 && (await this.#agreesToShow(outdated));
+    if (!shows && Object.keys(moved).length === 0) return;
+    await dryRun();
+    await this.#client
+      .showPaths(name, { moved, ...(shows && { view: 'volume' }) })
+      .catch((error: unknown) => {
+        if (!isOrionError(error, 'FORBIDDEN')) throw error;
+        this.#terminal.say('note: its converted paths stay as they are, since a change needs the role admin');
+      });
+  }
+
+  /** A script without `--yes` changes no path that an earlier release has converted. */
+  async #agreesToShow(outdated: readonly ConvertedPath[]): Promise<boolean> {
     const { context, say } = this.#terminal;
-    const outdated = pathsOf(this.#state.volumes, name).filter(
-      ({ volume }) => data.volumes.has(volume.metadata.name) && !isShown(volume.status.original),
-    );
-    if (outdated.length === 0 || !this.#state.mayShowPaths) return;
     const paths = printable(outdated.map(({ node, path }) => `${node}:${path}`).join(', '));
     say(`These paths still have the files from before the conversion: ${paths}`);
     const question = 'Show the current data there, and keep those files out of sight? [y/N] ';
-    if (!this.#request.yes && !(this.#mayAsk && (await agrees(context, question))))
-      return say(`note: \`${commandOf(this.#request, '--yes')}\` shows the current data there`);
-    await dryRun();
-    await this.#client.showPaths(name, 'volume').catch((error: unknown) => {
-      if (!isOrionError(error, 'FORBIDDEN')) throw error;
-      say('note: they stay as they are, since a change needs the role admin');
-    });
+    if (this.#request.yes || (this.#mayAsk && (await agrees(context, question)))) return true;
+    say(`note: \`${commandOf(this.#request, '--yes')}\` shows the current data there`);
+    return false;
   }
 
   async #confirmLosses(manifests: readonly Manifest[]): Promise<void> {

@@ -170,7 +170,7 @@ function volumeMount(bind: Bind, app: App): Mount | undefined {
     member.draft.label(usesOriginalLabel, 'true');
     if (isUsed)
       member.draft.todo(
-        `${storage.titleOf(hostPath)} is in x-orion.local, so it returns to that path, which lacks the data of the volume ${part.volume}. \`orion volume export ${part.volume}\` gets that data.`,
+        `${storage.titleOf(hostPath)} is in x-orion.local, so it returns to that path, which may lack the data of the volume ${part.volume}. \`orion volume export ${part.volume}\` gets that data.`,
         'mounts',
       );
     return undefined;

@@ -1,6 +1,9 @@
 // The command line's part in making converted paths show their volumes, and in giving them back (N6 of src/model/volumes/conversion.ts).
 
+import { existsSync } from 'node:fs';
+import { basename, dirname } from 'node:path';
 import type { OrionClient } from '../../../../client/index.ts';
+import type { DataReport } from '../../../../importing/compose/translate/storage.ts';
 import { isOrionError, OrionError } from '../../../../lib/errors.ts';
 import { sleep } from '../../../../lib/until.ts';
 import type { Volume } from '../../../../model/objects.ts';
@@ -23,6 +26,23 @@ export const pathsOf = (volumes: readonly Volume[], app: string): ConvertedPath[
       ? { volume, node: original.node, path: original.source.path }
       : [];
   });
+
+/** By volume: the new paths of a project that has moved within this machine, which is `node`. */
+export function movedPaths(
+  paths: readonly ConvertedPath[],
+  converted: DataReport['converted'],
+  node: string | undefined,
+): Record<string, string> {
+  const gone = paths.filter((one) => one.node === node && !existsSync(dirname(one.path)));
+  return Object.fromEntries(
+    gone.flatMap(({ volume: { metadata }, path }) =>
+      [...converted]
+        .filter(([key, name]) => name === metadata.name && key !== path && key.endsWith(`/${basename(path)}`))
+        .map(([key]) => [metadata.name, key] as const)
+        .slice(0, 1),
+    ),
+  );
+}
 
 /** Whether its node has yet to return it. Undefined if that node cannot be asked. */
 async function isCovered(client: OrionClient, { node, path }: ConvertedPath): Promise<boolean | undefined> {
@@ -70,7 +90,7 @@ export async function restoreOriginals(client: OrionClient, app: string): Promis
   const paths = pathsOf(await listItems(client, 'volumes'), app).filter(
     ({ volume }) => volume.status.original?.view !== undefined,
   );
-  if (paths.length > 0) await client.showPaths(app, 'original');
+  if (paths.length > 0) await client.showPaths(app, { view: 'original' });
   const problems = await Promise.all(paths.map((one) => awaitReturn(client, one)));
   const problem = problems.find((one) => one !== undefined);
   if (problem !== undefined) throw new OrionError('CONFLICT', problem);
