@@ -98,8 +98,9 @@ export class TestDocker {
   }
 
   /** As at a reboot, it stops all containers, and starts those whose policy asks for it. */
-  async restart(): Promise<void> {
+  async restart(meanwhile?: () => Promise<void>): Promise<void> {
     if (this.#daemon.kill('SIGTERM')) await once(this.#daemon, 'exit');
+    await meanwhile?.();
     this.#daemon = this.#spawn();
     await this.#responds();
   }

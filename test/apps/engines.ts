@@ -22,7 +22,7 @@ export interface LabEngine {
   /** `podman ARGS` or `docker ARGS`. Throws if it fails. */
   cli(...args: readonly string[]): string;
   /** Docker stops its containers meanwhile, and Podman does not. */
-  restart(): Promise<void>;
+  restart(meanwhile?: () => Promise<void>): Promise<void>;
   /** Only Podman. An agent restores its firewall rules with that program. */
   wrapPodman?(): string;
   remove(): Promise<void>;

@@ -91,6 +91,17 @@ function onEngine(engine: string, name: string, files: readonly string[], worker
   return { ...suite, command: `env ORION_TEST_ENGINE=${engine} ${suite.command}`, files: [] };
 }
 
+/** Generated projects, with Compose as their oracle. */
+function oracle(engine: string, seeds: readonly [number, number]): Suite {
+  const suite = program(
+    `oracle-${engine}`,
+    'oracle/main.js --seeds $SEEDS --from $ORION_TEST_SEED',
+    allCores,
+  );
+  const command = `env ORION_TEST_ENGINE=${engine} ${suite.command}`;
+  return needing(`compose podman ${engine}`, { ...suite, command, sizes: { SEEDS: seeds }, timeout: '180m' });
+}
+
 const appPrograms = 'caddy compose gitea haproxy podman postgres redis registry restic traefik';
 
 export const groups: readonly Group[] = [
@@ -214,6 +225,8 @@ export const groups: readonly Group[] = [
       timeout: `${120 + Number(process.env['LIFE_MINUTES'] ?? 0)}m`,
     }),
     needing('compose', tests('compose', ['test/compose/'])),
+    oracle('docker', [20, 200]),
+    oracle('podman-5', [10, 50]),
   ]),
 
   group('network', [

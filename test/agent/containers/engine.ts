@@ -146,8 +146,9 @@ export class TestEngine {
     await this.#close();
   }
 
-  async restart(): Promise<void> {
+  async restart(meanwhile?: () => Promise<void>): Promise<void> {
     await this.stop();
+    await meanwhile?.();
     await this.serve();
   }
 

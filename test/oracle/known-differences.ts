@@ -1,0 +1,104 @@
+// The rows of the table "What is different" in the manual, and the differences that each of them excuses.
+//
+// K1. A difference is excused only while its row is in the manual.
+// K2. Each row of the manual is listed here: with the differences that it excuses, or with the test that shows it.
+
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { projectRoot } from '../e2e/program.ts';
+import type { Service } from './project.ts';
+import type { Step } from './story.ts';
+
+export interface Difference {
+  /** The second word of the fact's key (side.ts). */
+  readonly aspect: string;
+  readonly detail: string;
+  readonly service: Service | undefined;
+  readonly compose: string;
+  readonly orion: string;
+  /** The last one. */
+  readonly step: Step;
+  readonly isAway: boolean;
+  /** By a command. */
+  readonly isStopped: boolean;
+  /** The app has moved since the service last ran. */
+  readonly hasMoved: boolean;
+  /** The service depends on the health of one whose check fails, also by way of others. */
+  readonly awaitsHealth: boolean;
+}
+
+type Row = { readonly excuses: (difference: Difference) => boolean } | { readonly shownBy: string };
+
+const isInterruption = ({ kind }: Step): boolean => kind === 'reboot' || kind === 'restart-engine';
+
+/** By the text of the first column. */
+export const knownRows: Readonly<Record<string, Row>> = {
+  'the service `web` of the project `shop`': { shownBy: 'test/apps/compose-runs.test.ts' },
+  '`ports`': { excuses: ({ aspect, compose }) => aspect === 'other-machine' && compose === '' },
+  'a Traefik container with labels': { shownBy: 'test/apps/adopt-proxy.test.ts' },
+  'external networks': { shownBy: 'test/apps/stacks.test.ts' },
+  'passwords in `environment`': { shownBy: 'test/apps/adopt.test.ts' },
+  'a container': {
+    excuses: ({ aspect, hasMoved }) =>
+      hasMoved && ['machine', 'process', 'layer', 'generated-hostname'].includes(aspect),
+  },
+  'files outside of volumes': {
+    excuses: ({ aspect, compose, orion, service, step }) =>
+      aspect === 'layer' && step.kind === 'edit' && compose === '' && orion === `${service?.name}-0`,
+  },
+  'a directory that the app writes to': {
+    excuses: ({ aspect, isAway, orion, step }) =>
+      isAway &&
+      // No file of the app is left: each has a line that ends with the number of a step.
+      ((aspect === 'files' && !/[:-]\d+(?: |$)/.test(orion)) ||
+        (aspect === 'command' && step.kind === 'host-write')),
+  },
+  '`docker compose up`': {
+    excuses: ({ aspect, orion, step }) =>
+      step.kind === 'compose-up' && (aspect === 'command' || (aspect === 'state' && orion === 'stopped')),
+  },
+  '`docker stop`': {
+    excuses: ({ aspect, orion, step }) =>
+      step.kind === 'docker-stop' && aspect === 'state' && orion === 'running',
+  },
+  '`docker restart`, `docker start`': {
+    excuses: ({ aspect, orion, step }) =>
+      step.kind === 'docker-restart' && (aspect === 'command' || (aspect === 'state' && orion === 'stopped')),
+  },
+  'no `restart`': {
+    excuses: ({ aspect, orion, service, step }) =>
+      aspect === 'state' &&
+      orion === 'running' &&
+      ['absent', 'no', 'on-failure'].includes(service?.restart ?? '') &&
+      (isInterruption(step) ||
+        step.kind === 'kill' ||
+        (step.kind === 'exit-3' && service?.restart === 'absent')),
+  },
+  '`restart: always`': {
+    excuses: ({ aspect, orion, step, service, isStopped }) =>
+      aspect === 'state' &&
+      orion === 'stopped' &&
+      isStopped &&
+      service?.restart === 'always' &&
+      isInterruption(step),
+  },
+  '`healthcheck`': { excuses: ({ aspect }) => aspect === 'engine-health' },
+  '`condition: service_healthy`': {
+    excuses: ({ aspect, orion, step, awaitsHealth }) =>
+      aspect === 'state' && orion === 'stopped' && awaitsHealth && isInterruption(step),
+  },
+};
+
+/** The first column of the manual's table. */
+export function rowsInManual(): readonly string[] {
+  const manual = readFileSync(join(projectRoot, 'docs/guides/compose.md'), 'utf8');
+  const table = /^## What is different\n[^]*?^\|-.*\n((?:\|.*\n)+)/m.exec(manual)?.[1] ?? '';
+  return [...table.matchAll(/^\| (.+?) \|/gm)].map(([, first = '']) => first);
+}
+
+/** The one of `rows` that excuses a difference (K1). */
+export const excuseFor = (difference: Difference, rows: readonly string[]): string | undefined =>
+  rows.find((text) => {
+    const row = knownRows[text];
+    return row !== undefined && 'excuses' in row && row.excuses(difference);
+  });
