@@ -6,6 +6,7 @@ import { present } from '../../src/lib/assert.ts';
 import type { Backup, Service } from '../../src/model/objects.ts';
 import type { AppView } from '../../src/protocol/api/apps.ts';
 import { app, type Conduct, conducts, webService } from './app.ts';
+import { hostStories } from './host-writes.ts';
 import { checkOnce } from './rules.ts';
 import { ejectAndAdopt, rejoin, takeOver } from './shell-actions.ts';
 import { Broken, failoverSeconds, type Reply, type User, within } from './user.ts';
@@ -582,9 +583,10 @@ export const actions: Readonly<Record<string, Action>> = {
   'eject-adopt': {
     weight: 2,
     isPossible: (user) => isHealthy(user) && user.hasVolume && user.homelab.shell !== undefined,
-    run: async (user) => {
+    choices: [hostStories],
+    run: async (user, hostStory) => {
       await uncordon(user);
-      await ejectAndAdopt(user, await machineAt(user, 'own'));
+      await ejectAndAdopt(user, await machineAt(user, 'own'), hostStory);
     },
   },
 

@@ -7,6 +7,8 @@ import type { Data, Page, Version } from './app.ts';
 /** Runs commands as root on a machine. */
 export interface Shell {
   orion(machine: string, words: readonly string[], limitMs: number): Promise<Outcome>;
+  /** Appends a row to the app's data in a directory of the machine. Returns whether that has succeeded. */
+  append(machine: string, directory: string, row: number): Promise<boolean>;
   /** Runs `docker compose` in `directory`. */
   compose(machine: string, directory: string, words: readonly string[]): Promise<Outcome>;
 }

@@ -6,6 +6,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { present } from '../../src/lib/assert.ts';
 import type { Volume } from '../../src/model/objects.ts';
 import { app } from './app.ts';
+import { writeFromHost } from './host-writes.ts';
 import { Broken, failoverSeconds, type Reply, tokenIn, type User, within } from './user.ts';
 
 const startSeconds = 120;
@@ -49,10 +50,10 @@ async function volumeNames({ homelab }: User): Promise<readonly string[]> {
 }
 
 /**
- * Ejects the app on `machine`, writes to it under Compose, and adopts it there. It must keep its version, edit and rows throughout.
+ * Ejects the app on `machine`, writes to it under Compose, adopts it there, and writes to it from the host. It must keep its version, edit and rows throughout.
  * The project gets another name, since the volumes of the app stay. It is then deleted, and the app starts again on those.
  */
-export async function ejectAndAdopt(user: User, machine: string): Promise<void> {
+export async function ejectAndAdopt(user: User, machine: string, hostStory: string): Promise<void> {
   const { diary, homelab } = user;
   const [page, data, volumes] = [await homelab.page(), await user.liveData(), await volumeNames(user)];
   const continues = async (where: string): Promise<void> => {
@@ -73,11 +74,24 @@ export async function ejectAndAdopt(user: User, machine: string): Promise<void> 
   await continues('after its adoption');
   const adopted = (await volumeNames(user)).filter((name) => !volumes.includes(name));
   const all = await Promise.all(adopted.map((name) => homelab.read('live', name)));
-  if (!all.some((one) => one !== undefined && rows.every((each) => one.rows.includes(each))))
+  const volume = adopted.find(
+    (_name, at) =>
+      all[at] !== undefined &&
+      rows.every((each) => all[at]?.rows.includes(each)) &&
+      all[at].created === page?.created,
+  );
+  if (volume === undefined)
     throw new Broken(
       'writes',
       `none of the adopted volumes ${adopted.join(' ')} has the rows ${rows.join(' ')}`,
     );
+  const converted = {
+    app: `app/${project}`,
+    home: machine,
+    directory: join(directory, 'data', user.dataVolume),
+    volume,
+  };
+  await writeFromHost(user, converted, hostStory);
 
   succeeded(await user.orion(`delete app ${project} --yes`));
   succeeded(await user.compose(`--project-name ${project} down`, machine, directory));

@@ -59,6 +59,13 @@ class RealHomelab implements Homelab {
       const command = [...prefix, ...this.#machines.login, process.execPath, mainFile, ...words, ...where];
       return run(command, this.directory, limitMs);
     },
+    append: async (name, directory, row) => {
+      const script = ['sh', '-ec', `test -e "$0"; echo row ${row} >> "$0"`, join(directory, dataFile)];
+      return (
+        (await run([...this.#machines.named(name).prefix, ...script], this.directory, commandMs)).exitCode ===
+        0
+      );
+    },
     compose: (name, directory, words) =>
       run([...this.#machines.named(name).prefix, composeProgram, ...words], directory, commandMs),
   };

@@ -26,7 +26,7 @@ const options: LifeOptions = { driver: realHomelab(), lacksNfs: true, print };
 
 /** It has what a long life cannot, and what few seeds draw. */
 const disasters =
-  '2 numbered backups: update migrates trial; eject-adopt; pull-plug own; status; takeover; plug-in; lose-all backed-up';
+  '2 numbered backups: update migrates trial; eject-adopt moves; pull-plug own; status; takeover; plug-in; lose-all backed-up';
 
 function expectNoFailure(result: LifeResult): void {
   expect(result.failure, `LIFE_STORY='${storyText(result.story)}'`).toBeUndefined();
