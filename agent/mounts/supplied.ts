@@ -12,8 +12,13 @@ import { isOnShare } from '../shares/shares.ts';
 export const isForgone = ({ source, optional }: Mount): boolean =>
   optional === true && !isOnShare(source) && !fs.existsSync(source);
 
-export const forgoneWarningsOf = ({ workload: { mounts = [] } }: Assigned): readonly string[] =>
-  mounts.filter(isForgone).map(({ source }) => `it runs without ${source}, which this node lacks`);
+export function forgoneWarningsOf(assigned: Assigned): readonly string[] {
+  const { mounts = [] } = assigned.workload;
+  const warnings = mounts.filter(isForgone).map(({ source }) => `it runs without ${source}, which this node lacks`);
+  const zone = foreignZoneOf(assigned, '');
+  const lacksZone = zone !== undefined && !/UTC$/.test(zone) && !fs.existsSync(zoneFileOf(zone));
+  return lacksZone ? [...warnings, `it runs without its time zone ${zone}: install tzdata on this node`] : warnings;
+}
 
 /** `assigned` with only the mounts whose sources have to be on this node. */
 export function withoutSupplied(assigned: Assigned): Assigned {
@@ -31,6 +36,7 @@ export function withoutSupplied(assigned: Assigned): Assigned {
  */
 export function withSupplied(assigned: Assigned, engineSocket: string, root = ''): Assigned {
   const { workload } = assigned;
+  const zone = foreignZoneOf(assigned, root);
   const mounts: Mount[] = [];
   const files = [...(workload.files ?? [])];
   for (const mount of workload.mounts ?? []) {
@@ -40,9 +46,11 @@ export function withSupplied(assigned: Assigned, engineSocket: string, root = ''
       // Before level 4, it may have meant the socket of another engine.
       const isKept = (workload.level ?? 0) < 4 && statOf(root + mount.source)?.isSocket() === true;
       mounts.push(isKept ? mount : { ...mount, source: engineSocket });
-    } else if (statOf(root + mount.source)?.isFile() === true) mounts.push(mount);
+    } else if (zone === undefined && statOf(root + mount.source)?.isFile() === true) mounts.push(mount);
     else if (normalPath(mount.source) === '/etc/timezone')
-      files.push({ setting: 'timezone', path: mount.target, data: `${timeZoneOf(root)}\n` });
+      files.push({ setting: 'timezone', path: mount.target, data: `${zone ?? timeZoneOf(root)}\n` });
+    else if (zone !== undefined && statOf(root + zoneFileOf(zone))?.isFile() === true)
+      mounts.push({ ...mount, source: zoneFileOf(zone), readOnly: true });
   }
   return { ...assigned, workload: { ...workload, mounts, files } };
 }
@@ -50,7 +58,14 @@ export function withSupplied(assigned: Assigned, engineSocket: string, root = ''
 /** Docker leaves an empty directory where a container has mounted a missing file. */
 const statOf = (path: string): fs.Stats | undefined => (fs.existsSync(path) ? fs.statSync(path) : undefined);
 
-function timeZoneOf(root: string): string {
+const zoneFileOf = (zone: string): string => `/usr/share/zoneinfo/${zone}`;
+
+/** The time zone of its app, unless the node has the same. */
+const foreignZoneOf = ({ site }: Assigned, root: string): string | undefined =>
+  site?.timeZone === undefined || site.timeZone === timeZoneOf(root) ? undefined : site.timeZone;
+
+/** That of the node. */
+export function timeZoneOf(root = ''): string {
   const localTime = `${root}/etc/localtime`;
   const isLink = fs.lstatSync(localTime, { throwIfNoEntry: false })?.isSymbolicLink() === true;
   const linked = isLink ? /zoneinfo\/(?:posix\/)?(.+)$/.exec(fs.readlinkSync(localTime))?.[1] : undefined;

@@ -242,6 +242,7 @@ export class Supervisor {
       changeDependencies(unit, assigned);
       changePriority(unit, assigned);
       changeAttachment(unit, assigned);
+      this.#changeSite(unit, assigned);
       this.#want(unit, this.#isServing(unit));
     }
     this.#gate.open();
@@ -870,6 +871,14 @@ export class Supervisor {
     }
   }
 
+  /** A replica that ran before the cluster asked for its site reports that now. */
+  #changeSite(unit: Unit, { site }: Assigned): void {
+    const { assigned, phase } = unit.replica;
+    if (site === undefined || isDeepStrictEqual(assigned.site, site)) return;
+    unit.replica = { ...unit.replica, assigned: { ...assigned, site } };
+    if (assigned.site === undefined && phase.kind === 'running') this.#report(unit);
+  }
+
   #report(unit: Unit): void {
     const { replica, ports } = unit;
     const { assignmentId } = replica.assigned;
@@ -892,6 +901,8 @@ export class Supervisor {
     if (image !== undefined) unit.status = { ...unit.status, image, ...(tagged !== undefined && { tagged }) };
     const { exposed = [] } = this.#runtimeOf(unit).endpointOf?.(replica.assigned) ?? {};
     if (exposed.length > 0) unit.status = { ...unit.status, exposed: [...exposed] };
+    const site = processOf(replica.phase) && this.#runtimeOf(unit).siteOf?.(replica.assigned);
+    if (site !== undefined) unit.status = { ...unit.status, site };
     unit.status = withWarnings(unit.status, this.#runtimeOf(unit).warningsOf?.(replica.assigned));
     this.#options.onStatus(unit.status);
   }

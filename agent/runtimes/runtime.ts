@@ -21,6 +21,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ArchiveClient } from '../../src/client/archives.ts';
 import type { Check } from '../../src/model/services/health.ts';
 import type { ImageId, ReplicaImage } from '../../src/model/services/image-pin.ts';
+import type { SiteReport } from '../../src/model/services/site-schema.ts';
 import type { ProcessIdentity } from '../../src/protocol/agent/agent-directory.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { TerminalSize } from '../../src/protocol/agent/tunnel.ts';
@@ -250,6 +251,8 @@ export interface Runtime {
   faultOf?(assigned: Assigned): string | undefined;
   /** Whether it was started on other networks than it needs now. */
   isRewired?(assigned: Assigned): boolean;
+  /** The subnets and addresses of a running replica, and the time zone of the node. */
+  siteOf?(assigned: Assigned): SiteReport | undefined;
   /** The check of that image, if it applies. */
   healthcheckOf?(assigned: Assigned): ImageCheck | undefined;
   /** Creates the source of a mount, so that the program can write to it. Called after `obtain`. May throw. */

@@ -3,9 +3,11 @@
 
 import type { CommandBody, Manifest } from './command.ts';
 import { rangeLevel } from './network/port-ranges.ts';
+import { namesAddresses } from './network/shared-networks.ts';
 import { waitForLevel } from './services/dependencies.ts';
 import { imageVolumesLevel } from './services/image-volumes.ts';
 import { hasLayer, layerLevel } from './services/layer.ts';
+import { siteLevel } from './services/site-schema.ts';
 
 export interface LevelNeed {
   readonly level: number;
@@ -26,6 +28,7 @@ function levelOfManifests(manifests: readonly Manifest[]): LevelNeed | undefined
   if (specs.some(hasLayer)) return { level: layerLevel, feature: 'The layer of an adopted container' };
   if (specs.some(({ waitFor }) => waitFor !== undefined))
     return { level: waitForLevel, feature: '`waitFor`' };
+  if (specs.some(namesAddresses)) return { level: siteLevel, feature: 'A subnet or an address in `networks`' };
   const hasRange = specs.some(({ publish = {} }) =>
     Object.values(publish).some(({ count }) => count !== undefined),
   );

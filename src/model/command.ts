@@ -49,6 +49,7 @@ import type {
 import type { Session } from './security/sessions.ts';
 import type { Fallback } from './services/fallback-schema.ts';
 import type { HookEnd } from './services/hooks.ts';
+import type { SiteReport } from './services/site-schema.ts';
 import type { StopCause } from './services/stop-cause.ts';
 
 export const commandSchemaVersion = 1;
@@ -119,6 +120,7 @@ export type AssignmentReport = ReplicaReport & {
   readonly output?: string | undefined;
   /** With `image`: the id of the image that had its tag on the node at its first start. Empty if none had. */
   readonly tagged?: string | undefined;
+  readonly site?: SiteReport | undefined;
 };
 
 /** An event that occurred `count` times since it was last recorded. */

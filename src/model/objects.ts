@@ -67,6 +67,7 @@ import { resourceLimitsSchema } from './services/resource-limits.ts';
 import { rolloutPolicySchema } from './services/rollout-schema.ts';
 import { runtimeNames } from './services/runtime-names.ts';
 import { scaleSchema } from './services/scaling.ts';
+import { siteSchema } from './services/site-schema.ts';
 import { sourceSchema } from './services/source-schema.ts';
 import { staticSchema } from './services/static-schema.ts';
 import { stopCauseSchema } from './services/stop-cause.ts';
@@ -359,6 +360,7 @@ export const serviceSchema = z.strictObject({
           'Its replica gets a lease if it writes to a share. Absent: it has none, or the cluster is small.',
         ),
       networkNames: networkNamesSchema,
+      site: siteSchema,
       formerDefaults: formerDefaultsSchema,
       homeFirewall: firewallSchema
         .optional()

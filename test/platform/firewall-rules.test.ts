@@ -3,7 +3,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import {
-  addressText,
   complement,
   includesAddress,
   intersection,
@@ -11,6 +10,7 @@ import {
   union,
   without,
 } from '../../src/model/network/address-spans.ts';
+import { addressText } from '../../src/model/network/app-ranges.ts';
 import { type Destination, restrictionOf } from '../../src/model/network/firewall-rules.ts';
 import { firewallOf, forwardChainOf, parseIptables } from '../../src/platform/net/iptables.ts';
 

@@ -12,7 +12,8 @@
 
 import { fnv1a } from '../../../src/lib/fnv.ts';
 import { groupBy } from '../../../src/lib/group-by.ts';
-import { addressText, type Spans } from '../../../src/model/network/address-spans.ts';
+import type { Spans } from '../../../src/model/network/address-spans.ts';
+import { addressText } from '../../../src/model/network/app-ranges.ts';
 import { routedRange } from '../../../src/model/network/service-address.ts';
 import { macvlan } from '../../address/link.ts';
 import { carriedMark, isCarried, localMark, passedTtl } from './marks.ts';

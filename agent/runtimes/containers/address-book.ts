@@ -5,10 +5,12 @@
 //     have run at the same time.
 // A3. New addresses are taken from the end of the subnet, because engines allocate from its beginning.
 // A4. An address keeps its MAC address. Podman does not announce a new one, and clients would use the old one for up to a minute.
+// A5. The address that a replica has on every node comes first, if no container holds it. No other replica gets it.
 
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import { parseJson } from '../../../src/lib/json.ts';
+import { isHostIn } from '../../../src/model/network/app-ranges.ts';
 import { replaceFile } from '../../../src/platform/fs/durable-file.ts';
 import { readOr } from '../../../src/platform/process/proc-files.ts';
 import { agentLimits } from '../../limits.ts';
@@ -21,6 +23,8 @@ export interface Claimant {
   readonly assignmentId: string | undefined;
   /** Undefined for a hook or a job, whose address is free again afterwards. */
   readonly replica: { readonly service: string; readonly index: number } | undefined;
+  /** Its addresses on every node, and those of the others in its app (A5). */
+  readonly asked?: { readonly own: readonly string[]; readonly reserved: readonly string[] };
 }
 
 const leaseSchema = z.object({
@@ -86,19 +90,23 @@ export class AddressBook {
   }
 
   /** Undefined if the subnet is full. */
-  claim(network: string, claimant: Claimant, occupied: Occupied): Lease | undefined {
+  claim(network: string, { asked, ...claimant }: Claimant, occupied: Occupied): Lease | undefined {
     const isHeld = ({ container = '' }: Lease): boolean => occupied.containers.has(container);
     const record = this.find(network);
     if (record === undefined) return undefined;
     const leases = record.leases.filter((lease) => lease.replica !== undefined || isHeld(lease));
-    const free = leases.filter(
-      (lease) =>
-        (lease.container === claimant.container || !isHeld(lease)) && !occupied.addresses.has(lease.address),
-    );
+    const isFree = (lease: Lease): boolean =>
+      (lease.container === claimant.container || !isHeld(lease)) && !occupied.addresses.has(lease.address);
+    const { own = [], reserved = [] } = asked ?? {};
+    const free = leases.filter((lease) => isFree(lease) && !reserved.includes(lease.address));
     const chosen =
+      own
+        .filter((address) => isHostIn(record.subnet, address) && address !== record.gateway)
+        .map((address) => leases.find((one) => one.address === address) ?? { address, mac: macOf(address) })
+        .find(isFree) ?? // A5
       free.find(({ container }) => container === claimant.container) ??
       free.findLast(({ replica }) => isDeepStrictEqual(replica, claimant.replica)) ?? // A2
-      newLease({ ...record, leases }, occupied) ??
+      newLease({ ...record, leases }, [...occupied.addresses, ...reserved]) ??
       free[0]; // A1
     if (chosen === undefined) return undefined;
     const lease = { address: chosen.address, mac: chosen.mac, ...claimant };
@@ -147,11 +155,11 @@ export class AddressBook {
   }
 }
 
-function newLease(record: NetworkRecord, occupied: Occupied): Lease | undefined {
+function newLease(record: NetworkRecord, taken: readonly string[]): Lease | undefined {
   if (record.leases.length >= agentLimits.addressLeasesMax) return undefined;
   const used = new Set([
     record.gateway,
-    ...occupied.addresses,
+    ...taken,
     ...record.leases.map(({ address }) => address),
   ]);
   for (const address of addressesFromEnd(record.subnet)) {

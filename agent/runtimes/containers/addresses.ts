@@ -183,14 +183,18 @@ async function retried<T>(read: () => Promise<T>): Promise<T> {
 
 export function claimantFor(
   container: string,
-  { assignmentId, service, index }: Pick<Assigned, 'assignmentId' | 'service' | 'index'>,
+  { assignmentId, service, index, site }: Pick<Assigned, 'assignmentId' | 'service' | 'index' | 'site'>,
   isHook: boolean,
 ): Claimant {
-  if (isHook) return { container, assignmentId: undefined, replica: undefined };
+  const subnets = site?.subnets ?? [];
+  const own = isHook ? [] : subnets.flatMap(({ address }) => address ?? []);
+  const asked = site && { asked: { own, reserved: subnets.flatMap(({ reserved }) => reserved) } };
+  if (isHook) return { container, assignmentId: undefined, replica: undefined, ...asked };
   return {
     container,
     assignmentId,
     replica: jobNameOf(service) === undefined ? { service, index } : undefined,
+    ...asked,
   };
 }
 

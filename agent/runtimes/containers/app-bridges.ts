@@ -3,14 +3,13 @@
 
 import { hash128 } from '../../../src/lib/hash.ts';
 import type { Attachment } from '../../../src/model/network/segment-schema.ts';
+import { linkPrefix } from '../../../src/model/network/segments.ts';
 
 /** One network of an app. `part` is empty for its usual one. */
 export interface AppNetwork {
   readonly app: string;
   readonly part: string;
 }
-
-const linkPrefix = 'link';
 
 /** The networks of a container. The first has its default route and its published ports. */
 export const networksOf = (app: string, attachment?: Attachment): readonly [AppNetwork, ...AppNetwork[]] => [

@@ -6,9 +6,15 @@
 //     After a boot, it also waits a while for the app's next start.
 // N3. Creations and removals take turns. Docker would create two networks of one name, and remove one whose containers have not started yet.
 // N4. The network of an isolated app leads nowhere, or is not provided (I1 and I3 of ../isolated.ts).
+// N5. It gets the subnet that the app has on every node, unless this node uses that. An app without one yet keeps that of its earlier
+//     network here, or of its Compose project (compose-networks.ts).
+// N6. A network of the app that is in the way of such a subnet is removed. Its containers are about to start again on their new networks.
 
 import { statSync } from 'node:fs';
 import { messageOf } from '../../../src/lib/errors.ts';
+import { overlaps } from '../../../src/model/network/app-ranges.ts';
+import { networkKeyOf } from '../../../src/model/network/shared-networks.ts';
+import type { AskedSubnet } from '../../../src/model/services/site-schema.ts';
 import { type Engine, ignoreMissing } from '../../../src/platform/engine/engine.ts';
 import { isolatedApp, NoIsolatedNetwork } from '../isolated.ts';
 import type { AddressBook } from './address-book.ts';
@@ -17,15 +23,16 @@ import { closeBridges, forgetBridge, sealBridge } from './bridge-firewall.ts';
 import { labelNames } from './container-body.ts';
 import { agentFilter, listContainers } from './container-list.ts';
 import { podmanNamesProblem } from './podman-names.ts';
-import { createNetwork } from './subnets.ts';
-
-interface Network {
-  readonly Name: string;
-  readonly Labels?: Readonly<Record<string, string>> | null;
-  readonly IPAM?: { readonly Config?: readonly { readonly Gateway?: string }[] | null };
-}
+import { borrow, borrowedLabel, containersOn, disconnect, giveBack, isOfProject, type ListedNetwork } from './compose-networks.ts';
+import { createNetwork, type Subnet, subnetOf } from './subnets.ts';
 
 const isolatedNetwork: AppNetwork = { app: isolatedApp, part: '' };
+
+const textOf = (one: Subnet | undefined): string => `${one?.subnet} ${one?.gateway}`;
+
+/** Its file names another subnet by now. A network that could not get that one stays. */
+const isOutdated = (network: ListedNetwork, asked: AskedSubnet | undefined): boolean =>
+  asked?.origin === 'file' && ![textOf(subnetOf(network)), network.Labels?.[labelNames.fixed]].includes(textOf(asked));
 
 export class AppNetworks {
   readonly #engine: Engine;
@@ -68,10 +75,11 @@ export class AppNetworks {
   }
 
   /** Creates the networks unless they exist. Call within `hold`. Returns warnings for the user. */
-  provide(...networks: readonly AppNetwork[]): Promise<readonly string[]> {
+  provide(networks: readonly AppNetwork[], subnets: readonly AskedSubnet[] = []): Promise<readonly string[]> {
     return this.#inTurn(async () => {
+      const warnings: (string | undefined)[] = [];
       for (const network of networks) {
-        if ((await this.#find(this.nameOf(network))) === undefined) await this.#create(network);
+        warnings.push(await this.#provideOne(network, subnets));
         this.#known.set(this.nameOf(network), network);
         if (network.app === isolatedApp) await this.#seal();
       }
@@ -79,8 +87,45 @@ export class AppNetworks {
       this.#resolvesNames ||= !(await this.#engine.isPodman());
       const names = this.#resolvesNames ? undefined : await podmanNamesProblem(this.#engine);
       this.#resolvesNames = names === undefined;
-      return [names && `${names.problem}: ${names.hint}`, firewall].filter((one) => one !== undefined);
+      return [names && `${names.problem}: ${names.hint}`, firewall, ...warnings].filter((one) => one !== undefined);
     });
+  }
+
+  /** Returns a warning if it lacks the subnet of the app (N5). */
+  async #provideOne(network: AppNetwork, subnets: readonly AskedSubnet[]): Promise<string | undefined> {
+    const asked = subnets.find(({ part }) => part === network.part);
+    let found = await this.#find(this.nameOf(network));
+    if (found === undefined || isOutdated(found, asked)) {
+      await this.#create(network, asked, subnets);
+      found = await this.#find(this.nameOf(network));
+    }
+    const actual = found && subnetOf(found)?.subnet;
+    if (asked === undefined || asked.origin === 'new' || asked.isShared || actual === asked.subnet) return undefined;
+    return `this node uses the subnet ${asked.subnet} otherwise, so its app has other addresses here, in ${actual}`;
+  }
+
+  /** N5, N6. Returns the subnet of the Compose project's network, if it has taken that. */
+  async #makeWay(
+    { app, part }: AppNetwork,
+    asked: AskedSubnet,
+    subnets: readonly AskedSubnet[],
+  ): Promise<{ readonly subnet: Subnet | undefined; readonly label: string } | undefined> {
+    const list = (): Promise<readonly ListedNetwork[]> => this.#engine.ask({ path: '/networks' });
+    const isInTheWay = (one: ListedNetwork): boolean => overlaps(subnetOf(one)?.subnet ?? '0.0.0.0/32', asked.subnet);
+    for (const other of await list()) {
+      const own = { app, part: other.Labels?.[labelNames.parts] ?? '' };
+      if (other.Name !== this.nameOf(own)) continue;
+      const itsOwn = subnets.find((one) => one.part === own.part);
+      const isObsolete = itsOwn === undefined || isOutdated(other, itsOwn);
+      if (own.part !== part && !(isObsolete && isInTheWay(other))) continue;
+      for (const { Id } of await containersOn(this.#engine, other.Name))
+        await disconnect(this.#engine, other.Name, Id).catch(ignoreMissing);
+      await this.#remove(own, other);
+    }
+    const left = (await list()).find((one) => networkKeyOf(one.Name) === asked.network && isOfProject(app, one));
+    if (left === undefined || asked.isShared || (asked.origin !== 'new' && !isInTheWay(left))) return undefined;
+    const label = await borrow(this.#engine, app, left);
+    return label === undefined ? undefined : { subnet: subnetOf(left), label };
   }
 
   /** Restores the firewall, which another program may have flushed. Starts no program without a network. */
@@ -118,7 +163,7 @@ export class AppNetworks {
     return this.#inTurn(async () => {
       const held = new Set([...this.#holds].map(({ app }) => app));
       const path = `/networks?filters=${agentFilter(this.#agentId)}`;
-      const networks = await this.#engine.ask<readonly Network[]>({ path });
+      const networks = await this.#engine.ask<readonly ListedNetwork[]>({ path });
       if (networks.length === 0) return;
       const used = new Set<string>();
       for (const { Labels } of await listContainers(this.#engine, this.#agentId)) {
@@ -126,26 +171,32 @@ export class AppNetworks {
         for (const part of parts.split(',')) used.add(this.nameOf({ app, part }));
       }
       const failures: unknown[] = [];
-      for (const { Name, Labels } of networks) {
+      for (const listed of networks) {
+        const { Name, Labels } = listed;
         const network = { app: Labels?.[labelNames.app] ?? '', part: Labels?.[labelNames.parts] ?? '' };
         if (Name !== this.nameOf(network)) continue;
         this.#known.set(Name, network);
         if (!held.has(network.app) && !used.has(Name))
-          await this.#remove(network).catch((error: unknown) => failures.push(error));
+          await this.#remove(network, listed).catch((error: unknown) => failures.push(error));
       }
       if (failures.length > 0) throw failures[0];
     });
   }
 
   /** The engine refuses while a container of the user is connected; `protect` then restores the table. */
-  async #remove(network: AppNetwork): Promise<void> {
+  async #remove(network: AppNetwork, { Labels }: ListedNetwork): Promise<void> {
     await forgetBridge(this.#bridgeOf(network)); // First: after a crash, only the network leads to its table.
     await this.#engine.perform({ method: 'DELETE', path: `/networks/${this.nameOf(network)}` });
     this.#known.delete(this.nameOf(network));
+    const borrowed = Labels?.[borrowedLabel];
+    if (borrowed !== undefined) await giveBack(this.#engine, borrowed);
   }
 
-  async #create(network: AppNetwork): Promise<void> {
+  async #create(network: AppNetwork, asked: AskedSubnet | undefined, subnets: readonly AskedSubnet[]): Promise<void> {
     const { app, part } = network;
+    const borrowed = asked && (await this.#makeWay(network, asked, subnets));
+    const former = this.#book.find(this.nameOf(network));
+    const wanted = asked?.origin === 'new' ? [borrowed?.subnet, former, asked] : [asked, former];
     const isIsolated = app === isolatedApp;
     const hasNoAddress = isIsolated && !(await this.#engine.isPodman());
     const body = {
@@ -156,6 +207,8 @@ export class AppNetworks {
         [labelNames.agent]: this.#agentId,
         [labelNames.app]: app,
         ...(part !== '' && { [labelNames.parts]: part }),
+        ...(asked?.origin === 'file' && { [labelNames.fixed]: textOf(asked) }),
+        ...(borrowed && { [borrowedLabel]: borrowed.label }),
       },
       ...((isIsolated || isLink(network)) && { Internal: true }),
       Options: {
@@ -164,7 +217,7 @@ export class AppNetworks {
       },
     };
     try {
-      await createNetwork(this.#engine, body, this.#book.find(body.Name));
+      await createNetwork(this.#engine, body, wanted, subnets.map(({ subnet }) => subnet));
     } catch (error) {
       const message = messageOf(error);
       const hint = /address pool|free subnet/.test(message)
@@ -177,8 +230,8 @@ export class AppNetworks {
     }
   }
 
-  #find(name: string): Promise<Network | undefined> {
-    return this.#engine.ask<Network>({ path: `/networks/${name}` }).catch(ignoreMissing);
+  #find(name: string): Promise<ListedNetwork | undefined> {
+    return this.#engine.ask<ListedNetwork>({ path: `/networks/${name}` }).catch(ignoreMissing);
   }
 
   #bridgeOf(network: AppNetwork): string {

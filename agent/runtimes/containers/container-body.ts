@@ -21,6 +21,7 @@ import type { Mounted } from './body-part.ts';
 import { devicesPart } from './container-devices.ts';
 import { type NetworkOptions, networkPart } from './container-network.ts';
 import { securityPart } from './container-security.ts';
+import { fixedAddressesOf } from './site.ts';
 import { shareVolumesOf } from './share-volumes.ts';
 
 export interface ContainerBody {
@@ -41,6 +42,8 @@ export const labelNames = {
   app: 'orion.app',
   /** On a network of an app, and on a container: see app-bridges.ts. */
   parts: 'orion.parts',
+  /** On a network and on a container: the subnets and addresses that its file named at its creation. */
+  fixed: 'orion.fixed',
   /** `renamed` of its workload, as JSON. */
   renamed: 'orion.renamed',
   /** The ids of the containers whose namespaces it shares. */
@@ -166,6 +169,7 @@ function labelsOf(options: BodyOptions): Readonly<Record<string, string>> {
   const { assigned, agentId, hasAdoptedVolumes, command, place } = options;
   const { service, index, assignmentId, workload } = assigned;
   const owners = Object.values(options.owners).join(',');
+  const fixed = fixedAddressesOf(assigned);
   return {
     [labelNames.agent]: agentId,
     [labelNames.assignment]: assignmentId,
@@ -176,6 +180,7 @@ function labelsOf(options: BodyOptions): Readonly<Record<string, string>> {
     // Always set, because a container inherits the labels of its image.
     [labelNames.parts]: partsOf(assigned.attachment) ?? '',
     [labelNames.renamed]: JSON.stringify(workload.renamed ?? {}),
+    ...(fixed !== undefined && { [labelNames.fixed]: fixed }),
     ...(owners !== '' && { [labelNames.owners]: owners }),
     ...(command !== undefined && { [labelNames.command]: command }),
     ...(place !== undefined && { [labelNames.place]: place }),

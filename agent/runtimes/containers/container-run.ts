@@ -25,6 +25,8 @@ export interface ContainerRun {
   readonly owners?: readonly NamespaceOwner[];
   /** See `partsOf` of app-bridges.ts. */
   readonly parts?: string | undefined;
+  /** See `fixedAddressesOf` of site.ts. */
+  readonly fixed?: string | undefined;
   /** What the engine or the agent could not do as the service asks. */
   readonly warnings?: readonly string[];
   readonly end?: ContainerEnd;

@@ -23,6 +23,7 @@ import { isWithin } from '../../../src/lib/posix-path.ts';
 import { joinedServicesOf } from '../../../src/model/services/container-options.ts';
 import type { ImageId, ReplicaImage } from '../../../src/model/services/image-pin.ts';
 import { describeOomKill } from '../../../src/model/services/oom.ts';
+import type { SiteReport } from '../../../src/model/services/site-schema.ts';
 import { Engine } from '../../../src/platform/engine/engine.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import { type Answer, failed } from '../../hooks/command.ts';
@@ -74,6 +75,7 @@ import { type ContainerState, LiveContainer } from './live-container.ts';
 import { LogCopy } from './log-copy.ts';
 import { ContainerNames } from './names.ts';
 import { PulledImages } from './pulled-images.ts';
+import { fixedAddressesOf, siteReportOf } from './site.ts';
 
 export class ContainerRuntime implements Runtime {
   readonly engine: Engine;
@@ -284,9 +286,15 @@ export class ContainerRuntime implements Runtime {
       if (String(before.get(id)) !== String(refusals.get(id))) this.#options.onReport(id);
   }
 
-  isRewired({ assignmentId, attachment }: Assigned): boolean {
-    const run = this.#live.get(assignmentId)?.run;
-    return run !== undefined && run.parts !== partsOf(attachment);
+  isRewired(assigned: Assigned): boolean {
+    const run = this.#live.get(assigned.assignmentId)?.run;
+    if (run === undefined) return false;
+    const hasOtherAddresses = assigned.site !== undefined && run.fixed !== fixedAddressesOf(assigned);
+    return run.parts !== partsOf(assigned.attachment) || hasOtherAddresses;
+  }
+
+  siteOf(assigned: Assigned): SiteReport | undefined {
+    return siteReportOf(assigned, this.#options.agentId, this.addresses.book);
   }
 
   endpointOf({ assignmentId }: Assigned): Endpoint | undefined {

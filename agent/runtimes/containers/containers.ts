@@ -76,6 +76,7 @@ import { endOfOutput } from './log-copy.ts';
 import { LogPositionFile } from './log-position.ts';
 import { callWithSecrets } from './secret-call.ts';
 import { shareVolumesOf } from './share-volumes.ts';
+import { fixedAddressesOf } from './site.ts';
 
 /** C4: higher than any Linux pid. */
 const endedPid = 2 ** 22;
@@ -231,8 +232,8 @@ export class Containers {
       ...(stopSignal !== undefined && { stopSignal }),
       ...(healthcheck !== undefined && { healthcheck }),
     });
-    const parts = partsOf(assigned.attachment);
-    const run = { format: 1, boot: bootId, ...created, parts, memoryKills: memoryKills() } as const;
+    const [parts, fixed] = [partsOf(assigned.attachment), fixedAddressesOf(assigned)];
+    const run = { format: 1, boot: bootId, ...created, parts, fixed, memoryKills: memoryKills() } as const;
     begin(run);
     const position =
       created.startedBefore === undefined
@@ -652,7 +653,7 @@ export class Containers {
     const app = hasOwnNetwork(assigned.workload) ? assigned.workload.app : undefined;
     if (app === undefined) return this.#createOn(undefined, undefined, options);
     const [own, ...links] = networksOf(app, assigned.attachment);
-    const warnings = await this.#networks.provide(own, ...links);
+    const warnings = await this.#networks.provide([own, ...links], app === isolatedApp ? [] : assigned.site?.subnets);
     const network = this.#networks.nameOf(own);
     const claimant = claimantFor(this.#nameOf(assigned, place), assigned, command !== undefined);
     const create = (address?: FixedAddress): Promise<Created> => this.#createOn(network, address, options);

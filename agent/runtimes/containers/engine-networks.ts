@@ -26,7 +26,7 @@ import { isAppNetwork, isLinkName } from './app-bridges.ts';
 import { closeBridges, forgetBridge } from './bridge-firewall.ts';
 import { labelNames } from './container-body.ts';
 import { listContainers } from './container-list.ts';
-import { createNetwork } from './subnets.ts';
+import { createNetwork, type Subnet } from './subnets.ts';
 
 interface Network {
   readonly Id: string;
@@ -183,11 +183,11 @@ export class EngineNetworks {
         };
       });
     const failures = new Map<string, string>();
-    for (const { name, creates, internal } of replicas.flatMap(({ service }) =>
+    for (const { name, creates, internal, subnet } of replicas.flatMap(({ service }) =>
       this.#membershipsOf(service),
     )) {
       if (!creates || this.#networks.some(({ Name }) => Name === name)) continue;
-      await this.#create(name, internal !== undefined).catch((error: unknown) =>
+      await this.#create(name, internal !== undefined, subnet).catch((error: unknown) =>
         failures.set(name, messageOf(error)),
       );
     }
@@ -251,7 +251,9 @@ export class EngineNetworks {
           this.#addresses.leave(name, claimant.container);
         }
         if (wanted === undefined || isCurrent || (endpoint !== undefined && !isOwn)) continue;
-        await this.#addresses.lease(name, claimant, (address) => {
+        const own = claimant.replica?.index === 0 && wanted.address !== undefined ? [wanted.address] : [];
+        const reserved = this.#memberships.flatMap(({ address }) => address ?? []);
+        await this.#addresses.lease(name, { ...claimant, asked: { own, reserved } }, (address) => {
           const EndpointConfig = { Aliases: wanted.aliases, GwPriority: -1, ...address }; // E2
           return this.#change(name, 'connect', { Container: container, EndpointConfig });
         });
@@ -288,7 +290,7 @@ export class EngineNetworks {
       .slice(0, sharedNetworkLimits.exposedPortsMax);
   }
 
-  async #create(name: string, isInternal: boolean): Promise<void> {
+  async #create(name: string, isInternal: boolean, subnet: Subnet | undefined): Promise<void> {
     const body = {
       Name: name,
       Driver: 'bridge',
@@ -297,7 +299,7 @@ export class EngineNetworks {
       Labels: { [labelNames.agent]: this.#options.agentId },
       Options: { [bridgeOption]: this.#bridgeOf(name) },
     };
-    await createNetwork(this.#engine, body, this.#addresses.book.find(name));
+    await createNetwork(this.#engine, body, [subnet, this.#addresses.book.find(name)]);
     await closeBridges([this.#bridgeOf(name)]);
     await this.#list();
   }

@@ -1,8 +1,7 @@
 // The IPv4 subnets of the engine's networks, and the creation of a network on which containers can ask for an address.
 
 import { isIPv4 } from 'node:net';
-import { addressText } from '../../../src/model/network/address-spans.ts';
-import { appRanges, parseRange } from '../../../src/model/network/app-ranges.ts';
+import { addressText, appSubnets, gatewayIn, overlaps, parseRange } from '../../../src/model/network/app-ranges.ts';
 import { type Engine, EngineError } from '../../../src/platform/engine/engine.ts';
 import { addressOfHex } from '../../../src/platform/net/interfaces.ts';
 import { readOr } from '../../../src/platform/process/proc-files.ts';
@@ -37,8 +36,6 @@ export interface NetworkBody {
 /** On a network that was created with a subnet. The engine does not show that otherwise. */
 export const subnetLabel = 'orion.subnet';
 
-/** A subnet cannot grow with its app. This size has about as many addresses as a bridge has ports. */
-const subnetBits = 22;
 /** Another program may take a subnet at the same time. */
 const triesMax = 32;
 
@@ -46,7 +43,7 @@ const triesMax = 32;
 export function subnetOf({ IPAM }: NetworkState): Subnet | undefined {
   const { Subnet, Gateway } = IPAM?.Config?.find((one) => isIPv4(one.Subnet?.split('/')[0] ?? '')) ?? {};
   if (Subnet === undefined) return undefined;
-  return { subnet: Subnet, gateway: Gateway || addressText(parseRange(Subnet).first + 1) };
+  return { subnet: Subnet, gateway: Gateway || gatewayIn(Subnet) };
 }
 
 export const subnetAround = (address: string, bits: number): string =>
@@ -59,14 +56,15 @@ export function* addressesFromEnd(subnet: string): Generator<string> {
 }
 
 /**
- * Docker gives a container the address that it asks for only on a network that was created with a subnet. So the network gets its
- * `former` subnet if that is still free, or else one of `appRanges`. If none is left, it is created twice: first without a subnet, to learn
+ * Docker gives a container the address that it asks for only on a network that was created with a subnet. So the network gets the first
+ * free one of `wanted`, or else one of `appSubnets` that is not `reserved`. If none is left, it is created twice: first without a subnet, to learn
  * which one the engine chooses.
  */
 export async function createNetwork(
   engine: Engine,
   body: NetworkBody,
-  former: Subnet | undefined,
+  wanted: readonly (Subnet | undefined)[],
+  reserved: readonly string[] = [],
 ): Promise<void> {
   const create = (whole: object): Promise<void> =>
     engine.perform({ method: 'POST', path: '/networks/create', body: whole });
@@ -88,7 +86,9 @@ export async function createNetwork(
   };
   // Docker checks the routes only for a subnet that it chooses itself, and then only some. Podman checks none.
   const taken = [...(await readRoutes()), ...(await readSubnets(engine))];
-  const free = [former ?? [], ownSubnets()].flat().filter(({ subnet }) => !isRouted(subnet, taken));
+  const named = wanted.filter((one) => one !== undefined);
+  const spare = spareSubnets(named[0]).filter(({ subnet }) => !reserved.some((one) => overlaps(one, subnet)));
+  const free = [...named, ...spare].filter(({ subnet }) => !isRouted(subnet, taken));
   for (const subnet of free.slice(0, triesMax)) if (await createWith(subnet)) return;
   await create(body);
   const path = `/networks/${body.Name}`;
@@ -98,13 +98,18 @@ export async function createNetwork(
   if (!(await createWith(chosen))) await create(body);
 }
 
-const ownSubnets = (): readonly Subnet[] =>
-  appRanges.map(parseRange).flatMap(({ first, bits }) =>
-    Array.from({ length: 2 ** (subnetBits - bits) }, (_, at) => {
-      const address = first + at * 2 ** (32 - subnetBits);
-      return { subnet: `${addressText(address)}/${subnetBits}`, gateway: addressText(address + 1) };
-    }),
-  );
+/**
+ * The leader gives out the subnets of a range from its beginning, so these come from its end. Each `wanted` one begins at another place,
+ * so that apps on different nodes also differ if a VPN has taken a whole range.
+ */
+function spareSubnets(wanted: Subnet | undefined): readonly Subnet[] {
+  const ranges = appSubnets();
+  const shift = ranges.flat().indexOf(wanted?.subnet ?? '') + 1;
+  return ranges
+    .map((range) => range.toReversed())
+    .flatMap((range) => [...range.slice(shift % range.length), ...range.slice(0, shift % range.length)])
+    .map((subnet) => ({ subnet, gateway: gatewayIn(subnet) }));
+}
 
 /** Not every network has a route. Podman may fail while it removes a container, but it also refuses a subnet that is taken. */
 async function readSubnets(engine: Engine): Promise<readonly string[]> {

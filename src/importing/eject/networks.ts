@@ -38,10 +38,10 @@ export class EjectedNetworks {
   definitions(withOwn: boolean): object {
     const own = withOwn ? this.#names.flatMap((name) => this.#ownKeyOf(name) ?? []) : [];
     return Object.fromEntries([
-      ...own.map((key) => [key, { internal: this.#isInternal(`${this.#project}_${key}`) }]),
+      ...own.map((key) => [key, this.#optionsOf(`${this.#project}_${key}`)]),
       ...this.#shared.map((name) => [
         name,
-        this.external.includes(name) ? { name, external: true } : { name, internal: this.#isInternal(name) },
+        this.external.includes(name) ? { name, external: true } : { name, ...this.#optionsOf(name) },
       ]),
     ]);
   }
@@ -53,7 +53,7 @@ export class EjectedNetworks {
     // A service on every node has reached the others through the cluster's names.
     const isMerged = joinsAll && !this.#services.some((one) => asksForIsolation({ spec: one.spec }));
     const further = spec.everyNode === true ? this.#names : isMerged ? [this.#default] : [];
-    const joined = [
+    const joined: NonNullable<ServiceSpec['networks']> = [
       ...further.map((network) => ({ name: network, aliases: inApp })),
       ...(spec.networks ?? [{ name: this.#default, aliases: inApp }]),
     ];
@@ -66,14 +66,18 @@ export class EjectedNetworks {
           ...(network.aliases ?? []),
           ...(key === undefined ? [] : inApp),
         ];
-        return [key ?? network.name, { aliases: [...new Set(aliases)] }];
+        return [key ?? network.name, { aliases: [...new Set(aliases)], ipv4_address: network.address }];
       }),
     );
   }
 
-  #isInternal(network: string): true | undefined {
-    const joined = this.#services.flatMap(({ spec }) => spec.networks ?? []);
-    return joined.some(({ name, internal }) => name === network && internal) || undefined;
+  #optionsOf(network: string): object {
+    const joined = this.#services.flatMap(({ spec }) => spec.networks ?? []).filter(({ name }) => name === network);
+    const { subnet, gateway } = joined.find((one) => one.subnet !== undefined) ?? {};
+    return {
+      internal: joined.some(({ internal }) => internal) || undefined,
+      ipam: subnet && { config: [{ subnet, gateway }] },
+    };
   }
 
   get #default(): string {

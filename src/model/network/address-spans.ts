@@ -44,6 +44,3 @@ export function includesAddress(spans: Spans, address: string): boolean {
   const number = parseRange(address).first;
   return spans.some(([first, last]) => first <= number && number <= last);
 }
-
-export const addressText = (number: number): string =>
-  [24, 16, 8, 0].map((shift) => (number >>> shift) & 0xff).join('.');

@@ -12,7 +12,7 @@ import { importLabel } from '../import-label.ts';
 import { jobNameOf } from '../jobs/jobs.ts';
 import type { Service, ServiceSpec } from '../objects.ts';
 import type { Attachment } from './segment-schema.ts';
-import { canShare, networkKeyOf } from './shared-networks.ts';
+import { canShare, networkKeyOf, writtenSubnetOf } from './shared-networks.ts';
 
 export const isolationSetting = 'orion-isolation';
 
@@ -71,8 +71,14 @@ export function segmentsOf(members: readonly Service[]): readonly Segment[] {
   const networksOfGroups = groups.map(([first]) =>
     first === undefined ? [] : networksOf(first, containers),
   );
-  const isLink = (network: string): boolean =>
+  const isShared = (network: string): boolean =>
     networksOfGroups.filter((networks) => networks.includes(network)).length > 1;
+  const written = writtenSubnetsOf(containers);
+  // A bridge has one subnet.
+  const further = networksOfGroups.flatMap((networks) =>
+    networks.filter((one) => written.has(one) && !isShared(one)).slice(1),
+  );
+  const isLink = (network: string): boolean => isShared(network) || further.includes(network);
   const internal = new Set(
     containers
       .flatMap(({ spec }) => spec.networks ?? [])
@@ -88,6 +94,59 @@ export function segmentsOf(members: readonly Service[]): readonly Segment[] {
       members: group,
     };
   });
+}
+
+/** A network of an app in the engine. */
+export interface Bridge {
+  /** The id of its segment, or `link` and that of its link. */
+  readonly part: string;
+  /** The network of the file that it stands for. */
+  readonly network: string;
+  /** What the file says of that. */
+  readonly written: { readonly subnet: string; readonly gateway: string } | undefined;
+  /** The engine may have a network of that name, too. */
+  readonly isShared: boolean;
+}
+
+export const linkPrefix = 'link';
+
+/** `members`: as for `segmentsOf`. */
+export function bridgesOf(members: readonly Service[], isStrict: boolean): readonly Bridge[] {
+  const containers = members.filter(({ spec }) => canShare(spec));
+  if (containers.length === 0) return [];
+  const segments = isStrict ? segmentsOf(members) : [{ segment: '', links: [], members: containers }];
+  const written = writtenSubnetsOf(containers);
+  const shared = containers
+    .flatMap(({ spec }) => spec.networks ?? [])
+    .flatMap(({ name, engine }) => (engine === undefined ? [] : networkKeyOf(name)));
+  const bridge = (part: string, network: string): Bridge => ({
+    part,
+    network,
+    written: written.get(network),
+    isShared: shared.includes(network),
+  });
+  const bridges = segments.flatMap(({ segment, links, members: own }: Segment) => {
+    const networks = [...new Set(own.flatMap((one) => networksOf(one, containers)))].toSorted();
+    const unlinked = networks.filter((one) => !links.includes(idOf(one)));
+    const main =
+      unlinked.find((one) => written.has(one)) ??
+      unlinked.find((one) => one === `${own[0]?.spec.app}_default`) ??
+      unlinked[0];
+    const linked = networks.filter((one) => !unlinked.includes(one));
+    return [bridge(segment, main ?? `segment-${segment}`), ...linked.map((one) => bridge(linkPrefix + idOf(one), one))];
+  });
+  return [...new Map(bridges.map((one) => [one.part, one])).values()];
+}
+
+/** By network. One that the agent creates in the engine gets its subnet there. */
+function writtenSubnetsOf(containers: readonly Service[]): ReadonlyMap<string, Bridge['written']> {
+  const networks = containers.flatMap(({ spec }) => spec.networks ?? []);
+  const created = networks.flatMap(({ name, engine }) => (engine === 'create' ? name : []));
+  return new Map(
+    networks
+      .filter(({ name, subnet }) => subnet !== undefined && !created.includes(name))
+      .map((one) => [networkKeyOf(one.name), writtenSubnetOf(one)]),
+  );
 }
 
 const isJob = ({ metadata }: Service): boolean => jobNameOf(metadata.name) !== undefined;

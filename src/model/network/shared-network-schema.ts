@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import { MiB } from '../../lib/limits.ts';
 import { hostSchema } from '../services/container-schema.ts';
+import { gatewayIn, isHostIn, parseRange } from './app-ranges.ts';
 
 export const sharedNetworkLimits = {
   /** Of one service. */
@@ -23,6 +24,11 @@ export const networkNameSchema = z
   .string()
   .regex(/^\w[\w.-]{0,254}$/, 'the name of a network has letters, digits, and . _ -');
 
+export const subnetSchema = z.cidrv4().refine((subnet) => {
+  const { first, bits } = parseRange(subnet);
+  return bits >= 8 && bits <= 30 && first % 2 ** (32 - bits) === 0;
+}, 'write the first address of an IPv4 subnet, and 8 to 30 bits, such as 172.20.0.0/24');
+
 export const networksSchema = z
   .array(
     z.strictObject({
@@ -42,7 +48,17 @@ export const networksSchema = z
         .describe(
           "join: it also joins the engine's network of this name, on a node that has one; create: the agent creates that if it is missing. Both need admin.",
         ),
-    }),
+      subnet: subnetSchema.optional().describe('Its IPv4 subnet on every node that does not use that otherwise.'),
+      gateway: z.ipv4().optional().describe('The address of the node in `subnet`. Default: the first.'),
+      address: z.ipv4().optional().describe("That of its first replica: in `subnet`, or on the engine's network."),
+    }).refine(
+      ({ subnet, gateway, address, engine }) =>
+        subnet === undefined
+          ? gateway === undefined && (address === undefined || engine !== undefined)
+          : [gateway, address].every((one) => one === undefined || isHostIn(subnet, one)) &&
+            address !== (gateway ?? gatewayIn(subnet)),
+      'gateway and address must be two different addresses in subnet',
+    ),
   )
   .min(1)
   .max(sharedNetworkLimits.networksMax)
@@ -97,6 +113,10 @@ export const sharedNetworksRowSchema = z.strictObject({
             name: z.string(),
             aliases: z.array(z.string()),
             creates: z.boolean(),
+            /** For its creation. */
+            subnet: z.strictObject({ subnet: z.string(), gateway: z.string() }).optional(),
+            /** That of the first replica. */
+            address: z.string().optional(),
             /** Only under strict isolation. `all`: so are the other networks of the service. */
             internal: z.enum(['this', 'all']).optional(),
           }),

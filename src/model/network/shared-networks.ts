@@ -9,6 +9,7 @@
 // A service has at most 256 networks and aliases in all, and the shared names of a cluster take at most 2 MiB.
 
 import type { Service, ServiceSpec } from '../objects.ts';
+import { gatewayIn } from './app-ranges.ts';
 import type { NetworkName, SharedNetworks } from './shared-network-schema.ts';
 
 type Member = SharedNetworks['members'][string];
@@ -85,3 +86,14 @@ export const exposedPortsOf = (exposed: readonly string[] = []): Record<string, 
 
 export const joinsEngine = ({ networks = [] }: Pick<ServiceSpec, 'networks'>): boolean =>
   networks.some(({ engine }) => engine !== undefined);
+
+type Joined = NonNullable<ServiceSpec['networks']>[number];
+
+export const writtenSubnetOf = ({
+  subnet,
+  gateway,
+}: Pick<Joined, 'subnet' | 'gateway'>): { subnet: string; gateway: string } | undefined =>
+  subnet === undefined ? undefined : { subnet, gateway: gateway ?? gatewayIn(subnet) };
+
+export const namesAddresses = ({ networks = [] }: Pick<ServiceSpec, 'networks'>): boolean =>
+  networks.some(({ subnet, address }) => (subnet ?? address) !== undefined);

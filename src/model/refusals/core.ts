@@ -257,6 +257,7 @@ export const coreRefusals = {
   'image-by-developer': (kind: string, name: string, privilege: Phrase, image: string) =>
     `The ${toNoun(kind)} "${name}" ${privilege}, but a developer pushed its image ${image}. Push it as admin, or delete it to use a registry.`,
   'has-devices': () => 'has devices',
+  'takes-subnet': (subnet: string) => `takes the subnet ${subnet}`,
   'joins-engine-network': (network: string) => `joins the engine's network ${network}`,
   'mounts-with-options': (source: string) => `mounts ${source} with optional, relabel or propagation`,
   'sets-option': (option: string) => `sets container.${option}`,

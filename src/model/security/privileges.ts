@@ -11,6 +11,7 @@ import { OrionError } from '../../lib/errors.ts';
 import { isWithin, namesOf } from '../../lib/posix-path.ts';
 import type { Metadata } from '../metadata.ts';
 import { acmeSetting } from '../network/acme-options.ts';
+import { isContainerSubnet } from '../network/app-ranges.ts';
 import { dnsSetting } from '../network/dns-zones.ts';
 import { proxySetting } from '../network/setting-names.ts';
 import type { Job, Service, ServiceSpec, Setting, Workload } from '../objects.ts';
@@ -71,7 +72,9 @@ const checks: Readonly<Record<(typeof checkedRoles)[number], Check>> = {
   // It reaches every port of containers that orion does not run, and can answer under their names.
   networks: ({ networks = [] }, { isForCache }) => {
     const joined = isForCache ? undefined : networks.find(({ engine }) => engine !== undefined);
-    return joined && ['joins-engine-network', joined.name];
+    if (joined !== undefined) return ['joins-engine-network', joined.name];
+    const foreign = networks.find(({ subnet }) => subnet !== undefined && !isContainerSubnet(subnet))?.subnet;
+    return isForCache || foreign === undefined ? undefined : ['takes-subnet', foreign];
   },
 };
 

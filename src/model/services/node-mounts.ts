@@ -14,6 +14,9 @@ export const isEngineSocket = ({ source }: Mount): boolean => engineSockets.has(
 export const isSupplied = (mount: Mount): boolean =>
   mount.remote !== true && (isEngineSocket(mount) || timeZoneFiles.has(normalPath(mount.source)));
 
+export const mountsTimeZone = ({ mounts = [] }: Pick<ServiceSpec, 'mounts'>): boolean =>
+  mounts.some((mount) => isSupplied(mount) && !isEngineSocket(mount));
+
 /** The device of VPNs. It creates interfaces only in the network of the container that opens it. */
 export const tunDevice = '/dev/net/tun';
 

@@ -9,6 +9,7 @@ import { replicaDataSchema } from '../../model/services/data-schema.ts';
 import { healthSchema } from '../../model/services/health.ts';
 import { hooksSchema } from '../../model/services/hooks.ts';
 import { imageIdSchema, replicaPinSchema, taggedSchema } from '../../model/services/image-pin.ts';
+import { askedSiteSchema } from '../../model/services/site-schema.ts';
 import { imageVariantSchema } from '../../model/services/stored-image.ts';
 import { volumeClaimsSchema } from '../../model/services/volume-schema.ts';
 import { rolloutKeepSchema } from '../../model/volumes/keep-schema.ts';
@@ -57,6 +58,8 @@ export const assignedSchema = z.strictObject({
   compose: composeServiceSchema.optional(),
   /** Under strict isolation. It may change while the replica runs, which may restart it. */
   attachment: attachmentSchema.optional(),
+  /** Of a container, from level 6. It may change while the replica runs, which restarts it if its file names other addresses. */
+  site: askedSiteSchema.optional(),
   /** Of a process, from level 6 (src/server/state/app-users.ts). It may change while the replica runs, and applies from its next start. */
   user: z
     .strictObject({

@@ -5,6 +5,7 @@ import { jobLimits } from '../../lib/limits.ts';
 import { replicaReportShape } from '../../model/objects.ts';
 import { hookEndSchema, hookRunSchema } from '../../model/services/hooks.ts';
 import { taggedSchema } from '../../model/services/image-pin.ts';
+import { siteReportSchema } from '../../model/services/site-schema.ts';
 import { assignedSchema } from './assigned-schema.ts';
 import { agentMessage } from './declare.ts';
 
@@ -32,6 +33,7 @@ export const replicaReports = [
       message: z.string().max(4_096).optional(),
       output: z.base64().max(outputCharsMax).optional(),
       tagged: taggedSchema.optional(),
+      site: siteReportSchema.optional(),
     },
   }),
   /** A hook has ended in the environment of this assignment. */

@@ -6,7 +6,9 @@ import {
   keepsOneNetwork,
   segmentsOf,
 } from '../../model/network/segments.ts';
+import { namesAddresses } from '../../model/network/shared-networks.ts';
 import type { Assignment } from '../../model/objects.ts';
+import { siteLevel } from '../../model/services/site-schema.ts';
 import type { Assigned } from '../../protocol/agent/agent.ts';
 import { same } from '../state/same.ts';
 import { isStrict } from '../state/segments.ts';
@@ -42,14 +44,14 @@ export function changesSegments({ before, after }: RowChange): boolean {
   return before.spec !== after.spec && !same(before.spec, after.spec);
 }
 
-/** The replicas whose attachment may have changed. That creates no revision, and so changes no assignment. */
+/** The replicas whose attachment or site may have changed. That creates no revision, and so changes no assignment. */
 export function reattachedBy(changes: readonly RowChange[], view: View): readonly Assignment[] {
   const objects = changes
-    .filter(changesSegments)
+    .filter((change) => changesSegments(change) || reachesSiteLevel(change, view))
     .flatMap(({ before, after }) => [before ?? [], after ?? []].flat());
   if (objects.some(({ kind }) => kind === 'Setting' || kind === 'Node'))
     return [...view.assignments.values()].filter(({ spec }) => spec.workload.app !== undefined);
-  if (!isStrict(view)) return [];
+  if (!isStrict(view) && view.level < siteLevel) return [];
   const apps = objects.flatMap((one) =>
     one.kind === 'Service' || one.kind === 'Job' ? (one.spec.app ?? []) : [],
   );
@@ -57,3 +59,11 @@ export function reattachedBy(changes: readonly RowChange[], view: View): readonl
     .flatMap((app) => view.membersOf(app))
     .flatMap(({ metadata }) => view.assignmentsOfService(metadata.name));
 }
+
+/** A new revision may give its app the subnets of its file (sites.ts). */
+const reachesSiteLevel = ({ before, after }: RowChange, view: View): boolean =>
+  view.level >= siteLevel &&
+  before?.kind === 'Service' &&
+  after?.kind === 'Service' &&
+  before.status.revision !== after.status.revision &&
+  namesAddresses(after.spec);

@@ -61,6 +61,7 @@ import { type Deliver, secretDelivery, type WithSecrets } from './secrets.ts';
 import { ServiceLogs } from './service-logs.ts';
 import { Session, type AgentIdentity, type SessionHost } from './session.ts';
 import { signersMessage } from './signers.ts';
+import { SiteLevel } from './sites.ts';
 import { FleetTraffic } from './traffic.ts';
 import { Tunnels } from './tunnels.ts';
 import { FleetUsage } from './usage.ts';
@@ -100,6 +101,7 @@ export class Dispatcher implements LogSource, SessionHost {
   readonly onEvent: SessionHost['onEvent'];
   readonly withSecrets: WithSecrets;
   readonly identities = new Identities();
+  readonly #siteLevel = new SiteLevel();
   readonly pacer: Pacer;
   /** Resource usage of replicas and nodes. */
   readonly usage: FleetUsage;
@@ -335,11 +337,13 @@ export class Dispatcher implements LogSource, SessionHost {
       else if (isUnreachable(after)) this.#byNode.get(name)?.session.end('its node was unreachable');
     }
     for (const listener of this.agents.sessionListeners) listener.onChanges?.(changes);
-    if (this.#sessions.size === 0) return this.identities.reset();
     const { view } = this.controlPlane;
+    const unasked = this.#siteLevel.changedBy(view);
+    if (this.#sessions.size === 0) return this.identities.reset();
     const resent = [reorderedBy, reprioritizedBy, reattachedBy].flatMap((find) => find(changes, view));
     for (const [node, assigned] of changesByNode(changes, [
       ...resent,
+      ...unasked,
       ...this.identities.changedBy(changes, view),
     ])) {
       this.#byNode.get(node)?.session.sendChanges(index, assigned);

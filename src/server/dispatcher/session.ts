@@ -50,6 +50,7 @@ import { ReportQueue } from './reports.ts';
 import { keptAttempts } from './run-logs.ts';
 import type { WithSecrets } from './secrets.ts';
 import { signersMessage } from './signers.ts';
+import { withSite } from './sites.ts';
 
 type Hello = Extract<AgentUp, { type: 'hello' }>;
 
@@ -528,7 +529,7 @@ export class Session implements AgentSession {
 
   #forAgent(agent: AgentIdentity, assigned: Assigned): Assigned {
     const { view } = this.#host.controlPlane;
-    return [withNetworking, withAttachment, withDependencies, withPriority].reduce(
+    return [withNetworking, withAttachment, withSite, withDependencies, withPriority].reduce(
       (one, add) => add(one, view),
       this.#host.identities.add(this.#host.withSecrets(agent.nodeId, assigned), view),
     );

@@ -7,7 +7,7 @@ import {
   sharedNetworkLimits,
   type SharedNetworks,
 } from '../../model/network/shared-network-schema.ts';
-import { joinsEngine, lowerCase, networkNamesOf, sees } from '../../model/network/shared-networks.ts';
+import { joinsEngine, lowerCase, networkNamesOf, sees, writtenSubnetOf } from '../../model/network/shared-networks.ts';
 import type { Service } from '../../model/objects.ts';
 import { Privileges } from './privileged.ts';
 import type { Rows } from './rows.ts';
@@ -122,13 +122,15 @@ function rowOf(
   const ofApp = privileges.rows.membersOf(app).flatMap(namesInApp);
   const extraHosts = (container?.extraHosts ?? []).map((entry) => entry.replace(/:.*/, ''));
   const extent = networks.every((one) => one.internal) ? ('all' as const) : ('this' as const);
-  const engine = networks.flatMap(({ name, aliases = [], engine: mode, internal }) =>
+  const engine = networks.flatMap(({ name, aliases = [], engine: mode, internal, address, ...network }) =>
     mode === undefined
       ? []
       : {
           name,
           aliases: lowerCase([service.metadata.name, ...aliases]),
           creates: mode === 'create',
+          subnet: writtenSubnetOf(network),
+          address,
           internal: internal && isStrict && !keepsOneNetwork(service) ? extent : undefined,
         },
   );

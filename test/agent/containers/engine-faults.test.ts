@@ -293,7 +293,7 @@ test('an engine without a free address range is explained', async () => {
     '/networks/create': (response) => void response.writeHead(404).end(JSON.stringify({ message })),
   });
   const networks = new AppNetworks(new Engine(() => socket), 'agent', emptyBook());
-  await expect(networks.provide({ app: 'shop', part: '' })).rejects.toThrow('default-address-pools');
+  await expect(networks.provide([{ app: 'shop', part: '' }])).rejects.toThrow('default-address-pools');
 });
 
 test.each([

@@ -1,9 +1,10 @@
-// `ipv4_address` and `ipv6_address`. The agent chooses the address of a container, but each service has a fixed one in the cluster.
+// The fixed addresses that a container does not have on every node: those of IPv6, and those on a network without a subnet of the app.
+// Each service has a fixed one in the cluster, which can replace them.
 
 import { routedAddressOf } from '../../../model/network/service-address.ts';
 import { costOfSearch } from '../load/budget.ts';
 import { type App, imageNameOf, type Member } from './app.ts';
-import { networksOf } from './shared-networks.ts';
+import { addressesOn, isBridge, joinedNetworksOf } from './shared-networks.ts';
 
 interface Reference {
   /** Undefined: the top level of the file. */
@@ -25,10 +26,12 @@ export function checkFixedAddresses(app: App): void {
   const fixed = [...app.members.values()]
     .filter(({ container }) => container['network'] === undefined)
     .flatMap((member) =>
-      networksOf(member)
-        .flatMap(([, options]) =>
-          ['ipv4_address', 'ipv6_address'].flatMap((key) => options.get(key)?.text() || []),
-        )
+      joinedNetworksOf(member, app)
+        .flatMap((network) => {
+          const isKept = isBridge(network) && addressesOn(network, app, false).subnet !== undefined;
+          const keys = isKept ? ['ipv6_address'] : ['ipv4_address', 'ipv6_address'];
+          return keys.flatMap((key) => network.options.get(key)?.text() || []);
+        })
         .map((address) => ({ member, address })),
     );
   if (fixed.length === 0) return;

@@ -10,7 +10,7 @@ import type { App, Member } from './app.ts';
 import { isOnEveryNode } from './every-node.ts';
 import { isStrict } from './isolation.ts';
 import { containerNameOf } from './members.ts';
-import { isBridge, joinedNetworksOf, networksOf } from './shared-networks.ts';
+import { addressesOn, isBridge, joinedNetworksOf, networksOf } from './shared-networks.ts';
 
 /** The words that the services of a project contain. */
 const wordsByProject = new WeakMap<App['project'], Set<string>>();
@@ -103,6 +103,11 @@ export function checkNetworks(app: App): void {
     }
   }
   if (isStrict(app)) return reportStrict(attached, app);
+  const subnets = attached.flatMap((member) =>
+    joinedNetworksOf(member, app).flatMap((one) => (isBridge(one) && addressesOn(one, app, false).subnet) || []),
+  );
+  if (new Set(subnets).size > 1)
+    findings.todo(`The app has only one of the subnets ${[...new Set(subnets)].join(', ')}${unlessStrict}.`);
   const keys = attached.map((member) => networksOf(member).map(([key]) => key));
   const sets = keys.map((one) => new Set(one));
   project.model.spend(costOfSearch(keys.flat().length * sets.length));

@@ -1,7 +1,10 @@
 // Translates `networks` of a service, which connect it to other projects (src/model/network/shared-networks.ts).
 
+import { addressText, isContainerSubnet, isHostIn, parseRange } from '../../../model/network/app-ranges.ts';
 import { type OwnProxy, proxiesOf } from '../../../model/network/hosts.ts';
 import { proxyKindOf } from '../../../model/network/own-proxies.ts';
+import { levelIn } from '../../../model/network/stack-facts.ts';
+import { siteLevel } from '../../../model/services/site-schema.ts';
 import type { Field } from '../load/field.ts';
 import { type App, definitionOf, externalNameOf, hostsOf, imageNameOf, type Member } from './app.ts';
 import { isOnEveryNode } from './every-node.ts';
@@ -18,6 +21,7 @@ export interface JoinedNetwork {
   readonly driver: string;
   readonly isInternal: boolean;
   readonly options: Field;
+  readonly definition: Field;
 }
 
 const joinedByMember = new WeakMap<Member, readonly JoinedNetwork[]>();
@@ -49,6 +53,7 @@ export function joinedNetworksOf(member: Member, app: App): readonly JoinedNetwo
           definition.get('internal')?.flag() === true ||
           (external !== undefined && isInternalElsewhere(external || key, app)),
         options,
+        definition,
       };
     });
   joinedByMember.set(member, joined);
@@ -94,7 +99,8 @@ export function setNetworks(member: Member, app: App): void {
     joinedNetworksOf(member, app).flatMap((one) => (isBridge(one) ? [[one.name, one]] : [])),
   );
   const ofProxies = new Set(proxyNetworksOf(member, app).map(({ name }) => name));
-  const networks = [...joined.values()].map(({ key, name, kind, isInternal, options }) => {
+  const networks = [...joined.values()].map((one) => {
+    const { key, name, kind, isInternal, options } = one;
     const names = [title, containerNameOf(app.project, title), ...(options.get('aliases')?.texts() ?? [])];
     const aliases = [...new Set(names)].filter((alias) => alias !== draft.name);
     const creates = isProxy && (kind !== 'own' || key === 'default');
@@ -102,10 +108,10 @@ export function setNetworks(member: Member, app: App): void {
     const network: { name: string; aliases: string[]; internal?: true; engine?: string } = { name, aliases };
     if (isInternal) network.internal = true;
     if (engine !== false) network.engine = engine;
-    return network;
+    return Object.assign(network, addressesOn(one, app, engine !== false));
   });
   const isImplied = networks.every(
-    (one) => one.name === `${app.project.name}_default` && (one.engine ?? one.internal) === undefined,
+    (one) => one.name === `${app.project.name}_default` && (one.engine ?? one.internal ?? one.subnet) === undefined,
   );
   if (!isImplied) draft.set('networks', networks);
   for (const one of sharedNetworksOf(member, app)) reportShared(one, app);
@@ -146,4 +152,32 @@ function reportExternalLinks(member: Member, app: App): void {
         `Its external_links need no setting: it reaches ${name} if that is on the network ${network.name}.`,
       );
   }
+}
+
+interface Addresses {
+  readonly subnet?: string;
+  readonly gateway?: string;
+  readonly address?: string;
+}
+
+/** The IPv4 subnet of a network and the address of a service there, as far as the app can have them. Throws INVALID. */
+export function addressesOn({ definition, options, kind }: JoinedNetwork, app: App, joinsEngine: boolean): Addresses {
+  const stacks = app.cluster?.stacks;
+  if (levelIn(stacks) < siteLevel) return {};
+  const field = options.get('ipv4_address');
+  const address = field?.text() ? { address: field.text() } : {};
+  const pools = kind === 'external' ? [] : (definition.get('ipam')?.get('config')?.items() ?? []);
+  const pool = pools.find((one) => /^[\d.]+\/\d+$/.test(one.get('subnet')?.text() ?? ''));
+  if (pool === undefined) return joinsEngine ? address : {};
+  // Engines ignore the bits of the host.
+  const { first, bits } = parseRange(pool.get('subnet')?.text() ?? '');
+  const subnet = `${addressText(first - (first % 2 ** (32 - bits)))}/${bits}`;
+  const gateway = pool.get('gateway')?.text();
+  if (field !== undefined && address.address !== undefined && !isHostIn(subnet, address.address))
+    throw field.error(`${address.address} is no address in the subnet ${subnet}`);
+  if (stacks?.isAdmin === false && !isContainerSubnet(subnet)) {
+    app.findings.say(`Left out: the subnet ${subnet}. Only an admin can name one outside 172.16.0.0/12.`);
+    return {};
+  }
+  return { subnet, ...(gateway && { gateway }), ...address };
 }

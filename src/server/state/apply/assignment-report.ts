@@ -5,6 +5,7 @@ import { isAttempt } from '../../../model/jobs/jobs.ts';
 import type { Assignment } from '../../../model/objects.ts';
 import { crashesAfter } from '../../../model/services/crashes.ts';
 import { isCompleted, isEnded, isInterrupted, isLive, isReady } from '../../../model/services/replica.ts';
+import { siteLevel } from '../../../model/services/site-schema.ts';
 import type { Overlay } from '../overlay.ts';
 import { mayRunAgain } from './assignment-stop.ts';
 import { bindReported } from './binding.ts';
@@ -15,6 +16,7 @@ import { recordJobImage } from './job-image.ts';
 import { recordRanImage } from './job-ran-image.ts';
 import { maybeRecordWriter, recordLaterImage } from './later-writers.ts';
 import { recordTag } from './moved-tags.ts';
+import { recordSite } from './site.ts';
 import type { CommandOf } from './validate.ts';
 
 export function reportAssignments(overlay: Overlay, command: CommandOf<'assignment.report'>): ApplyResult {
@@ -34,6 +36,7 @@ export function reportAssignments(overlay: Overlay, command: CommandOf<'assignme
     }
     if (report.image !== undefined) recordImage(overlay, assignment, report.image);
     recordTag(overlay, assignment, report);
+    if (report.site !== undefined && overlay.level >= siteLevel) recordSite(overlay, assignment, report.site);
     maybeRecordWriter(overlay, reported);
     maybeRecordEnd(overlay, reported);
     maybeRecordTried(overlay, reported);

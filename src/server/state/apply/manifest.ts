@@ -15,10 +15,10 @@ import type { ApplyResult, Manifest, ManifestService, ObjectChange } from '../..
 import { importLabel } from '../../../model/import-label.ts';
 import { serviceNameOf } from '../../../model/jobs/jobs.ts';
 import { reachableWrittenLabel } from '../../../model/network/segments.ts';
+import { namesAddresses } from '../../../model/network/shared-networks.ts';
 import type { Service, ServiceSpec } from '../../../model/objects.ts';
 import { composeDefaultsLabel, withFormerDefaults } from '../../../model/services/compose-defaults.ts';
 import { containerNameLabel } from '../../../model/services/compose-names.ts';
-import { waitForLevel } from '../../../model/services/dependencies.ts';
 import type { SectionApplier } from '../feature.ts';
 import type { Overlay } from '../overlay.ts';
 import { same } from '../same.ts';
@@ -264,7 +264,7 @@ function applyService(
   // M2.
   const named = withContainerName(overlay, existing, wanted.labels[containerNameLabel]);
   if (!hasOtherValues && !runsAgain && same(named.metadata.labels, wanted.labels)) {
-    const learned = withConditionsOf(overlay, named, wanted);
+    const learned = withDroppedKeys(overlay, named, wanted);
     if (same(learned.spec, wanted.spec)) {
       if (learned !== existing) {
         overlay.put('service', learned);
@@ -299,11 +299,13 @@ function applyService(
   return 'updated';
 }
 
-/** An import below level 6 has dropped the conditions of `depends_on`. To get them is no change of the file. */
-function withConditionsOf(overlay: Overlay, existing: Service, { labels, spec }: ManifestService): Service {
-  const isEarlier = importLabel in labels && (currentOf(overlay, existing)?.level ?? 0) < waitForLevel;
-  if (!isEarlier || same(existing.spec.waitFor, spec.waitFor)) return existing;
-  return { ...existing, spec: withField(existing.spec, 'waitFor', spec.waitFor) };
+/** An import below level 6 has dropped the conditions of `depends_on`, subnets and addresses. To get them is no change of the file. */
+function withDroppedKeys(overlay: Overlay, existing: Service, { labels, spec }: ManifestService): Service {
+  if (!(importLabel in labels) || (currentOf(overlay, existing)?.level ?? 0) >= 6) return existing;
+  const waiting = withField(existing.spec, 'waitFor', spec.waitFor);
+  const getsAddresses = namesAddresses(spec) && !namesAddresses(existing.spec);
+  const learned = getsAddresses ? withField(waiting, 'networks', spec.networks) : waiting;
+  return same(learned, existing.spec) ? existing : { ...existing, spec: learned };
 }
 
 /** Release 0.5.0 stored no name, and the file is unchanged if only that is new. */

@@ -1,0 +1,74 @@
+// What a container finds the same on every node: the subnets of its app, its addresses there, and its time zone.
+// Agents report what they have given it, apply keeps the first result (src/server/state/apply/site.ts), and assignments ask for that.
+
+import { z } from 'zod';
+import { networkNameSchema, sharedNetworkLimits, subnetSchema } from '../network/shared-network-schema.ts';
+
+/** An assignment has these fields from this level on, and only then does its agent report any. */
+export const siteLevel = 6;
+
+const zoneNameSchema = z.string().regex(/^[A-Za-z][\w+-]{0,31}(?:\/[\w+-]{1,32}){0,2}$/);
+
+const subnetShape = {
+  network: networkNameSchema.describe('The network that has this subnet.'),
+  subnet: subnetSchema.describe('Such as 172.16.128.0/22.'),
+  gateway: z.ipv4().describe('The address of the node there, from which the proxy connects.'),
+};
+
+export const siteSchema = z
+  .strictObject({
+    subnets: z
+      .array(
+        z.strictObject({
+          ...subnetShape,
+          addresses: z.record(z.string(), z.ipv4()).describe('By the index of the replica.'),
+        }),
+      )
+      .optional()
+      .describe('Those of its app on which it has run.'),
+    timeZone: z
+      .strictObject({
+        name: z.string().describe('Such as Europe/Berlin.'),
+        node: z.string().describe('The node whose zone it follows.'),
+      })
+      .optional()
+      .describe('What its mounts of /etc/localtime and /etc/timezone show.'),
+  })
+  .optional()
+  .describe('What its containers get on every node.');
+
+export const siteReportSchema = z.strictObject({
+  subnets: z.array(z.strictObject({ ...subnetShape, address: z.ipv4() })).max(sharedNetworkLimits.networksMax + 1),
+  /** That of the node. */
+  timeZone: zoneNameSchema.optional(),
+});
+
+const askedSubnetSchema = z.strictObject({
+  ...subnetShape,
+  /** Which network of the app gets it (agent/runtimes/containers/app-bridges.ts). */
+  part: z.string(),
+  /** file: its file names it. kept: the app has had it. new: no other app has it, but the app may have another one already. */
+  origin: z.enum(['file', 'kept', 'new']),
+  /** Containers that orion does not run may be on the engine's network of that name. */
+  isShared: z.literal(true).optional(),
+  /** That of the replica. */
+  address: z.ipv4().optional(),
+  /** Its file names `address`. */
+  isFixed: z.literal(true).optional(),
+  /** The addresses of all replicas of the app. */
+  reserved: z.array(z.string()),
+});
+
+export const askedSiteSchema = z.strictObject({
+  /** Of all networks of its app. */
+  subnets: z.array(askedSubnetSchema),
+  /** Absent: that of the node. */
+  timeZone: zoneNameSchema.optional(),
+});
+
+export const isZoneName = (name: string): boolean => zoneNameSchema.safeParse(name).success;
+
+export type Site = NonNullable<z.infer<typeof siteSchema>>;
+export type SiteReport = z.infer<typeof siteReportSchema>;
+export type AskedSubnet = z.infer<typeof askedSubnetSchema>;
+export type AskedSite = z.infer<typeof askedSiteSchema>;

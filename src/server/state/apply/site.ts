@@ -1,0 +1,38 @@
+// Keeps the subnets, addresses and time zone that a service has first had (src/model/services/site-schema.ts).
+
+import { isPrivateSubnet } from '../../../model/network/app-ranges.ts';
+import { sharedNetworkLimits } from '../../../model/network/shared-network-schema.ts';
+import type { Assignment } from '../../../model/objects.ts';
+import type { Site, SiteReport } from '../../../model/services/site-schema.ts';
+import type { Overlay } from '../overlay.ts';
+import { same } from '../same.ts';
+
+type Subnets = NonNullable<Site['subnets']>;
+
+/** The oldest are of networks that the service has left. */
+const subnetsMax = 2 * sharedNetworkLimits.networksMax;
+
+export function recordSite(overlay: Overlay, { spec }: Assignment, report: SiteReport): void {
+  const service = overlay.get('service', spec.service);
+  if (service?.metadata.uid !== spec.serviceUid) return;
+  const { site = {} } = service.status;
+  const subnets = report.subnets
+    .filter(({ subnet }) => isPrivateSubnet(subnet)) // Other nodes will route it to the app.
+    .reduce((known, one) => withSubnet(known, one, spec.index), site.subnets ?? []);
+  const members = spec.workload.app === undefined ? [service] : overlay.membersOf(spec.workload.app);
+  const known = members.find(({ status }) => status.site?.timeZone)?.status.site?.timeZone;
+  const isOwnNode = (known?.node ?? spec.node) === spec.node;
+  const name = report.timeZone;
+  const timeZone = name === undefined ? site.timeZone : isOwnNode ? { name, node: spec.node } : known;
+  const after = { ...(subnets.length > 0 && { subnets }), ...(timeZone && { timeZone }) };
+  if (!same(site, after)) overlay.put('service', { ...service, status: { ...service.status, site: after } });
+}
+
+/** An agent does not report a subnet that it has used in place of the app's own. */
+function withSubnet(known: Subnets, { address, ...reported }: SiteReport['subnets'][number], index: number): Subnets {
+  const before = known.find(({ network }) => network === reported.network);
+  const addresses = before?.subnet === reported.subnet && before.gateway === reported.gateway ? before.addresses : {};
+  if (addresses[index] !== undefined) return known;
+  const others = known.filter((one) => one !== before);
+  return [...others, { ...reported, addresses: { ...addresses, [index]: address } }].slice(-subnetsMax);
+}
