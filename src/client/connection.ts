@@ -19,6 +19,7 @@ import { isOrionError, OrionError } from '../lib/errors.ts';
 import { type Http, textOf } from '../lib/http.ts';
 import { parseJson } from '../lib/json.ts';
 import { limits } from '../lib/limits.ts';
+import { localTimeZone, timeZoneHeader } from '../model/schedule-zones.ts';
 import type { ClusterView } from '../protocol/api/api.ts';
 import { changesNothing, responseMsOf } from '../protocol/api/deadlines.ts';
 import { parsedProblem, problemError } from '../protocol/api/problem.ts';
@@ -199,6 +200,7 @@ export class Connection {
     const canRepeat = isRead || key !== 'none';
     let headers = request.headers ?? {};
     if (this.#userAgent !== undefined) headers = { ...headers, 'user-agent': this.#userAgent };
+    if (!isRead) headers = { ...headers, [timeZoneHeader]: localTimeZone() };
     if (key !== 'new' && key !== 'none') headers = { ...headers, 'idempotency-key': key };
     const attempts = { canRepeat, sharesProbe: canRepeat, onTry, stop, waitMs, answerMs: answerMs() };
     return this.#somewhere(attempts, async (contact) => {

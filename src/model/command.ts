@@ -531,6 +531,8 @@ export interface Origin {
   readonly role?: 'developer' | undefined;
   /** Of a key `rv:RV:RANDOM`: a log index that its author had seen before the first try. */
   readonly since?: number | undefined;
+  /** That of the author's machine, unless it is UTC (schedule-zones.ts). */
+  readonly timeZone?: string | undefined;
 }
 
 export type Command = CommandBody & {

@@ -58,3 +58,8 @@ export type Condition = z.infer<typeof conditionSchema>;
 export type Cause = z.infer<typeof causeSchema>;
 /** Why a rollout fails or is late. */
 export type Setback = Pick<Condition, 'message' | 'cause'>;
+
+export const timeZonesSchema = z
+  .record(z.string(), z.string())
+  .optional()
+  .describe('For its schedules that name no time zone: that of the machine on which they were first written. Absent: UTC.');

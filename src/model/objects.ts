@@ -12,7 +12,7 @@ import {
   runStatusSchema,
   workloadRunSchema,
 } from './jobs/job-schema.ts';
-import { conditionSchema, objectHead, timestampSchema } from './metadata.ts';
+import { conditionSchema, objectHead, timestampSchema, timeZonesSchema } from './metadata.ts';
 import { nameSchema } from './name-schema.ts';
 import { nodeProxySchema } from './network/network-rows.ts';
 import { firewallSchema } from './network/port-facts-schema.ts';
@@ -361,6 +361,7 @@ export const serviceSchema = z.strictObject({
         ),
       networkNames: networkNamesSchema,
       site: siteSchema,
+      timeZones: timeZonesSchema,
       formerDefaults: formerDefaultsSchema,
       homeFirewall: firewallSchema
         .optional()
@@ -711,7 +712,7 @@ const assignmentSchema = z.strictObject({
 const settingSchema = z.strictObject({
   ...objectHead('Setting'),
   spec: z.strictObject({ data: z.string().describe('The value.') }).describe('The desired state.'),
-  status: z.strictObject({}).describe('Always empty.'),
+  status: z.strictObject({ timeZones: timeZonesSchema }).describe('Empty, unless its value is a schedule.'),
 });
 
 const eventSchema = z.strictObject({

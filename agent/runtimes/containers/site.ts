@@ -1,7 +1,8 @@
 // Compares what a container has on this node with what it has on every node (src/model/services/site-schema.ts).
 
+import { isZoneName } from '../../../src/model/schedule-zones.ts';
 import { mountsTimeZone } from '../../../src/model/services/node-mounts.ts';
-import { type AskedSubnet, isZoneName, type SiteReport } from '../../../src/model/services/site-schema.ts';
+import type { AskedSubnet, SiteReport } from '../../../src/model/services/site-schema.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import { timeZoneOf } from '../../mounts/supplied.ts';
 import type { AddressBook } from './address-book.ts';

@@ -22,6 +22,7 @@ export function renderStatus(status: Status, style: TableStyle): string {
     ...(partlyBackedUp.length === 0
       ? []
       : paragraph(`No backup has the data outside of volumes of: ${partlyBackedUp.join(', ')}`, '', style)),
+    ...awayLines(status, style),
   ];
   for (const [at, problem] of problems.entries()) {
     const block = ['', ...problemLines(problem, style)];
@@ -32,6 +33,16 @@ export function renderStatus(status: Status, style: TableStyle): string {
     if (!fits) break;
   }
   return lines.map((line) => `${line}\n`).join('');
+}
+
+function awayLines({ away, leader }: Status, style: TableStyle): readonly string[] {
+  if (away.length === 0) return [];
+  const apps = away.map(({ app, node, home }) => `${app} (on ${node}, home ${home})`);
+  const canReturn = leader !== null && away.some((one) => one.canReturn);
+  return [
+    ...paragraph(`Away from home: ${apps.join(', ')}`, '', style),
+    ...(canReturn ? ['  orion rebalance --with-data'] : []),
+  ];
 }
 
 function problemLines(problem: StatusProblem, style: TableStyle): readonly string[] {

@@ -32,6 +32,7 @@ const requestHeaders = [
   'if-none-match',
   'last-event-id',
   'orion-client-ms',
+  'orion-time-zone',
   'user-agent',
 ];
 const bodyHeaders = ['content-encoding', 'content-length', 'content-type', 'transfer-encoding'];

@@ -3,6 +3,7 @@
 import { isOrionError, messageOf, OrionError, passingCodes } from '../../lib/errors.ts';
 import { randomId } from '../../lib/hash.ts';
 import type { DeploymentStart, Origin } from '../../model/command.ts';
+import { localTimeZone, unlessUtc } from '../../model/schedule-zones.ts';
 import type { GitFailure, PrepareResult } from '../../protocol/agent/git.ts';
 import { accepted } from '../../server/api/context.ts';
 import { assertNoComposeData } from '../../server/dispatcher/compose-data.ts';
@@ -183,6 +184,7 @@ async function submit(
     from: '',
     agent: 'orion',
     operation: randomId(),
+    timeZone: unlessUtc(localTimeZone()),
   };
   accepted((await scope.host.peer.propose(command, origin)).result);
 }

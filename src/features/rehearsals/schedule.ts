@@ -2,7 +2,7 @@
 
 import { groupBy } from '../../lib/group-by.ts';
 import { type AppMembers, appNameOf } from '../../model/apps.ts';
-import { scheduleProblem } from '../../model/jobs/schedule.ts';
+import { scheduleProblem, withZone } from '../../model/jobs/schedule.ts';
 import type { Setting } from '../../model/objects.ts';
 import { isOfPreview } from '../../model/preview-mark.ts';
 import { rehearsalSetting } from '../../model/rehearsal-schedule.ts';
@@ -33,10 +33,11 @@ export function dueApp(view: View, nowMs: number): string | undefined {
         .map((time) => Date.parse(time ?? ''))
         .filter((ms) => ms < nowMs + backupLimits.futureMs),
     );
+  const schedule = withZone(setting.spec.data.trim(), setting.status.timeZones?.['rehearsal']);
   const byApp = groupBy([...view.services.values()], appNameOf);
   return Array.from(byApp, ([name, services]) => ({ name, services, jobs: [] }))
     .filter(({ services }) => services.some((one) => one.spec.stopped !== true && !isOfPreview(one)))
-    .filter((app) => tickAfter(setting.spec.data.trim(), sinceMsOf(app)) <= nowMs)
+    .filter((app) => tickAfter(schedule, sinceMsOf(app)) <= nowMs)
     .sort((a, b) => sinceMsOf(a) - sinceMsOf(b))
     .find((app) => otherWorkOn(view, app) === undefined)?.name;
 }

@@ -12,6 +12,7 @@ import { type AppMembers, appNameOf } from '../../model/apps.ts';
 import { blockingHold } from '../../model/holds/admission.ts';
 import { scopeOfApp } from '../../model/holds/hold.ts';
 import { isAttempt } from '../../model/jobs/jobs.ts';
+import { withZone } from '../../model/jobs/schedule.ts';
 import type { Service } from '../../model/objects.ts';
 import { partsOfImage, activeUpdate } from '../../model/services/updates.ts';
 import { LeaderLoop } from '../../server/control/leader-loop.ts';
@@ -94,8 +95,7 @@ export class UpdateWatch extends LeaderLoop {
   #isDue(app: string, services: readonly Service[]): boolean {
     const { clock } = this.#parts;
     const { dueMs = 0, atMs = 0 } = this.#checks.get(app) ?? {};
-    const hasTicked = ({ spec: { update } }: Service): boolean =>
-      update?.schedule !== undefined && tickAfter(update.schedule, atMs) <= clock.wallMs(); // W3
+    const hasTicked = (one: Service): boolean => (nextTickOf(one, atMs) ?? Infinity) <= clock.wallMs(); // W3
     return clock.monotonicMs() >= dueMs || services.some(hasTicked);
   }
 
@@ -110,6 +110,10 @@ export class UpdateWatch extends LeaderLoop {
     if (findings.every(({ problem }) => problem === undefined)) planNext(updateLimits.checkEveryMs);
   }
 }
+
+/** Undefined without a schedule. */
+const nextTickOf = ({ spec: { update }, status }: Service, fromMs: number): number | undefined =>
+  update?.schedule === undefined ? undefined : tickAfter(withZone(update.schedule, status.timeZones?.['update']), fromMs);
 
 /** Whether `auto` may apply the newer image of the service, once its schedule allows it. */
 function mayApply(rows: Rows, app: AppMembers, service: Service, nowMs: number): boolean {
@@ -138,8 +142,7 @@ function dueTargets(
   nowMs: number,
 ): readonly UpdateTarget[] {
   const minuteMs = nowMs - (nowMs % 60_000); // Ticks are remembered by their start.
-  const isTime = ({ spec: { update } }: Service): boolean =>
-    update?.schedule === undefined || tickAfter(update.schedule, minuteMs - updateLimits.windowMs) <= nowMs; // W3
+  const isTime = (one: Service): boolean => (nextTickOf(one, minuteMs - updateLimits.windowMs) ?? 0) <= nowMs; // W3
   const ready = group.filter((one) => mayApply(rows, app, one, nowMs));
   const targetsOf = (services: readonly Service[]): readonly UpdateTarget[] =>
     group.flatMap((member) => {

@@ -7,7 +7,7 @@
 // A time in the future, from a leader whose clock was ahead, suspends neither the runs nor the alarm.
 
 import { plainExpression, zoneIn } from '../../model/jobs/cron-forms.ts';
-import { ticksBetween } from '../../model/jobs/schedule.ts';
+import { ticksBetween, withZone } from '../../model/jobs/schedule.ts';
 import type { Volume } from '../../model/objects.ts';
 import type { ScheduledKind } from '../../model/volumes/backups.ts';
 import type { ScheduleState } from '../../model/volumes/status-schema.ts';
@@ -22,8 +22,9 @@ export function scheduleStateOf(
   nowMs: number,
 ): ScheduleState | undefined {
   const { backup } = spec;
-  const schedule = kind === 'test' ? backup?.test?.schedule : backup && (backup.schedule ?? defaultSchedule);
-  if (schedule === undefined || status.phase !== 'ready') return undefined;
+  const written = kind === 'test' ? backup?.test?.schedule : backup && (backup.schedule ?? defaultSchedule);
+  if (written === undefined || status.phase !== 'ready') return undefined;
+  const schedule = withZone(written, status.timeZones?.[kind]);
   const stored = status.schedules?.[kind];
   const isCurrent = stored?.schedule === schedule && Date.parse(stored.since) < nowMs + backupLimits.futureMs;
   const since = isCurrent ? stored.since : new Date(nowMs).toISOString();

@@ -92,6 +92,7 @@ export function convertCompose(
     adapts,
     engineInternals: options.engineInternals ?? [],
     defaultAddresses: options.defaultAddresses ?? {},
+    formerAddresses: new Map(Object.entries(options.formerAddresses ?? {})),
     unset,
     findings,
     members: withoutUpdaters(membersOf(project, findings), { adapts, storage }, findings),

@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import { jobLimits } from '../../lib/limits.ts';
 import { commitSchema } from '../commit.ts';
+import { timeZonesSchema } from '../metadata.ts';
 import { nameSchema } from '../name-schema.ts';
 import { appNodeSchema } from '../scheduling/app-schema.ts';
 import { bindingsSchema } from '../services/data-schema.ts';
@@ -41,7 +42,7 @@ export const jobShape = {
     .describe(
       'Cron expressions, such as `0 3 * * *` or `@daily`. With six fields, the first is for seconds.',
     ),
-  timeZone: z.string().optional().describe('Time zone of the schedule, such as Europe/Berlin. Absent: UTC.'),
+  timeZone: z.string().optional().describe('Time zone of the schedule, such as Europe/Berlin. Absent: see `status.timeZones`.'),
   overlap: z
     .enum(['allow', 'forbid', 'replace'])
     .optional()
@@ -129,6 +130,7 @@ export const jobStatusSchema = z.strictObject({
     .optional()
     .describe('Feature level at which it was created or last changed. Absent: below 3.'),
   formerDefaults: formerDefaultsSchema,
+  timeZones: timeZonesSchema,
   commit: commitSchema.optional().describe('The commit that last changed it, if it came from git.'),
   stopped: z
     .strictObject({ afterRun: z.int().min(0).describe('The number of its last run before that.') })

@@ -3,6 +3,7 @@
 
 import { Cron } from 'croner';
 import { messageOf } from '../../lib/errors.ts';
+import type { Job } from '../objects.ts';
 import { intervalMsOf, isInterval, plainExpression, zoneIn } from './cron-forms.ts';
 import type { Schedule } from './job-schema.ts';
 
@@ -117,4 +118,27 @@ export function timeZoneProblem(timeZone: string): string | undefined {
   } catch {
     return problem;
   }
+}
+
+const knownZones = new Map<string, boolean>();
+const knownZonesMax = 1_000;
+
+/** `zone` of `status.timeZones`, if this machine knows it. Apply cannot check that. */
+function usableZone(zone: string | undefined): string | undefined {
+  if (zone === undefined) return undefined;
+  if (knownZones.size >= knownZonesMax) knownZones.clear();
+  if (!knownZones.has(zone)) knownZones.set(zone, timeZoneProblem(zone) === undefined);
+  return knownZones.get(zone) === true ? zone : undefined;
+}
+
+/** `expression` with `zone` of `status.timeZones`, unless it names one. */
+export function withZone(expression: string, zone: string | undefined): string {
+  const usable = zoneIn(expression) === undefined ? usableZone(zone) : undefined;
+  return usable === undefined ? expression : `CRON_TZ=${usable} ${expression}`;
+}
+
+/** The spec of a job with the zone of its schedule. */
+export function zonedSpecOf({ spec, status }: Job): Job['spec'] {
+  const timeZone = spec.timeZone ?? usableZone(status.timeZones?.['run']);
+  return timeZone === undefined ? spec : { ...spec, timeZone };
 }

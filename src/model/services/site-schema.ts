@@ -3,11 +3,15 @@
 
 import { z } from 'zod';
 import { networkNameSchema, sharedNetworkLimits, subnetSchema } from '../network/shared-network-schema.ts';
+import { isZoneName } from '../schedule-zones.ts';
 
 /** An assignment has these fields from this level on, and only then does its agent report any. */
 export const siteLevel = 6;
 
-const zoneNameSchema = z.string().regex(/^[A-Za-z][\w+-]{0,31}(?:\/[\w+-]{1,32}){0,2}$/);
+/** Begins the labels in which an adoption passes the addresses of the original container. Apply moves them into the status. */
+export const formerAddressLabel = 'orion/former-address-';
+
+const zoneNameSchema = z.string().refine(isZoneName);
 
 const subnetShape = {
   network: networkNameSchema.describe('The network that has this subnet.'),
@@ -26,6 +30,7 @@ export const siteSchema = z
       )
       .optional()
       .describe('Those of its app on which it has run.'),
+    formerAddresses: z.array(z.string()).optional().describe('Those of the container that was adopted.'),
     timeZone: z
       .strictObject({
         name: z.string().describe('Such as Europe/Berlin.'),
@@ -62,11 +67,11 @@ const askedSubnetSchema = z.strictObject({
 export const askedSiteSchema = z.strictObject({
   /** Of all networks of its app. */
   subnets: z.array(askedSubnetSchema),
+  /** Of the adopted containers: that of the replica, and all of its app. They count where the app has got their subnet. */
+  former: z.strictObject({ own: z.array(z.string()), reserved: z.array(z.string()) }).optional(),
   /** Absent: that of the node. */
   timeZone: zoneNameSchema.optional(),
 });
-
-export const isZoneName = (name: string): boolean => zoneNameSchema.safeParse(name).success;
 
 export type Site = NonNullable<z.infer<typeof siteSchema>>;
 export type SiteReport = z.infer<typeof siteReportSchema>;

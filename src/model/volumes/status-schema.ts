@@ -4,6 +4,7 @@
 // every move and failover. The *owner* is their node. A *holder* is another node that keeps a copy.
 
 import { z } from 'zod';
+import { timeZonesSchema } from '../metadata.ts';
 import { nameSchema } from '../name-schema.ts';
 import { leftUpdatesSchema } from '../services/image-pin.ts';
 import { leaseShape } from '../services/lease-schema.ts';
@@ -428,6 +429,7 @@ export const storedStatusShape = {
     })
     .optional()
     .describe('Whether scheduled work succeeds in time.'),
+  timeZones: timeZonesSchema,
 };
 
 const failoverPlanSchema = z.strictObject({

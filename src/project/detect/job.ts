@@ -6,6 +6,7 @@ import { zoneIn } from '../../model/jobs/cron-forms.ts';
 import { scheduleProblem, timeZoneProblem } from '../../model/jobs/schedule.ts';
 import { askedInJob, togetherFor } from '../../model/manifest/manifest.ts';
 import type { Job } from '../../model/objects.ts';
+import { localTimeZone } from '../../model/schedule-zones.ts';
 import { timeZoneOf } from '../../views/explain/job-text.ts';
 import { withOrigin } from './origin.ts';
 import type { Program } from './program.ts';
@@ -52,12 +53,6 @@ export function startedJob(
     },
     timeZone,
   };
-}
-
-/** UTC if `TZ` names no zone. */
-export function localTimeZone(): string {
-  const { timeZone } = Intl.DateTimeFormat().resolvedOptions();
-  return timeZone && timeZoneProblem(timeZone) === undefined ? timeZone : 'UTC';
 }
 
 function check(option: string, problem: string | undefined): void {

@@ -5,7 +5,7 @@ import { type ServiceDraft, shown } from '../../importing/draft.ts';
 import { limits } from '../../lib/limits.ts';
 import type { Raw } from '../../model/documents/raw.ts';
 import { scheduleProblem } from '../../model/jobs/schedule.ts';
-import { localTimeZone } from '../detect/job.ts';
+import { localTimeZone } from '../../model/schedule-zones.ts';
 
 /** Other spellings of keys. The ones that PM2 reads are in its lib/API/schema.json. */
 const aliases: Readonly<Record<string, readonly string[]>> = {

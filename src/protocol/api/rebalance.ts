@@ -47,7 +47,7 @@ export const rebalanceResponseSchema = z.strictObject({
     )
     .readonly()
     .exactOptional()
-    .describe('The volumes that cannot move to an emptier node now. Absent: none.'),
+    .describe('The volumes that cannot move home, or to an emptier node, now. Absent: none.'),
 });
 
 export type RebalanceResponse = z.infer<typeof rebalanceResponseSchema>;

@@ -14,6 +14,7 @@ import { hash128, randomId } from '../../lib/hash.ts';
 import { limits } from '../../lib/limits.ts';
 import type { CommandBody, Origin } from '../../model/command.ts';
 import { otelSetting } from '../../model/otel-options.ts';
+import { isZoneName, localTimeZone, timeZoneHeader, unlessUtc } from '../../model/schedule-zones.ts';
 import type { Applied } from '../peer/control-plane.ts';
 import { callerOf, restrictedRoleOf } from './callers.ts';
 import { clientAddressOf } from './client-address.ts';
@@ -28,7 +29,7 @@ type Submitted = FastifyRequest & { [operationKey]?: string };
 /** Has the command of `request` applied. Throws MALFORMED for a key that is none, and as `ControlPlane.propose` does. */
 export async function submit(context: ApiContext, request: Submitted, body: CommandBody): Promise<Applied> {
   const role = restrictedRoleOf(request.raw);
-  const timed = withClientTime(context, request, originOf(request));
+  const timed = withTimeZone(request, withClientTime(context, request, originOf(request)));
   const origin = role === undefined ? timed : { ...timed, role };
   request[operationKey] = origin.operation;
   const sent = request.body as BodyText | undefined | null;
@@ -43,6 +44,13 @@ function withClientTime({ viewOf }: ApiContext, { headers, raw }: FastifyRequest
   const text = headers['orion-client-ms'];
   if (typeof text !== 'string' || !/^\d{1,7}$/.test(text)) return origin;
   return viewOf(raw).settings.get(otelSetting) === undefined ? origin : { ...origin, clientMs: Number(text) };
+}
+
+/** A client that names none, such as curl, counts as one on this peer's machine. */
+function withTimeZone({ headers }: FastifyRequest, origin: Origin): Origin {
+  const named = headers[timeZoneHeader];
+  const timeZone = unlessUtc(typeof named === 'string' && isZoneName(named) ? named : localTimeZone());
+  return timeZone === undefined ? origin : { ...origin, timeZone };
 }
 
 /** The operation that `request` was submitted as; undefined when it never came so far. */

@@ -46,7 +46,10 @@ export function withSite(assigned: Assigned, view: View): Assigned {
       reserved: [...new Set([...allFixed, ...members.flatMap((one) => Object.values(keptOf(one)))])],
     };
   });
-  return { ...assigned, site: { subnets, ...(zone && { timeZone: zone.name }) } };
+  const reserved = members.flatMap(({ status }) => status.site?.formerAddresses ?? []);
+  const own = assigned.index === 0 ? (service?.status.site?.formerAddresses ?? []) : [];
+  const former = reserved.length > 0 && { former: { own, reserved } };
+  return { ...assigned, site: { subnets, ...former, ...(zone && { timeZone: zone.name }) } };
 }
 
 /** An app of an earlier level gets the subnets of its file with its next revision, since they restart it. */

@@ -56,6 +56,7 @@ interface Origin {
   readonly clusterId: string;
   readonly actor: string;
   readonly role?: 'developer' | undefined;
+  readonly timeZone?: string | undefined;
 }
 
 /** What an entry changes. */
@@ -91,6 +92,8 @@ export class Overlay {
   readonly actor: string;
   /** Whether the rows of this entry are to record that a developer wrote them. */
   readonly byDeveloper: boolean;
+  /** That of the actor's machine. Undefined for UTC. */
+  readonly timeZone: string | undefined;
   /**
    * The active level, which determines what this entry may write and how apply behaves (src/model/level.ts,
    * L3).
@@ -127,6 +130,7 @@ export class Overlay {
     this.timeMs = entry.time;
     this.actor = origin.actor;
     this.level = base.level?.level ?? 1;
+    this.timeZone = origin.timeZone;
     this.byDeveloper = origin.role === 'developer';
   }
 

@@ -296,8 +296,8 @@ export class State implements View {
     run = runCommand,
   ): { result: ApplyResult; sealed: Sealed } {
     try {
-      const actor = command.origin?.actor ?? 'anonymous';
-      const overlay = new Overlay(this.#contents, entry, { clusterId: this.#clusterId, actor, role });
+      const { actor = 'anonymous', timeZone } = command.origin ?? {};
+      const overlay = new Overlay(this.#contents, entry, { clusterId: this.#clusterId, actor, role, timeZone });
       const result = run(overlay, command, entry.term);
       if (result.kind === 'refused') return { result, sealed: nothing }; // S4
       afterCommand(overlay, this);

@@ -1,10 +1,13 @@
 // Answers "is all well?": the causes of the dashboard's overview, what the peers report, and the recovery sheet, each with its commands.
 
 import { groupBy } from '../../lib/group-by.ts';
-import { appNamesOf } from '../../model/apps.ts';
+import { appNameOf, appNamesOf } from '../../model/apps.ts';
 import type { Service } from '../../model/objects.ts';
+import { isOpenNode } from '../../model/scheduling/node.ts';
 import { activeBindings } from '../../model/services/binding.ts';
+import { volumeNamesOf } from '../../model/services/volumes.ts';
 import { isTakenOver } from '../../model/taken-over.ts';
+import { homeOfVolumes } from '../../model/volumes/home.ts';
 import { sheetCommand, type SheetProblem } from '../../model/volumes/recovery-sheet.ts';
 import { noTargetText } from '../../model/volumes/unsaved-data.ts';
 import type { ClusterView } from '../../protocol/api/api.ts';
@@ -33,6 +36,16 @@ export interface Status {
   readonly inProgress: readonly string[];
   /** The apps with data outside of volumes, which no target gets. */
   readonly partlyBackedUp: readonly string[];
+  /** The apps that are not on the machine where their data was converted. That is no problem. */
+  readonly away: readonly AwayApp[];
+}
+
+interface AwayApp {
+  readonly app: string;
+  readonly node: string;
+  readonly home: string;
+  /** Its home is up, and takes apps. */
+  readonly canReturn: boolean;
 }
 
 export interface StatusFacts {
@@ -72,7 +85,23 @@ export function statusOf({ cluster, world, sheet, isInsecure, wallMs }: StatusFa
     problems,
     inProgress: [...new Set(expected.flatMap((one) => affectedApps(one, world)))].sort(),
     partlyBackedUp: world.objects.BackupTarget.size === 0 ? [] : appsWithLeftOutData(world),
+    away: awayApps(world),
   };
+}
+
+function awayApps(world: World): readonly AwayApp[] {
+  return [...groupBy([...world.services.values()], appNameOf)]
+    .flatMap(([app, services]) => {
+      const volumes = services
+        .flatMap(({ spec }) => volumeNamesOf(spec))
+        .flatMap((name) => world.objects.Volume.get(name) ?? []);
+      const home = homeOfVolumes(volumes, (name) => world.nodes.has(name));
+      const node = volumes.find(({ status }) => status.original?.node === home)?.status.node;
+      if (home === undefined || node === undefined || node === home) return [];
+      const machine = world.nodes.get(home);
+      return { app, node, home, canReturn: machine !== undefined && isOpenNode(machine) };
+    })
+    .sort((a, b) => (a.app < b.app ? -1 : 1));
 }
 
 const sentence = (text: string): string => text.replace(/^./, (first) => first.toUpperCase());

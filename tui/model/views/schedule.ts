@@ -1,7 +1,7 @@
 // Schedule: the jobs that are due in the next 24 hours, each on a time axis, with its ticks below it.
 // The only view that loads the cron library.
 
-import { ticksBetween } from '../../../src/model/jobs/schedule.ts';
+import { ticksBetween, zonedSpecOf } from '../../../src/model/jobs/schedule.ts';
 import type { Job } from '../../../src/model/objects.ts';
 import { timeZoneOf } from '../../../src/views/explain/job-text.ts';
 import { type Line, span } from '../../../src/views/model/cells.ts';
@@ -58,7 +58,8 @@ function columnsFor({ now: { wallMs }, glyphs, width }: ViewContext): readonly C
 }
 
 /** The cells of the axis that have a tick. It takes one search for each, however often the job runs. */
-function dueCells({ spec }: Job, wallMs: number, cells: number): readonly number[] {
+function dueCells(job: Job, wallMs: number, cells: number): readonly number[] {
+  const spec = zonedSpecOf(job);
   const cellMs = dayMs / cells;
   const due: number[] = [];
   for (;;) {
@@ -72,7 +73,7 @@ function dueCells({ spec }: Job, wallMs: number, cells: number): readonly number
 function tickRows(job: Job, wallMs: number): readonly Row[] {
   const timeZone = timeZoneOf(job);
   const day = { fromMs: wallMs, toMs: wallMs + dayMs };
-  const ticks = cached(job, 'ticks', wallMs, () => ticksBetween(job.spec, day, ticksShown + 1));
+  const ticks = cached(job, 'ticks', wallMs, () => ticksBetween(zonedSpecOf(job), day, ticksShown + 1));
   const clock = new Intl.DateTimeFormat('en-GB', {
     timeZone,
     weekday: 'short',

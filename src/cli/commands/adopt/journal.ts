@@ -15,6 +15,8 @@ export type Original = Pick<
 > & {
   /** The services that it depends on. */
   readonly needs: readonly string[];
+  /** How many networks it is on. Absent in a record of an earlier release. */
+  readonly networkCount?: number;
 };
 
 export interface Begun {
@@ -46,12 +48,12 @@ export class Journal {
 
   begin(app: string, { name, source, directory, paths, options, containers }: HostProject): Begun {
     const originals = containers.map(
-      ({ id, name: title, service, isRunning, restart, startedAt, labels, networkMode }) => {
+      ({ id, name: title, service, isRunning, restart, startedAt, labels, networkMode, addresses = [] }) => {
         const needs = [
           ...(labels['com.docker.compose.depends_on'] ?? '').split(',').map((one) => one.replace(/:.*/, '')),
           ...containers.filter((one) => networkMode === `container:${one.id}`).map((one) => one.service),
         ];
-        return { id, name: title, service, isRunning, restart, startedAt, needs };
+        return { id, name: title, service, isRunning, restart, startedAt, needs, networkCount: addresses.length };
       },
     );
     const env = Object.fromEntries(Object.entries(options.env).filter(([key]) => !key.startsWith('ORION_')));

@@ -61,10 +61,10 @@ export const arePresent = async (engine: Engine, originals: readonly Original[])
 /** Returns a line for each container that is not as it was. */
 export async function restore(engine: Engine, originals: readonly Original[]): Promise<readonly string[]> {
   const problems: string[] = [];
-  for (const { id, name, restart, isRunning } of startOrderOf(originals).flat()) {
+  for (const { id, name, restart, isRunning, networkCount = 0 } of startOrderOf(originals).flat()) {
     const report = (error: unknown): void => void problems.push(`${name}: ${messageOf(error)}`);
     await setRestartPolicy(engine, id, restart).catch(report);
-    if (isRunning) await startOncePortsAreFree(engine, id).catch(report);
+    if (isRunning) await startOnceFree(engine, id, networkCount).catch(report);
   }
   return problems;
 }
@@ -83,12 +83,15 @@ export const commandsToRestore = (originals: readonly Original[]): string =>
     })
     .join('; ');
 
-async function startOncePortsAreFree(engine: Engine, id: string): Promise<void> {
+/** The deleted app must have closed its ports, and given back the networks of the project. */
+async function startOnceFree(engine: Engine, id: string, networkCount: number): Promise<void> {
   for (const untilMs = performance.now() + portsFreeMs; ; await sleep(pollMs)) {
     try {
+      const { Networks } = (await inspect(engine, id)).NetworkSettings;
+      if (Object.keys(Networks ?? {}).length < networkCount) throw new Error('a network of its project was not found');
       return await startContainer(engine, id);
     } catch (error) {
-      if (!/address already in use/.test(messageOf(error)) || performance.now() > untilMs) throw error;
+      if (!/address already in use|network .*not found/.test(messageOf(error)) || performance.now() > untilMs) throw error;
     }
   }
 }

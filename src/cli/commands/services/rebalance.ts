@@ -31,7 +31,7 @@ export class RebalanceCommand extends OutputCommand {
     category: 'Apps',
     description: 'Distribute replicas evenly over nodes.',
     details:
-      'Moves one replica at a time; its replacement starts first. After Ctrl-C, the cluster completes the current move. Services with `everyNode`, `restart: never`, `strategy: recreate`, a scheduling plugin or a placement strategy other than `spread` stay where they are. An app without data moves as a whole, and stops first. With --with-data, apps with volumes and their copies then move, one at a time, after you have confirmed the plan.',
+      'Moves one replica at a time; its replacement starts first. After Ctrl-C, the cluster completes the current move. Services with `everyNode`, `restart: never`, `strategy: recreate`, a scheduling plugin or a placement strategy other than `spread` stay where they are. An app without data moves as a whole, and stops first. With --with-data, apps with volumes and their copies then move, one at a time, after you have confirmed the plan. An app whose directories were converted on a machine returns there, and is never moved away.',
     examples: [
       ['Preview the moves', '$0 rebalance --dry-run'],
       ['After a node has come back', '$0 rebalance'],

@@ -1,4 +1,4 @@
-// Plans the moves of `orion rebalance --with-data`, without making them. It first moves groups from full
+// Plans the moves of `orion rebalance --with-data`, without making them. It first brings groups home, then moves others from full
 // nodes to emptier ones, and then their copies. Each move is planned on a model of the cluster that has the
 // result of the previous ones.
 //
@@ -9,6 +9,7 @@
 //     Those of privileged data move only to trusted nodes.
 // R4. Nothing moves to another architecture, where its data may be unreadable, unless a holder is there
 //     already.
+// R5. A group with a home moves only there, whatever the load, and also if its mirror is elsewhere. Its copy does not leave there.
 
 import { present } from '../../../lib/assert.ts';
 import { obstacleInHolds } from '../../../model/holds/admission.ts';
@@ -20,6 +21,7 @@ import { isActiveReplica, isReady } from '../../../model/services/replica.ts';
 import { obstacleToBegin } from '../../../model/volumes/beginning.ts';
 import { obstacleToCopyMove } from '../../../model/volumes/copy-moves.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
+import { homeOfVolumes } from '../../../model/volumes/home.ts';
 import { currentMirrorOf } from '../../../model/volumes/mirrors.ts';
 import { misfitOfUsers, usersAsApp } from '../../../model/volumes/operations.ts';
 import type { DataMove, DataPlan, PlannedMove } from '../../../protocol/api/rebalance.ts';
@@ -57,6 +59,7 @@ interface PlannedGroup {
   readonly group: VolumeGroup;
   readonly app: App;
   readonly load: Load;
+  readonly home: string | undefined;
   owner: PlannedNode;
   holders: readonly string[];
 }
@@ -76,22 +79,33 @@ export function* planDataMoves(
     const owner = nodes.get(group.node);
     if (owner?.node.status.state !== 'ready' || owner.node.spec.drain !== undefined) return [];
     const app = usersAsApp(group.volumes, rowsOf(view));
-    return [{ group, app, load: loadOfGroup(group, facts), owner, holders: holdersOf(group) }];
+    const home = homeOfVolumes(group.volumes, (name) => nodes.has(name));
+    return [{ group, app, load: loadOfGroup(group, facts), home, owner, holders: holdersOf(group) }];
   });
   const dataMoves: DataMove[] = [];
-  const unmoved = new Set(groups);
-  while (dataMoves.length < copyLimits.plannedMovesMax) {
-    const next = yield* bestMove(unmoved, open, facts);
-    if (next === undefined) break;
-    const { planned, to } = next;
+  const staying: { volume: string; reason: string }[] = [];
+  const unmoved = new Set(groups.filter(({ home }) => home === undefined)); // R5
+  const move = (planned: PlannedGroup, to: PlannedNode): void => {
     const from = planned.owner;
     dataMoves.push(recordMove('volume', planned, { from, to }, facts));
     transfer(planned.app.replicas, planned.load, from, to);
     planned.holders = planned.holders.map((one) => (one === to.name ? from.name : one));
     planned.owner = to;
     unmoved.delete(planned); // R1
+  };
+  for (const planned of groups.filter(({ home, owner }) => (home ?? owner.name) !== owner.name)) {
+    if (dataMoves.length >= copyLimits.plannedMovesMax) break;
+    yield;
+    const to = open.find(({ name }) => name === planned.home);
+    const reason = to ? obstacleToMove(planned, to, facts) : `its home ${planned.home} is down or cordoned`;
+    if (reason !== undefined) staying.push({ volume: representativeVolume(planned), reason });
+    else if (to !== undefined) move(planned, to);
   }
-  const staying: { volume: string; reason: string }[] = [];
+  while (dataMoves.length < copyLimits.plannedMovesMax) {
+    const next = yield* bestMove(unmoved, open, facts);
+    if (next === undefined) break;
+    move(next.planned, next.to);
+  }
   for (const planned of groups) {
     yield;
     const [to] = unmoved.has(planned) ? emptierNodes(planned, open) : [];
@@ -214,7 +228,7 @@ function obstacleToMove(planned: PlannedGroup, to: PlannedNode, facts: SpaceFact
   if (fixed !== undefined) return `the rollout or the placement of ${fixed.metadata.name} permits no move`;
   if (proxyNodesOf(app.members, facts.view).includes(planned.owner.name))
     return `its own proxy is on ${planned.owner.name}`;
-  if (volumes.some((one) => one.spec.sync === true && currentMirrorOf(one) !== to.name))
+  if (to.name !== planned.home && volumes.some((one) => one.spec.sync === true && currentMirrorOf(one) !== to.name))
     return `it is synchronous, and ${to.name} has no current mirror of it`; // R2
   return obstacleToSend(planned, to, facts);
 }
@@ -269,6 +283,7 @@ function bestCopyMove(
   };
   const copy = { bytes: planned.load.bytes, replicas: 1 };
   const [from] = holders
+    .filter((name) => name !== planned.home)
     .flatMap((name) => nodes.get(name) ?? [])
     .map(afterLoss)
     .sort((a, b) => pressureOf(b.node, b.load) - pressureOf(a.node, a.load));

@@ -34,6 +34,8 @@ export interface LoadOptions {
   readonly engineInternals?: readonly string[] | undefined;
   /** By service: the address to which that engine binds its ports that name none, unless that is all. Later starts keep this. */
   readonly defaultAddresses?: Readonly<Record<string, string>> | undefined;
+  /** By service: the IPv4 addresses of the container that is adopted. */
+  readonly formerAddresses?: Readonly<Record<string, readonly string[]>> | undefined;
   /** By service: the layer of its container (src/model/services/layer.ts). Later starts keep this. */
   readonly layers?: Readonly<Record<string, string>> | undefined;
 }

@@ -110,6 +110,8 @@ export interface App {
   readonly engineInternals: readonly string[];
   /** See `LoadOptions.defaultAddresses`. */
   readonly defaultAddresses: Readonly<Record<string, string>>;
+  /** See `LoadOptions.formerAddresses`. */
+  readonly formerAddresses: ReadonlyMap<string, readonly string[]>;
   readonly unset: Unset;
   /** By title. */
   readonly members: ReadonlyMap<string, Member>;

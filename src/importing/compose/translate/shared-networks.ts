@@ -4,7 +4,7 @@ import { addressText, isContainerSubnet, isHostIn, parseRange } from '../../../m
 import { type OwnProxy, proxiesOf } from '../../../model/network/hosts.ts';
 import { proxyKindOf } from '../../../model/network/own-proxies.ts';
 import { levelIn } from '../../../model/network/stack-facts.ts';
-import { siteLevel } from '../../../model/services/site-schema.ts';
+import { formerAddressLabel, siteLevel } from '../../../model/services/site-schema.ts';
 import type { Field } from '../load/field.ts';
 import { type App, definitionOf, externalNameOf, hostsOf, imageNameOf, type Member } from './app.ts';
 import { isOnEveryNode } from './every-node.ts';
@@ -114,6 +114,10 @@ export function setNetworks(member: Member, app: App): void {
     (one) => one.name === `${app.project.name}_default` && (one.engine ?? one.internal ?? one.subnet) === undefined,
   );
   if (!isImplied) draft.set('networks', networks);
+  if (joined.size > 0 && levelIn(app.cluster?.stacks) >= siteLevel) {
+    for (const [at, address] of (app.formerAddresses.get(title) ?? []).entries())
+      draft.label(`${formerAddressLabel}${at}`, address);
+  }
   for (const one of sharedNetworksOf(member, app)) reportShared(one, app);
   if (isProxy && sharedNetworksOf(member, app).length > 0)
     draft.say('It finds containers through the engine, so it sees only those on its own node.', 'networks');

@@ -14,7 +14,7 @@
 
 import { jobLimits } from '../../../lib/limits.ts';
 import type { MissedTick, Period } from '../../../model/jobs/job-schema.ts';
-import { lastTicksBetween, ticksBetween } from '../../../model/jobs/schedule.ts';
+import { lastTicksBetween, ticksBetween, zonedSpecOf } from '../../../model/jobs/schedule.ts';
 import type { Job, JobSpec } from '../../../model/objects.ts';
 import type { TickCommand } from '../plan.ts';
 
@@ -35,11 +35,12 @@ export function planTicks(
   job: Job,
   wallMs: number,
 ): { readonly command?: TickCommand; readonly nextMs?: number } {
-  const { metadata, spec, status } = job;
+  const { metadata, status } = job;
+  const spec = zonedSpecOf(job);
   if (spec.schedule === undefined || status.stopped !== undefined) return {};
   const { settled: settledBefore = [] } = status;
   const before = settledBefore.map(({ from, to }) => ({ from: Date.parse(from), to: Date.parse(to) }));
-  const advance = advanceOf(job, before, wallMs);
+  const advance = advanceOf({ ...job, spec }, before, wallMs);
   const spans = advance === undefined ? before : joined(before, advance.settles);
   const nextMs = nextTick(spec, spans, wallMs);
   if (nextMs === undefined) return {};

@@ -58,6 +58,7 @@ import {
 import { applyRoute, refusedRoutes } from './route.ts';
 import { keepScale } from './scaling.ts';
 import { removeService } from './service.ts';
+import { takeFormerAddresses } from './site.ts';
 import { keepStopped } from './stopping.ts';
 import { imageOfNewService, withUpdatedImage } from './updated-image.ts';
 import { useIssues } from './uses.ts';
@@ -252,12 +253,14 @@ function applyService(
   const isRevised =
     hasOtherValues || runsAgain || (existing !== undefined && mayFix(overlay, existing, spec));
   const { [reachableWrittenLabel]: _isWritten, ...storedLabels } = written.labels;
-  const labels = overlay.level >= 6 ? storedLabels : written.labels;
+  const { labels, site } =
+    overlay.level >= 6 ? takeFormerAddresses(storedLabels) : { labels: written.labels, site: undefined };
   const wanted = absorbDefaults(overlay, existing, { ...written, labels, spec }, isRevised);
   if (existing === undefined) {
     const { name: image, ...inherited } = imageOfNewService(overlay, { name: written.name, owner }, spec);
     const own = image === undefined ? wanted : { ...wanted, spec: { ...wanted.spec, image } };
-    beginRevision(overlay, newService(overlay, owner, own), { revision: 1, commit, ...inherited });
+    const created = newService(overlay, owner, own);
+    beginRevision(overlay, { ...created, status: withField(created.status, 'site', site) }, { revision: 1, commit, ...inherited });
     return 'created';
   }
   const kept = isEdit ? row?.kept : undefined; // M5

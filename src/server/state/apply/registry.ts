@@ -11,6 +11,7 @@ import type { Overlay } from '../overlay.ts';
 import type { View } from '../view.ts';
 import { dropUnusedFileKeys } from './file-keys.ts';
 import { dropVersionsOfDeleted } from './kept-values.ts';
+import { recordScheduleZones } from './schedule-zones.ts';
 
 /** Does not compile if a command in src/model/features.ts has no apply function. */
 const appliers: Appliers<FeatureCommand> = mergeParts(features, 'appliers');
@@ -34,6 +35,7 @@ export function applyFeatureCommand(overlay: Overlay, command: FeatureCommand): 
 
 export function afterCommand(overlay: Overlay, before: View): void {
   for (const state of states) state.afterCommand?.(overlay, before);
+  recordScheduleZones(overlay);
   dropUnusedFileKeys(overlay);
   dropVersionsOfDeleted(overlay);
 }

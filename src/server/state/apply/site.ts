@@ -3,14 +3,28 @@
 import { isPrivateSubnet } from '../../../model/network/app-ranges.ts';
 import { sharedNetworkLimits } from '../../../model/network/shared-network-schema.ts';
 import type { Assignment } from '../../../model/objects.ts';
-import type { Site, SiteReport } from '../../../model/services/site-schema.ts';
+import { formerAddressLabel, type Site, type SiteReport } from '../../../model/services/site-schema.ts';
 import type { Overlay } from '../overlay.ts';
 import { same } from '../same.ts';
 
+type Labels = Readonly<Record<string, string>>;
 type Subnets = NonNullable<Site['subnets']>;
 
 /** The oldest are of networks that the service has left. */
 const subnetsMax = 2 * sharedNetworkLimits.networksMax;
+
+/** Separates the addresses of an adopted container from the labels that are stored. */
+export function takeFormerAddresses(labels: Labels): { readonly labels: Labels; readonly site: Site | undefined } {
+  const isAddress = ([key]: readonly [string, string]): boolean => key.startsWith(formerAddressLabel);
+  const formerAddresses = Object.entries(labels)
+    .filter(isAddress)
+    .map(([, address]) => address)
+    .filter((address) => /^\d+(?:\.\d+){3}$/.test(address));
+  return {
+    labels: Object.fromEntries(Object.entries(labels).filter((one) => !isAddress(one))),
+    site: formerAddresses.length > 0 ? { formerAddresses } : undefined,
+  };
+}
 
 export function recordSite(overlay: Overlay, { spec }: Assignment, report: SiteReport): void {
   const service = overlay.get('service', spec.service);
@@ -24,7 +38,7 @@ export function recordSite(overlay: Overlay, { spec }: Assignment, report: SiteR
   const isOwnNode = (known?.node ?? spec.node) === spec.node;
   const name = report.timeZone;
   const timeZone = name === undefined ? site.timeZone : isOwnNode ? { name, node: spec.node } : known;
-  const after = { ...(subnets.length > 0 && { subnets }), ...(timeZone && { timeZone }) };
+  const after = { ...site, ...(subnets.length > 0 && { subnets }), ...(timeZone && { timeZone }) };
   if (!same(site, after)) overlay.put('service', { ...service, status: { ...service.status, site: after } });
 }
 

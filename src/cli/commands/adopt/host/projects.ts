@@ -145,7 +145,7 @@ export async function readProjects(
     const restarted = file.source === 'file' ? stoppedIn(group) : [];
     projects.push({
       ...file,
-      options: { ...file.options, engineInternals, defaultAddresses: defaultAddressesOf(group), layers },
+      options: { ...file.options, engineInternals, defaultAddresses: defaultAddressesOf(group), formerAddresses: formerAddressesOf(group), layers },
       name,
       containers: containers.map((one) => summaryOf(one, host)),
       directory,
@@ -172,6 +172,12 @@ const defaultAddressesOf = ({ containers, host }: Group): LoadOptions['defaultAd
       .map((one) => [serviceOf(one), defaultAddressOf(one, host)] as const)
       .filter(([, address]) => address !== ''),
   );
+
+const formerAddressesOf = ({ containers }: Group): LoadOptions['formerAddresses'] =>
+  Object.fromEntries(containers.filter(isRunning).map((one) => [serviceOf(one), addressesOf(one)]));
+
+const addressesOf = ({ NetworkSettings }: Container): readonly string[] =>
+  Object.values(NetworkSettings.Networks ?? {}).flatMap(({ IPAddress }) => IPAddress || []);
 
 /** That of a running container counts first. */
 const labelOf = (containers: readonly Container[], name: string): string | undefined =>
@@ -263,9 +269,7 @@ const summaryOf = (container: Container, host: Host): HostContainer => ({
   imageId: container.Image,
   labels: container.Config.Labels ?? {},
   networks: networksOf(container),
-  addresses: Object.values(container.NetworkSettings.Networks ?? {}).flatMap(
-    ({ IPAddress }) => IPAddress || [],
-  ),
+  addresses: addressesOf(container),
   mounts: mountsOf(container).map(({ Type, Source, Name, Destination, RW }) => ({
     type: Type,
     source: Source,

@@ -1,0 +1,11 @@
+// The home of an app is the machine on which its data was converted. Its owner's paths, scripts and backups are there. Loads without zod.
+
+import type { Volume } from '../objects.ts';
+
+/** Of volumes that move together. Undefined if none has replaced data of a machine, or that machine is no node any more. */
+export function homeOfVolumes(volumes: readonly Volume[], isNode: (name: string) => boolean): string | undefined {
+  const originals = volumes
+    .flatMap(({ status }) => status.original ?? [])
+    .filter(({ source, node }) => source.kind !== 'image' && isNode(node));
+  return (originals.find(({ source }) => source.kind === 'path') ?? originals[0])?.node;
+}
