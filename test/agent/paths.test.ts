@@ -99,6 +99,13 @@ test("a container gets its engine's socket, and the time zone of a node without 
     mounts: [{ source: '/run/user/1000/podman/podman.sock', target: '/var/run/docker.sock' }],
     files: [{ path: '/etc/timezone', data: 'Europe/Oslo\n' }],
   });
+  mkdirSync(join(root, 'usr/share/zoneinfo/Asia'), { recursive: true });
+  writeFileSync(join(root, 'usr/share/zoneinfo/Asia/Tokyo'), '');
+  const moved = { ...one, site: { subnets: [], timeZone: 'Asia/Tokyo' } };
+  expect(withSupplied(moved, '/own.sock', root).workload).toMatchObject({
+    mounts: [{}, { source: '/usr/share/zoneinfo/Asia/Tokyo', target: '/etc/localtime', readOnly: true }],
+    files: [{ path: '/etc/timezone', data: 'Asia/Tokyo\n' }],
+  });
 });
 
 test('a container runs without an optional path that its node lacks, and says so', () => {

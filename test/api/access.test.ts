@@ -52,6 +52,7 @@ afterEach(() => app.close());
 
 const tokenObject = (name: string, role: Role, expiresAt?: string): Token => ({
   ...setting(name, ''),
+  status: {},
   kind: 'Token',
   spec: { role, ...(expiresAt !== undefined && { expiresAt }) },
 });

@@ -23,7 +23,7 @@ import { buildTestApi, everyone } from './rig.ts';
 
 type Headers = Record<string, string>;
 
-const token: Token = { ...setting('ann', ''), kind: 'Token', spec: { role: 'developer' } };
+const token: Token = { ...setting('ann', ''), kind: 'Token', spec: { role: 'developer' }, status: {} };
 const bearer = { authorization: 'Bearer good' };
 
 let peer: FakeControlPlane;

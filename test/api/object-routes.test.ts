@@ -31,7 +31,7 @@ async function watched(bounds: Partial<ServingLimits> = {}, more: Partial<ApiOpt
   const served = await serve(bounds, { metrics, ...more });
   served.peer.write({ after: settingRow('motd', 'hello', 2) });
   for (const role of ['readonly', 'admin'] as const) {
-    const token: Token = { ...settingRow(role, '', 1), kind: 'Token', spec: { role } };
+    const token: Token = { ...settingRow(role, '', 1), kind: 'Token', spec: { role }, status: {} };
     served.peer.view.tableOf('token').rows.set(role, token);
   }
   return { ...served, counted };

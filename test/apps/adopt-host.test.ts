@@ -6,8 +6,10 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
+import { borrow, giveBack, type ListedNetwork } from '../../agent/runtimes/containers/compose-networks.ts';
 import { type HostProject, readProjects } from '../../src/cli/commands/adopt/host/projects.ts';
 import { diskOf, saveFile } from '../../src/cli/commands/adopt/host/written-file.ts';
+import { restore } from '../../src/cli/commands/adopt/originals.ts';
 import { assumedCluster } from '../../src/cli/commands/adopt/subjects.ts';
 import { convertCompose } from '../../src/importing/compose/compose.ts';
 import { present } from '../../src/lib/assert.ts';
@@ -85,6 +87,26 @@ describe.skipIf(!canRunApps)('the projects of an engine', () => {
       await fc.assert(recreates, { numRuns: 15, endOnFailure: true });
     },
   );
+
+  test('the network of a stopped project lends its subnet, and comes back as it was', async () => {
+    const engine = new Engine(() => lone.engine.socket);
+    const label = '--label=com.docker.compose.project=shop';
+    cli('network', 'create', label, '--subnet=172.29.7.0/24', '--gateway=172.29.7.254', 'shop_default');
+    run('shop-db-1', label, '--label=com.docker.compose.service=db', '--network=shop_default', '--ip=172.29.7.5', '--network-alias=db', image);
+    const network = await engine.ask<ListedNetwork>({ path: '/networks/shop_default' });
+    expect(await borrow(engine, 'shop', network)).toBeUndefined();
+    const { containers } = await projectOf('shop');
+    cli('stop', 'shop-db-1');
+    expect(await borrow(engine, 'blog', network)).toBeUndefined();
+    const borrowed = present(await borrow(engine, 'shop', network), 'its containers are stopped');
+    cli('network', 'create', '--subnet=172.29.7.0/24', 'of-app');
+    cli('network', 'rm', 'of-app');
+    const originals = containers.map((one) => Object.assign({ needs: [] }, one));
+    expect((await Promise.all([restore(engine, originals), giveBack(engine, borrowed)]))[0]).toEqual([]);
+    expect(JSON.parse(cli('inspect', '--format={{json .NetworkSettings.Networks}}', 'shop-db-1'))).toMatchObject({
+      shop_default: { IPAddress: '172.29.7.5', Gateway: '172.29.7.254', Aliases: expect.arrayContaining(['db']) },
+    });
+  });
 
   test('a long range is one item of a written file', async () => {
     run('turn', '-p30000-30019:10000-10019/udp', '-p30100-30101:80-81', '--expose=7000-7099', image);

@@ -12,6 +12,7 @@ import { orion } from './terminal.ts';
 
 const object: Token = {
   ...setting('ci', ''),
+  status: {},
   kind: 'Token',
   spec: { role: 'developer', expiresAt: '2020-01-01T00:00:00.000Z' },
 };

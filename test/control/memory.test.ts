@@ -230,3 +230,29 @@ test.each([
   const { holders, leavingHolder } = world.row('a').status;
   expect([world.copies('a'), holders, leavingHolder]).toEqual([[holder], [holder], undefined]);
 });
+
+test('a converted app is never moved away, is named while it is away, and returns by a rebalance', async () => {
+  const { cluster, world, deploy, nodeOf, plan } = await homelab();
+  for (const app of ['a', 'b', 'c']) {
+    await deploy(app, 300, 'n1', { mounts: [{ source: `/srv/${app}`, target: '/data' }] });
+    const volumes = [{ volume: app, source: { kind: 'path', path: `/srv/${app}` } }] as const;
+    expect(world.run({ kind: 'volume.convert', id: app, app, to: 'n1', volumes })).toEqual({ kind: 'done' });
+    await cluster.pass(15);
+    const generations = { [app]: { epoch: 0, number: 1 } };
+    world.run({ kind: 'volume.commit', name: app, id: app, fence: world.lab.fence, generations });
+    await cluster.pass(15);
+  }
+  const moves = (): unknown => plan().dataMoves?.filter(({ kind }) => kind === 'volume') ?? [];
+  expect([world.row('a').status.original?.node, moves()]).toEqual(['n1', []]);
+  await cluster.orion('volume', 'move', 'a', 'n2');
+  await cluster.pass(30);
+  expect(nodeOf('a')).toBe('n2');
+  expect((await cluster.orion('status')).stdout).toContain('a (on n2, home n1)\n  orion rebalance --with-data');
+  world.run({ kind: 'node.schedule', name: 'n1', schedulable: false });
+  expect((await cluster.orion('status')).stdout).not.toContain('orion rebalance');
+  expect(plan().staying).toEqual([{ volume: 'a', reason: like('… n1 is down or cordoned') }]);
+  world.run({ kind: 'node.schedule', name: 'n1', schedulable: true });
+  await cluster.orion('rebalance', '--with-data', '--yes');
+  expect(nodeOf('a')).toBe('n1');
+  expect((await cluster.orion('status')).stdout).not.toContain('Away');
+});

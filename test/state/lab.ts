@@ -4,6 +4,7 @@
 import { assert } from '../../src/lib/assert.ts';
 import { announcedCapabilities } from '../../src/model/capabilities.ts';
 import type {
+  AssignmentReport,
   CommandBody,
   CommandResult,
   ManifestService,
@@ -262,7 +263,7 @@ export class Lab {
       exitCode?: number;
       ready?: boolean | undefined;
     } & Pick<ReplicaReport, 'data' | 'image' | 'preparation' | 'startedAt'> &
-      Partial<Pick<ReplicaReport, 'restarts'>> & { tagged?: string } = {},
+      Partial<Pick<ReplicaReport, 'restarts'>> & Pick<AssignmentReport, 'tagged' | 'site'> = {},
   ): CommandBody {
     const row = this.state.assignments.get(assignmentId);
     const sequence = options.sequence ?? (row?.status.sequence ?? 0) + 1;

@@ -10,6 +10,7 @@ import { Addresses, claimantFor } from '../../../agent/runtimes/containers/addre
 import { isRouted } from '../../../agent/runtimes/containers/subnets.ts';
 import { identify } from '../../../agent/runtimes/process/process-table.ts';
 import { present } from '../../../src/lib/assert.ts';
+import type { AskedSite } from '../../../src/model/services/site-schema.ts';
 import { Engine } from '../../../src/platform/engine/engine.ts';
 import { temporaryDirectory } from '../rig.ts';
 
@@ -25,10 +26,10 @@ class Network {
   }
 
   /** Returns the last byte of its address. */
-  start(name: string): string | undefined {
+  start(name: string, former?: AskedSite['former']): string | undefined {
     const [service = '', index] = name.split('-');
     this.containers.add(name);
-    const claimant = claimantFor(name, { assignmentId: name, service, index: Number(index) }, false);
+    const claimant = claimantFor(name, { assignmentId: name, service, index: Number(index), site: { subnets: [], former } }, false);
     return this.book
       .claim('net', claimant, { containers: this.containers, addresses: this.foreign })
       ?.address.at(-1);
@@ -52,6 +53,15 @@ test('a replica keeps its address, also for the next agent, and a job has one on
     '6',
     '6',
   ]);
+});
+
+test('a replica gets its address of other nodes, in any order of starts', () => {
+  const network = new Network();
+  const reserved = ['10.0.0.6', '10.0.0.2', '10.9.0.5'];
+  const start = (name: string, ...own: string[]): unknown => network.start(name, { own, reserved });
+  expect(start('new-0-a')).toBe('5');
+  expect([start('db-0-a', '10.9.0.5', '10.0.0.2'), start('web-0-a', '10.0.0.6')]).toEqual(['2', '6']);
+  expect(start('web-0-b', '10.0.0.6')).toBe('4');
 });
 
 test('overlapping containers of a replica use two addresses, and a later one gets the most recent', () => {

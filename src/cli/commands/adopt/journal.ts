@@ -11,12 +11,10 @@ import type { HostProject } from './host/projects.ts';
 
 export type Original = Pick<
   HostProject['containers'][number],
-  'id' | 'name' | 'service' | 'isRunning' | 'restart' | 'startedAt'
+  'id' | 'name' | 'service' | 'isRunning' | 'restart' | 'startedAt' | 'addressOn'
 > & {
   /** The services that it depends on. */
   readonly needs: readonly string[];
-  /** How many networks it is on. Absent in a record of an earlier release. */
-  readonly networkCount?: number;
 };
 
 export interface Begun {
@@ -48,12 +46,12 @@ export class Journal {
 
   begin(app: string, { name, source, directory, paths, options, containers }: HostProject): Begun {
     const originals = containers.map(
-      ({ id, name: title, service, isRunning, restart, startedAt, labels, networkMode, addresses = [] }) => {
+      ({ id, name: title, service, isRunning, restart, startedAt, labels, networkMode, addressOn = {} }) => {
         const needs = [
           ...(labels['com.docker.compose.depends_on'] ?? '').split(',').map((one) => one.replace(/:.*/, '')),
           ...containers.filter((one) => networkMode === `container:${one.id}`).map((one) => one.service),
         ];
-        return { id, name: title, service, isRunning, restart, startedAt, needs, networkCount: addresses.length };
+        return { id, name: title, service, isRunning, restart, startedAt, needs, addressOn };
       },
     );
     const env = Object.fromEntries(Object.entries(options.env).filter(([key]) => !key.startsWith('ORION_')));

@@ -6,7 +6,7 @@ import { messageOf } from '../../../lib/errors.ts';
 import { sleep, until } from '../../../lib/until.ts';
 import { containerNameLabel, usualNameOf } from '../../../model/services/compose-names.ts';
 import { type Engine, ignoreMissing } from '../../../platform/engine/engine.ts';
-import { inspect, setRestartPolicy, startContainer, stopContainer } from './host/operations.ts';
+import { inspect, rejoin, setRestartPolicy, startContainer, stopContainer } from './host/operations.ts';
 import type { Original } from './journal.ts';
 import type { Subject } from './relations.ts';
 
@@ -61,10 +61,11 @@ export const arePresent = async (engine: Engine, originals: readonly Original[])
 /** Returns a line for each container that is not as it was. */
 export async function restore(engine: Engine, originals: readonly Original[]): Promise<readonly string[]> {
   const problems: string[] = [];
-  for (const { id, name, restart, isRunning, networkCount = 0 } of startOrderOf(originals).flat()) {
+  for (const original of startOrderOf(originals).flat()) {
+    const { id, name, restart, isRunning } = original;
     const report = (error: unknown): void => void problems.push(`${name}: ${messageOf(error)}`);
     await setRestartPolicy(engine, id, restart).catch(report);
-    if (isRunning) await startOnceFree(engine, id, networkCount).catch(report);
+    if (isRunning) await startOnceFree(engine, original).catch(report);
   }
   return problems;
 }
@@ -84,11 +85,10 @@ export const commandsToRestore = (originals: readonly Original[]): string =>
     .join('; ');
 
 /** The deleted app must have closed its ports, and given back the networks of the project. */
-async function startOnceFree(engine: Engine, id: string, networkCount: number): Promise<void> {
+async function startOnceFree(engine: Engine, { id, addressOn = {}, startedAt }: Original): Promise<void> {
   for (const untilMs = performance.now() + portsFreeMs; ; await sleep(pollMs)) {
     try {
-      const { Networks } = (await inspect(engine, id)).NetworkSettings;
-      if (Object.keys(Networks ?? {}).length < networkCount) throw new Error('a network of its project was not found');
+      for (const [network, address] of Object.entries(addressOn)) await rejoin(engine, id, { network, address, startedAt });
       return await startContainer(engine, id);
     } catch (error) {
       if (!/address already in use|network .*not found/.test(messageOf(error)) || performance.now() > untilMs) throw error;

@@ -58,6 +58,8 @@ interface HostContainer {
   readonly networks: readonly string[];
   /** On those networks, while it runs. */
   readonly addresses?: readonly string[];
+  /** The same by network. */
+  readonly addressOn?: Readonly<Record<string, string>>;
   readonly mounts: readonly {
     readonly type: string;
     readonly source: string;
@@ -174,10 +176,12 @@ const defaultAddressesOf = ({ containers, host }: Group): LoadOptions['defaultAd
   );
 
 const formerAddressesOf = ({ containers }: Group): LoadOptions['formerAddresses'] =>
-  Object.fromEntries(containers.filter(isRunning).map((one) => [serviceOf(one), addressesOf(one)]));
+  Object.fromEntries(containers.filter(isRunning).map((one) => [serviceOf(one), Object.values(addressesOf(one))]));
 
-const addressesOf = ({ NetworkSettings }: Container): readonly string[] =>
-  Object.values(NetworkSettings.Networks ?? {}).flatMap(({ IPAddress }) => IPAddress || []);
+const addressesOf = ({ NetworkSettings }: Container): Readonly<Record<string, string>> =>
+  Object.fromEntries(
+    Object.entries(NetworkSettings.Networks ?? {}).flatMap(([name, { IPAddress }]) => (IPAddress ? [[name, IPAddress]] : [])),
+  );
 
 /** That of a running container counts first. */
 const labelOf = (containers: readonly Container[], name: string): string | undefined =>
@@ -269,7 +273,8 @@ const summaryOf = (container: Container, host: Host): HostContainer => ({
   imageId: container.Image,
   labels: container.Config.Labels ?? {},
   networks: networksOf(container),
-  addresses: addressesOf(container),
+  addresses: Object.values(addressesOf(container)),
+  addressOn: addressesOf(container),
   mounts: mountsOf(container).map(({ Type, Source, Name, Destination, RW }) => ({
     type: Type,
     source: Source,
