@@ -14,10 +14,14 @@ export const isForgone = ({ source, optional }: Mount): boolean =>
 
 export function forgoneWarningsOf(assigned: Assigned): readonly string[] {
   const { mounts = [] } = assigned.workload;
-  const warnings = mounts.filter(isForgone).map(({ source }) => `it runs without ${source}, which this node lacks`);
+  const warnings = mounts
+    .filter(isForgone)
+    .map(({ source }) => `it runs without ${source}, which this node lacks`);
   const zone = foreignZoneOf(assigned, '');
-  const lacksZone = zone !== undefined && !/UTC$/.test(zone) && !fs.existsSync(zoneFileOf(zone));
-  return lacksZone ? [...warnings, `it runs without its time zone ${zone}: install tzdata on this node`] : warnings;
+  const lacksZone = zone !== undefined && !zone.endsWith('UTC') && !fs.existsSync(zoneFileOf(zone));
+  return lacksZone
+    ? [...warnings, `it runs without its time zone ${zone}: install tzdata on this node`]
+    : warnings;
 }
 
 /** `assigned` with only the mounts whose sources have to be on this node. */

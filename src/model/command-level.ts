@@ -28,7 +28,8 @@ function levelOfManifests(manifests: readonly Manifest[]): LevelNeed | undefined
   if (specs.some(hasLayer)) return { level: layerLevel, feature: 'The layer of an adopted container' };
   if (specs.some(({ waitFor }) => waitFor !== undefined))
     return { level: waitForLevel, feature: '`waitFor`' };
-  if (specs.some(namesAddresses)) return { level: siteLevel, feature: 'A subnet or an address in `networks`' };
+  if (specs.some(namesAddresses))
+    return { level: siteLevel, feature: 'A subnet or an address in `networks`' };
   const hasRange = specs.some(({ publish = {} }) =>
     Object.values(publish).some(({ count }) => count !== undefined),
   );

@@ -62,4 +62,6 @@ export type Setback = Pick<Condition, 'message' | 'cause'>;
 export const timeZonesSchema = z
   .record(z.string(), z.string())
   .optional()
-  .describe('For its schedules that name no time zone: that of the machine on which they were first written. Absent: UTC.');
+  .describe(
+    'For its schedules that name no time zone: that of the machine on which they were first written. Absent: UTC.',
+  );

@@ -4,7 +4,8 @@
 /** Names the client's zone in a write. */
 export const timeZoneHeader = 'orion-time-zone';
 
-export const isZoneName = (name: string): boolean => /^[A-Za-z][\w+-]{0,31}(?:\/[\w+-]{1,32}){0,2}$/.test(name);
+export const isZoneName = (name: string): boolean =>
+  /^[A-Za-z][\w+-]{0,31}(?:\/[\w+-]{1,32}){0,2}$/.test(name);
 
 /** UTC if `TZ` names no zone. */
 export function localTimeZone(): string {
@@ -13,4 +14,5 @@ export function localTimeZone(): string {
 }
 
 /** Undefined for UTC. */
-export const unlessUtc = (zone: string): string | undefined => (/^(?:Etc\/)?UTC$/.test(zone) ? undefined : zone);
+export const unlessUtc = (zone: string): string | undefined =>
+  /^(?:Etc\/)?UTC$/.test(zone) ? undefined : zone;

@@ -92,7 +92,15 @@ describe.skipIf(!canRunApps)('the projects of an engine', () => {
     const engine = new Engine(() => lone.engine.socket);
     const label = '--label=com.docker.compose.project=shop';
     cli('network', 'create', label, '--subnet=172.29.7.0/24', '--gateway=172.29.7.254', 'shop_default');
-    run('shop-db-1', label, '--label=com.docker.compose.service=db', '--network=shop_default', '--ip=172.29.7.5', '--network-alias=db', image);
+    run(
+      'shop-db-1',
+      label,
+      '--label=com.docker.compose.service=db',
+      '--network=shop_default',
+      '--ip=172.29.7.5',
+      '--network-alias=db',
+      image,
+    );
     const network = await engine.ask<ListedNetwork>({ path: '/networks/shop_default' });
     expect(await borrow(engine, 'shop', network)).toBeUndefined();
     const { containers } = await projectOf('shop');
@@ -103,8 +111,14 @@ describe.skipIf(!canRunApps)('the projects of an engine', () => {
     cli('network', 'rm', 'of-app');
     const originals = containers.map((one) => Object.assign({ needs: [] }, one));
     expect((await Promise.all([restore(engine, originals), giveBack(engine, borrowed)]))[0]).toEqual([]);
-    expect(JSON.parse(cli('inspect', '--format={{json .NetworkSettings.Networks}}', 'shop-db-1'))).toMatchObject({
-      shop_default: { IPAddress: '172.29.7.5', Gateway: '172.29.7.254', Aliases: expect.arrayContaining(['db']) },
+    expect(
+      JSON.parse(cli('inspect', '--format={{json .NetworkSettings.Networks}}', 'shop-db-1')),
+    ).toMatchObject({
+      shop_default: {
+        IPAddress: '172.29.7.5',
+        Gateway: '172.29.7.254',
+        Aliases: expect.arrayContaining(['db']),
+      },
     });
   });
 

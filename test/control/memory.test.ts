@@ -247,7 +247,9 @@ test('a converted app is never moved away, is named while it is away, and return
   await cluster.orion('volume', 'move', 'a', 'n2');
   await cluster.pass(30);
   expect(nodeOf('a')).toBe('n2');
-  expect((await cluster.orion('status')).stdout).toContain('a (on n2, home n1)\n  orion rebalance --with-data');
+  expect((await cluster.orion('status')).stdout).toContain(
+    'a (on n2, home n1)\n  orion rebalance --with-data',
+  );
   world.run({ kind: 'node.schedule', name: 'n1', schedulable: false });
   expect((await cluster.orion('status')).stdout).not.toContain('orion rebalance');
   expect(plan().staying).toEqual([{ volume: 'a', reason: like('… n1 is down or cordoned') }]);

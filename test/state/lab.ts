@@ -263,7 +263,8 @@ export class Lab {
       exitCode?: number;
       ready?: boolean | undefined;
     } & Pick<ReplicaReport, 'data' | 'image' | 'preparation' | 'startedAt'> &
-      Partial<Pick<ReplicaReport, 'restarts'>> & Pick<AssignmentReport, 'tagged' | 'site'> = {},
+      Partial<Pick<ReplicaReport, 'restarts'>> &
+      Pick<AssignmentReport, 'tagged' | 'site'> = {},
   ): CommandBody {
     const row = this.state.assignments.get(assignmentId);
     const sequence = options.sequence ?? (row?.status.sequence ?? 0) + 1;

@@ -12,7 +12,15 @@ import { HintWorld } from '../control/hint-world.ts';
 import { Lab, newState } from './lab.ts';
 
 function write(lab: Lab, timeZone: string | undefined, body: CommandBody): unknown {
-  const origin = { actor: 'ann', agent: '', from: '', method: 'POST', path: '/', operation: randomId(), timeZone };
+  const origin = {
+    actor: 'ann',
+    agent: '',
+    from: '',
+    method: 'POST',
+    path: '/',
+    operation: randomId(),
+    timeZone,
+  };
   const { result } = lab.entry(body, origin);
   expect(result).not.toMatchObject({ kind: 'refused' });
   return result;

@@ -49,7 +49,9 @@ test('an app follows the time zone of its first node only', async () => {
   report(world, 'web', { subnets: [], timeZone: 'Australia/Sydney' });
   await world.submit({ kind: 'node.drain', name: 'n1' });
   for (const name of ['db', 'web']) report(world, name, { subnets: [], timeZone: 'UTC' });
-  expect(['db', 'web'].map((name) => askedOf(world, name)?.timeZone)).toEqual(Array(2).fill('Australia/Sydney'));
+  expect(['db', 'web'].map((name) => askedOf(world, name)?.timeZone)).toEqual(
+    Array(2).fill('Australia/Sydney'),
+  );
 });
 
 const withSubnets = (): Manifest =>
@@ -74,7 +76,7 @@ test('each subnet of a file gets a bridge', async () => {
     { part: expect.stringMatching(/^link/), subnet: '172.31.0.0/24', gateway: '172.31.0.1', isFixed: true },
   ]);
   const outside = { networks: [{ name: 'a', subnet: '172.30.0.0/24', address: '172.30.1.5' }] };
-  expect(() => applyingApp({ web: outside })).toThrow();
+  expect(() => applyingApp({ web: outside })).toThrow('not valid');
 });
 
 test('the subnets of a file change nothing for an app of the previous release', () => {
@@ -82,7 +84,9 @@ test('the subnets of a file change nothing for an app of the previous release', 
   const manifest = withSubnets();
   const apply = (hasSubnets: boolean): unknown => {
     const services = manifest.services.map(({ name, spec }) => {
-      const networks = spec.networks?.map((one) => (hasSubnets ? one : { name: one.name, aliases: one.aliases }));
+      const networks = spec.networks?.map((one) =>
+        hasSubnets ? one : { name: one.name, aliases: one.aliases },
+      );
       return { name, labels: { [importLabel]: 'here' }, spec: { ...spec, networks } };
     });
     return lab.run({ kind: 'manifest.apply', manifests: [{ ...manifest, services }], prune: false });

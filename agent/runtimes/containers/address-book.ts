@@ -157,11 +157,7 @@ export class AddressBook {
 
 function newLease(record: NetworkRecord, taken: readonly string[]): Lease | undefined {
   if (record.leases.length >= agentLimits.addressLeasesMax) return undefined;
-  const used = new Set([
-    record.gateway,
-    ...taken,
-    ...record.leases.map(({ address }) => address),
-  ]);
+  const used = new Set([record.gateway, ...taken, ...record.leases.map(({ address }) => address)]);
   for (const address of addressesFromEnd(record.subnet)) {
     if (!used.has(address)) return { address, mac: macOf(address) }; // A3
   }

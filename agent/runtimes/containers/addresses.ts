@@ -187,7 +187,9 @@ export function claimantFor(
   isHook: boolean,
 ): Claimant {
   const subnets = site?.subnets ?? [];
-  const own = isHook ? [] : [...subnets.flatMap(({ address }) => address ?? []), ...(site?.former?.own ?? [])];
+  const own = isHook
+    ? []
+    : [...subnets.flatMap(({ address }) => address ?? []), ...(site?.former?.own ?? [])];
   const reserved = [...subnets.flatMap((one) => one.reserved), ...(site?.former?.reserved ?? [])];
   const asked = site && { asked: { own, reserved } };
   if (isHook) return { container, assignmentId: undefined, replica: undefined, ...asked };

@@ -20,10 +20,18 @@ import { isolatedApp, NoIsolatedNetwork } from '../isolated.ts';
 import type { AddressBook } from './address-book.ts';
 import { type AppNetwork, bridgeOf, isLink, networkNameOf } from './app-bridges.ts';
 import { closeBridges, forgetBridge, sealBridge } from './bridge-firewall.ts';
+import {
+  borrow,
+  borrowedLabel,
+  containersOn,
+  disconnect,
+  giveBack,
+  isOfProject,
+  type ListedNetwork,
+} from './compose-networks.ts';
 import { labelNames } from './container-body.ts';
 import { agentFilter, listContainers } from './container-list.ts';
 import { podmanNamesProblem } from './podman-names.ts';
-import { borrow, borrowedLabel, containersOn, disconnect, giveBack, isOfProject, type ListedNetwork } from './compose-networks.ts';
 import { createNetwork, type Subnet, subnetOf } from './subnets.ts';
 
 const isolatedNetwork: AppNetwork = { app: isolatedApp, part: '' };
@@ -32,7 +40,8 @@ const textOf = (one: Subnet | undefined): string => `${one?.subnet} ${one?.gatew
 
 /** Its file names another subnet by now. A network that could not get that one stays. */
 const isOutdated = (network: ListedNetwork, asked: AskedSubnet | undefined): boolean =>
-  asked?.origin === 'file' && ![textOf(subnetOf(network)), network.Labels?.[labelNames.fixed]].includes(textOf(asked));
+  asked?.origin === 'file' &&
+  ![textOf(subnetOf(network)), network.Labels?.[labelNames.fixed]].includes(textOf(asked));
 
 export class AppNetworks {
   readonly #engine: Engine;
@@ -87,7 +96,9 @@ export class AppNetworks {
       this.#resolvesNames ||= !(await this.#engine.isPodman());
       const names = this.#resolvesNames ? undefined : await podmanNamesProblem(this.#engine);
       this.#resolvesNames = names === undefined;
-      return [names && `${names.problem}: ${names.hint}`, firewall, ...warnings].filter((one) => one !== undefined);
+      return [names && `${names.problem}: ${names.hint}`, firewall, ...warnings].filter(
+        (one) => one !== undefined,
+      );
     });
   }
 
@@ -100,7 +111,8 @@ export class AppNetworks {
       found = await this.#find(this.nameOf(network));
     }
     const actual = found && subnetOf(found)?.subnet;
-    if (asked === undefined || asked.origin === 'new' || asked.isShared || actual === asked.subnet) return undefined;
+    if (asked === undefined || asked.origin === 'new' || asked.isShared || actual === asked.subnet)
+      return undefined;
     return `this node uses the subnet ${asked.subnet} otherwise, so its app has other addresses here, in ${actual}`;
   }
 
@@ -111,7 +123,8 @@ export class AppNetworks {
     subnets: readonly AskedSubnet[],
   ): Promise<{ readonly subnet: Subnet | undefined; readonly label: string } | undefined> {
     const list = (): Promise<readonly ListedNetwork[]> => this.#engine.ask({ path: '/networks' });
-    const isInTheWay = (one: ListedNetwork): boolean => overlaps(subnetOf(one)?.subnet ?? '0.0.0.0/32', asked.subnet);
+    const isInTheWay = (one: ListedNetwork): boolean =>
+      overlaps(subnetOf(one)?.subnet ?? '0.0.0.0/32', asked.subnet);
     for (const other of await list()) {
       const own = { app, part: other.Labels?.[labelNames.parts] ?? '' };
       if (other.Name !== this.nameOf(own)) continue;
@@ -122,8 +135,11 @@ export class AppNetworks {
         await disconnect(this.#engine, other.Name, Id).catch(ignoreMissing);
       await this.#remove(own, other);
     }
-    const left = (await list()).find((one) => networkKeyOf(one.Name) === asked.network && isOfProject(app, one));
-    if (left === undefined || asked.isShared || (asked.origin !== 'new' && !isInTheWay(left))) return undefined;
+    const left = (await list()).find(
+      (one) => networkKeyOf(one.Name) === asked.network && isOfProject(app, one),
+    );
+    if (left === undefined || asked.isShared || (asked.origin !== 'new' && !isInTheWay(left)))
+      return undefined;
     const label = await borrow(this.#engine, app, left);
     return label === undefined ? undefined : { subnet: subnetOf(left), label };
   }
@@ -192,7 +208,11 @@ export class AppNetworks {
     if (borrowed !== undefined) await giveBack(this.#engine, borrowed);
   }
 
-  async #create(network: AppNetwork, asked: AskedSubnet | undefined, subnets: readonly AskedSubnet[]): Promise<void> {
+  async #create(
+    network: AppNetwork,
+    asked: AskedSubnet | undefined,
+    subnets: readonly AskedSubnet[],
+  ): Promise<void> {
     const { app, part } = network;
     const borrowed = asked && (await this.#makeWay(network, asked, subnets));
     const former = this.#book.find(this.nameOf(network));
@@ -217,7 +237,12 @@ export class AppNetworks {
       },
     };
     try {
-      await createNetwork(this.#engine, body, wanted, subnets.map(({ subnet }) => subnet));
+      await createNetwork(
+        this.#engine,
+        body,
+        wanted,
+        subnets.map(({ subnet }) => subnet),
+      );
     } catch (error) {
       const message = messageOf(error);
       const hint = /address pool|free subnet/.test(message)

@@ -43,13 +43,21 @@ export async function containersOn(engine: Engine, network: string): Promise<rea
 }
 
 export const disconnect = (engine: Engine, network: string, Container: string): Promise<void> =>
-  engine.perform({ method: 'POST', path: `/networks/${network}/disconnect`, body: { Container, Force: true } });
+  engine.perform({
+    method: 'POST',
+    path: `/networks/${network}/disconnect`,
+    body: { Container, Force: true },
+  });
 
 export const isOfProject = (app: string, { Labels }: Pick<NetworkState, 'Labels'>): boolean =>
   networkKeyOf(`${Labels?.[projectLabel] ?? ''}_default`) === `${app}_default`;
 
 /** Removes `network`, and returns the value of the label. Undefined if a container runs on it, or one of another project needs it. */
-export async function borrow(engine: Engine, app: string, network: ListedNetwork): Promise<string | undefined> {
+export async function borrow(
+  engine: Engine,
+  app: string,
+  network: ListedNetwork,
+): Promise<string | undefined> {
   const { Name, Driver, Internal, EnableIPv6, Options, Labels, IPAM } = network;
   const containers = await containersOn(engine, Name);
   const isLeft = (one: Attached): boolean =>
@@ -64,7 +72,10 @@ export async function borrow(engine: Engine, app: string, network: ListedNetwork
   // Docker removes it anyway, and then refuses to start these containers, which is better than a start without a network.
   if (await engine.isPodman()) for (const { Id } of containers) await disconnect(engine, Name, Id);
   await engine.perform({ method: 'DELETE', path: `/networks/${Name}` });
-  return JSON.stringify({ network: { Name, Driver, Internal, EnableIPv6, Options, Labels, IPAM }, endpoints });
+  return JSON.stringify({
+    network: { Name, Driver, Internal, EnableIPv6, Options, Labels, IPAM },
+    endpoints,
+  });
 }
 
 /** Call after the network with this label was removed. */

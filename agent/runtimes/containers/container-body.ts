@@ -21,8 +21,8 @@ import type { Mounted } from './body-part.ts';
 import { devicesPart } from './container-devices.ts';
 import { type NetworkOptions, networkPart } from './container-network.ts';
 import { securityPart } from './container-security.ts';
-import { fixedAddressesOf } from './site.ts';
 import { shareVolumesOf } from './share-volumes.ts';
+import { fixedAddressesOf } from './site.ts';
 
 export interface ContainerBody {
   readonly Image: string;

@@ -653,7 +653,10 @@ export class Containers {
     const app = hasOwnNetwork(assigned.workload) ? assigned.workload.app : undefined;
     if (app === undefined) return this.#createOn(undefined, undefined, options);
     const [own, ...links] = networksOf(app, assigned.attachment);
-    const warnings = await this.#networks.provide([own, ...links], app === isolatedApp ? [] : assigned.site?.subnets);
+    const warnings = await this.#networks.provide(
+      [own, ...links],
+      app === isolatedApp ? [] : assigned.site?.subnets,
+    );
     const network = this.#networks.nameOf(own);
     const claimant = claimantFor(this.#nameOf(assigned, place), assigned, command !== undefined);
     const create = (address?: FixedAddress): Promise<Created> => this.#createOn(network, address, options);

@@ -28,7 +28,8 @@ export function siteReportOf(assigned: Assigned, agentId: string, book: AddressB
   const subnets = ownSubnetsOf(assigned).flatMap(({ network, part, origin, subnet: asked }) => {
     const record = book.find(networkNameOf(agentId, { app: workload.app ?? '', part }));
     const lease = record?.leases.findLast((one) => one.assignmentId === assignmentId);
-    if (record === undefined || lease === undefined || (origin !== 'new' && record.subnet !== asked)) return [];
+    if (record === undefined || lease === undefined || (origin !== 'new' && record.subnet !== asked))
+      return [];
     return { network, subnet: record.subnet, gateway: record.gateway, address: lease.address };
   });
   const timeZone = mountsTimeZone(workload) ? timeZoneOf() : '';

@@ -1,7 +1,13 @@
 // The IPv4 subnets of the engine's networks, and the creation of a network on which containers can ask for an address.
 
 import { isIPv4 } from 'node:net';
-import { addressText, appSubnets, gatewayIn, overlaps, parseRange } from '../../../src/model/network/app-ranges.ts';
+import {
+  addressText,
+  appSubnets,
+  gatewayIn,
+  overlaps,
+  parseRange,
+} from '../../../src/model/network/app-ranges.ts';
 import { type Engine, EngineError } from '../../../src/platform/engine/engine.ts';
 import { addressOfHex } from '../../../src/platform/net/interfaces.ts';
 import { readOr } from '../../../src/platform/process/proc-files.ts';
@@ -107,7 +113,7 @@ function spareSubnets(wanted: Subnet | undefined): readonly Subnet[] {
   const shift = ranges.flat().indexOf(wanted?.subnet ?? '') + 1;
   return ranges
     .map((range) => range.toReversed())
-    .flatMap((range) => [...range.slice(shift % range.length), ...range.slice(0, shift % range.length)])
+    .flatMap((range) => range.slice(shift % range.length).concat(range.slice(0, shift % range.length)))
     .map((subnet) => ({ subnet, gateway: gatewayIn(subnet) }));
 }
 

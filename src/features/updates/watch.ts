@@ -113,7 +113,9 @@ export class UpdateWatch extends LeaderLoop {
 
 /** Undefined without a schedule. */
 const nextTickOf = ({ spec: { update }, status }: Service, fromMs: number): number | undefined =>
-  update?.schedule === undefined ? undefined : tickAfter(withZone(update.schedule, status.timeZones?.['update']), fromMs);
+  update?.schedule === undefined
+    ? undefined
+    : tickAfter(withZone(update.schedule, status.timeZones?.['update']), fromMs);
 
 /** Whether `auto` may apply the newer image of the service, once its schedule allows it. */
 function mayApply(rows: Rows, app: AppMembers, service: Service, nowMs: number): boolean {

@@ -144,7 +144,12 @@ export class Attachments {
       enable_ipv6: given(network.EnableIPv6),
       driver_opts: given(network.Options),
       ipam: hasFixed
-        ? { config: network.IPAM?.Config?.map(({ Subnet, Gateway }) => ({ subnet: Subnet, gateway: given(Gateway) })) }
+        ? {
+            config: network.IPAM?.Config?.map(({ Subnet, Gateway }) => ({
+              subnet: Subnet,
+              gateway: given(Gateway),
+            })),
+          }
         : undefined,
     });
     return key;

@@ -166,7 +166,9 @@ interface Network {
   readonly EnableIPv6?: boolean;
   readonly Options?: TextMap;
   readonly Labels?: TextMap;
-  readonly IPAM?: { readonly Config?: readonly { readonly Subnet?: string; readonly Gateway?: string }[] | null };
+  readonly IPAM?: {
+    readonly Config?: readonly { readonly Subnet?: string; readonly Gateway?: string }[] | null;
+  };
 }
 
 export interface Host {

@@ -72,7 +72,9 @@ export class EjectedNetworks {
   }
 
   #optionsOf(network: string): object {
-    const joined = this.#services.flatMap(({ spec }) => spec.networks ?? []).filter(({ name }) => name === network);
+    const joined = this.#services
+      .flatMap(({ spec }) => spec.networks ?? [])
+      .filter(({ name }) => name === network);
     const { subnet, gateway } = joined.find((one) => one.subnet !== undefined) ?? {};
     return {
       internal: joined.some(({ internal }) => internal) || undefined,

@@ -42,7 +42,10 @@ export const jobShape = {
     .describe(
       'Cron expressions, such as `0 3 * * *` or `@daily`. With six fields, the first is for seconds.',
     ),
-  timeZone: z.string().optional().describe('Time zone of the schedule, such as Europe/Berlin. Absent: see `status.timeZones`.'),
+  timeZone: z
+    .string()
+    .optional()
+    .describe('Time zone of the schedule, such as Europe/Berlin. Absent: see `status.timeZones`.'),
   overlap: z
     .enum(['allow', 'forbid', 'replace'])
     .optional()

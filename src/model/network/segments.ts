@@ -75,10 +75,12 @@ export function segmentsOf(members: readonly Service[]): readonly Segment[] {
     networksOfGroups.filter((networks) => networks.includes(network)).length > 1;
   const written = writtenSubnetsOf(containers);
   // A bridge has one subnet.
-  const further = networksOfGroups.flatMap((networks) =>
-    networks.filter((one) => written.has(one) && !isShared(one)).slice(1),
+  const further = new Set(
+    networksOfGroups.flatMap((networks) =>
+      networks.filter((one) => written.has(one) && !isShared(one)).slice(1),
+    ),
   );
-  const isLink = (network: string): boolean => isShared(network) || further.includes(network);
+  const isLink = (network: string): boolean => isShared(network) || further.has(network);
   const internal = new Set(
     containers
       .flatMap(({ spec }) => spec.networks ?? [])
@@ -116,14 +118,16 @@ export function bridgesOf(members: readonly Service[], isStrict: boolean): reado
   if (containers.length === 0) return [];
   const segments = isStrict ? segmentsOf(members) : [{ segment: '', links: [], members: containers }];
   const written = writtenSubnetsOf(containers);
-  const shared = containers
-    .flatMap(({ spec }) => spec.networks ?? [])
-    .flatMap(({ name, engine }) => (engine === undefined ? [] : networkKeyOf(name)));
+  const shared = new Set(
+    containers
+      .flatMap(({ spec }) => spec.networks ?? [])
+      .flatMap(({ name, engine }) => (engine === undefined ? [] : networkKeyOf(name))),
+  );
   const bridge = (part: string, network: string): Bridge => ({
     part,
     network,
     written: written.get(network),
-    isShared: shared.includes(network),
+    isShared: shared.has(network),
   });
   const bridges = segments.flatMap(({ segment, links, members: own }: Segment) => {
     const networks = [...new Set(own.flatMap((one) => networksOf(one, containers)))].toSorted();
@@ -133,7 +137,9 @@ export function bridgesOf(members: readonly Service[], isStrict: boolean): reado
       unlinked.find((one) => one === `${own[0]?.spec.app}_default`) ??
       unlinked[0];
     const linked = networks.filter((one) => !unlinked.includes(one));
-    return [bridge(segment, main ?? `segment-${segment}`), ...linked.map((one) => bridge(linkPrefix + idOf(one), one))];
+    return [bridge(segment, main ?? `segment-${segment}`)].concat(
+      linked.map((one) => bridge(linkPrefix + idOf(one), one)),
+    );
   });
   return [...new Map(bridges.map((one) => [one.part, one])).values()];
 }
@@ -141,10 +147,10 @@ export function bridgesOf(members: readonly Service[], isStrict: boolean): reado
 /** By network. One that the agent creates in the engine gets its subnet there. */
 function writtenSubnetsOf(containers: readonly Service[]): ReadonlyMap<string, Bridge['written']> {
   const networks = containers.flatMap(({ spec }) => spec.networks ?? []);
-  const created = networks.flatMap(({ name, engine }) => (engine === 'create' ? name : []));
+  const created = new Set(networks.flatMap(({ name, engine }) => (engine === 'create' ? name : [])));
   return new Map(
     networks
-      .filter(({ name, subnet }) => subnet !== undefined && !created.includes(name))
+      .filter(({ name, subnet }) => subnet !== undefined && !created.has(name))
       .map((one) => [networkKeyOf(one.name), writtenSubnetOf(one)]),
   );
 }

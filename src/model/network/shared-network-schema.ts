@@ -31,34 +31,43 @@ export const subnetSchema = z.cidrv4().refine((subnet) => {
 
 export const networksSchema = z
   .array(
-    z.strictObject({
-      name: networkNameSchema.describe('Name of the network in the cluster, and in the container engine.'),
-      aliases: z
-        .array(hostSchema)
-        .max(sharedNetworkLimits.aliasesMax)
-        .optional()
-        .describe('Its names there, in addition to that of the service.'),
-      internal: z
-        .literal(true)
-        .optional()
-        .describe('With strict isolation, a container whose networks are all internal reaches nothing else.'),
-      engine: z
-        .enum(['join', 'create'])
-        .optional()
-        .describe(
-          "join: it also joins the engine's network of this name, on a node that has one; create: the agent creates that if it is missing. Both need admin.",
-        ),
-      subnet: subnetSchema.optional().describe('Its IPv4 subnet on every node that does not use that otherwise.'),
-      gateway: z.ipv4().optional().describe('The address of the node in `subnet`. Default: the first.'),
-      address: z.ipv4().optional().describe("That of its first replica: in `subnet`, or on the engine's network."),
-    }).refine(
-      ({ subnet, gateway, address, engine }) =>
-        subnet === undefined
-          ? gateway === undefined && (address === undefined || engine !== undefined)
-          : [gateway, address].every((one) => one === undefined || isHostIn(subnet, one)) &&
-            address !== (gateway ?? gatewayIn(subnet)),
-      'gateway and address must be two different addresses in subnet',
-    ),
+    z
+      .strictObject({
+        name: networkNameSchema.describe('Name of the network in the cluster, and in the container engine.'),
+        aliases: z
+          .array(hostSchema)
+          .max(sharedNetworkLimits.aliasesMax)
+          .optional()
+          .describe('Its names there, in addition to that of the service.'),
+        internal: z
+          .literal(true)
+          .optional()
+          .describe(
+            'With strict isolation, a container whose networks are all internal reaches nothing else.',
+          ),
+        engine: z
+          .enum(['join', 'create'])
+          .optional()
+          .describe(
+            "join: it also joins the engine's network of this name, on a node that has one; create: the agent creates that if it is missing. Both need admin.",
+          ),
+        subnet: subnetSchema
+          .optional()
+          .describe('Its IPv4 subnet on every node that does not use that otherwise.'),
+        gateway: z.ipv4().optional().describe('The address of the node in `subnet`. Default: the first.'),
+        address: z
+          .ipv4()
+          .optional()
+          .describe("That of its first replica: in `subnet`, or on the engine's network."),
+      })
+      .refine(
+        ({ subnet, gateway, address, engine }) =>
+          subnet === undefined
+            ? gateway === undefined && (address === undefined || engine !== undefined)
+            : [gateway, address].every((one) => one === undefined || isHostIn(subnet, one)) &&
+              address !== (gateway ?? gatewayIn(subnet)),
+        'gateway and address must be two different addresses in subnet',
+      ),
   )
   .min(1)
   .max(sharedNetworkLimits.networksMax)

@@ -43,7 +43,9 @@ export const siteSchema = z
   .describe('What its containers get on every node.');
 
 export const siteReportSchema = z.strictObject({
-  subnets: z.array(z.strictObject({ ...subnetShape, address: z.ipv4() })).max(sharedNetworkLimits.networksMax + 1),
+  subnets: z
+    .array(z.strictObject({ ...subnetShape, address: z.ipv4() }))
+    .max(sharedNetworkLimits.networksMax + 1),
   /** That of the node. */
   timeZone: zoneNameSchema.optional(),
 });

@@ -3,7 +3,10 @@
 import type { Volume } from '../objects.ts';
 
 /** Of volumes that move together. Undefined if none has replaced data of a machine, or that machine is no node any more. */
-export function homeOfVolumes(volumes: readonly Volume[], isNode: (name: string) => boolean): string | undefined {
+export function homeOfVolumes(
+  volumes: readonly Volume[],
+  isNode: (name: string) => boolean,
+): string | undefined {
   const originals = volumes
     .flatMap(({ status }) => status.original ?? [])
     .filter(({ source, node }) => source.kind !== 'image' && isNode(node));

@@ -75,7 +75,13 @@ async function leaderResponse(
     accept: '*/*',
     ...pickHeaders(request.headers, negotiationHeaders),
     ...(method !== 'GET' &&
-      pickHeaders(request.headers, ['content-type', 'idempotency-key', 'if-match', 'orion-time-zone', 'user-agent'])),
+      pickHeaders(request.headers, [
+        'content-type',
+        'idempotency-key',
+        'if-match',
+        'orion-time-zone',
+        'user-agent',
+      ])),
     [forwardedHeader]: '1',
     ...callerHeaders(request.raw),
   };

@@ -21,30 +21,14 @@ export function withSite(assigned: Assigned, view: View): Assigned {
   const members = app === undefined ? [service ?? []].flat() : view.membersOf(app);
   const hasZone = mountsTimeZone(workload) && service?.spec.everyNode !== true;
   if (members.length === 0 || (app === undefined && !hasZone)) return assigned;
-  const zone = hasZone ? members.find(({ status }) => status.site?.timeZone)?.status.site?.timeZone : undefined;
-  const subnets = bridgesOf(members, isStrict(view)).flatMap((bridge): AskedSubnet | [] => {
+  const zone = hasZone
+    ? members.find(({ status }) => status.site?.timeZone)?.status.site?.timeZone
+    : undefined;
+  const subnets = bridgesOf(members, isStrict(view)).flatMap((bridge) => {
     const subnet = knownSubnetOf(bridge, members, view) ?? newSubnetsIn(view).get(`${app} ${bridge.part}`);
-    if (subnet === undefined) return [];
-    const { network, part, isShared } = bridge;
-    const fixedOf = ({ spec }: Service): string | undefined =>
-      subnet.origin === 'file'
-        ? spec.networks?.find((one) => networkKeyOf(one.name) === network)?.address
-        : undefined;
-    const keptOf = ({ status }: Service): Readonly<Record<string, string>> =>
-      status.site?.subnets?.find((one) => one.network === network && one.subnet === subnet.subnet)?.addresses ?? {};
-    const allFixed = members.flatMap((one) => fixedOf(one) ?? []);
-    const fixed = service && assigned.index === 0 ? fixedOf(service) : undefined;
-    const kept = service && keptOf(service)[assigned.index];
-    const address = fixed ?? (allFixed.includes(kept ?? '') ? undefined : kept);
-    return {
-      ...subnet,
-      network,
-      part,
-      ...(isShared && { isShared }),
-      ...(address !== undefined && { address }),
-      ...(fixed !== undefined && { isFixed: true }),
-      reserved: [...new Set([...allFixed, ...members.flatMap((one) => Object.values(keptOf(one)))])],
-    };
+    return subnet === undefined
+      ? []
+      : withAddresses(bridge, subnet, members, { service, index: assigned.index });
   });
   const reserved = members.flatMap(({ status }) => status.site?.formerAddresses ?? []);
   const own = assigned.index === 0 ? (service?.status.site?.formerAddresses ?? []) : [];
@@ -52,12 +36,48 @@ export function withSite(assigned: Assigned, view: View): Assigned {
   return { ...assigned, site: { subnets, ...former, ...(zone && { timeZone: zone.name }) } };
 }
 
+/** `service` is undefined for a job. */
+function withAddresses(
+  bridge: Bridge,
+  subnet: Subnet,
+  members: readonly Service[],
+  { service, index }: { readonly service: Service | undefined; readonly index: number },
+): AskedSubnet {
+  const { network, part, isShared } = bridge;
+  const fixedOf = ({ spec }: Service): string | undefined =>
+    subnet.origin === 'file'
+      ? spec.networks?.find((one) => networkKeyOf(one.name) === network)?.address
+      : undefined;
+  const keptOf = ({ status }: Service): Readonly<Record<string, string>> =>
+    status.site?.subnets?.find((one) => one.network === network && one.subnet === subnet.subnet)?.addresses ??
+    {};
+  const allFixed = members.flatMap((one) => fixedOf(one) ?? []);
+  const fixed = service && index === 0 ? fixedOf(service) : undefined;
+  const kept = service && keptOf(service)[index];
+  const address = fixed ?? (allFixed.includes(kept ?? '') ? undefined : kept);
+  return {
+    ...subnet,
+    network,
+    part,
+    ...(isShared && { isShared }),
+    ...(address !== undefined && { address }),
+    ...(fixed !== undefined && { isFixed: true }),
+    reserved: [...new Set([...allFixed, ...members.flatMap((one) => Object.values(keptOf(one)))])],
+  };
+}
+
 /** An app of an earlier level gets the subnets of its file with its next revision, since they restart it. */
-function knownSubnetOf({ network, written }: Bridge, members: readonly Service[], view: View): Subnet | undefined {
+function knownSubnetOf(
+  { network, written }: Bridge,
+  members: readonly Service[],
+  view: View,
+): Subnet | undefined {
   const isRevised = ({ metadata }: Service): boolean =>
     (view.revisionsOf(metadata.name).at(-1)?.level ?? 0) >= siteLevel;
   if (written !== undefined && members.some(isRevised)) return { ...written, origin: 'file' };
-  const kept = members.flatMap(({ status }) => status.site?.subnets ?? []).find((one) => one.network === network);
+  const kept = members
+    .flatMap(({ status }) => status.site?.subnets ?? [])
+    .find((one) => one.network === network);
   return kept && { subnet: kept.subnet, gateway: kept.gateway, origin: 'kept' };
 }
 
@@ -81,11 +101,16 @@ function newSubnetsIn(view: View): ReadonlyMap<string, Subnet> {
       else taken.push(own.subnet);
     }
   }
-  const free = appSubnets().flat().filter((subnet) => !taken.some((other) => overlaps(subnet, other)));
+  const free = appSubnets()
+    .flat()
+    .filter((subnet) => !taken.some((other) => overlaps(subnet, other)));
   const subnets = new Map(
     free
       .slice(0, lacking.length)
-      .map((subnet, at) => [lacking[at] ?? '', { subnet, gateway: gatewayIn(subnet), origin: 'new' as const }]),
+      .map((subnet, at) => [
+        lacking[at] ?? '',
+        { subnet, gateway: gatewayIn(subnet), origin: 'new' as const },
+      ]),
   );
   cache.set(view, { index: view.appliedIndex, subnets });
   return subnets;
@@ -98,6 +123,8 @@ export class SiteLevel {
   changedBy(view: View): readonly Assignment[] {
     const hasRisen = (this.#level ?? view.level) < siteLevel && view.level >= siteLevel;
     this.#level = view.level;
-    return hasRisen ? [...view.assignments.values()].filter(({ spec }) => spec.workload.runtime === 'container') : [];
+    return hasRisen
+      ? [...view.assignments.values()].filter(({ spec }) => spec.workload.runtime === 'container')
+      : [];
   }
 }

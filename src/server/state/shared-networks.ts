@@ -7,7 +7,13 @@ import {
   sharedNetworkLimits,
   type SharedNetworks,
 } from '../../model/network/shared-network-schema.ts';
-import { joinsEngine, lowerCase, networkNamesOf, sees, writtenSubnetOf } from '../../model/network/shared-networks.ts';
+import {
+  joinsEngine,
+  lowerCase,
+  networkNamesOf,
+  sees,
+  writtenSubnetOf,
+} from '../../model/network/shared-networks.ts';
 import type { Service } from '../../model/objects.ts';
 import { Privileges } from './privileged.ts';
 import type { Rows } from './rows.ts';

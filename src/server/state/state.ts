@@ -297,7 +297,12 @@ export class State implements View {
   ): { result: ApplyResult; sealed: Sealed } {
     try {
       const { actor = 'anonymous', timeZone } = command.origin ?? {};
-      const overlay = new Overlay(this.#contents, entry, { clusterId: this.#clusterId, actor, role, timeZone });
+      const overlay = new Overlay(this.#contents, entry, {
+        clusterId: this.#clusterId,
+        actor,
+        role,
+        timeZone,
+      });
       const result = run(overlay, command, entry.term);
       if (result.kind === 'refused') return { result, sealed: nothing }; // S4
       afterCommand(overlay, this);

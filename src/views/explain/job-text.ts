@@ -23,7 +23,8 @@ export function causesText({ spec: { schedule = [], after, triggers = [] } }: Jo
   return causes.join('; ') || 'on demand';
 }
 
-export const timeZoneOf = ({ spec, status }: Job): string => spec.timeZone ?? status.timeZones?.['run'] ?? jobDefaults.timeZone;
+export const timeZoneOf = ({ spec, status }: Job): string =>
+  spec.timeZone ?? status.timeZones?.['run'] ?? jobDefaults.timeZone;
 
 /** `schedule`, `user ann`, `after import-3`. */
 export const starterText = ({ spec: { startedBy } }: Run): string =>

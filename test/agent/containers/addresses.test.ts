@@ -29,7 +29,11 @@ class Network {
   start(name: string, former?: AskedSite['former']): string | undefined {
     const [service = '', index] = name.split('-');
     this.containers.add(name);
-    const claimant = claimantFor(name, { assignmentId: name, service, index: Number(index), site: { subnets: [], former } }, false);
+    const claimant = claimantFor(
+      name,
+      { assignmentId: name, service, index: Number(index), site: { subnets: [], former } },
+      false,
+    );
     return this.book
       .claim('net', claimant, { containers: this.containers, addresses: this.foreign })
       ?.address.at(-1);

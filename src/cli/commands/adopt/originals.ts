@@ -88,10 +88,12 @@ export const commandsToRestore = (originals: readonly Original[]): string =>
 async function startOnceFree(engine: Engine, { id, addressOn = {}, startedAt }: Original): Promise<void> {
   for (const untilMs = performance.now() + portsFreeMs; ; await sleep(pollMs)) {
     try {
-      for (const [network, address] of Object.entries(addressOn)) await rejoin(engine, id, { network, address, startedAt });
+      for (const [network, address] of Object.entries(addressOn))
+        await rejoin(engine, id, { network, address, startedAt });
       return await startContainer(engine, id);
     } catch (error) {
-      if (!/address already in use|network .*not found/.test(messageOf(error)) || performance.now() > untilMs) throw error;
+      if (!/address already in use|network .*not found/.test(messageOf(error)) || performance.now() > untilMs)
+        throw error;
     }
   }
 }

@@ -21,7 +21,12 @@ interface Following extends WaitOptions {
 }
 
 export function dataMoveText({ kind, volume, services, from, to, sendBytes }: DataMove): string {
-  const what = kind === 'copy' ? 'its copy moves' : services.length === 0 ? 'moves' : `moves with ${namesText(services)}`;
+  const what =
+    kind === 'copy'
+      ? 'its copy moves'
+      : services.length === 0
+        ? 'moves'
+        : `moves with ${namesText(services)}`;
   const size = sendBytes === 0 ? '' : ` (${formatBytes(sendBytes)} to send)`;
   return `${objectName('volume', volume)}: ${what} from ${from} to ${to}${size}`;
 }

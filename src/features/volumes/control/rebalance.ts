@@ -228,7 +228,10 @@ function obstacleToMove(planned: PlannedGroup, to: PlannedNode, facts: SpaceFact
   if (fixed !== undefined) return `the rollout or the placement of ${fixed.metadata.name} permits no move`;
   if (proxyNodesOf(app.members, facts.view).includes(planned.owner.name))
     return `its own proxy is on ${planned.owner.name}`;
-  if (to.name !== planned.home && volumes.some((one) => one.spec.sync === true && currentMirrorOf(one) !== to.name))
+  if (
+    to.name !== planned.home &&
+    volumes.some((one) => one.spec.sync === true && currentMirrorOf(one) !== to.name)
+  )
     return `it is synchronous, and ${to.name} has no current mirror of it`; // R2
   return obstacleToSend(planned, to, facts);
 }

@@ -104,7 +104,9 @@ export function checkNetworks(app: App): void {
   }
   if (isStrict(app)) return reportStrict(attached, app);
   const subnets = attached.flatMap((member) =>
-    joinedNetworksOf(member, app).flatMap((one) => (isBridge(one) && addressesOn(one, app, false).subnet) || []),
+    joinedNetworksOf(member, app).flatMap(
+      (one) => (isBridge(one) && addressesOn(one, app, false).subnet) || [],
+    ),
   );
   if (new Set(subnets).size > 1)
     findings.todo(`The app has only one of the subnets ${[...new Set(subnets)].join(', ')}${unlessStrict}.`);

@@ -111,7 +111,8 @@ export function setNetworks(member: Member, app: App): void {
     return Object.assign(network, addressesOn(one, app, engine !== false));
   });
   const isImplied = networks.every(
-    (one) => one.name === `${app.project.name}_default` && (one.engine ?? one.internal ?? one.subnet) === undefined,
+    (one) =>
+      one.name === `${app.project.name}_default` && (one.engine ?? one.internal ?? one.subnet) === undefined,
   );
   if (!isImplied) draft.set('networks', networks);
   if (joined.size > 0 && levelIn(app.cluster?.stacks) >= siteLevel) {
@@ -165,7 +166,11 @@ interface Addresses {
 }
 
 /** The IPv4 subnet of a network and the address of a service there, as far as the app can have them. Throws INVALID. */
-export function addressesOn({ definition, options, kind }: JoinedNetwork, app: App, joinsEngine: boolean): Addresses {
+export function addressesOn(
+  { definition, options, kind }: JoinedNetwork,
+  app: App,
+  joinsEngine: boolean,
+): Addresses {
   const stacks = app.cluster?.stacks;
   if (levelIn(stacks) < siteLevel) return {};
   const field = options.get('ipv4_address');

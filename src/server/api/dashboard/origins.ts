@@ -73,7 +73,8 @@ export class PageOrigins {
     if (request.method !== 'OPTIONS' || method === undefined) return false;
     reply.headers({
       'access-control-allow-methods': 'GET, POST, PUT, DELETE',
-      'access-control-allow-headers': 'authorization, content-type, idempotency-key, if-match, if-none-match, orion-time-zone',
+      'access-control-allow-headers':
+        'authorization, content-type, idempotency-key, if-match, if-none-match, orion-time-zone',
       'access-control-max-age': '7200',
     });
     reply.code(204).send();

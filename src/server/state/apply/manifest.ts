@@ -260,7 +260,11 @@ function applyService(
     const { name: image, ...inherited } = imageOfNewService(overlay, { name: written.name, owner }, spec);
     const own = image === undefined ? wanted : { ...wanted, spec: { ...wanted.spec, image } };
     const created = newService(overlay, owner, own);
-    beginRevision(overlay, { ...created, status: withField(created.status, 'site', site) }, { revision: 1, commit, ...inherited });
+    beginRevision(
+      overlay,
+      { ...created, status: withField(created.status, 'site', site) },
+      { revision: 1, commit, ...inherited },
+    );
     return 'created';
   }
   const kept = isEdit ? row?.kept : undefined; // M5

@@ -34,9 +34,10 @@ export function recordScheduleZones(overlay: Overlay): void {
   for (const table of ['service', 'job', 'volume', 'setting'] as const) recordIn(overlay, table);
 }
 
+const partOf = (row: Row): unknown =>
+  Object.values(writtenIn(row)).some(Boolean) ? [writtenIn(row), row.status.timeZones] : undefined;
+
 function recordIn(overlay: Overlay, table: Table): void {
-  const partOf = (row: Row): unknown =>
-    Object.values(writtenIn(row)).some(Boolean) ? [writtenIn(row), row.status.timeZones] : undefined;
   if (!overlay.changes(table, partOf)) return;
   const rows = overlay.all(table);
   for (const row of rows.filter(({ metadata }) => overlay.writes(table, metadata.name))) {
@@ -56,7 +57,13 @@ function recordIn(overlay: Overlay, table: Table): void {
 }
 
 /** Z2: a row as it was before this entry. */
-function twinOf(overlay: Overlay, table: Table, row: Row, key: string, rows: readonly Row[]): Row | undefined {
+function twinOf(
+  overlay: Overlay,
+  table: Table,
+  row: Row,
+  key: string,
+  rows: readonly Row[],
+): Row | undefined {
   const { owner } = row.metadata;
   return rows
     .filter(({ metadata }) => owner !== undefined && metadata.owner === owner)

@@ -13,9 +13,13 @@ type Subnets = NonNullable<Site['subnets']>;
 /** The oldest are of networks that the service has left. */
 const subnetsMax = 2 * sharedNetworkLimits.networksMax;
 
+const isAddress = ([key]: readonly [string, string]): boolean => key.startsWith(formerAddressLabel);
+
 /** Separates the addresses of an adopted container from the labels that are stored. */
-export function takeFormerAddresses(labels: Labels): { readonly labels: Labels; readonly site: Site | undefined } {
-  const isAddress = ([key]: readonly [string, string]): boolean => key.startsWith(formerAddressLabel);
+export function takeFormerAddresses(labels: Labels): {
+  readonly labels: Labels;
+  readonly site: Site | undefined;
+} {
   const formerAddresses = Object.entries(labels)
     .filter(isAddress)
     .map(([, address]) => address)
@@ -43,9 +47,14 @@ export function recordSite(overlay: Overlay, { spec }: Assignment, report: SiteR
 }
 
 /** An agent does not report a subnet that it has used in place of the app's own. */
-function withSubnet(known: Subnets, { address, ...reported }: SiteReport['subnets'][number], index: number): Subnets {
+function withSubnet(
+  known: Subnets,
+  { address, ...reported }: SiteReport['subnets'][number],
+  index: number,
+): Subnets {
   const before = known.find(({ network }) => network === reported.network);
-  const addresses = before?.subnet === reported.subnet && before.gateway === reported.gateway ? before.addresses : {};
+  const addresses =
+    before?.subnet === reported.subnet && before.gateway === reported.gateway ? before.addresses : {};
   if (addresses[index] !== undefined) return known;
   const others = known.filter((one) => one !== before);
   return [...others, { ...reported, addresses: { ...addresses, [index]: address } }].slice(-subnetsMax);

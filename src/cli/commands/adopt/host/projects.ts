@@ -147,7 +147,13 @@ export async function readProjects(
     const restarted = file.source === 'file' ? stoppedIn(group) : [];
     projects.push({
       ...file,
-      options: { ...file.options, engineInternals, defaultAddresses: defaultAddressesOf(group), formerAddresses: formerAddressesOf(group), layers },
+      options: {
+        ...file.options,
+        engineInternals,
+        defaultAddresses: defaultAddressesOf(group),
+        formerAddresses: formerAddressesOf(group),
+        layers,
+      },
       name,
       containers: containers.map((one) => summaryOf(one, host)),
       directory,
@@ -176,11 +182,15 @@ const defaultAddressesOf = ({ containers, host }: Group): LoadOptions['defaultAd
   );
 
 const formerAddressesOf = ({ containers }: Group): LoadOptions['formerAddresses'] =>
-  Object.fromEntries(containers.filter(isRunning).map((one) => [serviceOf(one), Object.values(addressesOf(one))]));
+  Object.fromEntries(
+    containers.filter(isRunning).map((one) => [serviceOf(one), Object.values(addressesOf(one))]),
+  );
 
 const addressesOf = ({ NetworkSettings }: Container): Readonly<Record<string, string>> =>
   Object.fromEntries(
-    Object.entries(NetworkSettings.Networks ?? {}).flatMap(([name, { IPAddress }]) => (IPAddress ? [[name, IPAddress]] : [])),
+    Object.entries(NetworkSettings.Networks ?? {}).flatMap(([name, { IPAddress }]) =>
+      IPAddress ? [[name, IPAddress]] : [],
+    ),
   );
 
 /** That of a running container counts first. */
