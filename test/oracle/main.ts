@@ -106,9 +106,12 @@ for (const batch of groupBy(seeds, batchOf).values()) {
     await lab.close();
   }
 }
-for (const row of rows.filter((one) => 'excuses' in (knownRows[one] ?? {}) && !excuses.has(one))) {
+for (const row of (count < seedsForAllRows ? [] : rows).filter(
+  (one) => 'excuses' in (knownRows[one] ?? {}) && !excuses.has(one),
+)) {
   write(`no story has shown the manual's difference "${row}"`);
-  if (count >= seedsForAllRows) counts.failed += 1;
+  counts.failed += 1;
 }
+write(`differences of the manual that were seen: ${[...excuses].join('; ')}`);
 write(`${counts.passed} passed, ${counts.failed} failed`);
 process.exitCode = counts.failed === 0 ? 0 : 1;

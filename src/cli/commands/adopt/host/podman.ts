@@ -47,9 +47,10 @@ const specified =
   namesIn(`ociVersion process root hostname mounts annotations linux terminal consoleSize user args env cwd
   capabilities rlimits noNewPrivileges apparmorProfile oomScoreAdj selinuxLabel sysctl resources cgroupsPath namespaces devices
   seccomp rootfsPropagation maskedPaths readonlyPaths mountLabel`);
-/** The Docker API gives the umask 0000. */
+/** The Docker API gives the umask 0000, and no entries of the machine's /etc/hosts. */
 const defaults: Readonly<Record<string, readonly unknown[]>> = {
   Umask: ['0022', '0000'],
+  HostsFile: ['none'],
   HealthcheckOnFailureAction: ['none'],
   Cgroups: ['default', 'split'],
 };
