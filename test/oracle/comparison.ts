@@ -14,7 +14,7 @@ import type { Lab } from './lab.ts';
 import type { Container } from './machine.ts';
 import { checkPathOf, fileOf, type Project, type Service } from './project.ts';
 import { type Observation, Side } from './side.ts';
-import { type Step, stepText } from './story.ts';
+import { emptyPast, remember, type Step, stepText } from './story.ts';
 
 const patienceMs = 15_000;
 /** For a side to come to rest. */
@@ -34,29 +34,29 @@ function assertSuccess({ exitCode, stdout, stderr }: Outcome): void {
 }
 
 export class Comparison {
-  /** One line for each difference that the manual lacks. */
-  readonly failures: string[] = [];
+  hasFailed = false;
   /** The rows that have excused a difference. */
   readonly excuses = new Set<string>();
   readonly #lab: Lab;
   readonly #project: Project;
   readonly #rows: readonly string[];
+  readonly #print: (line: string) => void;
   readonly #compose: Side;
   readonly #orion: Side;
   readonly #editions: Record<string, number> = {};
-  readonly #failing = new Set<string>();
+  readonly #past = emptyPast();
   readonly #failedFacts = new Set<string>();
   /** Whether the command of the last step has succeeded, under Compose and under orion. */
   #results: readonly string[] = [];
   #round = 0;
-  #isStopped = false;
   #hasEnded = false;
 
-  /** `rows`: those of the manual. */
-  constructor(lab: Lab, project: Project, rows: readonly string[]) {
+  /** `rows`: those of the manual. `print` gets each difference that they lack. */
+  constructor(lab: Lab, project: Project, rows: readonly string[], print: (line: string) => void) {
     this.#lab = lab;
     this.#project = project;
     this.#rows = rows;
+    this.#print = print;
     this.#compose = new Side(lab, project, lab.reference);
     this.#orion = new Side(lab, project, lab.home);
   }
@@ -65,7 +65,7 @@ export class Comparison {
   take(step: Step, round: number): Promise<void> {
     this.#round = round;
     this.#results = [];
-    if (['stop', 'start'].includes(step.kind)) this.#isStopped = step.kind === 'stop';
+    remember(this.#past, step);
     return this.#unlessEnded(step, () => this.#take(step));
   }
 
@@ -83,7 +83,8 @@ export class Comparison {
   }
 
   #fail(step: Step, text: string): void {
-    this.failures.push(`step ${this.#round}, ${stepText(step)}: ${text}`);
+    this.hasFailed = true;
+    this.#print(`${this.#project.name}, step ${this.#round}, ${stepText(step)}: ${text.trim()}`);
   }
 
   #onBoth<T>(act: (side: Side) => Promise<T>): Promise<T[]> {
@@ -170,7 +171,6 @@ export class Comparison {
       }
       case 'fail-check':
       case 'pass-check':
-        this.#failing[step.kind === 'fail-check' ? 'add' : 'delete'](step.service);
         return this.#lab.setCheck(checkPathOf(this.#project, step.service), step.kind === 'pass-check');
       case 'kill':
       case 'exit-0':
@@ -221,21 +221,9 @@ export class Comparison {
       // A new container may get the value of the old one.
       if (value === 'changed' && other === 'kept' && aspect !== 'process') continue;
       const service = this.#project.services.find((one) => one.name === name);
-      const isAway = this.#orion.place !== this.#orion.host;
       const hasMoved = orion.facts.get(`${name} machine`) === 'changed';
-      const awaitsHealth = this.#awaitsHealth(service);
-      all.set(key, {
-        aspect,
-        detail,
-        service,
-        compose: value,
-        orion: other,
-        step,
-        isAway,
-        isStopped: this.#isStopped,
-        hasMoved,
-        awaitsHealth,
-      });
+      const context = { step, past: this.#past, hasMoved, awaitsHealth: this.#awaitsHealth(service) };
+      all.set(key, { aspect, detail, service, compose: value, orion: other, ...context });
     }
     // All others would follow from these.
     const states = [...all].filter(([, { aspect }]) => aspect === 'state');
@@ -245,7 +233,7 @@ export class Comparison {
   #awaitsHealth(service: Service | undefined): boolean {
     return Object.entries(service?.dependsOn ?? {}).some(
       ([name, condition]) =>
-        (condition === 'service_healthy' && this.#failing.has(name)) ||
+        (condition === 'service_healthy' && this.#past.failing.has(name)) ||
         this.#awaitsHealth(this.#project.services.find((one) => one.name === name)),
     );
   }
@@ -290,7 +278,7 @@ export class Comparison {
 
   /** A container that is removed meanwhile makes an observation fail. */
   #observe(side: Side): Promise<Observation> {
-    return until('the project is observed', () => side.observe(this.#failing));
+    return until('the project is observed', () => side.observe(this.#past.failing));
   }
 
   /** C3. Returns whether it has changed the reference. */

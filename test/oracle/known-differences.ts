@@ -7,7 +7,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { projectRoot } from '../e2e/program.ts';
 import type { Service } from './project.ts';
-import type { Step } from './story.ts';
+import type { Past, Step } from './story.ts';
 
 export interface Difference {
   /** The second word of the fact's key (side.ts). */
@@ -18,9 +18,7 @@ export interface Difference {
   readonly orion: string;
   /** The last one. */
   readonly step: Step;
-  readonly isAway: boolean;
-  /** By a command. */
-  readonly isStopped: boolean;
+  readonly past: Readonly<Past>;
   /** The app has moved since the service last ran. */
   readonly hasMoved: boolean;
   /** The service depends on the health of one whose check fails, also by way of others. */
@@ -31,29 +29,43 @@ type Row = { readonly excuses: (difference: Difference) => boolean } | { readonl
 
 const isInterruption = ({ kind }: Step): boolean => kind === 'reboot' || kind === 'restart-engine';
 
+/** What a new container changes. */
+const ofContainer = new Set(['process', 'layer', 'generated-hostname']);
+
 /** By the text of the first column. */
 export const knownRows: Readonly<Record<string, Row>> = {
-  'the service `web` of the project `shop`': { shownBy: 'test/apps/compose-runs.test.ts' },
+  'the service `web` of the project `shop`': { shownBy: 'test/apps/adopt.test.ts' },
   '`ports`': { excuses: ({ aspect, compose }) => aspect === 'other-machine' && compose === '' },
   'a Traefik container with labels': { shownBy: 'test/apps/adopt-proxy.test.ts' },
   'external networks': { shownBy: 'test/apps/stacks.test.ts' },
-  'passwords in `environment`': { shownBy: 'test/apps/adopt.test.ts' },
+  'passwords in `environment`': { shownBy: 'test/importing/command-passwords.test.ts' },
+
+  'a writable path': {
+    excuses: ({ aspect, past, orion, step }) =>
+      // No file of the app is left: each has a line that ends with the number of a step.
+      (past.isAway && aspect === 'files' && !/[:-]\d+(?: |$)/.test(orion)) ||
+      (past.isAway && aspect === 'command' && step.kind === 'host-write'),
+  },
+  'a single writable file': {
+    excuses: ({ aspect, step }) =>
+      aspect === 'command' && step.kind === 'host-write' && step.path === 'app.ini' && step.how === 'rename',
+  },
+  'a read-only path in the project': {
+    excuses: ({ aspect, detail, service, step, past }) =>
+      past.hasNewConf &&
+      service?.targets.includes('/conf') === true &&
+      (step.kind === 'edit' ? ofContainer.has(aspect) : aspect === 'mount' && detail === '/conf'),
+  },
+  'a named volume': { excuses: ({ aspect }) => aspect === 'engine-volume' },
+
   'a container': {
-    excuses: ({ aspect, hasMoved }) =>
-      hasMoved && ['machine', 'process', 'layer', 'generated-hostname'].includes(aspect),
+    excuses: ({ aspect, hasMoved }) => hasMoved && (aspect === 'machine' || ofContainer.has(aspect)),
   },
   'files outside of volumes': {
-    excuses: ({ aspect, compose, orion, service, step }) =>
-      aspect === 'layer' && step.kind === 'edit' && compose === '' && orion === `${service?.name}-0`,
+    excuses: ({ aspect, compose, orion, service }) =>
+      aspect === 'layer' && compose === '' && orion === `${service?.name}-0`,
   },
-  'a directory that the app writes to': {
-    excuses: ({ aspect, isAway, orion, step }) =>
-      isAway &&
-      // No file of the app is left: each has a line that ends with the number of a step.
-      ((aspect === 'files' && !/[:-]\d+(?: |$)/.test(orion)) ||
-        (aspect === 'command' && step.kind === 'host-write')),
-  },
-  '`docker compose up`': {
+  '`docker compose`': {
     excuses: ({ aspect, orion, step }) =>
       step.kind === 'compose-up' && (aspect === 'command' || (aspect === 'state' && orion === 'stopped')),
   },
@@ -61,11 +73,11 @@ export const knownRows: Readonly<Record<string, Row>> = {
     excuses: ({ aspect, orion, step }) =>
       step.kind === 'docker-stop' && aspect === 'state' && orion === 'running',
   },
-  '`docker restart`, `docker start`': {
-    excuses: ({ aspect, orion, step }) =>
-      step.kind === 'docker-restart' && (aspect === 'command' || (aspect === 'state' && orion === 'stopped')),
+  '`docker start`, `docker restart`': {
+    excuses: ({ aspect, step }) => step.kind === 'docker-restart' && aspect === 'command',
   },
-  'no `restart`': {
+
+  'no `restart`, `"no"`, `on-failure`': {
     excuses: ({ aspect, orion, service, step }) =>
       aspect === 'state' &&
       orion === 'running' &&
@@ -75,10 +87,10 @@ export const knownRows: Readonly<Record<string, Row>> = {
         (step.kind === 'exit-3' && service?.restart === 'absent')),
   },
   '`restart: always`': {
-    excuses: ({ aspect, orion, step, service, isStopped }) =>
+    excuses: ({ aspect, orion, step, service, past }) =>
       aspect === 'state' &&
       orion === 'stopped' &&
-      isStopped &&
+      past.isStopped &&
       service?.restart === 'always' &&
       isInterruption(step),
   },

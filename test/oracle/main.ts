@@ -53,7 +53,7 @@ function storyOf(seed: number): Story {
 
 /** Returns the comparison of each story. */
 async function runBatch(lab: Lab, stories: readonly Story[]): Promise<ReadonlyMap<Story, Comparison>> {
-  const all = new Map(stories.map((story) => [story, new Comparison(lab, story.project, rows)]));
+  const all = new Map(stories.map((story) => [story, new Comparison(lab, story.project, rows, write)]));
   for (const [round, shared] of stories[0]?.steps.entries() ?? []) {
     const startedMs = performance.now();
     if (shared.kind === 'adopt') await lab.adoptAll();
@@ -78,11 +78,10 @@ async function runBatch(lab: Lab, stories: readonly Story[]): Promise<ReadonlyMa
   return all;
 }
 
-function report({ seed, project, steps }: Story, { failures }: Comparison): void {
+function report({ seed, project, steps }: Story): void {
   write(`seed ${seed} failed: ORION_TEST_ENGINE=${engineName} node dist/test/oracle/main.js --seed ${seed}`);
   write(`  file: ${fileOf(project, {}, 'http://laptop')}`);
   write(`  story: ${steps.map((step, at) => `${at} ${stepText(step)}`).join('; ')}`);
-  for (const failure of failures) write(`  ${failure.trim().replaceAll('\n', '\n    ')}`);
 }
 
 const excuses = new Set<string>();
@@ -97,8 +96,8 @@ for (const batch of groupBy(seeds, batchOf).values()) {
   try {
     for (const [story, comparison] of await runBatch(lab, batch.map(storyOf))) {
       for (const row of comparison.excuses) excuses.add(row);
-      counts[comparison.failures.length === 0 ? 'passed' : 'failed'] += 1;
-      if (comparison.failures.length > 0) report(story, comparison);
+      counts[comparison.hasFailed ? 'failed' : 'passed'] += 1;
+      if (comparison.hasFailed) report(story);
     }
     if (values.logs) for (const agent of lab.cluster.agents) write(`--- ${agent.id}\n${agent.log()}`);
   } finally {

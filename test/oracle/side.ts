@@ -3,6 +3,7 @@
 // A fact has the key `SERVICE ASPECT [DETAIL]`, with `host` in place of a service for the project's directory. Values that differ
 // between any two machines, such as addresses, are compared with those of the round before: they are `kept` or `changed`.
 
+import { join } from 'node:path';
 import type { Assignment } from '../../src/model/objects.ts';
 import { isEnded, isReady, isWaiting } from '../../src/model/services/replica.ts';
 import type { Lab } from './lab.ts';
@@ -24,7 +25,9 @@ const fetchAll = `while [ $# != 0 ]; do
   echo "$1=$(timeout 3 busybox wget -qO- "http://$2/cgi-bin/who" 2> /dev/null)" & shift 2
 done; wait`;
 
-const readFiles = `for path in data conf app.ini; do echo "host files $path="$(grep -rH . $path | sort); done`;
+/** $0 is the directory of the engine's volume `store`. */
+const readFiles = `for path in data conf app.ini; do echo "host files $path="$(grep -rH . $path | sort); done
+echo "host engine-volume="$(cat "$0/notes")`;
 
 const pairsIn = (text: string): readonly (readonly [string, string])[] =>
   [...text.matchAll(/^(.+?)=(.*)$/gm)].map(([, key = '', value = '']) => [key, value]);
@@ -155,7 +158,7 @@ export class Side {
         'sh',
         '-c',
         `${readFiles}\n${fetchAll}`,
-        'sh',
+        join(this.host.engine.directory, `root/volumes/${this.#project.name}_store/_data`),
         ...targets('localhost', '127.0.0.1'),
       ),
     ]);

@@ -54,12 +54,23 @@ function roundsOf(batch: number): readonly Round[] {
 }
 
 /** What the earlier steps have left. */
-interface Past {
+export interface Past {
   readonly failing: Set<string>;
   isStopped: boolean;
   isAway: boolean;
   hasExited: boolean;
+  /** The host has written to `conf` since the last edit before this step. */
+  hasNewConf: boolean;
+  last?: Step;
 }
+
+export const emptyPast = (): Past => ({
+  failing: new Set(),
+  isStopped: false,
+  isAway: false,
+  hasExited: false,
+  hasNewConf: false,
+});
 
 /** Compose cannot start the project. */
 const isBlocked = ({ services }: Project, { failing }: Past): boolean =>
@@ -79,7 +90,11 @@ function drawOwn(random: Prng, project: Project, past: Past): Step {
       { kind: 'host-write', path: 'data/first', how: 'delete' },
     ),
     ...times(targets.has('/conf') ? 2 : 0, { kind: 'host-write', path: 'conf/first', how: 'rename' }),
-    ...times(targets.has('/app.ini') ? 2 : 0, { kind: 'host-write', path: 'app.ini', how: 'in-place' }),
+    ...times(
+      Number(targets.has('/app.ini')),
+      { kind: 'host-write', path: 'app.ini', how: 'in-place' },
+      { kind: 'host-write', path: 'app.ini', how: 'rename' },
+    ),
   ];
   const checks = lasting
     .filter(({ hasCheck }) => hasCheck)
@@ -104,7 +119,10 @@ function drawOwn(random: Prng, project: Project, past: Past): Step {
   ]);
 }
 
-function remember(past: Past, step: Step): void {
+export function remember(past: Past, step: Step): void {
+  if (past.last?.kind === 'edit') past.hasNewConf = false;
+  if (step.kind === 'host-write' && step.path.startsWith('conf/')) past.hasNewConf = true;
+  past.last = step;
   if (step.kind === 'fail-check') past.failing.add(step.service);
   if (step.kind === 'pass-check') past.failing.delete(step.service);
   if (step.kind === 'stop' || step.kind === 'start') past.isStopped = step.kind === 'stop';
@@ -115,7 +133,7 @@ function remember(past: Past, step: Step): void {
 export function drawStory(seed: number): Story {
   const random = new Prng(seed);
   const project = drawProject(seed, random);
-  const past: Past = { failing: new Set(), isStopped: false, isAway: false, hasExited: false };
+  const past = emptyPast();
   // Only a volume can be moved by a command.
   const hasData = project.services.some(({ targets }) =>
     targets.some((one) => one !== '/conf' && one !== '/etc/localtime'),
