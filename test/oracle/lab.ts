@@ -100,7 +100,10 @@ export class Lab {
       agent.start();
       await this.cluster.ready();
     };
+    // A slow reboot would end in a failover.
+    await this.orion('', 'node', 'cordon', 'away');
     await Promise.all([this.reference.reboot(), rebootHome()]);
+    await this.orion('', 'node', 'uncordon', 'away');
   }
 
   async close(): Promise<void> {

@@ -134,7 +134,10 @@ export class Machine {
 
   /** The programs of the box must have been stopped. The caller starts them again. */
   async reboot(): Promise<void> {
-    if (!isDocker) await this.run('/', 'podman', 'stop', '--all');
+    const unlessStopped = isDocker
+      ? []
+      : await this.#podman('ps', '-q', '--filter=restart-policy=unless-stopped');
+    if (!isDocker) await this.#podman('stop', '--all');
     await this.engine.restart(async () => {
       await this.box.inside.endAll();
       for (const { id, point } of this.#mounts().toReversed())
@@ -145,8 +148,17 @@ export class Machine {
       fs.writeFileSync(bootId, `${randomUUID()}\n`);
       this.box.inside.do('sh', '-ec', forget, bootId);
     });
-    // As podman-restart.service does.
-    if (!isDocker) await this.run('/', 'podman', 'start', '--all', '--filter=restart-policy=always');
+    if (isDocker) return;
+    // In place of podman-restart.service, by Docker's rules.
+    const always = await this.#podman('ps', '-qa', '--filter=restart-policy=always');
+    for (const id of [...always, ...unlessStopped]) await this.#podman('start', id);
+  }
+
+  /** Returns the words of its output. */
+  async #podman(...args: readonly string[]): Promise<readonly string[]> {
+    const { exitCode, stdout, stderr } = await this.run('/', 'podman', ...args);
+    if (exitCode !== 0) throw new Error(`podman ${args.join(' ')}: ${stderr}`);
+    return stdout.match(/\S+/g) ?? [];
   }
 
   #mounts(): readonly { readonly id: string; readonly point: string }[] {
