@@ -34,7 +34,7 @@ export interface OtherUser {
   readonly needsFiles: boolean;
 }
 
-type ForeignMount = NonNullable<Finding['foreignMounts']>[number];
+export type ForeignMount = NonNullable<Finding['foreignMounts']>[number];
 
 export const isOfProject = ({ project: name, directory }: ForeignMount, { project }: Surroundings): boolean =>
   name !== undefined && (validName(name) === project.name || directory === project.directory);

@@ -5,11 +5,12 @@ import { nameSchema } from '../../model/name-schema.ts';
 import { workersOf } from '../../model/scheduling/witness.ts';
 import type { Former } from '../../model/volumes/conversion-schema.ts';
 import { surveyOriginals } from '../../protocol/agent/survey.ts';
-import { sendJson } from '../../server/api/context.ts';
+import { accepted, sendJson } from '../../server/api/context.ts';
+import { flag } from '../../server/api/request.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
 import { findObject } from '../../server/api/resources/reading.ts';
 import { action } from '../../server/api/spec/object-writes.ts';
-import {
+import { flagParameter,
   idempotencyKey,
   jsonResponse,
   nothing,
@@ -58,6 +59,7 @@ export const conversionSpec = {
     description:
       'Copies the data while the app runs, stops it, copies the rest, and starts it on the volumes. After a failure it runs on the originals, and the next request continues the copy. The app need not exist yet.',
     headers: [idempotencyKey],
+    query: [flagParameter('dryRun', 'only check whether it would begin')],
     body: { schema: 'ConvertBody', required: true },
     responses: { 202: operationBegun },
     errors: ['INVALID', ...submitting],
@@ -131,12 +133,14 @@ export const conversionRoutes = ({ agents, states, spareBytesOf }: ConversionPar
     return sendJson(reply, 200, { items: await searchComposeData({ view, agents }, params.name, volumes) });
   }),
 
-  handle(conversionSpec.convert, async ({ request, reply, params: { name }, readBody, commit }) => {
+  handle(conversionSpec.convert, async ({ context, request, reply, params: { name }, readQuery, readBody, commit }) => {
     if (!nameSchema.safeParse(name).success)
       throw new OrionError('INVALID', `"${name}" cannot be the name of an app: see \`orion get apps\`.`);
     const { node, volumes } = await readBody();
     const id = originOf(request).operation;
-    await commit({ kind: 'volume.convert', id, app: name, to: node, volumes });
+    const command = { kind: 'volume.convert', id, app: name, to: node, volumes } as const;
+    if (flag(readQuery(), 'dryRun')) accepted((await context.controlPlane.dryRun(command)).result);
+    else await commit(command);
     return sendJson(reply, 202, { id });
   }),
 

@@ -4,6 +4,7 @@
 // D2. The originals run again only once the app has stopped, and unasked only if no client can have reached it.
 // D3. The command never ends without naming a project that it has stopped.
 // D4. A conversion that cannot continue, and has left no app, is undone by the next command.
+// D5. Every check of a start is made for the plan, and again just before the project stops (rehearsal.ts).
 
 import { Option } from 'clipanion';
 import type { OrionClient } from '../../../client/index.ts';
@@ -19,7 +20,7 @@ import { exitFailed, exitInterrupted, exitOk } from '../../exit.ts';
 import { isTerminal } from '../../is-terminal.ts';
 import { ImportingCommand } from '../services/importing-command.ts';
 import { restoreOriginals } from '../services/protect/paths.ts';
-import { ComposeStart, Detached, readCluster } from '../services/start-compose.ts';
+import { ComposeStart, Detached, readCluster, type Terminal } from '../services/start-compose.ts';
 import { ownerOf, programsIn } from '../services/start-owner.ts';
 import { reloadProxies, storeEntry } from './access/apply.ts';
 import { arrange, type Arrangement } from './access/arrangement.ts';
@@ -31,8 +32,9 @@ import { type Begun, Journal, presentIn } from './journal.ts';
 import { imagesOn, readMachine } from './machine.ts';
 import { stopAndWait, watchForClients } from './new-app.ts';
 import { arePresent, awaitNames, commandsToRestore, restore, retire } from './originals.ts';
-import { type Machine, planAdoption, type Step } from './plan.ts';
-import { assertConvertible, assertIsolable, pushLocalImages } from './preparation.ts';
+import { type Machine, type Plan, planAdoption, type Step } from './plan.ts';
+import { pushLocalImages } from './preparation.ts';
+import { refusalsOf, type Rehearsal } from './rehearsal.ts';
 import { isInCluster, sharedNetworksOf, staysOn, type Subject } from './relations.ts';
 import { assumedCluster, type Setting } from './subjects.ts';
 import { planViews } from './table.ts';
@@ -96,7 +98,7 @@ export class AdoptCommand extends ImportingCommand {
       ...(await readMachine(all, client, setting.localNode)),
       isReplaceable: setting.isReplaceable,
     };
-    const plan = planAdoption(all, machine);
+    const plan = await this.#plan(all, machine, setting, arrangement.hosts);
     const items = plan.steps.filter(({ subject }) => subjects.includes(subject)).map(({ item }) => item);
     const steps = plan.steps.filter(({ item }) => item.action === 'adopt');
     const isFinal = this.dryRun || steps.length === 0;
@@ -121,13 +123,38 @@ export class AdoptCommand extends ImportingCommand {
     const names = steps.map(({ subject }) => subject.name).join(', ');
     if (!this.yes) await confirm(this.context, `this stops and converts ${names}, one after the other`);
     await store();
-    const results = await despiteHangup(this.context, (signal) => this.#convertAll(steps, setting, signal));
+    const results = await despiteHangup(this.context, (signal) => this.#convertAll(steps, setting, arrangement.hosts, signal));
     this.warn(plan.warnings);
     if (this.showsTable) return;
     await this.show(
       { items: items.map((item) => Object.assign({ result: results.get(item.project) }, item)) },
       planViews,
     );
+  }
+
+  /** D5. A project that is refused can hold back others, and changes what they may convert, so this repeats until none is. */
+  async #plan(all: readonly Subject[], machine: Machine, setting: Setting, hosts: Rehearsal['hosts']): Promise<Plan> {
+    const { cluster, localNode: node } = setting;
+    const refusals = new Map<Subject, readonly string[]>();
+    for (;;) {
+      const plan = planAdoption(all, { ...machine, refusals });
+      if (cluster === assumedCluster || node === undefined || cluster.stacks?.isAdmin === false) return plan;
+      const known = refusals.size;
+      for (const { subject, item, neighbours } of plan.steps) {
+        if (item.action === 'leave' || subject.isBegun) continue;
+        const reasons = await refusalsOf(subject, neighbours, this.#rehearsal(node, hosts));
+        if (reasons.length > 0) refusals.set(subject, reasons);
+      }
+      if (refusals.size === known) return plan;
+    }
+  }
+
+  #rehearsal(node: string, hosts: Rehearsal['hosts']): Rehearsal {
+    return { client: this.client(), terminal: this.#terminal, node, hosts };
+  }
+
+  get #terminal(): Terminal {
+    return { context: this.context, say: (text) => this.say(text), style: this.tableStyle('table') };
   }
 
   /** Standard output has only the plan. */
@@ -248,6 +275,7 @@ export class AdoptCommand extends ImportingCommand {
   async #convertAll(
     steps: readonly Step[],
     { begun, localNode = '' }: Setting,
+    hosts: Rehearsal['hosts'],
     signal: AbortSignal,
   ): Promise<ReadonlyMap<string, Result>> {
     const results = new Map<string, Result>();
@@ -267,7 +295,7 @@ export class AdoptCommand extends ImportingCommand {
         continue;
       }
       this.exitCode = exitOk;
-      const entry = await this.#prepare(step.subject, localNode, isBegun ? begun.get(name) : undefined);
+      const entry = await this.#prepare(step, this.#rehearsal(localNode, hosts), isBegun ? begun.get(name) : undefined);
       const untouched = isBegun ? 'unfinished' : 'returned';
       const result =
         entry === undefined || signal.aborted ? untouched : await this.#convert(this.client(), step, entry);
@@ -290,11 +318,11 @@ export class AdoptCommand extends ImportingCommand {
   }
 
   /** Leaves the originals as they are. Returns undefined after an error. */
-  async #prepare(subject: Subject, node: string, begun: Begun | undefined): Promise<Begun | undefined> {
+  async #prepare({ subject, neighbours }: Step, rehearsal: Rehearsal, begun: Begun | undefined): Promise<Begun | undefined> {
     const { name, project } = subject;
     try {
-      await assertIsolable(this.client(), node, subject.draft);
-      await assertConvertible(this.client(), node, subject);
+      const refusals = await refusalsOf(subject, neighbours, rehearsal); // D5
+      if (refusals.length > 0) throw new OrionError('CONFLICT', `${name}: ${refusals.join('\n')}`);
       if (begun !== undefined) return begun;
       const say = (text: string): void => this.say(printable(`${name}: ${text}`));
       this.warn(await pushLocalImages(this.client(), project, { env: this.context.env, say }));
@@ -351,11 +379,6 @@ export class AdoptCommand extends ImportingCommand {
     { input, originals }: Begun,
   ): Promise<End> {
     const { paths, source } = input;
-    const terminal = {
-      context: this.context,
-      say: (text: string) => this.say(text),
-      style: this.tableStyle('table'),
-    };
     let hasSent = false;
     try {
       this.#journal.write(subject.name, { input, originals: await retire(this.#engine, originals) });
@@ -365,7 +388,7 @@ export class AdoptCommand extends ImportingCommand {
       const compose = await ComposeStart.read(
         client,
         { paths, options, protect: true, move: false, yes: true, neighbours },
-        terminal,
+        this.#terminal,
       );
       await compose.plan();
       const edits = editsOf(compose.draft);
@@ -389,12 +412,11 @@ export class AdoptCommand extends ImportingCommand {
   }
 
   /** The agent cannot remove those of another engine, so they must not be able to write. */
-  async #guardOriginals(client: OrionClient, { name, draft }: Subject): Promise<void> {
-    const left = await awaitNames(this.#engine, draft).catch(() => []);
-    if (left.length === 0) return;
-    await client.showPaths(name, { view: 'read-only' });
-    const why = `orion has not replaced ${left.join(', ')} in this engine`;
-    this.say(printable(`warning: the directories of ${name} are read-only on this machine, because ${why}`));
+  async #guardOriginals(client: OrionClient, subject: Subject): Promise<void> {
+    if (await awaitNames(this.#engine, subject).catch(() => true)) return;
+    await client.showPaths(subject.name, { view: 'read-only' });
+    const why = "its original containers stay in an engine that is not the agent's";
+    this.say(`warning: the directories of ${subject.name} are read-only on this machine, because ${why}`);
   }
 
   /** D2. Stops the app. Returns whether it has also deleted it, which frees its ports for the originals. */

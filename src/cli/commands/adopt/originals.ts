@@ -37,21 +37,22 @@ export async function retire(engine: Engine, originals: readonly Original[]): Pr
   );
 }
 
-/** The names of the app's containers that are not orion's yet, after a while. */
-export async function awaitNames(engine: Engine, draft: Subject['draft']): Promise<readonly string[]> {
+/** Waits a while for the app's containers to take the names of the originals. Returns false if the agent uses another engine. */
+export async function awaitNames(engine: Engine, { name: app, draft }: Subject): Promise<boolean> {
+  const filters = encodeURIComponent(JSON.stringify({ label: [`orion.app=${app}`] }));
+  const own = await engine.ask<readonly object[]>({ path: `/containers/json?all=1&filters=${filters}` });
+  if (own.length === 0) return false;
   const names = (draft?.services ?? []).map(
     (one) =>
       (one.get('labels') as Record<string, string> | undefined)?.[containerNameLabel] ??
       usualNameOf(one.name),
   );
-  let left = names;
   const areTaken = async (): Promise<boolean> => {
     const holders = await Promise.all(names.map((name) => inspect(engine, name).catch(ignoreMissing)));
-    left = names.filter((_, at) => holders[at]?.Config.Labels?.['orion.agent'] === undefined);
-    return left.length === 0;
+    return holders.every((one) => one?.Config.Labels?.['orion.agent'] !== undefined);
   };
   await until(areTaken, { timeoutMs: namesMs, everyMs: pollMs });
-  return left;
+  return true;
 }
 
 /** Whether the engine still has all of them. */

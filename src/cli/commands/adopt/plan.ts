@@ -50,6 +50,8 @@ export interface Machine {
   readonly measure: (paths: readonly string[]) => number | undefined;
   /** Default: machines without a limit of space, and without shares. */
   readonly site?: Site;
+  /** Why the cluster would refuse a project (rehearsal.ts). */
+  readonly refusals?: ReadonlyMap<Subject, readonly string[]>;
 }
 
 const boundlessSite = assumedSite({ spareBytes: Infinity, isOnNetwork: () => false });
@@ -62,7 +64,7 @@ const copiedBytesPerSecond = 50 * 2 ** 20;
 export function planAdoption(all: readonly Subject[], machine: Machine): Plan {
   const tools = new Tools(all);
   const forecast = new Forecast(machine.site ?? boundlessSite, machine.measure);
-  const left = leftOf(all, tools, forecast);
+  const left = leftOf(all, tools, forecast, machine.refusals);
   const warningOf = (one: Subject): readonly string[] =>
     [tools.warningOf(one, (app) => !left.has(app) || isInCluster(app)) ?? []].flat();
   const steps = all.map((subject): Step => {
@@ -93,6 +95,7 @@ function leftOf(
   all: readonly Subject[],
   tools: Tools,
   forecast: Forecast,
+  ofCluster: Machine['refusals'],
 ): ReadonlyMap<Subject, readonly string[]> {
   const left = new Map<Subject, readonly string[]>();
   const reasonsOf = (subject: Subject): readonly string[] => {
@@ -101,6 +104,8 @@ function leftOf(
     if (tools.isTool(subject)) return ['it mounts the data of other projects, and would tie them together'];
     const refusals = forecast.refusalsOf(subject, tools.neighboursOf(subject));
     if (refusals.length > 0) return refusals;
+    const refused = ofCluster?.get(subject) ?? [];
+    if (refused.length > 0) return refused;
     const before = new Set(all.slice(0, all.indexOf(subject)));
     return all.flatMap((other) => {
       if (other === subject) return [];
@@ -146,8 +151,11 @@ function bondOf(subject: Subject, other: Subject, isLeft: boolean): string | und
 }
 
 /** The name that `other` has first. */
-const claimOf = (subject: Subject, other: Subject): string | undefined =>
-  other.name === subject.name ? `${other.project.paths[0]} has the same name: give it a \`name\`` : undefined;
+function claimOf(subject: Subject, other: Subject): string | undefined {
+  if (other.name === subject.name) return `${other.project.paths[0]} has the same name: give it a \`name\``;
+  const taken = subject.draft?.services.find(({ name }) => other.draft?.services.some((one) => one.name === name));
+  return taken && `${other.name} also has a service that becomes ${taken.name}: rename one of them`;
+}
 
 function adoption(subject: Subject, outlook: Outlook, machine: Machine): Item {
   const { name, project, draft, isBegun } = subject;

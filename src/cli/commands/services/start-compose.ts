@@ -2,7 +2,8 @@
 
 import type { OrionClient } from '../../../client/index.ts';
 import { whyNoSource } from '../../../importing/anonymous-volumes.ts';
-import type { ComposeDraft } from '../../../importing/compose/compose.ts';
+import { type ComposeDraft, convertCompose } from '../../../importing/compose/compose.ts';
+import type { Disk } from '../../../importing/compose/load/disk.ts';
 import type { LoadOptions } from '../../../importing/compose/load/project.ts';
 import type { Cluster, Port } from '../../../importing/compose/translate/app.ts';
 import type { Protection } from '../../../importing/compose/translate/storage.ts';
@@ -24,7 +25,6 @@ import { engineSocket } from '../../../platform/engine/engine-socket.ts';
 import { Engine } from '../../../platform/engine/engine.ts';
 import { describeHolder } from '../../../platform/net/port-holder.ts';
 import { lineOf } from '../../../project/other-tools/command-line.ts';
-import { importCompose } from '../../../project/other-tools/compose/compose.ts';
 import { localDisk } from '../../../project/other-tools/compose/local-disk.ts';
 import { blockerAmong, blocksFailover } from '../../../views/apps/survival.ts';
 import { printable } from '../../../views/text.ts';
@@ -59,6 +59,15 @@ export interface ComposeRequest {
   readonly yes: boolean;
   /** Only `orion adopt` has them. */
   readonly neighbours?: Neighbours;
+  /** For a plan of `orion adopt`: how things will be at the start. */
+  readonly assumed?: {
+    readonly disk: Disk;
+    /** The setting `orion-hosts`. */
+    readonly hosts: string | undefined;
+    /** The names of containers that run now. */
+    readonly stopped: readonly string[];
+    readonly freePorts: readonly number[];
+  };
 }
 
 export interface Terminal {
@@ -183,17 +192,24 @@ export class ComposeStart {
     const { isSecure } = this.#state.cluster;
     const whyNot = await keepProject(client, { draft, manifests, isSecure, dryRun });
     if (whyNot !== undefined) say(`note: the cluster keeps no copy of the Compose file, because ${whyNot}`);
-    if (plan?.node === undefined || plan.conversions.length === 0) return;
+    const { conversion } = this;
+    if (conversion === undefined) return;
     await dryRun();
-    const { disks } = this.#protection;
-    const volumes = plan.conversions.map((one) =>
-      disks?.has(one.volume) === true ? { ...one, keepsDisk: true as const } : one,
-    );
-    const { id } = await client.convert(draft.name, { node: plan.node, volumes });
+    const { id } = await client.convert(draft.name, conversion);
     await this.#follow(
       id,
-      plan.conversions.map(({ volume }) => volume),
+      conversion.volumes.map(({ volume }) => volume),
     );
+  }
+
+  /** The request that copies the data, after `plan`. Undefined if there is none to copy. */
+  get conversion(): Parameters<OrionClient['convert']>[1] | undefined {
+    const { node, conversions = [] } = this.#plan ?? {};
+    if (node === undefined || conversions.length === 0) return undefined;
+    const { disks } = this.#protection;
+    const withDisk = (one: (typeof conversions)[number]): typeof one =>
+      disks?.has(one.volume) === true ? { ...one, keepsDisk: true } : one;
+    return { node, volumes: conversions.map(withDisk) };
   }
 
   /** The draft with `failover: auto`, if manual failover is the applied app's only lasting obstacle and its file sets no `failover`. */
@@ -209,7 +225,7 @@ export class ComposeStart {
 
   /** What the user must know after the start, and what the plan could not say. */
   async closingNotes(): Promise<readonly string[]> {
-    const { node, leftovers, anonymous } = this.#home ?? {};
+    const { leftovers, anonymous } = this.#home ?? {};
     const unknown = this.draft.data.isNew && this.showsProtection ? (anonymous?.unknown ?? []) : [];
     const { items } = unknown.length > 0 ? await this.#client.listAll('services') : { items: [] };
     const filled = new Set(this.#state.volumes.map(({ metadata }) => metadata.name));
@@ -220,11 +236,13 @@ export class ComposeStart {
           filled.has(volume) ? [] : `${metadata.name}:${target}`,
         ),
       );
+    // The agent removes the originals of an app whose data it has converted.
+    const startsAtBoot = leftovers?.startsAtBoot === true && this.conversion === undefined;
     return [
       ...paths.map((path) => `${path} has started empty: ${whyNoSource(leftovers)}`),
-      ...(leftovers?.startsAtBoot === true
+      ...(startsAtBoot
         ? [
-            `the containers of Compose have \`restart: always\`, and would run on the old data after a reboot of ${node ?? 'their node'}. Remove them there: docker compose -p ${leftovers.project} down`,
+            `the containers of Compose have \`restart: always\`, and would run again after a reboot of ${this.#home?.node ?? 'their node'}. Remove them there: docker compose -p ${leftovers.project} down`,
           ]
         : []),
     ];
@@ -296,9 +314,14 @@ export class ComposeStart {
 
   #import(decided: Partial<Protection>): ComposeDraft {
     this.#protection = { ...this.#protection, ...decided };
-    const { paths, options } = this.#request;
-    return importCompose(paths, options, {
-      ...this.#state.cluster,
+    const { paths, options, assumed } = this.#request;
+    const { cluster } = this.#state;
+    return convertCompose(assumed?.disk ?? localDisk(), paths, options, {
+      ...cluster,
+      ...(assumed && {
+        stacks: cluster.stacks && { ...cluster.stacks, hosts: assumed.hosts },
+        listenerOn: (port) => (assumed.freePorts.includes(port) ? undefined : cluster.listenerOn?.(port)),
+      }),
       engineAddresses: this.#engineAddresses,
       protection: this.#protection,
     });
@@ -361,6 +384,7 @@ export class ComposeStart {
       isAsked: this.#request.protect === true,
       isMove: this.#request.move,
       neighbours: this.#request.neighbours,
+      stopped: this.#request.assumed?.stopped,
     };
   }
 

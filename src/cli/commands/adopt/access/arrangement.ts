@@ -22,6 +22,8 @@ import { entryOf, findProxies, isTunnel, type Proxy, tieTo } from './proxies.ts'
 export interface Arrangement {
   /** Imports a project as its start will, once the cluster has the entry. */
   readonly subjectOf: (project: HostProject) => Subject;
+  /** The text of the setting that `subjectOf` assumes. */
+  readonly hosts: string | undefined;
   /** The new entry, if these are the projects that stay under Compose. */
   readonly entryWith: (left: readonly Subject[]) => Host;
   /** The projects that the entry from an earlier adoption has, and the machine no longer. */
@@ -127,6 +129,7 @@ export function arrange(projects: readonly HostProject[], setting: Setting): Arr
   });
   const arranged = withStacks(setting, { hosts: textWith(hosts, node, entryWith([])) });
   return {
+    hosts: arranged.cluster.stacks?.hosts,
     entryWith,
     gone: [
       ...new Set(

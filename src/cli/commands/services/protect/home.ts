@@ -31,6 +31,8 @@ export interface Planning {
   readonly isAsked: boolean;
   readonly isMove: boolean;
   readonly neighbours?: Neighbours | undefined;
+  /** The containers that will have stopped before the data is copied. */
+  readonly stopped?: readonly string[] | undefined;
 }
 
 export interface Home {

@@ -1,6 +1,7 @@
 // Surveys the node that has the data of a Compose project, and plans its protection. It changes nothing.
 
 import type { DataReport, HostPath } from '../../../../importing/compose/translate/storage.ts';
+import type { ForeignMount } from '../../../../importing/other-users.ts';
 import {
   type Candidate,
   candidatesOf,
@@ -11,6 +12,7 @@ import {
 } from '../../../../importing/protection.ts';
 import { OrionError } from '../../../../lib/errors.ts';
 import { isWithin } from '../../../../lib/posix-path.ts';
+import type { Finding, Survey } from '../../../../model/volumes/conversion-schema.ts';
 import { localDisk } from '../../../../project/other-tools/compose/local-disk.ts';
 import type { Home, Planning } from './home.ts';
 import { emptySurvey, surveyOn } from './survey.ts';
@@ -45,13 +47,21 @@ export async function planOn(
     project,
     facts,
     node,
-    survey,
+    survey: withStopped(survey, planning.stopped ?? []),
     leftovers,
     neighbours: planning.neighbours,
     isMove,
     hasFilesElsewhere,
   });
   return { ...plan, rows: [...plan.rows, ...anonymous.rows] };
+}
+
+function withStopped(survey: Survey, stopped: readonly string[]): Survey {
+  const stop = (one: ForeignMount): ForeignMount =>
+    stopped.includes(one.container) ? { ...one, isRunning: false } : one;
+  const withMounts = (one: Finding): Finding =>
+    one.foreignMounts === undefined ? one : { ...one, foreignMounts: one.foreignMounts.map(stop) };
+  return { ...survey, findings: survey.findings.map(withMounts) };
 }
 
 /** Why a path that could become a volume stays. */
