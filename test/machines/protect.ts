@@ -8,6 +8,7 @@ import { projectRoot } from '../e2e/program.ts';
 import { until } from '../e2e/until.ts';
 import { type Engine, installEngines, supplyCompose } from './engines.ts';
 import { first, formCluster, machines, provision, second, third } from './fleet.ts';
+import { habitSteps } from './habits.ts';
 import { assertLifecycleInReboot } from './lifecycle.ts';
 import { control, type Machine, share } from './machine.ts';
 import type { Scenario } from './scenarios.ts';
@@ -106,6 +107,7 @@ export const protect =
           }
           await second.root('mountpoint /home/tester/photos/library && mountpoint /srv/export');
         },
+      ...habitSteps(engine, socket),
       'an app that runs without protection says so, and loses no write when it gets it': async () => {
         assert.match(await start('home', '--no-protect'), /^home does not survive .*--protect/);
         await untilHas('home', items.home, [second]);

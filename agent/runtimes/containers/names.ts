@@ -4,7 +4,8 @@
 //     has the name until it ends. A container that is not this agent's keeps its name.
 // M2. On the home, every name is taken at all times, if need be by a placeholder. Compose creates all containers before it starts
 //     one, so it fails before a second program runs on the app's data.
-// M3. Once the app has worked, its stopped originals are removed, without their volumes. Their names stay taken.
+// M3. Once the app has worked, its stopped originals are removed, without their volumes. Their other files are kept in
+//     an image, unless the app has them. Their names stay taken.
 // M4. No container of the app starts while an original runs on its data. That is possible before M3, or after a user has removed the
 //     containers of M2.
 // M5. A kept container that no replica holds is removed when its index is gone, or runs in another container or on another node.
@@ -18,7 +19,7 @@ import type { RuntimeOptions } from '../runtime.ts';
 import { labelNames } from './container-body.ts';
 import { indexOf, listAllContainers, type Listed, nameOf } from './container-list.ts';
 import type { KeptContainers, Place } from './kept.ts';
-import { isOriginal, isRunning, writesDataOf } from './originals.ts';
+import { isOriginal, isRunning, saveFiles, writesDataOf } from './originals.ts';
 import { createPlaceholder, removePlaceholderImage } from './placeholders.ts';
 
 type Services = Readonly<Record<string, ComposeService>>;
@@ -129,8 +130,13 @@ export class ContainerNames {
       const [service] =
         [...homes].find(([name, compose]) => compose.home?.hasWorked && isOriginal(name, compose, one)) ?? [];
       if (service === undefined) continue;
-      await this.#delete(one, round).catch(() => {}); // It has started meanwhile.
-      reserved.set(nameOf(one), service);
+      try {
+        if (homes.get(service)?.home?.isAdopted !== true) await saveFiles(this.#parts.engine, one);
+        await this.#delete(one, round);
+        reserved.set(nameOf(one), service);
+      } catch {
+        // It has started meanwhile, or the disk is full. The next scan retries.
+      }
     }
     for (const [service, { name, replicas = 1 }] of homes)
       for (let index = 0; index < Math.max(replicas, 1); index += 1)

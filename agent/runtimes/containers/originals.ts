@@ -3,6 +3,7 @@
 import { validName } from '../../../src/importing/compose/translate/names.ts';
 import { isWithin } from '../../../src/lib/posix-path.ts';
 import type { ComposeService } from '../../../src/model/services/compose-row-schema.ts';
+import type { Engine } from '../../../src/platform/engine/engine.ts';
 import { labelNames } from './container-body.ts';
 import { type Listed, nameOf } from './container-list.ts';
 
@@ -32,4 +33,18 @@ export function isOriginal(service: string, compose: ComposeService, container: 
   const isOfApp = validName(project) === compose.app;
   // `orion start --name` gives the app another name than its project had.
   return writesDataOf(compose, container) ? isOfApp || isOfService : isOfApp && isOfService;
+}
+
+const temporary = ['/tmp', '/run', '/var/tmp', '/var/run', '/var/log', '/var/cache', '/etc/mtab'];
+const commitMs = 10 * 60_000;
+
+/** Keeps the files that it has outside its mounts, if any, in the image `localhost/orion-original:NAME`. They may be the only copy. */
+export async function saveFiles(engine: Engine, original: Listed): Promise<void> {
+  const { Id, Mounts } = original;
+  const changes = await engine.ask<readonly { readonly Path: string }[] | null>({ path: `/containers/${Id}/changes` });
+  const others = [...temporary, ...(Mounts ?? []).flatMap(({ Destination }) => Destination ?? [])];
+  const isOwn = (path: string): boolean => !isWithin(path, others) && !others.some((one) => isWithin(one, [path]));
+  if (changes?.some(({ Path }) => isOwn(Path)) !== true) return;
+  const path = `/commit?container=${Id}&repo=localhost/orion-original&tag=${nameOf(original)}`;
+  await engine.perform({ method: 'POST', path, body: {}, timeoutMs: commitMs });
 }

@@ -1,7 +1,8 @@
-// Asks the nodes on which apps were adopted whether their original containers run again. Only a change enters the log.
+// Asks the nodes on which release 0.5.0 has adopted apps whether their original containers run again. Only a change enters the log.
 //
 // O1. An original is known by the name of its project, or by its own, and not by its id: a manager may have recreated it.
 // O2. A stopped app has no originals. The user may have ejected it, or returned it to Compose.
+// O3. Neither has an app whose originals its agent removes (agent/runtimes/containers/names.ts).
 
 import { groupBy } from '../../lib/group-by.ts';
 import { appNameOf } from '../../model/apps.ts';
@@ -9,6 +10,7 @@ import { runningOriginals } from '../../model/scheduling/node.ts';
 import { adoptedLabel } from '../../model/volumes/conversion.ts';
 import type { RunningOriginal } from '../../protocol/agent/originals.ts';
 import { LeaderLoop } from '../../server/control/leader-loop.ts';
+import { homeOf } from '../../server/dispatcher/compose-row.ts';
 import type { View } from '../../server/state/view.ts';
 import type { OriginalCommand } from './schema.ts';
 
@@ -43,7 +45,9 @@ export class OriginalController extends LeaderLoop {
     );
     const checks = [...view.nodes.values()].flatMap((node) => {
       const { name } = node.metadata;
-      const apps = [...new Set(adopted.get(name)?.map(appNameOf))];
+      const apps = [...groupBy(adopted.get(name) ?? [], appNameOf)]
+        .filter(([, members]) => homeOf(members, view) === undefined) // O3
+        .map(([app]) => app);
       const recorded = runningOriginals(node);
       return apps.length === 0 && recorded === undefined ? [] : () => this.#check(term, name, apps, recorded);
     });

@@ -1,4 +1,4 @@
-// Originals: notices when the containers that `orion adopt` has stopped run again.
+// Originals: notices when the containers that an adoption of release 0.5.0 has left run again.
 
 import { findOriginals } from '../../protocol/agent/originals.ts';
 import type { Feature } from '../../server/feature.ts';

@@ -73,7 +73,7 @@ function namesOf(service: Service): ComposeService {
 }
 
 /** An earlier release has promised to keep the originals of its apps. That holds until the user lets their paths show the volumes. */
-function homeOf(members: readonly Service[], view: View): ComposeService['home'] {
+export function homeOf(members: readonly Service[], view: View): ComposeService['home'] {
   const originals = [...new Set(members.flatMap(({ spec }) => volumeNamesOf(spec)))]
     .flatMap((name) => view.table('volume').get(name)?.status.original ?? [])
     .filter(({ app, source }) => source.kind !== 'image' && members.some(({ spec }) => spec.app === app));
@@ -89,6 +89,7 @@ function homeOf(members: readonly Service[], view: View): ComposeService['home']
       .flatMap(({ source }) =>
         source.kind === 'path' ? source.path : source.kind === 'docker' ? source.volume : [],
       ),
+    isAdopted: members.some(({ metadata }) => adoptedLabel in metadata.labels),
     hasWorked: histories.every((all) => all.some(({ result }) => result === 'complete')),
   };
 }
