@@ -99,13 +99,9 @@ describe.skipIf(!canRunApps)('orion adopt', () => {
     await closed;
   }
 
-  const problems = (): Promise<string> => orion('get', 'alerts');
-
   beforeAll(async () => {
     lab = await AppLab.start({ nodes: 2 });
     files = packBusybox(lab.directory);
-    // Alerts are evaluated once there is a rule.
-    await lab.apply('rules', { alerts: [{ name: 'queued', metric: 'node.diskPercent', above: 100 }] });
     await orion('cluster', 'lock', '--peers', `http://${lab.stranger.address}:6060`);
     await lab.cluster.until('the cluster is secure', () =>
       orion('cluster', 'lock', '--finish', '--yes').then(() => true),
@@ -114,7 +110,7 @@ describe.skipIf(!canRunApps)('orion adopt', () => {
   afterAll(() => lab.close());
 
   describe.skipIf(!isDocker || composeProgram === undefined)('of Compose projects on Docker', () => {
-    test('it continues after kills, and the originals stay stopped or raise an alert', async () => {
+    test('it continues after kills, and its containers replace the originals', async () => {
       const db = { ...web, stop_grace_period: '3s', volumes: ['rows:/data'], environment: { PASSWORD: 'p' } };
       const directory = await up('shop', { web: serving(8101), db, side }, { volumes: { rows: {} } });
       cli('exec', 'shop-db-1', 'sh', '-c', 'echo 1 > /data/rows; echo 2 > /data/late; echo 4 > /note');
@@ -140,27 +136,40 @@ describe.skipIf(!canRunApps)('orion adopt', () => {
 
       const { engine } = lab.node;
       assert(engine instanceof TestDocker, 'the engine is Docker');
+      const ids = (): readonly string[] => ['web', 'db', 'side'].map((one) => inspect(`shop-${one}-1`).Id);
+      const before = ids();
+      expect(cli('ps', '-aq', '--filter=label=com.docker.compose.project=shop')).toBe('');
+      expect(cli('volume', 'ls', '-q')).toContain('shop_rows');
+      cli('exec', 'shop-db-1', 'sh', '-c', 'echo 5 > /note');
       await engine.restart();
-      expect(['web', 'db', 'side'].map((one) => stateOf(`shop-${one}-1`))).toEqual(
-        Array(3).fill('exited no'),
-      );
       expect(await rowsAt(8101)).toBe('shop');
+      await lab.cluster.until('all run again', () => cli('exec', 'shop-side-1', 'true') === '');
+      const note = await lab.cluster.until('it has its file', () => cli('exec', 'shop-db-1', 'cat', '/note'));
+      expect([note, ids()]).toEqual(['5', before]);
 
-      const warning = /original-running.*shop-db-1 of app\/shop/;
-      const untilAlert = (isRaised: boolean): Promise<unknown> =>
-        lab.cluster.until(
-          `the alert is ${isRaised}`,
-          async () => warning.test(await problems()) === isRaised,
-        );
-      cli('start', 'shop-db-1');
-      await untilAlert(true);
-      expect(await orion('describe', 'node', 'pi-1')).toContain('shop-db-1 of app/shop');
       await orion('stop', 'app/shop');
-      await lab.cluster.until(
-        'the condition has ended',
-        async () => !(await orion('get', 'node', 'pi-1', '-o', 'json')).includes('OriginalRunning'),
-      );
-      cli('stop', '-t0', 'shop-db-1');
+      await lab.cluster.until('it has stopped', () => cli('ps', '-q', '--filter=label=orion.app=shop') === '');
+      const again = await lab.node.box.run('env', ['-C', directory, ...wordsOf(composeProgram ?? '', 'up', '-d')]);
+      expect(again.stderr).toContain('is already in use');
+    });
+
+    test('the plan has what only the start or the cluster would refuse', async () => {
+      const linked = await up('linked', { web: { ...serving(8120), volumes: ['./data:/data', './inner:/inner'] } });
+      fs.mkdirSync(join(linked, 'data/inner'));
+      fs.rmdirSync(join(linked, 'inner'));
+      fs.symlinkSync('data/inner', join(linked, 'inner'));
+      const taken = await up('taken', { web: serving(8121) });
+      await lab.node.box.run('env', orionWords('start', image, '--name', 'taken-web', '--no-wait'));
+      const cordoned = await up('cordoned', { web: serving(8122) });
+      const starts = (): readonly string[] =>
+        ['linked', 'taken', 'cordoned'].map((one) => inspect(`${one}-web-1`).State.StartedAt);
+      const before = starts();
+      expect(await orion('adopt', '--yes', linked)).toMatch(/linked +leave .*leads into/);
+      expect(await orion('adopt', '--dry-run', taken)).toMatch(/taken +leave .*taken-web exists/);
+      await orion('node', 'cordon', 'pi-1');
+      onTestFinished(async () => void (await orion('node', 'uncordon', 'pi-1')));
+      expect(await orion('adopt', '--yes', cordoned)).toMatch(/cordoned +leave .*cordoned/);
+      expect(starts()).toEqual(before);
     });
 
     test('a project that no client has reached returns to Compose', async () => {
@@ -208,8 +217,7 @@ describe.skipIf(!canRunApps)('orion adopt', () => {
       const directory = await up('moved', { web: serving(8105) });
       const { StartedAt } = inspect('moved-web-1').State;
       fs.renameSync(join(directory, 'data'), join(directory, 'elsewhere'));
-      const { exitCode, stderr } = await attempt('adopt', '--yes', directory);
-      expect([exitCode, stderr]).toEqual([1, expect.stringContaining(`does not find ${directory}/data`)]);
+      expect(await orion('adopt', '--yes', directory)).toContain(`does not find ${directory}/data`);
       fs.renameSync(directory, join(fs.mkdtempSync(`${directory}-`), 'moved'));
       expect(await orion('adopt', '--dry-run', lab.directory)).toMatch(
         /moved +leave .*from another directory/,
@@ -329,7 +337,7 @@ describe.skipIf(!canRunApps)('orion adopt', () => {
         .toEqual(paths);
       if (before.HostConfig['ReadonlyRootfs'] !== true)
         expect.soft(cli('exec', '-u0', id, 'sh', '-ec', readsOfLayer), about).toBe(layerText);
-      expect.soft(stateOf(name)).toBe('exited no');
+      expect.soft(inspect(name).Id.slice(0, id.length)).toBe(id);
     }
   }, 900_000);
 });

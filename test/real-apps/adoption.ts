@@ -52,8 +52,8 @@ async function assertRestricted({ address }: Site): Promise<void> {
 /** A line for each of the containers that Compose has made on the host. It changes if one starts or ends. */
 const statesOf = (projects: readonly Pick<RealApp, 'name'>[]): Promise<string> =>
   second.root(`for project in ${projects.map(({ name }) => name).join(' ')}; do
-      docker inspect -f '{{.Name}} {{.State.Status}} {{.State.StartedAt}}' \
-        $(docker ps -aq --filter label=com.docker.compose.project=$project)
+      docker ps -aq --filter label=com.docker.compose.project=$project --filter label=com.docker.compose.config-hash |
+        xargs -r docker inspect -f '{{.Name}} {{.State.Status}} {{.State.StartedAt}}'
     done | sort`);
 
 /** Runs `orion adopt`, and kills it once `moment` has come. */
@@ -66,7 +66,6 @@ async function adoptUntil(moment: () => Promise<unknown>): Promise<void> {
 
 export function adoption(): Steps {
   const ledger = new Ledger();
-  let originals = '';
 
   /** Then each app gets more data, which the next step must keep. */
   async function assertIntact(place: Place, batch: string): Promise<void> {
@@ -84,7 +83,7 @@ export function adoption(): Steps {
   async function assertHostServes(batch: string): Promise<void> {
     await assertIntact(underOrion(second), batch);
     assert.match(await listenerOn(second), /docker-proxy/);
-    assert.equal(await statesOf(apps), originals);
+    assert.equal(await statesOf(apps), '', 'the originals are gone');
   }
 
   return {
@@ -134,8 +133,6 @@ export function adoption(): Steps {
 
     'the same command completes it': async () => {
       await second.type(`${adopt} 2>&1`);
-      originals = await statesOf(apps);
-      assert.doesNotMatch(originals, / running /);
       await assertHostServes('adopted');
       for (const app of apps) await untilSurvives(app, [second]);
     },
@@ -183,7 +180,7 @@ export function adoption(): Steps {
       // At boot, Docker ignores `depends_on`, and gives up on a container that it starts before the one whose network it joins.
       await new ComposeProject(third, transmission).compose('start');
       await assertIntact(underCompose(third), 'last');
-      assert.equal(await statesOf(apps), originals);
+      assert.equal(await statesOf(apps), '');
     },
   };
 }
