@@ -314,7 +314,11 @@ export class OrionClient {
   }
 
   /** Begins to turn data of a node into volumes of an app. `status.results` of each volume gets the returned id. */
-  async convert(app: string, body: ConvertBody, options: WriteOptions & { readonly dryRun?: boolean } = {}): Promise<{ id: string }> {
+  async convert(
+    app: string,
+    body: ConvertBody,
+    options: WriteOptions & { readonly dryRun?: boolean } = {},
+  ): Promise<{ id: string }> {
     const path = `${appPath(app)}/convert${queryText({ dryRun: options.dryRun })}`;
     return this.#connection.json({ method: 'POST', path, ...jsonBody(body), ...keyOf(options) });
   }

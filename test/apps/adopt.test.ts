@@ -148,13 +148,22 @@ describe.skipIf(!canRunApps)('orion adopt', () => {
       expect([note, ids()]).toEqual(['5', before]);
 
       await orion('stop', 'app/shop');
-      await lab.cluster.until('it has stopped', () => cli('ps', '-q', '--filter=label=orion.app=shop') === '');
-      const again = await lab.node.box.run('env', ['-C', directory, ...wordsOf(composeProgram ?? '', 'up', '-d')]);
+      await lab.cluster.until(
+        'it has stopped',
+        () => cli('ps', '-q', '--filter=label=orion.app=shop') === '',
+      );
+      const again = await lab.node.box.run('env', [
+        '-C',
+        directory,
+        ...wordsOf(composeProgram ?? '', 'up', '-d'),
+      ]);
       expect(again.stderr).toContain('is already in use');
     });
 
     test('the plan has what only the start or the cluster would refuse', async () => {
-      const linked = await up('linked', { web: { ...serving(8120), volumes: ['./data:/data', './inner:/inner'] } });
+      const linked = await up('linked', {
+        web: { ...serving(8120), volumes: ['./data:/data', './inner:/inner'] },
+      });
       fs.mkdirSync(join(linked, 'data/inner'));
       fs.rmdirSync(join(linked, 'inner'));
       fs.symlinkSync('data/inner', join(linked, 'inner'));

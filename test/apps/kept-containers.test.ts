@@ -53,12 +53,18 @@ describe.skipIf(!canRunApps)('the containers of a Compose app', { shuffle: false
     return lab.cluster.until('it runs again', async () => {
       if (startOf('store') === started) return false;
       await lab.fetch(lab.stranger, `http://${lab.node.box.address}:8161/`);
-      return [idOf('store'), cli('exec', 'store', 'sh', '-c', 'cat /plugin /run/secrets/key /rows/row; true')];
+      return [
+        idOf('store'),
+        cli('exec', 'store', 'sh', '-c', 'cat /plugin /run/secrets/key /rows/row; true'),
+      ];
     });
   }
 
   const untilStopped = (): Promise<unknown> =>
-    lab.cluster.until('it has stopped', () => cli('inspect', '--format={{.State.Running}}', 'store') === 'false');
+    lab.cluster.until(
+      'it has stopped',
+      () => cli('inspect', '--format={{.State.Running}}', 'store') === 'false',
+    );
 
   beforeAll(async () => {
     lab = await AppLab.start();
@@ -71,14 +77,16 @@ describe.skipIf(!canRunApps)('the containers of a Compose app', { shuffle: false
     cli('exec', 'store', 'sh', '-c', 'echo plugin > /plugin; echo 1 > /rows/row');
     const kept = [idOf('store'), 'plugin\nsesame\n1'];
     expect(await after(() => cli('kill', 'store'))).toEqual(kept);
-    await lab.cluster.until('both starts are logged', async () => /started[^]*started/.test(await orion('logs', 'notes-db')));
+    await lab.cluster.until('both starts are logged', async () =>
+      /started[^]*started/.test(await orion('logs', 'notes-db')),
+    );
     expect((await orion('logs', 'notes-db')).match(/started/g)).toHaveLength(2);
     expect(await after(() => orion('restart', 'app/notes', '--wait'))).toEqual(kept);
     expect((await orion('logs', 'notes-db')).match(/started/g)).toHaveLength(1);
     const stopAndStart = async (): Promise<void> => {
       await orion('stop', 'app/notes');
       await untilStopped();
-      expect(() => cli('start', 'store')).toThrow('only-orion-starts-this-container');
+      expect(() => cli('start', 'store')).toThrow(/no such file|does not exist/);
       await orion('start', 'app/notes');
     };
     expect(await after(stopAndStart)).toEqual(kept);
@@ -103,7 +111,9 @@ describe.skipIf(!canRunApps)('the containers of a Compose app', { shuffle: false
     const directory = join(lab.directory, 'imported');
     fs.mkdirSync(join(directory, 'db'), { recursive: true });
     fs.writeFileSync(join(directory, 'db/row'), '2\n');
-    expect(await after(() => orion('volume', 'import', 'notes-rows', '--from', `pi-1:${directory}`, '--yes'))).toEqual(kept);
+    expect(
+      await after(() => orion('volume', 'import', 'notes-rows', '--from', `pi-1:${directory}`)),
+    ).toEqual(kept);
   });
 
   test('an edit replaces it, and a deletion frees its name', async () => {
@@ -124,7 +134,9 @@ describe.skipIf(!canRunApps)('the containers of a Compose app', { shuffle: false
       });
     await startShop('light');
     await startShop('dark');
-    await lab.cluster.until('the successor has the name', () => cli('exec', 'shop-web-1', 'env').includes('THEME=dark'));
+    await lab.cluster.until('the successor has the name', () =>
+      cli('exec', 'shop-web-1', 'env').includes('THEME=dark'),
+    );
     expect(names('orion.app=shop')).toEqual([
       expect.stringMatching(/^orion-shop-cache-0-/),
       'shop-web-1',
@@ -132,8 +144,11 @@ describe.skipIf(!canRunApps)('the containers of a Compose app', { shuffle: false
       'shop-worker-2',
     ]);
     expect(idOf('shop-cache-1')).toBe(foreign);
-    expect(await orion('describe', 'service', 'shop-cache')).toContain('has the name shop-cache-1');
+    expect(await orion('get', 'assignments', '-o', 'json')).toContain('has the name shop-cache-1');
     await orion('scale', 'shop-worker', '1');
-    await lab.cluster.until('the second worker is gone', () => names('orion.service=shop-worker').length === 1);
+    await lab.cluster.until(
+      'the second worker is gone',
+      () => names('orion.service=shop-worker').length === 1,
+    );
   });
 });

@@ -10,14 +10,23 @@ const database = 'photos-database-1';
 export function habitSteps(engine: Engine, socket: string): Record<string, () => Promise<void>> {
   const compose = `env DOCKER_HOST=unix://${socket} /share/docker-compose --project-directory /home/tester/photos`;
   const inDatabase = (script: string): Promise<string> =>
-    until('PostgreSQL responds under its name', () => second.root(`${engine} exec ${database} sh -ec '${script}'`));
-  const running = (): Promise<string> => second.root(`${engine} ps -q --no-trunc --filter name=photos | sort`);
+    until('PostgreSQL responds under its name', () =>
+      second.root(`${engine} exec ${database} sh -ec '${script}'`),
+    );
+  const running = (): Promise<string> =>
+    second.root(`${engine} ps -q --no-trunc --filter name=photos | sort`);
   const processes = (): Promise<string> =>
-    second.root(`for id in $(${engine} ps -q --filter name=photos); do ${engine} inspect -f '{{.State.Pid}}' $id; done | sort`);
+    second.root(
+      `for id in $(${engine} ps -q --filter name=photos); do ${engine} inspect -f '{{.State.Pid}}' $id; done | sort`,
+    );
 
   async function assertHarmless(): Promise<void> {
     const before = [await running(), await processes()];
-    for (const line of [`${compose} up -d`, `${compose} up -d --force-recreate database`, 'systemctl start photos'])
+    for (const line of [
+      `${compose} up -d`,
+      `${compose} up -d --force-recreate database`,
+      'systemctl start photos',
+    ])
       await assert.rejects(second.root(line), /already in use|photos\.service/, line);
     await second.root(`${compose} down --remove-orphans`);
     if (before[0] === '') await assert.rejects(second.root(`${engine} start ${database}`), /orion/);
@@ -35,18 +44,22 @@ export function habitSteps(engine: Engine, socket: string): Record<string, () =>
       await second.root(`${engine} exec photos_server true`);
       await assertHarmless();
     },
-    'they also fail while the app is stopped, and in a reboot, and its container keeps its files': async () => {
-      const before = await running();
-      await first.type('orion stop app/photos');
-      await untilNoneRuns();
-      await assertHarmless();
-      await first.type('orion start app/photos --wait');
-      await rebootDatabaseMachine();
-      await untilThreeVote();
-      assert.equal(await inDatabase('cat /plugin; psql -U postgres -Atc "select n from habits"'), 'kept\n7');
-      await until('the same containers run', async () => (await running()) === before);
-      assert.equal(await second.root('systemctl is-failed photos'), 'failed');
-    },
+    'they also fail while the app is stopped, and in a reboot, and its container keeps its files':
+      async () => {
+        const before = await running();
+        await first.type('orion stop app/photos');
+        await untilNoneRuns();
+        await assertHarmless();
+        await first.type('orion start app/photos --wait');
+        await rebootDatabaseMachine();
+        await untilThreeVote();
+        assert.equal(
+          await inDatabase('cat /plugin; psql -U postgres -Atc "select n from habits"'),
+          'kept\n7',
+        );
+        await until('the same containers run', async () => (await running()) === before);
+        assert.equal(await second.root('systemctl is-failed photos'), 'failed');
+      },
     'they also fail while the app is on another machine, from which it returns with its rows': async () => {
       await first.type(`orion volume move app/photos ${third.name}`);
       await until('PostgreSQL responds there', () =>
@@ -54,7 +67,9 @@ export function habitSteps(engine: Engine, socket: string): Record<string, () =>
       );
       await untilNoneRuns();
       await until('placeholders have the names', async () => {
-        const names = await second.root(`${engine} ps -a --filter label=orion.placeholder --format '{{.Names}}'`);
+        const names = await second.root(
+          `${engine} ps -a --filter label=orion.placeholder --format '{{.Names}}'`,
+        );
         return names.split('\n').length === 4;
       });
       await assertHarmless();

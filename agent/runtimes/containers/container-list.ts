@@ -15,7 +15,12 @@ export interface Listed {
   readonly Labels: Readonly<Record<string, string>>;
   readonly NetworkSettings?: { readonly Networks?: object | null } | null;
   readonly Mounts?:
-    | readonly { readonly Name?: string; readonly Source?: string; readonly Destination?: string; readonly RW?: boolean }[]
+    | readonly {
+        readonly Name?: string;
+        readonly Source?: string;
+        readonly Destination?: string;
+        readonly RW?: boolean;
+      }[]
     | null;
 }
 

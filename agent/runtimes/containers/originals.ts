@@ -41,9 +41,12 @@ const commitMs = 10 * 60_000;
 /** Keeps the files that it has outside its mounts, if any, in the image `localhost/orion-original:NAME`. They may be the only copy. */
 export async function saveFiles(engine: Engine, original: Listed): Promise<void> {
   const { Id, Mounts } = original;
-  const changes = await engine.ask<readonly { readonly Path: string }[] | null>({ path: `/containers/${Id}/changes` });
+  const changes = await engine.ask<readonly { readonly Path: string }[] | null>({
+    path: `/containers/${Id}/changes`,
+  });
   const others = [...temporary, ...(Mounts ?? []).flatMap(({ Destination }) => Destination ?? [])];
-  const isOwn = (path: string): boolean => !isWithin(path, others) && !others.some((one) => isWithin(one, [path]));
+  const isOwn = (path: string): boolean =>
+    !isWithin(path, others) && !others.some((one) => isWithin(one, [path]));
   if (changes?.some(({ Path }) => isOwn(Path)) !== true) return;
   const path = `/commit?container=${Id}&repo=localhost/orion-original&tag=${nameOf(original)}`;
   await engine.perform({ method: 'POST', path, body: {}, timeoutMs: commitMs });

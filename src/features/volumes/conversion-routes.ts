@@ -6,11 +6,12 @@ import { workersOf } from '../../model/scheduling/witness.ts';
 import type { Former } from '../../model/volumes/conversion-schema.ts';
 import { surveyOriginals } from '../../protocol/agent/survey.ts';
 import { accepted, sendJson } from '../../server/api/context.ts';
-import { flag } from '../../server/api/request.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
+import { flag } from '../../server/api/request.ts';
 import { findObject } from '../../server/api/resources/reading.ts';
 import { action } from '../../server/api/spec/object-writes.ts';
-import { flagParameter,
+import {
+  flagParameter,
   idempotencyKey,
   jsonResponse,
   nothing,
@@ -133,16 +134,19 @@ export const conversionRoutes = ({ agents, states, spareBytesOf }: ConversionPar
     return sendJson(reply, 200, { items: await searchComposeData({ view, agents }, params.name, volumes) });
   }),
 
-  handle(conversionSpec.convert, async ({ context, request, reply, params: { name }, readQuery, readBody, commit }) => {
-    if (!nameSchema.safeParse(name).success)
-      throw new OrionError('INVALID', `"${name}" cannot be the name of an app: see \`orion get apps\`.`);
-    const { node, volumes } = await readBody();
-    const id = originOf(request).operation;
-    const command = { kind: 'volume.convert', id, app: name, to: node, volumes } as const;
-    if (flag(readQuery(), 'dryRun')) accepted((await context.controlPlane.dryRun(command)).result);
-    else await commit(command);
-    return sendJson(reply, 202, { id });
-  }),
+  handle(
+    conversionSpec.convert,
+    async ({ context, request, reply, params: { name }, readQuery, readBody, commit }) => {
+      if (!nameSchema.safeParse(name).success)
+        throw new OrionError('INVALID', `"${name}" cannot be the name of an app: see \`orion get apps\`.`);
+      const { node, volumes } = await readBody();
+      const id = originOf(request).operation;
+      const command = { kind: 'volume.convert', id, app: name, to: node, volumes } as const;
+      if (flag(readQuery(), 'dryRun')) accepted((await context.controlPlane.dryRun(command)).result);
+      else await commit(command);
+      return sendJson(reply, 202, { id });
+    },
+  ),
 
   handle(conversionSpec.showPaths, async ({ reply, params: { name }, view, readBody, commit }) => {
     const body = await readBody();

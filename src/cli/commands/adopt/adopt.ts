@@ -123,7 +123,9 @@ export class AdoptCommand extends ImportingCommand {
     const names = steps.map(({ subject }) => subject.name).join(', ');
     if (!this.yes) await confirm(this.context, `this stops and converts ${names}, one after the other`);
     await store();
-    const results = await despiteHangup(this.context, (signal) => this.#convertAll(steps, setting, arrangement.hosts, signal));
+    const results = await despiteHangup(this.context, (signal) =>
+      this.#convertAll(steps, setting, arrangement.hosts, signal),
+    );
     this.warn(plan.warnings);
     if (this.showsTable) return;
     await this.show(
@@ -133,7 +135,12 @@ export class AdoptCommand extends ImportingCommand {
   }
 
   /** D5. A project that is refused can hold back others, and changes what they may convert, so this repeats until none is. */
-  async #plan(all: readonly Subject[], machine: Machine, setting: Setting, hosts: Rehearsal['hosts']): Promise<Plan> {
+  async #plan(
+    all: readonly Subject[],
+    machine: Machine,
+    setting: Setting,
+    hosts: Rehearsal['hosts'],
+  ): Promise<Plan> {
     const { cluster, localNode: node } = setting;
     const refusals = new Map<Subject, readonly string[]>();
     for (;;) {
@@ -295,7 +302,11 @@ export class AdoptCommand extends ImportingCommand {
         continue;
       }
       this.exitCode = exitOk;
-      const entry = await this.#prepare(step, this.#rehearsal(localNode, hosts), isBegun ? begun.get(name) : undefined);
+      const entry = await this.#prepare(
+        step,
+        this.#rehearsal(localNode, hosts),
+        isBegun ? begun.get(name) : undefined,
+      );
       const untouched = isBegun ? 'unfinished' : 'returned';
       const result =
         entry === undefined || signal.aborted ? untouched : await this.#convert(this.client(), step, entry);
@@ -318,7 +329,11 @@ export class AdoptCommand extends ImportingCommand {
   }
 
   /** Leaves the originals as they are. Returns undefined after an error. */
-  async #prepare({ subject, neighbours }: Step, rehearsal: Rehearsal, begun: Begun | undefined): Promise<Begun | undefined> {
+  async #prepare(
+    { subject, neighbours }: Step,
+    rehearsal: Rehearsal,
+    begun: Begun | undefined,
+  ): Promise<Begun | undefined> {
     const { name, project } = subject;
     try {
       const refusals = await refusalsOf(subject, neighbours, rehearsal); // D5

@@ -153,7 +153,9 @@ function bondOf(subject: Subject, other: Subject, isLeft: boolean): string | und
 /** The name that `other` has first. */
 function claimOf(subject: Subject, other: Subject): string | undefined {
   if (other.name === subject.name) return `${other.project.paths[0]} has the same name: give it a \`name\``;
-  const taken = subject.draft?.services.find(({ name }) => other.draft?.services.some((one) => one.name === name));
+  const taken = subject.draft?.services.find(({ name }) =>
+    other.draft?.services.some((one) => one.name === name),
+  );
   return taken && `${other.name} also has a service that becomes ${taken.name}: rename one of them`;
 }
 

@@ -39,7 +39,8 @@ export async function refusalsOf(
     // One that has begun is stopped already, and its conversion may be in flight.
     return subject.isBegun ? [] : await rehearse(subject, neighbours, rehearsal);
   } catch (error) {
-    if (!isOrionError(error, 'CONFLICT', 'INVALID', 'MALFORMED', 'USAGE', 'TOO_LARGE', 'FORBIDDEN')) throw error;
+    if (!isOrionError(error, 'CONFLICT', 'INVALID', 'MALFORMED', 'USAGE', 'TOO_LARGE', 'FORBIDDEN'))
+      throw error;
     return error.message.replace(/\.? Nothing was changed\.$/, '').split('\n');
   }
 }
@@ -74,7 +75,8 @@ async function rehearse(
 function fitted(values: readonly StoredValue[]): StoredValue[] {
   const charsMax = limits.bodyBytesMax / 2;
   if (JSON.stringify(values).length <= charsMax) return [...values];
-  return values.map((one) => ({ ...one, data: [...one.data].slice(0, charsMax / 8 / values.length).join('') }));
+  const filler = 'x'.repeat(charsMax / 2 / values.length);
+  return values.map((one) => (one.data.length > filler.length ? { ...one, data: filler } : one));
 }
 
 /** Returns why the app would get no node. Its secrets and settings are in the same request, since they are not stored yet. */

@@ -58,7 +58,10 @@ export async function storeValues(
 }
 
 /** The values of `draft` that exist. Throws `CONFLICT` for one that is not this project's to replace. */
-export async function replaceableValues(client: OrionClient, draft: Imported): Promise<readonly StoredValue[]> {
+export async function replaceableValues(
+  client: OrionClient,
+  draft: Imported,
+): Promise<readonly StoredValue[]> {
   const [programs, routes] = await Promise.all([programsIn(client), listItems(client, 'routes')]);
   const others = [...programs, ...routes].filter((one) => ownerOf(one) !== draft.name);
   const existing: StoredValue[] = [];
