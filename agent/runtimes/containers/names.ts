@@ -144,7 +144,7 @@ export class ContainerNames {
     return reserved;
   }
 
-  /** M5. */
+  /** Whether its container will not run again (M5). */
   #isObsolete(place: Place, compose: ComposeService | undefined): boolean {
     const { kept } = this.#parts;
     if (this.#row === undefined || !kept.isFree(place)) return false;
