@@ -158,7 +158,7 @@ describe.skipIf(!canRunApps)('a Compose file', () => {
     const find = (): string => engine.cli('ps', '-q', '--filter', 'name=stopped-web').trim();
     const first = find();
     engine.cli('stop', first);
-    expect(await lab.cluster.until('it runs again', () => find() || undefined)).not.toBe(first);
+    expect(await lab.cluster.until('it runs again', () => find() || undefined)).toBe(first);
   });
 
   test('keeps a loopback port and an unpublished one closed to other machines', async () => {

@@ -19,7 +19,7 @@ import type { RuntimeOptions } from '../runtime.ts';
 import { labelNames } from './container-body.ts';
 import { indexOf, listAllContainers, type Listed, nameOf } from './container-list.ts';
 import type { KeptContainers, Place } from './kept.ts';
-import { isOriginal, isRunning, saveFiles, writesDataOf } from './originals.ts';
+import { isOriginal, isRunning, mayBeOriginal, saveFiles, writesDataOf } from './originals.ts';
 import { createPlaceholder, removePlaceholderImage } from './placeholders.ts';
 
 type Services = Readonly<Record<string, ComposeService>>;
@@ -78,7 +78,7 @@ export class ContainerNames {
     this.#starting.delete(assigned.service);
     if (!this.#isHome(compose)) return;
     const writer = (await listAllContainers(this.#parts.engine)).find(
-      (one) => isRunning(one) && writesDataOf(compose, one) && isOriginal(assigned.service, compose, one),
+      (one) => isRunning(one) && writesDataOf(compose, one) && mayBeOriginal(assigned.service, compose, one),
     );
     if (writer !== undefined)
       throw new Error(`the container ${nameOf(writer)} runs on its data outside of orion: stop that one`);
@@ -131,7 +131,8 @@ export class ContainerNames {
         [...homes].find(([name, compose]) => compose.home?.hasWorked && isOriginal(name, compose, one)) ?? [];
       if (service === undefined) continue;
       try {
-        if (homes.get(service)?.home?.isAdopted !== true) await saveFiles(this.#parts.engine, one);
+        const isCarried = one.Created * 1_000 <= Date.parse(homes.get(service)?.home?.adoptedAt ?? '');
+        if (!isCarried) await saveFiles(this.#parts.engine, one);
         await this.#delete(one, round);
         reserved.set(nameOf(one), service);
       } catch {

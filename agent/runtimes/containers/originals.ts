@@ -19,20 +19,29 @@ export const writesDataOf = ({ home }: ComposeService, { Mounts }: Listed): bool
       ),
   );
 
-/** A name alone proves nothing for a container of Compose, since another project may have the same `container_name`. */
+const labelOf = ({ Labels }: Listed, name: string): string | undefined =>
+  Labels[`com.docker.compose.${name}`];
+
+function isOfService(service: string, { app, name }: ComposeService, container: Listed): boolean {
+  const title = labelOf(container, 'service');
+  if (nameOf(container) === name) return true;
+  return title !== undefined && [`${app}-${title}`, title].some((one) => validName(one) === service);
+}
+
+/** Only such a container is ever removed. A name alone proves nothing: another project may have the same `container_name`. */
 export function isOriginal(service: string, compose: ComposeService, container: Listed): boolean {
-  const { [labelNames.agent]: agent, 'com.docker.compose.project': project } = container.Labels;
-  const title = container.Labels['com.docker.compose.service'] ?? '';
-  if (agent !== undefined) return false;
-  const hasName = nameOf(container) === compose.name;
+  if (labelNames.agent in container.Labels || labelOf(container, 'oneoff') === 'True') return false;
   // A container from `docker run` inherits the labels of an image that Compose has built, but not this one.
-  if (!('com.docker.compose.config-hash' in container.Labels) && hasName)
-    return validName(compose.name) === compose.app || validName(project ?? '') === compose.app;
-  if (project === undefined) return false;
-  const isOfService = hasName || [`${compose.app}-${title}`, title].some((one) => validName(one) === service);
-  const isOfApp = validName(project) === compose.app;
-  // `orion start --name` gives the app another name than its project had.
-  return writesDataOf(compose, container) ? isOfApp || isOfService : isOfApp && isOfService;
+  const isOfRun = labelOf(container, 'config-hash') === undefined;
+  const owners = [labelOf(container, 'project') ?? [], isOfRun ? nameOf(container) : []].flat();
+  return owners.some((one) => validName(one) === compose.app) && isOfService(service, compose, container);
+}
+
+/** Also true for any other container of its project, and for its service in a project that `orion start --name` has renamed. */
+export function mayBeOriginal(service: string, compose: ComposeService, container: Listed): boolean {
+  const project = labelOf(container, 'project');
+  if (labelNames.agent in container.Labels) return false;
+  return (project !== undefined && validName(project) === compose.app) || isOfService(service, compose, container);
 }
 
 const temporary = ['/tmp', '/run', '/var/tmp', '/var/run', '/var/log', '/var/cache', '/etc/mtab'];

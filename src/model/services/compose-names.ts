@@ -9,6 +9,9 @@ export const containerNameLabel = 'orion/container-name';
 /** An annotation from `orion eject` until the next start. Compose needs the names meanwhile. */
 export const ejectedAnnotation = 'orion/ejected';
 
+/** An annotation of an app that release 0.5.0 has adopted or converted. */
+export const keepsOriginalsAnnotation = 'orion/keeps-originals';
+
 export const isFromCompose = ({ metadata, spec }: Service): boolean =>
   importLabel in metadata.labels && spec.app !== undefined && spec.runtime === 'container';
 

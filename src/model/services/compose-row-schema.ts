@@ -18,8 +18,8 @@ export const composeServiceSchema = z.strictObject({
       sources: z.array(z.string()),
       /** All services of the app have been ready, so no failure leads back to the original containers. */
       hasWorked: z.boolean(),
-      /** The app has got the files that its original containers had outside their mounts. */
-      isAdopted: z.boolean(),
+      /** The app has got the files that containers from before then had outside their mounts. */
+      adoptedAt: z.string().optional(),
     })
     .optional(),
 });

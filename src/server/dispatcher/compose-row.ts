@@ -9,6 +9,7 @@ import {
   containerNameLabel,
   ejectedAnnotation,
   isFromCompose,
+  keepsOriginalsAnnotation,
   usualNameOf,
 } from '../../model/services/compose-names.ts';
 import type { ComposeService } from '../../model/services/compose-row-schema.ts';
@@ -77,10 +78,10 @@ export function homeOf(members: readonly Service[], view: View): ComposeService[
   const originals = [...new Set(members.flatMap(({ spec }) => volumeNamesOf(spec)))]
     .flatMap((name) => view.table('volume').get(name)?.status.original ?? [])
     .filter(({ app, source }) => source.kind !== 'image' && members.some(({ spec }) => spec.app === app));
-  const node =
-    members.map(({ metadata }) => metadata.labels[adoptedLabel]).find(Boolean) ?? originals[0]?.node;
+  const adopted = members.find(({ metadata }) => adoptedLabel in metadata.labels);
+  const node = adopted?.metadata.labels[adoptedLabel] ?? originals[0]?.node;
   const histories = members.map(({ metadata }) => view.revisionsOf(metadata.name));
-  const isNew = histories.flat().every(({ level = 0 }) => level >= 6);
+  const isNew = members.every(({ metadata }) => !(keepsOriginalsAnnotation in metadata.annotations));
   if (node === undefined || !(isNew || originals.some(isShown))) return undefined;
   return {
     node,
@@ -89,7 +90,7 @@ export function homeOf(members: readonly Service[], view: View): ComposeService[
       .flatMap(({ source }) =>
         source.kind === 'path' ? source.path : source.kind === 'docker' ? source.volume : [],
       ),
-    isAdopted: members.some(({ metadata }) => adoptedLabel in metadata.labels),
+    ...(adopted && { adoptedAt: adopted.metadata.createdAt }),
     hasWorked: histories.every((all) => all.some(({ result }) => result === 'complete')),
   };
 }

@@ -4,7 +4,7 @@ import { findingsOf } from '../../../importing/draft.ts';
 import type { Subject } from './relations.ts';
 
 export const commonChanges =
-  "each container gets a new name and MAC address, a new host name unless it sets one, orion's labels and variables, and a shareable IPC namespace. In a secure cluster, one without added capabilities loses MKNOD";
+  "each container gets a new MAC address, a new host name unless it sets one, orion's labels and variables, and a shareable IPC namespace. In a secure cluster, one without added capabilities loses MKNOD";
 
 /** The plan has its own words for these, or they change nothing. */
 const saidOtherwise = /^Left out: (?:logging|depends_on|network_mode: bridge)|^Containers on the /;

@@ -289,6 +289,7 @@ export class ComposeStart {
     const { context, say } = this.#terminal;
     const paths = printable(outdated.map(({ node, path }) => `${node}:${path}`).join(', '));
     say(`These paths still have the files from before the conversion: ${paths}`);
+    say("A change also removes Compose's stopped containers of the project, without their volumes.");
     const question = 'Show the current data there, and keep those files out of sight? [y/N] ';
     if (this.#request.yes || (this.#mayAsk && (await agrees(context, question)))) return true;
     say(`note: \`${commandOf(this.#request, '--yes')}\` shows the current data there`);
