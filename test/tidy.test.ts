@@ -155,6 +155,7 @@ const renamers = [
   'agent/file-systems/',
   'agent/logs/file.ts',
   'agent/logs/marks.ts',
+  'agent/runtimes/containers/gate.ts',
   'agent/secrets/secret-files.ts',
   'agent/users/change-owner.ts',
   'agent/sources/versions.ts',

@@ -111,9 +111,9 @@ describe.skipIf(!canRunApps)('the containers of a Compose app', { shuffle: false
     const directory = join(lab.directory, 'imported');
     fs.mkdirSync(join(directory, 'db'), { recursive: true });
     fs.writeFileSync(join(directory, 'db/row'), '2\n');
-    expect(
-      await after(() => orion('volume', 'import', 'notes-rows', '--from', `pi-1:${directory}`)),
-    ).toEqual(kept);
+    expect(await after(() => orion('volume', 'import', 'notes-rows', '--from', `pi-1:${directory}`))).toEqual(
+      kept,
+    );
   });
 
   test('an edit replaces it, and a deletion frees its name', async () => {

@@ -529,12 +529,12 @@ export class ContainerRuntime implements Runtime {
   release(assigned: Assigned): void {
     const container = this.#containerOf(assigned);
     const place = this.kept.heldBy(assigned.assignmentId);
-    const rename = (): Promise<void> => this.containerNames.scan();
+    const passName = (): Promise<void> => this.containerNames.scan();
     if (place !== undefined) {
       this.#containers.release(place);
-      void rename();
+      void passName();
     } else if (container !== undefined && this.kept.all.every((one) => one.container?.id !== container))
-      void this.#containers.remove(container).then(rename, () => {}); // C5
+      void this.#containers.remove(container).then(passName, () => {}); // C5
     this.#options.secrets.release(assigned);
   }
 

@@ -34,14 +34,23 @@ export function isOriginal(service: string, compose: ComposeService, container: 
   // A container from `docker run` inherits the labels of an image that Compose has built, but not this one.
   const isOfRun = labelOf(container, 'config-hash') === undefined;
   const owners = [labelOf(container, 'project') ?? [], isOfRun ? nameOf(container) : []].flat();
-  return owners.some((one) => validName(one) === compose.app) && isOfService(service, compose, container);
+  // `orion start --name` gives an app another name than its project had.
+  const directory = labelOf(container, 'project.working_dir');
+  const hasSources = compose.home?.sources.some(
+    (one) => directory !== undefined && isWithin(one, [directory]),
+  );
+  const isRenamed = hasSources === true && writesDataOf(compose, container);
+  const isOfApp = isRenamed || owners.some((one) => validName(one) === compose.app);
+  return isOfApp && isOfService(service, compose, container);
 }
 
-/** Also true for any other container of its project, and for its service in a project that `orion start --name` has renamed. */
+/** Also true for any other container of its project, and for a service of the same name in another one. */
 export function mayBeOriginal(service: string, compose: ComposeService, container: Listed): boolean {
   const project = labelOf(container, 'project');
   if (labelNames.agent in container.Labels) return false;
-  return (project !== undefined && validName(project) === compose.app) || isOfService(service, compose, container);
+  return (
+    (project !== undefined && validName(project) === compose.app) || isOfService(service, compose, container)
+  );
 }
 
 const temporary = ['/tmp', '/run', '/var/tmp', '/var/run', '/var/log', '/var/cache', '/etc/mtab'];

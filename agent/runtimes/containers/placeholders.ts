@@ -35,7 +35,7 @@ export async function createPlaceholder(
   engine: Engine,
   { name, service, agentId }: Readonly<Record<'name' | 'service' | 'agentId', string>>,
 ): Promise<void> {
-  if ((await engine.ask({ path: `/images/${image}/json` }).catch(ignoreMissing)) === undefined) {
+  if ((await engine.ask<object>({ path: `/images/${image}/json` }).catch(ignoreMissing)) === undefined) {
     const progress = await engine.open({
       method: 'POST',
       path: `/images/create?fromSrc=-&repo=${repository}&tag=1`,

@@ -399,7 +399,8 @@ export class AdoptCommand extends ImportingCommand {
       const retired = await retire(this.#engine, originals);
       this.#journal.write(subject.name, { input, originals: retired });
       // Once the cluster has the app, its originals may be gone, and the journal has their files.
-      const { layers, obstacles = [] } = (isInCluster(subject) ? undefined : await subject.project.readLayers?.(source)) ?? {};
+      const { layers, obstacles = [] } =
+        (isInCluster(subject) ? undefined : await subject.project.readLayers?.(source)) ?? {};
       if (obstacles.length > 0) throw new OrionError('CONFLICT', obstacles.join('\n'));
       const options = { ...input.options, layers: { ...input.options.layers, ...layers }, adapts: true };
       this.#journal.write(subject.name, { input: { ...input, options }, originals: retired });

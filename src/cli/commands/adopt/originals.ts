@@ -29,14 +29,20 @@ function startOrderOf(originals: readonly Original[]): readonly (readonly Origin
  * After an interruption, the agent may be removing them.
  */
 export async function retire(engine: Engine, originals: readonly Original[]): Promise<readonly Original[]> {
-  for (const { id } of originals) await setRestartPolicy(engine, id, { Name: 'no', MaximumRetryCount: 0 }).catch(ignoreMissing);
+  for (const { id } of originals)
+    await setRestartPolicy(engine, id, { Name: 'no', MaximumRetryCount: 0 }).catch(ignoreMissing);
   for (const group of startOrderOf(originals).toReversed()) {
     // No stop may still be in flight when a failure brings the containers back.
-    const results = await Promise.allSettled(group.map(({ id }) => stopContainer(engine, id).catch(ignoreMissing)));
+    const results = await Promise.allSettled(
+      group.map(({ id }) => stopContainer(engine, id).catch(ignoreMissing)),
+    );
     for (const result of results) if (result.status === 'rejected') throw result.reason;
   }
   return Promise.all(
-    originals.map(async (one) => ({ ...one, startedAt: (await inspect(engine, one.id).catch(ignoreMissing))?.State.StartedAt ?? one.startedAt })),
+    originals.map(async (one) => ({
+      ...one,
+      startedAt: (await inspect(engine, one.id).catch(ignoreMissing))?.State.StartedAt ?? one.startedAt,
+    })),
   );
 }
 

@@ -10,6 +10,7 @@ import { isOrionError, OrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
 import type { StoredValue } from '../../../model/commit-plan.ts';
 import { requestFor } from '../../../model/manifest/manifest.ts';
+import { isOpenNode } from '../../../model/scheduling/node.ts';
 import { labelAsImported } from '../../../project/detect/origin.ts';
 import { ManifestFiles } from '../../../project/manifest-file.ts';
 import { ComposeStart, type Terminal } from '../services/start-compose.ts';
@@ -48,7 +49,7 @@ export async function refusalsOf(
 async function rehearse(
   { project }: Subject,
   neighbours: Neighbours,
-  { client, terminal, hosts }: Rehearsal,
+  { client, terminal, node, hosts }: Rehearsal,
 ): Promise<readonly string[]> {
   const { paths, options } = project;
   const running = project.containers.filter(({ isRunning }) => isRunning);
@@ -64,6 +65,9 @@ async function rehearse(
   const { draft, conversion } = compose;
   const edits = editsOf(draft);
   if (edits.length > 0) return edits;
+  // The dry run of the apply does not know that the data will be here.
+  if ((conversion ?? compose.bindTo) !== undefined && !isOpenNode(await client.get('nodes', node)))
+    return [`its data is on ${node}, which is cordoned or down: see \`orion describe node ${node}\``];
   assertSameProject(draft, await programsIn(client), { given: paths.join(' '), isNamed: false });
   await replaceableValues(client, draft);
   const unplaced = await tryApply(client, compose, terminal);
