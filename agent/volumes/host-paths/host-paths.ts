@@ -85,6 +85,7 @@ export class HostPaths {
   /** By uid: when the last copy of a conversion began, until its path is covered. */
   readonly #lastCopies = new Map<string, number>();
   #timer: NodeJS.Timeout | undefined;
+  #wasLeaseOver = false;
   #lookedMs = -Infinity;
 
   /** Throws CONFIG_INVALID if a record is damaged. */
@@ -238,9 +239,9 @@ export class HostPaths {
   #poll(): void {
     const { lease, onChange } = this.#options;
     const shown = [...this.#entries.values()].filter(({ record }) => record?.shown !== undefined);
-    const isExpired = ({ uid, name }: Entry): boolean =>
-      lease.isOver && this.#parts.ownership.groupOf(uid)?.fence !== undefined && !this.#options.isUsed(name);
-    if (shown.some(isExpired) || [...this.#entries.values()].some((one) => this.#isDue(one))) onChange();
+    const hasChanged = lease.isOver !== this.#wasLeaseOver;
+    this.#wasLeaseOver = lease.isOver;
+    if (hasChanged || [...this.#entries.values()].some((one) => this.#isDue(one))) onChange();
     const isEager = shown.some((one) => one.neighbours.rival !== undefined && !hasLastingRival(one));
     if (shown.length === 0 || performance.now() - this.#lookedMs < (isEager ? 0 : retryMs)) return;
     const before = shown.map(({ neighbours }) => neighbours);
@@ -287,7 +288,7 @@ export class HostPaths {
   /** Undefined: the path stays as it is. */
   #wishOf(entry: Entry, order: PathOrder | undefined): Wish | undefined {
     const { ownership, directories, faults } = this.#parts;
-    const { isUsed, isUsable, lease } = this.#options;
+    const { isUsed } = this.#options;
     const { name, uid, record } = entry;
     const [group, volume] = [ownership.groupOf(uid), this.#volumeOf(uid)];
     if (record?.phase === 'returning') return { kind: 'return', data: undefined, isDeleted: false };
@@ -309,14 +310,17 @@ export class HostPaths {
     if (isLeft && !isUsed(name) && (data !== undefined || volume === undefined))
       return { kind: 'return', data, isDeleted: false };
     if (data === undefined || volume === undefined) return { kind: 'hide' };
-    const hasLease = group?.fence === undefined || !lease.isOver;
-    // A view, like a running replica, needs no leader until the lease ends.
-    const mayStay =
-      record?.shown !== undefined &&
-      mountAt(record.path).includes(JSON.stringify(record.shown.root)) &&
-      this.#options.isSettled(volume);
-    if (!isUsed(name) && !(hasLease && (mayStay || isUsable(volume)))) return { kind: 'hide' };
+    if (!this.#mayShow(entry, volume)) return { kind: 'hide' };
     return { kind: 'show', data, isWritable: order?.view !== 'read-only' };
+  }
+
+  /** A view, like a running replica, needs no leader until the lease ends. A new one needs that, if the volume may have failed over. */
+  #mayShow({ name, uid, record }: Entry, volume: OwnVolume): boolean {
+    const { isUsed, isUsable, isSettled, lease } = this.#options;
+    const isFenced = this.#parts.ownership.groupOf(uid)?.fence !== undefined;
+    const isMounted = record?.shown !== undefined && mountAt(record.path).includes(JSON.stringify(record.shown.root));
+    if (isUsed(name) && (isMounted || !isFenced)) return true;
+    return !(isFenced && lease.isOver) && ((isMounted && isSettled(volume)) || isUsable(volume));
   }
 
   /** Never rejects. */

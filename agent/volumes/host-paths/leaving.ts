@@ -26,8 +26,9 @@ export async function returnPaths(agentDirectory: string, isDeleted: boolean): P
       data === undefined
         ? 'has no data, since this machine cannot read the current files'
         : 'has the current data';
+    const former = `${path}.before-orion`;
     sentences.push(
-      `${path} ${content}; an original from before orion is next to it, as ${path}.before-orion`,
+      `${path} ${content}${fs.existsSync(former) ? `; its original is now ${former}` : ''}`,
     );
   }
   return sentences;

@@ -79,7 +79,7 @@ export async function notesOnReturn(client: OrionClient, app: string): Promise<s
         : `has no data, which is on ${status.node}: \`orion volume export ${metadata.name}\` gets it`;
     notes.push(
       (await awaitReturn(client, one)) ??
-        `${one.path} on ${one.node} ${content}. An original from before orion is next to it, as ${one.path}.before-orion`,
+        `${one.path} on ${one.node} ${content}. If it had an original, that is now ${one.path}.before-orion`,
     );
   }
   return notes;

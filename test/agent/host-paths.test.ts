@@ -1,0 +1,65 @@
+// Covering and returning a converted path, without mounts. test/apps/compose-files.test.ts has those.
+
+import * as fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { returnPaths } from '../../agent/volumes/host-paths/leaving.ts';
+import { ask, type PathRequest } from '../../agent/volumes/host-paths/request.ts';
+import { removeTestDirectory } from '../e2e/leftovers.ts';
+
+function machine() {
+  const root = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'orion-paths-')));
+  onTestFinished(() => removeTestDirectory(root));
+  const at = (path: string): string => join(root, path);
+  const put = (path: string, text: string): void => {
+    fs.mkdirSync(dirname(at(path)), { recursive: true });
+    fs.writeFileSync(at(path), text);
+  };
+  const [agentDirectory, uid] = [at('agent'), 'u1'];
+  const order = { name: 'data', uid, app: 'notes', node: 'n1', path: at('notes/data'), isFile: false, view: 'volume', isUsed: true } as const;
+  put('notes/data/rows', 'january');
+  put('agent/volumes/data/data/rows', 'june');
+  put('agent/volumes/data/volume.json', JSON.stringify({ format: 1, uid, epoch: 1 }));
+  return {
+    at,
+    put,
+    read: (path: string): string => fs.readFileSync(at(path), 'utf8'),
+    request: (more: Partial<PathRequest> = {}): Promise<unknown> =>
+      ask({ agentDirectory, uid, order, wish: { kind: 'hide' }, ...more }),
+  };
+}
+
+describe.skipIf(process.platform !== 'linux')('a converted path', () => {
+  test('has only a note, until it gets its original back', async () => {
+    const { at, read, request } = machine();
+    await request();
+    expect(fs.readdirSync(at('notes/data'))).toEqual(['ORION-README.txt']);
+    await request({ order: undefined, wish: { kind: 'undo' } });
+    expect([fs.readdirSync(at('notes/data')), read('notes/data/rows')]).toEqual([['rows'], 'january']);
+  });
+
+  test('passes on what the host has written after the last copy', async () => {
+    const { at, put, read, request } = machine();
+    const sinceMs = Date.now();
+    for (const path of ['rows', 'scan', 'inbox/scan']) put(`notes/data/${path}`, 'too late');
+    await request({ lastCopy: { data: at('agent/volumes/data/data'), sinceMs } });
+    for (const path of ['rows', 'scan', 'inbox/scan']) expect(read(`agent/volumes/data/data/${path}`)).toBe('too late');
+  });
+
+  test('gets the current files when orion leaves, and has its original next to it', async () => {
+    const { at, read, request } = machine();
+    await request();
+    expect(await returnPaths(at('agent'), false)).toEqual([expect.stringContaining('has the current data')]);
+    const paths = ['notes/data', 'notes/data.before-orion', 'agent/volumes/data/data'];
+    expect(paths.map((one) => read(`${one}/rows`))).toEqual(['june', 'january', 'june']);
+  });
+
+  test('stays as it is if a link has taken its place', async () => {
+    const { at, read, request } = machine();
+    fs.renameSync(at('notes/data'), at('other'));
+    fs.symlinkSync(at('other'), at('notes/data'));
+    await expect(request()).rejects.toThrow('is not what was converted');
+    expect(read('other/rows')).toBe('january');
+  });
+});
