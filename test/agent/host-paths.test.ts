@@ -17,7 +17,16 @@ function machine() {
     fs.writeFileSync(at(path), text);
   };
   const [agentDirectory, uid] = [at('agent'), 'u1'];
-  const order = { name: 'data', uid, app: 'notes', node: 'n1', path: at('notes/data'), isFile: false, view: 'volume', isUsed: true } as const;
+  const order = {
+    name: 'data',
+    uid,
+    app: 'notes',
+    node: 'n1',
+    path: at('notes/data'),
+    isFile: false,
+    view: 'volume',
+    isUsed: true,
+  } as const;
   put('notes/data/rows', 'january');
   put('agent/volumes/data/data/rows', 'june');
   put('agent/volumes/data/volume.json', JSON.stringify({ format: 1, uid, epoch: 1 }));
@@ -44,7 +53,8 @@ describe.skipIf(process.platform !== 'linux')('a converted path', () => {
     const sinceMs = Date.now();
     for (const path of ['rows', 'scan', 'inbox/scan']) put(`notes/data/${path}`, 'too late');
     await request({ lastCopy: { data: at('agent/volumes/data/data'), sinceMs } });
-    for (const path of ['rows', 'scan', 'inbox/scan']) expect(read(`agent/volumes/data/data/${path}`)).toBe('too late');
+    for (const path of ['rows', 'scan', 'inbox/scan'])
+      expect(read(`agent/volumes/data/data/${path}`)).toBe('too late');
   });
 
   test('gets the current files when orion leaves, and has its original next to it', async () => {

@@ -128,16 +128,16 @@ export function openStash({ stash }: PathRecord): string {
 function coverDirectory(record: PathRecord, original: string): void {
   if (statsOf(record.path) === undefined) fs.mkdirSync(pinned(record.path));
   const directory = pathOfOpen(openPlain(record.path));
-  unlock(directory, record.mode);
+  setImmutable(directory, false);
+  fs.chmodSync(directory, record.mode);
   fs.mkdirSync(original, { recursive: true });
   adoptOwner(original, fs.statSync(directory));
   if (isNote(join(directory, noteName))) fs.rmSync(join(directory, noteName));
   moveEntries(directory, original);
   fs.writeFileSync(join(directory, noteName), noteOf(record), { flag: 'wx', mode: 0o444, flush: true });
-  lock(directory, record.mode);
-  // A program may have been faster.
-  if (fs.readdirSync(directory).some((name) => name !== noteName && name !== stashesName))
-    throw new Error('a program keeps creating files there');
+  fs.chmodSync(directory, record.mode & ~0o222);
+  // Root can create files until the attribute is set, so the process that sets it moves those first.
+  setImmutable(directory, true, [original, noteName, stashesName]);
 }
 
 function coverFile(record: PathRecord, original: string): void {
@@ -148,28 +148,25 @@ function coverFile(record: PathRecord, original: string): void {
     rename(note, file);
     for (const one of [original, file]) syncDirectory(dirname(one));
   }
-  lock(pathOfOpen(openPlain(record.path)), record.mode);
-}
-
-/** The mode stops users, and the attribute also root, if the file system has it. */
-function lock(path: string, mode: number): void {
-  setImmutable(path, false);
-  fs.chmodSync(path, mode & ~0o222);
-  setImmutable(path, true);
-}
-
-function unlock(path: string, mode: number): void {
-  setImmutable(path, false);
-  fs.chmodSync(path, mode);
+  const opened = pathOfOpen(openPlain(record.path));
+  setImmutable(opened, false);
+  fs.chmodSync(opened, record.mode & ~0o222);
+  setImmutable(opened, true);
 }
 
 /** chattr refuses a link, such as that of an open file. */
-const immutableScript = `open(F, '<', $ARGV[0]) or exit 1; $size = length(pack 'l!') << 16; $flags = pack 'l!', 0;
+const immutableScript = `($path, $isOn, $to, @kept) = @ARGV; open(F, '<', $path) or exit 1;
+if ($to && opendir(D, $path)) { for $name (readdir D) { rename "$path/$name", "$to/$name" unless grep { $_ eq $name } '.', '..', @kept } }
+$size = length(pack 'l!') << 16; $flags = pack 'l!', 0;
 ioctl(F, 0x80006601 | $size, $flags) or exit 1; $flags = unpack 'i', $flags;
-exit !ioctl(F, 0x40006602 | $size, $flags = pack 'i x4', $ARGV[1] ? $flags | 16 : $flags & ~16)`;
+exit !ioctl(F, 0x40006602 | $size, $flags = pack 'i x4', $isOn ? $flags | 16 : $flags & ~16)`;
 
-function setImmutable(path: string, isOn: boolean): void {
-  const { error } = tryRunSync(['perl', '-e', immutableScript, path, isOn ? '1' : '0'], quickTool);
+/**
+ * The attribute stops even root, if the file system has it. `sweep`: a directory that first gets the entries,
+ * and the names that stay.
+ */
+function setImmutable(path: string, isOn: boolean, sweep: readonly string[] = []): void {
+  const { error } = tryRunSync(['perl', '-e', immutableScript, path, isOn ? '1' : '0', ...sweep], quickTool);
   if (error?.kind === 'missing' && fs.statSync(path).isDirectory())
     tryRunSync(['chattr', isOn ? '+i' : '-i', `${path}/.`], quickTool);
 }

@@ -318,7 +318,8 @@ export class HostPaths {
   #mayShow({ name, uid, record }: Entry, volume: OwnVolume): boolean {
     const { isUsed, isUsable, isSettled, lease } = this.#options;
     const isFenced = this.#parts.ownership.groupOf(uid)?.fence !== undefined;
-    const isMounted = record?.shown !== undefined && mountAt(record.path).includes(JSON.stringify(record.shown.root));
+    const isMounted =
+      record?.shown !== undefined && mountAt(record.path).includes(JSON.stringify(record.shown.root));
     if (isUsed(name) && (isMounted || !isFenced)) return true;
     return !(isFenced && lease.isOver) && ((isMounted && isSettled(volume)) || isUsable(volume));
   }

@@ -27,9 +27,7 @@ export async function returnPaths(agentDirectory: string, isDeleted: boolean): P
         ? 'has no data, since this machine cannot read the current files'
         : 'has the current data';
     const former = `${path}.before-orion`;
-    sentences.push(
-      `${path} ${content}${fs.existsSync(former) ? `; its original is now ${former}` : ''}`,
-    );
+    sentences.push(`${path} ${content}${fs.existsSync(former) ? `; its original is now ${former}` : ''}`);
   }
   return sentences;
 }
