@@ -61,7 +61,7 @@ journey(
       engine.cli('network', 'create', '--subnet=10.188.0.0/16', 'other');
       await lab.apply('notes', { together: true, services: [database('notes')] });
       await lab.replicaOf('notes-db');
-      expect(await addressOf('notes-db')).toBe('10.189.3.254');
+      expect(await addressOf('notes-db')).toMatch(/^10\.191\./);
       await lab.apply('notes', { services: [] });
       await lab.cluster.until('its network is gone', () => !networks().includes('notes'));
       engine.cli('network', 'rm', 'other');

@@ -20,7 +20,7 @@ export function VolumesForm(): VNode {
   return (
     <Form verb="Save" submit={submit}>
       <label class="field">
-        Daily at 03:00 UTC, to the target
+        Daily at 03:00, to the target
         <select name="target">
           {targets.map((name) => (
             <option key={name}>{name}</option>
