@@ -5,8 +5,10 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { returnPaths } from '../../agent/volumes/host-paths/leaving.ts';
+import { readRecord } from '../../agent/volumes/host-paths/record.ts';
 import { ask, type PathRequest } from '../../agent/volumes/host-paths/request.ts';
 import { removeTestDirectory } from '../e2e/leftovers.ts';
+import { until } from '../e2e/until.ts';
 
 function machine() {
   const root = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'orion-paths-')));
@@ -31,6 +33,7 @@ function machine() {
   put('agent/volumes/data/data/rows', 'june');
   put('agent/volumes/data/volume.json', JSON.stringify({ format: 1, uid, epoch: 1 }));
   return {
+    order,
     at,
     put,
     read: (path: string): string => fs.readFileSync(at(path), 'utf8'),
@@ -63,6 +66,31 @@ describe.skipIf(process.platform !== 'linux')('a converted path', () => {
     expect(await returnPaths(at('agent'), false)).toEqual([expect.stringContaining('has the current data')]);
     const paths = ['notes/data', 'notes/data.before-orion', 'agent/volumes/data/data'];
     expect(paths.map((one) => read(`${one}/rows`))).toEqual(['june', 'january', 'june']);
+  });
+
+  test('keeps what the user has written since its return', async () => {
+    const { at, put, read, request } = machine();
+    await request();
+    await returnPaths(at('agent'), false);
+    const returnedMs = Date.now();
+    await until('the change is later than the return', () => {
+      put('notes/data/rows', 'july');
+      return fs.statSync(at('notes/data/rows')).ctimeMs > returnedMs;
+    });
+    await expect(request()).rejects.toThrow('have changed since');
+    expect(read('notes/data/rows')).toBe('july');
+  });
+
+  test('follows its project only to its own note', async () => {
+    const { at, put, read, request, order } = machine();
+    await request();
+    const recorded = (): string | undefined => readRecord(at('agent'), order.uid)?.path;
+    fs.renameSync(at('notes'), at('moved'));
+    put('other/ORION-README.txt', read('moved/data/ORION-README.txt').replaceAll('notes', 'other'));
+    await request({ order: { ...order, path: at('other') } });
+    expect(recorded()).toBe(at('notes/data'));
+    await request({ order: { ...order, path: at('moved/data') } });
+    expect(recorded()).toBe(at('moved/data'));
   });
 
   test('stays as it is if a link has taken its place', async () => {

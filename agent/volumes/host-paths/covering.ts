@@ -43,9 +43,30 @@ export function isNote(path: string): boolean {
   );
 }
 
+/** A user can write a note, too, and swap a part of `path` for a link at any moment. */
+function hasOwnNote(path: string, record: PathRecord): boolean {
+  if (!isNote(notePathOf(path, record))) return false;
+  const note = openPlain(notePathOf(path, record));
+  return (
+    fs.fstatSync(note).uid === process.getuid?.() &&
+    fs.readFileSync(pathOfOpen(note), 'utf8') === noteOf(record)
+  );
+}
+
+/** The user may have worked with a returned path, such as under Compose. Those files are newer than the volume's. */
+function assertUnchanged({ path, time }: PathRecord): void {
+  if (statsOf(path) === undefined) return;
+  const { stdout } = tryRunSync(['find', path, '-xdev', '-newerct', time, '-print', '-quit'], bulkTool);
+  if (stdout !== '')
+    throw new Error(
+      'its files have changed since orion returned it: rename it, and the volume appears in its place',
+    );
+}
+
 /** Covers the path of `order`, unless `known` is covered. */
 export function cover(agentDirectory: string, order: PathOrder, known?: ConvertedPath): ConvertedPath {
   const isNew = known === undefined || known.record.phase === 'returned';
+  if (isNew && known !== undefined) assertUnchanged(known.record);
   const path = isNew ? new ConvertedPath(agentDirectory, newRecord(agentDirectory, order)) : known;
   if (isNew) path.save();
   if (path.record.phase === 'covering') {
@@ -55,8 +76,10 @@ export function cover(agentDirectory: string, order: PathOrder, known?: Converte
     path.update({ phase: 'covered', time: new Date().toISOString() });
   }
   // The project has moved, while its path had only the note.
-  if (statsOf(path.record.path) === undefined && isNote(notePathOf(order.path, path.record)))
-    path.update({ path: fs.realpathSync(order.path) });
+  if (statsOf(path.record.path) === undefined && fs.existsSync(order.path)) {
+    const moved = fs.realpathSync(order.path);
+    if (hasOwnNote(moved, path.record)) path.update({ path: moved });
+  }
   if (order.isUsed) path.update({ wasUsed: true });
   return path;
 }
@@ -250,6 +273,8 @@ function fill({ path, file, mode }: PathRecord, next: string): void {
   if (stats === undefined) return;
   if (file !== undefined || target === undefined) {
     const taken = pinned(path);
+    // Where the note is not immutable, an editor may have replaced it.
+    if (target !== undefined && !isNote(taken)) putNextTo(path, taken);
     rename(next, taken);
     return syncDirectory(dirname(taken));
   }

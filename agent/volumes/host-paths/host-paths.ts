@@ -269,6 +269,9 @@ export class HostPaths {
   }
 
   #step(entry: Entry): void {
+    // From then on, the files of the volume may be the newer ones.
+    if (this.#options.isUsed(entry.name) || entry.record?.shown !== undefined)
+      this.#lastCopies.delete(entry.uid);
     if (entry.isBusy) return;
     const order = this.#orderOf(entry.uid);
     if (order === undefined && entry.record === undefined) return void this.#entries.delete(entry.uid);
@@ -351,13 +354,12 @@ export class HostPaths {
     const { engine } = runtimes.container;
     const order = ['show', 'hide'].includes(wish.kind) ? this.#orderOf(uid) : undefined;
     const sinceMs = this.#lastCopies.get(uid);
-    this.#lastCopies.delete(uid);
-    const isUnused = record === undefined && !isUsed(name) && this.#hasFiles(name);
+    const isUnused = !isUsed(name) && this.#hasFiles(name);
     if (order !== undefined && !isCovered(record))
       await assertUnused({ kind: 'path', path: order.path }, resolved(order.path) ?? order.path, engine);
     const containers = wish.kind === 'show' ? await processesOf(neighbours.containers, engine) : [];
     const running = supervisor().running.filter(({ assigned }) => mountsVolume(assigned.workload, name));
-    return ask({
+    const problems = await ask({
       agentDirectory,
       uid,
       wish: wish.kind === 'show' && neighbours.rival !== undefined ? { ...wish, isWritable: false } : wish,
@@ -369,6 +371,8 @@ export class HostPaths {
       containers,
       replicas: isUsed(name) ? running.map(({ process }) => process.pid) : undefined,
     });
+    this.#lastCopies.delete(uid);
+    return problems;
   }
 }
 

@@ -16,6 +16,13 @@ export async function returnPaths(agentDirectory: string, isDeleted: boolean): P
   for (const { name, uid, path, phase } of readRecords(agentDirectory)) {
     if (phase === 'returned') continue;
     const data = currentDataOf(agentDirectory, name, uid);
+    // It then only gets its original back.
+    const isOutdated = phase === 'covering' && data !== undefined && fs.existsSync(data);
+    if (isOutdated && isDeleted)
+      throw new OrionError(
+        'CONFLICT',
+        `${path} has never shown the volume ${name}: copy what you need from ${data}, and remove that directory`,
+      );
     await ask({ agentDirectory, uid, wish: { kind: 'return', data, isDeleted } }).catch((error: unknown) => {
       throw new OrionError(
         'CONFLICT',
@@ -26,8 +33,11 @@ export async function returnPaths(agentDirectory: string, isDeleted: boolean): P
       data === undefined
         ? 'has no data, since this machine cannot read the current files'
         : 'has the current data';
+    const outdated = `has its files from before the conversion; the current ones are in ${data}`;
     const former = `${path}.before-orion`;
-    sentences.push(`${path} ${content}${fs.existsSync(former) ? `; its original is now ${former}` : ''}`);
+    sentences.push(
+      `${path} ${isOutdated ? outdated : content}${fs.existsSync(former) ? `; its original is now ${former}` : ''}`,
+    );
   }
   return sentences;
 }
@@ -40,7 +50,7 @@ function currentDataOf(agentDirectory: string, name: string, uid: string): strin
   const ordered = [...groups.flatMap(({ volumes }) => volumes), ...discard].find((one) => one.uid === uid);
   const isCurrent =
     marker?.uid === uid && marker.handedOver === undefined && marker.epoch >= (ordered?.epoch ?? 0);
-  return isCurrent && !fs.existsSync(join(directory, onDeviceName))
-    ? fs.realpathSync(join(directory, dataName))
-    : undefined;
+  if (!isCurrent || fs.existsSync(join(directory, onDeviceName))) return undefined;
+  const data = join(directory, dataName);
+  return fs.existsSync(data) ? fs.realpathSync(data) : data; // An interrupted return may have taken it.
 }

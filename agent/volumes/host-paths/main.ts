@@ -38,7 +38,7 @@ async function carryOut(request: PathRequest): Promise<readonly string[]> {
       break;
     case 'return':
       if (path.record.phase !== 'returned') {
-        views.withdraw(false);
+        views.withdraw(wish.data !== undefined); // A copy under a writer would be torn.
         await giveBack(path, wish.data, wish.isDeleted);
         views.releaseParts();
       }

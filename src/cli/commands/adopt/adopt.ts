@@ -367,7 +367,11 @@ export class AdoptCommand extends ImportingCommand {
         return 'adopted';
       }
       // This needs no cluster, whose failure may have been the cause.
-      if (end === 'refused' && !isInCluster(step.subject)) return await this.#restore(name, present);
+      if (end === 'refused' && !isInCluster(step.subject)) {
+        // An earlier command may have converted its paths.
+        await restoreOriginals(client, name).catch(() => {});
+        return await this.#restore(name, present);
+      }
       const exists = (await programsIn(client)).some((one) => ownerOf(one) === name);
       // After an error of this command, an app that exists may well be working.
       const isLost = exists ? end === 'unready' : end !== 'detached';
