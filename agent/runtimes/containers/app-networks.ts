@@ -122,7 +122,8 @@ export class AppNetworks {
     asked: AskedSubnet,
     subnets: readonly AskedSubnet[],
   ): Promise<{ readonly subnet: Subnet | undefined; readonly label: string } | undefined> {
-    const list = (): Promise<readonly ListedNetwork[]> => this.#engine.ask({ path: '/networks' });
+    const list = (): Promise<readonly ListedNetwork[]> =>
+      this.#engine.ask<readonly ListedNetwork[]>({ path: '/networks' });
     const isInTheWay = (one: ListedNetwork): boolean =>
       overlaps(subnetOf(one)?.subnet ?? '0.0.0.0/32', asked.subnet);
     for (const other of await list()) {

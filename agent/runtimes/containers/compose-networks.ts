@@ -83,9 +83,10 @@ export async function giveBack(engine: Engine, label: string): Promise<void> {
   const { network, endpoints } = parseJson(label) as Borrowed;
   const present: string[] = [];
   for (const id of Object.keys(endpoints))
-    if (await engine.ask({ path: `/containers/${id}/json` }).catch(ignoreMissing)) present.push(id);
+    if (await engine.ask<Attached>({ path: `/containers/${id}/json` }).catch(ignoreMissing)) present.push(id);
   const path = `/networks/${network.Name}`;
-  if (present.length === 0 || (await engine.ask({ path }).catch(ignoreMissing)) !== undefined) return;
+  if (present.length === 0 || (await engine.ask<ListedNetwork>({ path }).catch(ignoreMissing)) !== undefined)
+    return;
   await engine.perform({ method: 'POST', path: '/networks/create', body: network });
   for (const Container of present) {
     if (!(await engine.isPodman())) await disconnect(engine, network.Name, Container);

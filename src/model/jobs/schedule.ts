@@ -3,7 +3,6 @@
 
 import { Cron } from 'croner';
 import { messageOf } from '../../lib/errors.ts';
-import type { Job } from '../objects.ts';
 import { intervalMsOf, isInterval, plainExpression, zoneIn } from './cron-forms.ts';
 import type { Schedule } from './job-schema.ts';
 
@@ -138,7 +137,13 @@ export function withZone(expression: string, zone: string | undefined): string {
 }
 
 /** The spec of a job with the zone of its schedule. */
-export function zonedSpecOf({ spec, status }: Job): Job['spec'] {
+export function zonedSpecOf<Spec extends Schedule>({
+  spec,
+  status,
+}: {
+  readonly spec: Spec;
+  readonly status: { readonly timeZones?: Readonly<Record<string, string>> | undefined };
+}): Spec {
   const timeZone = spec.timeZone ?? usableZone(status.timeZones?.['run']);
   return timeZone === undefined ? spec : { ...spec, timeZone };
 }

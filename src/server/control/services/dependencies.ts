@@ -70,7 +70,7 @@ export function awaited(service: Service, view: View): Wait | undefined {
   );
 }
 
-/** W10. */
+/** Whether `waitFor` of `service` ends its wait for `dependency` (W10). */
 function hasGoneFarEnough(dependency: Service, service: Service, view: View): boolean {
   const { name } = dependency.metadata;
   const { waitFor = {} } = service.spec;

@@ -44,7 +44,7 @@ function isServer(overlay: Overlay, { metadata, spec }: Service, seconds: number
   return seconds >= (isClient ? setupSecondsMax : rolloutDefaults.healthySeconds);
 }
 
-/** E2. */
+/** Whether a start runs it again (E2). */
 export const startsAgain = (overlay: Overlay, service: Service): boolean =>
   followsCompose(overlay, service) &&
   service.spec.stopped !== true &&
