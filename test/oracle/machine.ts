@@ -20,6 +20,9 @@ export const composeProgram = join(programs, 'compose/bin/docker-compose');
 /** A busy machine may take that long. */
 const timeoutMs = 120_000;
 
+/** With that variable, it would be a client of the socket. */
+const localPodman = ['env', '-u', 'CONTAINER_HOST', 'podman'];
+
 const install = `cd "$0"; mkdir etc etc-work srv
 mount -t overlay -o lowerdir=/etc,upperdir=etc,workdir=etc-work none /etc
 echo 127.0.0.1 localhost > /etc/hosts
@@ -102,7 +105,7 @@ export class Machine {
         timeoutMs,
       });
       if (!isDocker && one.State.Status === 'running' && one.State.Health?.Status)
-        await this.run('/', 'podman', 'healthcheck', 'run', id);
+        await this.run('/', ...localPodman, 'healthcheck', 'run', id);
       return one;
     };
     return Promise.all(all.map(({ Id }) => inspect(Id)));
@@ -156,7 +159,7 @@ export class Machine {
 
   /** Returns the words of its output. */
   async #podman(...args: readonly string[]): Promise<readonly string[]> {
-    const { exitCode, stdout, stderr } = await this.run('/', 'podman', ...args);
+    const { exitCode, stdout, stderr } = await this.run('/', ...localPodman, ...args);
     if (exitCode !== 0) throw new Error(`podman ${args.join(' ')}: ${stderr}`);
     return stdout.match(/\S+/g) ?? [];
   }
