@@ -253,3 +253,11 @@ test('a service that has exited stays down after a move, and any start or restar
     await world.exit('app-db');
   }
 });
+
+test('a restart of the app leaves out a step that has succeeded', async () => {
+  const world = new AppWorld();
+  await start(world, { db: {}, web: after('service_completed_successfully') });
+  await world.exit('app-db');
+  await world.submit({ kind: 'app.restart', name: 'app' });
+  expect(world.where('app')).toEqual(['app-web@n1']);
+});

@@ -38,6 +38,8 @@ export const knownRows: Readonly<Record<string, Row>> = {
   '`ports`': { excuses: ({ aspect, compose }) => aspect === 'other-machine' && compose === '' },
   'a Traefik container with labels': { shownBy: 'test/apps/adopt-proxy.test.ts' },
   'external networks': { shownBy: 'test/apps/stacks.test.ts' },
+  "a network's subnet": { shownBy: 'test/apps/networks.test.ts' },
+  '`condition: service_completed_successfully`': { shownBy: 'test/importing/lifecycle.test.ts' },
   'passwords in `environment`': { shownBy: 'test/importing/command-passwords.test.ts' },
 
   'a writable path': {

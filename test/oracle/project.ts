@@ -15,7 +15,7 @@ const mounts = {
 } as const;
 type Target = keyof typeof mounts;
 
-export type Condition = 'service_started' | 'service_healthy' | 'service_completed_successfully';
+type Condition = 'service_started' | 'service_healthy' | 'service_completed_successfully';
 
 export interface Service {
   readonly name: string;

@@ -10,7 +10,7 @@ import type { Lab } from './lab.ts';
 import type { Container, Machine } from './machine.ts';
 import type { Project, Service } from './project.ts';
 
-export type Facts = ReadonlyMap<string, string>;
+type Facts = ReadonlyMap<string, string>;
 
 export interface Observation {
   readonly facts: Facts;

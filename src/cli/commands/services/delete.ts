@@ -10,7 +10,6 @@ import { objectName, parseTarget } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
 import { findVolume } from '../../volume-argument.ts';
 import { planDeletion } from '../apps/deletion.ts';
-import { notesOnReturn } from './protect/paths.ts';
 
 export class DeleteCommand extends OutputCommand {
   static override paths = [['delete']];
@@ -66,6 +65,7 @@ export class DeleteCommand extends OutputCommand {
     const deleted = changes.map((one) => objectName(one.kind, one.name));
     await this.showOutcome({ kind: 'App', name, action: 'deleted', changes, kept }, deleted, 'deleted');
     for (const warning of warnings) this.say(`warning: ${warning}`);
+    const { notesOnReturn } = await import('./protect/paths.ts');
     for (const note of [...notes, ...(await notesOnReturn(client, name))])
       this.say(printable(`note: ${note}`));
   }
