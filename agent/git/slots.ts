@@ -1,21 +1,7 @@
 // Bounds the git processes of a node.
 
+import { limitConcurrency } from '../../src/lib/limit-concurrency.ts';
 import { gitLimits } from './limits.ts';
-
-export function limitConcurrency(runningMax: number): <T>(work: () => Promise<T>) => Promise<T> {
-  const waiting: (() => void)[] = [];
-  let admitted = 0;
-  return async (work) => {
-    admitted += 1;
-    if (admitted > runningMax) await new Promise<void>((resolve) => void waiting.push(resolve));
-    try {
-      return await work();
-    } finally {
-      admitted -= 1;
-      waiting.shift()?.();
-    }
-  };
-}
 
 /**
  * Keeps servers that hang from starving the others. A slow request frees its slot and continues. Later requests with its key use

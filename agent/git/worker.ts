@@ -2,6 +2,7 @@
 
 import type { ArchiveClient } from '../../src/client/archives.ts';
 import { messageOf } from '../../src/lib/errors.ts';
+import { limitConcurrency } from '../../src/lib/limit-concurrency.ts';
 import type { Log } from '../../src/lib/log.ts';
 import {
   type GitCall,
@@ -14,7 +15,7 @@ import { gitLimits } from './limits.ts';
 import { prepareCommit } from './prepare.ts';
 import { askRemote, type CallContext, type RemoteResult } from './remote.ts';
 import { Sandbox } from './sandbox.ts';
-import { limitConcurrency, RequestSlots } from './slots.ts';
+import { RequestSlots } from './slots.ts';
 
 interface GitWorkerOptions extends Pick<CallContext, 'directory' | 'mustIsolate'> {
   readonly archives: Pick<ArchiveClient, 'upload'>;

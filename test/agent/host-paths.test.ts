@@ -51,6 +51,24 @@ describe.skipIf(process.platform !== 'linux')('a converted path', () => {
     expect([fs.readdirSync(at('notes/data')), read('notes/data/rows')]).toEqual([['rows'], 'january']);
   });
 
+  test('the end of a lease takes a view away, unless a new lease or shell has followed', async () => {
+    const { at, put, request } = machine();
+    await request();
+    const shown = { device: '0:0', root: '/nowhere', inode: '1' };
+    const recordFile = 'agent/paths/u1.json';
+    put(recordFile, JSON.stringify({ ...readRecord(at('agent'), 'u1'), shown }));
+    const expiry = { leaseFile: at('lease'), tokenFile: at('token'), token: 'first', delay: 0 };
+    const shownAfter = async (lease: number, token: string): Promise<unknown> => {
+      put('lease', `${lease}\n`);
+      put('token', `${token}\n`);
+      await request({ order: undefined, expiry });
+      return readRecord(at('agent'), 'u1')?.shown;
+    };
+    expect(await shownAfter(Number.MAX_SAFE_INTEGER, 'first')).toEqual(shown);
+    expect(await shownAfter(0, 'second')).toEqual(shown);
+    expect(await shownAfter(0, 'first')).toBeUndefined();
+  });
+
   test('passes on what the host has written after the last copy', async () => {
     const { at, put, read, request } = machine();
     const sinceMs = Date.now();

@@ -13,6 +13,7 @@ import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { OriginalSource, VolumeOperation } from '../../../src/model/volumes/status-schema.ts';
 import { bulkTool, run } from '../../../src/platform/process/run.ts';
 import { syncFileSystem } from '../../file-systems/operations.ts';
+import { assertNoWriterIn } from '../files/open-files.ts';
 import { assertUnused } from '../history/import-source.ts';
 import type { HostPaths } from '../host-paths/host-paths.ts';
 import type { VolumeExtension, VolumeHost } from '../orders/extension.ts';
@@ -98,6 +99,7 @@ async function finish(filling: Filling, work: Work, options: Options): Promise<v
       stageMove(directory, join(layout.pathOf('filling', filling.volume.uid), dataName));
     }
     await assertUnused(source, path, engine);
+    assertNoWriterIn(path); // Its later writes would go to the original.
     await syncFileSystem(directory, work.signal);
     layout.move(directory, 'staged', entry);
   }, layout.sites.forNew(filling.volume.uid));

@@ -4,14 +4,34 @@
 import * as fs from 'node:fs';
 import { OrionError } from '../../../src/lib/errors.ts';
 import { groupBy } from '../../../src/lib/group-by.ts';
+import { isWithin } from '../../../src/lib/posix-path.ts';
+import { readOr } from '../../../src/platform/process/proc-files.ts';
 import { type Entry, quotePath } from '../copier/entry.ts';
 import type { Tree } from '../copier/tree.ts';
 import { entriesIn, unlessUnreadable } from '../directories.ts';
 import { mappedFilesOf, writableFilesOf } from '../pausing/processes.ts';
 
+const processes = (): number[] => entriesIn('/proc').map(Number).filter(Number.isInteger);
+
+/** Throws a message for the user if a program of the host writes to a file in `directory`, which is without links. */
+export function assertNoWriterIn(directory: string): void {
+  for (const { inode, link } of writableFilesOf(processes())) {
+    const path = unlessUnreadable(() => fs.readlinkSync(link)) ?? '';
+    // In a container, the same path is another file.
+    if (
+      !isWithin(path, [directory]) ||
+      unlessUnreadable(() => fs.lstatSync(path, { bigint: true }).ino) !== inode
+    )
+      continue;
+    const [, , pid] = link.split('/');
+    const program = `${readOr(`/proc/${pid}/comm`).trim()} (process ${pid})`;
+    throw new Error(`${program} has ${path} open for writing: close that file, or stop the program`);
+  }
+}
+
 /** Throws CONFLICT. */
 export function assertClosed(tree: Tree, entries: Iterable<Entry>): void {
-  const pids = entriesIn('/proc').map(Number).filter(Number.isInteger);
+  const pids = processes();
   const links = groupBy([...writableFilesOf(pids), ...mappedFilesOf(pids)], ({ inode }) => inode);
   for (const { kind, path, inode } of entries) {
     // Other file systems have the same inode numbers.

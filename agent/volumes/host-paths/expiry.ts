@@ -11,21 +11,23 @@ import { commandOf } from './request.ts';
 
 /** Times are in hundredths of a second since boot. */
 const script = `
-lease=$1 own=$2 token=$3 delay=$4 end=0
+lease=$1 own=$2 token=$3 delay=$4 end=0 handled=
 trap '' HUP INT TERM
 cd /
-while read -r latest < "$own" && [ "$latest" = "$token" ]; do
+inCharge() { read -r latest < "$own" && [ "$latest" = "$token" ]; }
+while inCharge; do
   read -r told < "$lease" && end=\${told:-$end}
   read -r now rest < /proc/uptime
   left=$(((end + delay) / 100 - \${now%.*}))
-  [ "$left" -ge 0 ] || { eval "$5"; exit; }
-  sleep $((left > 4 ? 5 : left + 1))
+  if [ "$left" -ge 0 ]; then sleep $((left > 4 ? 5 : left + 1))
+  elif [ "$end" = "$handled" ]; then exit
+  else handled=$end; eval "$5"; fi
 done`;
 
 export class Expiry {
   readonly #agentDirectory: string;
   readonly #leaseFile: string;
-  /** The arguments of the shell in charge. */
+  /** What the shell in charge watches. */
   #watched: string | undefined;
 
   constructor(agentDirectory: string, leaseFile: string) {
@@ -35,21 +37,21 @@ export class Expiry {
 
   /** `delayMs`: how much longer than the short lease the replicas of these volumes may run. */
   watch(uids: readonly string[], delayMs: number): void {
-    const agentDirectory = this.#agentDirectory;
-    const commands = uids.map((uid) => commandOf({ agentDirectory, uid, wish: { kind: 'hide' } }));
-    const words = [
-      String(Math.round(delayMs / 10)),
-      commands.map((one) => one.map(quote).join(' ')).join('; '),
-    ];
-    const watched = words.join();
+    const watched = [delayMs, ...uids].join();
     if (watched === this.#watched) return;
-    const [file, token] = [`${this.#leaseFile}.paths`, randomUUID()];
-    if (uids.length === 0) rmSync(file, { force: true });
-    else replaceFile(file, `${token}\n`);
+    const [agentDirectory, leaseFile] = [this.#agentDirectory, this.#leaseFile];
+    const [tokenFile, token, delay] = [`${leaseFile}.paths`, randomUUID(), Math.round(delayMs / 10)];
+    if (uids.length === 0) rmSync(tokenFile, { force: true });
+    else replaceFile(tokenFile, `${token}\n`);
     this.#watched = watched;
     if (uids.length === 0) return;
+    const expiry = { leaseFile, tokenFile, token, delay };
+    const commands = uids
+      .map((uid) => commandOf({ agentDirectory, uid, wish: { kind: 'hide' }, expiry }))
+      .map((words) => `inCharge && ${words.map(quote).join(' ')}`)
+      .join('; ');
     const onEnd = (): void => void (this.#watched === watched && (this.#watched = undefined));
-    spawn('/bin/sh', ['-c', script, 'orion-paths', this.#leaseFile, file, token, ...words], {
+    spawn('/bin/sh', ['-c', script, 'orion-paths', leaseFile, tokenFile, token, String(delay), commands], {
       stdio: 'ignore',
       detached: true,
       env: { PATH: process.env['PATH'] },

@@ -6,11 +6,12 @@ import { messageOf } from '../../../src/lib/errors.ts';
 import { ConvertedPath } from './converted-path.ts';
 import { cover, forget, giveBack, openStash, undo } from './covering.ts';
 import { copyLateWrites } from './late-writes.ts';
+import { stillHolds } from './lease-end.ts';
 import type { PathRequest } from './request.ts';
 import { Views } from './views.ts';
 
 async function carryOut(request: PathRequest): Promise<readonly string[]> {
-  const { agentDirectory, uid, wish, order, containers = [], replicas, lastCopy } = request;
+  const { agentDirectory, uid, wish, order, containers = [], replicas, lastCopy, expiry } = request;
   let path = ConvertedPath.read(agentDirectory, uid);
   if (path?.record.phase === 'returning') await giveBack(path);
   if (order !== undefined) path = cover(agentDirectory, order, path);
@@ -20,6 +21,8 @@ async function carryOut(request: PathRequest): Promise<readonly string[]> {
     await copyLateWrites(original, join(lastCopy.data, path.record.file ?? ''), lastCopy.sinceMs);
   }
   const views = new Views(path, replicas);
+  // After the namespaces are listed: a replica that has started on a new lease must keep its mounts.
+  if (expiry !== undefined && !stillHolds(expiry)) return [];
   switch (wish.kind) {
     case 'show':
       views.show(wish.data, wish.isWritable, containers);

@@ -2,9 +2,12 @@
 // hang, and a request may outlast the agent.
 
 import * as fs from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { limitConcurrency } from '../../../src/lib/limit-concurrency.ts';
 import { helperPath } from '../../../src/platform/helper-programs.ts';
 import { bulkTool, tryRun } from '../../../src/platform/process/run.ts';
 import type { PathOrder } from '../../../src/protocol/agent/volume-orders.ts';
+import type { LeaseEnd } from './lease-end.ts';
 import { recordFileOf, recordsDirectoryOf } from './record.ts';
 
 export type Wish =
@@ -31,7 +34,13 @@ export interface PathRequest {
   readonly containers?: readonly number[];
   /** The processes of the replicas that mount the volume. Absent: none uses it, or is about to. */
   readonly replicas?: readonly number[] | undefined;
+  /** From the end of a lease. The request is void unless that still holds. */
+  readonly expiry?: LeaseEnd;
 }
+
+const inSlot = limitConcurrency(4);
+/** A helper that copies files, or whose disk hangs, gives up its slot after this time. */
+const slotMs = 5_000;
 
 export function commandOf(request: PathRequest): string[] {
   const lock = `${recordFileOf(request.agentDirectory, request.uid)}.lock`;
@@ -41,7 +50,12 @@ export function commandOf(request: PathRequest): string[] {
 /** Resolves with the problems of single containers. Rejects with a message for the user. */
 export async function ask(request: PathRequest): Promise<string[]> {
   fs.mkdirSync(recordsDirectoryOf(request.agentDirectory), { recursive: true, mode: 0o700 });
-  const { stdout, error } = await tryRun(commandOf(request), bulkTool);
+  const { outcome } = await inSlot(async () => {
+    const started = tryRun(commandOf(request), bulkTool);
+    await Promise.race([started, sleep(slotMs, undefined, { ref: false })]);
+    return { outcome: started };
+  });
+  const { stdout, error } = await outcome;
   if (error !== undefined) throw new Error(error.reason);
   return JSON.parse(stdout) as string[];
 }
