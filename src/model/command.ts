@@ -49,6 +49,7 @@ import type {
 import type { Session } from './security/sessions.ts';
 import type { Fallback } from './services/fallback-schema.ts';
 import type { HookEnd } from './services/hooks.ts';
+import type { SentOrigin } from './services/mounted-files-schema.ts';
 import type { SiteReport } from './services/site-schema.ts';
 import type { StopCause } from './services/stop-cause.ts';
 
@@ -166,6 +167,8 @@ export type CommandBody =
       readonly candidates?: readonly SealedSecret[];
       /** The new keys of mounted files. */
       readonly fileKeys?: readonly SealedSecret[];
+      /** Of mounted files. The specs have none. */
+      readonly origins?: readonly SentOrigin[];
       /** Secrets and settings to store first. They belong to the owner of the first manifest. */
       readonly values?: {
         readonly secrets: readonly SealedSecret[];

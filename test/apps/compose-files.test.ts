@@ -246,6 +246,10 @@ describe.skipIf(!canRunApps)('files next to a Compose file', () => {
       put('inbox/data/rows', 'january\n');
       put('inbox/conf', 'light\n');
       await compose('watcher', 'up', '-d');
+      const startWriter = (): Promise<string> =>
+        outputOf(host('sleep 9999 >> data/log 2> /dev/null & echo $!'));
+      const early = await startWriter();
+      await expectRefusal('inbox', /sleep .* open for writing/).finally(() => process.kill(Number(early)));
       await start('inbox');
       await inApp('inbox', 'echo june > /data/rows');
       await expectShown('june');
@@ -258,7 +262,7 @@ describe.skipIf(!canRunApps)('files next to a Compose file', () => {
         'it has a volume',
       )[0];
       const move = (node: string): Promise<Outcome> => lab.orion('volume', 'move', volume, node);
-      const writer = await outputOf(host('sleep 9999 >> data/log 2> /dev/null & echo $!'));
+      const writer = await startWriter();
       expect((await move('pi-2').finally(() => process.kill(Number(writer)))).stderr).toMatch(
         /sleep .* open for writing/,
       );
@@ -295,6 +299,27 @@ describe.skipIf(!canRunApps)('files next to a Compose file', () => {
         'data\ndata.before-orion\naugust\n',
       );
       await compose('watcher', 'down');
+    });
+
+    test('a read-only path is mounted as it is, but an undo and another node get the stored files', async () => {
+      const expectKey = (text: string): Promise<unknown> =>
+        lab.cluster.until(`the app has ${text}`, async () => (await inApp('tls', 'cat /certs/key')) === text);
+      define('tls', ['./certs:/certs:ro']);
+      put('tls/certs/key', 'january');
+      await start('tls');
+      put('tls/certs/key', 'april');
+      expect(await inApp('tls', 'cat /certs/key')).toBe('april');
+      await start('tls');
+      put('tls/certs/key', 'july');
+      await expectKey('july');
+      await outputOf(lab.orion('undo', 'tls-web'));
+      await expectKey('january');
+      await outputOf(lab.orion('undo', 'tls-web'));
+      await expectKey('july');
+      expect(await outputOf(lab.orion('export', 'tls-web'))).not.toContain('origin');
+      await outputOf(lab.orion('move', 'app/tls', 'pi-2'));
+      await expectKey('april');
+      await outputOf(lab.orion('delete', 'app', 'tls', '--yes'));
     });
 
     test('the path of a renamed project follows it, and no other app starts on it', async () => {

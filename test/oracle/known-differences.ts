@@ -56,7 +56,9 @@ export const knownRows: Readonly<Record<string, Row>> = {
     excuses: ({ aspect, detail, service, step, past }) =>
       past.hasNewConf &&
       service?.targets.includes('/conf') === true &&
-      (step.kind === 'edit' ? ofContainer.has(aspect) : aspect === 'mount' && detail === '/conf'),
+      (step.kind === 'edit'
+        ? ofContainer.has(aspect)
+        : past.isAway && aspect === 'mount' && detail === '/conf'),
   },
   'a named volume': { excuses: ({ aspect }) => aspect === 'engine-volume' },
 

@@ -136,3 +136,18 @@ test('a developer cannot confirm a guess of the files of a privileged service', 
       'FORBIDDEN',
     );
 });
+
+test('only an admin gives files an origin, which causes no revision and is not taken from a commit', async () => {
+  const rig = new Rig();
+  const origin = { node: 'n1', path: '/srv/conf' };
+  const origins = [{ ...origin, service: 'web', target: '/etc/app' }];
+  const withOrigin = async (): Promise<CommandBody> =>
+    Object.assign(await rig.command('web', mounting('web', upload(1))), { origins });
+  await rig.apply('web', upload(1));
+  expect(rig.asDeveloper(await withOrigin())).toBe('FORBIDDEN');
+  rig.run(await withOrigin());
+  expect(rig.lab.service('web').status).toMatchObject({ revision: 1, site: { origins: [origin] } });
+
+  await rig.push({ services: [{ name: 'git', image: 'web', mounts: [{ files: upload(2), target: '/a', origin }] }] });
+  expect(JSON.stringify(rig.lab.service('git'))).not.toContain(origin.path);
+});

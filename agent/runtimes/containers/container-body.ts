@@ -199,11 +199,13 @@ function ulimitsOf({ assigned, ulimits }: BodyOptions): readonly Ulimit[] {
   ];
 }
 
+export const isSelinuxOn = (): boolean => existsSync('/sys/fs/selinux/enforce');
+
 /** Only `Binds` can relabel. It has no way to write a colon, and lets Docker create a missing source, so it is not used otherwise. */
 export function mountsOf(
   volumes: VolumeNames,
   mounted: readonly Mounted[],
-  hasSelinux = existsSync('/sys/fs/selinux/enforce'),
+  hasSelinux = isSelinuxOn(),
 ): { readonly Binds: readonly string[]; readonly Mounts: readonly object[] } {
   const relabelled = mounted.filter(
     ({ source, target, isOwn, relabel }) =>

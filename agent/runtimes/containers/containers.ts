@@ -74,6 +74,7 @@ import { unpackLayer } from './layer.ts';
 import type { ContainerState } from './live-container.ts';
 import { endOfOutput } from './log-copy.ts';
 import { LogPositionFile } from './log-position.ts';
+import type { PreparedFiles } from './mounted-files.ts';
 import { callWithSecrets } from './secret-call.ts';
 import { shareVolumesOf } from './share-volumes.ts';
 import { fixedAddressesOf } from './site.ts';
@@ -715,7 +716,8 @@ export class Containers {
       },
       variables,
     );
-    const mounted = [...files.mounted, ...(await this.#unpackFiles(assigned, place, base, files.mounted))];
+    const { copies, origins } = await this.#unpackFiles(assigned, place, base, files.mounted);
+    const mounted = [...files.mounted, ...copies];
     if (kept !== undefined) mounted.push(gateMountOf(secrets.filesOf(place)));
     const ulimits = await this.#ulimitsOf(place);
     // The agent runs the checks. Podman 4.3 would keep a timer even for a check that is disabled.
@@ -742,7 +744,7 @@ export class Containers {
         this.#options.names?.extraHosts(workload.renamed, options.isLive && assigned.service) ?? [],
       ulimits,
       mounts: await this.#mountGuard.mountsOf(
-        assigned,
+        { ...assigned, workload: { ...workload, mounts: [...(workload.mounts ?? []), ...origins] } },
         this.#engine.socket,
         diskRootsOf(this.#options.directory),
         kept?.id,
@@ -815,9 +817,9 @@ export class Containers {
     place: string,
     { facts, volumes }: Base,
     files: readonly Mounted[],
-  ): Promise<readonly Mounted[]> {
+  ): Promise<PreparedFiles> {
     const { workload } = assigned;
-    if (workload.mountedFiles === undefined) return [];
+    if (workload.mountedFiles === undefined) return { copies: [], origins: [] };
     const { unpackMountedFiles } = await import('./mounted-files.ts');
     return unpackMountedFiles(assigned, this.#options, {
       directory: this.#directoryOf(place),

@@ -12,6 +12,7 @@ import {
 } from '../../model/commit-plan.ts';
 import { clusterSizeOf } from '../../model/data-facts.ts';
 import { programsIn } from '../../model/jobs/jobs.ts';
+import { withoutOrigins } from '../../model/manifest/mounted-archives.ts';
 import type { StackSource } from '../../model/network/stack-facts.ts';
 import { commitUse } from '../../model/security/secret-uses.ts';
 import { archivesIn } from '../../server/api/resources/apply.ts';
@@ -66,7 +67,7 @@ export async function contentOf(
     previewOf(asked, { repository: planned.name, owner: target.owner, view: host.peer.view });
   const { values, manifests: unsealed } = preview ?? asked;
   const { role } = repository.spec;
-  const { manifests, ...fileKeys } = await sealFileKeys(unsealed, {
+  const { manifests, ...fileKeys } = await sealFileKeys(withoutOrigins(unsealed), {
     ...host,
     view: host.peer.view,
     archives: host.archives(),

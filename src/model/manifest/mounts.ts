@@ -8,7 +8,7 @@ import { nameSchema } from '../name-schema.ts';
 import type { ServiceSpec } from '../objects.ts';
 import { normalPath } from '../services/binding.ts';
 import { type Mount, mountSchema } from '../services/container-schema.ts';
-import { mountedArchiveSchema } from '../services/mounted-files-schema.ts';
+import { fileOriginSchema, mountedArchiveSchema } from '../services/mounted-files-schema.ts';
 import { mountedFileLimits } from '../services/mounted-files.ts';
 import { type VolumeMount, volumeMountSchema } from '../services/volume-schema.ts';
 import { volumeVariableOf } from '../services/volumes.ts';
@@ -49,6 +49,7 @@ export const manifestMountSchema = z.strictObject({
     .array(textSchema.refine(isBelow, { message: 'a relative path within files, without ..' }))
     .optional()
     .describe('Paths within `files` whose content is not sent.'),
+  origin: fileOriginSchema.optional(),
   target: describedAs(volumeMountSchema.shape.target, targetSchema.optional()),
   readOnly: describedAs(mountSchema.shape.readOnly, z.boolean().optional()),
   shared: describedAs(mountSchema.shape.shared, z.boolean().optional()),
@@ -70,6 +71,7 @@ export function storedMounts(written: readonly z.infer<typeof manifestMountSchem
     source,
     volume,
     files,
+    origin,
     target,
     readOnly,
     shared,
@@ -81,7 +83,8 @@ export function storedMounts(written: readonly z.infer<typeof manifestMountSchem
   } of written) {
     const access = readOnly === true && { readOnly };
     if (typeof files === 'object') {
-      mountedFiles.push({ files, target: normalPath(present(target, 'a mount of files has a target')) });
+      const path = normalPath(present(target, 'a mount of files has a target'));
+      mountedFiles.push({ files, target: path, ...(origin && { origin }) });
     } else if (volume === undefined) {
       mounts.push({
         source: present(source, 'a mount has a source or a volume'),
@@ -139,6 +142,8 @@ export function mountIssues(service: Raw): readonly RuleIssue[] {
     const issues = issuesOf(mount, service);
     if (mount['exclude'] !== undefined && typeof mount['files'] !== 'string')
       issues.push({ path: ['exclude'], message: 'it needs a local path in files' });
+    if (mount['origin'] !== undefined && !hasFiles(mount))
+      issues.push({ path: ['origin'], message: 'it needs files' });
     if (mount['remote'] === true && (mount['shared'] !== true || mount['source'] === undefined))
       issues.push({ path: ['remote'], message: 'it needs a source, and shared: true' });
     if (mount['remote'] === true && mount['optional'] === true)
@@ -161,7 +166,7 @@ export function mountIssues(service: Raw): readonly RuleIssue[] {
 function filesIssues(mount: Raw, { runtime }: Raw): RuleIssue[] {
   const { files, target, readOnly } = mount;
   const issues: RuleIssue[] = Object.keys(manifestMountSchema.shape)
-    .filter((field) => !['files', 'exclude', 'target', 'readOnly'].includes(field))
+    .filter((field) => !['files', 'exclude', 'origin', 'target', 'readOnly'].includes(field))
     .filter((field) => mount[field] !== undefined)
     .map((field) => ({ path: [field], message: 'a mount with files cannot have it' }));
   const add = (field: string, message: string): number => issues.push({ path: [field], message });

@@ -1,6 +1,7 @@
 // The stored form of a mount with `files` (mounted-files.ts).
 
 import { z } from 'zod';
+import { mountSchema } from './container-schema.ts';
 import { mountedFileLimits } from './mounted-files.ts';
 import { archiveDigestSchema } from './source-schema.ts';
 
@@ -23,11 +24,25 @@ export const mountedArchiveSchema = z.strictObject({
 
 export type MountedArchive = z.infer<typeof mountedArchiveSchema>;
 
+export const fileOriginSchema = z
+  .strictObject({
+    node: z.string().max(253).describe('The node from which they were sent.'),
+    path: z.string().max(4_096).startsWith('/').describe('Their path there.'),
+    relabel: mountSchema.shape.relabel,
+  })
+  .describe(
+    'Only in requests: on that node, a service mounts this path in place of the archive. Ignored without the role admin.',
+  );
+
+export type FileOrigin = z.infer<typeof fileOriginSchema>;
+export type SentOrigin = FileOrigin & { readonly service: string; readonly target: string };
+
 export const mountedFilesSchema = z
   .array(
     z.strictObject({
       files: mountedArchiveSchema.describe('The archive with the file or directory.'),
       target: z.string().describe('Its path in the container.'),
+      origin: fileOriginSchema.optional(),
     }),
   )
   .min(1)

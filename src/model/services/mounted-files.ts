@@ -7,6 +7,8 @@
 // M3. If a program already mounts the same content, the peer keeps that archive and key, and the program is unchanged.
 // M4. The plain digest is a client's claim. Agents verify it, and so does an admin's apply before it keeps a developer's archive.
 //     A developer's keeps none of a privileged program: the response would confirm a guess of its files.
+// M5. Files that were sent from a node have an origin. There, the service mounts their path, so that changes reach it at once.
+//     An origin is kept in the status, with the digest of its archive. So it causes no revision, and an undo to other files ends it.
 
 import { MiB } from '../../lib/limits.ts';
 

@@ -4,6 +4,7 @@
 import { z } from 'zod';
 import { networkNameSchema, sharedNetworkLimits, subnetSchema } from '../network/shared-network-schema.ts';
 import { isZoneName } from '../schedule-zones.ts';
+import { fileOriginSchema } from './mounted-files-schema.ts';
 
 /** An assignment has these fields from this level on, and only then does its agent report any. */
 export const siteLevel = 6;
@@ -38,6 +39,16 @@ export const siteSchema = z
       })
       .optional()
       .describe('What its mounts of /etc/localtime and /etc/timezone show.'),
+    origins: z
+      .array(
+        z.strictObject({
+          ...fileOriginSchema.shape,
+          target: z.string().describe('Their path in the container.'),
+          digest: z.string().describe('That of the archive which was sent from there.'),
+        }),
+      )
+      .optional()
+      .describe('Of its mounted files. On such a node, it mounts the path in place of the archive.'),
   })
   .optional()
   .describe('What its containers get on every node.');
@@ -73,6 +84,8 @@ export const askedSiteSchema = z.strictObject({
   former: z.strictObject({ own: z.array(z.string()), reserved: z.array(z.string()) }).optional(),
   /** Absent: that of the node. */
   timeZone: zoneNameSchema.optional(),
+  /** Of its mounted files (M5 of mounted-files.ts). */
+  origins: z.array(z.strictObject({ ...fileOriginSchema.shape, target: z.string() })).optional(),
 });
 
 export type Site = NonNullable<z.infer<typeof siteSchema>>;

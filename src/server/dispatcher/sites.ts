@@ -20,7 +20,12 @@ export function withSite(assigned: Assigned, view: View): Assigned {
   const { app } = workload;
   const members = app === undefined ? [service ?? []].flat() : view.membersOf(app);
   const hasZone = mountsTimeZone(workload) && service?.spec.everyNode !== true;
-  if (members.length === 0 || (app === undefined && !hasZone)) return assigned;
+  const origins = (service?.status.site?.origins ?? []).flatMap(({ digest, ...origin }) =>
+    workload.mountedFiles?.some(({ target, files }) => target === origin.target && files.digest === digest)
+      ? origin
+      : [],
+  );
+  if (members.length === 0 || (app === undefined && !hasZone && origins.length === 0)) return assigned;
   const zone = hasZone
     ? members.find(({ status }) => status.site?.timeZone)?.status.site?.timeZone
     : undefined;
@@ -33,7 +38,15 @@ export function withSite(assigned: Assigned, view: View): Assigned {
   const reserved = members.flatMap(({ status }) => status.site?.formerAddresses ?? []);
   const own = assigned.index === 0 ? (service?.status.site?.formerAddresses ?? []) : [];
   const former = reserved.length > 0 && { former: { own, reserved } };
-  return { ...assigned, site: { subnets, ...former, ...(zone && { timeZone: zone.name }) } };
+  return {
+    ...assigned,
+    site: {
+      subnets,
+      ...former,
+      ...(zone && { timeZone: zone.name }),
+      ...(origins.length > 0 && { origins }),
+    },
+  };
 }
 
 /** `service` is undefined for a job. */

@@ -45,6 +45,7 @@ export const coreRoles: CommandRoles<Exclude<CommandBody, FeatureCommand>> = {
     prune: 'developer',
     candidates: 'developer',
     fileKeys: 'developer',
+    origins: () => ['admin-command', 'manifest.apply with origins'],
     values: 'developer',
     isNew: 'developer',
     bindTo: bindsApp,

@@ -5,8 +5,11 @@ import { limits } from '../../../lib/limits.ts';
 import { isWithin, join, relative } from '../../../lib/posix-path.ts';
 import { utf8Bytes } from '../../../lib/utf8.ts';
 import { nodeLabel } from '../../../model/data-facts.ts';
+import { levelIn } from '../../../model/network/stack-facts.ts';
 import { isDataMount } from '../../../model/services/binding.ts';
 import type { Mount as NodeMount } from '../../../model/services/container-schema.ts';
+import type { FileOrigin } from '../../../model/services/mounted-files-schema.ts';
+import { siteLevel } from '../../../model/services/site-schema.ts';
 import { isSystemPath } from '../../../model/services/system-paths.ts';
 import {
   localPathLabel,
@@ -23,6 +26,7 @@ export interface Mount extends Pick<NodeMount, 'optional' | 'relabel' | 'propaga
   readonly source?: string;
   readonly volume?: string;
   readonly files?: string;
+  readonly origin?: FileOrigin;
   readonly target: string;
   readonly readOnly?: boolean;
   readonly shared?: true;
@@ -234,7 +238,16 @@ function sentMount(
   }
   storage.sent.add(storage.titleOf(hostPath));
   member.draft.note('Its read-only files are read at each start, and travel with it.', 'mounts');
-  return { files: hostPath, target: place.target, ...(exclude.length > 0 && { exclude }) };
+  const more = exclude.length > 0 ? { exclude } : originOf(bind, app);
+  return { files: hostPath, target: place.target, ...more };
+}
+
+/** A mount of a path that contains a converted one would keep that volume in use. */
+function originOf({ hostPath: path, options }: Bind, { cluster, storage }: App): Pick<Mount, 'origin'> {
+  const node = storage.protection?.localNode;
+  const isUnderstood = levelIn(cluster?.stacks) >= siteLevel;
+  if (node === undefined || !isUnderstood || storage.replacedBelow(path).length > 0) return {};
+  return { origin: { node, path, ...(options?.relabel && { relabel: options.relabel }) } };
 }
 
 function nodeMount(bind: Bind, app: App): Mount | File {

@@ -10,7 +10,9 @@ import { verdictUnder } from '../../../model/holds/admission.ts';
 import { holdOfService } from '../../../model/holds/hold.ts';
 import { programsIn } from '../../../model/jobs/jobs.ts';
 import { mistakesIn, mistakeText } from '../../../model/manifest/mistakes.ts';
+import { originsIn, withoutOrigins } from '../../../model/manifest/mounted-archives.ts';
 import { archivesOf } from '../../../model/services/mounted-files.ts';
+import { siteLevel } from '../../../model/services/site-schema.ts';
 import { volumeNamesOf } from '../../../model/services/volumes.ts';
 import { sharedDirectoryOf, writersWarningsOf } from '../../../model/volumes/writers.ts';
 import type { ApplyResponse } from '../../../protocol/api/api.ts';
@@ -72,13 +74,15 @@ async function apply(call: Call, read: () => Promise<Content>): Promise<FastifyR
   const preconditions = call.readPreconditions();
   const { body, ...more } = await read();
   const parsed = await context.bodies.manifests(body);
-  const { manifests, ...fileKeys } = await sealFileKeys(parsed, {
+  const isDeveloper = restrictedRoleOf(request.raw) !== undefined;
+  const origins = isDeveloper || view.level < siteLevel ? [] : originsIn(parsed);
+  const { manifests, ...fileKeys } = await sealFileKeys(withoutOrigins(parsed), {
     view: context.unredactedView,
     registrar: context.registrar,
     openSecret: (use) => context.registrar.openSecret(use),
     archives: context.ports.archives,
     catchUp: () => context.controlPlane.readBarrier(),
-    isDeveloper: restrictedRoleOf(request.raw) !== undefined,
+    isDeveloper,
   });
   const command: ApplyCommand = {
     kind: 'manifest.apply',
@@ -87,6 +91,7 @@ async function apply(call: Call, read: () => Promise<Content>): Promise<FastifyR
     ...(bindTo !== undefined && { bindTo }),
     ...candidatesFor(view, context.registrar, manifests),
     ...fileKeys,
+    ...(origins.length > 0 && { origins }),
     ...preconditions,
     ...more,
   };

@@ -58,7 +58,7 @@ import {
 import { applyRoute, refusedRoutes } from './route.ts';
 import { keepScale } from './scaling.ts';
 import { removeService } from './service.ts';
-import { takeFormerAddresses } from './site.ts';
+import { recordOrigins, takeFormerAddresses } from './site.ts';
 import { keepStopped } from './stopping.ts';
 import { imageOfNewService, withUpdatedImage } from './updated-image.ts';
 import { useIssues } from './uses.ts';
@@ -106,6 +106,7 @@ export function applyManifests(
         action: applyService(overlay, manifest, wanted, isEdit),
       });
       recordNetworkNames(overlay, wanted.name, before);
+      recordOrigins(overlay, wanted.name, command.origins ?? []);
     }
   }
   for (const { owner, routes = [], jobs = [], commit } of manifests) {

@@ -3,6 +3,7 @@
 import { isPrivateSubnet } from '../../../model/network/app-ranges.ts';
 import { sharedNetworkLimits } from '../../../model/network/shared-network-schema.ts';
 import type { Assignment } from '../../../model/objects.ts';
+import type { SentOrigin } from '../../../model/services/mounted-files-schema.ts';
 import { formerAddressLabel, type Site, type SiteReport } from '../../../model/services/site-schema.ts';
 import type { Overlay } from '../overlay.ts';
 import { same } from '../same.ts';
@@ -28,6 +29,21 @@ export function takeFormerAddresses(labels: Labels): {
     labels: Object.fromEntries(Object.entries(labels).filter((one) => !isAddress(one))),
     site: formerAddresses.length > 0 ? { formerAddresses } : undefined,
   };
+}
+
+/** M5 of mounted-files.ts. Call it after the service is applied. Files that are sent from elsewhere keep their origin unless they differ. */
+export function recordOrigins(overlay: Overlay, name: string, sent: readonly SentOrigin[]): void {
+  const service = overlay.get('service', name);
+  const own = sent.filter((one) => one.service === name);
+  if (service === undefined || own.length === 0) return;
+  const { site = {} } = service.status;
+  const origins: NonNullable<Site['origins']> = [];
+  for (const { service: _name, ...origin } of own) {
+    const mount = service.spec.mountedFiles?.find(({ target }) => target === origin.target);
+    if (mount !== undefined) origins.push({ ...origin, digest: mount.files.digest });
+  }
+  if (!same(site.origins, origins))
+    overlay.put('service', { ...service, status: { ...service.status, site: { ...site, origins } } });
 }
 
 export function recordSite(overlay: Overlay, { spec }: Assignment, report: SiteReport): void {
