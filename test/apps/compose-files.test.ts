@@ -136,8 +136,11 @@ describe.skipIf(!canRunApps)('files next to a Compose file', () => {
       }
       await expectRefusal('blog', /docker compose -p blog stop/);
       await compose('blog', 'stop');
-      expect(await start('blog')).toMatch(/restart: always.* docker compose -p blog down/);
-      await compose('blog', 'down');
+      await start('blog');
+      await lab.cluster.until(
+        'the original is removed',
+        async () => (await compose('blog', 'ps', '-aq')) === '',
+      );
       expect(await inApp('blog', 'cat /uploads/a /cache/a')).toBe('logo\npage\n');
       expect(await start('blog', '--protect')).not.toMatch(/empty| (created|updated)$/m);
 
@@ -312,13 +315,14 @@ describe.skipIf(!canRunApps)('files next to a Compose file', () => {
       await start('tls');
       put('tls/certs/key', 'july');
       await expectKey('july');
-      await outputOf(lab.orion('undo', 'tls-web'));
+      await outputOf(lab.orion('rollout', 'undo', 'tls-web'));
       await expectKey('january');
-      await outputOf(lab.orion('undo', 'tls-web'));
-      await expectKey('july');
+      await start('tls');
+      put('tls/certs/key', 'october');
+      await expectKey('october');
       expect(await outputOf(lab.orion('export', 'tls-web'))).not.toContain('origin');
       await outputOf(lab.orion('move', 'app/tls', 'pi-2'));
-      await expectKey('april');
+      await expectKey('july');
       await outputOf(lab.orion('delete', 'app', 'tls', '--yes'));
     });
 

@@ -552,7 +552,10 @@ test('a peer refuses forged takeovers, ignores replayed ones, and gives way for 
   const untilReady = () => until('the peer is ready', async () => (await call('/readyz')).status === 200);
   let running = await start();
   onTestFinished(() => running.stop());
-  await until('the peer has enrolled', async () => (await call('/api/tokens', undefined, own)).status === 200);
+  await until(
+    'the peer has enrolled',
+    async () => (await call('/api/tokens', undefined, own)).status === 200,
+  );
   await running.stop();
   await recover({ ...options, apply: true, lost: [] });
   running = await start();

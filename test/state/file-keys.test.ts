@@ -148,6 +148,8 @@ test('only an admin gives files an origin, which causes no revision and is not t
   rig.run(await withOrigin());
   expect(rig.lab.service('web').status).toMatchObject({ revision: 1, site: { origins: [origin] } });
 
-  await rig.push({ services: [{ name: 'git', image: 'web', mounts: [{ files: upload(2), target: '/a', origin }] }] });
+  await rig.push({
+    services: [{ name: 'git', image: 'web', mounts: [{ files: upload(2), target: '/a', origin }] }],
+  });
   expect(JSON.stringify(rig.lab.service('git'))).not.toContain(origin.path);
 });

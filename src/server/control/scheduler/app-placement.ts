@@ -7,8 +7,9 @@
 //     later rollout with a wrong image must not stop the other members. Nor does it move while an earlier revision of a member
 //     serves. Each node is tried once.
 // P4. An app prefers the node of its running replicas, then that of its released data, then the one on which it was
-//     adopted, then one whose engine has the networks that it joins, then, while it is down, one that would not be crowded,
-//     then one that has its images, then the least used one; with `binpack` in any member, the most used one (D14 of scheduler.ts).
+//     adopted or that has its project's files, then one whose engine has the networks that it joins, then, while it is down, one
+//     that would not be crowded, then one that has its images, then the least used one; with `binpack` in any member, the most
+//     used one (D14 of scheduler.ts).
 // P5. If the best node may reconnect at any moment, the app waits for it (D9 of scheduler.ts).
 // P6. A path that its node lacks moves a running app only if a rollout has added the mount, or a member that has joined needs it.
 //     One that has vanished, or is not reported yet, stops nothing.
@@ -311,7 +312,9 @@ function rankByTrials(replicas: readonly Assignment[]): (site: Site) => number {
 function orderFor({ members, replicas }: App): (a: Site, b: Site) => number {
   const running = replicas.filter(isActiveReplica).map(({ spec }) => spec.node);
   const released = members.flatMap(({ status }) => status.bindings ?? []).map(({ node }) => node);
-  const adopted = members.flatMap(({ metadata }) => metadata.labels[adoptedLabel] ?? []);
+  const homes = members.flatMap(
+    ({ metadata, status }) => metadata.labels[adoptedLabel] ?? status.site?.origins?.[0]?.node ?? [],
+  );
   const wanted = members
     .flatMap(({ spec }) => spec.networks ?? [])
     .filter(({ engine }) => engine !== undefined);
@@ -330,7 +333,7 @@ function orderFor({ members, replicas }: App): (a: Site, b: Site) => number {
     rank(a) - rank(b) ||
     count(running, b) - count(running, a) ||
     count(released, b) - count(released, a) ||
-    count(adopted, b) - count(adopted, a) ||
+    count(homes, b) - count(homes, a) ||
     joinable(b) - joinable(a) ||
     countForgone(members, a.node) - countForgone(members, b.node) ||
     (running.length > 0 ? 0 : crowding(a) - crowding(b) || b.images - a.images) ||
