@@ -21,7 +21,7 @@ import { hash128 } from '../../../src/lib/hash.ts';
 import { until } from '../../../src/lib/until.ts';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import { mountsVolume } from '../../../src/model/services/volumes.ts';
-import { readMountTable } from '../../../src/platform/fs/mount-table.ts';
+import { type FileSystem, readMountTable } from '../../../src/platform/fs/mount-table.ts';
 import type { GroupOrder, PathOrder, VolumeState } from '../../../src/protocol/agent/volume-orders.ts';
 import type { ModuleHost } from '../../module.ts';
 import { stageDelayMs } from '../../replicas/lease-stages.ts';
@@ -73,8 +73,14 @@ const hasLastingRival = ({ neighbours, record, last }: Entry): boolean =>
   record?.shown !== undefined &&
   performance.now() - (last?.atMs ?? Infinity) > rivalGraceMs;
 
-const mountAt = (path: string | undefined): string =>
-  JSON.stringify(readMountTable().findLast(({ point }) => point === path) ?? null);
+/** Kept until the next `await`, so that a review reads it once for all paths. */
+let mountTable: readonly FileSystem[] | undefined;
+
+function mountAt(path: string | undefined): string {
+  if (mountTable === undefined) queueMicrotask(() => (mountTable = undefined));
+  mountTable ??= readMountTable();
+  return JSON.stringify(mountTable.findLast(({ point }) => point === path) ?? null);
+}
 
 export class HostPaths {
   readonly #parts: VolumeParts;

@@ -1,9 +1,11 @@
 // Finds the containers of this node's engine that matter to a converted path: those that should see its view,
 // and those that could start a second writer on it (H6 of host-paths.ts).
 
+import { join, relative } from 'node:path';
 import { validName } from '../../../src/importing/compose/translate/names.ts';
 import { isWithin } from '../../../src/lib/posix-path.ts';
 import { type Engine, ignoreMissing } from '../../../src/platform/engine/engine.ts';
+import { type FileSystem, readMountTable } from '../../../src/platform/fs/mount-table.ts';
 import { type Container, isForeign, labelOf, listContainers, nameOf } from '../conversion/containers.ts';
 import { resolved } from '../history/import-source.ts';
 import { overlaps } from '../paths.ts';
@@ -34,8 +36,19 @@ function isRival(container: Container, { app, path }: Path): boolean {
   return isOfApp && isForeign(container) && sourcesOf(container, true).some((one) => isWithin(one, [path]));
 }
 
+/** Only the mount table knows what a pin shows (mounts/guard.ts). */
+function pinOverlaps(pin: string, path: string, table: readonly FileSystem[]): boolean {
+  const pinned = table.filter(({ point }) => isWithin(point, [pin]));
+  return table
+    .filter(({ point }) => isWithin(path, [point]))
+    .some(({ device, root, point }) =>
+      pinned.some((one) => one.device === device && overlaps(one.root, join(root, relative(point, path)))),
+    );
+}
+
 export async function readNeighbours(engine: Engine): Promise<(path: Path) => Neighbours> {
   const all = await listContainers(engine);
+  const table = readMountTable();
   const docker = resolved(dockerSocket);
   const ofEngine =
     docker === undefined || docker === resolved(engine.socket)
@@ -43,9 +56,10 @@ export async function readNeighbours(engine: Engine): Promise<(path: Path) => Ne
       : 'the agent does not use Docker, in which Compose could start a second writer';
   return (path) => {
     const rival = all.find((one) => isRival(one, path));
-    // The source of a pin is not known (mounts/guard.ts).
     const mayShow = (source: string): boolean =>
-      overlaps(source, path.path) || source.startsWith('/run/orion-mounts/');
+      source.startsWith('/run/orion-mounts/')
+        ? pinOverlaps(source, path.path, table)
+        : overlaps(source, path.path);
     return {
       containers: all
         .flatMap((one) => (one.State === 'running' && sourcesOf(one).some(mayShow) ? one.Id : []))
