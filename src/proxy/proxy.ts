@@ -431,9 +431,10 @@ export class Proxy implements Heir {
   async #openRelay(): Promise<void> {
     const [first] = this.#local.attachments;
     if (first === undefined) return;
+    const isPublished = this.#published.tcpPorts();
     this.#relayPort ??= await (first.isolated
-      ? freeRelayPort(first.isolated.relayPort)
-      : chooseRelayPort(first.directory));
+      ? freeRelayPort(first.isolated.relayPort, isPublished)
+      : chooseRelayPort(first.directory, isPublished));
     if (this.#relayPort === undefined) return;
     this.#closeRelay?.();
     this.#closeRelay = this.#tcp.claim({
@@ -444,9 +445,10 @@ export class Proxy implements Heir {
     });
   }
 
-  /** Picks another relay port if another program took it first. */
+  /** Picks another relay port if another program took it first, or a service publishes it. */
   #maybeMoveRelay(): void {
-    if (this.#relayPort === undefined || !this.#tcp.isRefused(this.#relayPort)) return;
+    const port = this.#relayPort;
+    if (port === undefined || !(this.#tcp.isRefused(port) || this.#published.tcpPorts()(port))) return;
     this.#relayPort = undefined;
     this.#closeRelay?.();
     this.#closeRelay = undefined;

@@ -59,6 +59,20 @@ export class PublishedPorts {
     return keptPortsOn(this.#options.table.get('kept', 'ports'), this.#nodes);
   }
 
+  /** Returns a test for the TCP ports that services publish. The kernel may lead those to a container, whoever listens. */
+  tcpPorts(): (port: number) => boolean {
+    const ranges = this.#options.table
+      .entries('service')
+      .flatMap(([service, { ports }]) =>
+        ports
+          .filter(({ protocol }) => protocol === 'tcp')
+          .flatMap((row) =>
+            placesOf(service, row, []).map(({ port }) => ({ port, end: port + (row.count ?? 1) })),
+          ),
+      );
+    return (asked) => ranges.some(({ port, end }) => port <= asked && asked < end);
+  }
+
   /** `nodes`: those of this machine. */
   serveFor(nodes: readonly string[]): void {
     if (String(nodes) === String(this.#nodes)) return;

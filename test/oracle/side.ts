@@ -84,7 +84,9 @@ export class Side {
       const [container, second] = all.filter(isRunning);
       const assigned = replicas.filter(({ spec }) => spec.service === `${name}-${service.name}`);
       facts.set(`${service.name} state`, second ? 'running twice' : container ? 'running' : 'stopped');
-      unrest.push(...(isReference ? unrestOfEngine(all) : unrestOfOrion(assigned, container)));
+      unrest.push(
+        ...(isReference ? unrestOfEngine(all) : unrestOfOrion(assigned, container, failing.size > 0)),
+      );
       if (container === undefined) return [];
       if (service.hasCheck) {
         const ofEngine = container.State.Health?.Status ?? '';
@@ -172,12 +174,16 @@ const unrestOfEngine = (containers: readonly Container[]): readonly string[] =>
     .filter(({ State }) => !['running', 'exited', 'created'].includes(State.Status))
     .map(({ Name, State }) => `${Name} is ${State.Status}`);
 
-/** orion is at rest once each replica runs, has ended for good, or waits for another. */
-function unrestOfOrion(replicas: readonly Assignment[], container: Container | undefined): readonly string[] {
+/** orion is at rest once each replica runs or has ended for good. `mayWait`: a failing check can keep one from starting. */
+function unrestOfOrion(
+  replicas: readonly Assignment[],
+  container: Container | undefined,
+  mayWait: boolean,
+): readonly string[] {
   const isAtRest = (one: Assignment): boolean => {
     if (one.spec.desired !== 'running') return container === undefined || one.status.state !== 'running';
     if (container !== undefined) return one.status.state === 'running';
-    return isEnded(one) || isWaiting(one.status);
+    return isEnded(one) || (mayWait && isWaiting(one.status));
   };
   return replicas
     .filter((one) => !isAtRest(one))

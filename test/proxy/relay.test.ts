@@ -250,5 +250,12 @@ test('a relay serves the proxies of current members, also those with the key of 
 });
 
 test('a proxy has a port for others also when the disk takes no file', async () => {
-  expect(await chooseRelayPort(join(await tempDirectory(), 'missing'))).toBeGreaterThan(0);
+  expect(await chooseRelayPort(join(await tempDirectory(), 'missing'), () => false)).toBeGreaterThan(0);
+});
+
+test('the port for other proxies gives way to a range that a service publishes', async () => {
+  const machine = await startMachine('pi-1');
+  const port = await until('it has a port', () => machine.listening.port);
+  machine.setRows({ 'service/db': serviceRow({ publish: port - 1, count: 3 }, []) });
+  await expect.poll(() => machine.listening.port).toBeGreaterThan(port + 1);
 });
