@@ -8,6 +8,7 @@
 // G4. The mount of a volume must resolve within that volume. A service could redirect it if it has a `subPath`, in any cluster, or
 //     if the volumes are in a directory that developers may mount.
 // G5. No other mount that is verified may be in or above the root of a named disk, which has the data of all its volumes.
+// G6. The origin of mounted files must have no link, since developers may control its service and write next to it.
 
 import * as fs from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -171,9 +172,14 @@ function overlapOf(source: string, resolved: string, diskRoots: readonly string[
 /** A function that throws unless `mount` may resolve to its argument. Undefined if only an administrator decides where it leads. */
 function verifierOf(
   { source, target }: Mount,
-  { workload, mountRules }: Assigned,
+  { workload, mountRules, site }: Assigned,
   diskRoots: readonly string[],
 ): ((resolved: string) => void) | undefined {
+  if (site?.origins?.some((one) => one.target === target && one.path === source) === true) {
+    return (resolved) => {
+      if (resolved !== source) throw new Error(`${source} leads through a symbolic link`); // G6
+    };
+  }
   const mount = workload.volumes?.find((one) => one.target === target);
   if (mount !== undefined) {
     const data = realDataOf(source, mount);

@@ -61,15 +61,15 @@ export class PublishedPorts {
 
   /** Returns a test for the TCP ports that services publish. The kernel may lead those to a container, whoever listens. */
   tcpPorts(): (port: number) => boolean {
-    const ranges = this.#options.table
-      .entries('service')
-      .flatMap(([service, { ports }]) =>
-        ports
-          .filter(({ protocol }) => protocol === 'tcp')
-          .flatMap((row) =>
-            placesOf(service, row, []).map(({ port }) => ({ port, end: port + (row.count ?? 1) })),
-          ),
-      );
+    const ranges = this.#options.table.entries('service').flatMap(([service, { ports }]) =>
+      ports
+        .filter(({ protocol }) => protocol === 'tcp')
+        .flatMap((row) =>
+          placesOf(service, row, [])
+            .filter(({ address }) => !this.#isExposed || !isLoopback(address ?? ''))
+            .map(({ port }) => ({ port, end: port + (row.count ?? 1) })),
+        ),
+    );
     return (asked) => ranges.some(({ port, end }) => port <= asked && asked < end);
   }
 

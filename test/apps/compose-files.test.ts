@@ -320,8 +320,12 @@ describe.skipIf(!canRunApps)('files next to a Compose file', () => {
       await start('tls');
       put('tls/certs/key', 'october');
       await expectKey('october');
+      renameSync(at('tls/certs'), at('tls/private'));
+      symlinkSync('private', at('tls/certs'));
+      await outputOf(lab.orion('restart', 'tls-web'));
+      await expectKey('july');
       expect(await outputOf(lab.orion('export', 'tls-web'))).not.toContain('origin');
-      await outputOf(lab.orion('move', 'app/tls', 'pi-2'));
+      await outputOf(lab.orion('volume', 'move', 'app/tls', 'pi-2'));
       await expectKey('july');
       await outputOf(lab.orion('delete', 'app', 'tls', '--yes'));
     });

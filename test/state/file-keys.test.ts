@@ -137,16 +137,24 @@ test('a developer cannot confirm a guess of the files of a privileged service', 
     );
 });
 
-test('only an admin gives files an origin, which causes no revision and is not taken from a commit', async () => {
+test('only an admin gives files an origin, which arrives with a revision, and is not taken from a commit', async () => {
   const rig = new Rig();
   const origin = { node: 'n1', path: '/srv/conf' };
-  const origins = [{ ...origin, service: 'web', target: '/etc/app' }];
-  const withOrigin = async (): Promise<CommandBody> =>
-    Object.assign(await rig.command('web', mounting('web', upload(1))), { origins });
+  const sending = async (content: number, path = origin.path): Promise<CommandBody> =>
+    Object.assign(await rig.command('web', mounting('web', upload(content))), {
+      origins: [{ ...origin, path, service: 'web', target: '/etc/app' }],
+    });
+  const after = async (content: number, path?: string): Promise<unknown> => {
+    rig.run(await sending(content, path));
+    const { revision, site } = rig.lab.service('web').status;
+    return [revision, site?.origins?.[0]?.path];
+  };
   await rig.apply('web', upload(1));
-  expect(rig.asDeveloper(await withOrigin())).toBe('FORBIDDEN');
-  rig.run(await withOrigin());
-  expect(rig.lab.service('web').status).toMatchObject({ revision: 1, site: { origins: [origin] } });
+  expect(rig.asDeveloper(await sending(2))).toBe('FORBIDDEN');
+  expect(await after(1)).toEqual([1, undefined]);
+  expect(await after(2)).toEqual([2, '/srv/conf']);
+  expect(await after(2)).toEqual([2, '/srv/conf']);
+  expect(await after(2, '/srv/moved')).toEqual([3, '/srv/moved']);
 
   await rig.push({
     services: [{ name: 'git', image: 'web', mounts: [{ files: upload(2), target: '/a', origin }] }],

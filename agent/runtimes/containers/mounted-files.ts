@@ -26,6 +26,8 @@ import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import type { Owner } from '../../mounts/directories.ts';
 import { archiveDirectoryOf, readArchive } from '../../mounts/file-archives.ts';
 import { hangs } from '../../shares/shares.ts';
+import { readRecords } from '../../volumes/host-paths/record.ts';
+import { overlaps } from '../../volumes/paths.ts';
 import type { RuntimeOptions } from '../runtime.ts';
 import type { Mounted } from './body-part.ts';
 import { isSelinuxOn } from './container-body.ts';
@@ -65,7 +67,11 @@ export async function unpackMountedFiles(
     try {
       await unpackMounted(await openArchive(assigned, node, files), name, { ...container, findUser });
       const origin = assigned.site?.origins?.find((one) => one.node === node.nodeId && one.target === target);
-      if (origin !== undefined && isUsable(origin, reader, { ...container, others })) {
+      if (
+        origin !== undefined &&
+        isOriginal(origin.path, node) &&
+        isUsable(origin, reader, { ...container, others })
+      ) {
         const { path: source, relabel } = origin;
         origins.push({ source, target, readOnly: true, ...(relabel && { relabel }) });
       }
@@ -86,6 +92,13 @@ export async function unpackMountedFiles(
   return { copies, origins };
 }
 
+/** False once the path is gone, leads through a link (G6 of mounts/guard.ts), or has a part that another app has converted. */
+const isOriginal = (path: string, { directory }: Node): boolean =>
+  !hangs(path) &&
+  fs.existsSync(path) &&
+  fs.realpathSync(path) === path &&
+  readRecords(directory).every((one) => one.phase === 'returned' || !overlaps(one.path, path));
+
 /** Whether the engine can mount the path with the mounts within it, and `reader` can read it. Elsewhere than on Linux, it runs in a VM. */
 function isUsable(
   { path, target, relabel }: FileOrigin & { readonly target: string },
@@ -93,7 +106,6 @@ function isUsable(
   { engineUser, others }: Container,
 ): boolean {
   if (process.platform !== 'linux' || (isSelinuxOn() && relabel === undefined)) return false;
-  if (hangs(path) || !fs.existsSync(path)) return false;
   const { uid } = fs.statSync(path);
   const readers = engineUser.uid === 0 ? [0, uid] : engineUser.uid === uid ? [0] : [];
   const inner = others.filter((one) => isWithin(one.target, [target]));

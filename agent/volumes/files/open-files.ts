@@ -15,7 +15,8 @@ const processes = (): number[] => entriesIn('/proc').map(Number).filter(Number.i
 
 /** Throws a message for the user if a program of the host writes to a file in `directory`, which is without links. */
 export function assertNoWriterIn(directory: string): void {
-  for (const { inode, link } of writableFilesOf(processes())) {
+  const pids = processes();
+  for (const { inode, link } of [...writableFilesOf(pids), ...mappedFilesOf(pids)]) {
     const path = unlessUnreadable(() => fs.readlinkSync(link)) ?? '';
     // In a container, the same path is another file.
     if (

@@ -26,6 +26,7 @@ function diskWith(file: string, text: string): Disk {
     smallTextAt: () => undefined,
     contentAt: () => 'nothing',
     filesBelow: () => [],
+    realPathOf: (path) => path,
     whyNotSent: () => 'a pasted file has no files next to it',
     buildIn: () => 'a pasted file has no sources, unlike a git repository',
   };

@@ -27,7 +27,7 @@ export type MountedArchive = z.infer<typeof mountedArchiveSchema>;
 export const fileOriginSchema = z
   .strictObject({
     node: z.string().max(253).describe('The node from which they were sent.'),
-    path: z.string().max(4_096).startsWith('/').describe('Their path there.'),
+    path: z.string().max(4_096).startsWith('/').describe('Their path there, without symbolic links.'),
     relabel: mountSchema.shape.relabel,
   })
   .describe(

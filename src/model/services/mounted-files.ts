@@ -8,7 +8,7 @@
 // M4. The plain digest is a client's claim. Agents verify it, and so does an admin's apply before it keeps a developer's archive.
 //     A developer's keeps none of a privileged program: the response would confirm a guess of its files.
 // M5. Files that were sent from a node have an origin. There, the service mounts their path, so that changes reach it at once.
-//     An origin is kept in the status, with the digest of its archive. So it causes no revision, and an undo to other files ends it.
+//     An origin is kept in the status, with the digest of its archive. So an undo to other files ends it.
 
 import { MiB } from '../../lib/limits.ts';
 
@@ -50,3 +50,23 @@ export const archivesOf = (
 
 export const fileKeysOf = (spec: Mounting<{ readonly key?: string | undefined }>): readonly string[] =>
   mountedArchivesOf(spec).flatMap(({ key }) => key ?? []);
+
+interface Sent {
+  readonly target: string;
+  readonly digest: string;
+}
+
+/** M5. The origins of the files that `workload` mounts. */
+export const originsOf = <Origin extends Sent>(
+  service: {
+    readonly status: { readonly site?: { readonly origins?: readonly Origin[] | undefined } | undefined };
+  },
+  workload: {
+    readonly mountedFiles?: readonly { readonly target: string; readonly files: Archive }[] | undefined;
+  },
+): Origin[] =>
+  (service.status.site?.origins ?? []).filter((origin) =>
+    workload.mountedFiles?.some(
+      ({ target, files }) => target === origin.target && files.digest === origin.digest,
+    ),
+  );

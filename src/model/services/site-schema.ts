@@ -20,6 +20,12 @@ const subnetShape = {
   gateway: z.ipv4().describe('The address of the node there, from which the proxy connects.'),
 };
 
+const originSchema = z.strictObject({
+  ...fileOriginSchema.shape,
+  target: z.string().describe('Their path in the container.'),
+  digest: z.string().describe('That of the archive which was sent from there.'),
+});
+
 export const siteSchema = z
   .strictObject({
     subnets: z
@@ -40,13 +46,7 @@ export const siteSchema = z
       .optional()
       .describe('What its mounts of /etc/localtime and /etc/timezone show.'),
     origins: z
-      .array(
-        z.strictObject({
-          ...fileOriginSchema.shape,
-          target: z.string().describe('Their path in the container.'),
-          digest: z.string().describe('That of the archive which was sent from there.'),
-        }),
-      )
+      .array(originSchema)
       .optional()
       .describe('Of its mounted files. On such a node, it mounts the path in place of the archive.'),
   })
@@ -85,7 +85,7 @@ export const askedSiteSchema = z.strictObject({
   /** Absent: that of the node. */
   timeZone: zoneNameSchema.optional(),
   /** Of its mounted files (M5 of mounted-files.ts). */
-  origins: z.array(z.strictObject({ ...fileOriginSchema.shape, target: z.string() })).optional(),
+  origins: z.array(originSchema).optional(),
 });
 
 export type Site = NonNullable<z.infer<typeof siteSchema>>;

@@ -1,7 +1,7 @@
 // Checks whether a service was started from the same directory or image as a program. Equal names are not
 // enough: many directories are called `app`.
 
-import { realpathSync } from 'node:fs';
+import { existsSync, realpathSync } from 'node:fs';
 import { type ManifestDraft, programsOf } from '../../importing/draft.ts';
 import { hash128 } from '../../lib/hash.ts';
 import { importLabel } from '../../model/import-label.ts';
@@ -12,9 +12,11 @@ import type { Program } from './program.ts';
 /** Its value is a digest of the directory's path, because a path is not a valid label value. */
 const originLabel = 'started-from';
 
-/** Each commit has another temporary directory, so commits share one value. */
-const digestOf = (directory: string): string =>
-  checkoutRoot() !== undefined ? 'git' : hash128(realpathSync(directory)).slice(0, 12);
+/** Each commit has another temporary directory, so commits share one value. The plan of an adoption has yet to create its directory. */
+function digestOf(directory: string): string {
+  if (checkoutRoot() !== undefined) return 'git';
+  return hash128(existsSync(directory) ? realpathSync(directory) : directory).slice(0, 12);
+}
 
 function originOf({ fields: { source } }: Program): string | undefined {
   return typeof source === 'string' ? digestOf(source) : undefined;

@@ -5,6 +5,7 @@ import { appSubnets, gatewayIn, overlaps } from '../../model/network/app-ranges.
 import { type Bridge, bridgesOf } from '../../model/network/segments.ts';
 import { canShare, networkKeyOf } from '../../model/network/shared-networks.ts';
 import type { Assignment, Service } from '../../model/objects.ts';
+import { originsOf } from '../../model/services/mounted-files.ts';
 import { mountsTimeZone } from '../../model/services/node-mounts.ts';
 import { type AskedSubnet, siteLevel } from '../../model/services/site-schema.ts';
 import type { Assigned } from '../../protocol/agent/agent.ts';
@@ -20,11 +21,7 @@ export function withSite(assigned: Assigned, view: View): Assigned {
   const { app } = workload;
   const members = app === undefined ? [service ?? []].flat() : view.membersOf(app);
   const hasZone = mountsTimeZone(workload) && service?.spec.everyNode !== true;
-  const origins = (service?.status.site?.origins ?? []).flatMap(({ digest, ...origin }) =>
-    workload.mountedFiles?.some(({ target, files }) => target === origin.target && files.digest === digest)
-      ? origin
-      : [],
-  );
+  const origins = service === undefined ? [] : originsOf(service, workload);
   if (members.length === 0 || (app === undefined && !hasZone && origins.length === 0)) return assigned;
   const zone = hasZone
     ? members.find(({ status }) => status.site?.timeZone)?.status.site?.timeZone

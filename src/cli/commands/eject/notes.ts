@@ -6,6 +6,7 @@ import { type AppMembers, appNameOf, membersOf, serviceNameOfMember } from '../.
 import type { Route, Service, Volume } from '../../../model/objects.ts';
 import { activeBindings, boundNode, keptVolumesOf } from '../../../model/services/binding.ts';
 import { hasLayer } from '../../../model/services/layer.ts';
+import { originsOf } from '../../../model/services/mounted-files.ts';
 import { isSystemPath } from '../../../model/services/system-paths.ts';
 import { objectName } from '../../kinds.ts';
 import { mountsHere } from './machine.ts';
@@ -50,7 +51,10 @@ function notesOnService(service: Service): readonly (string | false)[] {
     .map(({ source }) => source)
     .filter((source) => !isSystemPath(source));
   const inEngine = enginePathsOf(service);
+  const origins = originsOf(service, spec).map((one) => `${one.node}:${one.path}`);
   return [
+    origins.length > 0 &&
+      `${name} gets its read-only files as of the last \`orion start\`, and not later changes in ${origins.join(', ')}`,
     paths.length > 0 && `${name} mounts paths of ${node}, which are not copied: ${paths.join(', ')}`,
     inEngine.length > 0 &&
       `each replica of ${name} has its own ${inEngine.join(', ')}, which stays in the engine of its node and starts empty under Compose`,

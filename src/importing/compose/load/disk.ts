@@ -16,6 +16,8 @@ export interface Disk {
   readonly smallTextAt: (path: string, bytesMax: number) => string | undefined;
   /** A path that cannot be read may have files. */
   readonly contentAt: (path: string) => 'nothing' | 'empty' | 'files';
+  /** `path` without links. It must exist. */
+  readonly realPathOf: (path: string) => string;
   /** Sorted, and without git's files. Does not follow links. */
   readonly filesBelow: (directory: string) => readonly string[];
   /** Why a mount with `files: path` would fail, such as "it is larger than 16 MiB". `exclude` is relative to `path`. The walk is bounded. */

@@ -243,10 +243,11 @@ function sentMount(
 }
 
 /** A mount of a path that contains a converted one would keep that volume in use. */
-function originOf({ hostPath: path, options }: Bind, { cluster, storage }: App): Pick<Mount, 'origin'> {
+function originOf({ hostPath, options }: Bind, { project, cluster, storage }: App): Pick<Mount, 'origin'> {
   const node = storage.protection?.localNode;
   const isUnderstood = levelIn(cluster?.stacks) >= siteLevel;
-  if (node === undefined || !isUnderstood || storage.replacedBelow(path).length > 0) return {};
+  if (node === undefined || !isUnderstood || storage.replacedBelow(hostPath).length > 0) return {};
+  const path = project.disk.realPathOf(hostPath);
   return { origin: { node, path, ...(options?.relabel && { relabel: options.relabel }) } };
 }
 

@@ -1,6 +1,6 @@
 // The files of this machine for the Compose importer, confined to the checkout if it reads a commit.
 
-import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join, relative, resolve } from 'node:path';
 import { projectLimits } from '../../../importing/compose/load/budget.ts';
@@ -27,6 +27,7 @@ export const localDisk = (): Disk => ({
   smallTextAt,
   contentAt,
   filesBelow,
+  realPathOf: (path) => realpathSync(path),
   whyNotSent,
   buildIn,
 });

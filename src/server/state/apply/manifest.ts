@@ -100,13 +100,10 @@ export function applyManifests(
     for (const wanted of manifest.services) {
       forgetDefaults(overlay, wanted, isEdit);
       const before = overlay.get('service', wanted.name);
-      changes.push({
-        kind: 'Service',
-        name: wanted.name,
-        action: applyService(overlay, manifest, wanted, isEdit),
-      });
+      const action = applyService(overlay, manifest, wanted, isEdit);
+      const hasMoved = recordOrigins(overlay, wanted.name, before, command.origins ?? []);
+      changes.push({ kind: 'Service', name: wanted.name, action: hasMoved ? 'updated' : action });
       recordNetworkNames(overlay, wanted.name, before);
-      recordOrigins(overlay, wanted.name, command.origins ?? []);
     }
   }
   for (const { owner, routes = [], jobs = [], commit } of manifests) {

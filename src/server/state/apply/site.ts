@@ -2,11 +2,13 @@
 
 import { isPrivateSubnet } from '../../../model/network/app-ranges.ts';
 import { sharedNetworkLimits } from '../../../model/network/shared-network-schema.ts';
-import type { Assignment } from '../../../model/objects.ts';
+import type { Assignment, Service } from '../../../model/objects.ts';
 import type { SentOrigin } from '../../../model/services/mounted-files-schema.ts';
+import { originsOf } from '../../../model/services/mounted-files.ts';
 import { formerAddressLabel, type Site, type SiteReport } from '../../../model/services/site-schema.ts';
 import type { Overlay } from '../overlay.ts';
 import { same } from '../same.ts';
+import { repeatRevision } from './revision.ts';
 
 type Labels = Readonly<Record<string, string>>;
 type Subnets = NonNullable<Site['subnets']>;
@@ -31,19 +33,32 @@ export function takeFormerAddresses(labels: Labels): {
   };
 }
 
-/** M5 of mounted-files.ts. Call it after the service is applied. Files that are sent from elsewhere keep their origin unless they differ. */
-export function recordOrigins(overlay: Overlay, name: string, sent: readonly SentOrigin[]): void {
+/**
+ * M5 of mounted-files.ts. Call it after the service is applied. Only a new container gets an origin, so a service without a new revision
+ * gets no first one. Returns true if it has begun a revision, because the files are now in another place.
+ */
+export function recordOrigins(
+  overlay: Overlay,
+  name: string,
+  before: Service | undefined,
+  sent: readonly SentOrigin[],
+): boolean {
   const service = overlay.get('service', name);
-  const own = sent.filter((one) => one.service === name);
-  if (service === undefined || own.length === 0) return;
-  const { site = {} } = service.status;
+  if (service === undefined) return false;
+  const { spec, status } = service;
   const origins: NonNullable<Site['origins']> = [];
-  for (const { service: _name, ...origin } of own) {
-    const mount = service.spec.mountedFiles?.find(({ target }) => target === origin.target);
+  for (const { service: owner, ...origin } of sent) {
+    const mount =
+      owner === name ? spec.mountedFiles?.find(({ target }) => target === origin.target) : undefined;
     if (mount !== undefined) origins.push({ ...origin, digest: mount.files.digest });
   }
-  if (!same(site.origins, origins))
-    overlay.put('service', { ...service, status: { ...service.status, site: { ...site, origins } } });
+  if (origins.length === 0 || same(status.site?.origins, origins)) return false;
+  const isRevised = status.revision !== before?.status.revision;
+  if (!isRevised && originsOf(service, spec).length === 0) return false;
+  const after = { ...service, status: { ...status, site: { ...status.site, origins } } };
+  if (isRevised) overlay.put('service', after);
+  else repeatRevision(overlay, after);
+  return !isRevised;
 }
 
 export function recordSite(overlay: Overlay, { spec }: Assignment, report: SiteReport): void {
