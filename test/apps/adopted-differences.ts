@@ -91,7 +91,9 @@ function settingsOf({
     NetworkMode: ['host', 'none'].find((mode) => mode === HostConfig.NetworkMode),
     Mounts: sorted(
       (Mounts ?? []).flatMap(({ Type, Destination, RW, Propagation }) =>
-        Type === 'tmpfs' ? [] : [[Destination, RW, Propagation || 'rprivate']],
+        Type === 'tmpfs' || Destination === '/.orion-gate'
+          ? []
+          : [[Destination, RW, Propagation || 'rprivate']],
       ),
     ),
     tmpfs,

@@ -324,9 +324,12 @@ describe.skipIf(!canRunApps)('files next to a Compose file', () => {
       symlinkSync('private', at('tls/certs'));
       await outputOf(lab.orion('restart', 'tls-web'));
       await expectKey('july');
+      await start('tls');
+      put('tls/private/key', 'december');
+      await expectKey('december');
       expect(await outputOf(lab.orion('export', 'tls-web'))).not.toContain('origin');
-      await outputOf(lab.orion('volume', 'move', 'app/tls', 'pi-2'));
-      await expectKey('july');
+      await new OrionClient({ peers: [(await lab.cluster.leader()).api] }).move('tls-web', 0, 'pi-2');
+      await expectKey('october');
       await outputOf(lab.orion('delete', 'app', 'tls', '--yes'));
     });
 

@@ -153,7 +153,7 @@ describe.skipIf(!canRunApps)('a Compose file', () => {
     };
     mkdirSync(directory);
     writeFileSync(join(directory, 'compose.yaml'), JSON.stringify({ services: { web } }));
-    await deploy(directory);
+    await run(directory, 'start', 'compose.yaml');
     const { engine } = await nodeOf('stopped-web');
     const find = (): string => engine.cli('ps', '-q', '--filter', 'name=stopped-web').trim();
     const first = find();
