@@ -90,31 +90,31 @@ describe.skipIf(!canRunApps)('the projects of an engine', () => {
 
   test('the network of a stopped project lends its subnet, and comes back as it was', async () => {
     const engine = new Engine(() => lone.engine.socket);
-    const label = '--label=com.docker.compose.project=shop';
-    cli('network', 'create', label, '--subnet=172.29.7.0/24', '--gateway=172.29.7.254', 'shop_default');
+    const label = '--label=com.docker.compose.project=mall';
+    cli('network', 'create', label, '--subnet=172.29.7.0/24', '--gateway=172.29.7.254', 'mall_default');
     run(
-      'shop-db-1',
+      'mall-db-1',
       label,
       '--label=com.docker.compose.service=db',
-      '--network=shop_default',
+      '--network=mall_default',
       '--ip=172.29.7.5',
       '--network-alias=db',
       image,
     );
-    const network = await engine.ask<ListedNetwork>({ path: '/networks/shop_default' });
-    expect(await borrow(engine, 'shop', network)).toBeUndefined();
-    const { containers } = await projectOf('shop');
-    cli('stop', 'shop-db-1');
+    const network = await engine.ask<ListedNetwork>({ path: '/networks/mall_default' });
+    expect(await borrow(engine, 'mall', network)).toBeUndefined();
+    const { containers } = await projectOf('mall');
+    cli('stop', 'mall-db-1');
     expect(await borrow(engine, 'blog', network)).toBeUndefined();
-    const borrowed = present(await borrow(engine, 'shop', network), 'its containers are stopped');
+    const borrowed = present(await borrow(engine, 'mall', network), 'its containers are stopped');
     cli('network', 'create', '--subnet=172.29.7.0/24', 'of-app');
     cli('network', 'rm', 'of-app');
     const originals = containers.map((one) => Object.assign({ needs: [] }, one));
     expect((await Promise.all([restore(engine, originals), giveBack(engine, borrowed)]))[0]).toEqual([]);
     expect(
-      JSON.parse(cli('inspect', '--format={{json .NetworkSettings.Networks}}', 'shop-db-1')),
+      JSON.parse(cli('inspect', '--format={{json .NetworkSettings.Networks}}', 'mall-db-1')),
     ).toMatchObject({
-      shop_default: {
+      mall_default: {
         IPAddress: '172.29.7.5',
         Gateway: '172.29.7.254',
         Aliases: expect.arrayContaining(['db']),

@@ -100,7 +100,7 @@ describe.skipIf(!canRunApps)('orion adopt', () => {
   }
 
   beforeAll(async () => {
-    lab = await AppLab.start({ nodes: 2 });
+    lab = await AppLab.start({ nodes: 2, hasNames: isDocker });
     files = packBusybox(lab.directory);
     await orion('cluster', 'lock', '--peers', `http://${lab.stranger.address}:6060`);
     await lab.cluster.until('the cluster is secure', () =>

@@ -154,7 +154,7 @@ describe.skipIf(!canRunApps || compose === undefined)('orion eject', { shuffle: 
     const output = await orionOn(node, 'eject', 'app/shop', directory);
     const { stdout: open } = await shell(
       node,
-      `grep -rlE 'k3y|hunter2|t0ken' $1 | xargs stat -c %a | sort -u`,
+      `grep -rlIE 'k3y|hunter2|t0ken' $1 | xargs stat -c %a | sort -u`,
       directory,
     );
     expect([fs.statSync(pathOf(directory)).mode & 0o777, open]).toEqual([0o700, '600\n']);

@@ -154,9 +154,10 @@ export class Comparison {
       case 'restart':
         return this.#type(step.kind, `${step.kind} app/${name}`);
       case 'edit':
+        if (this.#past.failing.has(step.service)) return; // orion would revert it.
         this.#editions[step.service] = this.#round;
         await this.#writeFile();
-        return this.#type('up -d', 'start compose.yaml');
+        return this.#type('up -d', `start compose.yaml${this.#past.failing.size > 0 ? ' --no-wait' : ''}`);
       case 'compose-up':
         this.#results = await this.#onBoth(({ host }) => host.compose(name, 'up', '-d').then(resultOf));
         return;

@@ -73,6 +73,7 @@ export const knownRows: Readonly<Record<string, Row>> = {
     excuses: ({ aspect, orion, step }) =>
       step.kind === 'compose-up' && (aspect === 'command' || (aspect === 'state' && orion === 'stopped')),
   },
+  '`docker compose up -d`': { shownBy: 'test/e2e/rollouts.test.ts' },
   '`docker stop`': {
     excuses: ({ aspect, orion, step }) =>
       step.kind === 'docker-stop' && aspect === 'state' && orion === 'running',

@@ -669,7 +669,8 @@ export class Containers {
     }
     const Aliases = aliasesOf({ assigned, isHook: command !== undefined });
     try {
-      for (const link of links) await this.#connect(this.#networks.nameOf(link), claimant, Aliases);
+      for (const link of links)
+        await this.#connect(this.#networks.nameOf(link), claimant, created.container, Aliases);
     } catch (error) {
       await this.remove(created.container).catch(() => {}); // C1, C5
       throw error;
@@ -677,13 +678,13 @@ export class Containers {
     return { ...created, warnings: [...warnings, ...created.warnings] };
   }
 
-  /** Docker before 25 creates a container on only one network. */
-  #connect(network: string, claimant: Claimant, Aliases: readonly string[]): Promise<void> {
+  /** Docker before 25 creates a container on only one network. It needs its id, since it may have been renamed (M1 of names.ts). */
+  #connect(network: string, claimant: Claimant, id: string, Aliases: readonly string[]): Promise<void> {
     return this.#addresses.lease(network, claimant, (address) =>
       this.#engine.perform({
         method: 'POST',
         path: `/networks/${network}/connect`,
-        body: { Container: claimant.container, EndpointConfig: { Aliases, ...address } },
+        body: { Container: id, EndpointConfig: { Aliases, ...address } },
       }),
     );
   }
