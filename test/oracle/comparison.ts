@@ -154,7 +154,7 @@ export class Comparison {
       case 'restart':
         return this.#type(step.kind, `${step.kind} app/${name}`);
       case 'edit':
-        if (this.#past.failing.has(step.service)) return; // orion would revert it.
+        if (this.#past.failing.has(step.service)) return; // Its rollout would fail.
         this.#editions[step.service] = this.#round;
         await this.#writeFile();
         return this.#type('up -d', `start compose.yaml${this.#past.failing.size > 0 ? ' --no-wait' : ''}`);
