@@ -21,7 +21,8 @@ const patienceMs = 15_000;
 const restMs = 150_000;
 const pollMs = 1_500;
 
-const signals = { kill: 'SIGKILL', 'exit-0': 'SIGUSR1', 'exit-3': 'SIGUSR2' } as const;
+/** SIGUSR1 is blocked in a container that Podman has restarted. */
+const signals = { kill: 'SIGKILL', 'exit-0': 'SIGALRM', 'exit-3': 'SIGUSR2' } as const;
 
 const hostWrites = {
   'in-place': 'echo "$1" >> "$0"',

@@ -7,7 +7,7 @@ import { packBusybox } from '../apps/engines.ts';
 
 const scripts = {
   /** The program of a service. */
-  'bin/serve': `trap 'exit 0' TERM USR1
+  'bin/serve': `trap 'exit 0' TERM ALRM
 trap 'exit 3' USR2
 httpd -p 0.0.0.0:80 -h /www
 sleep 99999 & wait`,

@@ -101,8 +101,12 @@ export const knownRows: Readonly<Record<string, Row>> = {
   },
   '`healthcheck`': { excuses: ({ aspect }) => aspect === 'engine-health' },
   '`condition: service_healthy`': {
-    excuses: ({ aspect, orion, step, awaitsHealth }) =>
-      aspect === 'state' && orion === 'stopped' && awaitsHealth && isInterruption(step),
+    excuses: ({ aspect, orion, step, service, awaitsHealth }) =>
+      aspect === 'state' &&
+      (orion === 'stopped'
+        ? awaitsHealth && isInterruption(step)
+        : // The reference has been stopped to match, and does not wait.
+          step.kind === 'pass-check' && service?.dependsOn[step.service] === 'service_healthy'),
   },
 };
 
