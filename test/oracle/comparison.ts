@@ -27,7 +27,7 @@ const signals = { kill: 'SIGKILL', 'exit-0': 'SIGALRM', 'exit-3': 'SIGUSR2' } as
 const hostWrites = {
   'in-place': 'echo "$1" >> "$0"',
   rename: 'echo "$1" > "$0.new" && mv "$0.new" "$0"',
-  delete: 'rm -f "$0"',
+  delete: 'touch "$0" && rm "$0"',
 };
 
 function assertSuccess({ exitCode, stdout, stderr }: Outcome): void {

@@ -99,7 +99,7 @@ async function finish(filling: Filling, work: Work, options: Options): Promise<v
       stageMove(directory, join(layout.pathOf('filling', filling.volume.uid), dataName));
     }
     await assertUnused(source, path, engine);
-    assertNoWriterIn(path); // Its later writes would go to the original.
+    await assertNoWriterIn(path); // Its later writes would go to the original.
     await syncFileSystem(directory, work.signal);
     layout.move(directory, 'staged', entry);
   }, layout.sites.forNew(filling.volume.uid));

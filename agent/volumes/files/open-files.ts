@@ -2,6 +2,7 @@
 // replaced, and lose those writes.
 
 import * as fs from 'node:fs';
+import { setImmediate } from 'node:timers/promises';
 import { OrionError } from '../../../src/lib/errors.ts';
 import { groupBy } from '../../../src/lib/group-by.ts';
 import { isWithin } from '../../../src/lib/posix-path.ts';
@@ -13,20 +14,18 @@ import { mappedFilesOf, writableFilesOf } from '../pausing/processes.ts';
 
 const processes = (): number[] => entriesIn('/proc').map(Number).filter(Number.isInteger);
 
-/** Throws a message for the user if a program of the host writes to a file in `directory`, which is without links. */
-export function assertNoWriterIn(directory: string): void {
-  const pids = processes();
-  for (const { inode, link } of [...writableFilesOf(pids), ...mappedFilesOf(pids)]) {
-    const path = unlessUnreadable(() => fs.readlinkSync(link)) ?? '';
-    // In a container, the same path is another file.
-    if (
-      !isWithin(path, [directory]) ||
-      unlessUnreadable(() => fs.lstatSync(path, { bigint: true }).ino) !== inode
-    )
-      continue;
-    const [, , pid] = link.split('/');
-    const program = `${readOr(`/proc/${pid}/comm`).trim()} (process ${pid})`;
-    throw new Error(`${program} has ${path} open for writing: close that file, or stop the program`);
+/** Rejects with a message for the user if a program of the host writes to a file in `directory`, which is without links. */
+export async function assertNoWriterIn(directory: string): Promise<void> {
+  for (const pid of processes()) {
+    await setImmediate(); // A search of all processes at once would delay the agent's heartbeats.
+    for (const { inode, link } of [...writableFilesOf([pid]), ...mappedFilesOf([pid])]) {
+      const path = unlessUnreadable(() => fs.readlinkSync(link)) ?? '';
+      if (!isWithin(path, [directory])) continue;
+      // In a container, the same path is another file.
+      if (unlessUnreadable(() => fs.lstatSync(path, { bigint: true }).ino) !== inode) continue;
+      const program = `${readOr(`/proc/${pid}/comm`).trim()} (process ${pid})`;
+      throw new Error(`${program} has ${path} open for writing: close that file, or stop the program`);
+    }
   }
 }
 
