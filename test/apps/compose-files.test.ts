@@ -280,6 +280,10 @@ describe.skipIf(!canRunApps)('files next to a Compose file', () => {
       );
       expect(await inBackup('ls /source/inbox/data')).toBe('ORION-README.txt\n');
       expect((await host('ls data; touch data/lost')).stdout).toBe('ORION-README.txt\n');
+      const listed = (kind: string, ...more: readonly string[]): string =>
+        lab.node.engine.cli(kind, 'ls', '-q', '--filter=label=orion.app=inbox', ...more);
+      await lab.cluster.until('its container has left', () => listed('container', '--all') === '');
+      expect(listed('network')).not.toBe('');
       await outputOf(move('pi-1'));
       await expectShown('july');
 
@@ -291,6 +295,7 @@ describe.skipIf(!canRunApps)('files next to a Compose file', () => {
       expect(await outputOf(host('cat data/rows conf data.before-orion/rows conf.before-orion'))).toBe(
         'august\ndark\njanuary\nlight\n',
       );
+      await lab.cluster.until('its network is gone', () => listed('network') === '');
       await start('inbox');
       await lab.cluster.until('the path shows the volume again', () => outputOf(host('mountpoint data')));
       const [original = ''] =

@@ -3,7 +3,8 @@
 //
 // N1. A network belongs to one agent, so several agents and clusters can share an engine.
 // N2. It exists while a container is on it, or one of its app is being created. That is read from the engine, so it also holds after a crash.
-//     After a boot, it also waits a while for the app's next start.
+//     After a boot, it also waits a while for the app's next start. On the app's home, it stays while the app is away, or the engine
+//     would give its subnet to the user's next project.
 // N3. Creations and removals take turns. Docker would create two networks of one name, and remove one whose containers have not started yet.
 // N4. The network of an isolated app leads nowhere, or is not provided (I1 and I3 of ../isolated.ts).
 // N5. It gets the subnet that the app has on every node, unless this node uses that. An app without one yet keeps that of its earlier
@@ -47,6 +48,7 @@ export class AppNetworks {
   readonly #engine: Engine;
   readonly #agentId: string;
   readonly #book: AddressBook;
+  readonly #isAwaited: (app: string) => boolean;
   /** N2: one entry for each container that is being created, or is expected after a boot. */
   readonly #holds = new Set<{ readonly app: string }>();
   /** Those that exist, as far as it knows, by their names. */
@@ -56,10 +58,11 @@ export class AppNetworks {
   /** Asking Podman is slow, so a good result is kept. */
   #resolvesNames = false;
 
-  constructor(engine: Engine, agentId: string, book: AddressBook) {
+  constructor(engine: Engine, agentId: string, book: AddressBook, isAwaited: (app: string) => boolean) {
     this.#engine = engine;
     this.#agentId = agentId;
     this.#book = book;
+    this.#isAwaited = isAwaited;
   }
 
   nameOf(network: AppNetwork): string {
@@ -193,7 +196,7 @@ export class AppNetworks {
         const network = { app: Labels?.[labelNames.app] ?? '', part: Labels?.[labelNames.parts] ?? '' };
         if (Name !== this.nameOf(network)) continue;
         this.#known.set(Name, network);
-        if (!held.has(network.app) && !used.has(Name))
+        if (!held.has(network.app) && !used.has(Name) && !this.#isAwaited(network.app))
           await this.#remove(network, listed).catch((error: unknown) => failures.push(error));
       }
       if (failures.length > 0) throw failures[0];

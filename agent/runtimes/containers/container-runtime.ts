@@ -116,7 +116,12 @@ export class ContainerRuntime implements Runtime {
     this.kept = kept;
     this.networks = new EngineNetworks(engine, this.addresses, { ...options, holderOf });
     this.containerNames = new ContainerNames(
-      { engine, kept, discard: (place) => this.#containers.discard(place) },
+      {
+        engine,
+        kept,
+        discard: (place) => this.#containers.discard(place),
+        onAwaited: () => this.#containers.removeUnusedNetworks(),
+      },
       options,
     );
     this.#containers = new Containers(
@@ -130,6 +135,7 @@ export class ContainerRuntime implements Runtime {
           await this.containerNames.beforeStart(assigned);
           await this.networks.prepare(assigned.service, assigned.assignmentId);
         },
+        isAwaited: (app) => this.containerNames.awaits(app),
         ownersOf: (assigned) => this.#ownersOf(assigned),
         endOf: (container) => [...this.#live.values()].findLast((one) => one.container === container)?.over,
       },

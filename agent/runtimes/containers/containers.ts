@@ -108,6 +108,8 @@ interface Parts {
   readonly kept: KeptContainers;
   /** Called for a replica whose container exists. */
   readonly beforeStart: (assigned: Assigned) => Promise<void>;
+  /** Whether the app may return to this node, its home. */
+  readonly isAwaited: (app: string) => boolean;
   /** C6 of container-runtime.ts. Throws if one does not run. */
   readonly ownersOf: (assigned: Assigned) => readonly NamespaceOwner[];
   /** Resolves when a replica's container has ended and its log is complete. Undefined for any other. */
@@ -164,13 +166,13 @@ export class Containers {
   #isPruned = false;
 
   constructor(
-    { engine, images, volumes, addresses, kept, beforeStart, ownersOf, endOf }: Parts,
+    { engine, images, volumes, addresses, kept, beforeStart, isAwaited, ownersOf, endOf }: Parts,
     options: RuntimeOptions,
   ) {
     this.#engine = engine;
     this.#images = images;
     this.#volumes = volumes;
-    this.#networks = new AppNetworks(engine, options.agentId, addresses.book);
+    this.#networks = new AppNetworks(engine, options.agentId, addresses.book, isAwaited);
     this.#addresses = addresses;
     this.#kept = kept;
     this.#beforeStart = beforeStart;
@@ -479,6 +481,10 @@ export class Containers {
       path: `/containers/${Id}?force=1&v=${removesVolumes(state)}`,
     });
     if (isOfApp) this.#networkRemoval.request();
+  }
+
+  removeUnusedNetworks(): void {
+    this.#networkRemoval.request();
   }
 
   /** Keeps the network of its app during `create`, which may remove the app's last container first. */

@@ -29,6 +29,8 @@ interface Parts {
   readonly kept: KeptContainers;
   /** Removes the container and the files of a place. */
   readonly discard: (place: Place) => Promise<void>;
+  /** `awaits` may have turned false for an app. */
+  readonly onAwaited: () => void;
 }
 
 export class ContainerNames {
@@ -50,8 +52,18 @@ export class ContainerNames {
 
   follow(services: Services = {}): void {
     if (JSON.stringify(services) === JSON.stringify(this.#row)) return;
+    const apps = this.#row && new Set(Object.values(this.#row).map(({ app }) => app));
+    const awaited = apps && [...apps].filter((app) => this.awaits(app));
     this.#row = services;
+    if (awaited?.every((app) => this.awaits(app)) !== true) this.#parts.onAwaited();
     void this.scan();
+  }
+
+  /** Whether this node is the home of the app, and does not run it. Before the first row, any app may be such. */
+  awaits(app: string): boolean {
+    if (this.#row === undefined) return this.#mayHavePlaceholders;
+    const own = Object.values(this.#row).filter((one) => one.app === app);
+    return own.some((one) => this.#isHome(one)) && own.every(({ node }) => node !== this.#options.nodeId);
   }
 
   /** Undefined unless it is a replica of a Compose service. */
