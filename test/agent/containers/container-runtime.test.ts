@@ -448,7 +448,7 @@ describe.skipIf(obstacle !== undefined)(
       const rig = new RuntimeRig(make, shell('true'));
       const agentId = 'booted-agent';
       const runtime = make({ ...rig.options, agentId });
-      const names = new AppNetworks(runtime.engine, agentId, runtime.addresses.book);
+      const names = new AppNetworks(runtime.engine, agentId, runtime.addresses.book, () => false);
       const networks = (): string => podman('network', 'ls', '--quiet');
       onTestFinished(
         () => void podman('network', 'rm', '--force', names.nameOf({ app: 'booted', part: '' })),

@@ -292,7 +292,7 @@ test('an engine without a free address range is explained', async () => {
   const { socket } = await play({
     '/networks/create': (response) => void response.writeHead(404).end(JSON.stringify({ message })),
   });
-  const networks = new AppNetworks(new Engine(() => socket), 'agent', emptyBook());
+  const networks = new AppNetworks(new Engine(() => socket), 'agent', emptyBook(), () => false);
   await expect(networks.provide([{ app: 'shop', part: '' }])).rejects.toThrow('default-address-pools');
 });
 
@@ -349,7 +349,7 @@ test('a network that is busy does not keep the others', async () => {
       response.writeHead(403).end('{"message":"it has active endpoints"}');
     },
   });
-  const networks = new AppNetworks(new Engine(() => socket), 'agent', emptyBook());
+  const networks = new AppNetworks(new Engine(() => socket), 'agent', emptyBook(), () => false);
   await expect(networks.removeUnused()).rejects.toThrow('active endpoints');
   expect(deleted).toEqual(['a', 'b'].map((app) => `/networks/${nameOf(app)}`));
 });
