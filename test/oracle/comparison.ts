@@ -1,7 +1,7 @@
 // Takes one project through its story, under Compose and under orion, and compares the two after each step.
 //
 // C1. A round ends once both sides are at rest, and the manual excuses every difference.
-// C2. Any other difference fails once it has lasted for `patienceMs`. The story then goes on without that fact, to find more.
+// C2. Any other difference fails once it has lasted for a while. The story then goes on without that fact, to find more.
 // C3. After a difference in what runs or in a container's own files, the reference is changed to match, so that it shows only once.
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -16,7 +16,8 @@ import { checkPathOf, fileOf, type Project, type Service } from './project.ts';
 import { type Observation, Side } from './side.ts';
 import { emptyPast, remember, type Step, stepText } from './story.ts';
 
-const patienceMs = 15_000;
+/** After a reboot, the paths of all stories get their views one after the other. */
+const patienceOf = ({ kind }: Step): number => (kind === 'reboot' ? 60_000 : 15_000);
 /** For a side to come to rest. */
 const restMs = 150_000;
 const pollMs = 1_500;
@@ -255,7 +256,10 @@ export class Comparison {
       if (now !== last) [last, changedMs] = [now, performance.now()];
       const isLate = performance.now() - startedMs > restMs;
       if (unrest.length > 0 && isLate) throw new Error(`it does not come to rest: ${unrest.join('; ')}`);
-      if (unrest.length > 0 || (open.length > 0 && !isLate && performance.now() - changedMs < patienceMs)) {
+      if (
+        unrest.length > 0 ||
+        (open.length > 0 && !isLate && performance.now() - changedMs < patienceOf(step))
+      ) {
         await sleep(pollMs);
         // Observations are what a story costs, so the reference is observed again only if it may be the cause.
         if (compose.unrest.length > 0 || unrest.length === 0) compose = await this.#observe(this.#compose);
@@ -280,7 +284,9 @@ export class Comparison {
 
   /** A container that is removed meanwhile makes an observation fail. */
   #observe(side: Side): Promise<Observation> {
-    return until('the project is observed', () => side.observe(this.#past.failing));
+    return until('the project is observed', () =>
+      side.observe(this.#past.failing, (one) => this.#awaitsHealth(one)),
+    );
   }
 
   /** C3. Returns whether it has changed the reference. */

@@ -70,8 +70,8 @@ export class Side {
     for (const [key, value] of own) this.#before.set(key, value);
   }
 
-  /** `failing`: the services whose check must fail by now. */
-  async observe(failing: ReadonlySet<string>): Promise<Observation> {
+  /** `failing`: the services whose check must fail by now. `mayWait`: whether those keep a service from starting. */
+  async observe(failing: ReadonlySet<string>, mayWait: (service: Service) => boolean): Promise<Observation> {
     const { name, services } = this.#project;
     const isReference = this.host === this.#lab.reference;
     const [containers, replicas] = await Promise.all([
@@ -85,7 +85,7 @@ export class Side {
       const assigned = replicas.filter(({ spec }) => spec.service === `${name}-${service.name}`);
       facts.set(`${service.name} state`, second ? 'running twice' : container ? 'running' : 'stopped');
       unrest.push(
-        ...(isReference ? unrestOfEngine(all) : unrestOfOrion(assigned, container, failing.size > 0)),
+        ...(isReference ? unrestOfEngine(all) : unrestOfOrion(assigned, container, mayWait(service))),
       );
       if (container === undefined) return [];
       if (service.hasCheck) {
