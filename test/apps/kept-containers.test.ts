@@ -67,7 +67,7 @@ describe.skipIf(!canRunApps)('the containers of a Compose app', { shuffle: false
     );
 
   beforeAll(async () => {
-    lab = await AppLab.start();
+    lab = await AppLab.start({ hasNames: true });
     fs.writeFileSync(join(lab.directory, 'key'), 'sesame\n');
   });
   afterAll(() => lab.close());
@@ -114,6 +114,34 @@ describe.skipIf(!canRunApps)('the containers of a Compose app', { shuffle: false
     expect(await after(() => orion('volume', 'import', 'notes-rows', '--from', `pi-1:${directory}`))).toEqual(
       kept,
     );
+  });
+
+  test('one that fails at its start is replaced only if it names a newer service', async () => {
+    const failing = (name: string): object => ({
+      ...base,
+      command: [
+        'sh',
+        '-c',
+        `[ ! -e /broken ] || { cat /broken; rm /broken; exit 1; }; exec httpd -f -h /www`,
+      ],
+      container_name: name,
+    });
+    await start('early', { a: failing('quiet'), b: failing('asking') });
+    await start('late', { web: { ...base, ports: ['8169:80'] } });
+    const before = [idOf('quiet'), idOf('asking')];
+    for (const [name, output] of Object.entries({
+      quiet: 'no space',
+      asking: 'cannot find late-web.orion',
+    })) {
+      await lab.cluster.until('it has the new name', () =>
+        cli('exec', name, 'grep', 'late-web', '/etc/hosts'),
+      );
+      cli('exec', name, 'sh', '-c', 'echo "$0" > /broken', output);
+      cli('kill', name);
+      await lab.cluster.until('it runs again', () => cli('exec', name, 'test', '!', '-e', '/broken') === '');
+    }
+    expect([idOf('quiet'), idOf('asking')].map((id, at) => id === before[at])).toEqual([true, false]);
+    for (const app of ['early', 'late']) await orion('delete', 'app', app, '--yes');
   });
 
   test('an edit replaces it, and a deletion frees its name', async () => {

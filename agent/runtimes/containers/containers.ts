@@ -74,6 +74,7 @@ import { unpackLayer } from './layer.ts';
 import type { ContainerState } from './live-container.ts';
 import { endOfOutput } from './log-copy.ts';
 import { LogPositionFile } from './log-position.ts';
+import { failedForName } from './missing-names.ts';
 import type { PreparedFiles } from './mounted-files.ts';
 import { callWithSecrets } from './secret-call.ts';
 import { shareVolumesOf } from './share-volumes.ts';
@@ -86,8 +87,6 @@ const retryMs = 1_000;
 const lateMs = 5_000;
 const endedStates = new Set(['exited', 'stopped', 'removing', 'dead']);
 const restartableStates = new Set(['created', 'exited', 'stopped']);
-/** A program that fails within this time has failed at its start. */
-const startMs = 10_000;
 /** The messages of Docker and Podman for a network that was removed, or an address that was taken, while the container was stopped. */
 const lostNetworkPattern =
   /network \S+ not found|network not found|Address already in use|is already allocated to container/;
@@ -289,8 +288,8 @@ export class Containers {
       if (!isStatus(error, 404, 500)) throw error;
     });
     const isFit =
-      state !== undefined && restartableStates.has(state.State.Status) && !lacksHosts(state, body);
-    if (isFit && container.definition === definition) return state;
+      state !== undefined && restartableStates.has(state.State.Status) && container.definition === definition;
+    if (isFit && !(await failedForName(this.#engine, state, body))) return state;
     await this.remove(container.id);
     return undefined;
   }
@@ -938,20 +937,6 @@ export class Containers {
     this.#isPruned = true;
   }
 }
-
-/**
- * The engine starts a container with the names of services that it was created with, and the agent adds later ones only afterwards.
- * That is too late for a program that needs one at its start.
- */
-function lacksHosts({ State, HostConfig }: ContainerState, body: ContainerBody): boolean {
-  const { ExtraHosts = [] } = body['HostConfig'] as { readonly ExtraHosts?: readonly string[] };
-  const ranMs = Date.parse(State.FinishedAt ?? '') - Date.parse(State.StartedAt ?? '');
-  const hasFailed = State.ExitCode > 0 && State.ExitCode < 128 && ranMs >= 0 && ranMs < startMs;
-  const had = new Set(HostConfig?.ExtraHosts?.map(hostOf));
-  return hasFailed && ExtraHosts.some((entry) => !had.has(hostOf(entry)));
-}
-
-const hostOf = (entry: string): string => entry.split(':')[0] ?? '';
 
 const assignmentOf = ({ Labels }: Listed): string => Labels[labelNames.assignment] ?? '';
 
