@@ -11,8 +11,8 @@ import { labelNames } from './container-body.ts';
 import { listContainers } from './container-list.ts';
 import { recordedEngine } from './engine-choice.ts';
 
-const repository = 'localhost/orion-placeholder';
-const image = `${repository}:1`;
+/** Without a tag, since Podman 4 ignores that of an import. */
+const image = 'localhost/orion-placeholder';
 
 /** The engine refuses while a placeholder is left. */
 export const removePlaceholderImage = (engine: Engine): Promise<void> =>
@@ -38,7 +38,7 @@ export async function createPlaceholder(
   if ((await engine.ask<object>({ path: `/images/${image}/json` }).catch(ignoreMissing)) === undefined) {
     const progress = await engine.open({
       method: 'POST',
-      path: `/images/create?fromSrc=-&repo=${repository}&tag=1`,
+      path: `/images/create?fromSrc=-&repo=${image}`,
       data: Readable.from([Buffer.alloc(2 * blockBytes)], { objectMode: false }),
       headers: { 'content-type': 'application/x-tar' },
     });
