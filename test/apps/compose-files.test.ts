@@ -284,6 +284,9 @@ describe.skipIf(!canRunApps)('files next to a Compose file', () => {
         lab.node.engine.cli(kind, 'ls', '-q', '--filter=label=orion.app=inbox', ...more);
       await lab.cluster.until('its container has left', () => listed('container', '--all') === '');
       expect(listed('network')).not.toBe('');
+      await lab.cluster.until('a placeholder has its name', () =>
+        lab.node.engine.cli('container', 'inspect', 'inbox-web-1').includes('orion.placeholder'),
+      );
       await outputOf(move('pi-1'));
       await expectShown('july');
 
