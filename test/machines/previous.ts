@@ -24,7 +24,7 @@ const untilLevel = (wanted: number): Promise<unknown> =>
 
 const processesOfReplicas = (): Promise<string[]> =>
   onAll((machine) =>
-    machine.root(`pgrep -f '[c]reateServer'; podman ps --format '{{.Names}} {{.Pid}}' | sort`),
+    machine.root(`pgrep -f '[c]reateServer'; podman ps --format '{{.ID}} {{.Pid}}' | sort`),
   );
 
 const stepsToInstall = (release: Release): ReturnType<Scenario> => ({
