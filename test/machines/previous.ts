@@ -23,9 +23,7 @@ const untilLevel = (wanted: number): Promise<unknown> =>
   });
 
 const processesOfReplicas = (): Promise<string[]> =>
-  onAll((machine) =>
-    machine.root(`pgrep -f '[c]reateServer'; podman ps --format '{{.ID}} {{.Pid}}' | sort`),
-  );
+  onAll((machine) => machine.root(`pgrep -f '[c]reateServer'; podman ps --format '{{.ID}} {{.Pid}}' | sort`));
 
 const stepsToInstall = (release: Release): ReturnType<Scenario> => ({
   [`release ${release} is installed`]: async () => {
