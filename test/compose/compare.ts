@@ -323,7 +323,7 @@ class Comparison {
     this.#same('gpus', counts, placement.gpus === undefined ? [] : [placement.gpus], 'GPU');
   }
 
-  #network({ name, spec: { container = {} } }: ManifestService): void {
+  #network({ name, spec: { container = {}, networks: joinedNetworks } }: ManifestService): void {
     const { project, title, nameOf } = this.#subject;
     const all = Object.entries(mapOf(project['services']));
     for (const [key, actual] of Object.entries({
@@ -360,16 +360,20 @@ class Comparison {
     for (const alias of aliases)
       this.#same('aliases', true, [name, ...(container.aliases ?? [])].includes(alias), '\0');
     for (const [key, options] of networks) {
-      const { name: _, ipam, ...definition } = mapOf(mapOf(project['networks'])[key]);
+      const { name: fullName, ipam, ...definition } = mapOf(mapOf(project['networks'])[key]);
       const { aliases: __, ...own } = mapOf(options);
-      if (key !== 'default') this.#same('networks', key, undefined, key);
-      if (Object.keys(mapOf(ipam)).length > 0) this.#same('networks.ipam', ipam, undefined, 'ipam');
+      const joined = joinedNetworks?.find((one) => one.name === fullName);
+      const { subnet, gateway, address, internal } = joined ?? {};
+      const actual: Record<string, unknown> = { internal, ipv4_address: address };
+      if (key !== 'default') this.#same('networks', key, joined && key, key);
+      if (Object.keys(mapOf(ipam)).length > 0)
+        this.#same('networks.ipam', ipam, subnet && { config: [{ subnet, gateway }] }, 'ipam');
       for (const [option, value] of Object.entries({ ...definition, ...own })) {
         if (value !== 'bridge')
           this.#same(
             `networks.${option}`,
             value,
-            undefined,
+            actual[option],
             /driver$|_address/.test(option) ? textOf(value) : option,
           );
       }

@@ -130,7 +130,7 @@ journey(
     );
 
     step('with its own MAC address, reaches a client that has pinned it after a pulled cable', async () => {
-      laptop.inside.do('ip', 'neigh', 'replace', sharedAddress, 'dev', 'eth0', 'lladdr', '02:6f:c6:12:c8:0a');
+      laptop.inside.do('ip', 'neigh', 'replace', sharedAddress, 'dev', 'eth0', 'lladdr', '02:6f:0a:da:c8:0a');
       const holder = await settled();
       holder.cut();
       await untilServed();
