@@ -151,6 +151,8 @@ export interface Container extends Inspected {
   readonly secretVariables?: readonly string[];
   /** What it has beyond the terms of the Docker API, such as "the setting Umask". */
   readonly hidden?: readonly string[];
+  /** Why the engine cannot describe it. Only its name, labels, mounts and networks are known then. */
+  readonly failure?: string;
 }
 
 interface Volume {
@@ -203,6 +205,9 @@ export const serviceOf = (container: Inspected): string =>
 
 export const isRunning = ({ State }: Inspected): boolean =>
   ['running', 'paused', 'restarting'].includes(State.Status);
+
+/** A container of `podman run --rootfs` has none, and neither has the infra container of a pod. */
+export const hasImage = ({ Image }: Inspected): boolean => !/^(?:sha256:)?$/.test(Image);
 
 /** The container of `group` that a mode such as `container:ID` names. */
 export const joinedIn = ({ containers }: Group, mode: string): Container | undefined =>

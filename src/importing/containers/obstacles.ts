@@ -2,7 +2,16 @@
 
 import { stoppedIn } from './compose-file.ts';
 import { networksOf } from './facts.ts';
-import { type Container, type Group, isRunning, joinedIn, nameOf, restarts, serviceOf } from './inspected.ts';
+import {
+  type Container,
+  type Group,
+  hasImage,
+  isRunning,
+  joinedIn,
+  nameOf,
+  restarts,
+  serviceOf,
+} from './inspected.ts';
 import { unknownSettingsOf } from './settings.ts';
 
 const managers = [
@@ -20,6 +29,8 @@ function reasonsOf(container: Container, group: Group): readonly string[] {
   const labels = Object.keys(container.Config.Labels ?? {});
   const manager = managers.find(([prefix]) => labels.some((label) => label.startsWith(prefix)));
   if (manager !== undefined) return [`belongs to ${manager[1]}`];
+  if (container.failure !== undefined) return [`cannot be read from the engine: ${container.failure}`];
+  if (!hasImage(container)) return ['has no image'];
   const joined = Object.entries({
     network: NetworkMode,
     processes: PidMode,

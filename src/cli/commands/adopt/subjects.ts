@@ -4,7 +4,7 @@ import { type ComposeDraft, convertCompose } from '../../../importing/compose/co
 import type { Cluster } from '../../../importing/compose/translate/app.ts';
 import { validName } from '../../../importing/compose/translate/names.ts';
 import { editsOf } from '../../../importing/draft.ts';
-import { isOrionError } from '../../../lib/errors.ts';
+import { messageOf } from '../../../lib/errors.ts';
 import { supportedLevel } from '../../../model/level.ts';
 import { layerLevel } from '../../../model/services/layer.ts';
 import type { HostProject } from './host/projects.ts';
@@ -60,8 +60,7 @@ export function subjectOf(found: HostProject, { cluster, localNode, begun }: Set
     if (obstacles.length === 0)
       draft = convertCompose(diskOf(project), project.paths, { ...project.options, adapts: true }, facts);
   } catch (error) {
-    if (!isOrionError(error)) throw error;
-    obstacles = error.message.split('\n');
+    obstacles = messageOf(error).split('\n');
   }
   const name = draft?.name ?? validName(project.name);
   if (isBegun) return { name, project, draft, obstacles, isBegun };

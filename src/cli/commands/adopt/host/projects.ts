@@ -24,6 +24,7 @@ import {
   composeLabelOf,
   type Container,
   type Group,
+  hasImage,
   type Host,
   isRunning,
   nameOf,
@@ -32,9 +33,9 @@ import {
 } from '../../../../importing/containers/inspected.ts';
 import { obstaclesIn } from '../../../../importing/containers/obstacles.ts';
 import { differingOptions } from '../../../../importing/containers/options.ts';
-import { OrionError } from '../../../../lib/errors.ts';
+import { messageOf, OrionError } from '../../../../lib/errors.ts';
 import { groupBy } from '../../../../lib/group-by.ts';
-import type { Engine } from '../../../../platform/engine/engine.ts';
+import { type Engine, EngineGone } from '../../../../platform/engine/engine.ts';
 import { localDisk } from '../../../../project/other-tools/compose/local-disk.ts';
 import type { Environment } from '../../../connection/context-file.ts';
 import { readContainers, readHost } from './engine-state.ts';
@@ -116,62 +117,93 @@ export interface HostProject extends ProjectFile {
 /** The ids that these names of images have in the agent's engine. Undefined if that cannot be asked. */
 export type ImagesOnNode = (names: readonly string[]) => Promise<readonly (string | undefined)[] | undefined>;
 
-/** Sorted by name. Throws EngineError or EngineGone. */
+/** Sorted by name. A container that cannot be read holds back only its own project. Throws EngineError or EngineGone. */
 export async function readProjects(
   engine: Engine,
   env: Environment,
   imagesOnNode?: ImagesOnNode,
 ): Promise<readonly HostProject[]> {
   const [host, found] = await Promise.all([readHost(engine), readContainers(engine)]);
+  const withImage = found.filter(hasImage);
   const ids = await imagesOnNode?.(
-    found.map(({ Config, Image, hasCurrentImage }) => (hasCurrentImage && Config.Image) || Image),
+    withImage.map(({ Config, Image, hasCurrentImage }) => (hasCurrentImage && Config.Image) || Image),
   );
-  const all = found.map((one, at) =>
-    Object.assign(one, { hasForeignImage: ids !== undefined && ids[at] !== one.image?.Id }),
+  const all = found.map((one) =>
+    Object.assign(one, {
+      hasForeignImage: ids !== undefined && ids[withImage.indexOf(one)] !== one.image?.Id,
+    }),
   );
   const groups = [...groupBy(all, (one) => composeLabelOf(one, 'project') ?? one).values()].map(
     (containers): Group => ({ name: projectNameOf(containers), containers, host }),
   );
-  const engineInternals = host.networks.filter(({ Internal }) => Internal === true).map(({ Name }) => Name);
   const projects: HostProject[] = [];
-  for (const plain of groups) {
-    const early = [...obstaclesIn(plain), ...nameConflictsOf(plain, groups)];
-    const own = await OwnLayers.read(engine, plain, early.length === 0);
-    const { group } = own;
-    const { name, containers } = group;
-    const { copied, ...file } = fileOf(own, env);
-    const givenBy = (source: ProjectFile['source']): Given | undefined =>
-      source === 'file' ? copied : undefined;
-    const { layers, obstacles, changes, secrets } = own.beyond(givenBy(file.source));
-    const directory = labelOf(containers, 'project.working_dir');
-    const restarted = file.source === 'file' ? stoppedIn(group) : [];
-    projects.push({
-      ...file,
-      options: {
-        ...file.options,
-        engineInternals,
-        defaultAddresses: defaultAddressesOf(group),
-        formerAddresses: formerAddressesOf(group),
-        layers,
-      },
-      name,
-      containers: containers.map((one) => summaryOf(one, host)),
-      directory,
-      isRootless: host.info.SecurityOptions?.includes('name=rootless') === true,
-      hasForeignImages: containers.some(({ hasForeignImage }) => hasForeignImage),
-      obstacles: [...early, ...file.obstacles, ...obstacles],
-      secrets,
-      readLayers: async (source) => (await OwnLayers.read(engine, plain, true)).beyond(givenBy(source)),
-      localImages: localImagesOf(group),
-      doubtfulImages: doubtfulImagesOf(group),
-      changes: [
-        ...restarted.map((title) => `${title} has ended, and runs again`),
-        ...changes,
-        ...changesIn(group),
-      ],
-    });
+  for (const group of groups) {
+    const obstacles = [...obstaclesIn(group), ...nameConflictsOf(group, groups)];
+    const isReadable = group.containers.every(hasImage);
+    try {
+      projects.push(isReadable ? await projectOf(engine, group, obstacles, env) : leftAsIs(group, obstacles));
+    } catch (error) {
+      if (error instanceof EngineGone) throw error;
+      projects.push(leftAsIs(group, [`its containers cannot be read: ${messageOf(error)}`]));
+    }
   }
   return projects.toSorted((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/** A project without a file. The plan needs its containers, so that the others take nothing from it. */
+const leftAsIs = ({ name, containers, host }: Group, obstacles: readonly string[]): HostProject => ({
+  name,
+  containers: containers.map((one) => summaryOf(one, host)),
+  directory: labelOf(containers, 'project.working_dir'),
+  source: 'containers',
+  paths: [],
+  options: { env: {}, name, profiles: [] },
+  text: undefined,
+  differences: [],
+  obstacles,
+  localImages: [],
+  doubtfulImages: [],
+  changes: [],
+});
+
+/** `early`: the obstacles that need no file. */
+async function projectOf(
+  engine: Engine,
+  plain: Group,
+  early: readonly string[],
+  env: Environment,
+): Promise<HostProject> {
+  const own = await OwnLayers.read(engine, plain, early.length === 0);
+  const { group } = own;
+  const { containers, host } = group;
+  const { copied, ...file } = fileOf(own, env);
+  const givenBy = (source: ProjectFile['source']): Given | undefined =>
+    source === 'file' ? copied : undefined;
+  const { layers, obstacles, changes, secrets } = own.beyond(givenBy(file.source));
+  const restarted = file.source === 'file' ? stoppedIn(group) : [];
+  return {
+    ...leftAsIs(group, early),
+    ...file,
+    options: {
+      ...file.options,
+      engineInternals: host.networks.filter(({ Internal }) => Internal === true).map(({ Name }) => Name),
+      defaultAddresses: defaultAddressesOf(group),
+      formerAddresses: formerAddressesOf(group),
+      layers,
+    },
+    isRootless: host.info.SecurityOptions?.includes('name=rootless') === true,
+    hasForeignImages: containers.some(({ hasForeignImage }) => hasForeignImage),
+    obstacles: [...early, ...file.obstacles, ...obstacles],
+    secrets,
+    readLayers: async (source) => (await OwnLayers.read(engine, plain, true)).beyond(givenBy(source)),
+    localImages: localImagesOf(group),
+    doubtfulImages: doubtfulImagesOf(group),
+    changes: [
+      ...restarted.map((title) => `${title} has ended, and runs again`),
+      ...changes,
+      ...changesIn(group),
+    ],
+  };
 }
 
 const defaultAddressesOf = ({ containers, host }: Group): LoadOptions['defaultAddresses'] =>

@@ -1,0 +1,74 @@
+// What `orion adopt` makes of containers that are hard to get from a real engine. Here a test plays the engine.
+
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { type HostProject, readProjects } from '../../src/cli/commands/adopt/host/projects.ts';
+import { Engine } from '../../src/platform/engine/engine.ts';
+import { temporaryDirectory } from '../agent/rig.ts';
+
+const image = { Id: 'sha256:1', RepoTags: ['app:1'], RepoDigests: ['app@sha256:2'], Config: {} };
+
+const container = (name: string, fields: object = {}): object => ({
+  Id: name,
+  Name: `/${name}`,
+  Image: image.Id,
+  State: { Status: 'running', StartedAt: '' },
+  Config: { Image: 'app:1' },
+  HostConfig: { NetworkMode: 'bridge', RestartPolicy: { Name: 'always', MaximumRetryCount: 0 } },
+  Mounts: [],
+  NetworkSettings: {},
+  ...fields,
+});
+
+/** `containers`: by name. The engine fails to describe one that is undefined. */
+async function projectsOf(
+  containers: Readonly<Record<string, object | undefined>>,
+  networks: readonly object[] = [],
+): Promise<readonly HostProject[]> {
+  const HOME = temporaryDirectory();
+  const Mounts = [{ Type: 'bind', Source: '/srv/films', Destination: '/films', RW: true }];
+  const responses = new Map<string, unknown>([
+    ['/_ping', 'OK'],
+    ['/version', {}],
+    ['/info', { DefaultRuntime: 'runc' }],
+    ['/volumes', { Volumes: [] }],
+    ['/networks', networks],
+    [
+      '/containers/json',
+      Object.keys(containers).map((Id) => ({ Id, Names: [`/${Id}`], State: 'running', Labels: {}, Mounts })),
+    ],
+    ['/images/app%3A1/json', image],
+    ['/images/sha256%3A1/json', image],
+    ...Object.entries(containers).flatMap(([name, one]): [string, unknown][] => [
+      [`/containers/${name}/json`, one],
+      [`/containers/${name}/changes`, []],
+    ]),
+  ]);
+  const server = createServer(({ url = '' }, response) => {
+    const body = responses.get(url.replaceAll(/^\/v[\d.]+|\?.*/g, ''));
+    response.writeHead(body === undefined ? 500 : 200).end(JSON.stringify(body ?? { message: 'no layer' }));
+  }).listen(join(HOME, 'engine.sock'));
+  onTestFinished(() => void server.close());
+  await once(server, 'listening');
+  return readProjects(new Engine(() => join(HOME, 'engine.sock')), { HOME });
+}
+
+test('a container that cannot be read holds back only itself, and its mounts still count', async () => {
+  const projects = await projectsOf({
+    damaged: undefined,
+    infra: container('infra', { Image: '', Config: { Image: '' } }),
+    strange: container('strange', { Config: { Image: 'app:1', Entrypoint: 'no list' } }),
+    wiki: container('wiki'),
+  });
+  expect(projects).toMatchObject([
+    {
+      obstacles: ['damaged cannot be read from the engine: no layer'],
+      containers: [{ isRunning: true, mounts: [{ source: '/srv/films' }] }],
+    },
+    { obstacles: ['infra has no image'] },
+    { obstacles: [expect.stringContaining('its containers cannot be read')] },
+    { name: 'wiki', obstacles: [] },
+  ]);
+});
