@@ -31,20 +31,32 @@ export const publicAddressOf = (address: string): string => address.replace('10.
 export const openPort = (machine: Machine, port: number): Promise<string> =>
   machine.root(machine === second ? `firewall-cmd --add-port=${port}/tcp` : `ufw allow ${port}/tcp`);
 
-async function supply(): Promise<void> {
-  await Promise.all([supplyDocker(), supplyCompose(), supplyProject(house), publish(houseImage)]);
+/** Publishes the image, and unpacks it to `clientsRoot`. */
+export async function supplyClients(): Promise<void> {
+  await publish(houseImage);
   const root = join(share, 'house');
   mkdirSync(root, { recursive: true });
   for (const { file } of await buildLayers(houseImage)) await run('tar', ['-xf', file], root);
+}
+
+async function supply(): Promise<void> {
+  await Promise.all([supplyDocker(), supplyCompose(), supplyProject(house), supplyClients()]);
   await startRegistry();
 }
 
-async function startRouter(): Promise<void> {
-  const targets = [...machines.map(({ address }) => address), sharedAddress];
+async function startEmpty(machine: Machine): Promise<void> {
+  await machine.power('wipe');
+  await machine.power('up');
+}
+
+/** Starts `outsiders` in the internet, from where the router forwards to each of `targets`. */
+export async function startRouter(outsiders: readonly Machine[], targets: readonly string[]): Promise<void> {
+  for (const machine of outsiders) await startEmpty(machine);
+  const links = outsiders.map(({ name }) => name.replace('-', ''));
   const forwards = targets.map((address) => `ip daddr ${publicAddressOf(address)} dnat to ${address};`);
   const script = `ip link add wan up type bridge
     for address in 203.0.113.1 ${targets.map(publicAddressOf).join(' ')}; do ip address add $address/24 dev wan; done
-    for link in pi5 pi6; do ip link set $link master wan; done
+    for link in ${links.join(' ')}; do ip link set $link master wan; done
     sysctl -qw net.ipv4.ip_forward=1
     sysctl -eqw net.bridge.bridge-nf-call-iptables=0
     nft 'table ip router {
@@ -52,7 +64,7 @@ async function startRouter(): Promise<void> {
       chain firewall { type filter hook forward priority filter; policy drop; ct status dnat accept; }
     }'`;
   await control('lan', 'sh', '-ec', script);
-  for (const machine of [visitor, stranger]) {
+  for (const machine of outsiders) {
     await machine.root(`sed -i 's/10.77.0/203.0.113/' /etc/systemd/network/eth0.network
       ip -4 address flush dev eth0; systemctl restart systemd-networkd systemd-networkd-wait-online`);
   }
@@ -66,11 +78,8 @@ const usePodmanOverlay = `podman system reset --force; ${trustRegistry}
 /** The machines have the image and orion's program, but are no cluster yet. */
 export async function startHouse(): Promise<void> {
   await Promise.all([supply(), provision('current')]);
-  for (const machine of [computer, visitor, stranger]) {
-    await machine.power('wipe');
-    await machine.power('up');
-  }
-  await startRouter();
+  await startEmpty(computer);
+  await startRouter([visitor, stranger], [...machines.map(({ address }) => address), sharedAddress]);
   await installFirewall('ufw', [first, third]);
   await installFirewall('firewalld', [second]);
   await onAll(async (machine) => {

@@ -83,7 +83,7 @@ const formats = [
 ];
 
 /** The addresses of the clients, by tag. */
-function clientsIn(logs: string): ReadonlyMap<string, ReadonlySet<string>> {
+export function clientsIn(logs: string): ReadonlyMap<string, ReadonlySet<string>> {
   const clients = new Map<string, Set<string>>();
   for (const { groups: { tag = '', address = '' } = {} } of formats.flatMap((one) =>
     Array.from(logs.matchAll(one)),

@@ -12,11 +12,11 @@ export const apps: readonly RealApp[] = [wordpress, gitea, mongodb, redis, trans
 
 export const images = apps.flatMap((app) => app.images);
 
-/** Runs `act` for all apps at once. If it fails for some, it waits for the others, and then names each failure. */
-export async function forAllApps(act: (app: RealApp) => Promise<unknown>): Promise<void> {
+/** Runs `act` for all of `among` at once. If it fails for some, it waits for the others, and then names each failure. */
+export async function forAllApps(act: (app: RealApp) => Promise<unknown>, among = apps): Promise<void> {
   const failures: string[] = [];
   await Promise.all(
-    apps.map((app) => act(app).catch((error: unknown) => failures.push(`${app.name}: ${messageOf(error)}`))),
+    among.map((app) => act(app).catch((error: unknown) => failures.push(`${app.name}: ${messageOf(error)}`))),
   );
   if (failures.length > 0) throw new Error(failures.join('\n'));
 }

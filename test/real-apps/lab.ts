@@ -9,20 +9,19 @@ import { control, type Machine, share } from '../machines/machine.ts';
 import { type Steps, write } from '../machines/steps.ts';
 import { prepareSupplies } from '../machines/supplies.ts';
 import type { RealApp } from './app.ts';
-import { apps, images } from './apps.ts';
 import { sourceDirectory } from './images/image.ts';
 import { publish, registryAddress, startRegistry, trustRegistry } from './images/registry.ts';
 
-export const labSteps: Steps = {
-  'a registry has the images': supply,
-  'a computer with Docker, and a VPN provider': startComputer,
-};
+export const labSteps = (apps: readonly RealApp[]): Steps => ({
+  'a registry has the images': () => supply(apps),
+  'a computer with Docker, and a VPN provider': () => startComputer(apps),
+});
 
-async function supply(): Promise<void> {
+async function supply(apps: readonly RealApp[]): Promise<void> {
   await control('build');
   await prepareSupplies({ needsReleaseAndApp: false });
   await Promise.all([supplyDocker(), supplyCompose()]);
-  for (const image of images) await publish(image);
+  for (const image of apps.flatMap(({ images }) => images)) await publish(image);
   await startRegistry();
 }
 
@@ -36,7 +35,7 @@ export async function installDocker(machine: Machine, directories: readonly stri
 }
 
 /** The user's computer runs the clients, and the servers that apps need outside the cluster. */
-async function startComputer(): Promise<void> {
+async function startComputer(apps: readonly RealApp[]): Promise<void> {
   await computer.power('wipe');
   await computer.power('up');
   await installDocker(computer);
