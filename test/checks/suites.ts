@@ -182,7 +182,7 @@ export const groups: readonly Group[] = [
     ),
     needing(
       'compose docker real-apps registry traefik',
-      onMachines(program('real-apps-adoption', 'real-apps/main.js adoption', allCores)),
+      onMachines(program('house', 'real-apps/main.js house', allCores)),
     ),
     needing(appPrograms, { ...tests('apps-podman', ['test/apps/'], 2), timeout: '75m' }),
     ...['podman-5', 'docker'].map((engine) =>

@@ -9,12 +9,14 @@
 // `grutamu/homelab-docker`, `jgwehr/homelab-docker`, `mattzuba/homelab-docker`, `Mcamin/homelab-compose-stack`,
 // `Panzer1119/homelab-docker`, `petevh/docker-homelab`, `snadboy/docker-homelab` and `tonyjr9/homelab-docker`.
 
+import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { basename, dirname, extname, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { directoriesBelow } from '../../src/cli/commands/adopt/candidates.ts';
 import type { Item } from '../../src/cli/commands/adopt/plan.ts';
+import { validName } from '../../src/importing/compose/translate/names.ts';
 import { isWithin } from '../../src/lib/posix-path.ts';
 import { composeFileIn } from '../../src/project/other-tools/compose/file-names.ts';
 import { findProgram } from '../agent/containers/engine.ts';
@@ -74,8 +76,23 @@ function create(path: string, text: string): void {
 const valuesOf = (part: unknown): readonly JsonMap[] =>
   Object.values((part ?? {}) as Record<string, JsonMap>);
 
-/** Completes the project. Returns whether Compose then accepts it, and it has a service. */
-function prepare(oracle: string, root: string, directory: string): boolean {
+interface Stack {
+  readonly name: string;
+  readonly directory: string;
+  /** It has a GPU, or a device that not every machine has. */
+  readonly needsHardware: boolean;
+  /** It publishes port 443, so the URLs of other stacks lead to it. */
+  readonly isFront: boolean;
+}
+
+const hasHardware = ({ devices, gpus, runtime, deploy }: JsonMap): boolean =>
+  valuesOf(devices).some(({ source }) => !['/dev/net/tun', '/dev/fuse'].includes(source as string)) ||
+  gpus !== undefined ||
+  runtime === 'nvidia' ||
+  JSON.stringify(deploy ?? {}).includes('"devices"');
+
+/** Completes the project. Returns it if Compose then accepts it, and it has a service. */
+function prepare(oracle: string, root: string, directory: string): Stack | undefined {
   const file = composeFileIn(directory) ?? '';
   const isNew = (path: string): boolean => isWithin(path, [root]) && !existsSync(path);
   const mark = join(directory, '.prepared');
@@ -88,13 +105,21 @@ function prepare(oracle: string, root: string, directory: string): boolean {
     writeFileSync(mark, '');
   }
   const verdict = askOracle(oracle, file);
-  if (verdict.kind === 'refused') return false;
-  const { services, secrets, configs } = verdict.project;
+  if (verdict.kind === 'refused') return undefined;
+  const { name, services, secrets, configs } = verdict.project;
   for (const { file: path } of [...valuesOf(secrets), ...valuesOf(configs)])
     if (typeof path === 'string' && isNew(path)) create(path, 'example');
   for (const { source, read_only } of valuesOf(services).flatMap(({ volumes }) => valuesOf(volumes)))
     if (read_only === true && typeof source === 'string' && isNew(source)) create(source, '');
-  return valuesOf(services).length > 0;
+  if (valuesOf(services).length === 0) return undefined;
+  return {
+    name: validName(name as string),
+    directory,
+    needsHardware: valuesOf(services).some(hasHardware),
+    isFront: valuesOf(services).some((one) =>
+      valuesOf(one['ports']).some((port) => port['published'] === '443'),
+    ),
+  };
 }
 
 function main(): void {
@@ -104,23 +129,43 @@ function main(): void {
   });
   const oracle = process.env['ORION_TEST_COMPOSE'] ?? findProgram('docker-compose');
   if (oracle === undefined) throw new Error('docker-compose is not installed: set ORION_TEST_COMPOSE');
-  const report = (title: string, items: readonly Item[]): void => {
+  const report = (title: string, items: readonly (Item & Stack)[], more = ''): void => {
     const adopted = items.filter(({ action }) => action === 'adopt');
     const surviving = adopted.filter(({ survives }) => survives === 'yes');
-    console.log(`${title}: ${items.length} stacks, ${adopted.length} adopted, ${surviving.length} survive`);
+    const bound = adopted.filter(({ survives, needsHardware }) => survives !== 'yes' && needsHardware);
+    const counts = `${items.length} stacks, ${adopted.length} adopted, ${surviving.length} survive`;
+    console.log(`${title}: ${counts}, ${bound.length} others have hardware${more}`);
   };
   const all = positionals.flatMap((given) => {
     const root = realpathSync(given);
-    const accepted = directoriesBelow([root]).filter((one) => prepare(oracle, root, one));
+    // To Compose, two variants with one name are one project.
+    const accepted = directoriesBelow([root])
+      .flatMap((one) => prepare(oracle, root, one) ?? [])
+      .filter((stack, _, others) => others.find(({ name }) => name === stack.name) === stack);
     if (accepted.length === 0) return [];
-    const args = [values.orion, 'adopt', ...accepted, '--dry-run', '-o', 'json'];
+    const args = [
+      values.orion,
+      'adopt',
+      ...accepted.map(({ directory }) => directory),
+      '--dry-run',
+      '-o',
+      'json',
+    ];
     const output = execFileSync(process.execPath, args, {
       env: environment,
       encoding: 'utf8',
       stdio: 'pipe',
     });
-    const { items } = JSON.parse(output) as { items: readonly Item[] };
-    report(basename(root), items);
+    const items = (JSON.parse(output) as { items: readonly Item[] }).items.map((item) =>
+      Object.assign(
+        {},
+        accepted.find(({ name }) => name === item.project) ?? assert.fail(item.project),
+        item,
+      ),
+    );
+    const fronts = items.filter(({ isFront }) => isFront);
+    const front = fronts.every(({ survives }) => survives === 'yes') ? 'survives' : 'dies';
+    report(basename(root), items, fronts.length === 0 ? '' : `; its proxy ${front}`);
     for (const { project, action, survives, reasons } of values.verbose === true ? items : [])
       console.log([`  ${project}: ${action}, survives: ${survives}`, ...reasons].join('\n      '));
     return items;
