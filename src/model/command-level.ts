@@ -8,6 +8,7 @@ import { waitForLevel } from './services/dependencies.ts';
 import { imageVolumesLevel } from './services/image-volumes.ts';
 import { hasLayer, layerLevel } from './services/layer.ts';
 import { siteLevel } from './services/site-schema.ts';
+import { fenceSettingOf, sparingLevel } from './volumes/spared.ts';
 
 export interface LevelNeed {
   readonly level: number;
@@ -25,6 +26,12 @@ function levelOfManifests(manifests: readonly Manifest[]): LevelNeed | undefined
   const specs = manifests.flatMap(({ services }) => services).map(({ spec }) => spec);
   if (specs.some(({ imageVolumes }) => imageVolumes === 'off'))
     return { level: imageVolumesLevel, feature: '`imageVolumes: off`' };
+  const volumes = [
+    ...manifests.flatMap(({ sections }) => sections?.volumes ?? []),
+    ...specs.flatMap(({ imageVolumes }) => (typeof imageVolumes === 'object' ? imageVolumes : [])),
+  ];
+  if (volumes.some((one) => fenceSettingOf(one) !== undefined))
+    return { level: sparingLevel, feature: '`failover.fence`' };
   if (specs.some(hasLayer)) return { level: layerLevel, feature: 'The layer of an adopted container' };
   if (specs.some(({ waitFor }) => waitFor !== undefined))
     return { level: waitForLevel, feature: '`waitFor`' };

@@ -359,6 +359,10 @@ export const serviceSchema = z.strictObject({
         .describe(
           'Its replica gets a lease if it writes to a share. Absent: it has none, or the cluster is small.',
         ),
+      listensForDns: z
+        .literal(true)
+        .optional()
+        .describe("Its container has listened on port 53 of the node's network."),
       networkNames: networkNamesSchema,
       site: siteSchema,
       timeZones: timeZonesSchema,

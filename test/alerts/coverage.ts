@@ -189,7 +189,7 @@ export const coverage: readonly Entry[] = [
   exempt(
     'It is a fact, and neither good nor bad.',
     `Service.observedGeneration Service.revision Service.commit Service.commit.message Service.desired Service.nodes.name
-     Service.nodes.index Service.bindings Service.leasesShares Service.appNode Service.appNode.reason Service.networkNames Service.site Service.timeZones Job.timeZones Volume.timeZones Setting.timeZones Service.pushedImage
+     Service.nodes.index Service.bindings Service.leasesShares Service.listensForDns Service.appNode Service.appNode.reason Service.networkNames Service.site Service.timeZones Job.timeZones Volume.timeZones Setting.timeZones Service.pushedImage
      Service.volumes Service.disks.name Service.disks.exceptOn Service.running Service.ready Service.rollout Service.hooks.reason
      Node.address Node.capacity Node.allocated Node.runtimes Node.git Node.runtimeVersions Node.arch Node.disks
      Node.devices Node.paths.path Node.paths.remote Node.capabilities Node.labels Node.defaultTrust Node.returnedAt

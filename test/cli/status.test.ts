@@ -183,6 +183,39 @@ test('a lost quorum is one cause with the peers that are missing', async () => {
   );
 });
 
+test('without a quorum, it names the apps that stop on a machine that is up', async () => {
+  const peers = [peer('pi-1'), peer('pi-2', 'unknown'), peer('pi-3', 'unknown')];
+  const view = { leader: null, peers, quorum: { need: 2, have: null, voters: 3 } };
+  const running = replica('photos', 0, { node: 'pi-1' });
+  const fenced = { ...running, spec: { ...running.spec, onIsolation: 'stop', leaseSeconds: 60 } } as const;
+  const items = [node('pi-1'), app('photos'), fenced, app('dns'), replica('dns', 0, { node: 'pi-1' })];
+  const outcome = await status(items, view);
+  expectOneScreen(outcome);
+  expect(outcome.stdout).toMatch(/stop until there is a leader[^]*: photos\n[^]*orion cluster takeover/);
+  expect(JSON.parse((await status(items, view, '-o', 'json')).stdout)).toMatchObject({
+    problems: [{ apps: ['photos'] }],
+  });
+});
+
+test('an adopted app without volumes is named while it is away from its home', async () => {
+  const adopted = (name: string, on: string): Service => {
+    const row = app(name);
+    const labels = { 'orion/adopted-on': 'pi-1' };
+    return {
+      ...row,
+      metadata: { ...row.metadata, labels },
+      status: { ...row.status, appNode: { name: on } },
+    };
+  };
+  const { stdout } = await status([
+    node('pi-1'),
+    node('pi-2'),
+    adopted('wiki', 'pi-2'),
+    adopted('web', 'pi-1'),
+  ]);
+  expect(stdout).toContain('Away from home: wiki (on pi-2, home pi-1)\n  orion rebalance --with-data');
+});
+
 test('the report of a peer comes before a warning', async () => {
   const alarms = [{ peer: 'pi-1', kind: 'disk-full', message: 'its disk is full', sinceMs: 0 }];
   const items = [node('pi-1'), volume('web', { warnings: ['the last backup failed'] })];

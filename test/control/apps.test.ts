@@ -357,6 +357,17 @@ test('rebalance moves a whole app, but none with data', async () => {
   expect(world.lab.refusal({ kind: 'service.move', name: 'notes', index: 0, node: 'n2' })).toBe('CONFLICT');
 });
 
+test('rebalance brings an adopted app home, and never moves it away', async () => {
+  const world = new AppWorld();
+  const adopted = { labels: { 'orion/adopted-on': 'n3' } };
+  await world.deployApp({ web: adopted, db: adopted });
+  const moves = (): unknown => finish(planRebalance(world.lab.state, planning));
+  expect([world.where(), moves()]).toEqual([['db@n3', 'web@n3'], []]);
+  world.run({ kind: 'service.move', name: 'web', index: 0, node: 'n1' });
+  await world.settle();
+  expect(moves()).toMatchObject([{ app: 'shop', from: 'n1', to: 'n3' }]);
+});
+
 test('apply refuses replicas and attempts on another node, or before the old ones have ended', async () => {
   const world = new AppWorld();
   await world.deployApp({ db: {}, web: {} }, { jobs: { backup: {} } });

@@ -6,6 +6,7 @@ import { checkSync } from '../../src/cli/install/synchronous.ts';
 import { planVolumeLoss } from '../../src/features/volumes/control/loss.ts';
 import { present } from '../../src/lib/assert.ts';
 import { failoverWarning } from '../../src/views/explain/volume-text.ts';
+import { applyingApp } from './app-world.ts';
 import { CopyWorld, mounting } from './copy-world.ts';
 import { mount, nodes } from './data-world.ts';
 import { addMirrors, synchronous } from './mirror-world.ts';
@@ -232,6 +233,72 @@ describe('an automatic failover', () => {
       epoch: 2,
       warnings: [expect.stringContaining('before its data was replaced')],
     });
+  });
+});
+
+describe('a fence spares', () => {
+  const dns = { ...mounting('data'), ports: [{ name: 'dns', target: 53, publish: 53, protocol: 'udp' }] };
+  const withFence = (fence: boolean): object => ({ name: 'data', failover: { ...failover, fence } });
+  const sparedIn = (world: CopyWorld): unknown => world.status().fence?.spared;
+
+  test('the app of a DNS server, which still fails over, and whose former data is set aside', async () => {
+    const world = await CopyWorld.with({ services: { dns, web: {} }, together: true, volumes: [automatic] });
+    expect([isolations(world), sparedIn(world)]).toEqual([
+      [undefined, undefined],
+      ['dns', 'web'],
+    ]);
+    world.kill('n1');
+    await world.pass(14);
+    expect(world.where()).toEqual(['dns@n2', 'web@n2']);
+    world.connect('n1');
+    await world.pass(3);
+    expect([world.where(), world.disk('n1').setAside]).toMatchObject([['dns@n2', 'web@n2'], [{ epoch: 1 }]]);
+  });
+
+  test('an app with `fence: false`, and no DNS server with `fence: true` or a synchronous volume', async () => {
+    const world = await CopyWorld.with({ volumes: [withFence(false)] });
+    expect([isolations(world), sparedIn(world)]).toEqual([[undefined], ['db']]);
+    const fenced = await CopyWorld.with({ services: { dns }, volumes: [withFence(true)] });
+    expect([isolations(fenced), sparedIn(fenced)]).toEqual([['stop'], undefined]);
+    const mirrored = await CopyWorld.with({ services: {} });
+    addMirrors(mirrored, ['n2']);
+    mirrored.applyApp({ services: { dns }, volumes: [synchronous] });
+    await mirrored.pass(8);
+    expect([isolations(mirrored), sparedIn(mirrored)]).toEqual([['stop'], undefined]);
+  });
+
+  test('no other app that mounts the same volume', async () => {
+    const viewer = { mounts: [{ volume: 'data', target: '/data', readOnly: true }] };
+    const world = await CopyWorld.with({ volumes: [withFence(false)] });
+    world.run(applyingApp({ viewer }, { name: 'logs' }));
+    await world.pass(3);
+    expect([isolations(world), sparedIn(world)]).toEqual([[undefined, 'stop'], ['db']]);
+  });
+
+  test('a container that has listened on port 53 of its node, also after it has stopped', async () => {
+    const db = { ...mounting('data'), container: { network: 'host' } };
+    const world = await CopyWorld.with({ services: { db }, volumes: [automatic] });
+    const report = (listening: readonly { service: string; protocol: 'udp'; port: number }[]): unknown =>
+      world.run({
+        kind: 'node.proxy',
+        fence: world.lab.fence,
+        node: 'n1',
+        proxy: { port: 8_060, listening: [...listening] },
+      });
+    report([{ service: 'db', protocol: 'udp', port: 5_353 }]);
+    expect(isolations(world)).toEqual(['stop']);
+    report([{ service: 'db', protocol: 'udp', port: 53 }]);
+    report([]);
+    expect(isolations(world)).toEqual([undefined]);
+  });
+
+  test('an app until its node has acknowledged `fence: true`, so nothing fails over before that', async () => {
+    const world = await CopyWorld.with({ volumes: [withFence(false)] });
+    world.stalled.add('n1');
+    world.applyApp({ volumes: [withFence(true)] });
+    world.kill('n1');
+    await world.pass(20);
+    expect(world.status()).toMatchObject({ node: 'n1', fence: { acknowledged: false } });
   });
 });
 

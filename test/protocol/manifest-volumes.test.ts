@@ -77,6 +77,10 @@ test.each([
   [{ volumes: [{ name: 'a', external: true, copies: 1 }] }, 'spec.volumes[0].copies'],
   [{ volumes: [{ name: 'a', failover: 'yes' }] }, 'spec.volumes[0].failover'],
   [{ volumes: [{ name: 'a', failover: { afterSeconds: 9 } }] }, 'spec.volumes[0].failover.afterSeconds'],
+  [
+    { volumes: [{ name: 'a', sync: true, size: '1Gi', failover: { fence: false } }] },
+    'spec.volumes[0].failover.fence',
+  ],
   [{ volumes: [{ name: 'a', failover: 'auto', copies: 0 }] }, 'spec.volumes[0].failover'],
   [{ volumes: [{ name: 'a', cache: true, copies: 1 }] }, 'spec.volumes[0].copies'],
   [{ volumes: [{ name: 'a', cache: true, failover: 'auto' }] }, 'spec.volumes[0].failover'],

@@ -236,6 +236,18 @@ test('with automatic failover, a node acknowledges the fence only for replicas t
   await owner.leader.status('second', { reason: 'COMPLETED' });
 });
 
+test('a replica that the fence spares does not hold up its acknowledgement, and starts without orders', async () => {
+  const [owner] = await withData();
+  const replica = owner.replica('second', appending);
+  order(owner, { ...group, fence: 'fence-1', spared: { users: [replica.service], volumes: [db.uid] } });
+  await reported(owner, 'the fence', ({ fences }) => fences.includes('fence-1'));
+
+  await owner.restart();
+  owner.leader.desire(replica);
+  await owner.leader.status('second', { reason: 'COMPLETED' });
+  expect(rowsIn(owner.data)).toBe('xx');
+});
+
 test('a replica that crashes during an outage restarts within its long lease', async () => {
   const [owner] = await withData();
   const program = script(

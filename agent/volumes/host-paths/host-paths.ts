@@ -26,6 +26,7 @@ import type { GroupOrder, PathOrder, VolumeState } from '../../../src/protocol/a
 import type { ModuleHost } from '../../module.ts';
 import { stageDelayMs } from '../../replicas/lease-stages.ts';
 import { assertUnused, resolved } from '../history/import-source.ts';
+import { isFenced } from '../orders/fence.ts';
 import type { VolumeParts } from '../orders/parts.ts';
 import { Expiry } from './expiry.ts';
 import { type Neighbours, processesOf, readNeighbours } from './neighbours.ts';
@@ -130,8 +131,7 @@ export class HostPaths {
     if (this.#entries.size === 0) return;
     for (const entry of this.#entries.values()) this.#step(entry);
     const fenced = [...this.#entries.values()].filter(
-      ({ uid, record }) =>
-        record?.shown !== undefined && this.#parts.ownership.groupOf(uid)?.fence !== undefined,
+      ({ uid, record }) => record?.shown !== undefined && isFenced(this.#parts.ownership.groupOf(uid), uid),
     );
     const users = this.#options
       .assigned()
@@ -326,11 +326,11 @@ export class HostPaths {
   /** A view, like a running replica, needs no leader until the lease ends. A new one needs that, if the volume may have failed over. */
   #mayShow({ name, uid, record }: Entry, volume: OwnVolume): boolean {
     const { isUsed, isUsable, isSettled, lease } = this.#options;
-    const isFenced = this.#parts.ownership.groupOf(uid)?.fence !== undefined;
+    const needsLease = isFenced(this.#parts.ownership.groupOf(uid), uid);
     const isMounted =
       record?.shown !== undefined && mountAt(record.path).includes(JSON.stringify(record.shown.root));
-    if (isUsed(name) && (isMounted || !isFenced)) return true;
-    return !(isFenced && lease.isOver) && ((isMounted && isSettled(volume)) || isUsable(volume));
+    if (isUsed(name) && (isMounted || !needsLease)) return true;
+    return !(needsLease && lease.isOver) && ((isMounted && isSettled(volume)) || isUsable(volume));
   }
 
   /** Never rejects. */

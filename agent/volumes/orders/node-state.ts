@@ -1,9 +1,9 @@
 // Builds the report about this node's volumes, which the reconciler sends to the leader. It reads no file.
 //
 // F1. A node acknowledges the fence of a group, which allows an automatic failover, only if every replica
-//     that mounts the group has `onIsolation: stop`. That must hold in the supervisor, which informs the
-//     guard process in the same turn, and in the saved assignments, so that the next agent stops the replica,
-//     too.
+//     that mounts the group has `onIsolation: stop`, or is spared. That must hold in the supervisor, which
+//     informs the guard process in the same turn, and in the saved assignments, so that the next agent stops
+//     the replica, too.
 
 import { mountsVolume } from '../../../src/model/services/volumes.ts';
 import { isWhole } from '../../../src/model/volumes/history.ts';
@@ -101,8 +101,11 @@ function describeDirectory(
 /** `replicas` are the saved ones, and those of the supervisor (F1). */
 function acknowledgedFences(owned: readonly GroupOrder[], replicas: readonly Assigned[]): string[] {
   const unguarded = replicas.filter(({ onIsolation }) => onIsolation !== 'stop');
-  return owned.flatMap(({ fence, volumes }) => {
-    const isOpen = unguarded.some(({ workload }) => volumes.some(({ name }) => mountsVolume(workload, name)));
+  return owned.flatMap(({ fence, spared, volumes }) => {
+    const isOpen = unguarded.some(
+      ({ service, workload }) =>
+        spared?.users.includes(service) !== true && volumes.some(({ name }) => mountsVolume(workload, name)),
+    );
     return fence === undefined || isOpen ? [] : [fence];
   });
 }

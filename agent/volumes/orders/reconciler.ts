@@ -14,7 +14,7 @@
 //     has stopped.
 // C4. With automatic failover, a start needs the orders of the current session: the volume may have failed
 //     over since the last one. But a replica that was running on a long lease when the session ended may
-//     restart, since any successor waits for that lease.
+//     restart, since any successor waits for that lease. A volume that the fence spares needs no orders.
 // C5. The first report waits for the copier. Otherwise the leader would conclude that this holder has no
 //     copies.
 // C6. The files take precedence over the orders: a volume with a fault neither runs nor is copied
@@ -50,6 +50,7 @@ import { type Contents, readContents, refreshLineages } from './contents.ts';
 import { CopierClient } from './copier-client.ts';
 import { configureCopier } from './copier-settings.ts';
 import type { VolumeExtension, VolumeHost } from './extension.ts';
+import { isFenced } from './fence.ts';
 import { buildNodeState } from './node-state.ts';
 import { type TaskContext, orderedTasks } from './ordered-tasks.ts';
 import { Ownership } from './ownership.ts';
@@ -469,7 +470,7 @@ export class VolumeReconciler implements Lifecycle, VolumeHost {
     if (this.paths.isChanging(name)) return `the path of its volume ${name}`;
     const mayGetOrders = performance.now() - this.#assignmentsMs < this.#options.timing.volumeOrdersMs;
     // The first orders of a session may name a copy that is ahead.
-    const needsOrders = group?.fence !== undefined || (mayGetOrders && this.#options.session.hasMetPeer);
+    const needsOrders = isFenced(group, uid) || (mayGetOrders && this.#options.session.hasMetPeer);
     const isInDoubt = ownership.has(claim)
       ? ownership.isHandedOver(name) ||
         (needsOrders && this.#ordersSource !== 'session' && !this.#leasedUids.includes(uid))

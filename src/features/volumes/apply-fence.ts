@@ -18,9 +18,12 @@
 //     acknowledged a new id of the fence. The fence holds meanwhile.
 // F6. A group whose failover is suspended has no fence, and so cannot fail over by itself. It gets a new one
 //     afterwards (F2).
+// F7. The users that the fence spares (src/model/volumes/spared.ts) are the exception to F1. Their group has a
+//     fence all the same, also if it spares them all.
 
 import type { ApplyResult } from '../../model/command.ts';
 import { jobNameOf } from '../../model/jobs/jobs.ts';
+import { servesDns } from '../../model/network/dns-servers.ts';
 import type { Assignment, Job, Service } from '../../model/objects.ts';
 import { awaitsAcknowledgement, type Fence } from '../../model/services/leases.ts';
 import { mountsVolume } from '../../model/services/volumes.ts';
@@ -33,6 +36,7 @@ import {
   isFailoverSuspended,
   leaseSecondsOf,
 } from '../../model/volumes/policy.ts';
+import { sparedUsersOf, sparingLevel } from '../../model/volumes/spared.ts';
 import type { CommandOf } from '../../server/state/apply/validate.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { same } from '../../server/state/same.ts';
@@ -56,8 +60,11 @@ function fenceGroup(overlay: Overlay, group: VolumeGroup): readonly Assignment[]
   // A failover to the mirror must not wait for a lease, so all replicas lose theirs, also the attempts of jobs.
   for (const replica of isMirrored ? replicasToFence(overlay, group) : [])
     setIsolation(overlay, replica, { onIsolation: replica.spec.onIsolation });
-  const replicas = isAutomatic ? replicasToFence(overlay, group) : [];
-  const fence = isAutomatic ? fenceReplicas(overlay, group, replicas) : undefined;
+  const spared = overlay.levelAfter < sparingLevel ? [] : sparedUsersOf(group); // F7
+  const replicas = isAutomatic
+    ? replicasToFence(overlay, group).filter(({ spec }) => !spared.includes(spec.service))
+    : [];
+  const fence = isAutomatic ? fenceReplicas(overlay, group, replicas, spared) : undefined;
   for (const volume of group.volumes) {
     if (same(volume.status.fence, fence)) continue;
     // Without the fence, the services may write while no leader counts the time.
@@ -90,6 +97,9 @@ function releaseOthers(overlay: Overlay, fenced: ReadonlySet<string>): void {
 const fenceInputsOf = ({ spec }: Service | Job): unknown =>
   (spec.volumes ?? spec.app) && [spec.volumes, spec.app, spec.onIsolation];
 
+const isDnsUser = (service: Service): true | undefined =>
+  (fenceInputsOf(service) !== undefined && servesDns(service)) || undefined;
+
 /** Whether the command has changed an input of the fences. A new level may add inputs. */
 function concernsFences(overlay: Overlay): boolean {
   const isChanged =
@@ -108,6 +118,7 @@ function concernsFences(overlay: Overlay): boolean {
     ]) ||
     (overlay.sizeBefore('volume') > 0 &&
       (overlay.changes('service', fenceInputsOf) ||
+        (overlay.level >= sparingLevel && overlay.changes('service', isDnsUser)) ||
         overlay.changes('job', fenceInputsOf) ||
         overlay.changes('assignment', ({ spec }) => [spec.onIsolation])));
   return (
@@ -125,20 +136,31 @@ function replicasToFence(overlay: Overlay, { node, volumes, users }: VolumeGroup
 }
 
 /** Gives the replicas their leases, and returns the fence of their group (F1, F5). */
-function fenceReplicas(overlay: Overlay, group: VolumeGroup, replicas: readonly Assignment[]): Fence {
+function fenceReplicas(
+  overlay: Overlay,
+  group: VolumeGroup,
+  replicas: readonly Assignment[],
+  spared: readonly string[],
+): Fence {
   const ofGroup = leaseSecondsOf(group.volumes, overlay.levelAfter);
   const secondsOf = (user: string): number | undefined => {
     const row = overlay.get('service', user) ?? overlay.get('job', jobNameOf(user) ?? '');
     return row?.spec.onIsolation === 'stop' ? undefined : ofGroup;
   };
-  const isLong = group.users.some(({ metadata }) => secondsOf(metadata.name) !== undefined);
+  const isLong = group.users.some(
+    ({ metadata: { name } }) => !spared.includes(name) && secondsOf(name) !== undefined,
+  );
   const newId = `${overlay.clusterId.slice(0, 16)}-${overlay.index.toString(36)}`;
   const held = unbrokenFence(overlay, group, replicas) ?? { id: newId, acknowledged: false };
   const shortened = replicas.flatMap(({ spec: { service, leaseSeconds = 0 } }) =>
     leaseSeconds > (secondsOf(service) ?? 0) ? leaseSeconds : [],
   );
   const fence: Fence = {
-    ...withField(held, 'leaseSeconds', isLong ? ofGroup : undefined),
+    ...withField(
+      withField(held, 'leaseSeconds', isLong ? ofGroup : undefined),
+      'spared',
+      spared.length > 0 ? [...spared] : undefined,
+    ),
     ...(shortened.length > 0 && {
       id: newId,
       formerLeaseSeconds: Math.max(held.formerLeaseSeconds ?? 0, ...shortened),

@@ -9,6 +9,7 @@ import type { Overlay } from '../../server/state/overlay.ts';
 import { acceptLosses, acceptVolumes } from './apply-accept.ts';
 import { moveCopy } from './apply-copy-move.ts';
 import { followDefaultTarget } from './apply-default-target.ts';
+import { markDnsServers } from './apply-dns-servers.ts';
 import { failoverAppliers } from './apply-failover.ts';
 import { acknowledgeFence, fenceGroups } from './apply-fence.ts';
 import { provideVolumes, recordImageOrigins } from './apply-images.ts';
@@ -50,6 +51,7 @@ export const volumeState = {
     followDefaultTarget(overlay);
     placeVolumes(overlay);
     protectLeftVolumes(overlay, before);
+    markDnsServers(overlay);
     fenceGroups(overlay);
   },
 } satisfies FeatureState<VolumeCommand>;

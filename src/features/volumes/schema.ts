@@ -9,7 +9,8 @@
 //     and the epoch.
 // V5. Only `volume.delete` deletes a volume, and an agent removes its directory, copies and kept data only when it is sent that uid.
 // V6. A volume fails over by itself only if its node has acknowledged the fence (apply-fence.ts), and is down or has stopped its
-//     users after a failure of its disk. So they never run on two nodes. A current mirror needs neither (src/model/volumes/mirrors.ts).
+//     users after a failure of its disk. So they never run on two nodes, unless the fence spares them (src/model/volumes/spared.ts).
+//     A current mirror needs neither (src/model/volumes/mirrors.ts).
 // V7. After a restore of the cluster the disks decide: a volume takes the node, epoch and uid of the latest data of its name. Its
 //     first new epoch skips those that the lost entries may have used.
 // V8. The exception to V3: a volume with `copies: 0` is created again when its group fails over. Its former directory is set aside,

@@ -166,7 +166,8 @@ function failoverText({ spec, status }: Volume): string {
   if (status.failoverSuspended) return 'automatic, once three voters and another node allow it';
   if (status.mirror !== undefined) return 'automatic, only to a current mirror';
   const waiting = status.fence?.acknowledged === true ? '' : '; not yet acknowledged by its node';
-  return `automatic after ${failover.afterSeconds}s, losing at most ${failover.maxAgeSeconds}s${waiting}`;
+  const spared = status.fence?.spared === undefined ? '' : `; no fence for ${status.fence.spared.join(', ')}`;
+  return `automatic after ${failover.afterSeconds}s, losing at most ${failover.maxAgeSeconds}s${spared}${waiting}`;
 }
 
 function unavailability({ metadata, status }: Volume, world: World): Trouble | undefined {

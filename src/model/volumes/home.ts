@@ -1,6 +1,14 @@
-// The home of an app is the machine on which its data was converted. Its owner's paths, scripts and backups are there. Loads without zod.
+// The home of an app is the machine on which its data was converted, or without volumes that of its adoption.
+// Its owner's paths, scripts and backups are there. Loads without zod.
 
-import type { Volume } from '../objects.ts';
+import type { Service, Volume } from '../objects.ts';
+import { adoptedLabel } from './conversion.ts';
+
+/** Of an app without volumes. Undefined if it was not adopted, or that machine is no node any more. */
+export const homeOfMembers = (
+  members: readonly Service[],
+  isNode: (name: string) => boolean,
+): string | undefined => members.flatMap(({ metadata }) => metadata.labels[adoptedLabel] ?? []).find(isNode);
 
 /** Of volumes that move together. Undefined if none has replaced data of a machine, or that machine is no node any more. */
 export function homeOfVolumes(

@@ -5,6 +5,7 @@ import { scheduleProblem } from '../jobs/schedule.ts';
 import { sizeSchema } from '../manifest/values.ts';
 import { nameSchema } from '../name-schema.ts';
 import { automaticFailover, policyOf, settingsOf } from './policy.ts';
+import { fenceSettingOf } from './spared.ts';
 import {
   automaticFailoverSchema,
   type VolumeSettings,
@@ -14,7 +15,7 @@ import {
 
 const [sizeBytesMin, sizeBytesMax] = [64 * 1024 ** 2, 8 * 1024 ** 4];
 
-const { afterSeconds, maxAgeSeconds } = automaticFailoverSchema.shape;
+const { afterSeconds, maxAgeSeconds, fence } = automaticFailoverSchema.shape;
 
 const failoverSchema = z
   .union(
@@ -23,9 +24,10 @@ const failoverSchema = z
       z.strictObject({
         afterSeconds: afterSeconds.default(automaticFailover.afterSeconds),
         maxAgeSeconds: maxAgeSeconds.default(automaticFailover.maxAgeSeconds),
+        fence,
       }),
     ],
-    { error: 'must be manual, auto, or { afterSeconds, maxAgeSeconds } with afterSeconds from 10' },
+    { error: 'must be manual, auto, or { afterSeconds, maxAgeSeconds, fence } with afterSeconds from 10' },
   )
   .transform((written) => (written === 'auto' ? { ...automaticFailover } : written))
   .optional()
@@ -86,6 +88,8 @@ function checkSettings(spec: VolumeSettings, context: z.RefinementCtx): void {
     add(['failover'], 'a failover needs a copy: remove it, or set copies to 1 or more');
   if (spec.sync === true) {
     add(['size'], sizeProblem(spec.size));
+    if (fenceSettingOf(spec) === false)
+      add(['failover', 'fence'], 'a synchronous volume never has two writers: remove this field, or `sync`');
     if (spec.copies === 0)
       add(
         ['copies'],

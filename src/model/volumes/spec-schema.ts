@@ -37,6 +37,12 @@ const backupSpecSchema = z.strictObject({
 export const automaticFailoverSchema = z.strictObject({
   afterSeconds: z.int().min(10).max(86_400).describe('How long its node must be silent.'),
   maxAgeSeconds: z.int().min(1).describe('The most seconds of writes that may be lost.'),
+  fence: z
+    .boolean()
+    .optional()
+    .describe(
+      'false: its app keeps running without a quorum, and runs twice if its node was only cut off. Default: true, and false for a DNS server.',
+    ),
 });
 
 export const volumeSpecSchema = z.strictObject({

@@ -342,6 +342,10 @@ export const storedStatusShape = {
       id: z.string().describe('Changes whenever the node must acknowledge again.'),
       acknowledged: z.boolean().describe('The node stops its services when it is cut off.'),
       ...leaseShape,
+      spared: z
+        .array(z.string())
+        .optional()
+        .describe('The services and jobs that keep running: DNS servers, and those with `fence: false`.'),
     })
     .optional()
     .describe('Only with automatic failover, which needs the acknowledgement.'),

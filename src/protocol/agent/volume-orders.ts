@@ -61,6 +61,8 @@ const groupOrderSchema = z.strictObject({
   megabytesPerSecond: z.number(),
   /** The owner acknowledges it once all that mounts these volumes durably has `onIsolation: stop`. */
   fence: z.string().optional(),
+  /** The services and jobs that the fence spares, and the uids of their volumes. They need no leader. */
+  spared: z.strictObject({ users: z.array(z.string()), volumes: z.array(z.string()) }).optional(),
   /** Ids of requested copies. Each ends when all holders have a generation that began after the request. */
   copyTasks: z.array(z.string()),
   /** Ids of requested verifications. Each is a copy before which the owner and all holders read their files. */

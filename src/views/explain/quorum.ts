@@ -10,6 +10,10 @@ import { absenceOf } from '../kinds/peer.ts';
 import { type Span, span } from '../model/cells.ts';
 import { namesText } from './loss.ts';
 
+/** What automatic failover costs. `whoStops` is a subject with its verb. */
+export const fencingText = (whoStops: string): string =>
+  `without a quorum, such as while two of three machines are off, ${whoStops} so as never to run twice. \`failover: { fence: false }\` in x-orion keeps an app running`;
+
 /** Without loopback: the members of a development cluster share it, but stand for separate machines. */
 const hostsOf = ({ raft, api }: PeerView): readonly string[] =>
   [parseAddress(raft)?.host ?? [], addressOfUrl(api).host].flat().filter((host) => !isLoopback(host));

@@ -2,12 +2,14 @@
 
 import { groupBy } from '../../lib/group-by.ts';
 import { appNameOf, appNamesOf } from '../../model/apps.ts';
-import type { Service } from '../../model/objects.ts';
+import type { Service, Volume } from '../../model/objects.ts';
 import { isOpenNode } from '../../model/scheduling/node.ts';
 import { activeBindings } from '../../model/services/binding.ts';
+import { isolationOfReplica } from '../../model/services/leases.ts';
+import { isLive } from '../../model/services/replica.ts';
 import { volumeNamesOf } from '../../model/services/volumes.ts';
 import { isTakenOver } from '../../model/taken-over.ts';
-import { homeOfVolumes } from '../../model/volumes/home.ts';
+import { homeOfMembers, homeOfVolumes } from '../../model/volumes/home.ts';
 import { sheetCommand, type SheetProblem } from '../../model/volumes/recovery-sheet.ts';
 import { noTargetText } from '../../model/volumes/unsaved-data.ts';
 import type { ClusterView } from '../../protocol/api/api.ts';
@@ -36,7 +38,7 @@ export interface Status {
   readonly inProgress: readonly string[];
   /** The apps with data outside of volumes, which no target gets. */
   readonly partlyBackedUp: readonly string[];
-  /** The apps that are not on the machine where their data was converted. That is no problem. */
+  /** The apps that are not on the machine where they were converted or adopted. That is no problem. */
   readonly away: readonly AwayApp[];
 }
 
@@ -95,13 +97,28 @@ function awayApps(world: World): readonly AwayApp[] {
       const volumes = services
         .flatMap(({ spec }) => volumeNamesOf(spec))
         .flatMap((name) => world.objects.Volume.get(name) ?? []);
-      const home = homeOfVolumes(volumes, (name) => world.nodes.has(name));
-      const node = volumes.find(({ status }) => status.original?.node === home)?.status.node;
+      const isNode = (name: string): boolean => world.nodes.has(name);
+      const [home, node] =
+        volumes.length === 0
+          ? [
+              homeOfMembers(services, isNode),
+              services.map(({ status }) => status.appNode?.name).find(Boolean),
+            ]
+          : placesOf(volumes, isNode);
       if (home === undefined || node === undefined || node === home) return [];
       const machine = world.nodes.get(home);
       return { app, node, home, canReturn: machine !== undefined && isOpenNode(machine) };
     })
     .sort((a, b) => (a.app < b.app ? -1 : 1));
+}
+
+/** Their home, and the node of those that were converted there. */
+function placesOf(
+  volumes: readonly Volume[],
+  isNode: (name: string) => boolean,
+): readonly (string | undefined)[] {
+  const home = homeOfVolumes(volumes, isNode);
+  return [home, volumes.find(({ status }) => status.original?.node === home)?.status.node];
 }
 
 const sentence = (text: string): string => text.replace(/^./, (first) => first.toUpperCase());
@@ -119,6 +136,13 @@ const nodesOf = (service: Service, world: World): readonly (string | undefined)[
   ...[...activeBindings(service), ...(service.status.volumes ?? [])].map(({ node }) => node),
 ];
 
+/** Whether it has a replica on a lease, on a machine that may well be up. */
+const needsLeader = ({ metadata }: Service, absent: readonly string[], world: World): boolean =>
+  world
+    .assignmentsOfService(metadata.name)
+    .filter(({ spec }) => spec.desired === 'running' && !absent.includes(spec.node))
+    .some((one) => isLive(one) && isolationOfReplica(one).onIsolation === 'stop');
+
 /** The voters that are missing, and their services, are part of this cause. */
 function withLostQuorum(
   found: readonly StatusProblem[],
@@ -134,7 +158,10 @@ function withLostQuorum(
     ...stranded.map((one) => refText(refOf(one))),
   ]);
   const parts = groupBy(found, ({ object }) => own.has(object));
-  const apps = [...(parts.get(true) ?? []).flatMap((one) => one.apps), ...appNamesOf(stranded)];
+  const fenced = appNamesOf(
+    [...world.services.values()].filter((one) => needsLeader(one, absent, world)),
+  ).toSorted();
+  const apps = [...(parts.get(true) ?? []).flatMap((one) => one.apps), ...appNamesOf(stranded), ...fenced];
   const names = listed(absent, 'and');
   const because = `, because ${names} ${absent.length === 1 ? 'does' : 'do'} not respond`;
   const takeover = {
@@ -145,7 +172,12 @@ function withLostQuorum(
     object: 'cluster',
     severity: 'critical',
     summary: `The cluster has no leader${absent.length === 0 ? '' : because}`,
-    detail: `Nothing can change or fail over. This is the last that ${cluster.self} knows.`,
+    detail: [
+      `Nothing can change or fail over. This is the last that ${cluster.self} knows.`,
+      ...(fenced.length === 0
+        ? []
+        : [`These apps stop until there is a leader, so that they never run twice: ${fenced.join(', ')}`]),
+    ].join('\n'),
     apps: [...new Set(apps)].sort(),
     steps: absent.length === 0 ? [{ command: 'orion cluster status' }] : [revive(names), takeover],
   };

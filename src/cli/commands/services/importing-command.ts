@@ -10,16 +10,21 @@ import {
   summaryOf,
 } from '../../../importing/draft.ts';
 import { isOrionError, OrionError } from '../../../lib/errors.ts';
+import { appNameOf } from '../../../model/apps.ts';
 import { servicePorts } from '../../../model/network/published-ports.ts';
-import type { Job, Service } from '../../../model/objects.ts';
+import type { Job, Service, Volume } from '../../../model/objects.ts';
 import { isUnknown } from '../../../model/services/replica.ts';
 import { rolloutOf } from '../../../model/services/rollout.ts';
+import { groupsOf } from '../../../model/volumes/groups.ts';
+import { automaticFailoverOf, reliesOnCopy } from '../../../model/volumes/policy.ts';
+import { sparedUsersOf } from '../../../model/volumes/spared.ts';
 import { labelAsImported } from '../../../project/detect/origin.ts';
 import { ManifestFiles } from '../../../project/manifest-file.ts';
 import type { ApplyResponse } from '../../../protocol/api/api.ts';
 import { backupLine } from '../../../views/apps/backup-line.ts';
 import { survivalLine } from '../../../views/apps/survival-line.ts';
 import { protectHint } from '../../../views/apps/survival.ts';
+import { fencingText } from '../../../views/explain/quorum.ts';
 import { printable } from '../../../views/text.ts';
 import { confirm } from '../../confirm.ts';
 import { listItems, readEndpoints } from '../../connection/endpoints.ts';
@@ -175,6 +180,8 @@ export abstract class ImportingCommand extends FollowCommand {
         listItems(client, 'backuptargets'),
       ]);
       const members = services.filter(({ metadata }) => app.status.services.includes(metadata.name));
+      if (compose?.explainsFence === true && isFenced(name, services, volumes))
+        this.say(`note: ${fencingText(`${name} stops`)}`);
       const backup = backupLine(app, { members, volumes, targets });
       if (backup !== undefined) this.say(printable(backup));
     } catch (error) {
@@ -211,3 +218,12 @@ export abstract class ImportingCommand extends FollowCommand {
 }
 
 const isStoppedJob = (one: Service | Job): boolean => one.kind === 'Job' && one.status.stopped !== undefined;
+
+/** Whether a member of `app` stops without a leader, now or once the cluster is large enough for its automatic failover. */
+const isFenced = (app: string, services: readonly Service[], volumes: readonly Volume[]): boolean =>
+  groupsOf({ services: () => services, volumes: () => volumes, jobs: () => [] }).some(
+    (group) =>
+      automaticFailoverOf(group.volumes) !== undefined &&
+      group.volumes.some(reliesOnCopy) &&
+      group.users.some((one) => appNameOf(one) === app && !sparedUsersOf(group).includes(one.metadata.name)),
+  );

@@ -20,6 +20,7 @@ import type { Node, Volume } from '../../../model/objects.ts';
 import { workersOf } from '../../../model/scheduling/witness.ts';
 import { imageMountsOf } from '../../../model/services/image-volumes.ts';
 import { isShown } from '../../../model/volumes/conversion.ts';
+import { failsOverByItself } from '../../../model/volumes/policy.ts';
 import { readDefaultAddresses } from '../../../platform/engine/default-addresses.ts';
 import { engineSocket } from '../../../platform/engine/engine-socket.ts';
 import { Engine } from '../../../platform/engine/engine.ts';
@@ -92,6 +93,8 @@ export class ComposeStart {
   readonly #client: OrionClient;
   readonly #request: ComposeRequest;
   readonly #terminal: Terminal;
+  /** Whether the user has yet to hear what automatic failover costs. The plan of an adoption says it for all apps. */
+  readonly explainsFence: boolean;
   #state: ClusterState;
   #protection: Protection;
   #engineAddresses: EngineAddresses | undefined;
@@ -110,6 +113,11 @@ export class ComposeStart {
       command: commandOf(request, '--protect'),
     };
     this.draft = this.#import({});
+    this.explainsFence =
+      request.neighbours === undefined &&
+      !state.volumes.some(
+        ({ metadata, spec }) => metadata.owner === this.draft.name && failsOverByItself(spec),
+      );
   }
 
   static async read(client: OrionClient, request: ComposeRequest, terminal: Terminal): Promise<ComposeStart> {

@@ -4,6 +4,9 @@
 // while it has a lease. So `lagSeconds` bounds the time for which leaders have renewed that lease since the copy was made. The leader
 // grants that time in advance, one step at a time, and goes back to one step when the copy is fresh. Copies that arrive in time
 // therefore cause no entries. A bound beyond `maxAgeSeconds` is useless, and is removed.
+//
+// Users that the fence spares also write without a leader. The bound includes that time once their node is back. If it never returns,
+// nothing tells that time from a power cut, and the group fails over.
 
 import { limits } from '../../../lib/limits.ts';
 import type { Volume } from '../../../model/objects.ts';
@@ -78,7 +81,8 @@ export class LagBounds {
     const isContinued = last?.seconds === recorded;
     if (ageSeconds < recorded || (isContinued && this.#nowMs() < last.untilMs)) return recorded;
     // Since the last step ended, the owner may have run on its lease without a leader.
-    const gapSeconds = isContinued ? 0 : Math.min(leaseSeconds, ageSeconds - recorded);
+    const unseenSeconds = volumes[0]?.status.fence?.spared === undefined ? leaseSeconds : Infinity;
+    const gapSeconds = isContinued ? 0 : Math.min(unseenSeconds, ageSeconds - recorded);
     const seconds = recorded + gapSeconds + stepSeconds;
     this.#grants.set(key, { seconds, untilMs: this.#nowMs() + stepSeconds * 1_000 });
     return seconds;

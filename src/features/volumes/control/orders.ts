@@ -16,6 +16,7 @@
 //     last data, and a restore needs it in the history.
 
 import type { Volume } from '../../../model/objects.ts';
+import { mountsVolume } from '../../../model/services/volumes.ts';
 import { copyTaskIdOf } from '../../../model/volumes/backups.ts';
 import { compareGenerations } from '../../../model/volumes/generations.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
@@ -153,7 +154,7 @@ function groupOrderOf(group: VolumeGroup, { view, states }: VolumeFacts): GroupO
   const verifyTasks = volumes.flatMap(
     ({ status }) => status.tasks?.find(({ kind }) => kind === 'verify')?.id ?? [],
   );
-  const fence = volumes[0]?.status.fence?.id;
+  const { id: fence, spared } = volumes[0]?.status.fence ?? {};
   return {
     owner,
     volumes: volumes.map(volumeOrderOf),
@@ -166,9 +167,16 @@ function groupOrderOf(group: VolumeGroup, { view, states }: VolumeFacts): GroupO
     pauseSeconds: strictest('pauseSeconds'),
     megabytesPerSecond: strictest('megabytesPerSecond'),
     ...(fence !== undefined && { fence }),
+    ...(spared !== undefined && { spared: sparedOrderOf(group, spared) }),
     copyTasks: [...new Set(copyTasks)],
     ...(verifyTasks.length > 0 && { verifyTasks: [...new Set(verifyTasks)] }),
   };
+}
+
+function sparedOrderOf({ volumes, users }: VolumeGroup, spared: readonly string[]): GroupOrder['spared'] {
+  const isSpared = ({ metadata: { name } }: Volume): boolean =>
+    users.some(({ metadata, spec }) => spared.includes(metadata.name) && mountsVolume(spec, name));
+  return { users: [...spared], volumes: volumes.filter(isSpared).map(({ metadata }) => metadata.uid) };
 }
 
 function volumeOrderOf(volume: Volume): GroupOrder['volumes'][number] {

@@ -7,6 +7,7 @@
 //     replacement.
 // B4. An app moves as one, which interrupts it. So apps move last, each at most once, and only if they have no data
 //     and no own proxy on their node.
+// B5. An adopted app moves only to its home, whatever the load.
 
 import type { Assignment, Node, Service } from '../../../model/objects.ts';
 import {
@@ -32,6 +33,7 @@ import { sharesData } from '../../../model/services/binding.ts';
 import { resultOf } from '../../../model/services/progress.ts';
 import { isRecreated } from '../../../model/services/recreate.ts';
 import { isLive, isReady, isReserving, isTrial } from '../../../model/services/replica.ts';
+import { homeOfMembers } from '../../../model/volumes/home.ts';
 import type { PlannedMove } from '../../../protocol/api/rebalance.ts';
 import type { View } from '../../state/view.ts';
 import { controlLimits } from '../limits.ts';
@@ -125,8 +127,13 @@ function moveOfApp(app: App, { places, targets, memory }: Cluster): readonly Pla
   const avoided = new Set(app.members.flatMap(({ status }) => status.appNode?.avoided ?? []));
   const needs = needsOf(app, true);
   const load = loadOf(rows, memory);
+  const home = homeOfMembers(app.members, (name) => places.some(({ node }) => node.metadata.name === name));
+  const isBetter = (place: Place): boolean =>
+    home === undefined
+      ? isWorthMoving(load, from, place)
+      : place !== from && place.node.metadata.name === home; // B2, B5
   const [to] = targets
-    .filter((place) => isWorthMoving(load, from, place) && !avoided.has(place.node.metadata.name)) // B2
+    .filter((place) => isBetter(place) && !avoided.has(place.node.metadata.name))
     .filter(({ node, free }) => misfitOfApp(app, needs, node, free) === undefined)
     .sort((a, b) => pressureOf(a.node, plus(a.load, load)) - pressureOf(b.node, plus(b.load, load)));
   if (to === undefined) return [];
