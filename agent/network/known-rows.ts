@@ -10,6 +10,7 @@ import { messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
 import type { Log } from '../../src/lib/log.ts';
 import {
+  ambassadorsKey,
   composeKey,
   keptPortsKey,
   membersKey,
@@ -110,6 +111,10 @@ export class KnownRows {
 
   get sharedNetworks(): NetworkRowOf['networks'] | undefined {
     return this.#rows.get(networksKey) as NetworkRowOf['networks'] | undefined;
+  }
+
+  get ambassadors(): NetworkRowOf['ambassadors'] | undefined {
+    return this.#rows.get(ambassadorsKey) as NetworkRowOf['ambassadors'] | undefined;
   }
 
   get compose(): NetworkRowOf['compose'] | undefined {

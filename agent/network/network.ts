@@ -36,6 +36,7 @@ import { ClientRules } from './clients/client-rules.ts';
 import { Isolation } from './isolation.ts';
 import { KnownRows } from './known-rows.ts';
 import { KnownSecrets } from './known-secrets.ts';
+import type { Ambassadors } from './names/ambassadors.ts';
 import { ServiceRoutes } from './names/service-routes.ts';
 import { chooseProxyPorts, type ProxyPorts } from './ports.ts';
 import { ProxyLink, proxyProgram } from './proxy-link.ts';
@@ -84,6 +85,9 @@ export class Network implements Lifecycle {
   /** N3: the cluster whose proxy the link connects to. */
   #clusterId: string | undefined;
   #members: Members | undefined;
+  /** Loaded once the cluster has shared networks. */
+  #ambassadors: Promise<Ambassadors> | undefined;
+  #ambassadorProblem: string | undefined;
   #proxy: NodeProxy = {};
   /** The proxy's build. Undefined without a proxy; null if it reports none. */
   #build: string | null | undefined;
@@ -140,6 +144,10 @@ export class Network implements Lifecycle {
       }),
     ];
     options.runtimes.container.networks.onChange = () => this.#onEngineNetworks();
+    options.runtimes.container.aroundStart = async (service, steps) => {
+      const ambassadors = await this.#ambassadorsIfUsed();
+      return ambassadors === undefined ? steps() : ambassadors.beforeStart(service, steps);
+    };
     this.#followNames(); // Before any replica starts.
     options.on(['network', 'network.secrets'], (message) => this.#onMessage(message));
   }
@@ -155,6 +163,7 @@ export class Network implements Lifecycle {
     this.#decide();
     this.kernel?.start();
     this.clients.follow();
+    this.#updateAmbassadors();
   }
 
   /** Lets the leader send only the rows that this agent lacks. */
@@ -210,6 +219,8 @@ export class Network implements Lifecycle {
       this.#link.send({ type: 'rows', version: told, complete, rows });
       this.#decide();
       this.address.onRows();
+      if (Object.keys(rows).some((key) => /^(?:ambassadors|service|compose|ports)\//.test(key)))
+        this.#updateAmbassadors();
       this.kernel?.request();
     } else {
       const box = this.#options.credentials.current?.box.publicKey ?? '';
@@ -229,6 +240,22 @@ export class Network implements Lifecycle {
     names?.share(this.#rows.sharedNetworks);
   }
 
+  #ambassadorsIfUsed(): Promise<Ambassadors> | undefined {
+    if (this.#rows.ambassadors === undefined || this.#options.names === undefined || this.#isWitness)
+      return this.#ambassadors;
+    return (this.#ambassadors ??= import('./names/ambassadors.ts').then(
+      ({ Ambassadors }) =>
+        new Ambassadors(this.#options, this.#rows, (problem) => {
+          this.#ambassadorProblem = problem;
+          this.#sendReport();
+        }),
+    ));
+  }
+
+  #updateAmbassadors(): void {
+    if (!this.#hasLeft) void this.#ambassadorsIfUsed()?.then((one) => one.request());
+  }
+
   /** Without rows, the rules of an earlier agent stay. */
   #followSegments(): void {
     if (this.#rows.version !== undefined) this.strict.follow(this.#rows.segments);
@@ -237,8 +264,12 @@ export class Network implements Lifecycle {
   #onEngineNetworks(): void {
     this.#followNames();
     this.#routes.update();
-    if (String(this.#options.runtimes.container.networks.joinable) !== this.#reportedNetworks)
-      this.#sendReport();
+    if (this.#engineNetworks !== this.#reportedNetworks) this.#sendReport();
+  }
+
+  get #engineNetworks(): string {
+    const { joinable, subnets } = this.#options.runtimes.container.networks;
+    return JSON.stringify([joinable, subnets]);
   }
 
   #onRows(): void {
@@ -257,6 +288,7 @@ export class Network implements Lifecycle {
     this.clients.request();
     if (state === 'running') this.#options.names?.onReplicaStart();
     if (this.#rows.sharedNetworks !== undefined) this.#routes.update();
+    this.#updateAmbassadors();
   }
 
   #onKernel(): void {
@@ -305,6 +337,7 @@ export class Network implements Lifecycle {
       this.#options.names?.leave(),
       this.strict.leave(),
       this.clients.leave(),
+      this.#ambassadors?.then((one) => one.leave()),
       this.kernel?.leave(),
     ]);
   }
@@ -328,6 +361,7 @@ export class Network implements Lifecycle {
     this.#rows.close();
     this.strict.close();
     this.clients.close();
+    void this.#ambassadors?.then((one) => one.close());
     this.kernel?.close();
     this.#options.names?.close();
   }
@@ -455,6 +489,7 @@ export class Network implements Lifecycle {
       this.strict.problem ?? [],
       this.clients.problem ?? [],
       names?.problem ?? [],
+      this.#ambassadorProblem ?? [],
       this.#proxy.problems ?? [],
       this.kernel?.problems ?? [],
     ]
@@ -462,9 +497,15 @@ export class Network implements Lifecycle {
       .slice(0, limits.proxyProblemsMax)
       .map((one) => one.slice(0, limits.proxyProblemChars));
     this.#reportedPorts = this.#kernelState;
-    const proxy = { ...this.#proxy, ...this.kernel?.facts, ...(problems.length > 0 && { problems }) };
-    const engineNetworks = [...this.#options.runtimes.container.networks.joinable];
-    this.#reportedNetworks = String(engineNetworks);
+    const { joinable, subnets } = this.#options.runtimes.container.networks;
+    const proxy = {
+      ...this.#proxy,
+      ...this.kernel?.facts,
+      ...(problems.length > 0 && { problems }),
+      ...(Object.keys(subnets).length > 0 && { subnets }),
+    };
+    const engineNetworks = [...joinable];
+    this.#reportedNetworks = this.#engineNetworks;
     send({ type: 'proxy', proxy, build: this.#build, ...(engineNetworks.length > 0 && { engineNetworks }) });
   }
 

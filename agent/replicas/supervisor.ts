@@ -276,14 +276,14 @@ export class Supervisor {
       const { assigned } = unit.replica;
       const { state, ready } = unit.status;
       const { assignmentId: id, service, index, revision, workload } = assigned;
-      const { address, exposed } = this.#runtimeOf(unit).endpointOf?.(assigned) ?? {};
+      const { address, sharedAddress, exposed } = this.#runtimeOf(unit).endpointOf?.(assigned) ?? {};
       if (workload.ports.length === 0 && address === undefined) return [];
       const ports = { ...unit.status.ports, ...exposedPortsOf(exposed) };
       const isReady = state === 'running' && ready !== false;
       const proxyProtocol = proxyProtocolPorts(workload);
       const marksOutside = (workload.level !== undefined && sharesLoopback(workload)) || undefined;
       const startedAt = state === 'running' ? unit.status.startedAt : undefined;
-      const facts = { isReady, ports, proxyProtocol, marksOutside, address, startedAt };
+      const facts = { isReady, ports, proxyProtocol, marksOutside, address, sharedAddress, startedAt };
       return [{ id, service, index, revision, ...facts }];
     });
   }

@@ -68,7 +68,9 @@ export interface RuntimeOptions {
 export interface Endpoint {
   /** On the network of its app. */
   readonly address: string;
-  /** The ports of its image, such as `5432/tcp`. */
+  /** On a network that it shares with a user's proxy. */
+  readonly sharedAddress?: string | undefined;
+  /** The ports of its image, such as `5432/tcp`, and the others on which it listens. */
   readonly exposed: readonly string[];
 }
 

@@ -78,6 +78,8 @@ export interface RevisionRow {
   readonly time: string;
   /** The caller that created it. */
   readonly actor: string;
+  /** No proxy may serve it by its labels (B1 of src/server/state/ambassadors.ts). */
+  readonly byDeveloper?: true;
   readonly spec: ServiceSpec;
   readonly labels: Readonly<Record<string, string>>;
   readonly result: 'progressing' | 'complete' | 'failed' | 'superseded';

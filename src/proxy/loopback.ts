@@ -7,6 +7,8 @@
 //     the agent delays a stop (agent/replicas/draining.ts).
 // K4. A client from the internet comes from its stand-in (src/model/network/stand-ins.ts) if the agent has given these to the machine.
 //     The connection then goes to a container's own address, since the engine's port would replace the source.
+// K5. Apps trust a user's proxy by the subnet of the network that they share with it. So a connection by name goes to the container's
+//     address there, and comes from that network's gateway.
 
 import type { Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
@@ -61,7 +63,27 @@ export class Loopback {
   /** The replica may listen on only IPv4 or only IPv6. */
   async open(replica: Replica, name: string, flow: Flow): Promise<Socket> {
     const port = portOf(replica, name);
-    if (isExposedPort(name)) return this.#connect(this.#addressOf(replica), port, undefined, flow);
+    const shared = await this.#openShared(replica, name, flow);
+    if (isExposedPort(name)) return shared ?? this.#connect(this.#addressOf(replica), port, undefined, flow);
+    const socket = shared ?? (await this.#openDeclared(replica, name, flow));
+    if (replica.proxyProtocol?.includes(name) === true) socket.write(proxyHeaderOf(flow.ends));
+    if (flow.kind === 'requests') {
+      this.#count(replica.id, 1);
+      socket.once('close', () => this.#count(replica.id, -1));
+    }
+    return socket;
+  }
+
+  /** K5. Undefined also if the program listens only on another address. */
+  async #openShared(replica: Replica, name: string, flow: Flow): Promise<Socket | undefined> {
+    const { sharedAddress, direct } = this.#local.replica(replica.id) ?? {};
+    const port = isExposedPort(name) ? replica.ports[name] : direct?.ports[name];
+    if (flow.origin !== 'cluster' || sharedAddress === undefined || port === undefined) return undefined;
+    return this.#connect(sharedAddress, port, undefined, flow).catch(() => undefined);
+  }
+
+  async #openDeclared(replica: Replica, name: string, flow: Flow): Promise<Socket> {
+    const port = portOf(replica, name);
     const isOutside = this.#isOutside(replica, flow);
     const direct = this.#directTo(replica, name, flow);
     const way = direct ?? { host: '127.0.0.1', port, source: isOutside ? outsideSource : undefined };
@@ -80,11 +102,6 @@ export class Loopback {
         this.onChange?.();
         throw error;
       }
-    }
-    if (replica.proxyProtocol?.includes(name) === true) socket.write(proxyHeaderOf(flow.ends));
-    if (flow.kind === 'requests') {
-      this.#count(replica.id, 1);
-      socket.once('close', () => this.#count(replica.id, -1));
     }
     return socket;
   }

@@ -39,7 +39,8 @@ export class ContainerHosts {
     const written = new Map<string, Written>();
     const failures: unknown[] = [];
     for (const { Id, State, Labels } of await listContainers(this.#engine, this.#agentId)) {
-      if (State !== 'running' || Labels[labelNames.app] === isolatedApp) continue;
+      if (State !== 'running' || Labels[labelNames.app] === isolatedApp || labelNames.ambassador in Labels)
+        continue;
       try {
         const renamed = JSON.parse(Labels[labelNames.renamed] ?? '{}') as Record<string, string>;
         const before = this.#written.get(Id);

@@ -3,8 +3,8 @@
 // R1. The proxy cannot listen on a service's own number, such as 5432: a program of the node that listens there on all addresses would
 //     exclude it, or be excluded. So the kernel translates that number to the one on which the proxy listens.
 // R2. Other ports are refused. They would reach the programs of the node, or the ports that an engine publishes.
-// R3. Only packets from this machine and from the bridges of its containers are accepted. They then get their destination as their
-//     source, and the proxy accepts no other. So the addresses are closed while these rules are missing.
+// R3. Only packets from this machine, the bridges of its containers and its ambassadors are accepted. They then get their destination
+//     as their source, and the proxy accepts no other. So the addresses are closed while these rules are missing.
 
 import type { NetworkRowOf } from '../../../src/model/network/network-rows.ts';
 import {
@@ -13,6 +13,7 @@ import {
   routedAddressOf,
   routedRange,
 } from '../../../src/model/network/service-address.ts';
+import { isFromAmbassador } from '../published/marks.ts';
 
 /** By service. */
 export type ServicePorts = ReadonlyMap<string, NetworkRowOf['service']['ports']>;
@@ -42,6 +43,7 @@ ${hooks.join('')}
 chain guard {
   type filter hook prerouting priority -300
   ip daddr != ${routedRange} return
+  ${isFromAmbassador} return
   ${['lo', ...containerBridges, ...bridges].map((name) => `iifname "${name}" return`).join('\n  ')}
   drop
 }

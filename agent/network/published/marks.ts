@@ -9,5 +9,11 @@ export const localMark = '0x4000000';
 /** A match of nftables. */
 export const isCarried = `ct mark & ${carriedMark} != 0`;
 
+/** A bit of the mark of a packet that an ambassador sends to its own service (../names/ambassador-rules.ts). */
+export const ambassadorMark = '0x8000000';
+
+/** A match of nftables. */
+export const isFromAmbassador = `meta mark & ${ambassadorMark} != 0`;
+
 /** The TTL of a packet that another node has passed on. */
 export const passedTtl = 8;

@@ -3,7 +3,7 @@
 //
 // - Nothing is forwarded to the bridge of an app but replies, and what orion has translated (../published/rules.ts). So the address of
 //   a container is of no use on another bridge.
-// - The address of a closed service accepts only this machine, and the bridges of the segments that share a network with it.
+// - The address of a closed service accepts only this machine, its ambassador, and the bridges of the segments that share a network with it.
 // - An internal segment reaches those addresses, too, and nothing else. A link leads nowhere.
 // - No container reaches the loopback addresses, which engines open to bridges for their published ports.
 // - No container borrows the rights of a neighbour by using it as a router.
@@ -16,7 +16,7 @@ import type { SegmentsRow } from '../../../src/model/network/segment-schema.ts';
 import { routedAddressOf, routedRange } from '../../../src/model/network/service-address.ts';
 import { agentLimits } from '../../limits.ts';
 import { bridgeOf, networksOf, partsOf } from '../../runtimes/containers/app-bridges.ts';
-import { isCarried } from '../published/marks.ts';
+import { isCarried, isFromAmbassador } from '../published/marks.ts';
 
 interface StrictRules {
   /** The body of a table of the family `inet`. Of two such tables, the one with the lower priority records the refusals. */
@@ -92,6 +92,7 @@ chain input {
   type filter hook input priority ${priority}
   iifname "lo" accept
   iifname . ip daddr @allowed accept
+  ip daddr ${routedRange} ${isFromAmbassador} accept
   ip daddr @closed goto refuse
   iifname != @sealed accept
   ct direction reply accept
@@ -105,6 +106,7 @@ chain untranslated {
 chain named {
   ct direction reply accept
   iifname . ct original ip daddr @allowed accept
+  ${isFromAmbassador} accept
   ct original ip daddr @closed goto refuse
   iifname @sealed goto refuse
 }

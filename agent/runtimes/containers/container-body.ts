@@ -10,6 +10,7 @@
 import { existsSync } from 'node:fs';
 import { cpus } from 'node:os';
 import { posix } from 'node:path';
+import { unlistedLabels, unlistedVariables } from '../../../src/model/network/proxy-labels.ts';
 import type { Workload } from '../../../src/model/objects.ts';
 import { tmpfsOf } from '../../../src/model/services/container-options.ts';
 import { agentLimits } from '../../limits.ts';
@@ -21,6 +22,7 @@ import type { Mounted } from './body-part.ts';
 import { devicesPart } from './container-devices.ts';
 import { type NetworkOptions, networkPart } from './container-network.ts';
 import { securityPart } from './container-security.ts';
+import type { ImageFacts } from './image-defaults.ts';
 import { shareVolumesOf } from './share-volumes.ts';
 import { fixedAddressesOf } from './site.ts';
 
@@ -56,10 +58,12 @@ export const labelNames = {
   place: 'orion.place',
   /** On a container that only occupies a name: the service. */
   placeholder: 'orion.placeholder',
+  /** On a container that stands for one on another node: the service. */
+  ambassador: 'orion.ambassador',
 } as const;
 
 /** Watchtower and Ouroboros skip a container with these labels. A replacement would run outside the agent's control. */
-const updaterLabels = {
+export const updaterLabels = {
   'com.centurylinklabs.watchtower.enable': 'false',
   'com.ouroboros.enable': 'false',
 } as const;
@@ -76,6 +80,8 @@ export type VolumeNames = Readonly<Record<string, string>>;
 export interface BodyOptions extends Omit<NetworkOptions, 'isHook'> {
   /** A name or an id. */
   readonly image: string;
+  /** What the container inherits from it. */
+  readonly inherited?: ImageFacts['Config'];
   readonly volumes: VolumeNames;
   /** The engine must not run the image's HEALTHCHECK. */
   readonly disablesCheck: boolean;
@@ -102,12 +108,17 @@ export function bodyOf(options: BodyOptions): {
   readonly body: ContainerBody;
   readonly warnings: readonly string[];
 } {
-  const { assigned, engine, image, volumes, disablesCheck, variables } = options;
+  const { assigned, engine, image, volumes, disablesCheck, inherited } = options;
   const { workload } = assigned;
   const { path, command, args, container = {}, resources } = workload;
   const expanded = (word: string): string => expand(word, workload, options.ports);
   const { cpu, memory } = resources.limits ?? {};
   const isHook = options.command !== undefined && workload.app !== isolatedApp;
+  // No proxy may serve a hook or a trial either.
+  const isListed = assigned.isUnlisted !== true && options.command === undefined;
+  const own = isHook ? {} : container.labels;
+  const labels = isListed ? own : unlistedLabels(own, inherited?.Labels ?? {});
+  const variables = isListed ? options.variables : unlistedVariables(options.variables, inherited?.Env ?? []);
   const network = networkPart({ ...options, isHook });
   const devices = devicesPart(assigned, engine);
   const filePaths = filePathsOf(workload.namedFiles);
@@ -131,7 +142,7 @@ export function bodyOf(options: BodyOptions): {
     ...(!isHook && { Tty: hasTerminal(workload), OpenStdin: container.stdin }),
     ...(workload.run?.input !== undefined && { OpenStdin: true, AttachStdin: true, StdinOnce: true }),
     Env: Object.entries(variables).map(([name, value]) => `${name}=${value}`),
-    Labels: { ...(!isHook && container.labels), ...updaterLabels, ...labelsOf(options) },
+    Labels: { ...labels, ...updaterLabels, ...labelsOf(options) },
     ...network.config,
     HostConfig: {
       ...network.host,

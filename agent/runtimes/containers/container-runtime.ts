@@ -96,6 +96,8 @@ export class ContainerRuntime implements Runtime {
   readonly #movedTags = new Map<string, ImageId | undefined>();
   #refusals: ReadonlyMap<string, readonly string[]> = new Map();
   #problem: string | undefined;
+  /** Runs the `steps` that give a container its name and its networks, which its ambassador may have. */
+  aroundStart = (_service: string, steps: () => Promise<void>): Promise<void> => steps();
 
   /** `sockets`: paths at which an engine may listen, in order of preference. */
   constructor(options: RuntimeOptions, sockets: () => readonly string[]) {
@@ -131,10 +133,11 @@ export class ContainerRuntime implements Runtime {
         volumes,
         addresses: this.addresses,
         kept,
-        beforeStart: async (assigned) => {
-          await this.containerNames.beforeStart(assigned);
-          await this.networks.prepare(assigned.service, assigned.assignmentId);
-        },
+        beforeStart: (assigned) =>
+          this.aroundStart(assigned.service, async () => {
+            await this.containerNames.beforeStart(assigned);
+            await this.networks.prepare(assigned.service, assigned.assignmentId);
+          }),
         isAwaited: (app) => this.containerNames.awaits(app),
         ownersOf: (assigned) => this.#ownersOf(assigned),
         endOf: (container) => [...this.#live.values()].findLast((one) => one.container === container)?.over,

@@ -739,6 +739,7 @@ export class Containers {
       gateway: needsGateway(workload, engine) ? await this.#gatewayOf(assigned, appNetwork) : undefined,
       owners: joined ?? Object.fromEntries(owners.map(({ service, container }) => [service, container])),
       image: facts.Id,
+      inherited: facts.Config,
       volumes,
       hasAdoptedVolumes: hasAdopted(volumes),
       disablesCheck,
@@ -928,7 +929,9 @@ export class Containers {
       const { [labelNames.command]: command, [labelNames.assignment]: assignmentId = '' } = Labels;
       const isNeeded = command === undefined ? fs.existsSync(runFileOf(assignmentId)) : command === this.#id;
       const isKept =
-        labelNames.placeholder in Labels || this.#kept.find(Labels[labelNames.place]) !== undefined;
+        labelNames.placeholder in Labels ||
+        labelNames.ambassador in Labels ||
+        this.#kept.find(Labels[labelNames.place]) !== undefined;
       if (isNeeded || isKept) continue;
       await this.remove(Id);
       if (isIsolatedId(assignmentId)) this.#removeIsolatedFiles(assignmentId);

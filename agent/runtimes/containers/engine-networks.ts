@@ -5,6 +5,7 @@
 // E2. The network of its app keeps the default route and answers names first. Only Docker 28 and later have such an order.
 // E3. Only a bridge is joined: another driver would put all its ports on the LAN.
 // E4. The proxy reaches the ports that only an image exposes at the container's address, so sharing them needs no new container.
+//     The same holds for the other ports on which a container listens.
 // E5. Under strict isolation, a container whose networks are all internal joins none that leads outside.
 
 import { isDeepStrictEqual } from 'node:util';
@@ -16,7 +17,7 @@ import {
   sharedNetworkLimits,
   type SharedNetworks,
 } from '../../../src/model/network/shared-network-schema.ts';
-import { memberOf } from '../../../src/model/network/shared-networks.ts';
+import { foundPortOf, memberOf } from '../../../src/model/network/shared-networks.ts';
 import { type Engine, ignoreMissing } from '../../../src/platform/engine/engine.ts';
 import { Updater } from '../../network/updater.ts';
 import type { Endpoint, RuntimeOptions } from '../runtime.ts';
@@ -26,15 +27,14 @@ import { isAppNetwork, isLinkName } from './app-bridges.ts';
 import { closeBridges, forgetBridge } from './bridge-firewall.ts';
 import { labelNames } from './container-body.ts';
 import { listContainers } from './container-list.ts';
-import { createNetwork, type Subnet } from './subnets.ts';
+import { createNetwork, type NetworkState, type Subnet, subnetOf } from './subnets.ts';
 
-interface Network {
+interface Network extends NetworkState {
   readonly Id: string;
   readonly Name: string;
   readonly Driver: string;
   readonly Internal?: boolean;
   readonly Options?: Readonly<Record<string, string>> | null;
-  readonly Labels?: Readonly<Record<string, string>> | null;
 }
 
 interface PodmanNetwork {
@@ -81,6 +81,8 @@ export class EngineNetworks {
   /** Networks are shared, or were until the last scan, so a container may have to join or leave one. */
   #hadMembers = false;
   #networks: readonly Network[] = [];
+  /** Of all networks, also those that are no bridges. */
+  #names: ReadonlySet<string> = new Set();
   /** The networks whose bridge has a name that the user chose. */
   #customNamed: ReadonlySet<string> = new Set();
   /** By assignment. */
@@ -98,6 +100,17 @@ export class EngineNetworks {
   /** The names of the networks that a container can join. */
   get joinable(): readonly string[] {
     return this.#networks.map(({ Name }) => Name).slice(0, sharedNetworkLimits.engineNetworksMax);
+  }
+
+  /** Their subnets, by name. */
+  get subnets(): Readonly<Record<string, Subnet>> {
+    const networks = this.#networks.slice(0, sharedNetworkLimits.engineNetworksMax);
+    return Object.fromEntries(
+      networks.flatMap((one) => {
+        const subnet = subnetOf(one);
+        return subnet === undefined ? [] : [[one.Name, subnet] as const];
+      }),
+    );
   }
 
   /** The interfaces of the networks that containers join. Docker before 28 may route them through these, despite E2. */
@@ -123,6 +136,20 @@ export class EngineNetworks {
 
   endpointOf(assignmentId: string): Endpoint | undefined {
     return this.#endpoints.get(assignmentId);
+  }
+
+  /** E4. `ports`: those that it does not declare. */
+  addListening(assignmentId: string, ports: readonly number[]): void {
+    const endpoint = this.#endpoints.get(assignmentId);
+    if (endpoint === undefined) return;
+    const found = ports.filter((port) => !endpoint.exposed.includes(`${port}/tcp`)).map(foundPortOf);
+    const exposed = [...new Set([...endpoint.exposed, ...found])].slice(
+      0,
+      sharedNetworkLimits.exposedPortsMax,
+    );
+    if (exposed.length === endpoint.exposed.length) return;
+    this.#endpoints.set(assignmentId, { ...endpoint, exposed });
+    this.#options.onReport(assignmentId);
   }
 
   warningsOf(assignmentId: string): readonly string[] {
@@ -186,7 +213,7 @@ export class EngineNetworks {
     for (const { name, creates, internal, subnet } of replicas.flatMap(({ service }) =>
       this.#membershipsOf(service),
     )) {
-      if (!creates || this.#networks.some(({ Name }) => Name === name)) continue;
+      if (!creates || this.#names.has(name)) continue;
       await this.#create(name, internal !== undefined, subnet).catch((error: unknown) =>
         failures.set(name, messageOf(error)),
       );
@@ -202,6 +229,7 @@ export class EngineNetworks {
 
   async #list(): Promise<void> {
     const all = await this.#engine.ask<readonly Network[]>({ path: '/networks' });
+    this.#names = new Set(all.map(({ Name }) => Name));
     this.#networks = all
       .filter(({ Driver, Name }) => Driver === 'bridge' && networkNameSchema.safeParse(Name).success) // E3
       .filter(({ Name }) => Name !== 'bridge' && Name !== 'podman' && !isAppNetwork(Name))
@@ -267,6 +295,12 @@ export class EngineNetworks {
     const address = joined[appNetwork]?.IPAddress ?? '';
     if (this.has(service) && address !== '' && this.#endpoints.get(assignmentId)?.container !== container)
       this.#endpoints.set(assignmentId, { container, address, exposed: await this.#exposedBy(inspected) }); // E4
+    const endpoint = this.#endpoints.get(assignmentId);
+    const sharedAddress = memberships
+      .map(({ name, hasProxy }) => hasProxy && joined[name]?.IPAddress)
+      .find(Boolean);
+    if (endpoint !== undefined && sharedAddress !== endpoint.sharedAddress)
+      this.#endpoints.set(assignmentId, { ...endpoint, sharedAddress });
     this.#warnings.set(assignmentId, warnings);
     if (!isDeepStrictEqual(before, [this.#endpoints.get(assignmentId), warnings]))
       this.#options.onReport(assignmentId);

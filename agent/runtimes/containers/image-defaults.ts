@@ -16,6 +16,7 @@ export interface ImageFacts {
   readonly Config?: {
     readonly WorkingDir?: string;
     readonly Env?: readonly string[] | null;
+    readonly Labels?: Readonly<Record<string, string>> | null;
     readonly User?: string;
     readonly Volumes?: Readonly<Record<string, unknown>> | null;
     readonly ExposedPorts?: Readonly<Record<string, unknown>> | null;

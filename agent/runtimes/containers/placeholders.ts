@@ -18,15 +18,19 @@ const image = 'localhost/orion-placeholder';
 export const removePlaceholderImage = (engine: Engine): Promise<void> =>
   engine.perform({ method: 'DELETE', path: `/images/${image}` }).catch(() => {});
 
-/** For a machine that orion leaves: removes the containers that have Compose's names, unless they run. Their volumes stay. */
+/** For a machine that orion leaves: removes the containers that have Compose's names, unless they run a service. Their volumes stay. */
 export async function freeNames(agentDirectory: string): Promise<void> {
   const socket = recordedEngine(agentDirectory);
   const agentId = readWhole(join(agentDirectory, 'identity.json'), agentIdentitySchema)?.agentId;
   if (socket === undefined || agentId === undefined) return;
   const engine = new Engine(() => socket);
   for (const { Id, State, Labels } of await listContainers(engine, agentId)) {
-    if (State !== 'running' && (labelNames.place in Labels || labelNames.placeholder in Labels))
-      await engine.perform({ method: 'DELETE', path: `/containers/${Id}` }).catch(ignoreMissing);
+    const isKept = State !== 'running' && (labelNames.place in Labels || labelNames.placeholder in Labels);
+    const force = Number(labelNames.ambassador in Labels);
+    if (isKept || force === 1)
+      await engine
+        .perform({ method: 'DELETE', path: `/containers/${Id}?force=${force}` })
+        .catch(ignoreMissing);
   }
   await removePlaceholderImage(engine);
 }

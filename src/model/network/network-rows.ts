@@ -11,11 +11,12 @@ import { keyLimitsSchema } from '../security/key-limits.ts';
 import { composeServiceSchema } from '../services/compose-row-schema.ts';
 import { modelSchema } from '../services/model-schema.ts';
 import { addressSpecSchema, addressStatusSchema } from './address-schema.ts';
+import { ambassadorsRowSchema } from './ambassador-schema.ts';
 import { portFactsSchema } from './port-facts-schema.ts';
 import { portSchema } from './published-port-schema.ts';
 import { routeSpecSchema } from './route-schema.ts';
 import { segmentsRowSchema } from './segment-schema.ts';
-import { sharedNetworksRowSchema } from './shared-network-schema.ts';
+import { engineSubnetsSchema, sharedNetworksRowSchema } from './shared-network-schema.ts';
 
 /** UDP only for ports that specify it in `publish`. */
 const protocolSchema = z.enum(['tcp', 'udp']);
@@ -76,6 +77,8 @@ export const networkRowSchemas = {
   }),
   /** {@link networksKey}: the networks that apps share (shared-networks.ts). */
   networks: sharedNetworksRowSchema,
+  /** {@link ambassadorsKey}: what nodes show of the containers of other nodes. */
+  ambassadors: ambassadorsRowSchema,
   /** {@link keptPortsKey}: the ports that nodes keep for one app each (hosts.ts). */
   kept: z.strictObject({
     ports: z.array(
@@ -201,6 +204,7 @@ export const nodeProxySchema = z.strictObject({
     .max(limits.proxyProblemsMax)
     .optional()
     .describe('What it cannot serve, and how to fix that. Absent: nothing.'),
+  subnets: engineSubnetsSchema,
   ...portFactsSchema.shape,
 });
 
@@ -214,6 +218,8 @@ export type NetworkKey = `${NetworkKind}/${string}`;
 export const namesKey = 'feature/names' satisfies NetworkKey;
 
 export const networksKey = 'networks/all' satisfies NetworkKey;
+
+export const ambassadorsKey = 'ambassadors/all' satisfies NetworkKey;
 
 export const keptPortsKey = 'kept/ports' satisfies NetworkKey;
 

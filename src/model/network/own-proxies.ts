@@ -2,16 +2,23 @@
 // cluster's verdict on survival share these rules.
 
 import { isLoopback } from '../../lib/address.ts';
+import type { Service, ServiceSpec } from '../objects.ts';
+import { parseImageName } from '../services/image-name.ts';
+import { isEngineSocket } from '../services/node-mounts.ts';
+import { servicePorts } from './published-ports.ts';
 
 /**
- * `engine`: finds containers through the engine, by its socket or its DNS server, and so only on its own node. `names`: forwards to the
- * names in its configuration. `tunnel`: the same, for clients that come through a connection that it opens itself.
+ * `engine`: reads the labels or variables of containers from the engine. `names`: forwards to the names in its configuration. `tunnel`: the
+ * same, for clients that come through a connection that it opens itself.
  */
-type ProxyKind = 'engine' | 'names' | 'tunnel';
+export type ProxyKind = 'engine' | 'names' | 'tunnel';
 
 const kinds: readonly (readonly [ProxyKind, RegExp])[] = [
-  ['engine', /^(?:traefik|caddy-docker-proxy|nginx-proxy|nginx-proxy-manager|npmplus|swag|godoxy)$/],
-  ['names', /^(?:caddy.*|.*-caddy|traefik-(?:custom|proxy)|haproxy|envoy|zoraxy|bunkerweb|pomerium)$/],
+  ['engine', /^(?:traefik(?:-custom|-proxy)?|caddy-docker-proxy|nginx-proxy|docker-gen|godoxy)$/],
+  [
+    'names',
+    /^(?:caddy.*|.*-caddy|nginx-proxy-manager|npmplus|swag|haproxy|envoy|zoraxy|bunkerweb|pomerium)$/,
+  ],
   ['tunnel', /^(?:cloudflared|newt|frpc|ngrok|rathole)$/],
 ];
 
@@ -23,6 +30,70 @@ export const proxyKindOf = (image: string): ProxyKind | undefined =>
 export const isTraefik = (image: string, words: readonly string[]): boolean =>
   /^traefik(?:-custom|-proxy)?$/.test(image) ||
   words.some((word) => /^(?:--providers\.|TRAEFIK_PROVIDERS_)(?:docker|swarm)/i.test(word));
+
+/** These often serve just their own app. */
+export const isWebServer = (image: string): boolean =>
+  /^(?:nginx(?:-unprivileged)?|openresty|httpd)$/.test(image);
+
+/** Undefined unless it may be the entrance to other apps. One without a port is behind another proxy, and stands for its own app. */
+export function proxyKindOfProgram({
+  image,
+  network,
+  ports,
+  words,
+}: Pick<Reachable, 'image' | 'network' | 'ports'> & { readonly words: readonly string[] }):
+  | ProxyKind
+  | undefined {
+  const isCaddyWithLabels = words.some((word) => /^(?:docker-proxy|CADDY_INGRESS_NETWORKS)$/.test(word));
+  const kind = isTraefik(image, words) || isCaddyWithLabels ? 'engine' : proxyKindOf(image);
+  if (kind === 'engine' || kind === 'tunnel') return kind;
+  const open = ports.filter((one) => isPublic(one) && one.protocol !== 'udp').map(({ publish }) => publish);
+  const isOpen =
+    kind === 'names'
+      ? network === 'host' || open.length > 0
+      : open.includes(443) || (isWebServer(image) && (network === 'host' || open.includes(80)));
+  return isOpen ? 'names' : undefined;
+}
+
+export const shortImageOf = ({ image = '' }: ServiceSpec): string =>
+  parseImageName(image).name.replace(/.*\//, '');
+
+export const wordsOf = ({ command = [], args, env }: ServiceSpec): readonly string[] => [
+  ...command,
+  ...args,
+  ...Object.keys(env),
+];
+
+export const proxyKindOfService = (spec: ServiceSpec): ProxyKind | undefined =>
+  spec.runtime === 'container'
+    ? proxyKindOfProgram({
+        image: shortImageOf(spec),
+        network: spec.container?.network,
+        ports: servicePorts(spec),
+        words: wordsOf(spec),
+      })
+    : undefined;
+
+const enginePort = 2_375;
+
+/** Whether it passes on the socket of its node's engine, as docker-socket-proxy does. */
+export const isSocketProxy = (spec: ServiceSpec): boolean =>
+  spec.mounts?.some(isEngineSocket) === true &&
+  (/socket-?proxy|dockerproxy|cetusguard|socat/.test(shortImageOf(spec)) ||
+    spec.ports.some(({ target }) => target === enginePort));
+
+/** The services of other apps among `all` through which `proxy` may read labels. */
+export function socketProxiesOf({ spec }: Service, all: readonly Service[]): readonly Service[] {
+  if (spec.mounts?.some(isEngineSocket) === true || proxyKindOfService(spec) !== 'engine') return [];
+  const isReached = (other: ServiceSpec): boolean =>
+    spec.container?.network === 'host'
+      ? other.publish !== undefined
+      : other.networks?.some(({ name }) => spec.networks?.some((own) => own.name === name)) === true;
+  const found = all.filter(
+    (one) => isSocketProxy(one.spec) && (one.spec.app === spec.app || isReached(one.spec)),
+  );
+  return found.some((one) => one.spec.app === spec.app) ? [] : found;
+}
 
 /** A container, as far as it decides how clients reach it. */
 export interface Reachable {

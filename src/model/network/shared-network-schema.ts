@@ -93,16 +93,24 @@ export const networkNamesSchema = z
   .describe('Its names on shared networks. Absent: its aliases, on APP_default.');
 
 export const exposedPortsSchema = z
-  .array(z.string().regex(/^\d{1,5}\/(tcp|udp)$/))
+  .array(z.string().regex(/^\d{1,5}\/(tcp|udp|found)$/))
   .max(sharedNetworkLimits.exposedPortsMax)
   .optional()
-  .describe('Ports that its image exposes, such as 5432/tcp. Present only on a network that apps share.');
+  .describe(
+    'Ports that its image exposes, such as 5432/tcp, and other TCP ports on which it listens, such as 8080/found. Present only on a network that apps share.',
+  );
 
 export const engineNetworksSchema = z
   .array(networkNameSchema)
   .max(sharedNetworkLimits.engineNetworksMax)
   .optional()
   .describe('Bridge networks of its container engine that services can join. Absent: none.');
+
+export const engineSubnetsSchema = z
+  .record(networkNameSchema, z.strictObject({ subnet: z.cidrv4(), gateway: z.ipv4() }))
+  .refine((all) => Object.keys(all).length <= sharedNetworkLimits.engineNetworksMax)
+  .optional()
+  .describe('The subnets of the bridge networks of its container engine, which other nodes give to theirs.');
 
 export const sharedNetworksRowSchema = z.strictObject({
   /** By service: those that share a network with another app, or join one of the engine. */
@@ -126,6 +134,8 @@ export const sharedNetworksRowSchema = z.strictObject({
             subnet: z.strictObject({ subnet: z.string(), gateway: z.string() }).optional(),
             /** That of the first replica. */
             address: z.string().optional(),
+            /** A user's proxy is on it. */
+            hasProxy: z.literal(true).optional(),
             /** Only under strict isolation. `all`: so are the other networks of the service. */
             internal: z.enum(['this', 'all']).optional(),
           }),

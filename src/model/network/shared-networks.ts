@@ -81,6 +81,11 @@ export function namesSeenBy(shared: SharedNetworks, service: string): ReadonlyMa
 /** A port that only the image exposes has a name such as `5432/tcp`, which no declared port can have. */
 export const isExposedPort = (name: string): boolean => name.includes('/');
 
+/** A TCP port that nothing declares, but on which a container was found to listen. */
+export const foundPortOf = (port: number): string => `${port}/found`;
+
+export const isFoundPort = (name: string): boolean => name.endsWith('/found');
+
 export const exposedPortsOf = (exposed: readonly string[] = []): Record<string, number> =>
   Object.fromEntries(exposed.map((name) => [name, Number.parseInt(name, 10)]));
 

@@ -54,6 +54,8 @@ export const assignedSchema = z.strictObject({
   priority: z.number().optional(),
   /** Its service is in the row of shared networks, which may arrive later. */
   isShared: z.literal(true).optional(),
+  /** No proxy may serve it by its labels (B1 of src/server/state/ambassadors.ts). */
+  isUnlisted: z.literal(true).optional(),
   /** Its entry in the row of Compose services, which may arrive later. */
   compose: composeServiceSchema.optional(),
   /** Under strict isolation. It may change while the replica runs, which may restart it. */

@@ -86,6 +86,8 @@ export const toProxySchema = z.discriminatedUnion('type', [
         marksOutside: z.literal(true).optional(),
         /** Of its container, for the ports that only its image exposes. */
         address: z.string().optional(),
+        /** Of its container, on a network that it shares with a user's proxy (K5 of proxy/loopback.ts). */
+        sharedAddress: z.string().optional(),
         /** Since when it runs. Absent: it does not. */
         startedAt: z.string().optional(),
         /** Where it sees a stand-in as the source (K4 of proxy/loopback.ts). Absent: nowhere. `host` is absent until it is known. */

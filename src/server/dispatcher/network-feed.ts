@@ -11,6 +11,7 @@ import type { Clock } from '../../lib/clock.ts';
 import { limits } from '../../lib/limits.ts';
 import type { Pacer } from '../../lib/pacer.ts';
 import {
+  ambassadorsKey,
   composeKey,
   type NetworkKey,
   networksKey,
@@ -93,7 +94,7 @@ export class NetworkFeed {
       if (this.#rows.has(key)) this.#touched.add(key);
     if (!this.#rows.has('trust/proxies') && settings.get(proxySetting) !== undefined)
       this.#touched.add('trust/proxies');
-    if (!this.#rows.has(portsKey) && level >= 6) this.#touched.add(portsKey).add(composeKey);
+    if (!this.#rows.has(portsKey) && level >= 6) this.#touched.add(portsKey).add(composeKey).add(networksKey);
     this.#touchMembers();
     if (this.#touched.size > 0) this.#pumpLater();
   }
@@ -163,6 +164,7 @@ export class NetworkFeed {
     for (const key of keys) {
       const row = networkRow(key, view, peerApis, this.#options.gatewayRow);
       const text = row === undefined ? undefined : JSON.stringify(row);
+      if (key === networksKey) keys.add(ambassadorsKey); // It follows from the same changes.
       if (text === rows.get(key)) continue;
       if (text === undefined) rows.delete(key);
       else rows.set(key, text);

@@ -9,6 +9,7 @@ import { dnsSetting, localZones } from '../../model/network/dns-zones.ts';
 import { hostsIn, keptPortsOf } from '../../model/network/hosts.ts';
 import type { NetworkKey, NetworkKind, NetworkRowOf } from '../../model/network/network-rows.ts';
 import {
+  ambassadorsKey,
   composeKey,
   keptPortsKey,
   membersKey,
@@ -26,7 +27,7 @@ import { isOnlyInternal } from '../../model/network/segments.ts';
 import { portOnAddress, urlOfService } from '../../model/network/service-address.ts';
 import { hostsSetting, proxySetting } from '../../model/network/setting-names.ts';
 import { sharedAddressIn, specIdOf } from '../../model/network/shared-address.ts';
-import { exposedPortsOf, memberOf } from '../../model/network/shared-networks.ts';
+import { exposedPortsOf, foundPortOf, isFoundPort, memberOf } from '../../model/network/shared-networks.ts';
 import type { Assignment, Service } from '../../model/objects.ts';
 import { isWitness, workersOf } from '../../model/scheduling/witness.ts';
 import { restrictsNodes } from '../../model/security/node-trust.ts';
@@ -40,6 +41,7 @@ import { isAsleep, isOnDemand } from '../../model/services/sleep.ts';
 import { activeUpdate, isHeldByUpdate } from '../../model/services/updates.ts';
 import { adoptedLabel, mayComeFrom } from '../../model/volumes/conversion.ts';
 import type { Assigned } from '../../protocol/agent/agent.ts';
+import { ambassadorsIn, isUnlisted } from '../state/ambassadors.ts';
 import { same } from '../state/same.ts';
 import { secretUsesOf } from '../state/secret-users.ts';
 import { isStrict, segmentsRowOf } from '../state/segments.ts';
@@ -67,6 +69,7 @@ export function networkKeys(view: View): readonly NetworkKey[] {
     ...memberKeys(view),
     namesKey,
     networksKey,
+    ambassadorsKey,
     keptPortsKey,
     portsKey,
     segmentsKey,
@@ -107,6 +110,8 @@ function networksKeys({ before, after }: RowChange): readonly NetworkKey[] {
   const isSame = before.spec === after.spec && before.status.networkNames === after.status.networkNames;
   return isSame ? [] : [networksKey];
 }
+
+const subnetsOf = (node: RowChange['after']): unknown => node?.kind === 'Node' && node.status.proxy?.subnets;
 
 /** The row reads every service, and most changes of a node do not concern it. */
 function portsKeys({ before, after }: RowChange): readonly NetworkKey[] {
@@ -173,10 +178,11 @@ function ownKeysOf({ before, after }: RowChange): readonly NetworkKey[] {
         `node/${object.metadata.name}`,
         `witness/${object.metadata.name}`,
         ...portsKeys({ before, after }),
+        ...(same(subnetsOf(before), subnetsOf(after)) ? [] : ([networksKey] as const)),
       ];
     case 'Setting':
       if (object.metadata.name === proxySetting) return ['trust/proxies'];
-      if (object.metadata.name === hostsSetting) return [keptPortsKey];
+      if (object.metadata.name === hostsSetting) return [keptPortsKey, networksKey];
       if (object.metadata.name === mountsSetting) return [networksKey]; // It decides which apps are privileged.
       return [...zoneKeys(before), ...zoneKeys(after)];
     default:
@@ -197,6 +203,8 @@ export function networkRow(
       return serviceRow(name ?? '', view);
     case 'networks':
       return sharingIn(view)?.row;
+    case 'ambassadors':
+      return ambassadorsIn(view, sharingIn(view)?.row);
     case 'kept':
       return keptRow(view);
     case 'ports':
@@ -246,6 +254,7 @@ export function withNetworking(plain: Assigned, view: View): Assigned {
     ...plain,
     ...(shared && memberOf(shared, plain.service) && { isShared: true }),
     ...(compose && { compose }),
+    ...(plain.workload.runtime === 'container' && isUnlisted(plain.service, view) && { isUnlisted: true }),
   };
   const owner = services.get(assigned.service) ?? view.table('job').get(jobNameOf(assigned.service) ?? '');
   const { dependsOn } = owner?.spec ?? {};
@@ -301,17 +310,30 @@ function portRow(
   };
 }
 
-/** The `declared` ports, and those that only the images of `replicas` expose. */
+/** Their positions among the ports of a service. */
+const foundPorts = { first: 256, count: 701 } as const;
+
+/** The `declared` ports, and the further ones that `replicas` report. */
 function withExposed(declared: readonly PortRow[], replicas: readonly Assignment[]): PortRow[] {
   const ports = [...declared];
   const has = (protocol: string, number: number): boolean =>
     ports.some((one) => one.protocol === protocol && [one.port, ...(one.aliases ?? [])].includes(number));
-  const exposed = exposedPortsOf(replicas.flatMap(({ status }) => status.exposed ?? []).toSorted());
+  const names = replicas.flatMap(({ status }) => status.exposed ?? []).toSorted();
+  const exposed = exposedPortsOf([
+    ...names.filter((name) => !isFoundPort(name)),
+    ...names.filter(isFoundPort),
+  ]);
+  const isInner = (protocol: string, number: number): boolean =>
+    Object.hasOwn(exposed, `${number}/${protocol}`) || Object.hasOwn(exposed, foundPortOf(number));
   for (const [name, target] of Object.entries(exposed)) {
     const protocol = name.endsWith('udp') ? 'udp' : 'tcp';
     if (has(protocol, target)) continue;
-    let port = portOnAddress({}, ports.length);
-    while (has(protocol, port) || Object.hasOwn(exposed, `${port}/${protocol}`)) port += 1;
+    // One that is found later must not change the numbers of the others while clients use them.
+    let port = portOnAddress(
+      {},
+      isFoundPort(name) ? foundPorts.first + (target % foundPorts.count) : ports.length,
+    );
+    while (has(protocol, port) || isInner(protocol, port)) port += 1;
     ports.push({ name, protocol, port, aliases: [target] });
   }
   return ports;

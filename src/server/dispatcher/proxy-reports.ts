@@ -29,7 +29,14 @@ export class ProxyReports {
   }
 
   onReport(node: string, proxy: NodeProxy, engineNetworks?: readonly string[]): void {
-    const { held: _held, firewall: _firewall, guarded: _guarded, listening: _listening, ...ofLevel5 } = proxy;
+    const {
+      held: _held,
+      firewall: _firewall,
+      guarded: _guarded,
+      listening: _listening,
+      subnets: _subnets,
+      ...ofLevel5
+    } = proxy;
     this.#engineNetworks = engineNetworks;
     this.#waiting = this.#host.controlPlane.view.level >= 6 ? proxy : ofLevel5;
     if (!this.#isPaused) void this.#report(node);

@@ -1,6 +1,7 @@
 // Derives the networks that apps share from the services (src/model/network/shared-networks.ts).
 
 import { groupBy } from '../../lib/group-by.ts';
+import { ambassadorLevel } from '../../model/network/ambassador-schema.ts';
 import { isolationSetting, isStrictAt, keepsOneNetwork } from '../../model/network/segments.ts';
 import {
   type NetworkName,
@@ -10,11 +11,14 @@ import {
 import {
   joinsEngine,
   lowerCase,
+  networkKeyOf,
   networkNamesOf,
   sees,
   writtenSubnetOf,
 } from '../../model/network/shared-networks.ts';
 import type { Service } from '../../model/objects.ts';
+import { adoptedLabel } from '../../model/volumes/conversion.ts';
+import { labelledIn, proxiesIn } from './ambassadors.ts';
 import { Privileges } from './privileged.ts';
 import type { Rows } from './rows.ts';
 import type { View } from './view.ts';
@@ -38,11 +42,15 @@ export function sharingIn(view: View): Sharing | undefined {
 }
 
 /** The names on networks that several apps use, and the services that the row lists. */
-function findShared(services: readonly Service[]): {
+function findShared(
+  services: readonly Service[],
+  labelled: ReadonlySet<string> = new Set(),
+): {
   readonly claims: readonly { readonly service: Service; readonly name: NetworkName }[];
   readonly members: ReadonlySet<Service>;
 } {
-  if (services.every(({ spec }) => spec.networks === undefined)) return { claims: [], members: new Set() };
+  if (labelled.size === 0 && services.every(({ spec }) => spec.networks === undefined))
+    return { claims: [], members: new Set() };
   const names = services.flatMap((service) => networkNamesOf(service).map((name) => ({ service, name })));
   const claims = [...groupBy(names, ({ name }) => name.network).values()]
     .filter((all) => all.some(({ service }) => service.spec.app !== all[0]?.service.spec.app))
@@ -53,7 +61,9 @@ function findShared(services: readonly Service[]): {
     );
   const members = new Set([
     ...claims.map(({ service }) => service),
-    ...services.filter((one) => joinsEngine(one.spec) && networkNamesOf(one).length > 0),
+    ...services.filter(
+      (one) => (joinsEngine(one.spec) || labelled.has(one.metadata.name)) && networkNamesOf(one).length > 0,
+    ),
   ]);
   return { claims, members };
 }
@@ -90,21 +100,68 @@ function withinLimit(members: ReadonlySet<Service>, rows: Rows): ReadonlySet<Ser
 }
 
 function derive(view: View): Sharing | undefined {
-  const all = findShared([...view.services.values()]);
+  const labelled = labelledIn(view);
+  const all = findShared([...view.services.values()], labelled);
   if (all.members.size === 0) return undefined;
   const privileges = Privileges.in(view);
   const members = withinLimit(all.members, privileges.rows);
   const claims = all.claims.filter(({ service }) => members.has(service));
   const isStrict = isStrictAt(view.level, view.settings.get(isolationSetting)?.spec.data);
+  const spread = spreadOf(view, [...members]);
   const row = {
     members: Object.fromEntries(
-      [...members].map((one) => [one.metadata.name, rowOf(one, privileges, isStrict)]),
+      [...members].map((one) => [one.metadata.name, rowOf(one, privileges, isStrict, spread)]),
     ),
     claims: claims.map(({ service, name }) => claimOf(service, name)),
   };
   const clients = Object.values(row.members);
   const offered = row.claims.filter((claim) => clients.some((client) => sees(row, client, claim)));
-  return { row, offered: new Set(offered.map(({ service }) => service)) };
+  // Through its ambassador, a container that orion does not run may be the only client.
+  const joined = view.level < ambassadorLevel ? [] : [...members].filter(({ spec }) => joinsEngine(spec));
+  const names = [...offered.map(({ service }) => service), ...joined.map(({ metadata }) => metadata.name)];
+  return { row, offered: new Set([...names, ...labelled]) };
+}
+
+type Membership = NonNullable<SharedNetworks['members'][string]['engine']>[number];
+
+/** What follows from the other members and nodes for a network of the engines. */
+type Spread = (network: string) => Partial<Pick<Membership, 'creates' | 'subnet' | 'hasProxy'>>;
+
+/**
+ * A network that several apps join, or that a node has, exists wherever a member runs. It has the same subnet there as on the machine
+ * from which its members were adopted, because they may trust that.
+ */
+function spreadOf(view: View, members: readonly Service[]): Spread {
+  if (view.level < ambassadorLevel) return () => ({});
+  const proxied = new Set(proxiesIn(view).flatMap(({ networks }) => networks));
+  const joins = members.flatMap((service) =>
+    (service.spec.networks ?? []).flatMap(({ name, engine }) =>
+      engine === undefined ? [] : { name, service },
+    ),
+  );
+  const apps = groupBy(
+    members.flatMap((one) => networkNamesOf(one).map(({ network }) => ({ network, app: one.spec.app }))),
+    ({ network }) => network,
+  );
+  const nodes = [...view.nodes.values()].toSorted((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
+  const spreads = new Map(
+    [...groupBy(joins, ({ name }) => name)].map(([network, all]) => {
+      const homes = all.flatMap(
+        ({ service }) => view.nodes.get(service.metadata.labels[adoptedLabel] ?? '') ?? [],
+      );
+      const subnet = [...homes, ...nodes]
+        .map(({ status }) => status.proxy?.subnets ?? {})
+        .find((subnets) => Object.hasOwn(subnets, network))?.[network];
+      const isShared = new Set(apps.get(networkKeyOf(network))?.map(({ app }) => app)).size > 1;
+      const spread = {
+        creates: isShared || subnet !== undefined,
+        subnet,
+        hasProxy: proxied.has(network) || undefined,
+      };
+      return [network, spread] as const;
+    }),
+  );
+  return (network) => spreads.get(network) ?? {};
 }
 
 const claimOf = (
@@ -121,6 +178,7 @@ function rowOf(
   service: Service,
   privileges: Privileges,
   isStrict: boolean,
+  spread: Spread,
 ): SharedNetworks['members'][string] {
   const { app = '', container, networks = [] } = service.spec;
   const own = networkNamesOf(service).filter(({ name }) => name === service.metadata.name);
@@ -134,8 +192,9 @@ function rowOf(
       : {
           name,
           aliases: lowerCase([service.metadata.name, ...aliases]),
-          creates: mode === 'create',
-          subnet: writtenSubnetOf(network),
+          creates: mode === 'create' || spread(name).creates === true,
+          subnet: writtenSubnetOf(network) ?? spread(name).subnet,
+          hasProxy: spread(name).hasProxy,
           address,
           internal: internal && isStrict && !keepsOneNetwork(service) ? extent : undefined,
         },

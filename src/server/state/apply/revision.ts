@@ -16,6 +16,7 @@
 
 import { limits } from '../../../lib/limits.ts';
 import { type Commit, commitVariables } from '../../../model/commit.ts';
+import { listingOf } from '../../../model/network/proxy-labels.ts';
 import type { Service, ServiceSpec, Workload } from '../../../model/objects.ts';
 import type { KeptValues, RevisionRow } from '../../../model/records.ts';
 import { indexesOf } from '../../../model/scheduling/every-node.ts';
@@ -106,6 +107,7 @@ export function beginRevision(
       ? inheritedReplacements(overlay, service, repeats !== undefined)
       : replaced,
   );
+  const byDeveloper = overlay.level >= 6 && isByDeveloper(overlay, service, replaced !== undefined);
   if (outgoing !== undefined) pinOutgoing(overlay, outgoing);
   evictOldest(overlay, metadata.name);
   for (const row of overlay.revisionsOf(metadata.name)) {
@@ -119,6 +121,7 @@ export function beginRevision(
     index: overlay.index,
     time: overlay.time,
     actor: overlay.actor,
+    ...(byDeveloper && { byDeveloper }),
     spec: withoutStopped(spec),
     labels: metadata.labels,
     result: 'progressing',
@@ -134,6 +137,18 @@ export function beginRevision(
     ...(changed.length > 0 && { changedValues: changed }),
     ...updated,
   });
+}
+
+const listed = ({ container, env }: ServiceSpec): object => listingOf(container?.labels ?? {}, env);
+
+/** Whether a developer has chosen the labels for proxies, or the image, which may have its own. A restart, an undo or an update keeps that. */
+function isByDeveloper(overlay: Overlay, { metadata, spec }: Service, isUpdate: boolean): boolean {
+  const source = overlay
+    .revisionsOf(metadata.name)
+    .findLast((row) => (isUpdate || row.spec.image === spec.image) && same(listed(row.spec), listed(spec)));
+  return (
+    spec.runtime === 'container' && (source === undefined ? overlay.byDeveloper : source.byDeveloper === true)
+  );
 }
 
 /** `spec` without `stopped`, which an undo never changes (S1 of stopping.ts). */
