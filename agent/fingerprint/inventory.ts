@@ -4,6 +4,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Runtime as RuntimeName } from '../../src/model/objects.ts';
 import { engineProblemCharsMax, type MachineFacts } from '../../src/model/scheduling/machine-facts.ts';
+import { readSubnets } from '../../src/platform/engine/subnets.ts';
+import { findLans } from '../../src/platform/net/lans.ts';
 import type { AgentUp } from '../../src/protocol/agent/agent.ts';
 import { findIsolationProblem } from '../network/isolation-support.ts';
 import { findInstalled } from '../runtimes/runtimes.ts';
@@ -25,6 +27,7 @@ export class Inventory {
   #installed: readonly RuntimeName[] = [];
   #sync: NonNullable<MachineFacts['sync']> = {};
   #isolationProblem: string | undefined;
+  #lans: MachineFacts['lans'];
   /** In the last hello. */
   #reported = '';
   #reportedDevices: readonly string[] = [];
@@ -62,6 +65,7 @@ export class Inventory {
     const engineProblem = runtimes.container.problem?.slice(0, engineProblemCharsMax);
     return {
       ...machine.facts,
+      ...(this.#lans !== undefined && { lans: this.#lans }),
       ...(engineProblem !== undefined && { engineProblem }),
       ...(lacks !== undefined && { lacks: [...lacks] }),
     };
@@ -89,6 +93,11 @@ export class Inventory {
     this.#sync = { ...(problem !== undefined && { problem }), ...(weakness !== undefined && { weakness }) };
     this.#installed = await findInstalled(runtimes);
     this.#isolationProblem = await findIsolationProblem(runtimes.container);
+    // A rootless engine cannot use the interfaces of its machine.
+    const { engine, isRootless } = runtimes.container;
+    if (isRootless !== false) this.#lans = undefined;
+    else if (this.#installed.includes('container'))
+      this.#lans = await readSubnets(engine).then(findLans, () => this.#lans);
   }
 
   /** The facts that placement depends on. A disk or device that comes and goes is no reason for a new session. */

@@ -239,7 +239,12 @@ export class NamedFiles implements Lifecycle {
       clearInterval(this.#sweeper);
       this.#sweeper = undefined;
     }
-    await this.#transport.configure({ credentials: credentials.current, insecure, listens: isActive });
+    await this.#transport.configure({
+      credentials: credentials.current,
+      insecure,
+      listens: isActive,
+      directory: this.#options.directory,
+    });
   }
 
   async #sweep(): Promise<void> {

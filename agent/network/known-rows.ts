@@ -5,10 +5,11 @@
 // W2. If the file cannot be read or written, only that ability is lost.
 
 import { isIPv4 } from 'node:net';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
 import type { Log } from '../../src/lib/log.ts';
+import { copyPorts } from '../../src/model/network/default-ports.ts';
 import {
   ambassadorsKey,
   composeKey,
@@ -21,7 +22,10 @@ import {
   portsKey,
   segmentsKey,
 } from '../../src/model/network/network-rows.ts';
+import { placesOf } from '../../src/model/network/port-places.ts';
+import { includesPort } from '../../src/model/network/port-ranges.ts';
 import { addressName } from '../../src/model/network/shared-address.ts';
+import { saveAppPorts } from '../../src/platform/fs/app-ports-file.ts';
 import type { Members } from '../../src/platform/pki/members.ts';
 import { knownRowsSchema } from '../../src/protocol/agent/agent-directory.ts';
 import type { AgentDown, SetVersion } from '../../src/protocol/agent/agent.ts';
@@ -164,6 +168,7 @@ export class KnownRows {
       Object.entries(rows).every(([key, row]) => key === 'usage/today' || this.#hasSamePorts(key, row));
     if (complete) this.#rows.clear();
     this.#change(rows);
+    if (!isOfReplicas) this.#saveAppPorts();
     if (complete || Object.keys(rows).length > 0) this.#saveWithin(isOfReplicas ? saveReplicasMs : saveMs);
     return !isOfReplicas;
   }
@@ -171,6 +176,17 @@ export class KnownRows {
   /** Saves pending changes. */
   close(): void {
     if (this.#save !== undefined) this.#write();
+  }
+
+  #saveAppPorts(): void {
+    const published = [...this.services].flatMap(([service, { ports }]) =>
+      ports
+        .filter(({ protocol }) => protocol === 'tcp')
+        .flatMap((row) => placesOf(service, row, []).map(({ port }) => ({ port, count: row.count }))),
+    );
+    const used = [...published, ...(this.kept?.ports ?? []).filter(({ protocol }) => protocol === 'tcp')];
+    const ports = copyPorts().filter((port) => used.some((one) => includesPort(one, port)));
+    saveAppPorts(dirname(this.#path), ports);
   }
 
   #change(rows: NetworkRows): void {

@@ -4,13 +4,17 @@
 //     a current member. That of a proxy is refused.
 // N2. Plain text leaves or enters a machine, or is exchanged with another of its users, only if its agent was started with --insecure.
 // N3. A node listens only while it has something to serve.
+// N4. It leaves a port to an app that publishes it, also later, and takes the next free one.
 
 import { once } from 'node:events';
+import { type FSWatcher, watch } from 'node:fs';
 import { createServer, type Server, type Socket } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
 import { isLoopback } from '../../src/lib/address.ts';
 import { isErrno, messageOf } from '../../src/lib/errors.ts';
 import type { Log } from '../../src/lib/log.ts';
+import { copyPortsTried } from '../../src/model/network/default-ports.ts';
+import { appPortsFile, readAppPorts } from '../../src/platform/fs/app-ports-file.ts';
 import { isOfOwnUser } from '../../src/platform/net/private-ports.ts';
 import { openTcp } from '../../src/platform/net/sockets.ts';
 import {
@@ -24,7 +28,7 @@ import { TlsListener } from '../../src/platform/pki/tls-listener.ts';
 import { verdictOf } from '../../src/platform/pki/tls.ts';
 
 /** Ports to try, for machines that run several agents. */
-const portsMax = 100;
+const portsMax = copyPortsTried;
 const connectionsMax = 256;
 const connectMs = 10_000;
 
@@ -32,6 +36,8 @@ interface TransportConfig {
   readonly credentials: Credentials | undefined;
   readonly insecure: boolean;
   readonly listens: boolean;
+  /** The agent's (N4). */
+  readonly directory?: string | undefined;
 }
 
 interface TransportOptions {
@@ -55,13 +61,16 @@ export class NodeTransport {
   #isInsecure = false;
   #server: Server | undefined;
   #listening: Promise<void> | undefined;
+  #directory: string | undefined;
+  #watcher: FSWatcher | undefined;
 
   constructor(options: TransportOptions) {
     this.#options = options;
   }
 
   /** Takes effect at once, and resolves when `port` or `problem` is known. */
-  async configure({ credentials, insecure, listens }: TransportConfig): Promise<void> {
+  async configure({ credentials, insecure, listens, directory }: TransportConfig): Promise<void> {
+    this.#directory = directory;
     this.#isInsecure = insecure;
     if (!isDeepStrictEqual(credentials, this.#credentials)) {
       this.#credentials = credentials;
@@ -69,9 +78,13 @@ export class NodeTransport {
       this.#tlsListener = createTlsListener(credentials);
     }
     if (listens) {
+      this.#watcher ??= this.#watch();
+      this.#maybeGiveWay();
       if (this.#server === undefined) this.#listening = this.#listen();
       return this.#listening;
     }
+    this.#watcher?.close();
+    this.#watcher = undefined;
     this.#server?.close(); // N3
     this.#server = undefined;
     this.port = undefined;
@@ -108,12 +121,32 @@ export class NodeTransport {
     throw new Error(`port ${port} of ${address} is not node ${node}: ${refusal}`);
   }
 
+  /** Undefined if the kernel has no watches left. Each configuration checks the port, too. */
+  #watch(): FSWatcher | undefined {
+    if (this.#directory === undefined) return undefined;
+    try {
+      return watch(this.#directory, { persistent: false }, (_event, name) => {
+        if (name === appPortsFile) this.#maybeGiveWay();
+      }).on('error', () => {});
+    } catch {
+      return undefined;
+    }
+  }
+
+  /** N4. Open connections continue. */
+  #maybeGiveWay(): void {
+    if (this.port === undefined || !readAppPorts(this.#directory).includes(this.port)) return;
+    this.#server?.close();
+    this.port = undefined;
+    this.#listening = this.#listen();
+  }
+
   async #listen(): Promise<void> {
     const server = createServer({ noDelay: true }, (socket) => this.#accept(socket));
     server.maxConnections = connectionsMax;
     this.#server = server;
     try {
-      const port = await listenOnFreePort(server, this.#options.firstPort);
+      const port = await listenOnFreePort(server, this.#options.firstPort, readAppPorts(this.#directory));
       server.on('error', (error) =>
         this.#options.log({ error: messageOf(error) }, 'failed to accept a copy'),
       );
@@ -158,13 +191,18 @@ export class NodeTransport {
 const createTlsListener = (current: Credentials | undefined): TlsListener =>
   new TlsListener({ credentials: { current, onChange: () => () => {} }, isConverting: () => false });
 
-async function listenOnFreePort(server: Server, firstPort: number): Promise<number> {
+async function listenOnFreePort(
+  server: Server,
+  firstPort: number,
+  ofApps: readonly number[],
+): Promise<number> {
   for (let port = firstPort; ; port++) {
+    if (ofApps.includes(port)) continue;
     try {
       await once(server.listen({ port, exclusive: true }), 'listening');
       return port;
     } catch (error) {
-      if (!isErrno(error, 'EADDRINUSE') || port === firstPort + portsMax - 1) throw error;
+      if (!isErrno(error, 'EADDRINUSE') || port >= firstPort + portsMax - 1) throw error;
     }
   }
 }

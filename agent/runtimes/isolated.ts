@@ -72,10 +72,16 @@ export function withoutNetwork({ workload: { app: _app, ...workload }, ...assign
 /** It shares namespaces with other containers as before, but none with the node. */
 function inApp(container: ContainerOptions): ContainerOptions {
   const shared = namespaceOptions.filter(
-    (name) => joinedServiceOf(container[name]) !== undefined || container[name] === 'none',
+    (name) =>
+      joinedServiceOf(container[name]) !== undefined ||
+      // The others reach it in its LAN, for which the network of the trial stands in.
+      (container[name] === 'none' && container.lan === undefined),
   );
   return {
     ...pick(container, [...keptOptions, 'aliases', 'extraHosts', 'sysctls', ...shared]),
+    ...(container.lan !== undefined && {
+      aliases: [...(container.aliases ?? []), ...container.lan.flatMap(({ aliases = [] }) => aliases)],
+    }),
     // A shell as the main program would exit without an open input.
     ...((container.tty === true || container.stdin === true) && { stdin: true }),
   };
@@ -103,4 +109,5 @@ const keptOptions: readonly Option[] = [
   'ulimits',
   'substitute',
   'executable',
+  'runtime',
 ];

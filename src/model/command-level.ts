@@ -2,8 +2,11 @@
 // it differently (L3 of level.ts).
 
 import type { CommandBody, Manifest } from './command.ts';
+import { programsIn } from './jobs/jobs.ts';
+import { lanLevel } from './network/lan.ts';
 import { rangeLevel } from './network/port-ranges.ts';
 import { namesAddresses } from './network/shared-networks.ts';
+import { newOptionOf } from './scheduling/older-agents.ts';
 import { waitForLevel } from './services/dependencies.ts';
 import { imageVolumesLevel } from './services/image-volumes.ts';
 import { hasLayer, layerLevel } from './services/layer.ts';
@@ -37,6 +40,11 @@ function levelOfManifests(manifests: readonly Manifest[]): LevelNeed | undefined
     return { level: waitForLevel, feature: '`waitFor`' };
   if (specs.some(namesAddresses))
     return { level: siteLevel, feature: 'A subnet or an address in `networks`' };
+  const option = manifests
+    .flatMap(programsIn)
+    .map(({ spec }) => newOptionOf(spec))
+    .find(Boolean);
+  if (option !== undefined) return { level: lanLevel, feature: `\`container.${option}\`` };
   const hasRange = specs.some(({ publish = {} }) =>
     Object.values(publish).some(({ count }) => count !== undefined),
   );

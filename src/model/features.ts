@@ -4,6 +4,7 @@ export { addressModel } from '../features/address/schema.ts';
 export { alertModel } from '../features/alerts/schema.ts';
 export { appActionModel } from '../features/app-actions/schema.ts';
 export { assistantModel } from '../features/assistant/schema.ts';
+export { originModel } from '../features/origins/schema.ts';
 export { shareLeaseModel } from '../features/share-leases/schema.ts';
 export { backupModel } from '../features/volume-backups/schema.ts';
 export { buildModel } from '../features/builds/schema.ts';

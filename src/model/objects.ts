@@ -14,6 +14,7 @@ import {
 } from './jobs/job-schema.ts';
 import { conditionSchema, objectHead, timestampSchema, timeZonesSchema } from './metadata.ts';
 import { nameSchema } from './name-schema.ts';
+import { nodeLansSchema } from './network/lan-schema.ts';
 import { nodeProxySchema } from './network/network-rows.ts';
 import { firewallSchema } from './network/port-facts-schema.ts';
 import { portSchema, publishedPortSchema } from './network/published-port-schema.ts';
@@ -514,6 +515,7 @@ const nodeSchema = z.strictObject({
           'Services and jobs that may start despite its cordon, because a failed move or a restore stopped them.',
         ),
       engineNetworks: engineNetworksSchema,
+      lans: nodeLansSchema,
       proxy: nodeProxySchema
         .optional()
         .describe('The proxy of its machine. Absent: none runs, since no service has ports.'),

@@ -81,13 +81,13 @@ export class MountedArchives {
   }
 }
 
-const archiveOf = (content: Buffer): MountedArchive => ({
+export const archiveOf = (content: Buffer): MountedArchive => ({
   digest: `sha256:${createHash('sha256').update(content).digest('hex')}`,
   bytes: content.length,
 });
 
 /** Everything is below one top entry, so that this has a mode and an owner too, and may be a file. */
-function tarOf(entries: readonly MountedEntry[]): Buffer {
+export function tarOf(entries: readonly MountedEntry[]): Buffer {
   const parts = entries.flatMap((entry) => {
     const { path, file, bytes, uid, gid } = entry;
     const content = bytes === 0 ? Buffer.of() : readFileSync(file);

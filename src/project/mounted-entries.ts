@@ -23,14 +23,18 @@ export interface MountedEntry extends DirectoryEntry {
 
 type Access = Pick<MountedEntry, 'mode' | 'uid' | 'gid'>;
 
-/** Sorted by path. `exclude` is relative to `root`. Throws `INVALID` with a short reason, which names files relative to `root`. */
-export function listMounted(root: string, exclude: readonly string[]): readonly MountedEntry[] {
+/** Sorted by path. `exclude` is relative to `root`. `owners`: who packs (E2). Throws `INVALID` with a short reason, which names files relative to `root`. */
+export function listMounted(
+  root: string,
+  exclude: readonly string[],
+  owners: readonly number[] = ownUsers(),
+): readonly MountedEntry[] {
   const { entriesMax, contentBytesMax } = mountedFileLimits;
   if (leavesCheckout(root)) throw refusal('it leads out of the repository');
   const excluded = new Set(exclude.map((one) => relative(root, resolve(root, one))));
   const entries = new Map<string, MountedEntry>();
   let bytes = 0;
-  for (const entry of walk(root, excluded)) {
+  for (const entry of walk(root, excluded, owners)) {
     entries.set(entry.path, entry);
     bytes += entry.bytes;
     if (bytes > contentBytesMax) {
@@ -46,8 +50,14 @@ export function listMounted(root: string, exclude: readonly string[]): readonly 
 
 const refusal = (reason: string): OrionError => new OrionError('INVALID', reason);
 
-function* walk(root: string, excluded: ReadonlySet<string>): Generator<MountedEntry, void, undefined> {
-  const top = entryAt(root, '');
+const ownUsers = (): readonly number[] => [process.getuid?.() ?? -1, Number(process.env['SUDO_UID'] || -1)];
+
+function* walk(
+  root: string,
+  excluded: ReadonlySet<string>,
+  owners: readonly number[],
+): Generator<MountedEntry, void, undefined> {
+  const top = entryAt(root, '', owners);
   yield top;
   const directories = top.kind === 'folder' ? [top] : [];
   for (const { file, path: parent } of directories) {
@@ -56,7 +66,7 @@ function* walk(root: string, excluded: ReadonlySet<string>): Generator<MountedEn
       for (let found = directory.readSync(); found !== null; found = directory.readSync()) {
         const path = join(parent, found.name);
         if (excluded.has(path) || (found.name === '.git' && checkoutRoot() !== undefined)) continue;
-        const entry = entryAt(root, path);
+        const entry = entryAt(root, path, owners);
         if (entry.kind === 'folder') directories.push(entry);
         yield entry;
       }
@@ -67,7 +77,7 @@ function* walk(root: string, excluded: ReadonlySet<string>): Generator<MountedEn
 }
 
 /** Follows a link only at the top, as a bind mount does. */
-function entryAt(root: string, path: string): MountedEntry {
+function entryAt(root: string, path: string, owners: readonly number[]): MountedEntry {
   const file = join(root, path);
   const subject = path === '' ? 'it' : path;
   if (path.includes('\uFFFD')) throw refusal(`the name ${path} is not UTF-8`);
@@ -80,7 +90,7 @@ function entryAt(root: string, path: string): MountedEntry {
     if (isErrno(error, 'ENOENT', 'ENOTDIR')) throw refusal(`${subject} does not exist`);
     throw refusal(`${subject} cannot be read${isErrno(error, 'EACCES') ? '' : `: ${messageOf(error)}`}`);
   }
-  const common = { path, file, bytes: 0, version: versionOf(stats), ...accessOf(stats) };
+  const common = { path, file, bytes: 0, version: versionOf(stats), ...accessOf(stats, owners) };
   if (stats.isFile()) return { ...common, kind: 'file', bytes: stats.size };
   if (stats.isDirectory()) return { ...common, kind: 'folder' };
   if (!stats.isSymbolicLink()) throw refusal(`${subject} is a socket, pipe or device`);
@@ -89,11 +99,10 @@ function entryAt(root: string, path: string): MountedEntry {
   return { ...common, kind: 'link', target, mode: 0o777, uid: 0, gid: 0 };
 }
 
-function accessOf({ mode: bits, uid, gid }: fs.Stats): Access {
+function accessOf({ mode: bits, uid, gid }: fs.Stats, owners: readonly number[]): Access {
   const mode = bits & 0o777;
   if (checkoutRoot() !== undefined) return { mode: (mode & 0o100) === 0 ? 0o644 : 0o755, uid: 0, gid: 0 }; // E3
-  const isOwn = uid === process.getuid?.() || String(uid) === process.env['SUDO_UID'];
-  if (!isOwn) return { mode, uid, gid };
+  if (!owners.includes(uid)) return { mode, uid, gid };
   const isPublic = ((mode >> 6) & 0o5 & ~mode) === 0;
   if (isPublic) return { mode: mode & 0o755, uid: 0, gid: 0 };
   // On Linux, images are often told to switch to the user's own id, such as by PUID.

@@ -7,6 +7,7 @@ export { appFeature } from '../features/apps/feature.ts';
 export { archiveFeature } from '../features/archives/feature.ts';
 export { assistantFeature } from '../features/assistant/feature.ts';
 export { autoscalingFeature } from '../features/autoscaling/feature.ts';
+export { originFeature } from '../features/origins/feature.ts';
 export { shareLeaseFeature } from '../features/share-leases/feature.ts';
 export { backupFeature } from '../features/volume-backups/feature.ts';
 export { buildFeature } from '../features/builds/feature.ts';

@@ -76,6 +76,7 @@ const routesByCall: Readonly<Record<(typeof calls)[number]['request'], readonly 
   'images.find': ['GET /api/apps', 'GET /api/apps/{name}', 'GET /api/nodes/{name}/loss'],
   'images.prefetch': [],
   'keep.group': [],
+  'origin.read': [],
   'lease.check': [],
   'logs.mask': ['POST /api/assistant/facts', 'POST /api/assistant/prompt'],
   'machine.probe': [],

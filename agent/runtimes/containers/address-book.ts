@@ -11,6 +11,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import { parseJson } from '../../../src/lib/json.ts';
 import { isHostIn } from '../../../src/model/network/app-ranges.ts';
+import { macOf } from '../../../src/model/network/lan.ts';
 import { replaceFile } from '../../../src/platform/fs/durable-file.ts';
 import { readOr } from '../../../src/platform/process/proc-files.ts';
 import { agentLimits } from '../../limits.ts';
@@ -163,10 +164,6 @@ function newLease(record: NetworkRecord, taken: readonly string[]): Lease | unde
   }
   return undefined;
 }
-
-/** A4. Docker before 28 derives the same one. */
-const macOf = (address: string): string =>
-  ['02:42', ...address.split('.').map((byte) => Number(byte).toString(16).padStart(2, '0'))].join(':');
 
 const withLease = (leases: readonly Lease[], lease: Lease): readonly Lease[] => [
   ...released(leases, lease.container).filter(({ address }) => address !== lease.address),

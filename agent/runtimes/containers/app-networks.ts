@@ -14,6 +14,8 @@
 import { statSync } from 'node:fs';
 import { messageOf } from '../../../src/lib/errors.ts';
 import { overlaps } from '../../../src/model/network/app-ranges.ts';
+import type { Lan } from '../../../src/model/network/lan-schema.ts';
+import { ownLanPrefix } from '../../../src/model/network/lan.ts';
 import { networkKeyOf } from '../../../src/model/network/shared-networks.ts';
 import type { AskedSubnet } from '../../../src/model/services/site-schema.ts';
 import { type Engine, ignoreMissing } from '../../../src/platform/engine/engine.ts';
@@ -32,6 +34,7 @@ import {
 } from './compose-networks.ts';
 import { labelNames } from './container-body.ts';
 import { agentFilter, listContainers } from './container-list.ts';
+import type { ProvidedLan } from './lan-networks.ts';
 import { podmanNamesProblem } from './podman-names.ts';
 import { createNetwork, type Subnet, subnetOf } from './subnets.ts';
 
@@ -53,6 +56,8 @@ export class AppNetworks {
   readonly #holds = new Set<{ readonly app: string }>();
   /** Those that exist, as far as it knows, by their names. */
   readonly #known = new Map<string, AppNetwork>();
+  /** By app: the networks of LANs that it has asked for, which its holds keep, too. */
+  readonly #lans = new Map<string, readonly string[]>();
   /** Makes creations and removals take turns (N3). */
   #turn: Promise<unknown> = Promise.resolve();
   /** Asking Podman is slow, so a good result is kept. */
@@ -102,6 +107,20 @@ export class AppNetworks {
       return [names && `${names.problem}: ${names.hint}`, firewall, ...warnings].filter(
         (one) => one !== undefined,
       );
+    });
+  }
+
+  /** See lan-networks.ts. Call within `hold`. */
+  provideLans(app: string, lans: readonly Lan[]): Promise<readonly ProvidedLan[]> {
+    return this.#inTurn(async () => {
+      const { provideLan } = await import('./lan-networks.ts');
+      const provided: ProvidedLan[] = [];
+      for (const lan of lans)
+        provided.push(await provideLan(this.#engine, lan, { [labelNames.agent]: this.#agentId }));
+      this.#lans.set(app, [
+        ...new Set([...(this.#lans.get(app) ?? []), ...provided.map(({ name }) => name)]),
+      ]);
+      return provided;
     });
   }
 
@@ -191,6 +210,14 @@ export class AppNetworks {
         for (const part of parts.split(',')) used.add(this.nameOf({ app, part }));
       }
       const failures: unknown[] = [];
+      for (const app of this.#lans.keys()) if (!held.has(app)) this.#lans.delete(app);
+      for (const { Name } of networks.filter((one) => one.Name.startsWith(ownLanPrefix))) {
+        const isHeld = [...this.#lans.values()].flat().includes(Name);
+        if (isHeld || (await containersOn(this.#engine, Name)).length > 0) continue;
+        await this.#engine
+          .perform({ method: 'DELETE', path: `/networks/${Name}` })
+          .catch((error: unknown) => failures.push(error));
+      }
       for (const listed of networks) {
         const { Name, Labels } = listed;
         const network = { app: Labels?.[labelNames.app] ?? '', part: Labels?.[labelNames.parts] ?? '' };

@@ -48,6 +48,9 @@ export function devicesPart({ workload, gpus = [] }: Assigned, engine: EngineKin
     host: { ...host, Devices },
     warnings: [
       ...warnings,
+      ...(workload.container?.deviceRules !== undefined && isPodmanBefore(engine, 5, 0)
+        ? ['the API of Podman before 5 may ignore container.deviceRules']
+        : []),
       ...forgone.map(({ source }) => `it runs without ${source}, which this node lacks`),
     ],
     mounts: unique.filter(isMounted),

@@ -4,9 +4,11 @@
 //     bridge. One that has ports, but none with a `target`, uses the node's network like a process, and listens on PORT itself.
 // O2. On a bridge, its declared ports are published on loopback only, for the proxy and the health checks.
 // O3. An isolated container publishes nothing, and knows only the names of its own app (I1 of ../isolated.ts).
+// O4. It also joins the networks of its LANs. With `network: none`, it has only those (lan-networks.ts).
 
 import { jobNameOf } from '../../../src/model/jobs/jobs.ts';
 import { sharesLoopback, withFormerNetwork } from '../../../src/model/network/client-source.ts';
+import { hasLan, macOf } from '../../../src/model/network/lan.ts';
 import { hostOfService } from '../../../src/model/network/service-address.ts';
 import type { Workload } from '../../../src/model/objects.ts';
 import { joinedServiceOf } from '../../../src/model/services/container-options.ts';
@@ -14,6 +16,7 @@ import { type EngineKind, isPodmanBefore } from '../../../src/platform/engine/en
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import { isolatedApp } from '../isolated.ts';
 import type { BodyPart } from './body-part.ts';
+import type { ProvidedLan } from './lan-networks.ts';
 
 type Ports = Readonly<Record<string, number>>;
 
@@ -34,6 +37,8 @@ export interface NetworkOptions {
   readonly appNetwork: string | undefined;
   /** On that network. Absent: the engine chooses one. */
   readonly address?: FixedAddress | undefined;
+  /** By network: the settings of its endpoints in LANs. */
+  readonly lans?: Readonly<Record<string, Readonly<Record<string, unknown>>>> | undefined;
   /** The node's address as the container sees it. Needed only if `needsGateway`. */
   readonly gateway: string | undefined;
   readonly owners: Owners;
@@ -69,20 +74,49 @@ export function networkPart(options: NetworkOptions): BodyPart {
   const ipcMode = ipc ?? (workload.app === undefined ? undefined : 'shareable');
   const { host: resolver, warnings = [] } = resolverPart(options);
   const host = { ...resolver, PidMode: pid && modeOf(pid), IpcMode: ipcMode && modeOf(ipcMode) };
-  if (!hasOwnNetwork(workload))
-    return { config: { Hostname: hostname }, host: { ...host, NetworkMode: modeOf(network) } };
+  if (!hasOwnNetwork(workload)) {
+    const [first] = Object.keys(options.lans ?? {}); // O4
+    const config = { Hostname: hostname, ...(first !== undefined && endpointsPart(options, {})) };
+    return { config, host: { ...host, NetworkMode: first ?? modeOf(network) } };
+  }
   const PortBindings = workload.app === isolatedApp ? {} : bindingsOf(options); // O3
   const replica = `${assigned.service.replace('/', '-')}-${assigned.index}`.slice(0, 63);
   return {
     config: {
       Hostname: options.isHook ? undefined : (hostname ?? replica),
       ExposedPorts: Object.fromEntries(Object.keys(PortBindings).map((inner) => [inner, {}])),
-      NetworkingConfig: appNetwork && {
-        EndpointsConfig: { [appNetwork]: { Aliases: aliasesOf(options), ...options.address } },
-      },
+      ...(appNetwork !== undefined &&
+        endpointsPart(options, { [appNetwork]: { Aliases: aliasesOf(options), ...options.address } })),
     },
     host: { ...host, NetworkMode: appNetwork, PortBindings },
     warnings: [...warnings, ...missingUrls(options)],
+  };
+}
+
+/** O4. Docker publishes ports only on the network that it takes as the gateway, so with ports, lan-start.ts moves the default route. */
+export const endpointsOf = (lans: readonly ProvidedLan[], { ports }: Workload): NetworkOptions['lans'] =>
+  Object.fromEntries(
+    lans.map(({ name, driver, address, ipv6, mac, aliases, defaultRoute }) => [
+      name,
+      {
+        Aliases: aliases,
+        IPAMConfig: { IPv4Address: address, IPv6Address: ipv6?.address },
+        MacAddress: driver === 'macvlan' ? (mac ?? macOf(address)) : undefined,
+        GwPriority: defaultRoute === true && ports.length === 0 ? 1 : -1,
+      },
+    ]),
+  );
+
+/** Docker before 25 creates a container on only one network. Later ones ignore the MAC address of one that is connected afterwards. */
+export const takesOneNetwork = ({ podman, apiMinor = 0 }: EngineKind): boolean =>
+  podman === undefined && apiMinor < 44;
+
+function endpointsPart({ engine, lans }: NetworkOptions, own: NonNullable<NetworkOptions['lans']>): object {
+  const all = Object.entries({ ...own, ...lans });
+  if (!takesOneNetwork(engine)) return { NetworkingConfig: { EndpointsConfig: Object.fromEntries(all) } };
+  return {
+    MacAddress: lans?.[all[0]?.[0] ?? '']?.['MacAddress'],
+    NetworkingConfig: { EndpointsConfig: Object.fromEntries(all.slice(0, 1)) },
   };
 }
 
@@ -128,7 +162,8 @@ function resolverPart({ assigned, engine, appNetwork, gateway, serviceHosts }: N
   const ownDomains = engine.podman !== undefined && appNetwork !== undefined ? ['dns.podman'] : [];
   const DnsSearch = dnsSearch && [...ownDomains, ...dnsSearch];
   // Docker would ask the node's DNS servers for it, from the node's network.
-  const isOffline = assigned.attachment?.isInternal === true && engine.podman === undefined;
+  const isOffline =
+    assigned.attachment?.isInternal === true && engine.podman === undefined && !hasLan(assigned.workload);
   const host = {
     Dns: dns ?? (isOffline ? ['127.0.0.1'] : undefined),
     DnsSearch,

@@ -8,6 +8,7 @@ import { randomHex } from '../../../src/lib/hash.ts';
 import { sleep, until } from '../../../src/lib/until.ts';
 import { jobNameOf } from '../../../src/model/jobs/jobs.ts';
 import { onNodeNetwork, sharesLoopback } from '../../../src/model/network/client-source.ts';
+import { lansOf } from '../../../src/model/network/lan.ts';
 import { joinedServicesOf, tmpfsOf } from '../../../src/model/services/container-options.ts';
 import { withSubstitutedCommand } from '../../../src/model/services/substitution.ts';
 import {
@@ -53,6 +54,9 @@ import {
   hasOwnNetwork,
   innerPorts,
   needsGateway,
+  type NetworkOptions,
+  endpointsOf,
+  takesOneNetwork,
 } from './container-network.ts';
 import {
   type ContainerRun,
@@ -70,6 +74,7 @@ import { resolveUser } from './image-user.ts';
 import { hasAdopted, type ImageVolumes } from './image-volumes.ts';
 import type { Images } from './images.ts';
 import { definitionOf, type KeptContainers, type Place } from './kept.ts';
+import type { ProvidedLan } from './lan-networks.ts';
 import { unpackLayer } from './layer.ts';
 import type { ContainerState } from './live-container.ts';
 import { endOfOutput } from './log-copy.ts';
@@ -79,6 +84,7 @@ import type { PreparedFiles } from './mounted-files.ts';
 import { callWithSecrets } from './secret-call.ts';
 import { shareVolumesOf } from './share-volumes.ts';
 import { fixedAddressesOf } from './site.ts';
+import type { Subnet } from './subnets.ts';
 
 /** C4: higher than any Linux pid. */
 const endedPid = 2 ** 22;
@@ -134,6 +140,7 @@ interface Creation {
   readonly command?: string;
   /** It gets the names on the shared networks of its service. An isolated container does not. */
   readonly isLive?: true;
+  readonly lans?: NetworkOptions['lans'];
   /** Of an isolated container: those whose namespaces it shares, by their services. */
   readonly joined?: Readonly<Record<string, string>>;
 }
@@ -219,11 +226,12 @@ export class Containers {
   ): Promise<ContainerRun> {
     const { assignmentId, workload } = assigned;
     const name = this.#nameOf(assigned, kept?.id ?? assignmentId);
-    const { facts, volumes, created } = await this.#withNetwork(assigned, async () => {
+    const { facts, volumes, created, lans } = await this.#withNetwork(assigned, async () => {
       await (kept === undefined ? this.remove(name) : this.#removeStrays(assigned, kept)); // C1
       const base = await this.#baseOf(assigned);
       await this.#refuseSecondWriter(assigned, base.volumes);
-      return { ...base, created: await this.#make(assigned, ports, base, kept) };
+      const own = await this.#provideLans(assigned);
+      return { ...base, lans: own, created: await this.#make(assigned, ports, base, kept, own) };
     });
     const { container } = created;
     const stopSignal = stopSignalOf(workload, facts);
@@ -250,11 +258,15 @@ export class Containers {
     fs.closeSync(fs.openSync(this.#options.logFileOf(assignmentId), 'a', 0o600));
     try {
       await this.#beforeStart(assigned);
+      const lan = lans.length === 0 ? undefined : await import('./lan-start.ts');
+      const warnings = [...run.warnings, ...((await lan?.checkLans(lans)) ?? [])];
       if (kept !== undefined) openGate(this.#options.secrets.filesOf(kept.id));
       await this.#start(container, inputOf(workload));
       const logPath = await this.#logPathOf(container);
       const process = await this.#identify(assigned, container);
-      const started = { ...run, process, ...(logPath !== undefined && { logPath }) };
+      const bridge = lan && this.#bridgeOf(assigned);
+      warnings.push(...((await lan?.settleLans(process, lans, bridge)) ?? []));
+      const started = { ...run, process, warnings, ...(logPath !== undefined && { logPath }) };
       begin(started);
       return started;
     } catch (error) {
@@ -265,6 +277,18 @@ export class Containers {
         await this.remove(container).catch(() => {}); // Otherwise the next start does it (C1).
       throw explain(error, assigned);
     }
+  }
+
+  /** Only a replica gets them, never a hook or a trial. */
+  async #provideLans({ workload }: Assigned): Promise<readonly ProvidedLan[]> {
+    const lans = lansOf(workload);
+    return lans.length === 0 ? [] : this.#networks.provideLans(workload.app ?? '', lans);
+  }
+
+  /** The subnet of its first network of its app. */
+  #bridgeOf({ workload, attachment }: Assigned): Subnet | undefined {
+    const [own] = networksOf(workload.app ?? '', attachment);
+    return hasOwnNetwork(workload) ? this.#addresses.book.find(this.#networks.nameOf(own)) : undefined;
   }
 
   /** Removes the containers of the index that have no place and have ended, and those that `place` has not recorded. */
@@ -534,6 +558,7 @@ export class Containers {
     ports: Readonly<Record<string, number>>,
     base: Base,
     kept: Place | undefined,
+    lans: readonly ProvidedLan[],
   ): Promise<Created> {
     const { agentId, nodeId, machine } = this.#options;
     const { workload } = assigned;
@@ -545,7 +570,16 @@ export class Containers {
     if (hasOutput(workload)) variables['ORION_OUTPUT'] = outputInContainer;
     const place = kept?.id ?? assigned.assignmentId;
     variables[assignmentVariable] = place;
-    return this.#create({ assigned, ports, base, variables, place, kept, isLive: true });
+    return this.#create({
+      assigned,
+      ports,
+      base,
+      variables,
+      place,
+      kept,
+      isLive: true,
+      lans: endpointsOf(lans, workload),
+    });
   }
 
   /** Loopback addresses are unreachable from a separate network. */
@@ -736,6 +770,7 @@ export class Containers {
       engine,
       appNetwork,
       address,
+      lans: options.lans,
       gateway: needsGateway(workload, engine) ? await this.#gatewayOf(assigned, appNetwork) : undefined,
       owners: joined ?? Object.fromEntries(owners.map(({ service, container }) => [service, container])),
       image: facts.Id,
@@ -789,10 +824,21 @@ export class Containers {
             body: withSubstitutedCommand(body, call.substitute, variables),
           })
         : (JSON.parse(await text(await callWithSecrets({ ...call, opening, timeoutMs: answerMs }))) as Made);
-    await unpackLayer(this.#engine, Id, files.layer, facts).catch(async (error: unknown) => {
+    const lans = takesOneNetwork(engine) ? Object.entries(options.lans ?? {}) : [];
+    try {
+      await unpackLayer(this.#engine, Id, files.layer, facts);
+      for (const [network, EndpointConfig] of lans.slice(appNetwork === undefined ? 1 : 0)) {
+        const connection = { Container: Id, EndpointConfig };
+        await this.#engine.perform({
+          method: 'POST',
+          path: `/networks/${network}/connect`,
+          body: connection,
+        });
+      }
+    } catch (error) {
       await this.remove(Id);
       throw error;
-    });
+    }
     if (kept !== undefined) this.#kept.record(place, { id: Id, definition, ports });
     return { container: Id, owners, warnings: [...own, ...(Warnings ?? [])] };
   }

@@ -93,7 +93,7 @@ export async function unpackMountedFiles(
 }
 
 /** False once the path is gone, leads through a link (G6 of mounts/guard.ts), or has a part that another app has converted. */
-const isOriginal = (path: string, { directory }: Node): boolean =>
+export const isOriginal = (path: string, { directory }: Pick<Node, 'directory'>): boolean =>
   !hangs(path) &&
   fs.existsSync(path) &&
   fs.realpathSync(path) === path &&

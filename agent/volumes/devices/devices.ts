@@ -26,7 +26,7 @@ const firewallPolls = 50;
 const overheadShare = 0.05;
 
 export interface DevicesHost extends Omit<DeviceHost, 'updateTunnel'> {
-  readonly identity: () => Pick<TunnelConfig, 'credentials' | 'members' | 'insecure'>;
+  readonly identity: () => Pick<TunnelConfig, 'credentials' | 'members' | 'insecure' | 'directory'>;
 }
 
 export class Devices {

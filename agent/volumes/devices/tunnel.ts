@@ -29,6 +29,8 @@ export interface Passage {
 export interface TunnelConfig {
   readonly credentials: Credentials | undefined;
   readonly members: Members | undefined;
+  /** The agent's. */
+  readonly directory?: string;
   readonly insecure: boolean;
   readonly listens: boolean;
   readonly passages: readonly Passage[];

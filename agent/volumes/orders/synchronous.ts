@@ -117,7 +117,7 @@ export class Synchronous implements VolumeExtension {
       layout,
       directories,
       memory: `/run/orion-devices-${hash128(directory)}`,
-      identity: () => ({ credentials: credentials.current, members: members(), insecure }),
+      identity: () => ({ credentials: credentials.current, members: members(), insecure, directory }),
       isCutOff: () => lease.isOver,
       isAccepted: (uid) =>
         ownership.groupOf(uid) !== undefined && ownership.ordered(uid)?.origin?.kind === 'directory',

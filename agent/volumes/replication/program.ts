@@ -167,7 +167,7 @@ const link: Link<CopierCalls, AgentCalls> = new Link<CopierCalls, AgentCalls>(
       ({ members, placements } = config);
       transport.onMembers();
       const listens = heldUids.length > 0 || config.keptTransfers?.some(({ to }) => to === nodeId) === true;
-      void transport.configure({ credentials, insecure, listens });
+      void transport.configure({ credentials, insecure, listens, directory });
       ancestry.forgetAllBut(new Set(placements?.map(({ uid }) => uid)));
       holding.configure(config);
       lineageChecks.configure(config);

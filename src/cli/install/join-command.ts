@@ -43,7 +43,9 @@ export class ClusterJoinCommand extends InstalledCommand {
     }
     const site = { directory, runner: this.runner(directory) };
     await removeUnfinished(site);
-    const place = role === 'agent' ? undefined : await ownPlace(this.address);
+    // The cluster may have left the default port to an app, which every node serves.
+    const usual = parseAddress(peers[0] ?? '')?.port;
+    const place = role === 'agent' ? undefined : await ownPlace(this.address, usual);
     const members = peers.flatMap((text) => parseAddress(text)?.host ?? []);
     await this.openFirewall(place, members);
     const { machine, invitation } = await joinMachine(site, {

@@ -15,6 +15,8 @@ const apiPort = defaultPorts.api;
 /** The Raft port is the API port plus this offset. */
 const raftOffset = defaultPorts.raft - apiPort;
 
+const triesMax = 20;
+
 /** `given`, or the host name converted to a valid node name. Throws USAGE. */
 export function ownName(given: string | undefined, host: string = hostname()): string {
   if (given !== undefined) {
@@ -31,10 +33,10 @@ export function ownName(given: string | undefined, host: string = hostname()): s
 }
 
 /**
- * The addresses of this machine's peer. `given`: HOST, or HOST:PORT for its API. Throws USAGE for an address
- * of another machine, and CONFLICT for a port in use.
+ * The addresses of this machine's peer. `given`: HOST, or HOST:PORT for its API. Without a port, it takes the first free one from
+ * `usual` on, so that an app keeps its own. Throws USAGE for an address of another machine, and CONFLICT for a port in use.
  */
-export async function ownPlace(given: string | undefined): Promise<Place> {
+export async function ownPlace(given: string | undefined, usual: number = apiPort): Promise<Place> {
   const api = given === undefined ? ownAddress() : parsed(given);
   if (!(await resolvesHere(api.host))) {
     const own = machineAddresses().join(', ') || 'none';
@@ -43,9 +45,24 @@ export async function ownPlace(given: string | undefined): Promise<Place> {
       `${api.host} is the address of another machine. Addresses of this one: ${own}`,
     );
   }
-  const raft = { host: api.host, port: api.port + raftOffset };
-  for (const address of [api, raft]) await assertFree(address);
-  return { api, raft };
+  const hasPort = given !== undefined && isIP(given) !== 6 && parseAddress(given) !== undefined;
+  const place = placeAt(api.host, hasPort ? api.port : await freePortFrom(usual, api.host));
+  for (const address of [place.api, place.raft]) await assertFree(address);
+  return place;
+}
+
+const placeAt = (host: string, port: number): Place => ({
+  api: { host, port },
+  raft: { host, port: port + raftOffset },
+});
+
+/** `first` if there is none. */
+async function freePortFrom(first: number, host: string): Promise<number> {
+  for (let port = first; port < first + triesMax; port += 1) {
+    const { api, raft } = placeAt(host, port);
+    if (![await tryListening(api), await tryListening(raft)].includes('EADDRINUSE')) return port;
+  }
+  return first;
 }
 
 function ownAddress(): Address {

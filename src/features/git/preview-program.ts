@@ -131,7 +131,7 @@ function previewContainer(
     const service = joinedServiceOf(options[option]);
     return service === undefined ? omit(option) : `service:${scope.name(service)}`;
   };
-  const network = options.network === 'none' ? 'none' : joined('network');
+  const network = options.network === 'none' && options.lan === undefined ? 'none' : joined('network');
   return allowed<ContainerOptions>({
     pull: options.pull,
     user: options.user,
@@ -163,6 +163,12 @@ function previewContainer(
     capAdd: omit('capAdd'),
     sysctls: omit('sysctls'),
     securityOptions: omit('securityOptions'),
+    lan: omit('lan'),
+    runtime: omit('runtime'),
+    deviceRules: omit('deviceRules'),
+    userns: omit('userns'),
+    cgroup: omit('cgroup'),
+    uts: omit('uts'),
     // These lead to servers of production.
     shares: omit('shares'),
     extraHosts: omit('extraHosts'),

@@ -1,9 +1,11 @@
 // Keeps `shareLease` of each replica in line with its service (schema.ts).
 
 import type { ApplyResult } from '../../model/command.ts';
+import { servesDns } from '../../model/network/dns-servers.ts';
 import type { Assignment, Service } from '../../model/objects.ts';
 import { hasOneReplica } from '../../model/services/image-volumes.ts';
-import { sharesOf } from '../../model/services/written-data.ts';
+import { leasedBy, sharesOf } from '../../model/services/written-data.ts';
+import { fenceSettingOf, isSpared } from '../../model/volumes/spared.ts';
 import { type CommandOf, stale } from '../../server/state/apply/validate.ts';
 import type { FeatureState } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
@@ -37,11 +39,13 @@ function markReplicas(overlay: Overlay): void {
     overlay.level < overlay.levelAfter ||
     overlay.changes(
       'service',
-      ({ spec, status }) => sharesOf(spec)[0] && [hasOneReplica(spec), status.leasesShares],
+      ({ spec, status }) => leasedBy(spec)[0] && [hasOneReplica(spec), status.leasesShares],
     ) ||
-    overlay.changes('assignment', ({ spec }) => sharesOf(spec.workload)[0]);
+    overlay.changes('service', (service) => servesDns(service) || undefined) ||
+    overlay.changes('volume', ({ spec }) => fenceSettingOf(spec)) ||
+    overlay.changes('assignment', ({ spec }) => leasedBy(spec.workload)[0]);
   if (!isChanged) return;
-  for (const replica of overlay.all('assignment').filter(writesToShare)) {
+  for (const replica of overlay.all('assignment').filter(needsLease)) {
     const service = overlay.get('service', replica.spec.service);
     if (service?.metadata.uid !== replica.spec.serviceUid) continue;
     const lease = shareLeaseOf(replica, service, overlay);
@@ -50,7 +54,7 @@ function markReplicas(overlay: Overlay): void {
   }
 }
 
-const writesToShare = ({ spec }: Assignment): boolean => sharesOf(spec.workload).length > 0;
+const needsLease = ({ spec }: Assignment): boolean => leasedBy(spec.workload).length > 0;
 
 function shareLeaseOf(
   { metadata, spec }: Assignment,
@@ -58,6 +62,8 @@ function shareLeaseOf(
   overlay: Overlay,
 ): Assignment['spec']['shareLease'] {
   if (!hasOneReplica(service.spec)) return undefined;
+  const members = overlay.membersOf(service.spec.app ?? '');
+  if (sharesOf(spec.workload).length === 0 && isSpared(members, overlay.volumes())) return undefined; // H6
   if (service.status.leasesShares !== true) return 'none'; // H3
   const isNew = overlay.before('assignment', metadata.name) === undefined;
   return isNew || spec.shareLease === 'held' ? 'held' : 'offered'; // H2

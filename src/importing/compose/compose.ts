@@ -29,6 +29,7 @@ import { checkFixedAddresses } from './translate/fixed-addresses.ts';
 import { setHealth } from './translate/health.ts';
 import { setReachable } from './translate/isolation.ts';
 import { markKnownFailures } from './translate/known-failures.ts';
+import { setLans } from './translate/lan.ts';
 import { addLayer } from './translate/layer.ts';
 import { reportLeftovers } from './translate/leftovers.ts';
 import { oneShotStepsOf, setLifecycle } from './translate/lifecycle.ts';
@@ -93,6 +94,7 @@ export function convertCompose(
     engineInternals: options.engineInternals ?? [],
     defaultAddresses: options.defaultAddresses ?? {},
     formerAddresses: new Map(Object.entries(options.formerAddresses ?? {})),
+    engineSubnets: options.engineSubnets ?? [],
     unset,
     findings,
     members: withoutUpdaters(membersOf(project, findings), { adapts, storage }, findings),
@@ -157,6 +159,7 @@ function translate(app: App, unset: UnsetVariables): VolumeOptions {
   for (const member of members) {
     setProgram(member, app);
     setOptions(member, app);
+    setLans(member, app);
     setNames(member, app);
     setNetworks(member, app);
     setReachable(member, app);

@@ -1,6 +1,7 @@
 // The mounts and networks of containers as keys of their Compose services, and the definitions that those refer to.
 
 import { basename } from '../../lib/posix-path.ts';
+import { isLanDriver } from '../../model/network/lan.ts';
 import { validName } from '../compose/translate/names.ts';
 import { isAnonymous, mountsOf, networksOf } from './facts.ts';
 import {
@@ -108,7 +109,11 @@ export class Attachments {
   }
 
   #endpointOf(container: Container, name: string): readonly [string, Keys] {
-    const { Aliases, IPAMConfig, DriverOpts } = container.NetworkSettings.Networks?.[name] ?? {};
+    const joined = container.NetworkSettings.Networks?.[name] ?? {};
+    const { Aliases, IPAMConfig, DriverOpts, GwPriority } = joined;
+    const driver = this.#group.host.networks.find(({ Name }) => Name === name)?.Driver ?? '';
+    // The devices of the LAN know these, also if the engine has chosen them.
+    const inLan = isLanDriver(driver) ? joined : {};
     const implied = new Set([
       container.Id.slice(0, 12),
       container.Config.Hostname,
@@ -117,21 +122,23 @@ export class Attachments {
     ]);
     const endpoint = {
       aliases: given(Aliases?.filter((alias) => !implied.has(alias))),
-      ipv4_address: given(IPAMConfig?.IPv4Address),
-      ipv6_address: given(IPAMConfig?.IPv6Address),
+      ipv4_address: given(IPAMConfig?.IPv4Address || inLan.IPAddress),
+      ipv6_address: given(IPAMConfig?.IPv6Address || inLan.GlobalIPv6Address),
+      mac_address: driver === 'macvlan' ? given(inLan.MacAddress) : undefined,
+      gw_priority: given(GwPriority),
       link_local_ips: given(IPAMConfig?.LinkLocalIPs),
       driver_opts: given(DriverOpts),
     };
     return [this.#networkOf(name), endpoint];
   }
 
-  /** Returns its key. Only a network that Compose has named after the project is private to it. */
+  /** Returns its key. Only a bridge that Compose has named after the project is private to it. */
   #networkOf(name: string): string {
     const { name: project, host, containers } = this.#group;
     const network = host.networks.find(({ Name }) => Name === name);
     const key = this.#shortOf(name);
     const isOwn = key !== name && network?.Labels?.['com.docker.compose.project'] === project;
-    if (!isOwn) {
+    if (!isOwn || isLanDriver(network.Driver)) {
       const free = host.networks.some(({ Name }) => Name === `${project}_${name}`)
         ? `${name}.external`
         : name;

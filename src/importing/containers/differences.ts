@@ -134,7 +134,7 @@ const portFact = (address: string, published: string, port: string): Fact => [
 function factsOfContainer(
   container: Container,
   group: Group,
-  wanted: ReadonlyMap<string, unknown>,
+  wanted: ReadonlyMap<string, string | undefined>,
 ): readonly Fact[] {
   const { Config, HostConfig, hasCurrentImage } = container;
   const hasItsName = hasCurrentImage && (Config.Image?.includes('@') === true || !needsDigest(container));
@@ -149,6 +149,13 @@ function factsOfContainer(
     if (isAnonymous(mount) && wanted.get(title) === anonymous) return [title, anonymous] as const;
     return mountFact(Destination, volumeText(Name, Object.entries(options), subpath), !RW);
   });
+  const optional: readonly Fact[] = [
+    ['the runtime', group.host.isPodman ? undefined : HostConfig.Runtime],
+    ...Object.entries(container.NetworkSettings.Networks ?? {}).map(([name, { IPAddress }]): Fact => [
+      `the address in ${name}`,
+      IPAddress,
+    ]),
+  ];
   return [
     ['the image', hasItsName ? canonicalImage(Config.Image ?? '') : container.Image],
     ...(container.secretVariables ?? []).map((name): Fact => [`the secret ${name}`, 'given']),
@@ -163,6 +170,10 @@ function factsOfContainer(
     ),
     ['the network mode', owner === undefined ? mode : serviceOf(owner)],
     ...networksOf(container).map((name): Fact => [`the network ${name}`, 'joined']),
+    // These count only if the file names them. Podman reports no runtime, and a stopped container has no address.
+    ...optional.flatMap(([title, value]): Fact[] =>
+      wanted.has(title) ? [[title, value || wanted.get(title)]] : [],
+    ),
   ];
 }
 
@@ -202,8 +213,9 @@ function factsOfService(member: Member, project: Project, image: Config): readon
   const mode = service.get('network_mode')?.text() || undefined;
   const networks = (mode === undefined ? networkKeysOf(member) : []).map(([key, options]) => {
     const definition = project.model.get('networks')?.get(key) ?? options.part(null);
-    return engineNameOf(project, definition, key);
+    return [engineNameOf(project, definition, key), options.get('ipv4_address')?.text()] as const;
   });
+  const runtime = service.get('runtime')?.text();
   return [
     ['the image', canonicalImage(name)],
     ['the command', JSON.stringify(words)],
@@ -218,7 +230,11 @@ function factsOfService(member: Member, project: Project, image: Config): readon
       return file ? [mountFact(target, file, true)] : [];
     }),
     ['the network mode', mode === 'bridge' ? undefined : (joinedTitle(project, mode ?? '') ?? mode)],
-    ...networks.map((network): Fact => [`the network ${network}`, 'joined']),
+    ...networks.map(([network]): Fact => [`the network ${network}`, 'joined']),
+    ...networks.flatMap(([network, address]): Fact[] =>
+      address ? [[`the address in ${network}`, address]] : [],
+    ),
+    ...(runtime ? [['the runtime', runtime] as const] : []),
   ];
 }
 

@@ -1,5 +1,7 @@
 // What Docker and Podman report of a host, in the terms of the Docker API.
 
+import type { UsedSubnet } from '../../model/network/lan-schema.ts';
+
 type Texts = readonly string[] | null;
 type TextMap = Readonly<Record<string, string>> | null;
 
@@ -53,6 +55,7 @@ interface HostConfig {
   readonly [key: string]: unknown;
   readonly AutoRemove?: boolean;
   readonly NetworkMode: string;
+  readonly Runtime?: string;
   readonly PidMode?: string;
   readonly IpcMode?: string;
   readonly RestartPolicy: RestartPolicy;
@@ -97,6 +100,9 @@ export interface Mount {
 
 interface Endpoint {
   readonly IPAddress?: string;
+  readonly GlobalIPv6Address?: string;
+  readonly MacAddress?: string;
+  readonly GwPriority?: number;
   readonly Aliases?: Texts;
   readonly Links?: Texts;
   readonly DriverOpts?: TextMap;
@@ -186,6 +192,7 @@ export interface Host {
   };
   readonly volumes: readonly Volume[];
   readonly networks: readonly Network[];
+  readonly subnets: readonly UsedSubnet[];
 }
 
 /** The containers of a Compose project, or one of `docker run`. */

@@ -1,5 +1,6 @@
 // Why containers must stay as they are, whichever file describes them.
 
+import { isLanDriver } from '../../model/network/lan.ts';
 import { stoppedIn } from './compose-file.ts';
 import { networksOf } from './facts.ts';
 import {
@@ -37,7 +38,10 @@ function reasonsOf(container: Container, group: Group): readonly string[] {
     'IPC namespace': IpcMode,
   }).filter(([, mode]) => mode.startsWith('container:') && joinedIn(group, mode) === undefined);
   const lans = group.host.networks.filter(
-    ({ Name, Driver }) => Driver.endsWith('vlan') && networksOf(container).includes(Name),
+    ({ Name, Driver }) =>
+      isLanDriver(Driver) &&
+      networksOf(container).includes(Name) &&
+      group.host.subnets.every(({ name }) => name !== Name),
   );
   const { Config, State, image } = container;
   const state = State.Status === 'running' ? State.Health?.Status : State.Status;
@@ -59,6 +63,9 @@ function reasonsOf(container: Container, group: Group): readonly string[] {
       : []),
     ...(AutoRemove === true ? ['was started with --rm, so stopping it would remove it'] : []),
     ...joined.map(([what]) => `shares the ${what} of a container outside its project`),
-    ...lans.map(({ Name, Driver }) => `has its own address in the ${Driver} network ${Name}`),
+    ...lans.map(
+      ({ Name, Driver }) =>
+        `has no fixed IPv4 subnet in the ${Driver} network ${Name}, and orion cannot ask a DHCP server`,
+    ),
   ];
 }

@@ -4,7 +4,8 @@
 import type { ComposeDraft } from '../compose/compose.ts';
 
 /** differences.ts compares these in its own terms, or they describe no container. */
-const comparedOtherwise = /^(?:aliases|credentials|healthcheck|labels|network|pull|retry|shares|tmpfs|user)$/;
+const comparedOtherwise =
+  /^(?:aliases|credentials|healthcheck|labels|lan|network|pull|retry|runtime|shares|tmpfs|user)$/;
 /** Podman reports the defaults of its configuration like given ones. */
 const defaultsOfPodman = /^(?:capAdd|capDrop|securityOptions)$/;
 

@@ -5,6 +5,7 @@
 
 import { parseAllDocuments } from 'yaml';
 import { z } from 'zod';
+import { hasLan } from '../../model/network/lan.ts';
 import type { ServiceSpec } from '../../model/objects.ts';
 import { secretsNamedIn } from '../compose/translate/coolify.ts';
 import type { KeptProject } from '../kept-project.ts';
@@ -18,7 +19,7 @@ const serviceKeys = new Set([
   ...`image build pull_policy platform extends profiles environment env_file volumes volumes_from tmpfs secrets configs
   entrypoint command working_dir user restart scale deploy depends_on healthcheck stop_signal stop_grace_period
   ports expose networks links external_links container_name hostname domainname extra_hosts dns dns_search dns_opt
-  cpus cpu_shares cpuset mem_limit mem_reservation mem_swappiness memswap_limit pids_limit runtime
+  cpus cpu_shares cpuset mem_limit mem_reservation mem_swappiness memswap_limit pids_limit mac_address
   gpus cap_drop group_add shm_size read_only init labels logging tty stdin_open attach develop`.split(/\s+/),
 ]);
 
@@ -84,7 +85,11 @@ export function ownFilesOf(kept: KeptProject | undefined, { services, secrets }:
   if (missing !== undefined) return `no variable of its containers has the secret ${missing}`;
   const foreign = documents.flatMap(referencesOf).find((path) => !Object.hasOwn(files, path));
   if (foreign !== undefined) return `its file refers to ${foreign}`;
-  const key = documents.flatMap(unknownKeysOf).find((one) => !one.startsWith('x-'));
+  // Only an admin can have written the file of an app in a LAN, whose network the override replaces.
+  const isInLan = services.some(({ spec }) => hasLan(spec));
+  const key = documents
+    .flatMap(unknownKeysOf)
+    .find((one) => !one.startsWith('x-') && !(isInLan && one === 'driver_opts'));
   if (key !== undefined) return `its file has "${key}"`;
   const written = documents.flatMap((document) => Object.entries(document.services ?? {}));
   const titles = new Set(services.map(({ name }) => started.get(name)?.title));

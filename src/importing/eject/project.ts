@@ -5,6 +5,7 @@
 
 import { Document, isMap, isScalar, visit } from 'yaml';
 import type { KeptPort } from '../../model/network/hosts.ts';
+import { hasLan } from '../../model/network/lan.ts';
 import { joinedServiceOf } from '../../model/services/container-options.ts';
 import { substituted } from '../../model/services/substitution.ts';
 import type { KeptProject } from '../kept-project.ts';
@@ -44,7 +45,7 @@ interface EjectedProject {
   readonly files: Readonly<Record<string, string>>;
   /** Undefined if compose.yaml is the user's own file. */
   readonly whyWritten: string | undefined;
-  /** The networks that must exist before Compose starts. */
+  /** The arguments of `docker network create` for each network that must exist before Compose starts. */
   readonly externalNetworks: readonly string[];
 }
 
@@ -72,6 +73,7 @@ export function ejectedProject(app: EjectedApp): EjectedProject {
     return {
       ...Object.fromEntries(keys.map((key) => [key, running[key] ?? null])),
       ...removed,
+      ...(hasLan(one.spec) && { mac_address: null }),
       ...(isTaken && { container_name: null }),
     };
   };
@@ -104,7 +106,7 @@ export function ejectedProject(app: EjectedApp): EjectedProject {
   return {
     files: { ...base, 'compose.override.yaml': yamlOf(override, true) },
     whyWritten: isWritten ? own : undefined,
-    externalNetworks: networks.external,
+    externalNetworks: networks.creations,
   };
 }
 

@@ -25,6 +25,11 @@ export const privilegedKeys = [
   'network_mode',
   'pid',
   'ipc',
+  'runtime',
+  'device_cgroup_rules',
+  'userns_mode',
+  'cgroup',
+  'uts',
 ] as const;
 
 const restartPolicies = { always: 'unless-stopped', 'on-failure': 'on-failure', never: 'no' } as const;
@@ -62,7 +67,7 @@ export function composeServiceOf(spec: ServiceSpec, neighbours: Neighbours): obj
     stop_signal: stop.signal !== 'SIGTERM' || stop.overridesImage ? stop.signal : undefined,
     stop_grace_period: `${stop.graceSeconds}s`,
     ports: container.network === undefined ? nonEmpty(portsOf(spec)) : undefined,
-    network_mode: joined(container.network),
+    network_mode: container.lan === undefined ? joined(container.network) : undefined,
     hostname: container.hostname,
     extra_hosts: container.extraHosts,
     dns: container.dns,
@@ -76,6 +81,11 @@ export function composeServiceOf(spec: ServiceSpec, neighbours: Neighbours): obj
         ? { resources: { reservations: { devices: [{ capabilities: ['gpu'], count: gpus }] } } }
         : undefined,
     devices: spec.devices?.map(({ source, target = source }) => `${source}:${target}`),
+    device_cgroup_rules: container.deviceRules,
+    runtime: container.runtime,
+    userns_mode: container.userns,
+    cgroup: container.cgroup,
+    uts: container.uts,
     cap_add: container.capAdd,
     cap_drop: container.capDrop,
     privileged: container.privileged,

@@ -40,6 +40,7 @@ export function containerForms(
     dns: list,
     dnsSearch: list,
     labels: pairs,
+    deviceRules: list,
   };
   const network: Form = (value, path) =>
     isRaw(value) ? object(value, path, { name: text, aliases: list }) : { name: text(value, path) };
@@ -58,7 +59,12 @@ export interface Surroundings {
 
 export function containerIssues(service: Raw, around: Surroundings): readonly RuleIssue[] {
   const options = optionsOf(service);
-  const issues = [...networkIssues(service, around), ...deviceIssues(service), ...targetIssues(service)];
+  const issues = [
+    ...networkIssues(service, around),
+    ...lanIssues(service, around),
+    ...deviceIssues(service),
+    ...targetIssues(service),
+  ];
   if (around.isTogether && service['runtime'] === 'container') issues.push(...appIssues(service, around));
   for (const option of namespaceOptions) {
     const message = joiningProblem(service, joinedServiceOf(options[option]), around);
@@ -112,6 +118,19 @@ function networkIssues(service: Raw, { isTogether }: Surroundings): readonly Rul
     );
   }
   return issues;
+}
+
+function lanIssues(service: Raw, { isTogether, services }: Surroundings): readonly RuleIssue[] {
+  const { lan, network = 'none' } = optionsOf(service);
+  if (!isSet(lan)) return [];
+  const addresses = itemsOf(lan).map((one) => isRaw(one) && one['address']);
+  const message = [
+    !isTogether && 'only a container of an app has its own address: set `spec.together: true`',
+    !services.includes(service) && 'the runs of a job can overlap, so it cannot have its own address',
+    network !== 'none' && 'it has no network of its own: remove `network`',
+    new Set(addresses).size < addresses.length && 'an address is listed twice',
+  ].find((one) => one !== false);
+  return message === undefined ? [] : [{ path: ['container', 'lan'], message }];
 }
 
 function appIssues(service: Raw, { services }: Surroundings): readonly RuleIssue[] {

@@ -73,7 +73,7 @@ const programForms: Readonly<Record<string, Form>> = {
   '.dockerfile.args': pairs,
   '.dockerfile.secrets': or({ type: 'array', items: text }),
   ...within('.container', {
-    ...each('.aliases .capAdd .capDrop .groups .securityOptions .tmpfs .dns .dnsSearch', orItem),
+    ...each('.aliases .capAdd .capDrop .groups .securityOptions .tmpfs .dns .dnsSearch .deviceRules', orItem),
     ...each('.sysctls .labels', pairs),
     '.extraHosts': or(text, { type: 'object' }),
   }),

@@ -31,7 +31,7 @@ export const originsIn = (manifests: readonly Manifest[]): readonly SentOrigin[]
     );
 
 export const withoutOrigins = (manifests: readonly Manifest[]): readonly Manifest[] =>
-  mapMounts(manifests, ({ files, target }) => ({ files, target }));
+  mapMounts(manifests, ({ origin: _origin, ...mount }) => mount);
 
 function mapMounts(
   manifests: readonly Manifest[],

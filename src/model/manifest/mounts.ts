@@ -8,7 +8,11 @@ import { nameSchema } from '../name-schema.ts';
 import type { ServiceSpec } from '../objects.ts';
 import { normalPath } from '../services/binding.ts';
 import { type Mount, mountSchema } from '../services/container-schema.ts';
-import { fileOriginSchema, mountedArchiveSchema } from '../services/mounted-files-schema.ts';
+import {
+  fileOriginSchema,
+  mountedArchiveSchema,
+  privilegedFilesSchema,
+} from '../services/mounted-files-schema.ts';
 import { mountedFileLimits } from '../services/mounted-files.ts';
 import { type VolumeMount, volumeMountSchema } from '../services/volume-schema.ts';
 import { volumeVariableOf } from '../services/volumes.ts';
@@ -50,6 +54,7 @@ export const manifestMountSchema = z.strictObject({
     .optional()
     .describe('Paths within `files` whose content is not sent.'),
   origin: fileOriginSchema.optional(),
+  privileged: privilegedFilesSchema,
   target: describedAs(volumeMountSchema.shape.target, targetSchema.optional()),
   readOnly: describedAs(mountSchema.shape.readOnly, z.boolean().optional()),
   shared: describedAs(mountSchema.shape.shared, z.boolean().optional()),
@@ -72,6 +77,7 @@ export function storedMounts(written: readonly z.infer<typeof manifestMountSchem
     volume,
     files,
     origin,
+    privileged,
     target,
     readOnly,
     shared,
@@ -84,7 +90,12 @@ export function storedMounts(written: readonly z.infer<typeof manifestMountSchem
     const access = readOnly === true && { readOnly };
     if (typeof files === 'object') {
       const path = normalPath(present(target, 'a mount of files has a target'));
-      mountedFiles.push({ files, target: path, ...(origin && { origin }) });
+      mountedFiles.push({
+        files,
+        target: path,
+        ...(origin && { origin }),
+        ...(privileged && { privileged }),
+      });
     } else if (volume === undefined) {
       mounts.push({
         source: present(source, 'a mount has a source or a volume'),
@@ -142,8 +153,9 @@ export function mountIssues(service: Raw): readonly RuleIssue[] {
     const issues = issuesOf(mount, service);
     if (mount['exclude'] !== undefined && typeof mount['files'] !== 'string')
       issues.push({ path: ['exclude'], message: 'it needs a local path in files' });
-    if (mount['origin'] !== undefined && !hasFiles(mount))
-      issues.push({ path: ['origin'], message: 'it needs files' });
+    for (const field of ['origin', 'privileged'])
+      if (mount[field] !== undefined && !hasFiles(mount))
+        issues.push({ path: [field], message: 'it needs files' });
     if (mount['remote'] === true && (mount['shared'] !== true || mount['source'] === undefined))
       issues.push({ path: ['remote'], message: 'it needs a source, and shared: true' });
     if (mount['remote'] === true && mount['optional'] === true)
@@ -166,7 +178,7 @@ export function mountIssues(service: Raw): readonly RuleIssue[] {
 function filesIssues(mount: Raw, { runtime }: Raw): RuleIssue[] {
   const { files, target, readOnly } = mount;
   const issues: RuleIssue[] = Object.keys(manifestMountSchema.shape)
-    .filter((field) => !['files', 'exclude', 'origin', 'target', 'readOnly'].includes(field))
+    .filter((field) => !['files', 'exclude', 'origin', 'privileged', 'target', 'readOnly'].includes(field))
     .filter((field) => mount[field] !== undefined)
     .map((field) => ({ path: [field], message: 'a mount with files cannot have it' }));
   const add = (field: string, message: string): number => issues.push({ path: [field], message });

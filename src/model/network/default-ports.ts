@@ -9,3 +9,12 @@ export const defaultPorts = {
   mirrors: 9_260,
   discovery: 7_060,
 } as const;
+
+/** How many ports a program tries from `copies`, `files` or `mirrors` on. */
+export const copyPortsTried = 100;
+
+/** All that those programs may try. */
+export const copyPorts = (): readonly number[] =>
+  [defaultPorts.copies, defaultPorts.files, defaultPorts.mirrors].flatMap((first) =>
+    Array.from({ length: copyPortsTried }, (_, at) => first + at),
+  );

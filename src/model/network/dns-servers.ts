@@ -14,7 +14,8 @@ export interface Program extends Pick<ServiceSpec, 'container' | 'image'> {
 }
 
 /** Clients reach its ports although it publishes none. */
-const isOnLan = ({ container }: Program): boolean => container?.network === 'host';
+const isOnLan = ({ container }: Program): boolean =>
+  container?.network === 'host' || container?.lan !== undefined;
 
 /** As far as its definition shows. */
 export function declaresDns(program: Program): boolean {

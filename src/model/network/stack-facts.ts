@@ -4,6 +4,8 @@ import { z } from 'zod';
 import { appNameOf } from '../apps.ts';
 import { oldestLevel, supportedLevel } from '../level.ts';
 import type { Node, Route, Service, Setting } from '../objects.ts';
+import { lanSchema, nodeLansSchema } from './lan-schema.ts';
+import { lansOf } from './lan.ts';
 import { isTraefik } from './own-proxies.ts';
 import { servicePorts } from './published-ports.ts';
 import { isolationSetting, isStrictAt } from './segments.ts';
@@ -51,6 +53,9 @@ export const stackFactsSchema = z.object({
   /** Those that a node's proxy has found in use by another program. */
   held: z.array(z.object({ port: z.int(), protocol: z.string(), node: z.string(), holder: z.string() })),
   networks: z.array(z.object({ name: z.string(), node: z.string() })),
+  /** The addresses that services have in LANs, and the LANs of the nodes. */
+  lans: z.array(z.object({ ...lanSchema.shape, service: z.string() })).optional(),
+  nodeLans: z.array(nodeLansSchema.unwrap()).optional(),
   /** The texts of the settings `orion-hosts` and `orion-middlewares`. */
   hosts: z.string().optional(),
   middlewares: z.string().optional(),
@@ -93,6 +98,10 @@ export function stackFactsOf(
     middlewares: textOf(middlewaresSetting),
     ...(isStrictAt(level, textOf(isolationSetting)) && { isStrict: true }),
     joins: joinsOf(services),
+    lans: services.flatMap(({ metadata, spec }) =>
+      lansOf(spec).map((one) => Object.assign({ service: metadata.name }, one)),
+    ),
+    nodeLans: nodes.flatMap(({ status }) => status.lans ?? []),
     ports: services.flatMap(portsOf),
     routes: routes.map((one) => ({
       name: one.metadata.name,

@@ -127,6 +127,10 @@ export const coreRefusals = {
   'volume-mounted': (name: string, ...users: string[]) => volumeInUse(name, users),
   'directory-shared': (name: string, directory: string) =>
     `Several replicas of the service "${name}" would write to the directory ${directory} of one node at once, which corrupts the data of most programs, such as databases. If the program is made for that, set its replicas in the manifest or Compose file.`,
+  'lan-replicas': (name: string, address: string) =>
+    `Only one container can have the address ${address}: give the service "${name}" one replica.`,
+  'lan-taken': (name: string, address: string, kind: string, holder: string) =>
+    `The ${toNoun(kind)} "${holder}" has the address ${address}: give the service "${name}" another one.`,
   'many-writers': (kind: string, name: string, volume: string) =>
     `Several ${kind === 'Job' ? 'runs or tasks' : 'replicas'} of the ${toNoun(kind)} "${name}" would write to the volume "${volume}" at once, which corrupts the data of most programs, such as databases. Allow only one; ${manyWritersHint(volume)}.`,
   'many-image-writers': (name: string, volume: string, path: string) =>
@@ -259,6 +263,7 @@ export const coreRefusals = {
   'has-devices': () => 'has devices',
   'takes-subnet': (subnet: string) => `takes the subnet ${subnet}`,
   'joins-engine-network': (network: string) => `joins the engine's network ${network}`,
+  'mounts-node-files': (target: string) => `has files of a node at ${target}`,
   'mounts-with-options': (source: string) => `mounts ${source} with optional, relabel or propagation`,
   'sets-option': (option: string) => `sets container.${option}`,
   'raises-ulimit': (ulimit: string, max: number) => `raises container.ulimits.${ulimit} above ${max}`,

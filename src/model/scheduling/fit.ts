@@ -5,6 +5,7 @@ import { agentSupports } from '../capabilities.ts';
 import { jobNameOf } from '../jobs/jobs.ts';
 import { modelLimits } from '../limits.ts';
 import { isPortless } from '../network/client-source.ts';
+import { hasLan, missingLans } from '../network/lan.ts';
 import type { Assignment, Node, Resources, Service, ServiceSpec, Workload } from '../objects.ts';
 import { mebibytes } from '../quantity.ts';
 import { boundNode } from '../services/binding.ts';
@@ -282,6 +283,22 @@ const hasDevices: FitFilter = {
   },
 };
 
+const reachesLans: FitFilter = {
+  name: 'lan',
+  concerns: ({ spec }) => hasLan(spec),
+  check: ({ spec }, { status }) => !hasLan(spec) || missingLans(spec, status.lans).length === 0,
+  explain: (count, { spec }) =>
+    `${count === 1 ? '1 node has' : `${count} nodes have`} no interface in ${missingLans(spec, undefined).join(' or ')}`,
+  detail: ({ spec }, { status }) => {
+    const missing = missingLans(spec, status.lans);
+    return missing.length === 0 ? 'has an interface' : `has no interface in ${missing.join(' ')}`;
+  },
+  remedy: ({ spec }, { metadata, status }) =>
+    status.lans === undefined
+      ? `give ${metadata.name} a container engine that runs as root`
+      : `connect ${metadata.name} to ${missingLans(spec, status.lans).join(' and ')} by cable`,
+};
+
 const hasPaths: FitFilter = {
   name: 'paths',
   concerns: ({ spec }) => requiredPaths(spec).length > 0,
@@ -380,6 +397,7 @@ const fitFilters: readonly FitFilter[] = [
   hasLabels,
   matchesWhere,
   hasDevices,
+  reachesLans,
   hasReportedPaths,
   hasPaths,
   hasDiskSpace,
@@ -447,6 +465,7 @@ export const fitKey = ({ metadata, spec, status }: Asking): string =>
     spec.placement,
     spec.everyNode,
     spec.devices,
+    spec.container?.lan,
     requiredPaths(spec),
     status?.pushedImage,
     isJob({ metadata, spec }),

@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { modelLimits } from '../limits.ts';
+import { nodeLansSchema } from '../network/lan-schema.ts';
 
 export const gpuSchema = z.strictObject({
   id: z
@@ -54,6 +55,7 @@ export const machineFactsSchema = z.strictObject({
     .max(64)
     .describe('Each version of each runtime; the default version comes first.'),
   devices: z.array(z.string().max(256)).max(modelLimits.devicesMax).optional(),
+  lans: nodeLansSchema,
   engineProblem: z.string().max(engineProblemCharsMax).optional(),
   sync: syncSupportSchema.optional(),
   isolationProblem: z.string().max(256).optional(),

@@ -13,6 +13,12 @@ type Field = readonly [name: string, needs: Capability, isUsed: (spec: ServiceSp
 const present = (needs: Capability, ...names: readonly string[]): readonly Field[] =>
   names.map((name) => [name, needs, (spec) => Object.hasOwn(spec, name)]);
 
+const optionsOfLevel6 = ['lan', 'runtime', 'deviceRules', 'userns', 'cgroup', 'uts'] as const;
+
+/** One of its container options that release 0.5.0 lacks. */
+export const newOptionOf = ({ container }: Pick<ServiceSpec, 'container'>): string | undefined =>
+  optionsOfLevel6.find((option) => container?.[option] !== undefined);
+
 const fields: readonly Field[] = [
   ...present(
     'level2',
@@ -47,6 +53,7 @@ const fields: readonly Field[] = [
   ['resources.limits', 'level2', ({ resources }) => resources.limits !== undefined],
   ['networks', 'level4', ({ networks }) => networks !== undefined],
   ['an adopted layer', 'level6', hasLayer],
+  ['container options of 0.6.0', 'level6', (spec) => newOptionOf(spec) !== undefined],
   ['placement.gpus', 'level2', ({ placement }) => placement.gpus !== undefined],
 ];
 

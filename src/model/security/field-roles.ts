@@ -7,7 +7,10 @@ import type { ContainerOptions } from '../services/container-schema.ts';
 
 /** A word names the check in privileges.ts that decides by the value. */
 export const fieldRoles: Readonly<
-  Record<keyof ServiceSpec | keyof JobSpec, 'developer' | 'devices' | 'options' | 'mounts' | 'networks'>
+  Record<
+    keyof ServiceSpec | keyof JobSpec,
+    'developer' | 'devices' | 'options' | 'mounts' | 'networks' | 'files'
+  >
 > = {
   devices: 'devices',
   container: 'options',
@@ -22,8 +25,8 @@ export const fieldRoles: Readonly<
   dockerfile: 'developer',
   model: 'developer',
   triggers: 'developer',
-  // It can name the files of a privileged program (src/server/state/file-protection.ts).
-  mountedFiles: 'developer',
+  // It can also name the files of a privileged program (src/server/state/file-protection.ts).
+  mountedFiles: 'files',
   // It preempts no privileged service.
   priority: 'developer',
   // These run in the container, or as the user of services.
@@ -83,6 +86,14 @@ export const optionRoles: Readonly<Record<keyof ContainerOptions, 'developer' | 
   ipc: 'admin',
   // The kernel mounts it, with any options.
   shares: 'admin',
+  // It can answer for any device of the LAN.
+  lan: 'admin',
+  // The default of an engine may be a sandbox.
+  runtime: 'admin',
+  deviceRules: 'admin',
+  userns: 'admin',
+  cgroup: 'admin',
+  uts: 'admin',
   ulimits: 'ulimits',
   // A port without `target` puts a container on the node's network anyway.
   network: 'developer',

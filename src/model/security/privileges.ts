@@ -26,7 +26,7 @@ const dataDirectories = ['/srv', '/mnt', '/media'];
 
 /** The part of a service, job or workload that these rules are about. */
 export type Program = Pick<Workload, 'app' | 'runtime' | 'mounts' | 'volumes' | 'container' | 'devices'> &
-  Pick<ServiceSpec, 'networks'>;
+  Pick<ServiceSpec, 'networks' | 'mountedFiles'>;
 
 export interface Permitted {
   /** See {@link permittedDirectories}. */
@@ -68,6 +68,10 @@ const checks: Readonly<Record<(typeof checkedRoles)[number], Check>> = {
     if (outside !== undefined) return ['mounts', outside.source];
     const special = containerMounts(program).find(hasMountOptions);
     return special && ['mounts-with-options', special.source];
+  },
+  files: ({ mountedFiles = [] }) => {
+    const ofNode = mountedFiles.find(({ privileged }) => privileged);
+    return ofNode && ['mounts-node-files', ofNode.target];
   },
   // It reaches every port of containers that orion does not run, and can answer under their names.
   networks: ({ networks = [] }, { isForCache }) => {

@@ -119,7 +119,7 @@ export const activeBindings = (service: Bindable): readonly Binding[] =>
 export function sharesData(service: Bindable, replica: Assignment): boolean {
   const { spec, status } = replica;
   if (isHeld(replica)) return false;
-  if (spec.shareLease !== undefined) return true;
+  if (spec.shareLease !== undefined || spec.workload.container?.lan !== undefined) return true;
   if (bindingOf(service, spec.index) !== undefined || sharesVolume(service.spec, spec.workload)) return true;
   if (status.data !== undefined) return usesData(service.spec, status.data);
   if (usesData(service.spec, { mounts: dataMountsOf(spec.workload), imageVolumes: [] })) return true;

@@ -1,6 +1,8 @@
 // The schema of a service's container options and devices, and of the mounts of containers and WebAssembly programs.
 
 import { z } from 'zod';
+import { lanSchema } from '../network/lan-schema.ts';
+import { lanLimits } from '../network/lan.ts';
 
 export const propagations = ['private', 'shared', 'rshared', 'slave', 'rslave'] as const;
 
@@ -208,6 +210,25 @@ export const containerSchema = z.strictObject({
     ),
   // This needs the capability `level5`.
   shares: listOf(shareSchema).describe('NFS and CIFS shares that the engine mounts.'),
+  // These need feature level 6 (../scheduling/older-agents.ts).
+  lan: z
+    .array(lanSchema)
+    .max(lanLimits.networksMax)
+    .optional()
+    .describe('Its own addresses in LANs. With `network: none`, it has only these.'),
+  runtime: z
+    .literal('runc')
+    .optional()
+    .describe("Docker runs it with runc. Absent: with the engine's default."),
+  deviceRules: listOf(
+    matching(/^[abc] (\d+|\*):(\d+|\*) [rwm]{1,3}$/, 'write TYPE MAJOR:MINOR ACCESS, such as c 189:* rwm'),
+  ).describe('Kinds of devices that it may use, also those that are plugged in later.'),
+  userns: z
+    .literal('host')
+    .optional()
+    .describe('It has the user ids of its node, also if the engine remaps them.'),
+  cgroup: z.literal('host').optional().describe('It sees the cgroups of its node.'),
+  uts: z.literal('host').optional().describe('It has the host name of its node.'),
 });
 
 const confinementSchema = z.strictObject({

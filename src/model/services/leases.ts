@@ -7,6 +7,7 @@
 // If a user shortens the lease, the former length counts until the node has acknowledged the change.
 // A replica that writes to a share has a lease of its own (src/features/share-leases/schema.ts), which may have no end.
 
+import { hasLan } from '../network/lan.ts';
 import type { Assignment, Node, Service, Volume } from '../objects.ts';
 import { isEnded, isHeld } from './replica.ts';
 import { volumeNamesOf } from './volumes.ts';
@@ -72,7 +73,7 @@ export function awaitedLease(
     const lease = name === target ? undefined : node.status.leases?.find(isPredecessor);
     if (lease === undefined) continue;
     return lease.seconds === undefined
-      ? `${name}, on which ${lease.service} may still write to its share: if that machine is off, run \`orion unbind ${lease.service}\``
+      ? `${name}, on which ${lease.service} may still ${hasLan(spec) ? 'have its address' : 'write to its share'}: if that machine is off, run \`orion unbind ${lease.service}\``
       : `the end of the lease of ${name}, which may run ${lease.service} for ${lease.seconds} s after it lost contact`;
   }
   return undefined;

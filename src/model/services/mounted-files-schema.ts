@@ -28,6 +28,7 @@ export const fileOriginSchema = z
   .strictObject({
     node: z.string().max(253).describe('The node from which they were sent.'),
     path: z.string().max(4_096).startsWith('/').describe('Their path there, without symbolic links.'),
+    link: z.string().max(4_096).startsWith('/').optional().describe('The symbolic link that led to `path`.'),
     relabel: mountSchema.shape.relabel,
   })
   .describe(
@@ -37,12 +38,20 @@ export const fileOriginSchema = z
 export type FileOrigin = z.infer<typeof fileOriginSchema>;
 export type SentOrigin = FileOrigin & { readonly service: string; readonly target: string };
 
+export const privilegedFilesSchema = z
+  .literal(true)
+  .optional()
+  .describe(
+    'They are files of a node, so the service needs the role admin, as it would to mount their path.',
+  );
+
 export const mountedFilesSchema = z
   .array(
     z.strictObject({
       files: mountedArchiveSchema.describe('The archive with the file or directory.'),
       target: z.string().describe('Its path in the container.'),
       origin: fileOriginSchema.optional(),
+      privileged: privilegedFilesSchema,
     }),
   )
   .min(1)

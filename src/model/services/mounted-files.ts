@@ -9,6 +9,7 @@
 //     A developer's keeps none of a privileged program: the response would confirm a guess of its files.
 // M5. Files that were sent from a node have an origin. There, the service mounts their path, so that changes reach it at once.
 //     An origin is kept in the status, with the digest of its archive. So an undo to other files ends it.
+//     The archive follows the changes at the origin (src/features/origins/).
 
 import { MiB } from '../../lib/limits.ts';
 

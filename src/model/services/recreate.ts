@@ -7,7 +7,7 @@ import { dataMountsOf, sharesData } from './binding.ts';
 import { sharesPorts } from './container-options.ts';
 import { isHeld, isReserving } from './replica.ts';
 import { volumeNamesOf, writesVolume } from './volumes.ts';
-import { sharesOf } from './written-data.ts';
+import { leasedBy } from './written-data.ts';
 
 export const isRecreated = (service: Service | undefined): boolean =>
   service?.spec.rollout?.strategy === 'recreate';
@@ -82,12 +82,12 @@ export const formerWriter = (
       row.spec.desired === 'stopped' &&
       isReserving(row) &&
       serviceOf(row.spec.service) === undefined &&
-      (commonData(service.spec, row.spec.workload) !== undefined || writesShareOf(service, row)),
+      (commonData(service.spec, row.spec.workload) !== undefined || holdsLeaseOf(service, row)),
   );
 
-const writesShareOf = (service: Service, { spec }: Assignment): boolean =>
-  spec.shareLease !== undefined &&
-  sharesOf(spec.workload).some((one) => sharesOf(service.spec).includes(one));
+const holdsLeaseOf = (service: Service, { spec }: Assignment): boolean =>
+  (spec.shareLease ?? spec.workload.container?.lan) !== undefined &&
+  leasedBy(spec.workload).some((one) => leasedBy(service.spec).includes(one));
 
 type Storage = Pick<ServiceSpec, 'mounts' | 'volumes'>;
 

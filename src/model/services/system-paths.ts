@@ -15,6 +15,12 @@ const exact =
 export const isSystemPath = (path: string): boolean =>
   exact.test(path) || /\.sock(?:et)?$/.test(path) || isWithin(path, trees);
 
+const ofMachine =
+  /^\/(?:(?:var\/)?run(?!\/secrets\/)|var\/log|var\/lib\/(?:docker|containers|orion)|(?:usr\/(?:local\/)?)?(?:s?bin|lib\w*)|etc\/(?:g?shadow|sudoers|sub[ug]id|fstab|mtab|issue|lsb-release|pam\.d|systemd|docker|ssh\/ssh_host_[^/]+))(?:\/|$)/;
+
+/** It describes its machine, or works only there. So a copy would be wrong on another node, although that need not have the path. */
+export const isOfMachine = (path: string): boolean => isSystemPath(path) || ofMachine.test(path);
+
 /** A directory that holds far more than the data of one app, as a file manager or a backup tool mounts it. */
 export const isWideDirectory = (path: string): boolean =>
   /^\/(?:home(?:\/[^/]+)?|root|mnt|media|srv|opt|var(?:\/lib)?|usr)$/.test(path);

@@ -3,6 +3,7 @@
 // orion copies, keeps and backs up only volumes. So it cannot take back what a program has done to the other kinds.
 
 import { supportedLevel } from '../level.ts';
+import { lansOf } from '../network/lan.ts';
 import type { Job, Service, ServiceSpec } from '../objects.ts';
 import { dataMountsOf, keptVolumesOf, sharedMountsOf, usesWritten } from './binding.ts';
 import { isSystemPath } from './system-paths.ts';
@@ -56,6 +57,12 @@ export function sharesOf(spec: Storage, level: number = supportedLevel): readonl
     ...ofEngine.flatMap(({ device, readOnly }) => (readOnly === true ? [] : device)),
   ];
 }
+
+/** What no two containers may hold at once, although no node binds it: its shares, and its addresses in LANs. */
+export const leasedBy = (spec: Storage): readonly string[] => [
+  ...sharesOf(spec),
+  ...lansOf(spec).map(({ address }) => address),
+];
 
 /** A path such as `/etc/localtime` is no data of an app, although many files mount it without `:ro`. */
 const withoutSystemPaths = (paths: readonly string[], level: number): readonly string[] =>

@@ -28,7 +28,7 @@ export function sparedUsersOf({ volumes, users }: VolumeGroup): readonly string[
 }
 
 /** Any volume that it mounts may demand the fence, but only one of its own manifest may waive it. */
-function isSpared(members: readonly Service[], volumes: readonly Volume[]): boolean {
+export function isSpared(members: readonly Service[], volumes: readonly Volume[]): boolean {
   const names = new Set(members.flatMap(({ spec }) => volumeNamesOf(spec)));
   const mounted = volumes.filter(({ metadata }) => names.has(metadata.name));
   const isWaived = ({ metadata, spec }: Volume): boolean =>

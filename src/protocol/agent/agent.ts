@@ -22,6 +22,7 @@ import { maskLogs } from './masked-logs.ts';
 import { fileOrders, fileReport } from './named-files.ts';
 import { networkOrders, networkReports } from './network.ts';
 import { findOriginals } from './originals.ts';
+import { readOrigin } from './origins.ts';
 import { otelOrder, otelReport } from './otel.ts';
 import { checkPaths, findFiles } from './paths.ts';
 import { replicaOrders, replicaReports } from './replicas.ts';
@@ -76,6 +77,7 @@ export const calls = [
   checkPaths,
   findFiles,
   checkLease,
+  readOrigin,
   orderUpgrade,
   readUsage,
   surveyOriginals,

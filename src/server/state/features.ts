@@ -3,6 +3,7 @@
 export { addressState } from '../../features/address/apply.ts';
 export { alertState } from '../../features/alerts/apply.ts';
 export { appActionState } from '../../features/app-actions/apply.ts';
+export { originState } from '../../features/origins/apply.ts';
 export { shareLeaseState } from '../../features/share-leases/apply.ts';
 export { backupState } from '../../features/volume-backups/apply.ts';
 export { buildState } from '../../features/builds/apply.ts';

@@ -1,6 +1,9 @@
 // How the projects of one machine depend on each other: through ports and networks. Pure.
 
 import type { ComposeDraft } from '../../../importing/compose/compose.ts';
+import type { ServiceDraft } from '../../../importing/draft.ts';
+import type { Lan } from '../../../model/network/lan-schema.ts';
+import { lansOf } from '../../../model/network/lan.ts';
 import type { HostProject } from './host/projects.ts';
 
 /** A project with its import. */
@@ -54,7 +57,11 @@ export const sharedNetworksOf = (a: Subject, b: Subject): readonly string[] =>
 
 /** Whether its app would still be on this network of the engine. */
 export const staysOn = (subject: Subject, network: string): boolean =>
-  itemsOf(subject, 'networks').some(({ name, engine }) => name === network && engine !== undefined);
+  itemsOf(subject, 'networks').some(({ name, engine }) => name === network && engine !== undefined) ||
+  (subject.draft?.services ?? []).flatMap(draftedLansOf).some((one) => one.network === network);
+
+export const draftedLansOf = (service: ServiceDraft): readonly Lan[] =>
+  lansOf<Lan>({ container: service.get('container') as object | undefined });
 
 /** Whether a container of `subject` is in a namespace of one of `other`, such as the network of a VPN. */
 export const joins = (subject: Subject, other: Subject): boolean =>

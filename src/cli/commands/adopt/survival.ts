@@ -3,6 +3,7 @@
 import type { ServiceDraft } from '../../../importing/draft.ts';
 import type { Neighbours } from '../../../importing/other-users.ts';
 import { isWithin } from '../../../lib/posix-path.ts';
+import type { Lan } from '../../../model/network/lan-schema.ts';
 import type { Firewall } from '../../../model/network/port-facts-schema.ts';
 import { requiredPaths } from '../../../model/scheduling/paths.ts';
 import type { Mount } from '../../../model/services/container-schema.ts';
@@ -10,13 +11,15 @@ import { isSystemPath } from '../../../model/services/system-paths.ts';
 import { formatBytes } from '../../../views/text.ts';
 import { firewallRefusalOf, type HostFirewall, lackingRulesOf } from './access/firewall.ts';
 import { dataOf, type DraftedMount, overlaps, type Place } from './data.ts';
-import type { Subject } from './relations.ts';
+import { draftedLansOf, type Subject } from './relations.ts';
 
 export interface OtherMachine {
   /** The space for copies. */
   readonly spareBytes: number;
   readonly gpus: number;
   readonly hasDevice: (path: string) => boolean;
+  /** Default: it is in the same LANs as this machine. */
+  readonly reaches?: (lan: Lan) => boolean;
   /** If the path is on a network file system here, it must be so there. */
   readonly hasPath: (path: string) => boolean;
   /** Its own proxy has the web ports, so it serves no routes. */
@@ -190,6 +193,10 @@ function lacksOn(other: OtherMachine, subject: Subject, { isOnNetwork, firewall 
     ...[...new Set(devices)]
       .filter((one) => !other.hasDevice(one))
       .map((one) => `it needs the device ${one}`),
+    ...services
+      .flatMap(draftedLansOf)
+      .filter((one) => other.reaches?.(one) === false)
+      .map(({ subnet }) => `it needs another machine with an interface in ${subnet}`),
     ...(Math.max(0, ...gpus) > other.gpus ? ['it needs a GPU'] : []),
     ...lackingRulesOf(subject, firewall?.forward, other.firewall).map(
       (rule) => `its port needs this firewall rule on another machine, too: ${rule}`,

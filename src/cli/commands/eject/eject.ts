@@ -14,6 +14,7 @@ import { defaultAddressIn } from '../../../model/network/default-address.ts';
 import type { Service, Volume } from '../../../model/objects.ts';
 import { hasOneReplica } from '../../../model/services/image-volumes.ts';
 import { isReserving } from '../../../model/services/replica.ts';
+import { findLans } from '../../../platform/net/lans.ts';
 import { lineOf } from '../../../project/other-tools/command-line.ts';
 import { printable } from '../../../views/text.ts';
 import { appNameIn, readApp } from '../../apps.ts';
@@ -103,6 +104,8 @@ export class EjectCommand extends ClientCommand {
       networks: {
         ofOthers: new Set(others.flatMap(({ spec }) => spec.networks ?? []).map(({ name }) => name)),
         existing: await engine.networks(),
+        subnets: await engine.subnets(),
+        links: findLans([]).links,
       },
       containers: await engine.containers(names),
       movedPorts: await movedPortsHere(client, app.name),

@@ -8,11 +8,13 @@ import { text } from 'node:stream/consumers';
 import type { OrionClient } from '../../../client/index.ts';
 import { until } from '../../../lib/until.ts';
 import { hostsIn, type KeptPort, movedPortsOf } from '../../../model/network/hosts.ts';
+import type { UsedSubnet } from '../../../model/network/lan-schema.ts';
 import { hostsSetting } from '../../../model/network/setting-names.ts';
 import type { ServiceSpec } from '../../../model/objects.ts';
 import type { Mount } from '../../../model/services/container-schema.ts';
 import { engineSocket } from '../../../platform/engine/engine-socket.ts';
 import { Engine } from '../../../platform/engine/engine.ts';
+import { readUsedSubnets } from '../../../platform/engine/subnets.ts';
 import type { Environment } from '../../connection/context-file.ts';
 import { localNodesOf } from '../../local-nodes.ts';
 
@@ -65,6 +67,10 @@ export class LocalEngine {
   async networks(): Promise<ReadonlyMap<string, string | undefined>> {
     const all = await this.#list<{ Name: string; Labels?: Labels }>('/networks');
     return new Map(all.map(({ Name, Labels }) => [Name, Labels?.['com.docker.compose.network']]));
+  }
+
+  subnets(): Promise<readonly UsedSubnet[]> {
+    return readUsedSubnets(this.#engine).catch(() => []);
   }
 
   /** Resolves when the agent has removed the containers of `services`, or with false after a while. */

@@ -24,6 +24,7 @@ import { failsOverByItself } from '../../../model/volumes/policy.ts';
 import { readDefaultAddresses } from '../../../platform/engine/default-addresses.ts';
 import { engineSocket } from '../../../platform/engine/engine-socket.ts';
 import { Engine } from '../../../platform/engine/engine.ts';
+import { readUsedSubnets } from '../../../platform/engine/subnets.ts';
 import { describeHolder } from '../../../platform/net/port-holder.ts';
 import { lineOf } from '../../../project/other-tools/command-line.ts';
 import { localDisk } from '../../../project/other-tools/compose/local-disk.ts';
@@ -121,7 +122,13 @@ export class ComposeStart {
   }
 
   static async read(client: OrionClient, request: ComposeRequest, terminal: Terminal): Promise<ComposeStart> {
-    const start = new ComposeStart(client, request, terminal, await readCluster(client));
+    const state = await readCluster(client);
+    const engine = new Engine(() => engineSocket(terminal.context.env));
+    const engineSubnets =
+      request.options.engineSubnets ??
+      (state.localNode === undefined ? undefined : await readUsedSubnets(engine).catch(() => undefined));
+    const options = { ...request.options, engineSubnets };
+    const start = new ComposeStart(client, { ...request, options }, terminal, state);
     await start.#readEngine();
     return start;
   }

@@ -7,6 +7,7 @@ import { defaultPorts } from '../../../model/network/default-ports.ts';
 import { loadCluster } from '../../../platform/config/cluster.ts';
 import { machineAddresses } from '../../../platform/discovery/machine-addresses.ts';
 import { group as multicastGroup } from '../../../platform/discovery/multicast.ts';
+import { readAppPorts } from '../../../platform/fs/app-ports-file.ts';
 import { readRelayPort } from '../../../platform/fs/relay-port-file.ts';
 import { ownInterfaces } from '../../../platform/net/interfaces.ts';
 import { agentDirectory, clusterFile, type InstalledMachine, type Place } from '../machine.ts';
@@ -40,7 +41,10 @@ export function needsOf(host: Host): readonly Need[] {
   const { api, relay, copies, files, mirrors, discovery } = defaultPorts;
   // A node without a peer serves the API while it holds the shared address.
   const ofPeer = place === undefined ? [api] : [place.api.port, place.raft.port];
-  const ports = [...ofPeer, readRelayPort(agentDirectory(directory)) ?? relay, copies, files, mirrors];
+  const ofApps = readAppPorts(agentDirectory(directory));
+  const freeFrom = (port: number): number => (ofApps.includes(port) ? freeFrom(port + 1) : port);
+  const ofCopies = [copies, files, mirrors].map(freeFrom);
+  const ports = [...ofPeer, readRelayPort(agentDirectory(directory)) ?? relay, ...ofCopies];
   const has = (program: string): boolean =>
     ['usr', 'usr/local', 'snap'].some((prefix) => existsSync(`${system.root}/${prefix}/bin/${program}`));
   // Docker resolves names within the container, and admits its own traffic. A machine without an engine may get Podman later.

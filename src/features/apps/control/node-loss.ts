@@ -3,6 +3,7 @@
 // L2. A unit that waits for a manual failover or for its first copy gets the capacity that the others leave.
 // L3. A service that keeps a replica on another node continues, even if the lost replica fits nowhere.
 
+import { hasLan } from '../../../model/network/lan.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
 import { isJobMember } from '../../../model/scheduling/app.ts';
 import { isStep } from '../../../model/services/dependencies.ts';
@@ -141,7 +142,7 @@ function shareObstacle(
     return pending(`${node} has not confirmed the lease of ${spec.service} yet`);
   return {
     kind: 'manual-failover',
-    message: `${spec.service} writes to a share, and waits for \`orion unbind\` so that it never runs twice`,
+    message: `${spec.service} ${hasLan(spec.workload) ? 'has its own address' : 'writes to a share'}, and waits for \`orion unbind\` so that it never runs twice`,
     hint: thirdMachineHint,
   };
 }

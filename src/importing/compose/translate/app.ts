@@ -112,6 +112,8 @@ export interface App {
   readonly defaultAddresses: Readonly<Record<string, string>>;
   /** See `LoadOptions.formerAddresses`. */
   readonly formerAddresses: ReadonlyMap<string, readonly string[]>;
+  /** See `LoadOptions.engineSubnets`. */
+  readonly engineSubnets: NonNullable<LoadOptions['engineSubnets']>;
   readonly unset: Unset;
   /** By title. */
   readonly members: ReadonlyMap<string, Member>;

@@ -14,7 +14,8 @@ import { isBridge, type JoinedNetwork, joinedNetworksOf } from './shared-network
 /** Returns it, or undefined for all addresses. Throws INVALID. */
 export function setDefaultAddress(member: Member, app: App): string | undefined {
   const { title, service, draft } = member;
-  const network = service.get('network_mode')?.text() === 'bridge' ? 'bridge' : gatewayOf(member, app);
+  const bridges = joinedNetworksOf(member, app).filter(isBridge);
+  const network = service.get('network_mode')?.text() === 'bridge' ? 'bridge' : gatewayOf(bridges);
   const written = typeof network === 'object' ? writtenFor(network, app) : undefined;
   const adopted = Object.hasOwn(app.defaultAddresses, title) ? app.defaultAddresses[title] : undefined;
   const known = app.storage.serviceNamed(draft.name);
@@ -41,9 +42,9 @@ const peek = ({ content }: Field, key: string): Field | undefined =>
 const priorityOf = ({ options }: JoinedNetwork): number => Number(peek(options, 'gw_priority')?.content ?? 0);
 
 /** Docker publishes on the network that is the container's gateway: by priority, and then by name. */
-function gatewayOf(member: Member, app: App): JoinedNetwork | undefined {
-  return joinedNetworksOf(member, app)
-    .filter((one) => isBridge(one) && !one.isInternal)
+export function gatewayOf(networks: readonly JoinedNetwork[]): JoinedNetwork | undefined {
+  return networks
+    .filter((one) => !one.isInternal)
     .toSorted((a, b) => priorityOf(b) - priorityOf(a) || (a.name < b.name ? -1 : 1))[0];
 }
 

@@ -27,8 +27,9 @@ export function checkFixedAddresses(app: App): void {
     .filter(({ container }) => container['network'] === undefined)
     .flatMap((member) =>
       joinedNetworksOf(member, app)
+        .filter(isBridge)
         .flatMap((network) => {
-          const isKept = isBridge(network) && addressesOn(network, app, false).subnet !== undefined;
+          const isKept = addressesOn(network, app, false).subnet !== undefined;
           const keys = isKept ? ['ipv6_address'] : ['ipv4_address', 'ipv6_address'];
           return keys.flatMap((key) => network.options.get(key)?.text() || []);
         })

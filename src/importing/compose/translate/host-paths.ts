@@ -21,12 +21,14 @@ import { showsPassword } from '../../variable-values.ts';
 import type { Field } from '../load/field.ts';
 import type { App, Member } from './app.ts';
 import { isOptionalPath } from './optional.ts';
+import { outsideFilesOf } from './outside-files.ts';
 
 export interface Mount extends Pick<NodeMount, 'optional' | 'relabel' | 'propagation'> {
   readonly source?: string;
   readonly volume?: string;
   readonly files?: string;
   readonly origin?: FileOrigin;
+  readonly privileged?: true;
   readonly target: string;
   readonly readOnly?: boolean;
   readonly shared?: true;
@@ -214,7 +216,7 @@ function reportSwitch(bind: Bind, { volume, path }: Replacement, app: App): void
   }
 }
 
-/** Read-only files of the project travel with the app. */
+/** Read-only files of the project travel with the app, and some others do (outside-files.ts). */
 function sentMount(
   bind: Bind,
   { written, inner }: Readonly<Record<'written' | 'inner', readonly string[]>>,
@@ -223,7 +225,9 @@ function sentMount(
   const { member, hostPath, isInProject, place, isSecret } = bind;
   const { project, cluster, storage } = app;
   const isInDirectory = isInProject && isWithin(hostPath, [project.directory]);
-  if (place.readOnly !== true || !isInDirectory || keepsForm(bind, app)) return undefined;
+  if (place.readOnly !== true || keepsForm(bind, app)) return undefined;
+  const access = isInDirectory ? {} : outsideFilesOf(bind, app);
+  if (access === undefined) return undefined;
   if (isWithin(hostPath, written) || storage.isWrittenByOthers(hostPath)) return undefined;
   if (storage.isLocal(hostPath) || storage.hasLocalWithin(hostPath)) return undefined;
   // An insecure cluster would show a secret to everyone, so the default protection does not send one.
@@ -239,7 +243,7 @@ function sentMount(
   storage.sent.add(storage.titleOf(hostPath));
   member.draft.note('Its read-only files are read at each start, and travel with it.', 'mounts');
   const more = exclude.length > 0 ? { exclude } : originOf(bind, app);
-  return { files: hostPath, target: place.target, ...more };
+  return { files: hostPath, target: place.target, ...more, ...access };
 }
 
 /** A mount of a path that contains a converted one would keep that volume in use. */
@@ -248,7 +252,14 @@ function originOf({ hostPath, options }: Bind, { project, cluster, storage }: Ap
   const isUnderstood = levelIn(cluster?.stacks) >= siteLevel;
   if (node === undefined || !isUnderstood || storage.replacedBelow(hostPath).length > 0) return {};
   const path = project.disk.realPathOf(hostPath);
-  return { origin: { node, path, ...(options?.relabel && { relabel: options.relabel }) } };
+  return {
+    origin: {
+      node,
+      path,
+      ...(path !== hostPath && { link: hostPath }),
+      ...(options?.relabel && { relabel: options.relabel }),
+    },
+  };
 }
 
 function nodeMount(bind: Bind, app: App): Mount | File {

@@ -86,16 +86,11 @@ export function checkNetworks(app: App): void {
   const { project, members, findings } = app;
   const attached = [...members.values()].filter(({ container }) => container['network'] === undefined);
   const used = new Set<string>();
-  for (const joined of attached.flatMap((member) => joinedNetworksOf(member, app))) {
-    const { key, driver, isInternal } = joined;
+  for (const joined of attached.flatMap((member) => joinedNetworksOf(member, app).filter(isBridge))) {
+    const { key, isInternal } = joined;
     if (used.has(key) || (key === 'default' && project.model.get('networks')?.get(key) === undefined))
       continue;
     used.add(key);
-    if (!isBridge(joined)) {
-      findings.todo(
-        `Left out: the ${driver} network ${key}. Its containers have no address in the LAN: publish their ports, or write "network_mode: host".`,
-      );
-    }
     if (isInternal && !isStrict(app)) {
       findings.say(
         `The network ${key} is internal in Compose. Here its containers can open connections to the outside${unlessStrict}.`,

@@ -1,6 +1,7 @@
 // The options of a container that pass to the engine as they are, its devices, and its resources.
 
 import { resolve } from '../../../lib/posix-path.ts';
+import { levelIn } from '../../../model/network/stack-facts.ts';
 import type { Device } from '../../../model/services/container-schema.ts';
 import type { Field } from '../load/field.ts';
 import { type App, type Member, withoutAbsent } from './app.ts';
@@ -46,6 +47,14 @@ const options: Readonly<Record<string, readonly [string, (field: Field) => unkno
   stdin_open: ['stdin', flag],
 };
 
+/** These exist from feature level 6 on, and only for the values that match. Others stay unread, and so get a comment. */
+const newOptions: Readonly<Record<string, readonly [string, RegExp]>> = {
+  runtime: ['runtime', /^(?:io\.containerd\.)?(runc)(?:\.v2)?$/],
+  userns_mode: ['userns', /^(host)$/],
+  cgroup: ['cgroup', /^(host)$/],
+  uts: ['uts', /^(host)$/],
+};
+
 /** Modes of namespaces that every container of an app has anyway. */
 const usualModes = new Set(['', 'bridge', 'default', 'private', 'shareable']);
 
@@ -79,8 +88,18 @@ export function setOptions(member: Member, app: App): void {
       'securityOptions',
     );
   }
+  if (levelIn(app.cluster?.stacks) >= 6) setNewOptions(member);
   setResources(member);
   setDevices(member, app);
+}
+
+function setNewOptions({ service, container }: Member): void {
+  for (const [key, [option, pattern]] of Object.entries(newOptions)) {
+    const field = service.get(key);
+    container[option] = typeof field?.content === 'string' ? pattern.exec(field.content)?.[1] : undefined;
+    if (container[option] !== undefined) field?.accept();
+  }
+  container['deviceRules'] = service.get('device_cgroup_rules')?.texts();
 }
 
 const coresOf = (field: Field | undefined): number | undefined =>

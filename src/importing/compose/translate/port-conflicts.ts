@@ -1,5 +1,6 @@
 // Finds published ports that are already in use in the cluster. Every node serves them, so two stacks that Compose ran on two machines collide.
 
+import { isLoopback } from '../../../lib/address.ts';
 import { OrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
 import { keptPortsOf } from '../../../model/network/hosts.ts';
@@ -117,7 +118,8 @@ function conflictOf(port: Published, app: App, facts: StackFacts): Conflict | un
       isRefused: true,
     };
   }
-  if (facts.peerPorts.some(hasTcp)) return { cause: "orion's peers listen there", isRefused: false };
+  if (facts.peerPorts.some(hasTcp) && !isLoopback(address ?? ''))
+    return { cause: "orion's peers listen there", isRefused: false };
   const kept = keptPortsOf(hostsOf(app)).find((one) => one.app !== app.name && portsCollide(one, wanted));
   if (kept !== undefined) {
     const release = `if ${kept.app} is gone, run orion adopt on ${kept.node} again`;

@@ -9,6 +9,7 @@ import type { Field } from '../load/field.ts';
 import { type App, definitionOf, externalNameOf, hostsOf, imageNameOf, type Member } from './app.ts';
 import { isOnEveryNode } from './every-node.ts';
 import { isInternalElsewhere } from './isolation.ts';
+import { knownSubnetOf } from './known-subnets.ts';
 import { containerNameOf } from './members.ts';
 
 export interface JoinedNetwork {
@@ -44,11 +45,13 @@ export function joinedNetworksOf(member: Member, app: App): readonly JoinedNetwo
         ? options.part(null)
         : definitionOf(project, 'networks', options.part(key));
       const [external, named] = [externalNameOf(definition, key), definition.get('name')?.text()];
+      const name = (external ?? named) || (external === undefined ? `${project.name}_${key}` : key);
+      const known = external === undefined ? undefined : knownSubnetOf({ name }, app);
       return {
         key,
-        name: (external ?? named) || (external === undefined ? `${project.name}_${key}` : key),
+        name,
         kind: external === undefined ? (named ? 'named' : 'own') : 'external',
-        driver: definition.get('driver')?.text() ?? 'bridge',
+        driver: known?.driver ?? definition.get('driver')?.text() ?? 'bridge',
         isInternal:
           definition.get('internal')?.flag() === true ||
           (external !== undefined && isInternalElsewhere(external || key, app)),

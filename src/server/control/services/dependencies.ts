@@ -39,7 +39,7 @@ import {
   isReady,
   isUnknown,
 } from '../../../model/services/replica.ts';
-import { sharesOf } from '../../../model/services/written-data.ts';
+import { leasedBy } from '../../../model/services/written-data.ts';
 import { rowsOf } from '../../state/rows.ts';
 import type { View } from '../../state/view.ts';
 import type { Wait } from '../wait.ts';
@@ -176,7 +176,7 @@ function waitForData(service: Service, view: View): Wait | undefined {
   const { name, uid } = service.metadata;
   if (view.assignmentsOfService(name).some(({ spec }) => spec.serviceUid === uid)) return undefined;
   const replicas =
-    sharesOf(service.spec).length > 0
+    leasedBy(service.spec).length > 0
       ? [...view.assignments.values()]
       : pinsOf({ members: [service] }).flatMap(({ node }) => view.assignmentsOfNode(node));
   const writer = formerWriter(service, replicas, (other) => view.services.get(other));

@@ -48,7 +48,7 @@ import {
 } from '../../../model/services/recreate.ts';
 import { holdsSlot, isHeld, isLive, isTrial, priorityOf } from '../../../model/services/replica.ts';
 import { trialsOn } from '../../../model/services/trials.ts';
-import { sharesOf } from '../../../model/services/written-data.ts';
+import { leasedBy } from '../../../model/services/written-data.ts';
 import { suspendingVolume } from '../../../model/volumes/operations.ts';
 import { lastGoodOf } from '../last-good.ts';
 import type { Overlay } from '../overlay.ts';
@@ -292,7 +292,7 @@ function obstacleOnNode(
 /** A9 to A11, A14: the operations, and replicas of other services and jobs, that keep one of `service` from starting on `node`. */
 export function obstacleFromOthers(overlay: Overlay, service: Service, node: string): Reason | undefined {
   const { app, mounts, volumes } = service.spec;
-  const hasShare = overlay.level >= 6 && sharesOf(service.spec).length > 0;
+  const hasShare = overlay.level >= 6 && leasedBy(service.spec).length > 0;
   if ((app ?? mounts ?? volumes) === undefined && !hasShare) return undefined;
   const busy = suspendingVolume(service, overlay); // A11
   if (busy !== undefined) return ['volume-suspends', busy.metadata.name, busy.status.operation?.kind ?? ''];

@@ -21,6 +21,7 @@ import { listsCapability } from '../../../model/capabilities.ts';
 import type { ApplyResult } from '../../../model/command.ts';
 import { type ConditionUpdate, restated } from '../../../model/conditions.ts';
 import { isAttempt } from '../../../model/jobs/jobs.ts';
+import { lanLevel } from '../../../model/network/lan.ts';
 import type { Assignment, Node, NodeState, Volume } from '../../../model/objects.ts';
 import { hasAppLeft } from '../../../model/scheduling/app.ts';
 import type { MachineFacts } from '../../../model/scheduling/machine-facts.ts';
@@ -83,6 +84,7 @@ export function registerNode(overlay: Overlay, command: CommandOf<'node.register
       ...(facts?.isolationProblem !== undefined && { isolationProblem: facts.isolationProblem }),
       ...marksOfNode(overlay, capabilities),
       ...(facts?.devices !== undefined && { devices: facts.devices }),
+      ...(facts?.lans !== undefined && overlay.level >= lanLevel && { lans: facts.lans }),
       ...(reportsPaths && { paths: existing?.status.paths ?? [] }),
       ...(facts?.lacks !== undefined && { lacks: facts.lacks }),
       ...(facts?.git !== undefined && { git: facts.git }),

@@ -4,9 +4,11 @@
 // W2. A revert cannot be refused, so it lowers the number of replicas instead.
 // W3. `orion scale` does not put a second replica on a writable directory of the node. A manifest may, with a warning:
 //     a directory has no `manyWriters`, and may hold logs or uploads.
+// W4. An address in a LAN is as exclusive (lan.ts).
 
 import type { ApplyResult, Manifest } from '../../../model/command.ts';
 import { programsIn } from '../../../model/jobs/jobs.ts';
+import { hasLan } from '../../../model/network/lan.ts';
 import type { Job, Service, ServiceSpec, Volume } from '../../../model/objects.ts';
 import { workersOf } from '../../../model/scheduling/witness.ts';
 import { imageMountsOf } from '../../../model/services/image-volumes.ts';
@@ -14,6 +16,7 @@ import { isHeld, isLive } from '../../../model/services/replica.ts';
 import { writesVolume } from '../../../model/services/volumes.ts';
 import { exclusiveVolumesOf, sharedDirectoryOf, writersOf } from '../../../model/volumes/writers.ts';
 import type { Overlay } from '../overlay.ts';
+import { refusedLans } from './lan.ts';
 import { rootOf } from './outcome.ts';
 import { refused } from './validate.ts';
 
@@ -27,7 +30,8 @@ export function refusedWriters(
   overlay: Overlay,
   manifests: readonly Manifest[] = [],
 ): ApplyResult | undefined {
-  if (overlay.volumes().length === 0) return undefined;
+  const ofLan = refusedLans(overlay);
+  if (ofLan !== undefined || overlay.volumes().length === 0) return ofLan;
   for (const owner of [...overlay.services(), ...overlay.jobs()]) {
     const volume = exclusiveVolumesOf(owner.spec, volumesOf(overlay)).find((one) =>
       gainsWriters(overlay, owner, one),
@@ -72,7 +76,8 @@ export function withinWriters(overlay: Overlay, service: Service, spec: ServiceS
     writesVolume(service.spec, volume)
       ? service.spec.replicas
       : replicas.filter((one) => writesVolume(one.spec.workload, volume)).length;
-  const most = Math.max(1, Math.min(...exclusiveVolumesOf(spec, volumesOf(overlay)).map(writersOn)));
+  const writers = hasLan(spec) ? [1] : exclusiveVolumesOf(spec, volumesOf(overlay)).map(writersOn);
+  const most = Math.max(1, Math.min(...writers));
   const { scale } = spec;
   const exceeds = scale !== undefined && scale.min + (scale.warm ?? 0) > most;
   return {

@@ -13,6 +13,7 @@ import {
   ignoreMissing,
   isPodmanBefore,
 } from '../../../../platform/engine/engine.ts';
+import { readUsedSubnets } from '../../../../platform/engine/subnets.ts';
 import { completed } from './podman.ts';
 
 interface Listed extends Partial<Pick<Inspected, 'Mounts'>> {
@@ -26,14 +27,15 @@ interface Listed extends Partial<Pick<Inspected, 'Mounts'>> {
 
 /** Throws EngineError or EngineGone. */
 export async function readHost(engine: Engine): Promise<Host> {
-  const [kind, info, { Volumes }, networks] = await Promise.all([
+  const [kind, info, { Volumes }, networks, subnets] = await Promise.all([
     engine.kind(),
     engine.ask<Host['info']>({ path: '/info' }),
     engine.ask<{ readonly Volumes: Host['volumes'] | null }>({ path: '/volumes' }),
     engine.ask<Host['networks']>({ path: '/networks' }),
+    readUsedSubnets(engine),
   ]);
   const [isPodman, canChangeRestart] = [kind.podman !== undefined, !isPodmanBefore(kind, 5, 1)];
-  return { isPodman, canChangeRestart, info, volumes: Volumes ?? [], networks };
+  return { isPodman, canChangeRestart, info, volumes: Volumes ?? [], networks, subnets };
 }
 
 /** Without those of `docker compose run`. Throws EngineGone, or EngineError if the engine cannot list them. */

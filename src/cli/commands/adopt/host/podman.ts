@@ -28,7 +28,19 @@ interface Report {
 interface Specification {
   readonly process: Fields & { readonly env?: readonly string[] };
   readonly mounts: readonly SpecifiedMount[];
-  readonly linux: Fields & { readonly sysctl?: Readonly<Record<string, string>> };
+  readonly linux: Fields & {
+    readonly sysctl?: Readonly<Record<string, string>>;
+    readonly devices?: readonly DeviceRule[];
+    readonly resources?: { readonly devices?: readonly DeviceRule[] };
+  };
+}
+
+interface DeviceRule {
+  readonly allow?: boolean;
+  readonly type?: string;
+  readonly major?: number;
+  readonly minor?: number;
+  readonly access?: string;
 }
 
 interface SpecifiedMount {
@@ -100,6 +112,7 @@ function merged(container: Container, report: Report, specification: Specificati
     HostConfig: {
       ...HostConfig,
       Sysctls: Object.fromEntries(sysctls),
+      DeviceCgroupRules: HostConfig['Privileged'] === true ? [] : deviceRulesOf(specification),
       Tmpfs: { ...HostConfig.Tmpfs, ...Object.fromEntries(tmpfs) },
       Mounts: [...subpaths, ...(HostConfig.Mounts ?? [])],
     },
@@ -114,6 +127,16 @@ function merged(container: Container, report: Report, specification: Specificati
         .map(({ destination }) => `a mount of Podman at ${destination}`),
     ],
   };
+}
+
+/** Each of its devices has a rule, too. */
+function deviceRulesOf({ linux: { devices = [], resources } }: Specification): readonly string[] {
+  const numberOf = (number = -1): string => (number < 0 ? '*' : String(number));
+  const kindOf = ({ type = 'a', major, minor }: DeviceRule): string =>
+    `${type} ${numberOf(major)}:${numberOf(minor)}`;
+  return (resources?.devices ?? [])
+    .filter((rule) => rule.allow === true && !devices.map(kindOf).includes(kindOf(rule)))
+    .map((rule) => `${kindOf(rule)} ${rule.access}`);
 }
 
 const given = (fields: object): readonly string[] =>

@@ -189,6 +189,7 @@ async function projectOf(
       engineInternals: host.networks.filter(({ Internal }) => Internal === true).map(({ Name }) => Name),
       defaultAddresses: defaultAddressesOf(group),
       formerAddresses: formerAddressesOf(group),
+      engineSubnets: host.subnets,
       layers,
     },
     isRootless: host.info.SecurityOptions?.includes('name=rootless') === true,
