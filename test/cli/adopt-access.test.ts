@@ -85,7 +85,11 @@ function planOf(
     data: { ...present(assumedCluster.data, 'it has facts'), services },
     stacks: { ...present(assumedCluster.stacks, 'it has facts'), ...facts },
   };
-  const arrangement = arrange(projects, { cluster, localNode: 'this-machine', begun: new Map() });
+  const arrangement = arrange(
+    projects,
+    { cluster, localNode: 'this-machine', begun: new Map() },
+    new Set(['wiki-test']),
+  );
   const { steps } = planAdoption(projects.map(arrangement.subjectOf), {
     isReplaceable: true,
     measure: () => 0,
@@ -140,22 +144,41 @@ const caddy = (more: object = { ports: ['80:80', '443:443'] }): HostProject =>
   project('gate', { image: 'caddy:2', ...more });
 
 describe('a proxy', () => {
-  test('stays with its ports, and only an app with another way in survives', () => {
-    const { rows, host } = planOf([
-      caddy(),
-      project('blog', {}),
-      project('local', { ports: ['127.0.0.1:8081:80'] }),
-      project('git', { ports: ['2222:22'] }),
-      project('shop', { ports: ['8080:80'] }),
-      project('rows', { image: 'redis:7' }),
-    ]);
-    expect(rows['gate']).toBe('leave | no | it is a proxy with published ports');
-    for (const name of ['blog', 'local', 'git'])
-      expect(rows[name]).toMatch(
-        /^adopt \| no \| it is reached only through gate, which stays.* on another node, gate cannot reach it/,
-      );
-    for (const name of ['shop', 'rows']) expect(rows[name]).toMatch(/^adopt \| yes/);
+  const others = (): readonly HostProject[] => [
+    project('blog', {}),
+    project('local', { ports: ['127.0.0.1:8081:80'] }),
+    project('shop', { ports: ['8080:80'] }),
+    project('rows', { image: 'redis:7' }),
+  ];
+  const routes = [{ name: 'a', app: 'a', hasTls: false }];
+
+  test('is adopted with its ports, and its apps survive', () => {
+    const { rows, host, fieldOf } = planOf([caddy(), ...others()]);
+    for (const row of Object.values(rows)) expect(row).toMatch(/^adopt \| yes/);
+    expect(fieldOf('gate', 'ports')).toMatchObject([{ publish: 80 }, { publish: 443 }]);
+    expect(host.ports).toEqual([]);
+  });
+
+  test.each<[string, Partial<StackFacts>]>([
+    ["the cluster's routes have ports 80 and 443", { routes }],
+    ['old has port 443', { ports: [{ port: 443, protocol: 'tcp', service: 'old', app: 'old' }] }],
+    ['old has port 80', { hosts: 'other: { ports: [{ app: old, port: 80 }] }' }],
+    ['upgrade all machines first', { level: 5 }],
+  ])('stays if %s, and then no app that it serves survives', (reason, facts) => {
+    const { rows, host } = planOf([caddy(), ...others()], facts);
+    expect(rows['gate']).toMatch(new RegExp(`^leave .*${reason}`));
+    for (const name of ['blog', 'local'])
+      expect(rows[name]).toMatch(/^adopt \| no \| it is reached only through gate, which stays/);
+    expect(rows['shop']).toMatch(/^adopt \| no \| it is served by gate, which stays/);
+    expect(rows['rows']).toMatch(/^adopt \| yes/);
     expect(host.ports).toEqual([80, 443].map((port) => ({ app: 'gate', port })));
+  });
+
+  test('says which of its projects stay behind', () => {
+    const left = { ...running(project('blog', {})), obstacles: ['it has --rm'] };
+    expect(planOf([caddy(), left]).rows['gate']).toMatch(
+      /^adopt \| yes .*does not reach the containers of blog/,
+    );
   });
 
   test("still reaches an app on that app's own network", () => {
@@ -171,7 +194,7 @@ describe('a proxy', () => {
     expect(fieldOf('shop', 'networks')).toMatchObject([{ name: 'shop_default', engine: 'join' }]);
   });
 
-  test('is adopted if it is a tunnel or in the network of the host, and its apps then share its fate', () => {
+  test('may be a tunnel or in the network of the host, and its apps share its fate', () => {
     const tunnel = (more: object): HostProject =>
       project('gate', { image: 'cloudflare/cloudflared', ...more });
     expect(planOf([tunnel({}), project('blog', {})]).rows).toMatchObject({
@@ -182,13 +205,11 @@ describe('a proxy', () => {
       /^adopt \| no \| it is reached only through gate, which does not survive/,
     );
     const onHost = [caddy({ network_mode: 'host' }), project('blog', { ports: ['127.0.0.1:8080:80'] })];
-    expect(planOf(onHost).host.ports).toEqual([80, 443].map((port) => ({ app: 'gate', port })));
+    expect(planOf(onHost).host.ports).toEqual([]);
     expect(planOf(onHost).rows['blog']).toMatch(/^adopt \| yes/);
-    expect(planOf(onHost, { routes: [{ name: 'a', app: 'a', hasTls: false }] }).rows['gate']).toMatch(
-      /^leave/,
-    );
+    expect(planOf(onHost, { routes }).rows['gate']).toMatch(/^leave/);
     expect(planOf([tunnel({}), running(project('blog', {}), {}, { exposed: [] })]).rows['gate']).toMatch(
-      /^leave .*blog, which exposes no port/,
+      /^adopt/,
     );
   });
 
@@ -206,9 +227,7 @@ describe('a proxy', () => {
     expect(planOf([nginx('allow 172.16.0.0/12')]).rows['web']).toMatch(/^adopt/);
   });
 
-  test('holds back a project that it knows by an address, its only port, or a name that Compose gives', () => {
-    const fixed = running(project('blog', {}), {}, { fixedOn: ['edge'] });
-    expect(planOf([caddy(), fixed]).rows['blog']).toMatch(/^leave .*fixed address/);
+  test('holds back a project that it knows by its only port, or by a name that Compose gives', () => {
     const { rows } = planOf([
       traefik(['--providers.docker.defaultRule=Host(`{{ .Name }}.test`)']),
       project('blog', {}),
@@ -235,93 +254,52 @@ describe('a proxy', () => {
 });
 
 describe('behind Traefik', () => {
-  const middlewares = {
-    lan: { ipAllowList: { sourceRange: ['10.0.0.0/8'] } },
-    gzip: { compress: {} },
-    usual: { chain: { middlewares: ['lan', 'gzip'] } },
-    login: { basicAuth: { users: ['me:$apr1$x'] } },
-    both: { chain: { middlewares: ['gzip', 'login'] } },
-  };
-
-  test('routes get the restrictions of its files, and a site with any other gets none', () => {
-    const { rows, routesOf, fieldOf } = planOf([
-      traefik([], { http: { middlewares } }),
-      site('wiki', 'usual@file'),
-      ...['both@file', 'missing@file', 'lan'].map((name, at) => site(`closed${at}`, name)),
-    ]);
-    expect(routesOf('wiki')).toEqual(route('wiki', { allow: ['10.0.0.0/8'], compress: true }));
-    expect(rows['wiki']).toMatch(/^adopt \| yes/);
-    for (const name of ['closed0', 'closed1', 'closed2']) {
-      expect(rows[name]).toMatch(/^adopt \| no \| it is reached only through gate/);
-      expect(routesOf(name)).toEqual([]);
-      expect(fieldOf(name, 'container')).toMatchObject({ labels: { 'traefik.enable': 'true' } });
-    }
-  });
-
-  test('the middlewares of entry points apply to every route', () => {
-    const behind = (name: string): unknown =>
-      planOf([
-        traefik([`--entrypoints.web.http.middlewares=${name}`], { http: { middlewares } }),
-        site('wiki'),
-      ]).routesOf('wiki');
-    expect(behind('lan@file')).toEqual(route('wiki', { allow: ['10.0.0.0/8'] }));
-    expect(behind('login@file')).toEqual([]);
-  });
-
-  const guarded = (): HostProject =>
-    traefik(['--entrypoints.web.http.middlewares=lan@file'], { http: { middlewares } });
-
-  test('they also apply to a container on another network', () => {
-    const labels = labelsOf('wiki');
-    const wiki = running(project('wiki', { networks: ['default'], labels }), {
-      labels,
-      networks: ['wiki_default'],
+  test('labels stay, and become no routes', () => {
+    const { rows, routesOf, fieldOf } = planOf([traefik(), site('wiki', 'login@file')]);
+    expect(rows).toMatchObject({ gate: expect.stringMatching(/^adopt \| yes/), wiki: 'adopt | yes' });
+    expect(routesOf('wiki')).toEqual([]);
+    expect(fieldOf('wiki', 'container')).toMatchObject({
+      labels: { ...labelsOf('wiki', 'login@file'), 'traefik.docker.network': 'edge' },
     });
-    expect(planOf([guarded(), wiki]).routesOf('wiki')).toEqual(route('wiki', { allow: ['10.0.0.0/8'] }));
   });
 
-  test('they outlast Traefik while the cluster has its apps', () => {
-    const { host } = planOf([guarded(), site('wiki')]);
-    const facts = { hosts: textWith({}, 'this-machine', host) };
-    expect(planOf([], facts, { wiki: 'this-machine' }).host).toEqual({ proxies: host.proxies, ports: [] });
-    expect(planOf([], facts).host).toEqual({ proxies: [], ports: [] });
-  });
-
-  const wikiWith = (more: Readonly<Record<string, string>>, name = 'wiki'): HostProject => {
-    const labels = Object.entries(more).map(([key, value]) => [`traefik.http.${key}`, value] as const);
-    return project(name, { expose: ['80'], labels: { ...labelsOf(name), ...Object.fromEntries(labels) } });
+  const ofRelease5 = {
+    hosts: JSON.stringify({
+      'this-machine': {
+        proxies: [{ app: 'gate', serves: ['wiki'], networks: ['edge'], routes: { tls: true, ports: {} } }],
+        ports: [{ app: 'gate', port: 80 }],
+      },
+    }),
+    routes: [{ name: 'wiki-test', app: 'wiki', hasTls: true }],
   };
 
-  const toSecure = '--entrypoints.web.http.redirections.entrypoint.to=websecure';
-  const inFront = (name: string): string => `--entrypoints.web.http.middlewares=${name}@file`;
-  // Traefik 3.7 serves the same.
-  test.each<[readonly string[], string | undefined, object | undefined]>([
-    [[], 'web', {}],
-    [[], 'http', undefined],
-    [[toSecure], 'web', undefined],
-    [[toSecure], 'web,websecure', { tls: 'auto' }],
-    [['--entrypoints.websecure.asdefault=true'], undefined, { tls: 'auto' }],
-    [['--entrypoints.vpn.address=100.64.0.1:81'], 'vpn', undefined],
-    [[inFront('lan'), inFront('gzip')], 'web', { allow: ['10.0.0.0/8'], compress: true }],
-  ])('with %j, a router at the entry points %s gets the route %j', (flags, names, options) => {
-    const gate = traefik(
-      ['--entrypoints.websecure.address=:443', ...flags],
-      { http: { middlewares } },
-      { ports: ['80:80', '443:443'] },
-    );
-    const wiki = wikiWith(names === undefined ? {} : { 'routers.wiki.entrypoints': names });
-    expect(planOf([gate, wiki]).routesOf('wiki')).toEqual(
-      options === undefined ? [] : route('wiki', options),
-    );
+  test('a second adoption takes the Traefik that release 0.5.0 has left, and frees its ports', () => {
+    const { rows, host, fieldOf } = planOf([traefik()], ofRelease5, { wiki: 'this-machine' });
+    expect(rows['gate']).toMatch(/^adopt \| yes .*it replaces the routes wiki-test/);
+    expect(fieldOf('gate', 'ports')).toMatchObject([{ publish: 80 }]);
+    expect(host).toMatchObject({ proxies: [{ app: 'gate', serves: ['wiki'] }], ports: [] });
   });
 
-  test('a Traefik on loopback is remembered while the cluster has its sites', () => {
-    const { host } = planOf([traefik([], {}, { ports: ['127.0.0.1:80:80'] }), site('wiki')]);
-    const facts = { hosts: textWith({}, 'this-machine', host), traefikSites: ['wiki'] };
-    expect(planOf([], facts, { wiki: 'this-machine' }).host.proxies).toMatchObject([{ app: 'gate' }]);
+  test('it replaces no route that a user has written', () => {
+    const routes = [...ofRelease5.routes, { name: 'own', app: 'wiki', hasTls: false }];
+    const { rows, host } = planOf([traefik()], { ...ofRelease5, routes }, { wiki: 'this-machine' });
+    expect(rows['gate']).toMatch(/^leave .*routes have ports/);
+    expect(host).toMatchObject({ proxies: [{ routes: {} }], ports: [{ app: 'gate', port: 80 }] });
   });
+});
 
+describe('labels without a Traefik', () => {
+  const facts = { middlewares: 'lan@file: { allow: [10.0.0.0/8] }\ndefault@entrypoint: {}' };
+  const routesWith = (more: Readonly<Record<string, string>>): unknown => {
+    const labels = Object.entries(more).map(([key, value]) => [`traefik.http.${key}`, value] as const);
+    const wiki = project('wiki', {
+      expose: ['80'],
+      labels: { ...labelsOf('wiki'), ...Object.fromEntries(labels) },
+    });
+    return planOf([wiki], facts).routesOf('wiki');
+  };
   const adminRule = { 'routers.admin.rule': 'Host(`wiki.test`) && PathPrefix(`/admin`)' };
+  const lanOnly = { ...adminRule, 'routers.admin.middlewares': 'lan@file' };
   const redirect = (regex: string): Record<string, string> => ({
     'routers.wiki.middlewares': 'away',
     'middlewares.away.redirectregex.regex': regex,
@@ -333,35 +311,18 @@ describe('behind Traefik', () => {
     [redirect('^https?://([^/]+)/admin.*'), false],
     [redirect('https://(.*)/.well-known/carddav'), true],
     [redirect('^https://www.(.*)'), true],
+    // It would serve /admin.php without the protection of /admin.
+    [lanOnly, false],
+    [
+      {
+        ...lanOnly,
+        'routers.wiki.middlewares': 'wide',
+        'middlewares.wide.ipallowlist.sourcerange': '0.0.0.0/0',
+      },
+      false,
+    ],
   ])('with %j, the site has a route: %s', (labels, hasRoute) => {
-    const { rows, routesOf } = planOf([traefik([], { http: { middlewares } }), wikiWith(labels)]);
-    expect(rows['wiki']).toMatch(/^adopt/);
-    expect(JSON.stringify(routesOf('wiki')).includes('wiki.test')).toBe(hasRoute);
-  });
-
-  test('a router in the labels of another container may restrict a site', () => {
-    const { rows, routesOf } = planOf([
-      traefik([], { http: { middlewares } }),
-      wikiWith({ 'services.wiki.loadbalancer.server.port': '80' }),
-      wikiWith(
-        { ...adminRule, 'routers.admin.middlewares': 'lan@file', 'routers.admin.service': 'wiki@docker' },
-        'guard',
-      ),
-    ]);
-    expect(rows['gate']).toContain('admin@docker may restrict');
-    expect(routesOf('wiki')).toEqual([]);
-  });
-
-  const lanOnly = { ...adminRule, 'routers.admin.middlewares': 'lan@file' };
-
-  test.each<Record<string, string>>([
-    {},
-    { 'routers.wiki.middlewares': 'wide', 'middlewares.wide.ipallowlist.sourcerange': '0.0.0.0/0' },
-  ])('a site gets no route that would serve /admin.php without the protection of /admin: %j', (labels) => {
-    const wiki = wikiWith({ ...lanOnly, ...labels });
-    const { rows, routesOf } = planOf([traefik([], { http: { middlewares } }), wiki]);
-    expect(rows['wiki']).toMatch(/^adopt \| no .*\/admin\.php/s);
-    expect(routesOf('wiki')).toEqual([]);
+    expect(JSON.stringify(routesWith(labels)).includes('wiki.test')).toBe(hasRoute);
   });
 
   test.each<Record<string, string>>([
@@ -370,66 +331,9 @@ describe('behind Traefik', () => {
     { 'routers.wiki.rule': 'Host(`other.test`)' },
     { 'routers.wiki.middlewares': 'lan@file' },
   ])('a protected path has a route if no longer name escapes it: %j', (labels) => {
-    const { routesOf } = planOf([
-      traefik([], { http: { middlewares } }),
-      wikiWith({ ...lanOnly, ...labels }),
-    ]);
-    expect(routesOf('wiki')).toHaveLength(2);
-    expect(routesOf('wiki')).toContainEqual(
-      expect.objectContaining({ path: '/admin', allow: ['10.0.0.0/8'] }),
-    );
-  });
-
-  test('its file counts instead of its flags, and a container that it does not expose gets no route', () => {
-    const options = {
-      providers: { docker: { exposedByDefault: false } },
-      entryPoints: {
-        web: { address: ':80', http: { redirections: { entryPoint: { to: 'websecure' } } } },
-        websecure: { address: ':443' },
-      },
-    };
-    const service = {
-      image: 'traefik',
-      command: ['--providers.docker.constraints=x'],
-      ports: ['80:80', '443:443'],
-      volumes: ['./traefik.yml:/etc/traefik/traefik.yml:ro'],
-    };
-    const { 'traefik.enable': _enable, ...labels } = labelsOf('hidden');
-    const { routesOf } = planOf([
-      project('gate', service, { 'traefik.yml': options }),
-      site('wiki'),
-      project('hidden', { expose: ['80'], labels }),
-    ]);
-    expect(routesOf('wiki')).toEqual(route('wiki', { tls: 'auto' }));
-    expect(routesOf('hidden')).toEqual([]);
-  });
-
-  test('a port that only the image exposes is that of the route', () => {
-    const labels = labelsOf('wiki');
-    expect(planOf([traefik(), running(project('wiki', { labels }), { labels })]).routesOf('wiki')).toEqual(
-      route('wiki'),
-    );
-  });
-
-  const admin = {
-    rule: 'Host(`wiki.test`) && PathPrefix(`/admin`)',
-    middlewares: ['login'],
-    service: 'x@docker',
-  };
-  test.each<[string, Parameters<typeof traefik>]>([
-    ['not at port 80 of all addresses', [[], {}, { ports: ['100.64.0.1:80:80'] }]],
-    ['not at port 80 of all addresses', [[], {}, { ports: [] }]],
-    ['has constraints', [['--providers.docker.constraints=Label(`a`,`b`)']]],
-    ['default entry point is vpn', [['--entrypoints.vpn.address=:81', '--entrypoints.vpn.asDefault']]],
-    ['client certificates', [[], { tls: { options: { default: { clientAuth: { caFiles: ['ca'] } } } } }]],
-    ['admin@file may restrict', [[], { http: { routers: { admin } } }]],
-    ['cannot be read', [[], '{{ range $x := list }}\nhttp: {}\n{{ end }}']],
-    ['cannot be read', [[], {}, { volumes: [] }]],
-  ])('there are no routes if it says: %s', (reason, args) => {
-    const { rows, routesOf } = planOf([traefik(...args), site('wiki')]);
-    expect(rows['gate']).toContain(reason);
-    expect(rows['wiki']).toMatch(/^adopt \| no/);
-    expect(routesOf('wiki')).toEqual([]);
+    const routes = routesWith({ ...lanOnly, ...labels });
+    expect(routes).toHaveLength(2);
+    expect(routes).toContainEqual(expect.objectContaining({ path: '/admin', allow: ['10.0.0.0/8'] }));
   });
 });
 
@@ -570,15 +474,6 @@ describe('a port that is taken', () => {
     const { host } = planOf(['a', 'b'].map((name) => project(name, { ports: ['8080:80'] })));
     expect(host.ports).toEqual([{ app: 'b', port: 8080, publish: 8081, keeps: false }]);
   });
-});
-
-test.for([
-  [false, /^adopt \| yes/],
-  [true, /^adopt \| no \| it is reached only through gate/],
-] as const)('a site behind Traefik, if the other nodes keep the web ports: %s', ([keepsWebPorts, row]) => {
-  const assumed = assumedSite({ spareBytes: Infinity, isOnNetwork: () => false });
-  const others = assumed.others.map((one) => Object.assign(one, { keepsWebPorts }));
-  expect(planOf([traefik(), site('blog')], {}, {}, { ...assumed, others }).rows['blog']).toMatch(row);
 });
 
 describe('the firewall of the machine', () => {

@@ -33,7 +33,11 @@ export function commitEpoch(overlay: Overlay, volume: Volume, change: NewEpoch):
   const isFirstAfterRestore = isUnconfirmed(volume, overlay.clusterId); // V7
   const next = latest + (isFirstAfterRestore ? volumeLimits.epochsSkippedAfterRestore : 1);
   const { lagSeconds: _lagSeconds, ...rest } = withoutWork(overlay, volume.status, error);
-  const idle = withField(rest, 'displacedFrom', displacedFrom(volume, change));
+  const idle = withField(
+    rest,
+    'displacedFrom',
+    overlay.level < 6 ? displacedFrom(volume, change) : undefined,
+  );
   const status: Volume['status'] = {
     ...withVersionCheck(overlay, volume, withField(idle, 'holders', swapped), origin),
     ...(isFirstAfterRestore && { confirmedIn: overlay.clusterId }),
@@ -56,7 +60,7 @@ export function commitEpoch(overlay: Overlay, volume: Volume, change: NewEpoch):
   });
 }
 
-/** Of several failovers and drains, the first counts. Any other move is a user's choice of a node, or the return. */
+/** A leader of level 5 moves it back there. Of several failovers and drains, the first counts. Any other move is a user's choice of a node, or the return. */
 function displacedFrom(
   { status: { node: former, displacedFrom: earlier, operation } }: Volume,
   { node, error }: NewEpoch,

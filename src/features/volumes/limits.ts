@@ -47,8 +47,6 @@ export const copyLimits = {
 
 /** The bounds of moves, restores and imports. Their time limits are in src/model/holds/deadline.ts. */
 export const operationLimits = {
-  /** Before a drain or a return tries a failed move again. */
+  /** Before a drain tries a failed move again. */
   drainBackoff: { baseMs: 10_000, maxMs: 1_800_000 },
-  /** The attempts to return count until there has been none for this long. */
-  returnMemoryMs: 86_400_000,
 } as const;

@@ -2,30 +2,15 @@
 //
 // H1. A port that a node keeps for an app leads only to that app, whether Compose or orion runs it. orion never takes it for another
 //     app or for routes, not even while it is free, as it is during a reboot.
-// H2. Behind a listed proxy, Traefik's labels become routes only if the proxy has `routes`.
+// H2. Behind a listed proxy, Traefik's labels become no routes.
 
 import { z } from 'zod';
 import { parseYamlSetting, validOrUndefined } from '../documents/yaml-setting.ts';
 import { nameSchema } from '../name-schema.ts';
 import { canonicalAddress } from './listening-address.ts';
-import { middlewaresSchema } from './middlewares.ts';
 import { portCountSchema, portSchema } from './published-port-schema.ts';
 import { hostsSetting } from './setting-names.ts';
 import { networkNameSchema } from './shared-network-schema.ts';
-
-/** The parts of a Traefik's own configuration that apply to the routers of labels. */
-const routesSchema = z.strictObject({
-  /** A container needs no `traefik.enable`. */
-  exposedByDefault: z.boolean().optional(),
-  /** Entry points serve every router with TLS. */
-  tls: z.boolean().optional(),
-  /** Entry points put these before the middlewares of every router. */
-  first: z.array(z.string()).optional(),
-  /** Those of its files, and the entry points that serve routers to everyone. The setting `orion-middlewares` overrides them. */
-  middlewares: middlewaresSchema.optional(),
-  /** By `APP/SERVICE`: the port that it takes if no label names one. */
-  ports: z.record(z.string(), portSchema).optional(),
-});
 
 const proxySchema = z.strictObject({
   /** The project of the proxy. */
@@ -34,7 +19,8 @@ const proxySchema = z.strictObject({
   serves: z.array(nameSchema).default([]),
   /** Those of the engine. It also serves later apps that join one. */
   networks: z.array(networkNameSchema).default([]),
-  routes: routesSchema.optional(),
+  /** Release 0.5.0 has made routes from the labels of its apps. They give way when the proxy is adopted. */
+  routes: z.object({}).optional(),
 });
 
 const keptPortSchema = z.strictObject({

@@ -26,6 +26,10 @@ const kinds: readonly (readonly [ProxyKind, RegExp])[] = [
 export const proxyKindOf = (image: string): ProxyKind | undefined =>
   kinds.find(([, images]) => images.test(image))?.[0];
 
+/** Whether it finds containers only on networks of the engine: by its socket, or by its DNS server. */
+export const asksEngine = (image: string): boolean =>
+  proxyKindOf(image) === 'engine' || /^(?:nginx-proxy-manager|npmplus|swag)$/.test(image);
+
 /** `words`: its command, its arguments and the names of its variables. */
 export const isTraefik = (image: string, words: readonly string[]): boolean =>
   /^traefik(?:-custom|-proxy)?$/.test(image) ||
@@ -122,11 +126,15 @@ export const isPublic = ({ publish, address }: Reachable['ports'][number]): bool
   publish !== undefined && (address === undefined || !isLoopback(address));
 
 /** Other apps use these on a proxy's network, without the proxy. */
-const backends = /^(?:postgres.*|postgis|pgvector|mysql|mariadb|mongo|redis|valkey|memcached|.*mosquitto)$/;
+const backends =
+  /^(?:postgres.*|postgis|pgvector|mysql|mariadb|mongo|redis|valkey|memcached|.*mosquitto|.*socket-proxy)$/;
 const sshPort = 22;
 
-/** Whether an app behind a proxy has a site to which no route and no published port leads. */
-export function needsProxy(app: readonly Reachable[]): boolean {
+/**
+ * How an app on a proxy's network depends on that. `whole`: it has a site to which no route and no published port leads. `partial`: the
+ * addresses of its sites are those of the proxy.
+ */
+export function dependenceOnProxy(app: readonly Reachable[]): 'whole' | 'partial' | undefined {
   const isOpen = (one: Reachable): boolean => {
     const { network, ports, hasRoute } = app.find(({ name }) => one.network === `service:${name}`) ?? one;
     const [, sitePort] =
@@ -136,7 +144,8 @@ export function needsProxy(app: readonly Reachable[]): boolean {
     return hasRoute || network === 'host' || ports.some((port) => isPublic(port) && isSite(port));
   };
   const sites = app.filter(hasSiteLabels);
-  if (sites.length > 0) return !sites.every(isOpen);
+  if (sites.length > 0) return sites.every(isOpen) ? 'partial' : 'whole';
   const fronts = app.filter(({ image }) => !backends.test(image) && proxyKindOf(image) !== 'tunnel');
-  return fronts.length > 0 && !fronts.some(isOpen);
+  if (fronts.length === 0 || fronts.some(({ hasRoute }) => hasRoute)) return undefined;
+  return fronts.some(isOpen) ? 'partial' : 'whole';
 }

@@ -56,7 +56,7 @@ export type OperationStep = { readonly name: string; readonly id: string } & (
   | { readonly kind: 'volume.abort'; readonly error: string }
 );
 
-/** Begins a move for the drain of the volume's node, or back to its `displacedFrom`. */
+/** Begins a move for the drain of the volume's node, or below level 6 back to its `displacedFrom`. */
 export interface Evacuation {
   readonly kind: 'volume.evacuate';
   readonly name: string;

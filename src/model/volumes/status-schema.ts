@@ -313,9 +313,7 @@ export const storedStatusShape = {
   displacedFrom: z
     .string()
     .optional()
-    .describe(
-      'The node from which a failover or a drain has taken it. It returns if its own proxy is there.',
-    ),
+    .describe('Before 0.6.0: the node from which a failover or a drain has taken it.'),
   needsAdmin: z
     .literal(true)
     .optional()

@@ -50,6 +50,10 @@ const obstacle = z.strictObject({
     .literal(true)
     .exactOptional()
     .describe('It resolves itself, such as a first copy in progress.'),
+  isPartial: z
+    .literal(true)
+    .exactOptional()
+    .describe('Some clients would still reach the app, so a failover helps them.'),
 });
 
 export type Obstacle = z.infer<typeof obstacle>;

@@ -19,7 +19,9 @@ export const allowsManualFailover = (obstacle: Obstacle): boolean =>
 
 /** Whether the obstacle would make `failover: auto` useless. A missing image may still be pulled, and a rehearsal may be outdated. */
 export const blocksFailover = (obstacle: Obstacle): boolean =>
-  isLasting(obstacle) && !['manual-failover', 'no-image', 'rehearsal'].includes(obstacle.kind);
+  isLasting(obstacle) &&
+  obstacle.isPartial !== true &&
+  !['manual-failover', 'no-image', 'rehearsal'].includes(obstacle.kind);
 
 /** The first such obstacle. A small cluster has none, because it suspends automatic failover until that would succeed. */
 export const blockerAmong = (obstacles: readonly Obstacle[]): Obstacle | undefined =>

@@ -22,7 +22,7 @@ import { ImportingCommand } from '../services/importing-command.ts';
 import { restoreOriginals } from '../services/protect/paths.ts';
 import { ComposeStart, Detached, readCluster, type Terminal } from '../services/start-compose.ts';
 import { ownerOf, programsIn } from '../services/start-owner.ts';
-import { reloadProxies, storeEntry } from './access/apply.ts';
+import { deleteRoutes, protectServed, reloadProxies, routesInLabels, storeEntry } from './access/apply.ts';
 import { arrange, type Arrangement } from './access/arrangement.ts';
 import { directoriesBelow, isFrom, projectIn } from './candidates.ts';
 import { commonChanges } from './changes.ts';
@@ -98,7 +98,7 @@ export class AdoptCommand extends ImportingCommand {
       ...(await readMachine(all, client, setting.localNode)),
       isReplaceable: setting.isReplaceable,
     };
-    const plan = await this.#plan(all, machine, setting, arrangement.hosts);
+    const plan = await this.#plan(all, machine, setting, arrangement);
     const items = plan.steps.filter(({ subject }) => subjects.includes(subject)).map(({ item }) => item);
     const steps = plan.steps.filter(({ item }) => item.action === 'adopt');
     const isFinal = this.dryRun || steps.length === 0;
@@ -124,7 +124,7 @@ export class AdoptCommand extends ImportingCommand {
     if (!this.yes) await confirm(this.context, `this stops and converts ${names}, one after the other`);
     await store();
     const results = await despiteHangup(this.context, (signal) =>
-      this.#convertAll(steps, setting, arrangement.hosts, signal),
+      this.#convertAll(steps, setting, arrangement, signal),
     );
     this.warn(plan.warnings);
     if (this.showsTable) return;
@@ -139,7 +139,7 @@ export class AdoptCommand extends ImportingCommand {
     all: readonly Subject[],
     machine: Machine,
     setting: Setting,
-    hosts: Rehearsal['hosts'],
+    { hosts, imitationsOf }: Arrangement,
   ): Promise<Plan> {
     const { cluster, localNode: node } = setting;
     const refusals = new Map<Subject, readonly string[]>();
@@ -148,7 +148,8 @@ export class AdoptCommand extends ImportingCommand {
       if (cluster === assumedCluster || node === undefined || cluster.stacks?.isAdmin === false) return plan;
       const known = refusals.size;
       for (const { subject, item, neighbours } of plan.steps) {
-        if (item.action === 'leave' || subject.isBegun) continue;
+        // The cluster would refuse the ports of a proxy while it has the routes that give way to it.
+        if (item.action === 'leave' || subject.isBegun || imitationsOf(subject.name).length > 0) continue;
         const reasons = await refusalsOf(subject, neighbours, this.#rehearsal(node, hosts));
         if (reasons.length > 0) refusals.set(subject, reasons);
       }
@@ -216,7 +217,8 @@ export class AdoptCommand extends ImportingCommand {
     const files = directories
       .filter((directory) => !known.some((one) => isFrom(one, directory)))
       .map((directory) => projectIn(directory, env));
-    const arrangement = arrange([...known, ...files], setting);
+    const inLabels = setting.cluster.stacks?.routes.length ? await routesInLabels(this.client()) : undefined;
+    const arrangement = arrange([...known, ...files], setting, inLabels);
     const all = [...known.filter(isChosen), ...files]
       .map(arrangement.subjectOf)
       // The file alone could start the app on other directories than those of the containers.
@@ -282,7 +284,7 @@ export class AdoptCommand extends ImportingCommand {
   async #convertAll(
     steps: readonly Step[],
     { begun, localNode = '' }: Setting,
-    hosts: Rehearsal['hosts'],
+    { hosts, servedBy, imitationsOf }: Arrangement,
     signal: AbortSignal,
   ): Promise<ReadonlyMap<string, Result>> {
     const results = new Map<string, Result>();
@@ -291,8 +293,12 @@ export class AdoptCommand extends ImportingCommand {
         .filter((other) => other.subject !== subject)
         .filter((other) => sharedNetworksOf(subject, other.subject).some((one) => !staysOn(subject, one)))
         .map((other) => other.subject.name);
-    // Those that have begun are stopped, so they come first. A project follows those that use its own network.
-    const rankOf = (step: Step): number => (step.subject.isBegun ? -1 : guestsOf(step).length);
+    // Those that have begun are stopped, so they come first. A project follows those that use its own network, and its proxy, without
+    // which it would not survive.
+    const rankOf = (step: Step): number =>
+      step.subject.isBegun
+        ? -1
+        : 2 * guestsOf(step).length + Number(servedBy(step.subject.name).length === 0);
     for (const step of steps.toSorted((a, b) => rankOf(a) - rankOf(b))) {
       const { name, isBegun } = step.subject;
       const guest = guestsOf(step).find((one) => results.get(one) === 'returned');
@@ -302,6 +308,7 @@ export class AdoptCommand extends ImportingCommand {
         continue;
       }
       this.exitCode = exitOk;
+      await deleteRoutes(this.client(), imitationsOf(name));
       const entry = await this.#prepare(
         step,
         this.#rehearsal(localNode, hosts),
@@ -311,6 +318,9 @@ export class AdoptCommand extends ImportingCommand {
       const result =
         entry === undefined || signal.aborted ? untouched : await this.#convert(this.client(), step, entry);
       results.set(name, result);
+      const automatic = result === 'adopted' ? await protectServed(this.client(), servedBy(name)) : [];
+      if (automatic.length > 0)
+        this.say(`${name} serves ${automatic.join(', ')}, which now fail over by themselves`);
       if (result !== 'unfinished') {
         this.warn(await reloadProxies(this.#engine, step.subject));
         this.#journal.end(name);

@@ -143,11 +143,11 @@ function proxyObstacles(
     const units = survey.apps.find(({ name }) => name === front.name)?.units ?? [];
     if (front.kind === 'app')
       return obstaclesBehind(
-        front.name,
+        front,
         units.flatMap((unit) => outcomes?.get(unit)?.obstacles ?? []),
       );
     const isHit = [front.node, ...homes].includes(node) || units.some((unit) => outcomes?.has(unit));
-    return isHit ? localProxyObstacle(front.name, front.node ?? 'its own node') : [];
+    return isHit ? localProxyObstacle(front, front.node ?? 'its own node') : [];
   });
 }
 

@@ -1,5 +1,5 @@
 // Drives moves, restores and imports on the leader. It asks operation-steps.ts for the next command of each
-// operation, and proposes it. It also begins the moves of drains (evacuation.ts) and of returns (returns.ts).
+// operation, and proposes it. It also begins the moves of drains (evacuation.ts).
 // Owns: the time of each step, the fetches of images, and the backoff of drains, within one term.
 //
 // C1. Each applied change and each report of an agent is evaluated at once, so the downtime has no polling
@@ -29,7 +29,6 @@ import {
   type ActiveOperation,
   nextOperationStep,
 } from './operation-steps.ts';
-import { ReturnPlanner } from './returns.ts';
 import type { SpaceFacts } from './space.ts';
 import { type FetchImage, VersionImages } from './version-images.ts';
 
@@ -67,8 +66,7 @@ interface Run {
   readonly watches: Map<string, Watch>;
   /** By draining node, then by the uid of a group's first volume. */
   readonly backoffs: Map<string, Map<string, Backoff>>;
-  readonly returns: ReturnPlanner;
-  /** Ids of operations, names of draining nodes, and returning volumes, with a command in flight. */
+  /** Ids of operations, and names of draining nodes, with a command in flight. */
   readonly inFlight: Set<string>;
   isScheduled: boolean;
 }
@@ -92,7 +90,6 @@ export class OperationController implements Controller {
       inherited: new Set(stopped.map(({ id }) => id)),
       watches: new Map(),
       backoffs: new Map(),
-      returns: new ReturnPlanner(),
       inFlight: new Set(),
       isScheduled: false,
     };
@@ -116,8 +113,6 @@ export class OperationController implements Controller {
       if (node.spec.drain === undefined) run.backoffs.delete(node.metadata.name);
       else this.#maybeEvacuate(run, node);
     }
-    for (const move of run.returns.take(this.#options, this.#options.nowMs()))
-      void this.#propose(run, `volume/${move.name}`, move);
   }
 
   #maybeWake(): void {

@@ -35,7 +35,6 @@ import {
   pressureOf,
   stepOf,
 } from '../../../server/control/scheduler/load.ts';
-import { proxyNodesOf } from '../../../server/control/scheduler/proxy-nodes.ts';
 import { isMovable } from '../../../server/control/scheduler/rebalance.ts';
 import { rowsOf } from '../../../server/state/rows.ts';
 import { copyLimits } from '../limits.ts';
@@ -226,8 +225,6 @@ function obstacleToMove(planned: PlannedGroup, to: PlannedNode, facts: SpaceFact
   if (busy !== undefined) return `${busy.spec.service} ${runsOnce(busy) ? 'has not ended' : 'is not ready'}`; // R1
   const fixed = app.members.find((one) => !isMovable(one) || one.spec.placement.plugin !== undefined);
   if (fixed !== undefined) return `the rollout or the placement of ${fixed.metadata.name} permits no move`;
-  if (proxyNodesOf(app.members, facts.view).includes(planned.owner.name))
-    return `its own proxy is on ${planned.owner.name}`;
   if (
     to.name !== planned.home &&
     volumes.some((one) => one.spec.sync === true && currentMirrorOf(one) !== to.name)

@@ -2,7 +2,7 @@
 
 import { addressText, isContainerSubnet, isHostIn, parseRange } from '../../../model/network/app-ranges.ts';
 import { type OwnProxy, proxiesOf } from '../../../model/network/hosts.ts';
-import { proxyKindOf } from '../../../model/network/own-proxies.ts';
+import { asksEngine } from '../../../model/network/own-proxies.ts';
 import { levelIn } from '../../../model/network/stack-facts.ts';
 import { formerAddressLabel, siteLevel } from '../../../model/services/site-schema.ts';
 import type { Field } from '../load/field.ts';
@@ -97,11 +97,16 @@ export function setNetworks(member: Member, app: App): void {
   const { title, draft } = member;
   reportExternalLinks(member, app);
   const mayJoin = app.cluster?.stacks?.isAdmin !== false;
-  const isProxy = proxyKindOf(imageNameOf(member)) === 'engine';
+  const isProxy = asksEngine(imageNameOf(member));
   const joined = new Map(
     joinedNetworksOf(member, app).flatMap((one) => (isBridge(one) ? [[one.name, one]] : [])),
   );
-  const ofProxies = new Set(proxyNetworksOf(member, app).map(({ name }) => name));
+  const ofProxies = new Set([
+    ...proxyNetworksOf(member, app).map(({ name }) => name),
+    ...Object.values(hostsOf(app))
+      .flatMap(({ proxies }) => proxies)
+      .flatMap((one) => (one.app === app.name && one.serves.length > 0 ? one.networks : [])),
+  ]);
   const networks = [...joined.values()].map((one) => {
     const { key, name, kind, isInternal, options } = one;
     const names = [title, containerNameOf(app.project, title), ...(options.get('aliases')?.texts() ?? [])];
@@ -123,23 +128,17 @@ export function setNetworks(member: Member, app: App): void {
       draft.label(`${formerAddressLabel}${at}`, address);
   }
   for (const one of sharedNetworksOf(member, app)) reportShared(one, app);
-  if (isProxy && sharedNetworksOf(member, app).length > 0)
-    draft.say('It finds containers through the engine, so it sees only those on its own node.', 'networks');
 }
 
 function reportShared(joined: JoinedNetwork, app: App): void {
   const { cluster, findings } = app;
   const network = `the ${joined.kind === 'external' ? 'external ' : ''}network ${joined.name}`;
   const nodes = nodesWith(app, joined).join(', ');
-  findings.note(`On ${network}, apps reach each other by name on any node, at declared and exposed ports.`);
+  findings.note(`On ${network}, apps reach each other by name on any node.`);
   if (cluster?.stacks?.isAdmin === false) {
     findings.add(
       nodes === '' ? 'note' : 'check',
       `Containers that orion does not run are out of reach on ${network}: only an admin can join the engine's network.`,
-    );
-  } else if (nodes !== '' || joined.kind === 'external') {
-    findings.say(
-      `Containers on ${network} that orion does not run, such as your own proxy, reach this app only while it runs on ${nodes === '' ? 'their node' : `${nodes}, where it is placed if possible`}.`,
     );
   }
 }

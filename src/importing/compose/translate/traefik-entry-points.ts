@@ -1,14 +1,14 @@
 // Decides which restrictions a router has from Traefik's entry points. Labels name these, but only Traefik's own configuration says
 // at which address one listens, and which middlewares and redirections it has.
 //
-// E1. An entry point is known if `orion adopt` has read it, or an admin has defined it. Both are middlewares named `NAME@entrypoint`.
-// E2. A router needs one known entry point. Without one, it gets no route while there is a Traefik that orion has not read.
+// E1. An entry point is known if an admin has defined it, as the middleware `NAME@entrypoint`.
+// E2. A router needs one known entry point. Without one, it gets no route while there is a Traefik.
 // E3. If there is none, but the file was written for one, the route serves only private clients.
 // E4. A route that the app has already may stay as open as it is.
 
 import { defaultEntryPoint, entryPointKey, type Middlewares } from '../../../model/network/middlewares.ts';
 import { middlewaresSetting } from '../../../model/network/setting-names.ts';
-import { type App, hostsOf, type Member } from './app.ts';
+import { type App, type Member } from './app.ts';
 import { nodesWith, sharedNetworksOf } from './shared-networks.ts';
 import { isSecure, isWeb } from './traefik-labels.ts';
 
@@ -17,8 +17,6 @@ export type Shared = ReadonlyMap<string, Middlewares[string]>;
 
 /** What a router without a known entry point was behind. */
 export type Front =
-  /** A Traefik that `orion adopt` has read. Entries of release 0.5.0 say only that its usual entry points are open. */
-  | { readonly kind: 'read'; readonly hasOpenEntryPoints: boolean }
   /** `where` completes "a Traefik". */
   | { readonly kind: 'unread'; readonly where: string }
   /** `isExpected`: the container is on a network of another project. */
@@ -41,11 +39,7 @@ export type Entry =
 export function frontOf(member: Member, app: App): Front {
   const networks = sharedNetworksOf(member, app);
   const existing = networks.find((one) => nodesWith(app, one).length > 0);
-  const listed = Object.values(hostsOf(app)).flatMap(({ proxies }) => proxies);
-  const name =
-    app.cluster?.localTraefik ??
-    app.cluster?.stacks?.traefiks?.[0] ??
-    listed.find(({ routes }) => routes)?.app;
+  const name = app.cluster?.localTraefik ?? app.cluster?.stacks?.traefiks?.[0];
   const where = name === undefined ? existing && `on the network ${existing.name}` : `such as ${name}`;
   return where === undefined
     ? { kind: 'none', isExpected: networks.some(({ kind }) => kind === 'external') }
@@ -65,10 +59,7 @@ export function entryOf(names: readonly string[], front: Front, shared: Shared):
   const usual = names.filter((one) => isWeb(one) || isSecure(one));
   const isUsual = names.length === 0 || usual.length > 0;
   const isOnlySecure = usual.length > 0 && usual.every(isSecure);
-  const isOpen =
-    front.kind === 'read'
-      ? front.hasOpenEntryPoints
-      : front.kind === 'none' && !front.isExpected && names.length === 0;
+  const isOpen = front.kind === 'none' && !front.isExpected && names.length === 0;
   if (isUsual && isOpen) return { kind: 'known', key: undefined, isSecure: isOnlySecure };
   const subject = names.length === 0 ? 'the default entry point' : `the entry point ${names.join(', ')}`;
   return {
@@ -76,6 +67,6 @@ export function entryOf(names: readonly string[], front: Front, shared: Shared):
     isSecure: isOnlySecure,
     doubt: front.kind === 'unread' ? `${subject} of a Traefik ${front.where}` : subject,
     hint: `add "${entryPointKey(usual.find(isSecure) ?? wanted[0] ?? defaultEntryPoint)}: {}" to the setting ${middlewaresSetting}`,
-    mayStay: isUsual && front.kind !== 'read',
+    mayStay: isUsual,
   };
 }

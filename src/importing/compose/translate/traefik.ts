@@ -4,15 +4,15 @@
 // T2. If the app brings its own Traefik, or a proxy at port 80 or 443, it gets no routes, and its containers keep their labels.
 // T3. A container on a shared network keeps its labels, too, for a Traefik in another stack. It also gets routes if their
 //     entry points are known (traefik-entry-points.ts), and no service of orion uses ports 80 and 443.
-// T4. Behind a proxy that the setting `orion-hosts` lists, a container keeps its labels on any network, and gets routes only as
-//     that setting says.
+// T4. While the cluster has a Traefik, or behind a proxy that the setting `orion-hosts` lists, a container keeps its labels on any
+//     network, and gets no routes.
 // T5. Whatever may close a part of a site counts as a guard.
 // T6. A route matches whole segments, so `/login.php` can escape a protected `/login`. That is a guard, too.
 
 import { isLoopback } from '../../../lib/address.ts';
 import { validOrUndefined } from '../../../model/documents/yaml-setting.ts';
 import { hostProblem, serverUrlProblem } from '../../../model/manifest/route-rules.ts';
-import { entryPointKey, parseMiddlewares } from '../../../model/network/middlewares.ts';
+import { parseMiddlewares } from '../../../model/network/middlewares.ts';
 import { isTraefik } from '../../../model/network/own-proxies.ts';
 import { isPrivateHost, localAddresses } from '../../../model/network/private-hosts.ts';
 import { isBelow } from '../../../model/network/route-choice.ts';
@@ -44,11 +44,6 @@ interface Router extends Effects {
 interface Entrance {
   readonly middlewares: Definitions;
   readonly front: Front;
-  /** Those of the entry points. */
-  readonly first: readonly string[];
-  readonly tls: boolean;
-  /** The lowest that its container exposes. */
-  readonly port: number | undefined;
 }
 
 const isOfTraefik = (name: string): boolean => /^traefik\./i.test(name);
@@ -72,6 +67,7 @@ export function addTraefikRoutes(app: App, labelsByMember: ReadonlyMap<Member, M
     if (proxy === undefined) {
       const isKept = found.length > 0 && keepLabels(member, labels, app);
       if (!isKept) for (const [name] of found) labels.delete(name);
+      if (isKept && isServed(member, app)) continue; // T4
       const occupant = isKept ? serviceOnRoutePorts(app) : undefined;
       if (occupant !== undefined) {
         app.findings.say(
@@ -85,6 +81,11 @@ export function addTraefikRoutes(app: App, labelsByMember: ReadonlyMap<Member, M
         new Map(found.map(([name, value]) => [name.toLowerCase().slice('traefik.'.length), value])),
       );
     } else if (found.length > 0) {
+      const ofProxy = new Set(sharedNetworksOf(proxy, app).map(({ name }) => name));
+      nameNetwork(
+        labels,
+        sharedNetworksOf(member, app).find(({ name }) => ofProxy.has(name)),
+      );
       app.findings.say(
         `Traefik's labels stay on the containers, because ${proxy.title} ${proxy === onWebPorts ? 'publishes port 80 or 443' : 'serves them'}. For orion's routes instead, remove that service and import again.`,
       );
@@ -96,45 +97,24 @@ export function addTraefikRoutes(app: App, labelsByMember: ReadonlyMap<Member, M
   );
   const text = app.cluster?.stacks?.middlewares;
   const given = text === undefined ? undefined : validOrUndefined(parseMiddlewares, text);
+  const shared = new Map(Object.entries(given ?? {}).map(([name, options]) => [name.toLowerCase(), options]));
   for (const [member, labels] of own) {
     if (labels.size === 0) continue;
-    const proxies = ownProxiesOf(networkOwnerOf(member, app), app);
-    // T4. A later app cannot tell which of several Traefiks is its own.
-    const [routes, other] = proxies.flatMap((one) => one.routes ?? []);
-    if (proxies.length > 0 && (routes === undefined || other !== undefined)) {
-      const names = proxies.map((one) => one.app).join(' or ');
-      member.draft.say(
-        `Traefik's labels become no routes, which could be less restricted than ${names}. ${ownRouteHint}`,
-      );
-    } else if (
-      !isOn(labels.get('enable') ?? String(routes === undefined || routes.exposedByDefault === true))
-    ) {
-      member.draft.note("Left out: Traefik's labels, which are disabled.");
-    } else {
-      const shared = new Map(
-        [routes?.middlewares, given]
-          .flatMap((all) => Object.entries(all ?? {}))
-          .map(([name, options]) => [name.toLowerCase(), options]),
-      );
-      const hasOpenEntryPoints = !Object.keys(routes?.middlewares ?? {}).some((one) =>
-        one.endsWith(entryPointKey('')),
-      );
+    if (isOn(labels.get('enable') ?? 'true')) {
       addRoutesOf(app, member, labels, {
         middlewares: { provider: 'docker', own: middlewares, shared },
-        front:
-          routes === undefined
-            ? frontOf(networkOwnerOf(member, app), app)
-            : { kind: 'read', hasOpenEntryPoints },
-        first: routes?.first ?? [],
-        tls: routes?.tls === true,
-        port: routes?.ports?.[`${app.name}/${member.title}`],
+        front: frontOf(networkOwnerOf(member, app), app),
       });
-    }
+    } else member.draft.note("Left out: Traefik's labels, which are disabled.");
   }
 }
 
-const ownRouteHint =
-  'For a route, give the service x-orion: { host: HOST }, with allow or auth if it needs them.';
+/** T4. An app that has routes keeps them beside a Traefik on other ports. */
+function isServed(member: Member, app: App): boolean {
+  const { traefiks = [], routes = [] } = app.cluster?.stacks ?? {};
+  const hasTraefik = traefiks.length > 0 && routes.every((one) => one.app !== app.name);
+  return hasTraefik || ownProxiesOf(networkOwnerOf(member, app), app).length > 0;
+}
 
 /** Traefik ignores a container whose `enable` is no boolean. */
 const isOn = (flag: string): boolean => /^(?:true|t|1)$/i.test(flag);
@@ -142,14 +122,23 @@ const isOn = (flag: string): boolean => /^(?:true|t|1)$/i.test(flag);
 /** T3, T4. False if no Traefik can reach it. */
 function keepLabels(member: Member, labels: Map<string, string>, app: App): boolean {
   const owner = networkOwnerOf(member, app);
-  const isListed = ownProxiesOf(owner, app).length > 0;
+  const isListed = isServed(member, app);
+  if (isListed && app.cluster?.stacks?.isAdmin === false)
+    member.draft.say("Traefik does not serve a developer's containers: let an admin start this project.");
   const [network] = [...proxyNetworksOf(owner, app), ...sharedNetworksOf(isListed ? owner : member, app)];
   if (network === undefined) return isListed;
   member.draft.note(`Traefik's labels stay on the container, for a Traefik on the network ${network.name}.`);
-  // Traefik could pick the network of the app, which it cannot reach.
-  if (![...labels.keys()].some((name) => name.toLowerCase() === 'traefik.docker.network'))
-    labels.set('traefik.docker.network', network.name);
+  nameNetwork(labels, network);
   return true;
+}
+
+/** Traefik could pick the network of the app, which it cannot reach. */
+function nameNetwork(labels: Map<string, string>, network: { readonly name: string } | undefined): void {
+  if (
+    network !== undefined &&
+    ![...labels.keys()].some((name) => name.toLowerCase() === 'traefik.docker.network')
+  )
+    labels.set('traefik.docker.network', network.name);
 }
 
 /** Such as the VPN in whose network it runs. */
@@ -198,7 +187,7 @@ function addRoutesOf(app: App, member: Member, labels: Labels, entrance: Entranc
       (isUnasked && !hasRoutes(app, router)
         ? 'Traefik may ignore it: add the label traefik.enable=true.'
         : undefined) ??
-      targetOf(member, services, all.get(name)?.get('service'), entrance);
+      targetOf(member, services, all.get(name)?.get('service'));
     if (typeof target === 'string') {
       draft.add(
         isBehindProxy(member, app) ? 'check' : 'todo',
@@ -311,12 +300,7 @@ const mayOverlap = (some: Router['matches'], others: Router['matches']): boolean
   some.some(({ host }) => host === undefined || others.some((other) => (other.host ?? host) === host));
 
 /** The port of the container, or why there is none. */
-function targetOf(
-  member: Member,
-  services: Groups,
-  service: string | undefined,
-  entrance: Entrance,
-): number | string {
+function targetOf(member: Member, services: Groups, service: string | undefined): number | string {
   const [only, second] = services.keys();
   const name = service?.toLowerCase().replace(/@(?:docker|swarm)$/, '') ?? only;
   if (service === undefined && second !== undefined)
@@ -328,16 +312,11 @@ function targetOf(
   const scheme = settings?.get('loadbalancer.server.scheme') ?? 'http';
   if (scheme !== 'http') return `routes reach services by http, not ${scheme}.`;
   const lowest = Math.min(...listedTargetsOf(member));
-  const port = Number(settings?.get('loadbalancer.server.port') ?? entrance.port ?? lowest);
+  const port = Number(settings?.get('loadbalancer.server.port') ?? lowest);
   return Number.isInteger(port) && port > 0 ? port : 'the file does not name its port: add it to expose.';
 }
 
-function routerOf(
-  app: App,
-  name: string,
-  labels: Labels,
-  { middlewares, front, first, tls }: Entrance,
-): Router {
+function routerOf(app: App, name: string, labels: Labels, { middlewares, front }: Entrance): Router {
   const { model } = app.project;
   const entryPoints = listIn(labels.get('entrypoints'));
   const entry = entryOf(entryPoints, front, middlewares.shared);
@@ -354,7 +333,7 @@ function routerOf(
   };
 
   const hasTls = labels.get('tls') !== 'false' && [...labels.keys()].some((key) => key.startsWith('tls'));
-  if (hasTls || tls || entry.isSecure) router.options['tls'] = 'auto';
+  if (hasTls || entry.isSecure) router.options['tls'] = 'auto';
   // A parent's middlewares come first, and TLS options may ask for client certificates.
   if (labels.has('parentrefs')) router.guards.push(`the parent router ${labels.get('parentrefs')}`);
   if (labels.has('tls.options')) router.guards.push(`the TLS options ${labels.get('tls.options')}`);
@@ -370,7 +349,6 @@ function routerOf(
     router,
     [
       ...(entry.kind === 'known' && entry.key !== undefined ? [entry.key] : []),
-      ...first,
       ...listIn(labels.get('middlewares')),
     ],
     {

@@ -1,7 +1,7 @@
 // Decides on which node an app runs (src/model/scheduling/app.ts). Pure.
 // P1. A move stops the whole app, so an app stays unless it has to leave: its node is down or drained, no longer matches a
-//     placement, or cannot take a replica that the app needs, or its data is on another node. The exception is the return to an
-//     own proxy (proxy-nodes.ts).
+//     placement, or cannot take a replica that the app needs, or its data is on another node. The exception is a proxy for
+//     the engine's socket (socket-proxies.ts).
 // P2. An app that has to leave keeps running until another node fits all of it.
 // P3. A member that cannot start because of its node moves the app only in the revision with which the app was placed. A
 //     later rollout with a wrong image must not stop the other members. Nor does it move while an earlier revision of a member
@@ -16,8 +16,6 @@
 // P7. An app that runs keeps to the node that its trials prepare. If one fails, it tries the other nodes, and then waits.
 // P8. An app waits for its node while that has lost contact, unless a failover has taken its data elsewhere, and given up its replicas.
 // P9. An app that runs stays on a node that no longer enforces strict isolation. Only its new replicas wait.
-//
-// An app with data waits longer before each return to its own proxy, up to 30 minutes.
 //
 // For the capacity of an app, a job counts as one task, and a service with `scale` as its `min`, or at least 1. Members that
 // wait for `dependsOn` count too. A stopped member needs no labels or devices, but its data still binds the app.

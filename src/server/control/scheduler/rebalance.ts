@@ -5,8 +5,7 @@
 // B2. Each move improves one of these measures and worsens no earlier one, so planning terminates.
 // B3. Only settled services move, and only replicas that the scheduler may place freely and run next to a
 //     replacement.
-// B4. An app moves as one, which interrupts it. So apps move last, each at most once, and only if they have no data
-//     and no own proxy on their node.
+// B4. An app moves as one, which interrupts it. So apps move last, each at most once, and only if they have no data.
 // B5. An adopted app moves only to its home, whatever the load.
 
 import type { Assignment, Node, Service } from '../../../model/objects.ts';
@@ -38,7 +37,6 @@ import type { PlannedMove } from '../../../protocol/api/rebalance.ts';
 import type { View } from '../../state/view.ts';
 import { controlLimits } from '../limits.ts';
 import { isWorthMoving, type Load, loadOf, type MeasuredMemory, minus, plus, pressureOf } from './load.ts';
-import { proxyNodesOf } from './proxy-nodes.ts';
 import type { PlanningFacts } from './scheduler.ts';
 
 interface Place {
@@ -103,9 +101,7 @@ export function* planRebalance(
   }
   for (const name of new Set([...view.services.values()].flatMap(({ spec }) => spec.app ?? []))) {
     yield;
-    const app = appOf(name, view);
-    if (!proxyNodesOf(app.members, view).includes(nodeOfApp(app) ?? ''))
-      moves.push(...moveOfApp(app, { places, targets: usable, memory }));
+    moves.push(...moveOfApp(appOf(name, view), { places, targets: usable, memory }));
   }
   return moves.slice(0, controlLimits.dryRunReplicasMax);
 }

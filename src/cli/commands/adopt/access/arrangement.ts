@@ -8,16 +8,15 @@ import {
   hostsIn,
   type KeptPort,
   keptPortsOf,
-  type OwnProxy,
 } from '../../../../model/network/hosts.ts';
-import { includesPort, rangeLevel } from '../../../../model/network/port-ranges.ts';
+import { rangeLevel } from '../../../../model/network/port-ranges.ts';
 import { levelIn } from '../../../../model/network/stack-facts.ts';
 import type { HostProject } from '../host/projects.ts';
 import type { Access, Subject } from '../relations.ts';
 import { type Setting, subjectOf } from '../subjects.ts';
-import { keptBy, type Move, movesOf, noteOn, portsOf, routePortsOf } from './ports.ts';
+import { keptBy, type Move, movesOf, noteOn, portsOf, routePortsOf, routesName } from './ports.ts';
 import { draftedOf, isRunning } from './programs.ts';
-import { entryOf, findProxies, isTunnel, type Proxy, tieTo } from './proxies.ts';
+import { entryOf, findProxies, isOnHost, type Proxy, tieTo } from './proxies.ts';
 
 export interface Arrangement {
   /** Imports a project as its start will, once the cluster has the entry. */
@@ -26,6 +25,10 @@ export interface Arrangement {
   readonly hosts: string | undefined;
   /** The new entry, if these are the projects that stay under Compose. */
   readonly entryWith: (left: readonly Subject[]) => Host;
+  /** The apps behind a proxy, also those from an earlier adoption. */
+  readonly servedBy: (proxy: string) => readonly string[];
+  /** The routes that give way to a proxy. */
+  readonly imitationsOf: (proxy: string) => readonly string[];
   /** The projects that the entry from an earlier adoption has, and the machine no longer. */
   readonly gone: readonly string[];
 }
@@ -45,8 +48,12 @@ const withStacks = (setting: Setting, changes: Partial<NonNullable<Cluster['stac
   return { ...setting, cluster: { ...cluster, stacks: cluster.stacks && { ...cluster.stacks, ...changes } } };
 };
 
-/** `projects`: all of this machine. */
-export function arrange(projects: readonly HostProject[], setting: Setting): Arrangement {
+/** `projects`: all of this machine. `inLabels`: the routes whose sites Traefik would serve by the labels of their apps. */
+export function arrange(
+  projects: readonly HostProject[],
+  setting: Setting,
+  inLabels: ReadonlySet<string> = new Set(),
+): Arrangement {
   const { cluster, localNode: node = 'this-machine' } = setting;
   const hosts = hostsIn(cluster.stacks?.hosts);
   const before = Object.hasOwn(hosts, node) ? hosts[node] : undefined;
@@ -58,19 +65,22 @@ export function arrange(projects: readonly HostProject[], setting: Setting): Arr
     all.some((one) => one.name === app && one.isBegun) ||
     cluster.data?.services.some((one) => one.app === app && (one.adoptedOn ?? node) === node) === true;
 
-  const ofCluster = claimsIn(cluster);
-  const proxies = findProxies(all, {
-    usesWebPorts: ofCluster.some((one) => includesPort(one, 80) || includesPort(one, 443)),
-  });
-  // Without its entry, the next start of an app would not know the restrictions that its sites had.
-  const hasSites = (app: string): boolean => cluster.stacks?.traefikSites?.includes(app) === true;
-  const stillRestricts = ({ routes, serves }: OwnProxy): boolean =>
-    serves.some(
-      (app) =>
-        ((routes?.first?.length ?? 0) > 0 || hasSites(app)) &&
-        hasBegun(app) &&
-        !proxies.some(({ served }) => served.some(({ name }) => name === app)),
+  // Release 0.5.0 has left a Traefik under Compose, and made routes from its labels for the other nodes.
+  const imitationsOf = (proxy: string): readonly string[] => {
+    const entry = before?.proxies.find(({ app, routes }) => app === proxy && routes !== undefined);
+    const isHere = all.some((one) => one.name === proxy) && entry !== undefined;
+    return (isHere ? (cluster.stacks?.routes ?? []) : []).flatMap(({ name }) =>
+      inLabels.has(name) ? name : [],
     );
+  };
+  const imitations = new Set(all.flatMap(({ name }) => imitationsOf(name)));
+  const routes = (cluster.stacks?.routes ?? []).filter(({ name }) => !imitations.has(name));
+  const ofCluster = [
+    ...claimsIn(cluster),
+    ...keptPortsOf(hosts).filter((one) => one.node !== node),
+    ...routePortsOf(routesName).filter(({ port }) => routes.some(({ hasTls }) => port === 80 || hasTls)),
+  ];
+  const proxies = findProxies(all, { claims: ofCluster, level: levelIn(cluster.stacks) });
   const entries = [
     ...proxies.map((proxy) =>
       entryOf(
@@ -79,9 +89,7 @@ export function arrange(projects: readonly HostProject[], setting: Setting): Arr
       ),
     ),
     ...(before?.proxies ?? []).filter(
-      (one) =>
-        (hasBegun(one.app) || stillRestricts(one)) &&
-        proxies.every(({ subject }) => subject.name !== one.app),
+      (one) => hasBegun(one.app) && proxies.every(({ subject }) => subject.name !== one.app),
     ),
   ];
 
@@ -92,19 +100,21 @@ export function arrange(projects: readonly HostProject[], setting: Setting): Arr
     !hasBegun(one.name) &&
     (isRunning(one) || isStaying(one) || before?.ports.some(({ app }) => app === one.name) === true);
   const earlier = (before?.ports ?? []).filter(({ app, publish }) => publish !== undefined && hasBegun(app));
-  // Neither the engine nor orion knows the ports of a proxy in the host's network.
   const onHost = proxies
-    .filter(({ programs }) => programs.some((one) => one.network === 'host' && !isTunnel(one)))
-    .flatMap(({ subject }) => routePortsOf(subject.name));
+    .filter(({ programs }) => programs.some(isOnHost))
+    .flatMap(({ webPorts }) => webPorts);
+  const hasWebPorts = ({ name }: Subject): boolean =>
+    proxies.some(({ subject, webPorts }) => subject.name === name && webPorts.length > 0);
   const candidates = all.filter((one) => !isStaying(one) && !hasBegun(one.name));
+  const getsRoutes =
+    !all.some(hasWebPorts) && all.some((one) => draftedOf(one).some(({ hasRoute }) => hasRoute));
   const moves = movesOf(
     candidates.toSorted((a, b) => a.obstacles.length - b.obstacles.length),
     [
       ...ofCluster,
       ...onHost,
-      ...keptPortsOf(hosts).filter((one) => one.node !== node),
       ...all.filter(holdsPorts).flatMap(portsOf),
-      ...(all.some((one) => draftedOf(one).some(({ hasRoute }) => hasRoute)) ? routePortsOf('routes') : []),
+      ...(getsRoutes || (routes.length > 0 && !all.some(hasWebPorts)) ? routePortsOf(routesName) : []),
     ],
     [
       ...(cluster.stacks?.peerPorts ?? []),
@@ -117,7 +127,7 @@ export function arrange(projects: readonly HostProject[], setting: Setting): Arr
     proxies: entries,
     ports: [
       ...earlier,
-      ...onHost,
+      ...onHost.filter(({ app }) => !hasBegun(app) && left.some(({ name }) => name === app)),
       ...moves
         .filter(({ app, publish }) => publish !== undefined && left.every(({ name }) => name !== app))
         .map(({ owner: _owner, ...kept }) => kept),
@@ -127,10 +137,12 @@ export function arrange(projects: readonly HostProject[], setting: Setting): Arr
       ),
     ],
   });
-  const arranged = withStacks(setting, { hosts: textWith(hosts, node, entryWith([])) });
+  const arranged = withStacks(setting, { routes, hosts: textWith(hosts, node, entryWith([])) });
   return {
     hosts: arranged.cluster.stacks?.hosts,
     entryWith,
+    servedBy: (proxy) => entries.find(({ app }) => app === proxy)?.serves ?? [],
+    imitationsOf,
     gone: [
       ...new Set(
         [...(before?.proxies ?? []).filter((one) => !entries.includes(one)), ...(before?.ports ?? [])].map(
@@ -140,21 +152,22 @@ export function arrange(projects: readonly HostProject[], setting: Setting): Arr
     ].filter((app) => !hasBegun(app) && all.every(({ name }) => name !== app)),
     subjectOf(project) {
       const subject = subjectOf(project, arranged);
-      return { ...subject, access: accessOf(subject, proxies, moves, hasBegun(subject.name)) };
+      const access = accessOf(subject, proxies, moves, hasBegun(subject.name));
+      const replaced = imitationsOf(subject.name).join(', ');
+      const notes = [...access.notes, ...(replaced === '' ? [] : [`it replaces the routes ${replaced}`])];
+      return { ...subject, access: { ...access, notes } };
     },
   };
 }
 
-const claimsIn = ({ stacks }: Cluster): readonly KeptPort[] => [
-  ...(stacks?.ports ?? []).map(({ app, port, count, protocol, address }) => ({
+const claimsIn = ({ stacks }: Cluster): readonly KeptPort[] =>
+  (stacks?.ports ?? []).map(({ app, port, count, protocol, address }) => ({
     app,
     port,
     count,
     address,
     protocol: protocol === 'udp' ? protocol : undefined,
-  })),
-  ...(stacks?.routes.length ? routePortsOf('routes') : []),
-];
+  }));
 
 function accessOf(
   subject: Subject,
@@ -164,17 +177,10 @@ function accessOf(
 ): Access {
   const own = proxies.find((one) => one.subject.name === subject.name);
   const fronts = proxies.filter(({ served }) => served.some(({ name }) => name === subject.name));
-  const { routes, dropped = [] } = own?.traefik ?? {};
   const ownMoves = moves.filter(({ app }) => app === subject.name);
   const stays = [
     ...ownMoves.filter(({ publish }) => publish === undefined).map(noteOn),
     ...(own?.stays === undefined ? fronts.flatMap((one) => tieTo(one, subject) ?? []) : [own.stays]),
-    ...(typeof routes === 'string'
-      ? [`no routes replace it after a loss of this machine, because ${routes}`]
-      : []),
-    ...(typeof routes === 'object' && dropped.length > 0
-      ? [`the routes on other nodes lack parts of its middlewares ${dropped.join(', ')}`]
-      : []),
   ];
   return {
     stays: hasBegun ? [] : stays,

@@ -9,15 +9,20 @@ import type { Program } from './programs.ts';
 const filesMax = 500;
 const fileBytesMax = MiB;
 
-/** The texts of the files at or below `path` in the container, by their paths there. Undefined if they cannot all be read. */
-export function mountedFilesOf({ mounts }: Program, path: string): ReadonlyMap<string, string> | undefined {
+/** The texts of the files at or below `path` in the container, by their paths there, if those match `names`. Undefined if they cannot all be read. */
+export function mountedFilesOf(
+  { mounts }: Program,
+  path: string,
+  names: RegExp,
+): ReadonlyMap<string, string> | undefined {
   const files = new Map<string, string>();
   let visits = 0;
   const add = (source: string, target: string): boolean => {
     const stats = statSync(source, { throwIfNoEntry: false });
     visits += 1;
-    if (visits > filesMax || (stats?.size ?? 0) > fileBytesMax) return false;
-    if (stats?.isFile() === true) files.set(target, readFileSync(source, 'utf8'));
+    if (visits > filesMax) return false;
+    if (stats?.isFile() === true && stats.size <= fileBytesMax && names.test(target))
+      files.set(target, readFileSync(source, 'utf8'));
     return (
       stats?.isDirectory() !== true ||
       readdirSync(source).every((name) => add(join(source, name), join(target, name)))

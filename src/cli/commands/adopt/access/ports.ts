@@ -29,6 +29,9 @@ const keptOf = (app: string, ports: Program['ports']): readonly KeptPort[] =>
         },
   );
 
+/** Stands for the app that has the ports of routes. */
+export const routesName = 'routes';
+
 export const routePortsOf = (app: string): readonly KeptPort[] => [80, 443].map((port) => ({ app, port }));
 
 /** Ranges are folded. Another project may have the port of a stopped container. */

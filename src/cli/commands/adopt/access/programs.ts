@@ -15,8 +15,6 @@ export interface Program extends Reachable {
   readonly mounts: readonly { readonly source: string | undefined; readonly target: string }[];
   /** Its TCP ports, with those of its image. Undefined without a container. */
   readonly exposed: readonly number[] | undefined;
-  /** The networks on which it has a fixed address. */
-  readonly fixedOn: readonly string[];
 }
 
 export const programsOf = (subject: Subject): readonly Program[] =>
@@ -86,7 +84,6 @@ export function draftedOf({ name, draft }: Subject): readonly Program[] {
       mounts: ((service.get('mounts') as DraftedMount[] | undefined) ?? []).map(onMachine),
       ports: (service.get('ports') as Program['ports'] | undefined) ?? [],
       exposed: undefined,
-      fixedOn: [],
       hasRoute: routes.some((route) => route.service === service.name),
     };
   });

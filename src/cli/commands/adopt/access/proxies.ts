@@ -1,41 +1,47 @@
 // Finds the proxies and tunnels of a machine, the projects behind them, and which of both must stay under Compose.
 //
-// X1. A proxy stays if it has published ports, or would no longer see the containers that it forwards to.
+// X1. A proxy stays if the cluster uses its ports 80 or 443 otherwise, or cannot show it the containers of other nodes.
 // X2. A project stays if its proxy knows it by something that its app would not have.
-//
-// A tunnel, and a Caddy in the host's network, are adopted. nginx, HAProxy and Apache are reloaded after each conversion.
 
 import { isLoopback } from '../../../../lib/address.ts';
-import type { OwnProxy } from '../../../../model/network/hosts.ts';
-import { hasSiteLabels, isPublic, isTraefik, proxyKindOf } from '../../../../model/network/own-proxies.ts';
+import { ambassadorLevel } from '../../../../model/network/ambassador-schema.ts';
+import type { KeptPort, OwnProxy } from '../../../../model/network/hosts.ts';
+import {
+  hasSiteLabels,
+  isTraefik,
+  type ProxyKind,
+  proxyKindOf,
+  proxyKindOfProgram,
+} from '../../../../model/network/own-proxies.ts';
+import { includesPort, portsCollide } from '../../../../model/network/port-ranges.ts';
 import { isInCluster, type Subject } from '../relations.ts';
+import { mountedFilesOf } from './mounted-files.ts';
+import { portsOf, routePortsOf, routesName } from './ports.ts';
 import { draftedOf, isRunning, type Program, programsOf } from './programs.ts';
-import { readTraefik, type Traefik } from './traefik.ts';
 
 export interface Proxy {
   readonly subject: Subject;
   readonly programs: readonly Program[];
   readonly served: readonly Subject[];
-  readonly traefik: Traefik | undefined;
+  /** Its ports 80 and 443. Neither the engine nor orion knows those of a proxy in the host's network, so it has those that are left. */
+  readonly webPorts: readonly KeptPort[];
   /** Why the proxy is not converted, if it must stay (X1). */
   readonly stays: string | undefined;
 }
 
 interface Limits {
-  /** The cluster has routes, or an app, at port 80 or 443. */
-  readonly usesWebPorts: boolean;
+  /** The ports that the cluster and the other hosts use. */
+  readonly claims: readonly KeptPort[];
+  readonly level: number;
 }
 
-/** These often serve just their own app. */
-const webServers = /^(?:nginx(?:-unprivileged)?|openresty|httpd)$/;
+const wordsOf = ({ words, variables }: Program): readonly string[] => [...words, ...Object.keys(variables)];
 
-const publishes = ({ ports }: Program, port: number): boolean =>
-  ports.some((one) => isPublic(one) && one.publish === port && one.protocol !== 'udp');
+const kindOf = (program: Program): ProxyKind | undefined =>
+  proxyKindOfProgram({ ...program, words: wordsOf(program) });
 
-export const isTunnel = ({ image }: Program): boolean => proxyKindOf(image) === 'tunnel';
-
-const runsTraefik = ({ image, words, variables }: Program): boolean =>
-  isTraefik(image, [...words, ...Object.keys(variables)]);
+export const isOnHost = (program: Program): boolean =>
+  program.network === 'host' && kindOf(program) !== 'tunnel';
 
 const networksOf = (programs: readonly Program[]): readonly string[] => [
   ...new Set(programs.flatMap(({ networks }) => networks)),
@@ -44,7 +50,7 @@ const networksOf = (programs: readonly Program[]): readonly string[] => [
 function serves(proxy: Program, program: Program): boolean {
   if (program.networks.some((name) => proxy.networks.includes(name))) return true;
   // It reads the labels of every container, and may reach one through the host.
-  if (runsTraefik(proxy) && hasSiteLabels(program)) return true;
+  if (kindOf(proxy) === 'engine' && hasSiteLabels(program)) return true;
   if (proxy.network !== 'host') return false;
   return (
     hasSiteLabels(program) ||
@@ -52,18 +58,11 @@ function serves(proxy: Program, program: Program): boolean {
   );
 }
 
-/** `others`: the programs of the other projects. */
+/** `others`: the programs of the other projects. A web server, or any other program at port 443, may serve just its own app. */
 function isProxy(program: Program, others: readonly Program[]): boolean {
-  const { image, network, ports } = program;
-  const kind = proxyKindOf(image);
-  const servesOthers = others.some((one) => serves(program, one));
-  const isOpen = network === 'host' || ports.some(isPublic);
-  // Without a port, it is behind another proxy, and stands for its own app.
-  if (kind === 'names') return isOpen;
-  if (kind !== undefined || runsTraefik(program)) return true;
-  if (!webServers.test(image)) return servesOthers && publishes(program, 443);
-  const hasWebPort = network === 'host' || publishes(program, 80) || publishes(program, 443);
-  return hasWebPort && servesOthers;
+  const kind = kindOf(program);
+  const isKnown = kind === 'engine' || proxyKindOf(program.image) !== undefined;
+  return kind !== undefined && (isKnown || others.some((one) => serves(program, one)));
 }
 
 export function findProxies(all: readonly Subject[], limits: Limits): readonly Proxy[] {
@@ -84,55 +83,58 @@ export function findProxies(all: readonly Subject[], limits: Limits): readonly P
     !subject.isBegun &&
     !isInCluster(subject) &&
     found.some((other) => isRunning(other.subject));
-  const current = found.filter((one) => !isLeftover(one));
-  const traefiks = current.flatMap((one) => one.programs).filter(({ image }) => image === 'traefik');
-  return current.map((proxy): Proxy => {
-    const program = proxy.programs.find((one) => traefiks.includes(one));
-    const traefik = program && readTraefik(program, [...programs.values()].flat());
-    const problem = traefiks.length > 1 ? 'another Traefik reads the same labels' : undefined;
-    return Object.assign(proxy, {
-      traefik: traefik && { ...traefik, routes: problem ?? traefik.routes },
-      stays: reasonToStay(proxy.programs, proxy.served, limits),
+  const published = all.filter(isRunning).flatMap(portsOf);
+  return found
+    .filter((one) => !isLeftover(one))
+    .map((proxy): Proxy => {
+      const { subject, programs: own } = proxy;
+      const webPorts = own.some(isOnHost)
+        ? routePortsOf(subject.name).filter((one) => !published.some((other) => portsCollide(one, other)))
+        : portsOf(subject).filter(
+            (one) => one.protocol === undefined && [80, 443].some((port) => includesPort(one, port)),
+          );
+      const stays = own.every((one) => kindOf(one) === 'tunnel')
+        ? undefined
+        : reasonToStay(subject, webPorts, limits);
+      return Object.assign(proxy, { webPorts, stays });
     });
-  });
 }
 
-/** Why the proxy would stop working as an app (X1). */
+/** X1. On other ports, it would serve no client after a failover. */
 function reasonToStay(
-  programs: readonly Program[],
-  served: readonly Subject[],
-  { usesWebPorts }: Limits,
+  { name, project }: Subject,
+  webPorts: Proxy['webPorts'],
+  { claims, level }: Limits,
 ): string | undefined {
-  if (programs.some((one) => !isTunnel(one) && one.ports.some(isPublic)))
-    return 'it is a proxy with published ports';
-  if (programs.some(({ image }) => proxyKindOf(image) === 'engine'))
-    return 'it is a proxy that finds containers through the engine, and so only on one node';
-  if (usesWebPorts && programs.some((one) => !isTunnel(one) && one.network === 'host'))
-    return 'it is a proxy, and the cluster uses ports 80 and 443 on the other nodes';
-  const networks = networksOf(programs);
-  if (programs.some(({ fixedOn }) => fixedOn.length > 0))
-    return 'it is a proxy with a fixed address, which other containers may trust';
-  // Between apps, only known ports are open.
-  const portless = served.find((other) => {
-    const reached = programsOf(other).filter((one) => one.networks.some((name) => networks.includes(name)));
-    return reached.length > 0 && reached.every((one) => one.exposed?.length === 0 && !isTunnel(one));
-  });
-  return (
-    portless &&
-    `it is a proxy, and would not reach ${portless.name}, which exposes no port: add one to \`expose\` there`
-  );
+  if (level < ambassadorLevel) return 'it is a proxy: upgrade all machines first';
+  if (project.isRootless === true)
+    return 'it is a proxy in a rootless engine, where it would see only the containers of its own node';
+  const rival = claims.find((one) => one.app !== name && webPorts.some((own) => portsCollide(one, own)));
+  if (rival === undefined) return undefined;
+  return rival.app === routesName
+    ? "it is a proxy, and the cluster's routes have ports 80 and 443: move the sites of `orion get routes` to it, and delete those routes"
+    : `it is a proxy, and ${rival.app} has port ${rival.port} in the cluster: let one of the two serve all sites`;
+}
+
+/** Its arguments, variables and mounted configuration, in lower case. */
+function configurationOf(program: Program): string {
+  const files = program.mounts
+    .filter(({ target }) => !target.endsWith('.sock'))
+    .flatMap(({ target }) =>
+      Array.from(mountedFilesOf(program, target, /\.(?:ya?ml|toml)$/)?.values() ?? []),
+    );
+  const variables = Object.entries(program.variables).map((pair) => pair.join('='));
+  return [...program.words, ...variables, ...files].join('\n').toLowerCase();
 }
 
 /** Why the project must stay: its proxy finds it by something that an app would not have (X2). */
-export function tieTo(
-  { subject: { name: proxy }, programs, traefik }: Proxy,
-  subject: Subject,
-): string | undefined {
+export function tieTo({ subject: { name: proxy }, programs }: Proxy, subject: Subject): string | undefined {
+  const traefik = programs
+    .filter((one) => isTraefik(one.image, wordsOf(one)))
+    .map(configurationOf)
+    .join('\n');
   for (const program of programsOf(subject).filter((one) => programs.some((own) => serves(own, one)))) {
-    const { name, labels, fixedOn, variables, exposed = [] } = program;
-    const network = fixedOn.find((one) => networksOf(programs).includes(one));
-    if (network !== undefined && !hasSiteLabels(program))
-      return `${proxy} may forward to the fixed address of ${name} on ${network}: use its name there, and remove the address`;
+    const { name, labels, variables, exposed = [] } = program;
     // nginx-proxy takes a container's only port, or else 80. That of an app has each declared port for both protocols.
     const isImplied = 'VIRTUAL_HOST' in variables && !('VIRTUAL_PORT' in variables) && exposed.length === 1;
     if (
@@ -141,45 +143,22 @@ export function tieTo(
       draftedOf(subject).some((one) => 'VIRTUAL_HOST' in one.variables && one.ports.length > 0)
     )
       return `${proxy} may no longer find the port of ${name}: set VIRTUAL_PORT=${exposed[0]} there`;
-    if (traefik === undefined || labels['traefik.enable'] === 'false') continue;
+    if (traefik === '' || labels['traefik.enable'] === 'false') continue;
     const keys = Object.keys(labels).map((key) => key.toLowerCase());
-    const isExposed = keys.includes('traefik.enable') || !/exposedbydefault\W+false/.test(traefik.text);
-    if (
-      isExposed &&
-      traefik.text.includes('defaultrule') &&
-      !keys.some((key) => /^traefik\..*\.rule$/.test(key))
-    )
+    const isExposed = keys.includes('traefik.enable') || !/exposedbydefault\W+false/.test(traefik);
+    if (isExposed && traefik.includes('defaultrule') && !keys.some((key) => /^traefik\..*\.rule$/.test(key)))
       return `the defaultRule of ${proxy} would give ${name} another host name: add a label with its rule`;
     const implied = `${name}-${subject.project.name}`.toLowerCase();
-    if (
-      traefik.text.includes(`${implied}@docker`) &&
-      !keys.some((key) => key.includes(`.services.${implied}.`))
-    )
+    if (traefik.includes(`${implied}@docker`) && !keys.some((key) => key.includes(`.services.${implied}.`)))
       return `${proxy} refers to ${implied}@docker, which is named after Compose's labels: define that service in a label`;
   }
   return undefined;
 }
 
 /** Its entry in the setting `orion-hosts`. `before`: the one from an earlier adoption. */
-export function entryOf(
-  { subject, programs, served, traefik }: Proxy,
-  before: OwnProxy | undefined,
-): OwnProxy {
-  // Without a label for it, Traefik takes the lowest port, which only the image may name.
-  const ports = served.flatMap((other) =>
-    programsOf(other).flatMap((one) =>
-      hasSiteLabels(one) && one.exposed?.length
-        ? [[`${other.name}/${one.name}`, Math.min(...one.exposed)] as const]
-        : [],
-    ),
-  );
-  const routes = traefik?.routes;
-  return {
-    app: subject.name,
-    serves: [...new Set([...(before?.serves ?? []), ...served.map(({ name }) => name)])].sort(),
-    networks: [...networksOf(programs)],
-    ...(typeof routes === 'object' && {
-      routes: { ...routes, ports: { ...before?.routes?.ports, ...Object.fromEntries(ports) } },
-    }),
-  };
-}
+export const entryOf = ({ subject, programs, served }: Proxy, before: OwnProxy | undefined): OwnProxy => ({
+  app: subject.name,
+  serves: [...new Set([...(before?.serves ?? []), ...served.map(({ name }) => name)])].sort(),
+  networks: [...networksOf(programs)],
+  ...(before?.routes !== undefined && { routes: {} }),
+});

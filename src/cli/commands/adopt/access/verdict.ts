@@ -1,10 +1,10 @@
 // What the proxies in front of an app mean for its row in the plan (A3 of plan.ts). Pure.
 
-import { needsProxy } from '../../../../model/network/own-proxies.ts';
+import { dependenceOnProxy } from '../../../../model/network/own-proxies.ts';
 import type { Survives } from '../../../../protocol/api/apps.ts';
 import { listed } from '../../../../views/apps/survival.ts';
 import { isInCluster, type Subject } from '../relations.ts';
-import { draftedOf } from './programs.ts';
+import { draftedOf, isRunning } from './programs.ts';
 
 interface Item {
   readonly project: string;
@@ -35,25 +35,40 @@ function itemOf({ subject, item }: Step, steps: readonly Step[], hasRouter: bool
   );
   const fronts = steps.filter((one) => proxies.some(({ name }) => name === one.subject.name));
   const stays = (one: Step): boolean => one.item.action === 'leave' && !isInCluster(one.subject);
-  const ties = (needsProxy(programs) ? fronts : [])
-    .filter((one) => one.item.survives !== 'yes')
-    .map((one) => {
-      const fate = stays(one)
-        ? 'stays on this machine'
-        : one.item.action === 'adopt'
-          ? 'does not survive'
-          : 'may not survive';
-      return `it is reached only through ${one.item.project}, which ${fate}`;
-    });
-  const staying = listed(
-    fronts.filter(stays).map((one) => one.item.project),
+  const dependence = dependenceOnProxy(programs);
+  const weaker = (dependence === undefined ? [] : fronts).filter((one) => one.item.survives !== 'yes');
+  const ties = weaker.map((one) => {
+    const fate = stays(one)
+      ? 'stays on this machine'
+      : fates[one.item.action === 'adopt' ? one.item.survives : 'unknown'];
+    return `it is ${dependence === 'whole' ? 'reached only through' : 'served by'} ${one.item.project}, which ${fate}`;
+  });
+  const verdicts = new Set([item, ...weaker.map((one) => one.item)].map(({ survives }) => survives));
+  const left = steps.filter(
+    (one) =>
+      stays(one) &&
+      isRunning(one.subject) &&
+      one.subject.access?.proxies.some(({ name }) => name === subject.name),
+  );
+  const unreached = listed(
+    left.map((one) => one.item.project),
     'and',
   );
-  const hasRoutes = programs.some(({ hasRoute }) => hasRoute);
-  const move = `while it runs on another node, ${staying} cannot reach it by name or labels${hasRoutes ? ', and only the routes of the other nodes serve its sites' : ''}`;
   return {
     ...item,
-    survives: ties.length > 0 ? 'no' : item.survives,
-    reasons: [...ties, ...item.reasons, ...(staying === '' ? [] : [move]), ...notes],
+    survives: verdicts.has('no') ? 'no' : verdicts.has('manual') ? 'manual' : 'yes',
+    reasons: [
+      ...ties,
+      ...item.reasons,
+      ...(unreached === '' ? [] : [`from another node, it does not reach the containers of ${unreached}`]),
+      ...notes,
+    ],
   };
 }
+
+const fates = {
+  yes: 'survives',
+  manual: 'needs a manual failover',
+  no: 'does not survive',
+  unknown: 'may not survive',
+} as const;
