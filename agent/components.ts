@@ -158,7 +158,7 @@ async function retire({ session, renewal, acceptance, supervisor, modules, log }
   acceptance.onRemoved();
   await Promise.all([
     session.stop(),
-    modules.network.address.leave({ keepsServing: false }),
+    modules.network.leaveAddresses({ keepsServing: false }),
     supervisor.stopAll({ isReplaced: false }),
   ]);
   await modules.network.leave();

@@ -93,7 +93,7 @@ async function start(agent: Components): Promise<void> {
 }
 
 async function stop({ modules: { network, git }, session }: Components): Promise<void> {
-  await network.address.leave({ keepsServing: true });
+  await network.leaveAddresses({ keepsServing: true });
   await session.stop();
   await git.finished();
 }
@@ -101,7 +101,7 @@ async function stop({ modules: { network, git }, session }: Components): Promise
 async function stopAll({ modules, session, supervisor }: Components): Promise<void> {
   const { network, reconciler, git } = modules;
   reconciler.synchronous.devices?.beginShutdown();
-  await network.address.leave({ keepsServing: false });
+  await network.leaveAddresses({ keepsServing: false });
   await session.stop();
   await git.finished();
   await supervisor.stopAll({ isReplaced: false });
@@ -110,14 +110,14 @@ async function stopAll({ modules, session, supervisor }: Components): Promise<vo
 
 /** The other side holds the address and runs the apps already, so nothing is handed over. */
 async function giveWay(agent: Components): Promise<void> {
-  await agent.modules.network.address.leave({ keepsServing: false, waitMs: 0 });
+  await agent.modules.network.leaveAddresses({ keepsServing: false, waitMs: 0 });
   await stopAll(agent);
 }
 
 async function shutDown({ modules, departure, supervisor, masking, session }: Components): Promise<void> {
   const { network, reconciler, git } = modules;
   reconciler.synchronous.devices?.beginShutdown();
-  await network.address.leave({ keepsServing: false });
+  await network.leaveAddresses({ keepsServing: false });
   const beganMs = performance.now();
   const announced = departure.begin();
   await supervisor.stopAll({ isReplaced: true });

@@ -108,6 +108,7 @@ export function createModules(host: ModuleHost, core: CoreNeeds) {
     // Before the volumes, so that the proxy hears of a replica before their review reads the disk.
     network,
     network.address,
+    network.keptAddresses,
     new Redirects(host),
     new DataPaths({ ...host, onRuleset: (ruleset) => network.kernel?.onRuleset(ruleset) }),
     isolations,

@@ -7,6 +7,7 @@ import type { SharedParts } from '../shared-parts.ts';
 import { Holder, type Orders } from './holder.ts';
 import { holderLimits } from './limits.ts';
 import { MachineAddress } from './machine-address.ts';
+import { Rivals } from './rivals.ts';
 
 export interface CandidateOptions extends Pick<SharedParts, 'nodeId' | 'fraction' | 'log'> {
   /** The proxy responds, and opens its ports at addresses that are new. */
@@ -18,6 +19,8 @@ export class Candidate {
   /** A text: why the machine cannot hold the address. */
   #opened: { readonly machine: MachineAddress; readonly holder: Holder } | string = '';
   #failure: { readonly message: string; readonly atMs: number } | undefined;
+  /** While it alone should have the address. */
+  #rivals: Rivals | undefined;
   #checkedMs = -Infinity;
   /** Counted, not timed, so that a pause of the agent is not held against the proxy. */
   #unansweredPings = 0;
@@ -33,10 +36,10 @@ export class Candidate {
   }
 
   /** Undefined while the proxy is starting. */
-  get report(): Pick<AddressReport, 'role' | 'problem' | 'lacksPorts'> | undefined {
+  get report(): Pick<AddressReport, 'role' | 'problem' | 'lacksPorts' | 'rival'> | undefined {
     const problem = this.#problem?.slice(0, addressProblemChars);
     if (problem === undefined && this.#lacksPorts === undefined) return undefined;
-    return { role: this.role, problem, lacksPorts: this.#lacksPorts === true };
+    return { role: this.role, problem, lacksPorts: this.#lacksPorts === true, rival: this.#rivals?.device };
   }
 
   onPong(lacksPorts: boolean): void {
@@ -52,6 +55,7 @@ export class Candidate {
       if (performance.now() - this.#checkedMs >= holderLimits.renewMs) await this.#check(orders);
       else if (this.#failure !== undefined) return; // Retry at the pace of the checks.
       await this.#holder?.step(orders);
+      this.#watchForRivals(orders);
       if (this.role !== 'holding') return;
       this.#failure = undefined;
       if (role !== 'holding') pingProxy(true);
@@ -64,6 +68,15 @@ export class Candidate {
 
   async release(reason: string): Promise<void> {
     await this.#holder?.release(reason);
+  }
+
+  /** In the background, since the address would expire meanwhile. */
+  #watchForRivals({ row }: Orders): void {
+    const { role } = this;
+    const isAlone = role === 'holding' && row.holder === this.#options.nodeId && row.previous === undefined;
+    if (!isAlone || typeof this.#opened === 'string') return void (this.#rivals = undefined);
+    const { machine } = this.#opened;
+    void (this.#rivals ??= new Rivals(() => machine.findRival())).check();
   }
 
   get #holder(): Holder | undefined {

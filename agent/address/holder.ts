@@ -25,7 +25,7 @@ export interface Orders {
 
 interface HolderOptions {
   readonly nodeId: string;
-  readonly machine: Omit<MachineAddress, 'isLinkIntact'>;
+  readonly machine: Omit<MachineAddress, 'isLinkIntact' | 'findRival'>;
   readonly nowMs: () => number;
   readonly fraction: () => number;
   readonly log: Log;

@@ -1,4 +1,4 @@
-// An agent's bounds and timing for the shared address.
+// An agent's bounds and timing for the shared address and for kept addresses.
 
 export const holderLimits = {
   /** The kernel removes the address after this long without a renewal. */
@@ -22,4 +22,29 @@ export const holderLimits = {
   finishMaxMs: 30_000,
   /** How long a stopping agent waits for the move and for its open connections. */
   leaveMs: 5_000,
+  /** Between the requests for another device that has an address, and before the request that confirms a change. */
+  rivalCheckMs: 30_000,
+  rivalDoubtMs: 5_000,
+  /** How long one waits. It covers two requests, and devices that sleep on Wi-Fi. */
+  rivalWaitMs: 1_500,
+} as const;
+
+export const keeperLimits = {
+  /** The kernel stops replying for another node's address after this long without a renewal. An agent restarts sooner. */
+  leaseSeconds: 15,
+  renewMs: 5_000,
+  /** The least time without a reply before a node takes an address. It covers three requests, and the gap between two probes of RFC 5227. */
+  vacantMs: 2_200,
+  /** How long such a probe keeps it from taking the address. The device has it by then. */
+  probedSeconds: 5,
+  /** While a device has the address: the pause between requests for the first `eagerMs`, in which a machine shuts down, and afterwards. */
+  eagerMs: 120_000,
+  eagerPauseMs: 1_000,
+  patientPauseMs: 10_000,
+  /** How long a former holder passes packets on. */
+  passingMs: 600_000,
+  /** Between the checks of the interface while another node has the address, and after a failure. */
+  idleMs: 30_000,
+  /** The least time between two readings of the machine's addresses. */
+  linksMs: 2_000,
 } as const;

@@ -1,6 +1,11 @@
-// Finds the interface by which this machine is on the network of the shared address.
+// The addresses of this machine, and the interface by which it is on the network of another address.
 
-import type { AddressSpec } from '../../src/model/network/address-schema.ts';
+import { virtualInterface } from '../../src/lib/address.ts';
+import {
+  type AddressSpec,
+  type MachineLink,
+  machineLinksMax,
+} from '../../src/model/network/address-schema.ts';
 import { defaultRoutes, ownInterfaces } from '../../src/platform/net/interfaces.ts';
 
 export interface Link {
@@ -22,14 +27,37 @@ const bitsOf = (address: string): number =>
 export const isOnLink = ({ address, netmask }: Link, other: string): boolean =>
   ((bitsOf(address) ^ bitsOf(other)) & bitsOf(netmask)) === 0;
 
+/** An interface without ARP, such as that of a VPN, has no `mac`. */
+export const ownLinks = (
+  interfaces = ownInterfaces(),
+): readonly (Link & { readonly mac: string | undefined })[] =>
+  Object.entries(interfaces).flatMap(([label, entries = []]) =>
+    entries
+      .filter(({ family, internal }) => family === 'IPv4' && !internal)
+      .map(({ address, netmask, mac }) => ({
+        device: label.replace(/:.*/, ''),
+        address,
+        netmask,
+        mac: /[1-9a-f]/.test(mac) ? mac : undefined,
+      })),
+  );
+
+export const macOf = (own: string): string | undefined =>
+  ownLinks().find(({ address }) => address === own)?.mac;
+
+/** For the leader: those that other machines may call. */
+export function machineLinks(): MachineLink[] {
+  const outward = defaultRoutes()[0]?.device;
+  return ownLinks()
+    .filter(({ device }) => device === outward || !virtualInterface.test(device))
+    .map(({ device, address, mac }) => ({ address, mac, isDefault: device === outward }))
+    .slice(0, machineLinksMax);
+}
+
 /** Prefers the interface of the default route. Throws a message for the user. */
 export function linkFor(spec: AddressSpec, interfaces = ownInterfaces()): Link {
   const { address } = spec;
-  const all = Object.entries(interfaces).flatMap(([label, entries = []]) =>
-    entries
-      .filter(({ family, internal }) => family === 'IPv4' && !internal)
-      .map((entry) => ({ device: label.replace(/:.*/, ''), address: entry.address, netmask: entry.netmask })),
-  );
+  const all = ownLinks(interfaces).map(({ mac: _mac, ...link }) => link);
   if (all.some((link) => link.address === address))
     throw new Error(`${address} is an address of this machine`);
   const links = all.filter(

@@ -6,7 +6,6 @@
 // With `--own-mac`, the address is on the macvlan device `vip-orion`, and the holder sets `arp_ignore=1` and
 // `arp_announce=2` on its interface.
 
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { messageOf } from '../../src/lib/errors.ts';
 import type { Log } from '../../src/lib/log.ts';
 import type { AddressSpec } from '../../src/model/network/address-schema.ts';
@@ -23,6 +22,7 @@ import {
 } from './handover.ts';
 import { holderLimits } from './limits.ts';
 import { isOnLink, type Link, linkFor, macvlan } from './link.ts';
+import { setSetting } from './settings.ts';
 
 export class MachineAddress {
   readonly #spec: AddressSpec;
@@ -74,6 +74,11 @@ export class MachineAddress {
     return this.#arp.ask(this.#link, target, waitMs);
   }
 
+  /** The MAC address of another device that has the address, while this machine holds it. */
+  findRival(): Promise<string | undefined> {
+    return this.#arp.findRival(this.#device, this.#spec.address);
+  }
+
   /** `previous`: the own address of the machine that finishes the open connections. */
   async add(previous: string | undefined): Promise<void> {
     const { address, ownMac } = this.#spec;
@@ -89,7 +94,7 @@ export class MachineAddress {
   }
 
   announce(): void {
-    this.#arp.announce(this.#device, this.#spec.address);
+    void this.#arp.announce(this.#device, this.#spec.address);
   }
 
   /** It may have expired. */
@@ -155,20 +160,14 @@ async function addMacvlan(parent: string, address: string): Promise<() => void> 
     'mode',
     'bridge',
   );
-  set(`ipv6/conf/${macvlan}/disable_ipv6`, '1');
-  set(`ipv4/conf/${macvlan}/arp_ignore`, '1');
-  set(`ipv4/conf/${macvlan}/rp_filter`, '2'); // Responses leave through the parent.
+  setSetting(`ipv6/conf/${macvlan}/disable_ipv6`, '1');
+  setSetting(`ipv4/conf/${macvlan}/arp_ignore`, '1');
+  setSetting(`ipv4/conf/${macvlan}/rp_filter`, '2'); // Responses leave through the parent.
   await ip('link', 'set', macvlan, 'up');
   // By default, Linux uses any of its addresses in the ARP packets of any interface.
-  const undos = [set(`ipv4/conf/${parent}/arp_ignore`, '1'), set(`ipv4/conf/${parent}/arp_announce`, '2')];
+  const undos = [
+    setSetting(`ipv4/conf/${parent}/arp_ignore`, '1'),
+    setSetting(`ipv4/conf/${parent}/arp_announce`, '2'),
+  ];
   return () => undos.forEach((undo) => undo());
-}
-
-/** Returns a function that undoes it. A machine without IPv6 lacks some settings, and a removed interface all. */
-function set(setting: string, value: string): () => void {
-  const path = `/proc/sys/net/${setting}`;
-  if (!existsSync(path)) return () => {};
-  const before = readFileSync(path, 'utf8');
-  writeFileSync(path, value);
-  return () => void set(setting, before);
 }

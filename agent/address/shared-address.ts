@@ -18,8 +18,8 @@ import { holderLimits } from './limits.ts';
 
 interface SharedAddressOptions extends ModuleHost, CandidateOptions {
   readonly rows: Pick<KnownRows, 'address' | 'nodeAddresses'>;
-  /** Whether the proxy accepts connections from other machines. */
-  readonly isExposed: () => boolean;
+  /** Why the proxy accepts no connections from other machines. */
+  readonly obstacle: () => string | undefined;
 }
 
 export class SharedAddress implements Lifecycle {
@@ -70,10 +70,10 @@ export class SharedAddress implements Lifecycle {
 
   /** Asks which device replies to ARP for the address. */
   async #probe(spec: AddressSpec, waitMs: number): Promise<ProbeResult> {
-    const { isExposed, log } = this.#options;
+    const { obstacle, log } = this.#options;
     try {
-      if (!isExposed())
-        throw new Error('its proxy listens on loopback only, because the cluster is not secure');
+      const problem = obstacle();
+      if (problem !== undefined) return { problem };
       const { MachineAddress } = await import('./machine-address.ts');
       return { mac: await (await MachineAddress.open(spec, log)).ask(spec.address, waitMs) };
     } catch (error) {

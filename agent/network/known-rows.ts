@@ -13,6 +13,7 @@ import { copyPorts } from '../../src/model/network/default-ports.ts';
 import {
   ambassadorsKey,
   composeKey,
+  keptAddressesKey,
   keptPortsKey,
   membersKey,
   namesKey,
@@ -131,6 +132,10 @@ export class KnownRows {
 
   get address(): NetworkRowOf['address'] | undefined {
     return this.#rows.get(`address/${addressName}`) as NetworkRowOf['address'] | undefined;
+  }
+
+  get keptAddresses(): NetworkRowOf['addresses']['kept'] {
+    return (this.#rows.get(keptAddressesKey) as NetworkRowOf['addresses'] | undefined)?.kept ?? [];
   }
 
   /** By node, if it has an IPv4 address and a proxy. */

@@ -25,6 +25,7 @@ import type { Members } from '../../src/platform/pki/members.ts';
 import type { AgentDown, Assigned } from '../../src/protocol/agent/agent.ts';
 import { type FromProxy, linkVersionOf, type ToProxy } from '../../src/protocol/agent/proxy-link.ts';
 import type { Demand } from '../../src/protocol/agent/traffic.ts';
+import { KeptAddresses } from '../address/kept-addresses.ts';
 import { SharedAddress } from '../address/shared-address.ts';
 import type { Lifecycle } from '../lifecycle.ts';
 import { agentLimits } from '../limits.ts';
@@ -66,6 +67,7 @@ const logPollMs = 60_000;
 
 export class Network implements Lifecycle {
   readonly address: SharedAddress;
+  readonly keptAddresses: KeptAddresses;
   readonly strict: StrictIsolation;
   readonly clients: ClientRules;
   /** Undefined if this agent leaves the machine's network alone. */
@@ -127,15 +129,32 @@ export class Network implements Lifecycle {
     this.address = new SharedAddress({
       ...options,
       rows: this.#rows,
-      isExposed: () => this.#isExposed,
+      obstacle: () => this.#obstacle,
       pingProxy: (hasNewAddress) => this.#link.send({ type: 'ping', hasNewAddress }),
+    });
+    this.keptAddresses = new KeptAddresses({
+      ...options,
+      rows: this.#rows,
+      isAllowed: options.names !== undefined,
+      obstacle: () => this.#obstacle,
+      onChange: () => {
+        this.#link.send({ type: 'ping', hasNewAddress: true });
+        this.kernel?.request();
+      },
     });
     this.#routes = new ServiceRoutes(options, () => this.#rows.segments !== undefined);
     this.strict = new StrictIsolation(options, this.#routes, () => this.#sendReport());
     this.clients = new ClientRules(options, this.#rows, () => this.#sendReport());
     recordGuarded(directory, this.#rows.services);
     this.kernel =
-      options.names && new KernelPorts({ ...options, rows: this.#rows, onChange: () => this.#onKernel() });
+      options.names &&
+      new KernelPorts({
+        ...options,
+        rows: this.#rows,
+        addresses: this.keptAddresses,
+        routePorts: [this.#ports.http, this.#ports.https],
+        onChange: () => this.#onKernel(),
+      });
     this.#unsubscribe = [
       credentials.onChange(() => this.#link.refresh()),
       options.proxyCredentials.onChange(() => {
@@ -219,6 +238,7 @@ export class Network implements Lifecycle {
       this.#link.send({ type: 'rows', version: told, complete, rows });
       this.#decide();
       this.address.onRows();
+      this.keptAddresses.start();
       if (Object.keys(rows).some((key) => /^(?:ambassadors|service|compose|ports)\//.test(key)))
         this.#updateAmbassadors();
       this.kernel?.request();
@@ -329,6 +349,11 @@ export class Network implements Lifecycle {
     this.#sendReport();
   }
 
+  /** Call before the session ends. See `SharedAddress.leave`. */
+  async leaveAddresses(how: Parameters<SharedAddress['leave']>[0]): Promise<void> {
+    await Promise.all([this.address.leave(how), this.keptAddresses.leave(how)]);
+  }
+
   /** Call when the agent stops together with its services. */
   async leave(): Promise<void> {
     this.#hasLeft = true;
@@ -424,6 +449,12 @@ export class Network implements Lifecycle {
 
   get #isExposed(): boolean {
     return this.#options.insecure || this.#options.credentials.current !== undefined;
+  }
+
+  get #obstacle(): string | undefined {
+    return this.#isExposed
+      ? undefined
+      : 'its proxy listens on loopback only, because the cluster is not secure';
   }
 
   #socket(): string {

@@ -548,6 +548,10 @@ export const commands: readonly CommandEntry[] = [
     load: async () => (await import('./commands/cluster/address.ts')).AddressSetCommand,
   },
   {
+    path: 'address keep',
+    load: async () => (await import('./commands/cluster/address.ts')).AddressKeepCommand,
+  },
+  {
     path: 'address unset',
     load: async () => (await import('./commands/cluster/address.ts')).AddressUnsetCommand,
   },

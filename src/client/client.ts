@@ -268,6 +268,15 @@ export class OrionClient {
     return this.#write('PUT', objectPath('addresses', addressName), spec, options);
   }
 
+  /** Lets another node answer at the address of `node` while that is down. `off` ends that, and is remembered. */
+  async keepAddress(
+    node: string,
+    { off = false, ...options }: WriteOptions & { off?: boolean } = {},
+  ): Promise<void> {
+    const path = `${objectPath('addresses', node)}/keep`;
+    await this.#connection.text({ method: 'POST', path, ...jsonBody({ off }, options), ...keyOf(options) });
+  }
+
   /** The value cannot be read back. Throws CONFLICT in an insecure cluster. */
   async putSecret(name: string, secret: string | Uint8Array, options: ValueOptions = {}): Promise<Secret> {
     const { mode, secretKey } = await this.security();

@@ -3,6 +3,7 @@
 
 import type { CommandBody, Manifest } from './command.ts';
 import { programsIn } from './jobs/jobs.ts';
+import { keptAddressLevel } from './network/kept-address.ts';
 import { lanLevel } from './network/lan.ts';
 import { rangeLevel } from './network/port-ranges.ts';
 import { namesAddresses } from './network/shared-networks.ts';
@@ -21,6 +22,7 @@ export interface LevelNeed {
 
 /** Undefined if every level that this build runs at will do. */
 export function levelNeededBy(body: CommandBody): LevelNeed | undefined {
+  if (body.kind === 'address.keep') return { level: keptAddressLevel, feature: 'A kept address' };
   if (body.kind === 'manifest.apply') return levelOfManifests(body.manifests);
   return body.kind === 'deployment.start' ? levelOfManifests(body.content.manifests) : undefined;
 }

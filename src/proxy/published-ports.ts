@@ -4,10 +4,16 @@
 // P1. The ports follow the rows. A removed port accepts nothing more, and its connections stay open.
 // P2. While other machines may not connect, only loopback addresses are opened, whatever `address` a port has.
 // P3. A port that this machine keeps for an app leads only there (port-places.ts).
+// P4. The holder of another node's address serves that node's ports at an alias, to which its kernel leads them.
 
 import { isLoopback } from '../lib/address.ts';
-import { keptPortsKey, type NetworkRowOf, parseNetworkKey } from '../model/network/network-rows.ts';
-import { isKept, type KeptPort, keptPortsOn, placesOf } from '../model/network/port-places.ts';
+import {
+  keptAddressesKey,
+  keptPortsKey,
+  type NetworkRowOf,
+  parseNetworkKey,
+} from '../model/network/network-rows.ts';
+import { isKept, type KeptPort, keptPortsOn, placesAt, placesOf } from '../model/network/port-places.ts';
 import { addressOfService, routedAddressOf } from '../model/network/service-address.ts';
 import type { Place } from './ports.ts';
 import type { NetworkTable } from './table.ts';
@@ -38,7 +44,7 @@ export class PublishedPorts {
   constructor(options: PublishedPortsOptions) {
     this.#options = options;
     options.table.onChange((changed) => {
-      if (changed.includes(keptPortsKey)) this.#followAll();
+      if (changed.includes(keptPortsKey) || changed.includes(keptAddressesKey)) this.#followAll();
       for (const key of changed) {
         const { kind, name } = parseNetworkKey(key) ?? {};
         if (kind === 'service' && name !== undefined) this.#follow(name);
@@ -133,7 +139,21 @@ export class PublishedPorts {
         .filter((address) => !isKept(ofEngine, { protocol, port, address }))
         .map((host) => ({ host, port })),
       ...placesOf(service, row, kept).flatMap((one) => this.#opened(one)), // P3
+      ...this.#atAliases(service, row),
     ];
+  }
+
+  /** The places at the aliases of the addresses that this machine holds (P4). */
+  #atAliases(service: string, row: ServicePort): Place[] {
+    const { table } = this.#options;
+    return (table.get('addresses', 'kept')?.kept ?? [])
+      .filter(({ holder = '' }) => this.#isExposed && this.#nodes.includes(holder))
+      .flatMap((one) =>
+        placesAt(one, service, row, table.get('kept', 'ports')).map(({ port }) => ({
+          host: one.alias,
+          port,
+        })),
+      );
   }
 
   /** The addresses to listen on: only loopback, unless other machines may connect (P2). */

@@ -14,7 +14,11 @@ import type { NetworkTable } from './table.ts';
 
 /** `own`: the nodes of this machine. */
 export function admits(table: NetworkTable, own: readonly string[], target: Target, client: Ends): boolean {
-  const restrictions = restrictionsFor(table, own, target);
+  // A client of a kept address has called the node to which that belongs.
+  const called = (table.get('addresses', 'kept')?.kept ?? [])
+    .filter(({ alias }) => alias === plainAddress(client.localAddress ?? ''))
+    .map(({ node }) => node);
+  const restrictions = restrictionsFor(table, { own, called }, target);
   if (restrictions.length === 0 || flowOf('opaque', target.service, client).origin !== 'outside') return true;
   const address = plainAddress(client.remoteAddress ?? '');
   return (
@@ -27,7 +31,7 @@ export function admits(table: NetworkTable, own: readonly string[], target: Targ
 
 function restrictionsFor(
   table: NetworkTable,
-  own: readonly string[],
+  { own, called }: Readonly<Record<'own' | 'called', readonly string[]>>,
   { service, port }: Target,
 ): readonly Restriction[] {
   const facts = table.get('ports', 'all')?.nodes ?? {};
@@ -39,7 +43,7 @@ function restrictionsFor(
   const running = [...replicas, unready ?? []].flat().map(({ node }) => node);
   const isContainer = isSingle || published.target !== undefined;
   // A client that waits for a container may get it on any node.
-  const nodes = !isContainer ? [] : running.length > 0 ? [...own, ...running] : filtering;
+  const nodes = !isContainer ? [] : running.length > 0 ? [...own, ...called, ...running] : filtering;
   const destination = destinationOf(service, published, { home, kept: table.get('kept', 'ports') });
   return restrictionsOf((node) => facts[node], { service, home, nodes }, destination).flatMap((one) => {
     if (own.includes(one.node) && facts[one.node]?.firewall?.chain === 'INPUT') return []; // The client has passed it.

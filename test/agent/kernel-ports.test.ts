@@ -13,6 +13,7 @@ import {
 } from '../../agent/network/published/host-firewall.ts';
 import { OwnFirewall } from '../../agent/network/published/own-firewall.ts';
 import { type Circumstances, type Container, planOf } from '../../agent/network/published/plan.ts';
+import type { KeptRow } from '../../src/model/network/address-schema.ts';
 import { spansOf } from '../../src/model/network/address-spans.ts';
 import type { NetworkRowOf } from '../../src/model/network/network-rows.ts';
 import type { Firewall } from '../../src/model/network/port-facts-schema.ts';
@@ -55,12 +56,15 @@ function plan(row: ServiceRow, more: Partial<Circumstances> = {}, rows: Partial<
       kept: undefined,
       ports: { addresses, nodes: {} },
       address: { address: '10.0.0.10', holder: 'b' } as NetworkRowOf['address'],
+      keptAddresses: [],
       hasRoutes: false,
       ...rows,
     },
     facts: {},
     firewall: undefined,
+    held: [],
     open: ['tcp any 80'],
+    routePorts: [80, 443],
     taken: [],
     containers: [],
     reachable: new Set(['10.0.0.2', '10.0.0.3']),
@@ -269,4 +273,75 @@ test('an upgrade leaves the ports that a firewall restricts behind it', () => {
   expect(carried).toMatchObject([{ own: [], others: ['10.0.0.3'] }]);
   expect(guarded(ufw, new Map())).toEqual([]);
   expect(existsSync(join(directory, 'guarded-ports.json'))).toBe(false);
+});
+
+/** `d` is down, and had 10.0.0.4. */
+const ofDead = (more: Partial<KeptRow> = {}) => ({
+  address: undefined,
+  keptAddresses: [
+    { address: '10.0.0.4', node: 'd', alias: '192.88.99.1', state: 'active' as const, services: [], ...more },
+  ],
+});
+const held = ['10.0.0.4'];
+const waysAt = (address: string, ...given: Parameters<typeof plan>) =>
+  plan(...given)
+    .carried.filter(({ others }) => others.includes(address))
+    .map(({ port, way }) => `${port} ${way.address}`);
+
+test("a dead node's address is translated at the container, and passed on only by its holder", () => {
+  const elsewhere = web({ replicas: [replicaOn('b')] });
+  expect(waysAt('10.0.0.4', web(), { containers: [container('ready')] }, ofDead())).toEqual([
+    '80 172.16.131.254',
+  ]);
+  expect(waysAt('10.0.0.4', elsewhere, {}, ofDead())).toEqual([]);
+  expect(waysAt('10.0.0.4', elsewhere, { held }, ofDead())).toEqual(['80 10.0.0.2', '80 192.88.99.1']);
+});
+
+test('a port that is bound to a kept address is at no other', () => {
+  const only = { address: '10.0.0.4', port: 80 };
+  const row = web({ ports: [{ name: 'tcp-80', protocol: 'tcp', port: 80, only, target: 8_080 }] });
+  const { carried } = plan(row, { containers: [container('ready')], open: [] }, ofDead());
+  expect(carried.map(({ own, others }) => [own, others])).toEqual([[[], held]]);
+});
+
+test('the holder serves no port that the dead node has kept for another app', () => {
+  const kept = { ports: [{ node: 'd', protocol: 'tcp' as const, port: 80 }] };
+  const more = { held, containers: [container('ready')] };
+  expect(waysAt('10.0.0.4', web(), more, { ...ofDead(), kept, hasRoutes: true })).toEqual([]);
+});
+
+test("the dead node's firewall holds at its address", () => {
+  const firewall: Firewall = {
+    chain: 'DOCKER-USER',
+    rules: ['-A DOCKER-USER -s 10.0.0.99/32 -j DROP'],
+    links,
+  };
+  const rows = { ...ofDead(), ports: { addresses, nodes: { d: { firewall } } } };
+  const { carried } = plan(web(), { containers: [container('ready')] }, rows);
+  const denials = carried.map(({ others, denied }) => [others.includes('10.0.0.4'), denied.length]);
+  expect(denials).toEqual([
+    [false, 0],
+    [true, 1],
+  ]);
+});
+
+test("a node's address leads to the apps that have left its network, unless a program has their port", () => {
+  const listening = [
+    { service: 'house', protocol: 'tcp' as const, port: 8_123 },
+    { service: 'other', protocol: 'tcp' as const, port: 22 },
+  ];
+  const ports = { addresses, nodes: { b: { listening } } };
+  const own = { ...ofDead({ address: '10.0.0.1', node: 'a', state: 'home', services: ['house'] }), ports };
+  expect(waysAt('10.0.0.1', web(), {}, own)).toEqual(['8123 10.0.0.2']);
+  expect(waysAt('10.0.0.1', web(), { taken: [{ protocol: 'tcp', port: 8_123 }] }, own)).toEqual([]);
+  expect(waysAt('10.0.0.4', web(), { held, open: [] }, { ...ofDead(), ports })).toEqual([
+    '8123 10.0.0.2',
+    '22 10.0.0.2',
+  ]);
+});
+
+test('nodes whose cluster is on a VPN pass packets on in their LAN', () => {
+  const ports = { addresses: { a: '100.64.0.1', b: '100.64.0.2' }, nodes: { b: { lan: '10.0.0.2' } } };
+  const [way] = waysAt('10.0.0.4', web({ replicas: [replicaOn('b')] }), { held }, { ...ofDead(), ports });
+  expect(way).toBe('80 10.0.0.2');
 });

@@ -95,6 +95,7 @@ export const coverage: readonly Entry[] = [
   alerted('view=Route', 'route-broken'),
   alerted('Address.state=pending Address.problems', 'address-unavailable'),
   alerted('Address.standby', 'address-no-standby'),
+  alerted('Address.rival', 'address-conflict'),
   alerted('Volume.outage Volume.lost Volume.failover', 'volume-unavailable'),
   alerted('Volume.heldBack', 'volume-held-back'),
   alerted('Volume.holders Volume.leavingHolder Volume.hadHolder', 'volume-no-holder'),
@@ -148,7 +149,7 @@ export const coverage: readonly Entry[] = [
      NodesUsable=NoneAvoided HooksStarted=NoneWaits Ready=Issued Ready=Set Ordered=Issued Drained=Empty replica=COMPLETED
      message=ready message=hidden message=delayed Node.state=ready Node.paths.state=present Assignment.state=running
      Assignment.state=exited Job.lastRun.state=running Job.lastRun.state=succeeded Run.state=running Run.state=succeeded
-     Address.state=active Cluster.state=connected Hub.state=connected Repository.deployments.state=deployed
+     Address.state=active Address.state=home Address.state=off Cluster.state=connected Hub.state=connected Repository.deployments.state=deployed
      Plugin.state=running Backup.state=complete Backup.copies.state=stored Upgrade.state=complete Volume.phase=ready`,
   ),
   exempt(
@@ -197,7 +198,7 @@ export const coverage: readonly Entry[] = [
      Node.leftData Node.deletedVolumes Node.places.name Node.places.id Node.places.recordedIn Node.places.isGivenUp Node.places.isReinstalled
      Node.conditions.cause.reason Node.conditions.cause.message Certificate.conditions.cause.reason
      Certificate.conditions.cause.message Volume.isCatchingUp Node.isStrict Node.files Node.resumable Node.engineNetworks Node.proxy.port Node.proxy.dns Node.proxy.routePorts
-     Node.proxy.firewall Node.proxy.guarded Node.proxy.listening Service.homeFirewall Node.isOutdated
+     Node.proxy.firewall Node.proxy.guarded Node.proxy.listening Node.proxy.lan Service.homeFirewall Node.isOutdated
      Service.formerDefaults.hostNetwork Service.formerDefaults.open Service.formerDefaults.oneNetwork
      Job.formerDefaults.hostNetwork Job.formerDefaults.open Job.formerDefaults.oneNetwork Route.appliedWith
      Assignment.sequence Assignment.pid Assignment.startedAt Assignment.finishedAt Assignment.ports Assignment.exitCode
@@ -208,7 +209,7 @@ export const coverage: readonly Entry[] = [
      Job.appNode.reason Job.pushedImage Job.lastImage Job.ranImage Job.newImageAt Job.level Job.commit Job.commit.message Job.nextTick Job.missed.tick
      Job.missed.since Job.missedCount Job.settled Job.succeeded
      Run.exitCode Run.startedAt Run.finishedAt Run.attempts Run.durationSeconds Run.lastLines Run.output
-     Address.holder Address.previous
+     Address.holder Address.previous Address.macs Address.services
      BackupTarget.identity BackupTarget.stateRepository BackupTarget.checks.repository BackupTarget.checks.time
      BackupTarget.checks.index BackupTarget.checks.part BackupTarget.checks.isFull BackupTarget.checkRequest
      Certificate.chain Certificate.notBefore Certificate.challenges Certificate.record Certificate.retryAt

@@ -369,6 +369,12 @@ test.each([
     { state: 'active', standby: ['n2'] },
   ],
   ['address-no-standby', 'address', { state: 'active', standby: [] }, { state: 'active', standby: ['n2'] }],
+  [
+    'address-conflict',
+    'address',
+    { state: 'active', standby: ['n2'], rival: 'mac' },
+    { state: 'active', standby: ['n2'] },
+  ],
   ['backup-retention-failed', 'backup', { state: 'complete', copies }, { state: 'complete', copies: [] }],
 ])('%s follows from the status of its %s', (alert, table, broken, healthy) => {
   const row = (status: object) => ({ metadata: { name: 'one', annotations: {} }, spec: {}, status });

@@ -109,7 +109,7 @@ export function buildTestApi(options: TestApiOptions): Api {
     log: () => {},
     ...options,
     handlers: oneForEachRoute([
-      ...addressRoutes({ probe: unused }),
+      ...addressRoutes({ probe: unused, linksOf: unused }),
       ...appActionRoutes,
       ...ejectionRoutes({ tunnels, onEvent: () => {} }),
       ...updateRoutes({ check: unused, lookUp: unused }, states, { respond: unused }),

@@ -2,40 +2,18 @@
 // behind a link of a small MTU.
 
 import { spawn } from 'node:child_process';
-import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { afterAll, beforeAll, expect, onTestFinished } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
 import { standInFor } from '../../src/model/network/stand-ins.ts';
 import type { Node } from '../../src/model/objects.ts';
 import { adoptedLabel } from '../../src/model/volumes/conversion.ts';
-import { projectRoot } from '../e2e/program.ts';
-import { Namespace } from '../hosts/namespace.ts';
+import type { Namespace } from '../hosts/namespace.ts';
 import { hasAddress, sharedAddress } from '../hosts/router.ts';
 import { journey } from '../journey.ts';
 import { AppLab, canRunApps, type LabNode } from './app-lab.ts';
 import { isDocker } from './engine-name.ts';
-import { loadImage } from './images.ts';
-
-const mirrorProgram = join(projectRoot, 'test/apps/mirror.mjs');
-const image = 'localhost/mirror:1';
-const visitorAddress = '203.0.113.7';
-
-const mirrorImage = {
-  isAvailable: true,
-  user: { name: 'mirror', id: 1_000, home: '/tmp' },
-  volumes: [],
-  programs: { '/usr/local/bin/node': process.execPath },
-  data: [mirrorProgram],
-  entry: 'exec "$@"',
-  config: ['ENV PATH=/usr/local/bin:/bin'],
-};
-
-const serving = (...ports: readonly number[]) => ({
-  image,
-  command: ['node', mirrorProgram, 'serve', ...ports.map(String)],
-  stop: { graceSeconds: 20 },
-});
+import { addVisitor, loadMirror, mirrorProgram, seenFrom, serving, visitorAddress } from './mirror.ts';
 
 journey(
   'published ports',
@@ -51,17 +29,8 @@ journey(
     beforeAll(async () => {
       lab = await AppLab.start({ nodes: 3, hasNames: true });
       [one, two, three] = lab.nodes;
-      visitor = await Namespace.start();
-      laptop().wire('wan', visitor);
-      laptop().do('sh', '-c', 'ip address add 203.0.113.1/24 dev wan && ip link set wan mtu 1280 up');
-      laptop().do('sh', '-c', 'echo 1 > /proc/sys/net/ipv4/ip_forward');
-      visitor.do('sh', '-c', `ip address add ${visitorAddress}/24 dev eth0 && ip link set eth0 up`);
-      visitor.do('ip', 'route', 'add', 'default', 'via', '203.0.113.1');
-      for (const { box, engine } of lab.nodes) {
-        box.inside.do('ip', 'route', 'replace', 'default', 'via', lab.stranger.address);
-        box.inside.do('sh', '-c', 'echo 1 > /proc/sys/net/ipv4/conf/all/rp_filter');
-        loadImage(engine, mirrorImage, image);
-      }
+      visitor = await addVisitor(lab);
+      for (const { engine } of lab.nodes) loadMirror(engine);
       for (const { box } of lab.nodes) await orion(`node label ${box.name} box=${box.name}`);
       await orion(`address set ${sharedAddress}`);
     });
@@ -76,12 +45,6 @@ journey(
       return stdout;
     }
 
-    /** What the server at each target, such as `tcp:HOST:PORT`, sees as the client's address; `-` without a response. */
-    const seenFrom = (client: Namespace, ...targets: readonly string[]) =>
-      client
-        .do(process.execPath, mirrorProgram, 'ask', ...targets)
-        .trim()
-        .split('\n');
     const seenFromContainer = async (service: string, ...targets: readonly string[]) =>
       (await lab.exec(service, `node ${mirrorProgram} ask ${targets.join(' ')}`)).stdout.trim().split('\n');
     const everywhere = (port: number, protocols = ['tcp', 'udp']) =>

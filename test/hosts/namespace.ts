@@ -56,6 +56,11 @@ export class Namespace {
     return present(this.#holder.pid, 'the holder runs');
   }
 
+  /** As `ip link` names it. */
+  get netns(): string {
+    return String(this.#pid);
+  }
+
   /** Starts the program behind it in the namespace, under the same pid. */
   get prefix(): readonly string[] {
     const enter = ['nsenter', `--net=/proc/${this.#pid}/ns/net`];
@@ -77,7 +82,7 @@ export class Namespace {
 
   /** Makes an interface `name` here and `eth0` in `other`, with a cable between them. */
   wire(name: string, other: Namespace): void {
-    this.do('ip', 'link', 'add', name, 'type', 'veth', 'peer', 'name', 'eth0', 'netns', String(other.#pid));
+    this.do('ip', 'link', 'add', name, 'type', 'veth', 'peer', 'name', 'eth0', 'netns', other.netns);
   }
 
   /** An address on loopback of this machine whose connections lead to `target`, from inside the namespace. */

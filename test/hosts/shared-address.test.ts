@@ -51,9 +51,9 @@ journey(
     afterAll(() => hosts.close());
 
     /** Returns the status, if the response matches the OpenAPI document. */
-    async function call(operation: string, body?: object) {
+    async function call(operation: string, body?: object, name = 'shared') {
       const [method = '', path = ''] = operation.split(' ');
-      const url = cluster.peer('peer').api + path.replace('{name}', 'shared');
+      const url = cluster.peer('peer').api + path.replace('{name}', name);
       const { status, ...response } = await request(url, {
         method: method.toUpperCase(),
         body,
@@ -136,6 +136,26 @@ journey(
       await untilServed();
       holder.mend();
       expect(await settled()).not.toBe(holder);
+    });
+
+    step('reports another device that has taken it, until that has gone', async () => {
+      const rival = async () => (await cluster.get<SharedAddress>('/api/addresses/shared')).body.status.rival;
+      laptop.inside.do('ip', 'address', 'add', `${sharedAddress}/32`, 'dev', 'eth0');
+      const mac = await cluster.until('it is noticed', rival, 90_000);
+      expect(laptop.inside.do('ip', 'link', 'show', 'eth0')).toContain(mac);
+      laptop.inside.do('ip', 'address', 'delete', `${sharedAddress}/32`, 'dev', 'eth0');
+      await cluster.until('it is over', async () => (await rival()) === undefined, 90_000);
+    });
+
+    step("is apart from a node's address, which says why no node can keep it", async () => {
+      const keep = (name: string) => call('post /api/addresses/{name}/keep', {}, name);
+      expect(await keep('pi-9')).toMatch(/^404/);
+      expect(await keep('pi-1')).toBe('204');
+      const { stdout, stderr } = await laptop.orion('address', 'keep', 'pi-1');
+      expect(stdout).toBe(`${hosts.box('pi-1').address} is kept: no other node can answer at it yet\n`);
+      expect(stderr).toMatch(/pi-2: .* may not change the network/);
+      expect((await laptop.orion('address', 'keep', 'pi-1', '--off')).exitCode).toBe(0);
+      expect((await laptop.orion('get', 'addresses')).stdout).toMatch(/pi-1 .* off /);
     });
 
     step('leaves nothing on the machines when it is unset', async () => {

@@ -14,6 +14,7 @@ import { containerBridges } from '../../../src/model/network/service-address.ts'
 import { routedDevices } from '../../../src/platform/net/interfaces.ts';
 import { isDenial, ownLinks } from '../../../src/platform/net/iptables.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
+import type { KeptAddresses } from '../../address/kept-addresses.ts';
 import { agentLimits } from '../../limits.ts';
 import type { ModuleHost } from '../../module.ts';
 import type { Status } from '../../replicas/status.ts';
@@ -27,7 +28,7 @@ import { blockingTablesOf, placeAcceptance, separatesBridges } from './host-fire
 import { Listeners } from './listeners.ts';
 import { OwnContainers } from './own-containers.ts';
 import { OwnFirewall } from './own-firewall.ts';
-import { planOf } from './plan.ts';
+import { addressesIn, planOf } from './plan.ts';
 import { rulesOf } from './rules.ts';
 import { routeStandIns } from './stand-in-route.ts';
 import { type Lan, lanOf } from './way-probe.ts';
@@ -38,6 +39,8 @@ interface KernelPortsOptions extends Pick<
   'nodeId' | 'agentId' | 'directory' | 'runtimes' | 'supervisor' | 'log'
 > {
   readonly rows: KnownRows;
+  readonly addresses: Pick<KeptAddresses, 'held' | 'lan'>;
+  readonly routePorts: readonly number[];
   /** Called when `facts`, `problems` or `withDirect` may have changed. */
   readonly onChange: () => void;
 }
@@ -164,7 +167,8 @@ export class KernelPorts {
   }
 
   get #hasListeners(): boolean {
-    return this.#options.rows.address !== undefined && this.#listeners.services.size > 0;
+    const { address, keptAddresses } = this.#options.rows;
+    return (address !== undefined || keptAddresses.length > 0) && this.#listeners.services.size > 0;
   }
 
   /** `isPublished`: the proxy needs stand-ins. `isCarried`: the kernel has work, or other nodes need this one's firewall. */
@@ -180,32 +184,37 @@ export class KernelPorts {
         rows.some(({ isSingle, home }) => isSingle ?? home) ||
         rows.some((row) => row.ports.some(({ target }) => target)) ||
         this.#hasListeners ||
+        this.#options.addresses.held.length > 0 ||
         this.#containers.hasStandalone ||
         Object.values(ports.nodes).some(({ listening }) => listening),
     };
   }
 
   async #carry(): Promise<void> {
-    const { nodeId: node, rows, directory } = this.#options;
+    const { nodeId: node, rows, directory, addresses, routePorts } = this.#options;
     // No proxy runs while no service has a port.
     const open =
       this.#open ?? ([...rows.services.values()].some(({ ports }) => ports.length > 0) ? undefined : []);
     if (open === undefined) return; // K1
     const { ruleset, isNew } = await this.#readFirewall();
     const { reported, live, isProxied } = this.#firewall;
-    const addresses = rows.ports?.addresses ?? {};
-    const link = lanOf(addresses[node], Object.values(addresses));
+    // Clients arrive in the network of the kept addresses, also if the cluster uses another one, such as a VPN.
+    const { lan: own = rows.ports?.addresses[node] } = addresses;
+    const apart = own !== undefined && own !== rows.ports?.addresses[node] ? { lan: own } : {};
+    const link = lanOf(own, addressesIn({ node, rows, facts: apart }).values());
     const lan: Lan | undefined = link && { ...link, answers: !isProxied };
     if (this.#loaded === undefined) await this.#ways.probe(lan); // K1
 
     const hasRange = [...rows.services.values()].some(({ ports }) => ports.some(({ count }) => count));
-    const taken = hasRange || this.#hasListeners ? this.#listeners.sockets.scan() : [];
+    const hasLeft = rows.keptAddresses.some((one) => one.node === node && one.services.length > 0);
+    const taken = hasRange || hasLeft || this.#hasListeners ? this.#listeners.sockets.scan() : [];
     const listening = this.#hasListeners ? this.#listeners.among(taken, link?.address) : [];
     const guarded = guardedAmong(rows.services, { directory, ruleset, links: ownLinks() });
     this.facts = {
       ...(reported !== undefined && { firewall: reported }),
       ...(guarded.length > 0 && { guarded }),
       ...(listening.length > 0 && { listening }),
+      ...apart,
     };
     const { reachable, previous } = this.#ways;
     const containers = isProxied ? [] : this.#containers.all;
@@ -214,7 +223,9 @@ export class KernelPorts {
       rows,
       facts: this.facts,
       firewall: live,
+      held: addresses.held,
       open,
+      routePorts,
       taken,
       containers,
       reachable,

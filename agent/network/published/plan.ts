@@ -5,13 +5,16 @@
 //     there whenever the rules are not.
 // P3. The container's node also translates the addresses of the other nodes, and the shared one. These pass such packets on unchanged,
 //     if the way is open (way-probe.ts). The response goes straight to the client.
-// P4. The shared address also leads to the ports on which a container on its node's network listens, unless orion uses them.
+// P4. The shared address also leads to the ports on which a container on its node's network listens, unless orion uses them. So does a
+//     kept address. While its machine has it, that holds only for the services that have run there.
 // P5. A connection by name between two containers of this node takes the same way, once the target is ready. One to another node needs
 //     the encryption of the proxies.
+// P6. A kept address has the ports and the firewall rules of its node, also while that is down. Its holder passes them on like its own.
 
 import { isIPv4 } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
 import { isLoopback } from '../../../src/lib/address.ts';
+import type { KeptRow } from '../../../src/model/network/address-schema.ts';
 import { type Spans, union } from '../../../src/model/network/address-spans.ts';
 import type { NetworkRowOf } from '../../../src/model/network/network-rows.ts';
 import type { Firewall, PortFacts } from '../../../src/model/network/port-facts-schema.ts';
@@ -19,6 +22,7 @@ import {
   destinationOf,
   isKept,
   keptPortsOn,
+  placesAt,
   placesOf,
   type PortPlace,
   type PortRow,
@@ -44,13 +48,16 @@ export interface Container {
 
 export interface Circumstances {
   readonly node: string;
-  readonly rows: Pick<KnownRows, 'services' | 'kept' | 'ports' | 'address' | 'hasRoutes'>;
+  readonly rows: Pick<KnownRows, 'services' | 'kept' | 'ports' | 'address' | 'keptAddresses' | 'hasRoutes'>;
+  /** P6: the kept addresses at which this node answers in place of another. */
+  readonly held: readonly string[];
   /** What this node reports, which is newer than the rows. */
   readonly facts: PortFacts;
   /** The rules that its kernel has now. */
   readonly firewall: Firewall | undefined;
   /** P2: as the proxy reports them. */
   readonly open: readonly string[];
+  readonly routePorts: readonly number[];
   /** The ports on which programs of this machine listen. A range leaves them out. */
   readonly taken: readonly { readonly protocol: Protocol; readonly port: number }[];
   readonly containers: readonly Container[];
@@ -70,7 +77,7 @@ type Way =
     }
   /** `port`: at that node's own address, for clients on this machine. */
   | { readonly kind: 'node'; readonly address: string; readonly port: number | undefined }
-  /** P4: to this node's own address. */
+  /** To an address of this machine: its own (P4), or an alias (P6). */
   | { readonly kind: 'host'; readonly address: string };
 
 /** A port, or a range of them, in the kernel. */
@@ -119,12 +126,22 @@ export function planOf(given: Circumstances): Plan {
     if (address !== undefined) remote.set(service, address);
     if (typeof location !== 'string' && location.condition === 'ready') named.push(namedOf(row, location));
     for (const port of row.ports) {
-      const result = carry({ service, row, port, location }, given);
+      const publication = { service, row, port, location };
+      const result = carry(publication, given);
       if (typeof result === 'string') problems.push(result);
-      else carried.push(...result);
+      else
+        carried.push(
+          ...result,
+          ...given.rows.keptAddresses.flatMap((one) => carryAt(one, publication, given)),
+        );
     }
   }
-  return { carried: [...carried, ...ofHostNetworks(given)], named, remote, problems };
+  const held = given.rows.keptAddresses.filter(({ address }) => given.held.includes(address));
+  carried.push(
+    ...entrancesIn(given).flatMap((one) => ofHostNetworks(one, given)),
+    ...held.flatMap((one) => ofProxy(one, given)),
+  );
+  return { carried, named, remote, problems };
 }
 
 /** P1. A ready container is better than one that is not, and then one of this node. */
@@ -168,39 +185,45 @@ interface Publication {
   readonly location: Location;
 }
 
-const factsOn = (name: string, { node, facts, rows }: Circumstances): PortFacts | undefined =>
-  name === node ? facts : rows.ports?.nodes[name];
+const factsOn = (
+  name: string,
+  { node, facts, rows }: Pick<Circumstances, 'node' | 'facts' | 'rows'>,
+): PortFacts | undefined => (name === node ? facts : rows.ports?.nodes[name]);
 
-/** By node. */
-const addressesIn = ({ rows }: Circumstances): ReadonlyMap<string, string> =>
-  new Map(Object.entries(rows.ports?.addresses ?? {}).filter(([, address]) => isIPv4(address)));
+/** By node: its address in the LAN. */
+export const addressesIn = (
+  given: Pick<Circumstances, 'node' | 'facts' | 'rows'>,
+): ReadonlyMap<string, string> =>
+  new Map(
+    Object.entries(given.rows.ports?.addresses ?? {})
+      .map(([name, address]) => [name, factsOn(name, given)?.lan ?? address] as const)
+      .filter(([, address]) => isIPv4(address)),
+  );
 
 /** Returns a problem if a firewall closes the port here. */
 function carry(publication: Publication, given: Circumstances): readonly Carried[] | string {
   const { port, location } = publication;
   const { node, rows } = given;
-  const places = new Map(
-    [...new Set([node, ...addressesIn(given).keys()])].map((one) => [one, placesOn(one, publication, given)]),
-  );
+  const places = placesByNode(publication, given);
   const numbers = new Set([...places.values()].flat().map((place) => place.port));
   if (numbers.size === 0) return [];
 
   const way = wayOf(publication, places, given);
-  const denials = denialsOf(publication, way !== undefined, given);
+  const denials = denialsOf(publication, { hasWay: way !== undefined, called: node }, given);
   if (typeof denials === 'string') return denials;
   if (way === undefined) return [];
   const isLocal = typeof location !== 'string';
   return [...numbers].flatMap((number): readonly Carried[] => {
     const { protocol, count = 1 } = port;
-    const placesAt = (one: string): readonly PortPlace[] =>
+    const placesOfNode = (one: string): readonly PortPlace[] =>
       (places.get(one) ?? []).filter((place) => place.port === number);
-    const own = ownAddresses(protocol, placesAt(node), given);
+    const own = ownAddresses(protocol, placesOfNode(node), given);
     // An entrance serves the shared address like its own. The container's node serves whatever the holder passes on.
     const { address: shared, holder = node } = rows.address ?? {};
     const entrances = isLocal ? [...addressesIn(given)].filter(([one]) => one !== node) : [];
     if (shared !== undefined) entrances.push([isLocal ? holder : node, shared]);
     const others = entrances
-      .filter(([one, address]) => covers(placesAt(one), address))
+      .filter(([one, address]) => covers(placesOfNode(one), address))
       .map(([, address]) => address);
     const except = given.taken
       .filter((one) => one.protocol === protocol && one.port > number && one.port < number + count)
@@ -211,10 +234,52 @@ function carry(publication: Publication, given: Circumstances): readonly Carried
   });
 }
 
+/** P6. The container's node always translates the address, since another node may pass its packets on at any time. */
+function carryAt(
+  { address, node: owner }: KeptRow,
+  publication: Publication,
+  given: Circumstances,
+): readonly Carried[] {
+  const { port, location } = publication;
+  const isLocal = typeof location !== 'string';
+  // `carry` has the addresses of this machine, and of the nodes that are up.
+  const isCarried = addressesIn(given).get(owner) === address && (isLocal || owner === given.node);
+  if (isCarried || (owner === given.node ? isLocal : !isLocal && !given.held.includes(address))) return [];
+  const way = wayOf(publication, placesByNode(publication, given), given);
+  const denials = denialsOf(publication, { hasWay: true, called: owner }, given);
+  if (way === undefined || typeof denials === 'string') return [];
+  const { protocol, count = 1 } = port;
+  return placesOn(owner, publication, given)
+    .filter((place) => covers([place], address))
+    .filter((place) => owner !== given.node || ownAddresses(protocol, [place], given).length > 0) // P2
+    .map((place) => ({
+      protocol,
+      port: place.port,
+      count,
+      except: [],
+      own: [],
+      others: [address],
+      denied: denials.denied,
+      deniedOnLan: denials.deniedOnLan,
+      way,
+    }));
+}
+
+const placesByNode = (
+  publication: Publication,
+  given: Circumstances,
+): ReadonlyMap<string, readonly PortPlace[]> =>
+  new Map(
+    [...new Set([given.node, ...addressesIn(given).keys()])].map((one) => [
+      one,
+      placesOn(one, publication, given),
+    ]),
+  );
+
 /** Returns a problem if a rule cannot be applied (W3 of restrictions.ts). `hasWay`: false if the proxy would serve the port. */
 function denialsOf(
   { service, row: { home }, port, location }: Publication,
-  hasWay: boolean,
+  { hasWay, called }: { readonly hasWay: boolean; readonly called: string },
   given: Circumstances,
 ): Pick<Carried, 'denied' | 'deniedOnLan'> | string {
   const { node, rows, facts, firewall } = given;
@@ -222,7 +287,7 @@ function denialsOf(
   const { homePort, ...destination } = destinationOf(service, port, { home, kept: rows.kept });
   const restrictions = restrictionsOf(
     (one) => factsOn(one, given),
-    { service, home, nodes: [node, host] },
+    { service, home, nodes: [called, node, host] },
     { ...destination, homePort },
   );
   const applied = restrictionOn(
@@ -293,43 +358,94 @@ function wayOf(
   return { kind: 'node', address, port: there?.port };
 }
 
+/** P6: the ports that the proxy serves at a held address, also if the kernel has no way to their container. */
+function ofProxy(kept: KeptRow, given: Circumstances): readonly Carried[] {
+  const { rows, open, routePorts } = given;
+  const { address, node, alias } = kept;
+  const published = [...rows.services].flatMap(([service, { ports }]) =>
+    ports
+      .filter(({ count }) => count === undefined)
+      .flatMap((row) =>
+        placesAt(kept, service, row, rows.kept).map(({ port }) => ({ protocol: row.protocol, port })),
+      ),
+  );
+  const ofRoutes = (rows.hasRoutes ? routePorts : [])
+    .map((port) => ({ protocol: 'tcp' as const, port }))
+    .filter((one) => !isKept(keptPortsOn(rows.kept, [node]), { ...one, address }));
+  const held = factsOn(node, given)?.held ?? [];
+  return [...published, ...ofRoutes]
+    .filter(({ protocol, port }) => !held.some((one) => one.protocol === protocol && one.port === port))
+    .filter(({ protocol, port }) =>
+      [alias, 'any', '0.0.0.0'].some((at) => open.includes(`${protocol} ${at} ${port}`)),
+    )
+    .map((one) => unfiltered(one, { own: [], others: [address], way: { kind: 'host', address: alias } }));
+}
+
+/** The firewall of the machine applies to the port of a program. */
+const unfiltered = (
+  { protocol, port }: Pick<Carried, 'protocol' | 'port'>,
+  rest: Pick<Carried, 'own' | 'others' | 'way'>,
+): Carried => ({ protocol, port, count: 1, except: [], denied: [], deniedOnLan: [], ...rest });
+
+/** An address that leads to containers on the networks of nodes (P4). */
+interface Entrance {
+  readonly address: string;
+  /** The node whose kept ports count there. */
+  readonly node: string | undefined;
+  /** Whether this node receives its clients. */
+  readonly isHere: boolean;
+  /** These come first. */
+  readonly services: readonly string[];
+  /** Its own machine has it, so it leads only to `services`, and takes no port from a program there. */
+  readonly isAtHome: boolean;
+}
+
+function entrancesIn({ node, rows, held }: Circumstances): readonly Entrance[] {
+  const { address: shared, holder } = rows.address ?? {};
+  return [
+    ...(shared === undefined
+      ? []
+      : [{ address: shared, node: holder, isHere: true, services: [], isAtHome: false }]),
+    ...rows.keptAddresses.map(({ address, node: owner, state, services }) => {
+      const isHeld = held.includes(address);
+      const isAtHome = owner === node || (!isHeld && state !== 'active');
+      return { address, node: owner, isHere: isHeld || owner === node, services, isAtHome };
+    }),
+  ];
+}
+
 /** P4. Of two services that listen on one port, the first by name gets it. */
-function ofHostNetworks(given: Circumstances): readonly Carried[] {
-  const { node, rows, reachable } = given;
-  if (rows.address === undefined) return [];
-  const { address: shared, holder } = rows.address;
+function ofHostNetworks(entrance: Entrance, given: Circumstances): readonly Carried[] {
+  const { node, rows, reachable, taken, routePorts } = given;
+  const { address: at, services, isAtHome } = entrance;
+  const ofOwner = entrance.node === node ? taken : (factsOn(entrance.node ?? '', given)?.listening ?? []);
   const used = [
-    ...keptPortsOn(rows.kept, [holder]),
+    ...keptPortsOn(rows.kept, [entrance.node]),
     ...[...rows.services.values()].flatMap(({ ports }) =>
       ports.flatMap(({ protocol, publish, only, count }) => {
         const place = only ?? (publish === undefined ? undefined : { port: publish });
         return place === undefined ? [] : { node, protocol, count, ...place };
       }),
     ),
-    ...(rows.hasRoutes ? [80, 443] : []).map((port) => ({ node, protocol: 'tcp' as const, port })),
+    ...(rows.hasRoutes ? routePorts : []).map((port) => ({ node, protocol: 'tcp' as const, port })),
+    ...(isAtHome ? ofOwner : []).map(({ protocol, port }) => ({ node, protocol, port })),
   ];
   const listeners = [...addressesIn(given)]
+    .filter(([name]) => name !== entrance.node || at === rows.address?.address)
     .flatMap(([name, address]) =>
-      (factsOn(name, given)?.listening ?? []).map((one) => ({ listener: one, name, address })),
+      (factsOn(name, given)?.listening ?? []).map((listener) => {
+        const isFirst = services.includes(listener.service);
+        return { listener, name, address, isFirst, order: `${Number(!isFirst)} ${listener.service} ${name}` };
+      }),
     )
-    .toSorted((a, b) => (`${a.listener.service} ${a.name}` < `${b.listener.service} ${b.name}` ? -1 : 1));
-  return listeners.flatMap(({ listener: { protocol, port }, name, address }): readonly Carried[] => {
-    if (isKept(used, { protocol, port, address: shared })) return [];
+    .filter(({ isFirst }) => isFirst || !isAtHome)
+    .toSorted((a, b) => (a.order < b.order ? -1 : 1));
+  return listeners.flatMap(({ listener, name, address }): readonly Carried[] => {
+    const { protocol, port } = listener;
+    if (isKept(used, { protocol, port, address: at })) return [];
     used.push({ node, protocol, port });
-    if (name !== node && !reachable.has(address)) return [];
+    if (name !== node && !(entrance.isHere && reachable.has(address))) return [];
     const way: Way = name === node ? { kind: 'host', address } : { kind: 'node', address, port };
-    return [
-      {
-        protocol,
-        port,
-        count: 1,
-        except: [],
-        own: [shared],
-        others: [shared],
-        denied: [],
-        deniedOnLan: [],
-        way,
-      },
-    ];
+    return [unfiltered(listener, { own: [at], others: [at], way })];
   });
 }

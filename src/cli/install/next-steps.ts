@@ -73,7 +73,9 @@ export async function printFaultTolerance(
   });
   if (outcome === true) {
     const addresses = await client.listAll('addresses').catch(() => undefined);
-    return void context.stdout.write(tolerant(addresses?.items[0] !== undefined));
+    return void context.stdout.write(
+      tolerant(addresses?.items.some(({ spec }) => spec.node === undefined) === true),
+    );
   }
   context.stderr.write(
     'the cluster cannot lose a machine yet: `orion cluster status` shows which peers vote\n',

@@ -1,6 +1,7 @@
-// Sets and deletes the shared address, and records the leader's choice of its holder.
+// Sets and deletes addresses, and records the leader's choice of their holders.
 
 import type { ApplyResult } from '../../model/command.ts';
+import { nameOfMain } from '../../model/network/kept-address.ts';
 import { addressName } from '../../model/network/shared-address.ts';
 import type { SharedAddress } from '../../model/objects.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
@@ -11,8 +12,14 @@ import { same } from '../../server/state/same.ts';
 import type { AddressCommand } from './schema.ts';
 
 export const addressState = {
-  appliers: { 'address.put': putAddress, 'address.delete': deleteAddress, 'address.report': reportAddress },
-  roles: { 'address.put': 'admin', 'address.delete': 'admin' },
+  appliers: {
+    'address.put': putAddress,
+    'address.delete': deleteAddress,
+    'address.report': reportAddress,
+    'address.keep': keepAddress,
+    'address.follow': followKept,
+  },
+  roles: { 'address.put': 'admin', 'address.delete': 'admin', 'address.keep': 'admin' },
 } satisfies FeatureState<AddressCommand>;
 
 function putAddress(overlay: Overlay, command: CommandOf<'address.put'>): ApplyResult {
@@ -38,6 +45,53 @@ function deleteAddress(overlay: Overlay, command: CommandOf<'address.delete'>): 
   if (unmet !== undefined) return unmet;
   overlay.delete(existing);
   return { kind: 'deleted' };
+}
+
+/** The leader then derives the status. A removed node needs no record of the choice. */
+function keepAddress(overlay: Overlay, { node, address, off }: CommandOf<'address.keep'>): ApplyResult {
+  const name = nameOfMain(node);
+  const own = overlay.all('address').filter(({ spec }) => spec.node === node);
+  if (overlay.get('node', node) === undefined) {
+    if (own.length === 0) return notFound('Node', node);
+    if (off) for (const one of own) overlay.delete(one);
+    if (off) return { kind: 'done' };
+  }
+  const turned = (one: Pick<SharedAddress, 'metadata' | 'spec' | 'status'>): SharedAddress => ({
+    kind: 'Address',
+    metadata: one.metadata,
+    spec: { address: one.spec.address, node, ...(off && { off }) },
+    status: { ...one.status, state: off ? 'off' : 'pending' },
+  });
+  for (const one of own) if ((one.spec.off === true) !== off) overlay.put('address', turned(one));
+  if (overlay.get('address', name) === undefined) {
+    const metadata = overlay.metadata({ name, labels: {} });
+    const status = { state: 'pending' as const, standby: [], problems: {} };
+    overlay.put('address', turned({ metadata, spec: { address }, status }));
+  }
+  return { kind: 'done' };
+}
+
+function followKept(overlay: Overlay, { changes }: CommandOf<'address.follow'>): ApplyResult {
+  for (const { name, resourceVersion, after } of changes) {
+    const existing = overlay.get('address', name);
+    if (existing?.metadata.resourceVersion !== resourceVersion) return stale(`address "${name}" has changed`);
+    if (after === undefined) {
+      if (existing !== undefined) overlay.delete(existing);
+      continue;
+    }
+    const metadata = existing?.metadata ?? overlay.metadata({ name, labels: {} });
+    overlay.put('address', { kind: 'Address', metadata, ...after });
+    const { spec, status } = after;
+    if (status.state !== 'active' || existing?.status.state === 'active') continue;
+    recordEvent(overlay, {
+      regarding: { kind: 'Address', name, uid: metadata.uid },
+      type: 'Normal',
+      reason: 'AddressMoved',
+      message: `${status.holder} answers at ${spec.address} in place of ${spec.node}`,
+      source: 'peer',
+    });
+  }
+  return { kind: 'done' };
 }
 
 function reportAddress(overlay: Overlay, command: CommandOf<'address.report'>): ApplyResult {

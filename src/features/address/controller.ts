@@ -1,5 +1,6 @@
 // On the leader: gathers the facts for plan.ts, asks witnesses, and commits the result.
 
+import { keptAddressLevel } from '../../model/network/kept-address.ts';
 import { sharedAddressIn, specIdOf } from '../../model/network/shared-address.ts';
 import type { SharedAddress } from '../../model/objects.ts';
 import { isWitness } from '../../model/scheduling/witness.ts';
@@ -26,7 +27,9 @@ export class AddressController extends LeaderLoop {
     const address = sharedAddressIn(this.#peer.view);
     if (address === undefined) return undefined;
     return async () => {
-      const { status, cause } = await this.#decide(address);
+      const { status: planned, cause } = await this.#decide(address);
+      const { rival: _rival, ...ofLevel5 } = planned;
+      const status = this.#peer.view.level >= keptAddressLevel ? planned : ofLevel5;
       if (same(status, address.status)) return;
       await this.#peer.proposeAsLeader(term, {
         kind: 'address.report',

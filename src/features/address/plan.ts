@@ -55,6 +55,7 @@ export function planAddress(
   const isActive = isSilent
     ? failure === undefined && before.state === 'active'
     : holder.report?.role === 'holding';
+  const rival = isSilent ? isActive && before.rival : holder.report?.rival;
   const isFinishing = nodes.some(
     ({ name, report, silentMs }) =>
       name === before.previous && report?.role !== 'none' && silentMs < addressLimits.holderSilenceMs,
@@ -65,6 +66,7 @@ export function planAddress(
       ...(before.holder !== undefined && { holder: before.holder }), // P3
       ...(isFinishing && { previous: before.previous }),
       ...listsOf(before, nodes, holder),
+      ...(rival && { rival }),
     },
     ...(isSilent && best !== undefined && { witness: best.name }),
   };

@@ -1,8 +1,13 @@
-// What agents report about the shared address, and the ARP probes that they run for the leader.
+// What agents report about addresses, and the ARP probes that they run for the leader.
 // Owns: the last report and heartbeat of each node.
 
 import type { Clock } from '../../lib/clock.ts';
-import type { AddressReport, AddressSpec, ProbeResult } from '../../model/network/address-schema.ts';
+import type {
+  AddressReport,
+  AddressSpec,
+  KeptReport,
+  ProbeResult,
+} from '../../model/network/address-schema.ts';
 import { probeAddress } from '../../protocol/agent/address.ts';
 import { noResponse } from '../../server/dispatcher/agent-calls.ts';
 import type { Agents } from '../../server/dispatcher/agents.ts';
@@ -12,6 +17,7 @@ export class AddressReports {
   readonly #clock: Clock;
   readonly #reports = new Map<string, { readonly report: AddressReport; readonly atMs: number }>();
   readonly #heardMs = new Map<string, number>();
+  readonly #kept = new Map<string, KeptReport>();
   #beganMs = 0;
 
   constructor(agents: Agents, clock: Clock) {
@@ -22,13 +28,25 @@ export class AddressReports {
       this.#heardMs.set(node, clock.monotonicMs());
       this.#reports.set(node, { report, atMs: clock.monotonicMs() });
     });
+    agents.onReport('address.kept', (node, { report }) => this.#kept.set(node, report));
     const resetSilence = (): void => {
       this.#beganMs = clock.monotonicMs();
       this.#heardMs.clear();
     };
     agents.onSession({
-      onEnd: (node) => this.#reports.delete(node),
-      onTerm: resetSilence,
+      onEnd: (node) => {
+        this.#reports.delete(node);
+        const links = this.linksOf(node);
+        if (links !== undefined) this.#kept.set(node, { links, addresses: {} });
+      },
+      onChanges: (changes) => {
+        for (const { before, after } of changes)
+          if (before?.kind === 'Node' && after === undefined) this.#kept.delete(before.metadata.name);
+      },
+      onTerm: () => {
+        resetSilence();
+        this.#kept.clear();
+      },
       onPause: resetSilence,
     });
   }
@@ -42,6 +60,15 @@ export class AddressReports {
     const known = this.#reports.get(node);
     if (known?.report.specId !== specId) return undefined;
     return { ...known.report, ageMs: this.#clock.monotonicMs() - known.atMs };
+  }
+
+  /** They outlast its session. */
+  linksOf(node: string): KeptReport['links'] | undefined {
+    return this.#kept.get(node)?.links;
+  }
+
+  keptBy(node: string): KeptReport['addresses'] {
+    return this.#kept.get(node)?.addresses ?? {};
   }
 
   /** Asks `node` which device replies to ARP for the address within `waitMs`. */

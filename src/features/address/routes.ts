@@ -1,16 +1,20 @@
-// `PUT` and `DELETE /api/addresses/shared`.
+// The routes that set the shared address, keep the address of a node, and delete either.
 
+import { isIPv4 } from 'node:net';
+import { isLoopback } from '../../lib/address.ts';
 import { OrionError } from '../../lib/errors.ts';
 import type { AddressSpec } from '../../model/network/address-schema.ts';
+import { isKeptAddress, keptAddressesMax, nameOfMain } from '../../model/network/kept-address.ts';
 import { addressName, sharedAddressIn } from '../../model/network/shared-address.ts';
 import { isWitness } from '../../model/scheduling/witness.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
 import { invalid } from '../../server/api/request.ts';
 import { handleDeletion } from '../../server/api/resources/writing.ts';
-import { deletion, replacement } from '../../server/api/spec/object-writes.ts';
-import { idempotencyKey, ifMatch, type Spec } from '../../server/api/spec/route.ts';
+import { action, deletion, replacement } from '../../server/api/spec/object-writes.ts';
+import { idempotencyKey, ifMatch, nothing, type Spec } from '../../server/api/spec/route.ts';
 import { originOf } from '../../server/api/submit.ts';
 import type { View } from '../../server/state/view.ts';
+import { mainAddressOf } from './kept-plan.ts';
 import { addressLimits } from './limits.ts';
 import type { AddressReports } from './reports.ts';
 
@@ -22,11 +26,31 @@ export const addressSpec = {
       'The name is `shared`. Refused if the address is in use, or if no connected node can hold it.',
     headers: [ifMatch, idempotencyKey],
   }),
-  delete: deletion('Address', { access: 'admin', summary: 'Remove the shared address from its holder' }),
+  delete: deletion('Address', {
+    access: 'admin',
+    summary: 'Remove an address from its holder',
+    description: "A node's address is kept again if an app was adopted there, or a port names it.",
+  }),
+  keep: action('Address', 'keep', {
+    access: 'admin',
+    summary: 'Let another node answer at the address of a node while that is down',
+    description: 'The name is that of the node.',
+    body: { schema: 'KeepAddressBody', required: false },
+    responses: { 204: nothing('the choice was recorded') },
+  }),
 } as const satisfies Spec;
 
-export const addressRoutes = (agents: Pick<AddressReports, 'probe'>): readonly Handler[] => [
+export const addressRoutes = (agents: Pick<AddressReports, 'probe' | 'linksOf'>): readonly Handler[] => [
   handleDeletion(addressSpec.delete, 'address.delete'),
+
+  handle(addressSpec.keep, async (call) => {
+    const { off = false } = await call.readBody();
+    if (!call.isLeader()) return call.forward();
+    const node = call.params.name;
+    const address = addressToKeep(node, { off, links: agents.linksOf(node), view: call.view });
+    await call.commit({ kind: 'address.keep', node, address, off });
+    return call.reply.code(204).send();
+  }),
 
   handle(addressSpec.put, async (call) => {
     const { request, params, view } = call;
@@ -34,7 +58,7 @@ export const addressRoutes = (agents: Pick<AddressReports, 'probe'>): readonly H
     const spec = { ...rest, ...(ownMac === true && { ownMac }) };
     if (params.name !== addressName)
       throw invalid([
-        { path: 'metadata.name', message: `a cluster has one address, named "${addressName}"` },
+        { path: 'metadata.name', message: `a cluster has one shared address, named "${addressName}"` },
       ]);
     const preconditions = call.readPreconditions();
     if (!call.isLeader()) return call.forward();
@@ -44,6 +68,29 @@ export const addressRoutes = (agents: Pick<AddressReports, 'probe'>): readonly H
     return call.write({ kind: 'address.put', spec, ...preconditions });
   }),
 ];
+
+/** Throws NOT_FOUND or CONFLICT. */
+function addressToKeep(
+  name: string,
+  { off, links, view }: { off: boolean; links: ReturnType<AddressReports['linksOf']>; view: View },
+): string {
+  const kept = [...view.table('address').values()].filter(isKeptAddress);
+  const node = view.nodes.get(name);
+  if (isWitness(node) && !off) throw new OrionError('CONFLICT', `${name} is a witness, and serves no port.`);
+  const own = kept.filter(({ spec }) => spec.node === name);
+  const known = node === undefined ? own[0] : own.find(({ metadata }) => metadata.name === nameOfMain(name));
+  if (known !== undefined) return known.spec.address;
+  if (node === undefined) throw new OrionError('NOT_FOUND', `There is no node "${name}".`);
+  const inCluster = node.status.address;
+  const address = mainAddressOf({ address: inCluster, links }) ?? inCluster;
+  if (!isIPv4(address) || isLoopback(inCluster))
+    throw new OrionError('CONFLICT', `${name} has no IPv4 address in a local network.`);
+  const other = kept.find(({ spec }) => spec.address === address && spec.node !== name)?.spec.node;
+  if (other !== undefined) throw new OrionError('CONFLICT', `${address} is kept as the address of ${other}.`);
+  if (kept.length >= keptAddressesMax)
+    throw new OrionError('CONFLICT', `A cluster keeps at most ${keptAddressesMax} addresses.`);
+  return address;
+}
 
 /** Throws CONFLICT. */
 async function assertUsable(
@@ -59,7 +106,9 @@ async function assertUsable(
     );
   const nodes = [...view.nodes.values()];
   const owner = nodes.find(({ status }) => status.address === address);
-  if (owner !== undefined) throw inUse(`the node ${owner.metadata.name}`);
+  const kept = [...view.table('address').values()].find((one) => one.spec.address === address);
+  const user = owner?.metadata.name ?? kept?.spec.node;
+  if (user !== undefined) throw inUse(`the node ${user}`);
   const results = await Promise.all(
     nodes
       .filter((node) => !isWitness(node))

@@ -4,6 +4,13 @@ import type { BuiltInName } from '../../model/alerts/names.ts';
 import { queuesOf } from '../../model/jobs/triggers.ts';
 import type { RowOf, TableName } from '../../model/kinds.ts';
 import type { Condition } from '../../model/metadata.ts';
+import {
+  addressText,
+  conflictOf,
+  isKeptAddress,
+  lacksHolder,
+  lacksStandby,
+} from '../../model/network/kept-address.ts';
 import type { Node } from '../../model/objects.ts';
 import { isOfPreview } from '../../model/preview-mark.ts';
 import {
@@ -130,17 +137,29 @@ export const statusFinders: readonly Finder[] = [
     const isValid = failing(status.conditions, 'Ready') === undefined;
     return { summary, causes, forMs: isValid ? builtInDelayMs.catchUp : builtInDelayMs.status };
   }),
-  ofEach('address', 'address-unavailable', builtInDelayMs.service, ({ spec, status }, view) => {
-    if (status.state === 'active') return undefined;
+  ofEach('address', 'address-unavailable', builtInDelayMs.service, (address, view) => {
+    const { spec, status } = address;
+    if (isKeptAddress(address) ? !lacksHolder(address) : status.state === 'active') return undefined;
     const reasons = Object.entries(status.problems).map(([node, problem]) => ` ${node}: ${problem}.`);
-    const summary = `No node holds the shared address ${spec.address}.${reasons.join('')}`;
-    return { summary, severity: 'critical', causes: reasons.length === 0 ? downNodes(view) : [] };
+    const summary = `No node holds ${addressText(address)}.${reasons.join('')}`;
+    const isExplained = reasons.length === 0 || isKeptAddress(address);
+    return {
+      summary,
+      severity: spec.node === undefined ? 'critical' : 'warning',
+      causes: isExplained ? downNodes(view) : [],
+    };
   }),
-  ofEach('address', 'address-no-standby', builtInDelayMs.planned, ({ spec, status }, view) => {
+  ofEach('address', 'address-no-standby', builtInDelayMs.planned, (address, view) => {
+    const { state, standby } = address.status;
     const inService = workersOf(view.nodes.values()).filter((node) => node.spec.schedulable !== false);
-    if (status.state !== 'active' || status.standby.length > 0 || inService.length < 2) return undefined;
-    const summary = `No other node can take over the shared address ${spec.address}: see \`orion get addresses -o yaml\`.`;
+    const isAlone = state === 'active' && standby.length === 0 && inService.length > 1;
+    if (!(isKeptAddress(address) ? lacksStandby(address) : isAlone)) return undefined;
+    const summary = `No other node can take over ${addressText(address)}: see \`orion get addresses -o yaml\`.`;
     return { summary, causes: downNodes(view) };
+  }),
+  ofEach('address', 'address-conflict', builtInDelayMs.brief, (address) => {
+    const conflict = conflictOf(address);
+    return conflict && { summary: `${conflict.replace(/^t/, 'T')}.`, severity: 'critical' };
   }),
   ofEach(
     'plugin',

@@ -69,6 +69,7 @@ export const builtInNames = [
   'dns-records-failing',
   'address-unavailable',
   'address-no-standby',
+  'address-conflict',
   'plugin-failing',
   'hub-disconnected',
   'upgrade-failed',

@@ -10,7 +10,7 @@ import { limits } from '../../lib/limits.ts';
 import { keyLimitsSchema } from '../security/key-limits.ts';
 import { composeServiceSchema } from '../services/compose-row-schema.ts';
 import { modelSchema } from '../services/model-schema.ts';
-import { addressSpecSchema, addressStatusSchema } from './address-schema.ts';
+import { addressSpecSchema, addressStatusSchema, keptRowSchema } from './address-schema.ts';
 import { ambassadorsRowSchema } from './ambassador-schema.ts';
 import { portFactsSchema } from './port-facts-schema.ts';
 import { portSchema } from './published-port-schema.ts';
@@ -128,8 +128,10 @@ export const networkRowSchemas = {
   }),
   /** The shared address (shared-address.ts). */
   address: addressStatusSchema
-    .omit({ problems: true })
+    .pick({ state: true, holder: true, previous: true, standby: true })
     .extend({ ...addressSpecSchema.shape, specId: z.string() }),
+  /** {@link keptAddressesKey}: the addresses of nodes at which another node answers while they are down (kept-address.ts). */
+  addresses: z.strictObject({ kept: z.array(keptRowSchema) }),
   /** A feature that agents turn on only while its row exists, such as {@link namesKey}. */
   feature: z.strictObject({}),
   /** The SHA-256 of the key of a node's agent, while the row {@link membersKey} exists. */
@@ -222,6 +224,8 @@ export const networksKey = 'networks/all' satisfies NetworkKey;
 export const ambassadorsKey = 'ambassadors/all' satisfies NetworkKey;
 
 export const keptPortsKey = 'kept/ports' satisfies NetworkKey;
+
+export const keptAddressesKey = 'addresses/kept' satisfies NetworkKey;
 
 export const composeKey = 'compose/all' satisfies NetworkKey;
 

@@ -68,6 +68,10 @@ export const portFactsSchema = z.strictObject({
     .max(portFactLimits.listeningMax)
     .optional()
     .describe("The ports of its containers on the node's network, to which the shared address leads."),
+  lan: z
+    .ipv4()
+    .optional()
+    .describe('Its address in the network of the kept addresses. Absent: that in the cluster.'),
 });
 
 export type HeldPort = z.infer<typeof heldPortsSchema>[number];

@@ -39,6 +39,15 @@ export function placesOf(service: string, row: PortRow, kept: readonly KeptPort[
   ];
 }
 
+/** The places of a port at one address of a node. */
+export const placesAt = (
+  { node, address }: { readonly node: string; readonly address: string },
+  service: string,
+  row: PortRow,
+  kept: NetworkRowOf['kept'] | undefined,
+): readonly PortPlace[] =>
+  placesOf(service, row, keptPortsOn(kept, [node])).filter((one) => addressesOverlap(one.address, address));
+
 /** How the firewalls of nodes see a published port (restrictions.ts). `home`: the node on which its app was adopted. */
 export function destinationOf(
   service: string,

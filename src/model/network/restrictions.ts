@@ -75,11 +75,12 @@ export function reportedFacts(
     if (home !== undefined && firewall !== undefined) facts.set(home, { firewall });
   }
   for (const { metadata, status } of nodes) {
-    const { held, firewall, guarded, listening } = status.proxy ?? {};
+    const { held, firewall, guarded, listening, lan } = status.proxy ?? {};
     facts.set(metadata.name, {
       held,
       firewall,
       guarded,
+      lan,
       listening: status.state === 'down' ? undefined : listening,
     });
   }

@@ -1,9 +1,10 @@
-// The messages about the shared address.
+// The messages about the shared address and kept addresses.
 
 import { z } from 'zod';
 import {
   addressReportSchema,
   addressSpecSchema,
+  keptReportSchema,
   probeResultSchema,
 } from '../../model/network/address-schema.ts';
 import { agentCall, agentMessage } from './declare.ts';
@@ -12,6 +13,12 @@ import { agentCall, agentMessage } from './declare.ts';
 export const addressReport = agentMessage({
   type: 'address',
   body: { report: addressReportSchema },
+});
+
+/** It is sent on each connection, and after a change. */
+export const keptAddressReport = agentMessage({
+  type: 'address.kept',
+  body: { report: keptReportSchema },
 });
 
 /** Asks which device replies to ARP for an address. The caller adds `waitMs` to the timeout. */

@@ -7,7 +7,7 @@
 
 import { z } from 'zod';
 import { present } from '../../lib/assert.ts';
-import { addressReport, probeAddress } from './address.ts';
+import { addressReport, keptAddressReport, probeAddress } from './address.ts';
 import type { assignedSchema, deliveredSecretSchema, setVersionSchema } from './assigned-schema.ts';
 import { checkBackups, listBackups, sightBackupTarget, uploadState } from './backup-orders.ts';
 import { buildProgress, orderBuild } from './builds.ts';
@@ -95,6 +95,7 @@ const reports = [
   ...networkReports,
   ...volumeReports,
   addressReport,
+  keptAddressReport,
   fileReport,
   keepRequest,
   logChunkReport,

@@ -11,6 +11,7 @@ import type { NetworkKey, NetworkKind, NetworkRowOf } from '../../model/network/
 import {
   ambassadorsKey,
   composeKey,
+  keptAddressesKey,
   keptPortsKey,
   membersKey,
   namesKey,
@@ -26,7 +27,7 @@ import { reportedFacts } from '../../model/network/restrictions.ts';
 import { isOnlyInternal } from '../../model/network/segments.ts';
 import { portOnAddress, urlOfService } from '../../model/network/service-address.ts';
 import { hostsSetting, proxySetting } from '../../model/network/setting-names.ts';
-import { sharedAddressIn, specIdOf } from '../../model/network/shared-address.ts';
+import { addressName, sharedAddressIn, specIdOf } from '../../model/network/shared-address.ts';
 import { exposedPortsOf, foundPortOf, isFoundPort, memberOf } from '../../model/network/shared-networks.ts';
 import type { Assignment, Service } from '../../model/objects.ts';
 import { isWitness, workersOf } from '../../model/scheduling/witness.ts';
@@ -49,6 +50,7 @@ import { sharingIn } from '../state/shared-networks.ts';
 import type { RowChange, View } from '../state/view.ts';
 import { changesSegments } from './attachments.ts';
 import { composeKeys, composeRow, composeServiceOf } from './compose-row.ts';
+import { keptAddressesRow } from './kept-addresses.ts';
 
 type Row = NetworkRowOf[NetworkKind];
 
@@ -62,7 +64,8 @@ export function networkKeys(view: View): readonly NetworkKey[] {
     ...[...view.services.values()].flatMap(modelKeys),
     ...keysIn('route', view.table('route').values()),
     ...keysIn('certificate', view.table('certificate').values()),
-    ...keysIn('address', view.table('address').values()),
+    `address/${addressName}`,
+    keptAddressesKey,
     ...keysIn('node', view.nodes.values()),
     ...keysIn('witness', view.nodes.values()),
     ...zoneKeys(view.settings.get(dnsSetting)),
@@ -172,7 +175,7 @@ function ownKeysOf({ before, after }: RowChange): readonly NetworkKey[] {
     case 'Certificate':
       return [`certificate/${object.metadata.name}`];
     case 'Address':
-      return [`address/${object.metadata.name}`, 'api/peers'];
+      return object.spec.node === undefined ? [`address/${addressName}`, 'api/peers'] : [keptAddressesKey];
     case 'Node':
       return [
         `node/${object.metadata.name}`,
@@ -228,6 +231,8 @@ export function networkRow(
       return certificateRow(name ?? '', view);
     case 'address':
       return addressRow(view);
+    case 'addresses':
+      return keptAddressesRow(view);
     case 'node':
       return nodeRow(name ?? '', view);
     case 'witness':
@@ -444,7 +449,7 @@ function certificateRow(name: string, view: View): NetworkRowOf['certificate'] |
 function addressRow(view: View): NetworkRowOf['address'] | undefined {
   const address = sharedAddressIn(view);
   if (address === undefined) return undefined;
-  const { problems: _, ...status } = address.status;
+  const { problems: _problems, rival: _rival, ...status } = address.status;
   return { ...address.spec, ...status, specId: specIdOf(address) };
 }
 

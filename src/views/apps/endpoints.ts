@@ -32,7 +32,9 @@ export class Endpoints {
 
   /** `isLocal`: whether an address is that of the user's machine, whose node is preferred. */
   constructor({ routes, nodes, addresses }: Network, isLocal?: (address: string) => boolean) {
-    const shared = [...addresses].find(({ status }) => status.state === 'active');
+    const shared = [...addresses].find(
+      ({ spec, status }) => spec.node === undefined && status.state === 'active',
+    );
     const ready = workersOf(nodes)
       .filter(({ status }) => status.state === 'ready')
       .sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));

@@ -1,6 +1,7 @@
 // States the cause of problems in one sentence.
 
 import { appNameOf } from '../../model/apps.ts';
+import { addressName } from '../../model/network/shared-address.ts';
 import { listed } from '../apps/survival.ts';
 import type { Cause } from '../model/causes.ts';
 import type { Ref } from '../model/refs.ts';
@@ -23,6 +24,8 @@ const predicates: Readonly<Record<string, string>> = {
   'not spread': 'has its replicas on too few machines',
   ready: 'needs attention',
   active: 'needs attention',
+  home: 'would end with its machine',
+  conflict: 'was taken by another device',
 };
 
 const nouns: Readonly<Partial<Record<Ref['kind'], string>>> = {
@@ -38,12 +41,15 @@ export function headlineOf(cause: Cause, world: World): string {
   const word = ref.kind === 'Peer' ? 'unknown' : textOf(state.slice(-1));
   const subject =
     ref.kind === 'Address'
-      ? 'The shared address'
+      ? addressSubject(ref.name)
       : `The ${nouns[ref.kind] ?? ref.kind.toLowerCase()} ${ref.name}`;
   const apps = affectedApps(cause, world);
   const isOwn = apps.every((app) => app === appOf(ref, world));
   return `${subject} ${predicates[word] ?? `is ${word}`}${isOwn ? '' : `, which affects ${appsText(apps)}`}`;
 }
+
+const addressSubject = (name: string): string =>
+  name === addressName ? 'The shared address' : `The address of ${name}`;
 
 export const appsText = (apps: readonly string[]): string =>
   apps.length > namedMax ? `${apps.length} apps` : listed(apps, 'and');

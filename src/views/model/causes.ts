@@ -57,6 +57,7 @@ const repeating: Readonly<Record<string, KindName>> = {
   'certificate-failing': 'Certificate',
   'address-unavailable': 'Address',
   'address-no-standby': 'Address',
+  'address-conflict': 'Address',
   'repository-failing': 'Repository',
   'deployment-failed': 'Repository',
   'channel-failing': 'Channel',
@@ -157,7 +158,7 @@ function suspectsOf({ ref, incident, why }: Symptom, world: World): readonly Ref
     case 'Route':
       return refs('Service', [object.spec.forwardAuth?.service, object.spec.service]);
     case 'Address':
-      return lostNodes(world, world.nodes.keys());
+      return object.status.rival === undefined ? lostNodes(world, world.nodes.keys()) : [];
     default:
       return [];
   }

@@ -1,10 +1,12 @@
-// `orion address set` and `orion address unset`: the shared address of the cluster.
+// `orion address set`, `unset` and `keep`: the shared address of the cluster, and the addresses of its nodes.
 
 import { Option } from 'clipanion';
 import type { OrionClient } from '../../../client/index.ts';
 import { isOrionError, OrionError } from '../../../lib/errors.ts';
+import { nameOfMain, problemsOf } from '../../../model/network/kept-address.ts';
 import { addressName } from '../../../model/network/shared-address.ts';
 import type { SharedAddress } from '../../../model/objects.ts';
+import { workersOf } from '../../../model/scheduling/witness.ts';
 import { printable } from '../../../views/text.ts';
 import { objectName } from '../../kinds.ts';
 import { ClientCommand, OutputCommand } from '../../orion-command.ts';
@@ -12,6 +14,8 @@ import { observe } from '../inspect/observe.ts';
 
 /** Nodes may have to start their proxies first. */
 const waitMs = 30_000;
+/** Nodes check whether they can stand in within 3 s. */
+const keepWaitMs = 10_000;
 
 export class AddressSetCommand extends OutputCommand {
   static override paths = [['address', 'set']];
@@ -63,6 +67,57 @@ export class AddressSetCommand extends OutputCommand {
     for await (const objects of observe(client, ['Address'], { signal: AbortSignal.timeout(waitMs), say })) {
       address = objects.get('Address', addressName) ?? address;
       if (address.status.state === 'active') break;
+    }
+    return address;
+  }
+}
+
+export class AddressKeepCommand extends ClientCommand {
+  static override paths = [['address', 'keep']];
+  static override usage = {
+    category: 'Cluster',
+    description: "Let another node answer at a node's address while that node is down.",
+    details:
+      "It serves published ports and routes there, and gives way to any device that has the address. `orion adopt` turns this on for its machine, and so does a port that names a node's address, unless you have turned it off.",
+    examples: [
+      ['Keep the address of a node', '$0 address keep nas'],
+      ['Let it end with its machine', '$0 address keep nas --off'],
+    ] as [string, string][],
+  };
+
+  node = Option.String({ name: 'NODE' });
+  off = Option.Boolean('--off', false, { description: 'Stop keeping it' });
+
+  protected override async run(): Promise<void> {
+    const { node, off } = this;
+    const client = this.client();
+    await client.keepAddress(node, { off });
+    if (off) return this.print(`the address of ${node} is not kept\n`);
+    const address = await this.#untilSettled(client);
+    if (address === undefined) return this.print(`the address of ${node} is kept\n`);
+    const { holder, standby } = address.status;
+    const [next = holder] = holder === undefined ? standby : [];
+    if (next === undefined)
+      for (const problem of problemsOf(address))
+        this.context.stderr.write(`warning: ${printable(problem)}\n`);
+    const outcome =
+      next === undefined ? 'no other node can answer at it yet' : `${next} answers while ${node} is down`;
+    this.print(`${address.spec.address} is kept: ${outcome}\n`);
+  }
+
+  /** Waits until a node can stand in, or all have said why they cannot. Its last state, if the time is up first. */
+  async #untilSettled(client: OrionClient): Promise<SharedAddress | undefined> {
+    let address: SharedAddress | undefined;
+    const say = (text: string): void => void this.context.stderr.write(`${text}\n`);
+    const signal = AbortSignal.timeout(keepWaitMs);
+    const others = workersOf((await client.listAll('nodes')).items).filter(
+      ({ metadata, status }) => metadata.name !== this.node && status.state === 'ready',
+    );
+    for await (const objects of observe(client, ['Address'], { signal, say })) {
+      address = objects.get('Address', nameOfMain(this.node));
+      const { state, holder, standby = [], problems = {} } = address?.status ?? {};
+      const isAnswered = others.every(({ metadata }) => metadata.name in problems);
+      if (state === 'off' || holder !== undefined || standby.length > 0 || isAnswered) break;
     }
     return address;
   }

@@ -87,7 +87,7 @@ async function inheritDisks({ client, node, say }: Heir, own: Node, nodes: reado
 }
 
 async function fitAddress({ client, say }: Heir): Promise<void> {
-  const [shared] = (await client.listAll('addresses')).items;
+  const shared = (await client.listAll('addresses')).items.find(({ spec }) => spec.node === undefined);
   if (shared === undefined) return;
   const { address, interface: device } = shared.spec;
   const fitting = attachments().filter((one) => isNeighbour(one, address));

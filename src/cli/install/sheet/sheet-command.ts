@@ -66,6 +66,6 @@ async function holdingsOf(client: OrionClient): Promise<Holdings> {
     volumes: volumes.items,
     members: [...services.items, ...jobs.items],
     nodes: nodes.items,
-    sharedAddress: addresses.items[0]?.spec.address,
+    sharedAddress: addresses.items.find(({ spec }) => spec.node === undefined)?.spec.address,
   };
 }
