@@ -77,10 +77,41 @@ test('the holder verifies its copy and runs the pinned images, and no replica or
     return {};
   };
   await rehearse(world);
-  expect(world.calls).toEqual(['updates.verifyCopy', 'updates.tryRunning']);
+  expect(world.calls).toEqual(['updates.verifyCopy', 'ports.probe', 'updates.tryRunning']);
   expect(asked).toEqual(['n2', 'db id-1', 'web id-1', 'data']);
   expect(viewOf(world).rehearsal).toMatchObject({ node: 'n2', result: 'passed', at: expect.any(String) });
   expect(rows()).toEqual(before);
+});
+
+test.each([
+  [['open', 'open'], 'passed', 'n3 reaches its port 8080 there'],
+  [['silent', 'open'], 'failed', 'n3 cannot connect to its port 8080 at n2'],
+  [['silent', 'silent'], 'passed', 'n3 could not check its port 8080'],
+])('with its port %j at the next node and at its own, a rehearsal has %s', async (outcomes, result, text) => {
+  const world = prefetched(await runningShop());
+  world.responders['ports.probe'] = () => ({ outcomes });
+  expect(await rehearse(world)).toMatchObject({ result, message: expect.stringContaining(text) });
+});
+
+test('a rehearsal fails if the proxy of the app stays behind', async () => {
+  const world = prefetched(await runningShop(shop({ ports: [], health: {} })));
+  world.run({
+    kind: 'setting.put',
+    name: 'orion-hosts',
+    data: 'n1: { proxies: [{ app: gate, serves: [shop] }] }',
+  });
+  expect(await rehearse(world)).toMatchObject({
+    result: 'failed',
+    message: expect.stringContaining('gate, which stays on n1'),
+  });
+});
+
+test('a pass names the ways that it could not check', async () => {
+  const ports = [{ name: 'dns', target: 53, publish: 53, protocol: 'udp', address: '127.0.0.1' }];
+  const world = prefetched(await runningShop(shop({ ports, health: {} })));
+  expect((await rehearse(world))?.message).toMatch(
+    /not checked: its UDP port 53, the program .* on loopback/,
+  );
 });
 
 test('a pass names the sidecars that the node has left out', async () => {
@@ -159,7 +190,7 @@ test.each([
 ])('an app %s runs without data where it would continue', async (_name, start) => {
   const world = prefetched(await start());
   const { node, result } = (await rehearse(world)) ?? {};
-  expect([result, [node], world.calls]).toEqual([
+  expect([result, [node], world.calls.filter((call) => call !== 'ports.probe')]).toEqual([
     'passed',
     viewOf(world).losses[0]?.to,
     ['updates.tryRunning'],

@@ -11,6 +11,7 @@ import { present } from '../../src/lib/assert.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import { portsKey } from '../../src/model/network/network-rows.ts';
 import { adoptedLabel } from '../../src/model/volumes/conversion.ts';
+import { readMountedShares } from '../../src/platform/fs/mounted-shares.ts';
 import type { AppView } from '../../src/protocol/api/apps.ts';
 import { planLoss } from '../../src/server/control/scheduler/loss.ts';
 import { networkRow } from '../../src/server/dispatcher/network.ts';
@@ -100,6 +101,85 @@ test.each<[string, string, App]>([
   ['a job for one node', 'no: no-node', { services: { web: {} }, jobs: { dump: atHome } }],
 ])('an app with %s: %s', async (_name, summary, app) => {
   expect(summaryOf(shopIn(await worldWith(app)))).toBe(summary);
+});
+
+const backend = { networks: [{ name: 'backend' }] };
+const postgres = {
+  ...backend,
+  container: { aliases: ['db'] },
+  networks: [{ name: 'backend', aliases: ['db'] }],
+};
+const nfs = (addr: string): object => ({
+  container: {
+    shares: [{ type: 'nfs', device: ':/films', options: `addr=${addr}`, target: '/films', readOnly: true }],
+  },
+});
+
+/** The app `other` stays on n1. */
+async function besideOther(web: object, other: object = postgres): Promise<CopyWorld> {
+  const world = await emptyWorld();
+  world.connect('n2', { address: '192.0.2.2' });
+  expect(world.run(applyingApp({ store: { ...other, ...atHome } }, { name: 'other' })).kind).toBe('applied');
+  expect(world.applyApp({ together: true, services: { web } }).kind).toBe('applied');
+  await world.pass(6);
+  return world;
+}
+
+test.each<[string, string, object, object?]>([
+  ['names a database on a shared network', 'no: dependency', { ...backend, env: { DB_HOST: 'db' } }],
+  ['has it in a URL', 'no: dependency', { ...backend, env: { DSN: 'postgres://app:secret@db/app' } }],
+  ['names it as NAME.orion', 'no: dependency', { args: ['--login=http://store.orion'] }],
+  [
+    'has its name as a user or a driver',
+    'yes:',
+    { ...backend, env: { TYPE: 'db', DSN: 'mysql://db:secret@nas/db' } },
+  ],
+  ['shares no network with it', 'yes:', { env: { DB_HOST: 'db' } }],
+  ['is a dashboard', 'yes:', { ...backend, image: 'homepage:1', env: { DB_HOST: 'db' } }],
+  [
+    'calls its published port',
+    'no: dependency',
+    { env: { DB_HOST: '192.0.2.2', DB_PORT: '5433' } },
+    { ports: [{ name: 'tcp', target: 5_432, publish: 5_433 }] },
+  ],
+  ['calls a database of a machine', 'no: dependency', { env: { DSN: 'postgres://192.0.2.2:5432/app' } }],
+  ['mounts a share of a node', 'no: dependency', nfs('192.0.2.2')],
+  ['mounts a share of a NAS', 'yes:', nfs('192.0.2.99')],
+  [
+    'has only a port on loopback',
+    'no: loopback',
+    { ports: [{ name: 'http', target: 80, publish: 8_080, address: '127.0.0.1' }] },
+  ],
+])('an app that %s: %s', async (_name, summary, web, other) => {
+  const app = shopIn(await besideOther(web, other));
+  expect([summaryOf(app), app.status.obstacles.some(blocksFailover)]).toEqual([summary, false]);
+});
+
+test('a share that the nodes have mounted counts, and so does the app that serves it', async () => {
+  const web = { mounts: [{ source: '/mnt/nas/films', target: '/films', readOnly: true }] };
+  const world = await besideOther(web, { ports: [{ name: 'tcp', target: 445, publish: 445 }] });
+  const obstaclesWith = (mounts: string): unknown =>
+    finish(surveyApps({ ...factsOf(world), shares: readMountedShares(mounts) }, 'shop'))[0]
+      ?.status.obstacles.filter(({ kind }) => kind === 'dependency')
+      .map(({ message }) => message);
+  expect(obstaclesWith('box:/tank /mnt/nas nfs4 rw,clientaddr=192.0.2.9,addr=192.0.2.2 0 0')).toEqual([
+    'the share /mnt/nas is served by n2 itself',
+  ]);
+  expect(obstaclesWith('//192.0.2.2/tank /mnt/nas cifs rw 0 0')).toEqual([
+    'the share /mnt/nas is served by other, which does not survive',
+  ]);
+});
+
+test('a database on loopback survives if other apps are its clients, and they wait for its manual failover', async () => {
+  const world = await emptyWorld();
+  const ports = [{ name: 'tcp', target: 5_432, publish: 5_432, address: '127.0.0.1' }];
+  world.applyApp({ together: true, services: { db: { ...db, ...backend, ports } } });
+  world.run(applyingApp({ wiki: { ...backend, env: { DB_HOST: 'db' } } }, { name: 'wiki' }));
+  await world.pass(6);
+  expect(finish(surveyApps(factsOf(world))).map(summaryOf)).toEqual([
+    'manual: manual-failover',
+    'manual: manual-failover',
+  ]);
 });
 
 const onEdge = { networks: [{ name: 'edge', engine: 'join' }] };

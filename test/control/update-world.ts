@@ -93,6 +93,7 @@ export class UpdateWorld extends OperationWorld {
 
   readonly #defaults: Record<string, Responder> = {
     'images.prefetch': () => ({}),
+    'ports.probe': ({ addresses }: { addresses: unknown[] }) => ({ outcomes: addresses.map(() => 'open') }),
     'updates.try': () => ({}),
     'updates.verifyCopy': () => ({}),
     'updates.tryRunning': () => ({}),

@@ -99,10 +99,11 @@ export class World {
   }
 
   /** A node's agent opens a session, as the gateway does it. */
-  connect(node: string, options: Parameters<Lab['register']>[1] = {}): void {
+  connect(node: string, options: Parameters<Lab['register']>[1] & { readonly address?: string } = {}): void {
     this.#dropped.delete(node);
     const running = this.processesOf(node);
     const {
+      address = '127.0.0.1',
       labels = {},
       cpu = 4,
       memory = 1_000,
@@ -114,7 +115,7 @@ export class World {
       kind: 'node.register',
       fence: this.lab.fence,
       node,
-      address: '127.0.0.1',
+      address,
       labels,
       capacity: { cpu, memory },
       runtimes,

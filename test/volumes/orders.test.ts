@@ -239,7 +239,7 @@ test('with automatic failover, a node acknowledges the fence only for replicas t
 test('a replica that the fence spares does not hold up its acknowledgement, and starts without orders', async () => {
   const [owner] = await withData();
   const replica = owner.replica('second', appending);
-  order(owner, { ...group, fence: 'fence-1', spared: { users: [replica.service], volumes: [db.uid] } });
+  order(owner, { ...group, fence: 'fence-1', spared: { users: ['first', 'second'], volumes: [db.uid] } });
   await reported(owner, 'the fence', ({ fences }) => fences.includes('fence-1'));
 
   await owner.restart();

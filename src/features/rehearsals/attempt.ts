@@ -1,4 +1,5 @@
-// One attempt at a rehearsal: the node checks its paths and its copy, and then runs the app (agent/trials/).
+// One attempt at a rehearsal: the node checks its paths and its copy, the way to it is checked (ways.ts), and it then runs
+// the app (agent/trials/).
 
 import type { AppMembers } from '../../model/apps.ts';
 import { pathLimits } from '../../model/scheduling/path-schema.ts';
@@ -16,6 +17,7 @@ import { describeTrial } from '../volume-backups/tested.ts';
 import type { VolumeFacts } from '../volumes/control/copies.ts';
 import type { Stage } from './plan.ts';
 import type { Verdict } from './schema.ts';
+import { checkWays } from './ways.ts';
 
 export interface AttemptParts extends VolumeFacts {
   readonly agents: Pick<Agents, 'call'>;
@@ -56,6 +58,7 @@ export class Attempt {
       (await this.#checkPaths()) ??
       (await this.#fetchForGuests()) ??
       (await this.#verifyCopies()) ??
+      (await this.#checkWays()) ??
       (await this.#start())
     );
   }
@@ -114,6 +117,14 @@ export class Attempt {
       return failed(`the copy of ${name} was damaged (${damage}); the next copy repairs it`);
     }
     return undefined;
+  }
+
+  async #checkWays(): Promise<Outcome | undefined> {
+    const { app, signal } = this.#options;
+    const findings = await checkWays(this.#parts, app, this.#node, signal);
+    if (findings === undefined) return 'interrupted';
+    this.#gaps.push(...findings.gaps);
+    return findings.failure === undefined ? undefined : failed(findings.failure);
   }
 
   async #start(): Promise<Outcome> {

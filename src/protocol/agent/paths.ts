@@ -13,6 +13,24 @@ export const checkPaths = agentCall({
   timeoutMs: 30_000,
 });
 
+const mountedShareSchema = z.strictObject({
+  point: z.string().max(4_096),
+  type: z.string().max(16),
+  /** The address or name of its server. */
+  host: z.string().max(256),
+});
+
+export type MountedShare = z.infer<typeof mountedShareSchema>;
+
+/** The NFS and CIFS shares that the node has mounted. */
+export const listShares = agentCall({
+  request: 'paths.listShares',
+  response: 'paths.listedShares',
+  body: {},
+  result: { shares: z.array(mountedShareSchema).max(pathLimits.pathsMax) },
+  timeoutMs: 3_000,
+});
+
 /** `ids`, in the order of the paths: equal on nodes that see the same files; null without files. Absent: the node cannot tell. */
 export const findFiles = agentCall({
   request: 'paths.findFiles',

@@ -23,6 +23,8 @@ const obstacle = z.strictObject({
       'no-copy',
       'no-image',
       'proxy',
+      'loopback',
+      'dependency',
       'firewall',
       'rehearsal',
       'cache',
@@ -34,6 +36,7 @@ const obstacle = z.strictObject({
       'quorum: too few voters would be left; node-down: its volumes wait for a failover now; directory, image-volume: data outside volumes; ' +
         'no-node: no other node fits; no-restart: a replica is never started again; no-copy: a volume has no copy; no-image: its next node would need a registry; ' +
         'proxy: it is reached only through an own proxy that would be lost, or would not reach it; ' +
+        'loopback: only a program of its machine can call its ports; dependency: an app, or the server of a share, that it needs would be lost; ' +
         'firewall: its next node lacks a firewall rule for one of its ports, and would not serve that; ' +
         'rehearsal: its rehearsal has failed, which prevents no failover; ' +
         'cache: its volumes would start empty; stale-copy: only a user may choose the copy, or a mirror is not current; manual-failover: only the setting is missing; pending: it is still being set up.',

@@ -6,10 +6,12 @@
 
 import { groupBy } from '../../../lib/group-by.ts';
 import { jobNameOf } from '../../../model/jobs/jobs.ts';
+import type { Need } from '../../../model/network/needs.ts';
 import type { Service, Volume } from '../../../model/objects.ts';
 import { isJobMember, needsOf } from '../../../model/scheduling/app.ts';
 import { isolationOfReplica } from '../../../model/services/leases.ts';
 import { volumeNamesOf } from '../../../model/services/volumes.ts';
+import { homeOfMembers } from '../../../model/volumes/home.ts';
 import { isCache } from '../../../model/volumes/policy.ts';
 import type { AppLoss, AppView, Obstacle, PlannedApp } from '../../../protocol/api/apps.ts';
 import { chooseNode } from '../../../server/control/scheduler/app-placement.ts';
@@ -19,6 +21,7 @@ import { causeOf, failedRehearsalOf, lastRehearsalOf } from '../../rehearsals/st
 import { groupIn, groupsIn } from '../../volumes/control/groups.ts';
 import { HolderPlanner } from '../../volumes/control/holders.ts';
 import { losesNothing } from '../../volumes/control/mirror-status.ts';
+import { Dependencies, loopbackObstacle, obstaclesOfNeed } from './dependencies.ts';
 import { willBind } from './directories.ts';
 import type { SurvivalFacts } from './facts.ts';
 import { firewallObstacles } from './firewalls.ts';
@@ -45,6 +48,9 @@ interface SurveyedApp {
   readonly units: readonly Unit[];
   /** The own proxies without which no client reaches it. */
   readonly fronts: readonly Front[];
+  readonly needs: readonly Need[];
+  /** Its port, if only programs of its machine can call it. */
+  readonly loopbackPort: number | undefined;
 }
 
 interface Survey {
@@ -114,23 +120,46 @@ export function* planAppLoss(node: string, facts: SurvivalFacts): Generator<void
     .filter(
       (app) =>
         app.units.some((unit) => outcomes.has(unit) || stops(unit)) ||
+        needObstacles(app, node, survey, outcomes).length > 0 ||
         proxyObstacles(app, node, survey, outcomes).length > 0,
     )
     .map((app) => Object.assign({ name: app.name }, lossOf(app, node, survey, facts, outcomes, quorum)));
 }
 
-const homesOf = ({ units }: SurveyedApp, { homes }: Survey): readonly string[] =>
+const homesOf = ({ units }: Pick<SurveyedApp, 'units'>, { homes }: Survey): readonly string[] =>
   sortedUnique(units.flatMap((unit) => homes.get(unit) ?? []));
 
 /** Its nodes, and those of its proxies. */
 const concerning = (app: SurveyedApp, survey: Survey): readonly string[] =>
   sortedUnique([
     ...homesOf(app, survey),
+    ...app.needs.flatMap((need) =>
+      'node' in need ? need.node : homesOf(appNamed(need.app, survey), survey),
+    ),
     ...app.fronts.flatMap((front) => (front.kind === 'local' ? (front.node ?? []) : [])),
     ...survey.apps
       .filter(({ name }) => app.fronts.some((front) => front.name === name))
       .flatMap((proxy) => homesOf(proxy, survey)),
   ]);
+
+const appNamed = (name: string, { apps }: Survey): Pick<SurveyedApp, 'units'> =>
+  apps.find((one) => one.name === name) ?? { units: [] };
+
+function needObstacles(
+  app: SurveyedApp,
+  node: string,
+  survey: Survey,
+  outcomes: ReadonlyMap<Unit, Outcome> | undefined,
+): readonly Obstacle[] {
+  const { needs, fronts, loopbackPort, members } = app;
+  const obstaclesOf = (name: string): readonly Obstacle[] =>
+    appNamed(name, survey).units.flatMap((unit) => outcomes?.get(unit)?.obstacles ?? []);
+  const isLocal = loopbackPort !== undefined && fronts.length === 0 && homesOf(app, survey).includes(node);
+  return [
+    ...(isLocal ? [loopbackObstacle(loopbackPort, homeOfMembers(members, () => true) ?? node)] : []),
+    ...needs.flatMap((need) => obstaclesOfNeed(need, node, obstaclesOf)),
+  ];
+}
 
 function proxyObstacles(
   app: SurveyedApp,
@@ -161,12 +190,15 @@ function* surveyOf(facts: SurvivalFacts): Generator<void, Survey> {
     for (const { metadata } of unit.members) units.set(metadata.name, unit);
   }
   const frontsOf = frontsIn(view);
+  const dependencies = new Dependencies(view, facts.shares);
   const apps = Array.from(groupBy(members, appOfMember), ([name, own]) => ({
     name,
     members: own,
     services: own.filter((one) => !isJobMember(one)),
     units: [...new Set(own.flatMap(({ metadata }) => units.get(metadata.name) ?? []))],
     fronts: frontsOf(name, own),
+    needs: dependencies.needsOf(name),
+    loopbackPort: dependencies.loopbackPortOf(name),
   })).sort((a, b) => (a.name < b.name ? -1 : 1));
   const homes = new Map([...new Set(units.values())].map((unit) => [unit, nodesOf(unit)]));
   const unplaced = new Map<Unit, readonly Obstacle[]>();
@@ -236,6 +268,7 @@ function lossOf(
     ...quorum,
     ...own.flatMap((one) => one.obstacles),
     ...proxyObstacles(app, node, survey, outcomes),
+    ...needObstacles(app, node, survey, outcomes),
     ...firewallObstacles(app.services, to, facts.view),
     ...rehearsed,
   ];
@@ -284,6 +317,8 @@ const kindOrder: readonly Obstacle['kind'][] = [
   'no-copy',
   'no-restart',
   'proxy',
+  'loopback',
+  'dependency',
   'firewall',
   'rehearsal',
   'quorum',
