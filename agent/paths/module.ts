@@ -4,11 +4,12 @@
 // out of these directories. Its path counts as present, and mounts/guard.ts refuses it at the start.
 
 import { isWithin } from '../../src/lib/posix-path.ts';
-import type { PathState, RequiredPath } from '../../src/model/scheduling/path-schema.ts';
+import { pathLimits, type PathState, type RequiredPath } from '../../src/model/scheduling/path-schema.ts';
 import { outermostOf } from '../../src/model/security/privileges.ts';
 import { isSystemPath } from '../../src/model/services/system-paths.ts';
+import { readMountedShares } from '../../src/platform/fs/mounted-shares.ts';
 import type { BodyOf } from '../../src/protocol/agent/declare.ts';
-import { checkPaths, findFiles } from '../../src/protocol/agent/paths.ts';
+import { checkPaths, findFiles, listShares } from '../../src/protocol/agent/paths.ts';
 import type { AgentModule } from '../module.ts';
 import { awaitedMountOf } from '../mounts/expected-mounts.ts';
 import { identifyFiles } from './files.ts';
@@ -21,6 +22,7 @@ const walksMax = 8;
 
 export const pathModule: AgentModule = ({ serve }) => {
   serve(checkPaths, async (request) => ({ states: await statesOf(request) }));
+  serve(listShares, () => ({ shares: readMountedShares().slice(0, pathLimits.pathsMax) }));
   serve(findFiles, async ({ paths, directories }) => {
     const located = paths.map((path) => ({ path }));
     const ids = await examine(located, directories, ({ path }, location) => identifyFiles(path, location));

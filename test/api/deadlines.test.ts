@@ -83,6 +83,7 @@ const routesByCall: Readonly<Record<(typeof calls)[number]['request'], readonly 
   'originals.find': [],
   'paths.findFiles': [],
   'paths.check': [],
+  'paths.listShares': ['GET /api/apps', 'GET /api/apps/{name}', 'GET /api/nodes/{name}/loss'],
   'ports.probe': [],
   'state.upload': [],
   'updates.check': [], // Its route responds with a continuation.

@@ -4,6 +4,7 @@ import { findImages } from '../../protocol/agent/images.ts';
 import type { Feature } from '../../server/feature.ts';
 import { volumeFeedOf } from '../volumes/feed.ts';
 import { imageFinder } from './control/local-images.ts';
+import { mountedShares } from './control/mounted-shares.ts';
 import { appPorts, appRoutes, appSpec } from './routes.ts';
 
 export const appFeature = {
@@ -16,6 +17,7 @@ export const appFeature = {
       states: volumeFeedOf(host).states,
       memory: usage.memory,
       spareBytesOf: (node: string) => usage.spareBytesOf(node),
+      findShares: () => mountedShares(peer.view, agents),
       findImages: (app?: string) => {
         host.ports().recheckImages();
         return find(app);

@@ -31,6 +31,7 @@ export const appSpec = {
 
 interface AppParts extends Pick<SurvivalFacts, 'view' | 'states' | 'memory' | 'spareBytesOf'> {
   readonly findImages: ImageFinder;
+  readonly findShares?: () => Promise<NonNullable<SurvivalFacts['shares']>>;
 }
 
 export const appRoutes = (parts: AppParts): readonly Handler[] => [
@@ -56,9 +57,10 @@ export const appPorts = (parts: AppParts): Pick<Ports, 'planAppLoss'> => ({
 });
 
 async function gatherFacts(
-  { findImages, ...parts }: AppParts,
+  { findImages, findShares, ...parts }: AppParts,
   { controlPlane, planner }: PlanningContext,
   app?: string,
 ): Promise<SurvivalFacts> {
-  return { ...parts, ...(await findImages(app)), cluster: controlPlane.cluster(), planLoss: planner.loss };
+  const [images, shares = []] = await Promise.all([findImages(app), findShares?.()]);
+  return { ...parts, ...images, shares, cluster: controlPlane.cluster(), planLoss: planner.loss };
 }

@@ -55,12 +55,13 @@ export async function checkWays(
   return probed && { failure: probed.failure, gaps: [...probed.gaps, ...foreseen.gaps] };
 }
 
+const resultOf = (proxy: AppMembers): string | undefined => lastRehearsalOf(proxy)?.result;
+
 function foresee(view: View, { name, services }: AppMembers, node: string): Findings {
   const fronts = frontsIn(view)(name, services);
   const proxies = fronts.flatMap((front) =>
     front.kind === 'app' ? (appIn(rowsOf(view), front.name) ?? []) : [],
   );
-  const resultOf = (proxy: AppMembers): string | undefined => lastRehearsalOf(proxy)?.result;
   const [failure] = [
     ...(view.nodes.get(node)?.status.proxy?.problems ?? [])
       .filter((one) =>

@@ -5,7 +5,6 @@ import { scheduleProblem } from '../jobs/schedule.ts';
 import { sizeSchema } from '../manifest/values.ts';
 import { nameSchema } from '../name-schema.ts';
 import { automaticFailover, policyOf, settingsOf } from './policy.ts';
-import { fenceSettingOf } from './spared.ts';
 import {
   automaticFailoverSchema,
   type VolumeSettings,
@@ -88,7 +87,7 @@ function checkSettings(spec: VolumeSettings, context: z.RefinementCtx): void {
     add(['failover'], 'a failover needs a copy: remove it, or set copies to 1 or more');
   if (spec.sync === true) {
     add(['size'], sizeProblem(spec.size));
-    if (fenceSettingOf(spec) === false)
+    if (typeof spec.failover === 'object' && spec.failover.fence === false)
       add(['failover', 'fence'], 'a synchronous volume never has two writers: remove this field, or `sync`');
     if (spec.copies === 0)
       add(

@@ -24,7 +24,7 @@ import { networkOrders, networkReports } from './network.ts';
 import { findOriginals } from './originals.ts';
 import { readOrigin } from './origins.ts';
 import { otelOrder, otelReport } from './otel.ts';
-import { checkPaths, findFiles } from './paths.ts';
+import { checkPaths, findFiles, listShares } from './paths.ts';
 import { replicaOrders, replicaReports } from './replicas.ts';
 import { sessionOrders, sessionReports } from './session.ts';
 import { surveyOriginals } from './survey.ts';
@@ -76,6 +76,7 @@ export const calls = [
   maskLogs,
   checkPaths,
   findFiles,
+  listShares,
   checkLease,
   readOrigin,
   orderUpgrade,

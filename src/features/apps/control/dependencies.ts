@@ -120,15 +120,16 @@ function partyOf(
   };
 }
 
+const lost = (message: string, hint: string): readonly Obstacle[] => [
+  { kind: 'dependency', message, hint, isPartial: true },
+];
+
 /** What the loss of `node` means for an app with this need. `obstaclesOf`: those of an app in that case. */
 export function obstaclesOfNeed(
   need: Need,
   node: string,
   obstaclesOf: (app: string) => readonly Obstacle[],
 ): readonly Obstacle[] {
-  const lost = (message: string, hint: string): readonly Obstacle[] => [
-    { kind: 'dependency', message, hint, isPartial: true },
-  ];
   if ('node' in need)
     return need.node === node
       ? lost(`${need.cause} ${node} itself`, 'run that server as an app, or on a machine outside the cluster')
@@ -136,11 +137,12 @@ export function obstaclesOfNeed(
   const obstacles = obstaclesOf(need.app);
   return outlookOf(obstacles) === 'no'
     ? lost(`${need.cause} ${need.app}, which does not survive`, `see \`orion get app ${need.app}\``)
-    : obstacles.map((one) => ({
-        ...one,
-        message: `for ${need.app}, which it needs, ${one.message}`,
-        isPartial: true,
-      }));
+    : obstacles.map((one) =>
+        Object.assign({}, one, {
+          message: `for ${need.app}, which it needs, ${one.message}`,
+          isPartial: true as const,
+        }),
+      );
 }
 
 export const loopbackObstacle = (port: number, node: string): Obstacle => ({
