@@ -99,7 +99,7 @@ test.each<[string, Record<string, string>, RegExp]>([
 test('orion import takes a directory or several files, and ends with a summary on standard error', async () => {
   const directory = folderWith({
     'compose.yaml': `${web}    environment: [MODE]\n`,
-    'more.yaml': 'services:\n  web:\n    userns_mode: host\n',
+    'more.yaml': 'services:\n  web:\n    userns_mode: keep-id\n',
     'other.env': 'MODE=other\n',
   });
   const plain = await orion(['import', directory]);
@@ -118,5 +118,5 @@ test('orion import takes a directory or several files, and ends with a summary o
     'x',
   ]);
   expect(merged.stdout).toContain('MODE: other');
-  expect(merged.stderr).toContain('EDIT: x-web: Left out: userns_mode: host');
+  expect(merged.stderr).toContain('EDIT: x-web: Left out: userns_mode: keep-id');
 });

@@ -83,4 +83,6 @@ export type NodeLans = NonNullable<z.infer<typeof nodeLansSchema>>;
 export interface UsedSubnet extends EngineSubnet {
   /** The addresses of its containers, also of stopped ones that have a fixed one, and those that it reserves. */
   readonly taken?: readonly string[] | undefined;
+  /** It has a container that is not of the project after which it is named. */
+  readonly isShared?: boolean;
 }

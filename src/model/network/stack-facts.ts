@@ -53,6 +53,8 @@ export const stackFactsSchema = z.object({
   /** Those that a node's proxy has found in use by another program. */
   held: z.array(z.object({ port: z.int(), protocol: z.string(), node: z.string(), holder: z.string() })),
   networks: z.array(z.object({ name: z.string(), node: z.string() })),
+  /** The networks of engines that services join. */
+  engineJoins: z.array(z.object({ network: z.string(), app: z.string() })).optional(),
   /** The addresses that services have in LANs, and the LANs of the nodes. */
   lans: z.array(z.object({ ...lanSchema.shape, service: z.string() })).optional(),
   nodeLans: z.array(nodeLansSchema.unwrap()).optional(),
@@ -98,6 +100,9 @@ export function stackFactsOf(
     middlewares: textOf(middlewaresSetting),
     ...(isStrictAt(level, textOf(isolationSetting)) && { isStrict: true }),
     joins: joinsOf(services),
+    engineJoins: services.flatMap((service) =>
+      (service.spec.networks ?? []).flatMap(({ name, engine }) => (engine ? { network: name, app: appNameOf(service) } : [])),
+    ),
     lans: services.flatMap(({ metadata, spec }) =>
       lansOf(spec).map((one) => Object.assign({ service: metadata.name }, one)),
     ),

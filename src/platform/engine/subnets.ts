@@ -38,6 +38,7 @@ interface PodmanNetwork {
 }
 
 interface Listed {
+  readonly Labels?: Options;
   readonly NetworkSettings?: {
     readonly Networks?: Readonly<
       Record<
@@ -56,9 +57,11 @@ export async function readSubnets(engine: Engine): Promise<readonly EngineSubnet
 /** Throws EngineError or EngineGone. */
 export async function readUsedSubnets(engine: Engine): Promise<readonly UsedSubnet[]> {
   const networks = await readNetworks(engine);
-  const containers = networks.some(({ Driver }) => isLanDriver(Driver))
-    ? await engine.ask<readonly Listed[]>({ path: '/containers/json?all=1' })
-    : [];
+  const containers = await engine.ask<readonly Listed[]>({ path: '/containers/json?all=1' });
+  const isShared = ({ Name }: Network): boolean =>
+    containers
+      .filter(({ NetworkSettings }) => NetworkSettings?.Networks?.[Name] !== undefined)
+      .some(({ Labels }) => !Name.startsWith(`${Labels?.['com.docker.compose.project']}_`));
   const takenOn = ({ Name, IPAM }: Network): readonly string[] => [
     ...(IPAM?.Config ?? []).flatMap((pool) => Object.values(pool.AuxiliaryAddresses ?? {})),
     ...containers.flatMap(({ NetworkSettings }) => {
@@ -68,7 +71,7 @@ export async function readUsedSubnets(engine: Engine): Promise<readonly UsedSubn
   ];
   return networks.flatMap((network) => {
     const subnet = subnetOf(network);
-    return subnet === undefined ? [] : { ...subnet, taken: takenOn(network) };
+    return subnet === undefined ? [] : Object.assign(subnet, { taken: takenOn(network), isShared: isShared(network) });
   });
 }
 

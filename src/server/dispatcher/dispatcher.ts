@@ -338,12 +338,13 @@ export class Dispatcher implements LogSource, SessionHost {
     }
     for (const listener of this.agents.sessionListeners) listener.onChanges?.(changes);
     const { view } = this.controlPlane;
-    const unasked = this.#siteLevel.changedBy(view);
+    const hasRisen = this.#siteLevel.hasRisen(view);
+    // A node registers again, because its row had no place for its LANs.
+    for (const { session } of hasRisen ? this.#byNode.values() : []) session.redirect();
     if (this.#sessions.size === 0) return this.identities.reset();
     const resent = [reorderedBy, reprioritizedBy, reattachedBy].flatMap((find) => find(changes, view));
     for (const [node, assigned] of changesByNode(changes, [
       ...resent,
-      ...unasked,
       ...this.identities.changedBy(changes, view),
     ])) {
       this.#byNode.get(node)?.session.sendChanges(index, assigned);

@@ -4,7 +4,7 @@
 import { appSubnets, gatewayIn, overlaps } from '../../model/network/app-ranges.ts';
 import { type Bridge, bridgesOf } from '../../model/network/segments.ts';
 import { canShare, networkKeyOf } from '../../model/network/shared-networks.ts';
-import type { Assignment, Service } from '../../model/objects.ts';
+import type { Service } from '../../model/objects.ts';
 import { originsOf } from '../../model/services/mounted-files.ts';
 import { mountsTimeZone } from '../../model/services/node-mounts.ts';
 import { type AskedSubnet, siteLevel } from '../../model/services/site-schema.ts';
@@ -128,15 +128,13 @@ function newSubnetsIn(view: View): ReadonlyMap<string, Subnet> {
   return subnets;
 }
 
-/** Finds the replicas that ran when the level rose. Their agents report what these have once they are asked. */
+/** When the level rises, agents get their assignments again, and then report what the running replicas have. */
 export class SiteLevel {
   #level: number | undefined;
 
-  changedBy(view: View): readonly Assignment[] {
+  hasRisen(view: View): boolean {
     const hasRisen = (this.#level ?? view.level) < siteLevel && view.level >= siteLevel;
     this.#level = view.level;
-    return hasRisen
-      ? [...view.assignments.values()].filter(({ spec }) => spec.workload.runtime === 'container')
-      : [];
+    return hasRisen;
   }
 }

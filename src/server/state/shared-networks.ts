@@ -1,5 +1,6 @@
 // Derives the networks that apps share from the services (src/model/network/shared-networks.ts).
 
+import { lansOf } from '../../model/network/lan.ts';
 import { groupBy } from '../../lib/group-by.ts';
 import { ambassadorLevel } from '../../model/network/ambassador-schema.ts';
 import { isolationSetting, isStrictAt, keepsOneNetwork } from '../../model/network/segments.ts';
@@ -99,10 +100,19 @@ function withinLimit(members: ReadonlySet<Service>, rows: Rows): ReadonlySet<Ser
   return kept;
 }
 
+function sharedLansOf(services: readonly Service[]): NonNullable<SharedNetworks['lans']> {
+  const all = services.flatMap(({ metadata, spec }) => lansOf(spec).map((lan) => ({ service: metadata.name, app: spec.app, lan })));
+  return [...groupBy(all, ({ lan }) => lan.network).values()]
+    .filter((members) => new Set(members.map(({ app }) => app)).size > 1)
+    .flat()
+    .map(({ service, lan: { network, address, aliases = [] } }) => ({ service, network, address, names: lowerCase(aliases) }));
+}
+
 function derive(view: View): Sharing | undefined {
   const labelled = labelledIn(view);
   const all = findShared([...view.services.values()], labelled);
-  if (all.members.size === 0) return undefined;
+  const lans = sharedLansOf([...view.services.values()]);
+  if (all.members.size + lans.length === 0) return undefined;
   const privileges = Privileges.in(view);
   const members = withinLimit(all.members, privileges.rows);
   const claims = all.claims.filter(({ service }) => members.has(service));
@@ -113,6 +123,7 @@ function derive(view: View): Sharing | undefined {
       [...members].map((one) => [one.metadata.name, rowOf(one, privileges, isStrict, spread)]),
     ),
     claims: claims.map(({ service, name }) => claimOf(service, name)),
+    ...(lans.length > 0 && { lans }),
   };
   const clients = Object.values(row.members);
   const offered = row.claims.filter((claim) => clients.some((client) => sees(row, client, claim)));
