@@ -9,7 +9,10 @@ export function sharedHosts(shared: SharedNetworks | undefined, service: string 
   const names = shared === undefined || service === undefined ? [] : [...namesSeenBy(shared, service)];
   // `NAME.orion` keeps its meaning.
   const others = names.filter(([name]) => !name.endsWith('.orion'));
-  return new Map([...lanHosts(shared?.lans ?? [], service), ...others.map(([name, owner]) => [name, routedAddressOf(owner)] as const)]);
+  return new Map([
+    ...lanHosts(shared?.lans ?? [], service),
+    ...others.map(([name, owner]) => [name, routedAddressOf(owner)] as const),
+  ]);
 }
 
 /** A name that several containers have, such as `app`, is left to the engine, which knows those of the same app. */
@@ -18,7 +21,8 @@ function lanHosts(lans: NonNullable<SharedNetworks['lans']>, service: string | u
   const all = lans
     .filter(({ network }) => own.has(network))
     .flatMap((one) => one.names.map((name) => [name, one] as const));
-  const isUnique = (name: string, owner: string): boolean => all.every(([other, one]) => other !== name || one.service === owner);
+  const isUnique = (name: string, owner: string): boolean =>
+    all.every(([other, one]) => other !== name || one.service === owner);
   return new Map(
     all
       .filter(([name, one]) => one.service !== service && isUnique(name, one.service))

@@ -294,7 +294,11 @@ export class EngineNetworks {
     const before = [this.#endpoints.get(assignmentId), this.warningsOf(assignmentId)];
     const address = joined[appNetwork]?.IPAddress ?? '';
     if (this.has(service) && address !== '' && this.#endpoints.get(assignmentId)?.container !== container)
-      this.#endpoints.set(assignmentId, { container, address, exposed: await this.#exposedBy(inspected, memberships) }); // E4
+      this.#endpoints.set(assignmentId, {
+        container,
+        address,
+        exposed: await this.#exposedBy(inspected, memberships),
+      }); // E4
     const endpoint = this.#endpoints.get(assignmentId);
     const sharedAddress = memberships
       .map(({ name, hasProxy }) => hasProxy && joined[name]?.IPAddress)
@@ -311,7 +315,10 @@ export class EngineNetworks {
   }
 
   /** The container also lists both protocols of each declared port, and Docker may describe an image without its configuration. */
-  async #exposedBy({ Image, Config, HostConfig }: Inspected, memberships: readonly Membership[]): Promise<string[]> {
+  async #exposedBy(
+    { Image, Config, HostConfig }: Inspected,
+    memberships: readonly Membership[],
+  ): Promise<string[]> {
     const image = await this.#engine.ask<Inspected>({ path: `/images/${Image}/json` }).catch(ignoreMissing);
     const declared = Object.keys(HostConfig?.PortBindings ?? {});
     const all = [

@@ -64,7 +64,14 @@ export class EjectedNetworks {
 
   /** `networks` of a service. `joinsAll`: it also needs the network that all containers of an app have, unless that is isolated. */
   of({ name, spec }: Member, joinsAll: boolean): object | undefined {
-    const lans = lansOf(spec).map((lan) => [this.#keyOf(lan), endpointOf(lan)] as const);
+    const bridgeNames = spec.container?.network === undefined ? this.#names : [];
+    const lans = lansOf(spec).map((lan) => {
+      // Docker takes the first name as the gateway, and only Compose 2.33 and later have a key for another order.
+      const own = this.#existingFor(lan) ?? lan.network;
+      const isLate =
+        lan.defaultRoute === true && (lansOf(spec).length > 1 || bridgeNames.some((other) => other < own));
+      return [this.#keyOf(lan), { ...endpointOf(lan), gw_priority: isLate ? 1 : undefined }] as const;
+    });
     if (spec.container?.network !== undefined) return lans.length > 0 ? Object.fromEntries(lans) : undefined;
     const inApp = spec.container?.aliases ?? [];
     // A service on every node has reached the others through the cluster's names.
@@ -155,10 +162,9 @@ export class EjectedNetworks {
   }
 }
 
-const endpointOf = ({ driver, address, ipv6, mac, aliases, defaultRoute }: Lan): object => ({
+const endpointOf = ({ driver, address, ipv6, mac, aliases }: Lan): object => ({
   aliases,
   ipv4_address: address,
   ipv6_address: ipv6?.address,
   mac_address: driver === 'macvlan' ? (mac ?? macOf(address)) : undefined,
-  gw_priority: defaultRoute && 1,
 });

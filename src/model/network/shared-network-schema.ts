@@ -145,7 +145,14 @@ export const sharedNetworksRowSchema = z.strictObject({
   ),
   /** The containers on networks of a LAN that several apps use. An engine knows only those of its own node. */
   lans: z
-    .array(z.strictObject({ service: z.string(), network: z.string(), address: z.string(), names: z.array(z.string()) }))
+    .array(
+      z.strictObject({
+        service: z.string(),
+        network: z.string(),
+        address: z.string(),
+        names: z.array(z.string()),
+      }),
+    )
     .optional(),
   /** Of equal names, the first that a member sees wins. */
   claims: z.array(

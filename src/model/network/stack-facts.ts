@@ -101,7 +101,9 @@ export function stackFactsOf(
     ...(isStrictAt(level, textOf(isolationSetting)) && { isStrict: true }),
     joins: joinsOf(services),
     engineJoins: services.flatMap((service) =>
-      (service.spec.networks ?? []).flatMap(({ name, engine }) => (engine ? { network: name, app: appNameOf(service) } : [])),
+      (service.spec.networks ?? []).flatMap(({ name, engine }) =>
+        engine ? { network: name, app: appNameOf(service) } : [],
+      ),
     ),
     lans: services.flatMap(({ metadata, spec }) =>
       lansOf(spec).map((one) => Object.assign({ service: metadata.name }, one)),

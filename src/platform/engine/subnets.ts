@@ -71,7 +71,9 @@ export async function readUsedSubnets(engine: Engine): Promise<readonly UsedSubn
   ];
   return networks.flatMap((network) => {
     const subnet = subnetOf(network);
-    return subnet === undefined ? [] : Object.assign(subnet, { taken: takenOn(network), isShared: isShared(network) });
+    return subnet === undefined
+      ? []
+      : Object.assign(subnet, { taken: takenOn(network), isShared: isShared(network) });
   });
 }
 

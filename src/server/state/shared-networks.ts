@@ -1,8 +1,8 @@
 // Derives the networks that apps share from the services (src/model/network/shared-networks.ts).
 
-import { lansOf } from '../../model/network/lan.ts';
 import { groupBy } from '../../lib/group-by.ts';
 import { ambassadorLevel } from '../../model/network/ambassador-schema.ts';
+import { lansOf } from '../../model/network/lan.ts';
 import { isolationSetting, isStrictAt, keepsOneNetwork } from '../../model/network/segments.ts';
 import {
   type NetworkName,
@@ -101,11 +101,18 @@ function withinLimit(members: ReadonlySet<Service>, rows: Rows): ReadonlySet<Ser
 }
 
 function sharedLansOf(services: readonly Service[]): NonNullable<SharedNetworks['lans']> {
-  const all = services.flatMap(({ metadata, spec }) => lansOf(spec).map((lan) => ({ service: metadata.name, app: spec.app, lan })));
+  const all = services.flatMap(({ metadata, spec }) =>
+    lansOf(spec).map((lan) => ({ service: metadata.name, app: spec.app, lan })),
+  );
   return [...groupBy(all, ({ lan }) => lan.network).values()]
     .filter((members) => new Set(members.map(({ app }) => app)).size > 1)
     .flat()
-    .map(({ service, lan: { network, address, aliases = [] } }) => ({ service, network, address, names: lowerCase(aliases) }));
+    .map(({ service, lan: { network, address, aliases = [] } }) => ({
+      service,
+      network,
+      address,
+      names: lowerCase(aliases),
+    }));
 }
 
 function derive(view: View): Sharing | undefined {

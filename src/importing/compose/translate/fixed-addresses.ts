@@ -1,10 +1,13 @@
-// The fixed addresses that a container does not have on every node: those of IPv6, and those on a network without a subnet of the app.
+// The fixed addresses that a container does not have on every node: those of IPv6, and those on a network whose subnet is unknown.
 // Each service has a fixed one in the cluster, which can replace them.
 
 import { routedAddressOf } from '../../../model/network/service-address.ts';
+import { levelIn } from '../../../model/network/stack-facts.ts';
+import { siteLevel } from '../../../model/services/site-schema.ts';
 import { costOfSearch } from '../load/budget.ts';
 import { type App, imageNameOf, type Member } from './app.ts';
-import { addressesOn, isBridge, joinedNetworksOf } from './shared-networks.ts';
+import { knownSubnetOf } from './known-subnets.ts';
+import { addressesOn, isBridge, type JoinedNetwork, joinedNetworksOf, nodesWith } from './shared-networks.ts';
 
 interface Reference {
   /** Undefined: the top level of the file. */
@@ -21,6 +24,14 @@ const isDnsOrVpn = (member: Member): boolean =>
   [dnsImages, vpnImages].some((images) => images.test(imageNameOf(member))) ||
   member.ports.some(({ target, protocol = 'tcp' }) => dnsPorts.has(`${target}/${protocol}`));
 
+/** Every node gives a network of the engine the subnet that it has on the first. An adopted project has run on such a network. */
+const hasSubnet = (network: JoinedNetwork, app: App): boolean =>
+  addressesOn(network, app, false).subnet !== undefined ||
+  (levelIn(app.cluster?.stacks) >= siteLevel &&
+    network.kind === 'external' &&
+    app.cluster?.stacks?.isAdmin !== false &&
+    (app.adapts || nodesWith(app, network).length > 0 || knownSubnetOf(network, app) !== undefined));
+
 /** Call once the variables of all members are known. */
 export function checkFixedAddresses(app: App): void {
   const fixed = [...app.members.values()]
@@ -29,7 +40,7 @@ export function checkFixedAddresses(app: App): void {
       joinedNetworksOf(member, app)
         .filter(isBridge)
         .flatMap((network) => {
-          const isKept = addressesOn(network, app, false).subnet !== undefined;
+          const isKept = hasSubnet(network, app);
           const keys = isKept ? ['ipv6_address'] : ['ipv4_address', 'ipv6_address'];
           return keys.flatMap((key) => network.options.get(key)?.text() || []);
         })
@@ -43,6 +54,7 @@ export function checkFixedAddresses(app: App): void {
     const hints = [...new Set(own.map((reference) => hintFor(member, reference)))];
     const lost = `Left out: its fixed address ${address}.`;
     if (hints.length > 0) member.draft.todo([lost, ...hints].join(' '));
+    else if (address.includes(':')) member.draft.say(`${lost} The networks of an app have only IPv4.`);
     else if (isDnsOrVpn(member)) {
       // Whether it has such clients is not known, so an app that already runs needs no confirmation.
       const runs = app.cluster?.stacks?.ports.some((one) => one.app === app.name);

@@ -93,6 +93,16 @@ export const isBehindProxy = (member: Member, app: App): boolean =>
   (ownProxiesOf(member, app).length > 0 ||
     sharedNetworksOf(member, app).some((one) => nodesWith(app, one).length > 0));
 
+/** Other projects may name its addresses. So its subnet must be that of the engine's network, on which they are, and not of the app's own. */
+function sharesSubnet(network: JoinedNetwork, app: App): boolean {
+  const { name, kind } = network;
+  const isShared =
+    kind === 'named' ||
+    app.cluster?.stacks?.engineJoins?.some((one) => one.network === name) === true ||
+    (app.adapts && app.engineSubnets.some((one) => one.name === name && one.isShared === true));
+  return isShared && addressesOn(network, app, false).subnet !== undefined;
+}
+
 export function setNetworks(member: Member, app: App): void {
   const { title, draft } = member;
   reportExternalLinks(member, app);
@@ -111,7 +121,7 @@ export function setNetworks(member: Member, app: App): void {
     const { key, name, kind, isInternal, options } = one;
     const names = [title, containerNameOf(app.project, title), ...(options.get('aliases')?.texts() ?? [])];
     const aliases = [...new Set(names)].filter((alias) => alias !== draft.name);
-    const creates = isProxy && (kind !== 'own' || key === 'default');
+    const creates = (isProxy && (kind !== 'own' || key === 'default')) || sharesSubnet(one, app);
     const engine = mayJoin && (creates ? 'create' : (kind !== 'own' || ofProxies.has(name)) && 'join');
     const network: { name: string; aliases: string[]; internal?: true; engine?: string } = { name, aliases };
     if (isInternal) network.internal = true;

@@ -14,7 +14,16 @@ import { levelIn } from '../../../../model/network/stack-facts.ts';
 import type { HostProject } from '../host/projects.ts';
 import type { Access, Subject } from '../relations.ts';
 import { type Setting, subjectOf } from '../subjects.ts';
-import { keptBy, type Move, movesOf, noteOn, portsOf, routePortsOf, routesName } from './ports.ts';
+import {
+  keptBy,
+  type Move,
+  movesOf,
+  noteOn,
+  peersOwner,
+  portsOf,
+  routePortsOf,
+  routesName,
+} from './ports.ts';
 import { draftedOf, isRunning } from './programs.ts';
 import { entryOf, findProxies, isOnHost, type Proxy, tieTo } from './proxies.ts';
 
@@ -112,6 +121,7 @@ export function arrange(
     candidates.toSorted((a, b) => a.obstacles.length - b.obstacles.length),
     [
       ...ofCluster,
+      ...peerClaimsOf(cluster),
       ...onHost,
       ...all.filter(holdsPorts).flatMap(portsOf),
       ...(getsRoutes || (routes.length > 0 && !all.some(hasWebPorts)) ? routePortsOf(routesName) : []),
@@ -159,6 +169,9 @@ export function arrange(
     },
   };
 }
+
+const peerClaimsOf = ({ stacks }: Cluster): readonly KeptPort[] =>
+  (stacks?.peerPorts ?? []).map((port) => ({ app: peersOwner, port }));
 
 const claimsIn = ({ stacks }: Cluster): readonly KeptPort[] =>
   (stacks?.ports ?? []).map(({ app, port, count, protocol, address }) => ({

@@ -4,6 +4,7 @@
 // Y2. A range gets no other numbers, because programs that use one, such as for SIP or FTP, send their ports to clients.
 
 import { nextPortAfter } from '../../../../importing/compose/translate/port-conflicts.ts';
+import { isLoopback } from '../../../../lib/address.ts';
 import type { KeptPort } from '../../../../model/network/hosts.ts';
 import {
   firstFree,
@@ -57,7 +58,11 @@ export const keptBy = (staying: readonly Subject[], hasRanges: boolean): readonl
   return (isTooMany ? all.toSorted((a, b) => a.length - b.length) : all).flat().slice(0, keptEntriesMax);
 };
 
-const collide = (a: KeptPort, b: KeptPort): boolean => a.app !== b.app && portsCollide(a, b);
+/** The owner of the ports of peers, which do not listen on loopback. */
+export const peersOwner = "orion's peers";
+
+const collide = (a: KeptPort, b: KeptPort): boolean =>
+  a.app !== b.app && portsCollide(a, b) && !(a.app === peersOwner && isLoopback(b.address ?? ''));
 
 export interface Move extends KeptPort {
   /** Undefined if it can have no other number (Y2), so that its project must stay. */
