@@ -4,7 +4,7 @@ import { findImages } from '../../protocol/agent/images.ts';
 import type { Feature } from '../../server/feature.ts';
 import { volumeFeedOf } from '../volumes/feed.ts';
 import { imageFinder } from './control/local-images.ts';
-import { mountedShares } from './control/mounted-shares.ts';
+import { mountedShares } from './mounted-shares.ts';
 import { appPorts, appRoutes, appSpec } from './routes.ts';
 
 export const appFeature = {
