@@ -140,9 +140,11 @@ journey(
         services: [{ name: 'client', ...serving(), placement: { labels: { box: 'pi-2' } } }],
       });
       await lab.replicaOf('client');
+      // As under Compose, a UDP server on all addresses responds to a container of its own machine from the bridge's address.
+      const targets = ofContainers().slice(0, -1);
       for (const service of ['client', 'open']) {
-        const { stdout } = await lab.exec(service, `node ${mirrorProgram} ask ${ofContainers().join(' ')}`);
-        expect(stdout).toMatch(/^(?:[\d.]+\n){6}$/);
+        const { stdout } = await lab.exec(service, `node ${mirrorProgram} ask ${targets.join(' ')}`);
+        expect(stdout).toMatch(/^(?:[\d.]+\n){5}$/);
       }
       expect(await orion('get addresses')).toContain('pi-2 answers in place of pi-1');
     });

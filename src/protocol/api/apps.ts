@@ -26,6 +26,7 @@ const obstacle = z.strictObject({
       'loopback',
       'dependency',
       'firewall',
+      'address',
       'rehearsal',
       'cache',
       'stale-copy',
@@ -38,6 +39,7 @@ const obstacle = z.strictObject({
         'proxy: it is reached only through an own proxy that would be lost, or would not reach it; ' +
         'loopback: only a program of its machine can call its ports; dependency: an app, or the server of a share, that it needs would be lost; ' +
         'firewall: its next node lacks a firewall rule for one of its ports, and would not serve that; ' +
+        'address: its clients call the address of a node, at which no other node would answer; ' +
         'rehearsal: its rehearsal has failed, which prevents no failover; ' +
         'cache: its volumes would start empty; stale-copy: only a user may choose the copy, or a mirror is not current; manual-failover: only the setting is missing; pending: it is still being set up.',
     ),

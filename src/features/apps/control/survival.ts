@@ -21,6 +21,7 @@ import { causeOf, failedRehearsalOf, lastRehearsalOf } from '../../rehearsals/st
 import { groupIn, groupsIn } from '../../volumes/control/groups.ts';
 import { HolderPlanner } from '../../volumes/control/holders.ts';
 import { losesNothing } from '../../volumes/control/mirror-status.ts';
+import { addressObstacles, entrancesOf } from './addresses.ts';
 import { Dependencies, loopbackObstacle, obstaclesOfNeed } from './dependencies.ts';
 import { willBind } from './directories.ts';
 import type { SurvivalFacts } from './facts.ts';
@@ -46,6 +47,8 @@ interface SurveyedApp {
   /** The members that are no jobs. */
   readonly services: readonly Service[];
   readonly units: readonly Unit[];
+  /** The nodes at whose addresses its clients arrive. */
+  readonly entrances: readonly string[];
   /** The own proxies without which no client reaches it. */
   readonly fronts: readonly Front[];
   readonly needs: readonly Need[];
@@ -108,7 +111,7 @@ export function* surveyApps(facts: SurvivalFacts, only?: string): Generator<void
   });
 }
 
-/** The apps that have something on `node`, that others would preempt, that lose their proxy, or that stop without a quorum. */
+/** The apps that have something on `node`, that others would preempt, that lose their proxy or address, or that stop without a quorum. */
 export function* planAppLoss(node: string, facts: SurvivalFacts): Generator<void, readonly PlannedApp[]> {
   const survey = yield* surveyOf(facts);
   const outcomes = yield* outcomesWithout(node, survey, facts);
@@ -121,6 +124,7 @@ export function* planAppLoss(node: string, facts: SurvivalFacts): Generator<void
       (app) =>
         app.units.some((unit) => outcomes.has(unit) || stops(unit)) ||
         needObstacles(app, node, survey, outcomes).length > 0 ||
+        addressObstacles(app.services, node, facts.view).length > 0 ||
         proxyObstacles(app, node, survey, outcomes).length > 0,
     )
     .map((app) => Object.assign({ name: app.name }, lossOf(app, node, survey, facts, outcomes, quorum)));
@@ -133,6 +137,7 @@ const homesOf = ({ units }: Pick<SurveyedApp, 'units'>, { homes }: Survey): read
 const concerning = (app: SurveyedApp, survey: Survey): readonly string[] =>
   sortedUnique([
     ...homesOf(app, survey),
+    ...app.entrances,
     ...app.needs.flatMap((need) =>
       'node' in need ? need.node : homesOf(appNamed(need.app, survey), survey),
     ),
@@ -195,6 +200,7 @@ function* surveyOf(facts: SurvivalFacts): Generator<void, Survey> {
     name,
     members: own,
     services: own.filter((one) => !isJobMember(one)),
+    entrances: entrancesOf(own, view),
     units: [...new Set(own.flatMap(({ metadata }) => units.get(metadata.name) ?? []))],
     fronts: frontsOf(name, own),
     needs: dependencies.needsOf(name),
@@ -269,6 +275,7 @@ function lossOf(
     ...own.flatMap((one) => one.obstacles),
     ...proxyObstacles(app, node, survey, outcomes),
     ...needObstacles(app, node, survey, outcomes),
+    ...addressObstacles(app.services, node, facts.view),
     ...firewallObstacles(app.services, to, facts.view),
     ...rehearsed,
   ];
@@ -320,6 +327,7 @@ const kindOrder: readonly Obstacle['kind'][] = [
   'loopback',
   'dependency',
   'firewall',
+  'address',
   'rehearsal',
   'quorum',
   'no-image',
