@@ -1,10 +1,7 @@
-// The nftables rules around ambassadors: in each of them, in a user's proxy, and on the machine. Each is the body of a table of the
-// family `ip`.
+// The nftables rules around ambassadors: in each of them, and on the machine. Each is the body of a table of the family `ip`.
 
-import type { NetworkRowOf } from '../../../src/model/network/network-rows.ts';
 import { routedAddressOf, routedRange } from '../../../src/model/network/service-address.ts';
 import { ambassadorMark } from '../published/marks.ts';
-import { innerPortOf } from './ambassador-plan.ts';
 
 /** An ambassador passes on whatever is sent to it, and routes nothing else. */
 export const forwardingRules = (destination: string): string => `
@@ -41,31 +38,4 @@ chain close { type filter hook forward priority -5; oifname "${bridge}" ct state
 chain block { type filter hook input priority -5
   ${blocked.map((service) => `ip daddr ${routedAddressOf(service)} reject`).join('\n  ')}
 }`;
-}
-
-export interface Shortcut {
-  readonly service: string;
-  /** Of its container, on a network of the proxy. */
-  readonly address: string;
-  readonly ports: NetworkRowOf['service']['ports'];
-}
-
-/**
- * A proxy that has a name from its hosts file reaches a container of its own node over their shared network, so that the container sees
- * the proxy's address there. The numbers that stand for another port of the container keep their way.
- */
-export function shortcutRules(shortcuts: readonly Shortcut[]): string {
-  const rules = shortcuts.map(({ service, address, ports }) => {
-    const inner = new Set(ports.map(innerPortOf));
-    const others = ports
-      .flatMap(({ port, aliases = [] }) => [port, ...aliases])
-      .filter((one) => !inner.has(one));
-    const except = others.length === 0 ? '' : `th dport != { ${[...new Set(others)].join(', ')} }`;
-    return `ip daddr ${routedAddressOf(service)} meta l4proto { tcp, udp } ${except} dnat to ${address}`;
-  });
-  return `
-chain translate { type nat hook output priority -110
-  ${rules.join('\n  ')}
-}
-chain source { type nat hook postrouting priority 90; ct status dnat ct original ip daddr ${routedRange} masquerade; }`;
 }

@@ -6,67 +6,51 @@
 // Why not a DNS server and a socket of orion: every lookup and every reload of a proxy would depend on a process of orion, containers
 // would have to be created for them, and neither a proxy under Compose nor Podman 4.3 could use them.
 
+import { isIPv4 } from 'node:net';
 import { messageOf } from '../../../src/lib/errors.ts';
 import { groupBy } from '../../../src/lib/group-by.ts';
 import { hash128 } from '../../../src/lib/hash.ts';
 import type { AmbassadorsRow } from '../../../src/model/network/ambassador-schema.ts';
 import { isRoutedAddress, routedRange } from '../../../src/model/network/service-address.ts';
 import { EngineGone, ignoreMissing } from '../../../src/platform/engine/engine.ts';
-import { run } from '../../../src/platform/process/run.ts';
 import { agentLimits } from '../../limits.ts';
 import type { ModuleHost } from '../../module.ts';
 import { labelNames } from '../../runtimes/containers/container-body.ts';
 import { listAllContainers, type Listed } from '../../runtimes/containers/container-list.ts';
-import { createNetwork } from '../../runtimes/containers/subnets.ts';
-import { identify, isAlive } from '../../runtimes/process/process-table.ts';
-import type { Handle } from '../../runtimes/runtime.ts';
+import { createNetwork, type NetworkState, subnetOf } from '../../runtimes/containers/subnets.ts';
 import type { KnownRows } from '../known-rows.ts';
-import { inNetworkOf } from '../namespace.ts';
-import { outputOf, replaceTable, toolOptions } from '../tools.ts';
+import { outputOf, replaceTable } from '../tools.ts';
 import { Updater } from '../updater.ts';
 import { AmbassadorContainers, isCurrent } from './ambassador-containers.ts';
 import { planAmbassadors, proxiesHere, type Wanted } from './ambassador-plan.ts';
-import { forwardingRules, machineRules, shortcutRules } from './ambassador-rules.ts';
+import { forwardingRules, machineRules } from './ambassador-rules.ts';
+import { ContainerRules, networksIn, type Running } from './container-rules.ts';
 import { idleImage, provideIdleImage } from './idle-image.ts';
 import { ListeningPorts } from './listening-ports.ts';
+import { hostRoutes, serviceOf, shortcutRules } from './shortcuts.ts';
 
 type Host = Pick<ModuleHost, 'agentId' | 'nodeId' | 'runtimes' | 'supervisor' | 'log'>;
 
-type Networks = Readonly<Record<string, { readonly IPAddress?: string } | undefined>>;
-
-/** A container that runs. */
-interface Running {
-  readonly process: Handle;
-  readonly networks: Networks;
-}
-
 const startsAtOnceMax = 4;
 const noRow: AmbassadorsRow = { services: {}, proxies: [] };
-
-const networksIn = ({ NetworkSettings }: Pick<Listed, 'NetworkSettings'>): Networks =>
-  (NetworkSettings?.Networks ?? {}) as Networks;
-
-const serviceOf = ({ Labels }: Listed): string => Labels[labelNames.service] ?? '';
 
 export class Ambassadors {
   readonly #host: Host;
   readonly #rows: KnownRows;
   readonly #onProblem: (problem: string | undefined) => void;
   readonly #containers: AmbassadorContainers;
+  readonly #inner: ContainerRules;
   readonly #listening: ListeningPorts;
   readonly #updater = new Updater(() => this.#update());
   /** The network of A3 in ambassador-plan.ts, and its bridge. */
   readonly #own: { readonly network: string; readonly bridge: string };
   /** The services whose containers are about to start. */
   readonly #starting = new Set<string>();
-  /** By the id of its container. */
-  readonly #running = new Map<string, Running>();
-  /** The rules in the network of each process. */
-  readonly #loaded = new Map<Handle, string>();
   /** The services that have an ambassador. Undefined before the first update. */
   #present: ReadonlySet<string> | undefined;
   /** Those of the machine. Undefined if that is not known. */
   #rules: string | undefined;
+  #defaultBridge: NetworkState | undefined;
   #phase: 'following' | 'leaving' | 'closed' = 'following';
   #problem: string | undefined;
   #timer: NodeJS.Timeout | undefined;
@@ -79,6 +63,7 @@ export class Ambassadors {
     this.#rows = rows;
     this.#onProblem = onProblem;
     this.#containers = new AmbassadorContainers(engine, addresses, host.agentId);
+    this.#inner = new ContainerRules(engine);
     this.#listening = new ListeningPorts(host, rows);
     this.#own = { network: `orion-ambassadors-${id}`, bridge: `orion${id}` };
   }
@@ -195,8 +180,6 @@ export class Ambassadors {
       if (destination !== undefined)
         await this.#forward(one, destination).catch((error) => failures.push(error));
     await this.#shorten(row, replicas).catch((error) => failures.push(error));
-    for (const [id, { process }] of this.#running) if (!isAlive(process)) this.#running.delete(id);
-    for (const process of this.#loaded.keys()) if (!isAlive(process)) this.#loaded.delete(process);
     if (obsolete.length > 0) void containerNames.scan(); // A name that is free again gets its placeholder.
     if (wanted.length === 0 && (obsolete.length > 0 || !wasKnown))
       await engine.perform({ method: 'DELETE', path: `/images/${idleImage}` }).catch(() => {}); // Another agent may use it.
@@ -217,8 +200,7 @@ export class Ambassadors {
       for (const one of queue) {
         try {
           const { id, hasChanged } = await this.#containers.provide(one, currentOf(one), reserved);
-          if (hasChanged) this.#running.delete(id);
-          running.set(one, await this.#inspect(id));
+          running.set(one, await this.#inner.inspect(id, hasChanged));
         } catch (error) {
           failures.push(error);
         }
@@ -228,18 +210,6 @@ export class Ambassadors {
     return new Map(
       [...running].flatMap(([one, found]) => (found === undefined ? [] : [[one, found] as const])),
     );
-  }
-
-  /** Undefined if it does not run. */
-  async #inspect(id: string): Promise<Running | undefined> {
-    const known = this.#running.get(id);
-    if (known !== undefined && isAlive(known.process)) return known;
-    const inspected = await this.#host.runtimes.container.engine.ask<
-      Pick<Listed, 'NetworkSettings'> & { readonly State: { readonly Pid: number } }
-    >({ path: `/containers/${id}/json` });
-    const process = inspected.State.Pid === 0 ? undefined : identify(inspected.State.Pid);
-    if (process !== undefined) this.#running.set(id, { process, networks: networksIn(inspected) });
-    return process && this.#running.get(id);
   }
 
   async #provideOwnNetwork(wanted: readonly Wanted[], obsolete: readonly Listed[]): Promise<void> {
@@ -270,43 +240,35 @@ export class Ambassadors {
   }
 
   /** An internal network gives its containers no route. */
-  async #forward({ process, networks }: Running, destination: string): Promise<void> {
+  #forward(running: Running, destination: string): Promise<void> {
     const { book } = this.#host.runtimes.container.addresses;
-    const [gateway] = Object.keys(networks).flatMap((name) => book.find(name)?.gateway ?? []);
-    const route = gateway && ['ip', 'route', 'replace', routedRange, 'via', gateway];
-    await this.#loadIn(process, forwardingRules(destination), route || undefined);
+    const gateways = Object.keys(running.networks).flatMap((name) => book.find(name)?.gateway ?? []);
+    const routes = gateways.slice(0, 1).map((gateway) => `route replace ${routedRange} via ${gateway}`);
+    return this.#inner.load(running, forwardingRules(destination), routes);
   }
 
-  /** See `shortcutRules`. */
+  /** See shortcuts.ts. */
   async #shorten({ proxies }: AmbassadorsRow, replicas: readonly Listed[]): Promise<void> {
-    const { agentId, nodeId } = this.#host;
+    const { agentId, nodeId: node, runtimes } = this.#host;
     const own = replicas.filter(
       ({ State, Labels }) => State === 'running' && Labels[labelNames.agent] === agentId,
     );
     for (const proxy of own) {
       const { networks = [] } = proxies.find(({ service }) => service === serviceOf(proxy)) ?? {};
       const shared = networks.filter((name) => name in networksIn(proxy));
-      if (shared.length === 0) continue;
-      const shortcuts = [...groupBy(own, serviceOf)].flatMap(([service, [only, second]]) => {
-        const { ports = [], replicas: [ready, more] = [] } = this.#rows.service(service) ?? {};
-        const address = shared.map((name) => only && networksIn(only)[name]?.IPAddress).find(Boolean);
-        const isPlain = ready?.node === nodeId && (second ?? more ?? ready.proxyProtocol) === undefined;
-        return isPlain && address ? { service, address, ports } : [];
-      });
-      const running = await this.#inspect(proxy.Id);
-      const sorted = shortcuts.toSorted((a, b) => (a.service < b.service ? -1 : 1));
-      if (running !== undefined) await this.#loadIn(running.process, shortcutRules(sorted));
+      const running = shared.length === 0 ? undefined : await this.#inner.inspect(proxy.Id);
+      if (running === undefined) continue;
+      // Docker's `host-gateway`.
+      this.#defaultBridge ??= await runtimes.container.engine
+        .ask<NetworkState>({ path: '/networks/bridge' })
+        .catch(ignoreMissing);
+      const hosts = [this.#rows.ports?.addresses[node], subnetOf(this.#defaultBridge ?? {})?.gateway];
+      const routes = hostRoutes(
+        shared,
+        proxy,
+        hosts.filter((one): one is string => isIPv4(one ?? '')),
+      );
+      await this.#inner.load(running, shortcutRules(shared, own, { node, rows: this.#rows }), routes);
     }
-  }
-
-  /** Loads a table into the network of a container, after `command`. */
-  async #loadIn(process: Handle, body: string, command?: readonly string[]): Promise<void> {
-    if (this.#loaded.get(process) === body) return;
-    const input = `table ip orion\ndelete table ip orion\ntable ip orion {${body}\n}\n`;
-    await inNetworkOf(process, async ({ prefix, descriptors }) => {
-      if (command !== undefined) await run([...prefix, ...command], { ...toolOptions(), descriptors });
-      await run([...prefix, 'nft', '-f', '-'], { ...toolOptions(), descriptors, input });
-    });
-    this.#loaded.set(process, body);
   }
 }
