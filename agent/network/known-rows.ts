@@ -99,7 +99,7 @@ export class KnownRows {
   }
 
   get hasRoutes(): boolean {
-    return [...this.#rows.keys()].some((key) => /^(route|certificate)\//.test(key));
+    return [...this.#rows.keys()].some((key) => key.startsWith('route/'));
   }
 
   get kept(): NetworkRowOf['kept'] | undefined {

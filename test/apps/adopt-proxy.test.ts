@@ -1,29 +1,36 @@
-// `orion adopt` on a second host with a real Traefik, Caddy and HAProxy: what each client gets from each site, before and after.
+// `orion adopt` on a host with a real Traefik, Caddy, nginx and HAProxy: what each client gets from each site under Compose, and
+// wherever the proxies and the apps run afterwards.
 
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect } from 'vitest';
 import type { Item } from '../../src/cli/commands/adopt/plan.ts';
-import type { AppView } from '../../src/protocol/api/apps.ts';
+import { OrionClient } from '../../src/client/index.ts';
 import { mainFile, projectRoot } from '../e2e/program.ts';
 import type { Box } from '../hosts/box.ts';
 import { journey } from '../journey.ts';
 import { AppLab, canRunApps, image, type LabNode } from './app-lab.ts';
 import { isDocker } from './engine-name.ts';
-import { caddyImage, haproxyImage, loadImage, type TestImage, traefikImage } from './images.ts';
+import { caddyImage, haproxyImage, loadImage, nginxImage, type TestImage, traefikImage } from './images.ts';
 
 const programs = process.env['ORION_TEST_PROGRAMS'] ?? join(projectRoot, '.orion/runtimes');
 const composeProgram = join(programs, 'compose/bin/docker-compose');
 const hasPrograms =
-  existsSync(composeProgram) && [caddyImage, haproxyImage, traefikImage].every((one) => one.isAvailable);
+  existsSync(composeProgram) &&
+  [caddyImage, haproxyImage, nginxImage, traefikImage].every((one) => one.isAvailable);
 
-/** It serves its argument at a port that only the image names. */
+/** It serves its argument at a port that only the image names, and the client's address at one that nothing names. */
 const siteImage: TestImage = {
   isAvailable: true,
   user: { name: 'site', id: 999, home: '/tmp' },
   volumes: [],
   programs: {},
-  entry: 'printf %s "$1" > /tmp/index.html\nexec httpd -f -p 3000 -h /tmp',
+  entry: `printf %s "$1" > /tmp/index.html
+mkdir -p /tmp/who/cgi-bin
+printf '#!/bin/sh\\necho\\nprintf %%s "$REMOTE_ADDR"' > /tmp/who/cgi-bin/index.cgi
+chmod +x /tmp/who/cgi-bin/index.cgi
+httpd -p 0.0.0.0:3001 -h /tmp/who
+exec httpd -f -p 3000 -h /tmp`,
   config: ['ENV PATH=/usr/local/bin:/bin', 'EXPOSE 3000'],
 };
 
@@ -34,7 +41,7 @@ const site = (text: string, more: object = {}): object => ({
   ...quick,
   ...more,
 });
-const behindTraefik = (name: string, middlewares: string): object => ({
+const behindTraefik = (name: string, middlewares: string, more: object = {}): object => ({
   services: {
     web: site(name, {
       networks: ['edge'],
@@ -42,6 +49,7 @@ const behindTraefik = (name: string, middlewares: string): object => ({
         'traefik.enable': 'true',
         [`traefik.http.routers.${name}.rule`]: `Host(\`${name}.test\`)`,
         [`traefik.http.routers.${name}.middlewares`]: middlewares,
+        ...more,
       },
     }),
   },
@@ -109,7 +117,8 @@ journey(
       ],
       blog: [await ask(lab.stranger, node, 81), await ask(other.box, node, 81)],
       resolvedOnce: [await ask(lab.stranger, node, 83)],
-      ports: [await ask(lab.stranger, node, 8080), await ask(lab.stranger, node, 8090)],
+      // The app sees an address of the shared network.
+      resolvedEachTime: [(await ask(lab.stranger, node, 84)).replace(/\d+$/, '')],
     });
     const asUnderCompose = {
       lan: ['lan', '403'],
@@ -117,7 +126,7 @@ journey(
       basic: ['basic', '401'],
       blog: ['blog', '403'],
       resolvedOnce: ['blog'],
-      ports: ['wiki', 'kept'],
+      resolvedEachTime: ['172.30.5.'],
     };
     const until = (get: () => Promise<unknown>, expected: unknown): Promise<unknown> =>
       lab.cluster.until(JSON.stringify(expected), async () => {
@@ -129,13 +138,17 @@ journey(
       lab = await AppLab.start({ nodes: 2, hasNames: true });
       [other, host] = lab.nodes as [LabNode, LabNode];
       for (const { engine } of lab.nodes) loadImage(engine, siteImage, 'localhost/site:1');
-      loadImage(host.engine, caddyImage, 'localhost/caddy:2');
       loadImage(host.engine, traefikImage, 'localhost/traefik:3');
+      for (const { engine } of lab.nodes) {
+        loadImage(engine, caddyImage, 'localhost/caddy:2');
+        loadImage(engine, haproxyImage, 'localhost/haproxy:2');
+        loadImage(engine, nginxImage, 'localhost/nginx-proxy-manager:2');
+      }
+      host.engine.cli('network', 'create', '--subnet', '172.30.5.0/24', 'edge');
       const login = `http://${host.box.address}:82/`;
       const middlewares = {
         lan: { ipAllowList: { sourceRange: [lab.stranger.address] } },
         sso: { forwardAuth: { address: login } },
-        basic: { basicAuth: { users: ['me:{SHA}5en6G6MezRroT3XKqkdPOmY/BfQ='] } },
       };
       const traefik = {
         image: 'localhost/traefik:3',
@@ -151,10 +164,33 @@ journey(
       };
       await up(
         'traefik',
-        { services: { traefik }, networks: { edge: { name: 'edge' } } },
+        { services: { traefik }, networks: { edge: { external: true } } },
         { 'dynamic.yml': JSON.stringify({ http: { middlewares } }) },
       );
-      for (const name of Object.keys(middlewares)) await up(name, behindTraefik(name, `${name}@file`));
+      await up('lan', behindTraefik('lan', 'lan@file'));
+      const basic = {
+        'traefik.http.middlewares.basic.basicauth.users': 'me:{SHA}5en6G6MezRroT3XKqkdPOmY/BfQ=',
+      };
+      await up('sso', behindTraefik('sso', 'sso@file', basic));
+      await up('basic', behindTraefik('basic', 'basic'));
+      const nginx = {
+        image: 'localhost/nginx-proxy-manager:2',
+        command: '-e stderr -c /nginx.conf',
+        ports: ['84:80'],
+        volumes: ['./nginx.conf:/nginx.conf:ro'],
+        networks: ['edge'],
+        ...quick,
+      };
+      const paths = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
+        (one) => `${one}_temp_path /tmp;`,
+      );
+      const server = 'listen 80; set $server lan-web-1; location / { proxy_pass http://$server:3001; }';
+      const http = `access_log off; ${paths.join(' ')} resolver 127.0.0.11 valid=1s; server { ${server} }`;
+      await up(
+        'nginx',
+        { services: { nginx }, networks: { edge: { external: true } } },
+        { 'nginx.conf': `user root; daemon off; pid /tmp/pid; events {} http { ${http} }` },
+      );
       // The address of `gap` becomes free, so the app gets another one than its original.
       await up('blog', { services: { gap: site('gap', { profiles: ['gap'] }), web: site('blog') } });
       await compose('blog', 'stop');
@@ -176,7 +212,6 @@ journey(
         { services: { caddy }, networks: { blog_default: { external: true } } },
         { Caddyfile },
       );
-      loadImage(host.engine, haproxyImage, 'localhost/haproxy:2');
       const haproxy = {
         ...caddy,
         image: 'localhost/haproxy:2',
@@ -199,67 +234,75 @@ journey(
         together: true,
         services: [{ name: 'first', image, command: command[0], args: command.slice(1), ports }],
       });
-      await orion('setting', 'set', 'orion-middlewares', `sso@file: { forwardAuth: { url: "${login}" } }`);
       await until(() => sitesAt(host), asUnderCompose);
     });
     afterAll(() => lab.close());
 
-    step('the proxies stay, and the host serves every site and port as before', async () => {
-      const { items } = JSON.parse(await orion('adopt', '--yes', '--skip=kept', '-o', 'json')) as {
-        items: Item[];
-      };
+    const portsAt = (node: LabNode): Promise<readonly string[]> =>
+      Promise.all([8080, 8081, 8090].map((port) => ask(lab.stranger, node, port)));
+    async function move(node: string, ...services: readonly string[]): Promise<void> {
+      for (const service of services) {
+        await new OrionClient({ peers: [(await lab.cluster.leader()).api] }).move(service, 0, node);
+        await lab.cluster.until(
+          `${service} is on ${node}`,
+          async () => (await lab.replicaOf(service)).spec.node === node,
+        );
+      }
+    }
+
+    step('while Traefik stays, its apps get no routes, and do not survive', async () => {
+      const output = await orion('adopt', '--yes', '--skip=kept', '--skip=traefik', '-o', 'json');
+      const { items } = JSON.parse(output) as { items: Item[] };
       expect(items.map(({ project, action, survives }) => `${project} ${action} ${survives}`)).toEqual([
         'basic adopt no',
-        'blog adopt no',
-        'caddy leave no',
-        'haproxy leave no',
+        'blog adopt yes',
+        'caddy adopt yes',
+        'haproxy adopt yes',
         'kept leave no',
-        'lan adopt yes',
-        'sso adopt yes',
+        'lan adopt no',
+        'nginx adopt no',
+        'sso adopt no',
         'traefik leave no',
         'wiki adopt yes',
       ]);
       await until(() => sitesAt(host), asUnderCompose);
+      expect(await lab.cluster.list('routes')).toEqual([]);
+      expect(await orion('plan', '--lose', 'pi-2')).toMatch(/basic.*only through traefik/);
       for (const name of ['blog', 'lan', 'wiki'])
         expect(await orion('start', fileOf(name))).toMatch(/-web\s+unchanged/);
     });
 
-    step('the other node serves the routes with the same restrictions, and its own ports', async () => {
-      await until(() => sitesAt(other), {
-        ...asUnderCompose,
-        basic: ['404', '404'],
-        blog: ['000', '000'],
-        resolvedOnce: ['000'],
-        ports: ['first', 'first'],
-      });
-      for (const node of lab.nodes) expect(await ask(lab.stranger, node, 8081)).toBe('wiki');
+    step('a port that the cluster had stays with its project on this node', async () => {
+      await until(() => portsAt(host), ['wiki', 'wiki', 'kept']);
+      await until(() => portsAt(other), ['first', 'wiki', 'first']);
     });
 
-    step('the cluster knows which apps are reached only through a proxy', async () => {
-      const { items } = JSON.parse(await orion('get', 'apps', '-o', 'json')) as { items: AppView[] };
-      const behind = items.filter(({ status }) => status.obstacles.some(({ kind }) => kind === 'proxy'));
-      expect(behind.map(({ metadata, status }) => `${metadata.name} ${status.survives}`)).toEqual([
-        'basic no',
-        'blog no',
-      ]);
-      expect(await orion('plan', '--lose', 'pi-2')).toMatch(/blog.*only through caddy/);
-    });
+    step(
+      'the proxies reach apps on the other node, with a middleware from the labels of one of them',
+      async () => {
+        await move('pi-1', 'lan-web', 'sso-web', 'blog-web');
+        await until(() => sitesAt(host), asUnderCompose);
+      },
+    );
 
-    step('orion leaves their ports to the containers that stay, also while these are down', async () => {
-      // A port that the proxy waits for is a problem of its node, and one that it has taken keeps the engine from it.
-      const { status } = JSON.parse(await orion('get', 'node', 'pi-2', '-o', 'json')) as {
-        status: { proxy: object };
-      };
-      expect(JSON.stringify(status.proxy)).not.toMatch(/port (?:80|8090)\b/);
-      for (const name of ['traefik', 'kept']) await compose(name, 'rm', '--stop', '--force');
-      for (const name of ['traefik', 'kept']) await compose(name, 'up', '-d');
+    step('a second adoption takes Traefik, and the other proxies serve from the other node', async () => {
+      await orion('adopt', '--yes', '--skip=kept');
+      await until(() => sitesAt(host), asUnderCompose);
+      await move('pi-1', 'caddy-caddy', 'nginx-nginx', 'haproxy-haproxy');
       await until(() => sitesAt(host), asUnderCompose);
     });
 
-    step('once Traefik is removed, another adoption gives its port to the routes', async () => {
-      await compose('traefik', 'rm', '--stop', '--force');
-      await orion('adopt', '--yes', '--skip=kept');
-      await until(() => sitesAt(host), { ...asUnderCompose, basic: ['404', '404'] });
+    step('an app that starts later is served, and one that is deleted leaves no ambassador', async () => {
+      mkdirSync(join(lab.directory, 'late'));
+      writeFileSync(fileOf('late'), JSON.stringify(behindTraefik('late', 'lan@file')));
+      await orion('node', 'cordon', 'pi-2');
+      await orion('start', fileOf('late'));
+      await until(() => ask(lab.stranger, host, 80, 'late'), 'late');
+      await orion('delete', 'app', 'late', '--yes');
+      await until(
+        async () => host.engine.cli('ps', '-aq', '--filter', 'label=orion.ambassador=late-web'),
+        '',
+      );
     });
   },
   { skip: !canRunApps || !isDocker || !hasPrograms },

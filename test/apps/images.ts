@@ -1,4 +1,4 @@
-// Images of PostgreSQL, Redis, Gitea, Caddy, HAProxy and Traefik for tests without a registry. Each has the real program, and the variables, paths and
+// Images of PostgreSQL, Redis, Gitea, Caddy, HAProxy, nginx and Traefik for tests without a registry. Each has the real program, and the variables, paths and
 // user that the official image documents.
 //
 //   loadImage(lab.node.engine, postgresImage, 'docker.io/library/postgres:17');
@@ -34,6 +34,7 @@ const programs = process.env['ORION_TEST_PROGRAMS'] ?? join(projectRoot, '.orion
 const redisRoot = join(programs, 'redis');
 const giteaProgram = join(programs, 'gitea/bin/gitea');
 const caddyProgram = join(programs, 'caddy/usr/bin/caddy');
+const nginxProgram = join(programs, 'nginx/usr/sbin/nginx');
 const traefikProgram = join(programs, 'traefik/bin/traefik');
 const postgresRoot = '/usr/lib/postgresql';
 const postgresVersion = fs.existsSync(postgresRoot)
@@ -137,6 +138,7 @@ const imageOf = (name: string, program: string): TestImage => ({
 
 export const caddyImage = imageOf('caddy', caddyProgram);
 export const haproxyImage = imageOf('haproxy', '/usr/sbin/haproxy');
+export const nginxImage = imageOf('nginx', nginxProgram);
 export const traefikImage = imageOf('traefik', traefikProgram);
 
 /** Makes `image` known to `engine` under `name`. */

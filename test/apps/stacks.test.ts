@@ -166,9 +166,14 @@ journey(
       },
     );
 
+    step('a program that only asks DNS servers finds it, also at a port that nothing names', async () => {
+      const address = `$(busybox nslookup -type=a postgres | sed -n '/^Name:/,$s/^Address: //p' | head -1)`;
+      await untilSeen('shop-web', `${address}:5433`, 'rows');
+    });
+
     step('its own names win, and other services, ports and machines stay out', async () => {
       expect(await wget('shop-web', 'cache:5432')).toBe('own cache');
-      expect(await wget('shop-web', 'db:5433')).toMatch(/refused/);
+      expect(await wget('shop-web', 'db:5434')).toMatch(/refused/);
       for (const [service, name] of [
         ['shop-web', 'hidden'],
         ['shop-cache', 'postgres'],
@@ -214,7 +219,7 @@ journey(
             status.engineNetworks?.includes('edge'),
           ),
         );
-        expect(await start('wiki', wiki)).toMatch(/edge.*only while it runs on pi-2/);
+        await start('wiki', wiki);
         expect((await lab.replicaOf('wiki-app')).spec.node).toBe('pi-2');
         await untilServed(80, 'wiki.example.org', /pages/);
         await untilServed(81, 'wiki.example.org', /Server: Caddy[^]*pages/);
@@ -251,7 +256,8 @@ journey(
       await lab.orion('node', 'cordon', 'pi-1');
       await start('gate', project);
       await untilServed(80, 'wiki.example.org', /pages/);
-      expect(await start('wiki', wiki)).toMatch(/no routes, because gate-traefik uses port 80/);
+      await start('wiki', wiki);
+      expect(await lab.cluster.list('routes')).toEqual([]);
     });
 
     step('names work beside a bridge with a name of its own, which still does not reach them', async () => {

@@ -102,7 +102,7 @@ function oracle(engine: string, seeds: readonly [number, number]): Suite {
   return needing(`compose podman ${engine}`, { ...suite, command, sizes: { SEEDS: seeds }, timeout: '180m' });
 }
 
-const appPrograms = 'caddy compose gitea haproxy podman postgres redis registry restic traefik';
+const appPrograms = 'caddy compose gitea haproxy nginx podman postgres redis registry restic traefik';
 
 export const groups: readonly Group[] = [
   group('consensus', [

@@ -206,7 +206,8 @@ test('an app that only a proxy under Compose reaches survives neither its own no
     together: true,
     services: { web: { ...onEdge, ports: [{ name: 'tcp', target: 80, publish: 8080 }] } },
   });
-  expect(shopIn(world).status.obstacles.map(({ kind }) => kind)).not.toContain('proxy');
+  const ofProxy = shopIn(world).status.obstacles.filter(({ kind }) => kind === 'proxy');
+  expect(ofProxy.map(blocksFailover)).toEqual([false]);
 });
 
 test('an adopted app needs the firewall rules of its first machine, also once that is removed', async () => {
@@ -262,7 +263,8 @@ test('a route is no way in if every node keeps its port for a proxy', async () =
 test.each<[string, object, string]>([
   ['a tunnel', { image: 'cloudflared' }, 'yes:'],
   ['a tunnel that is tied to its node', { image: 'cloudflared', ...atHome }, 'no: proxy'],
-  ['Traefik', { image: 'traefik:3', ports: [{ name: 'tcp', target: 80, publish: 80 }] }, 'no: proxy'],
+  ['Traefik', { image: 'traefik:3', ports: [{ name: 'tcp', target: 80, publish: 80 }] }, 'yes:'],
+  ['a Traefik that is tied to its node', { image: 'traefik:3', ...atHome }, 'no: proxy'],
 ])('an app behind %s that orion runs', async (_name, proxy, summary) => {
   const world = await worldWith({ together: true, services: { web: onEdge } });
   world.run(applyingApp({ gate: { ...onEdge, ...proxy } }, { name: 'gate' }));

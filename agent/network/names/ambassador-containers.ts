@@ -59,7 +59,7 @@ export class AmbassadorContainers {
       );
     }
     for (const network of surplus) await disconnect(this.#engine, network ?? '', id);
-    if (found === undefined) await this.#rename(id, wanted);
+    if (found === undefined) await this.#takeName(id, wanted);
     if (found?.State !== 'running') {
       await this.#post(`/containers/${id}/start`).catch(async (error: unknown) => {
         this.#addresses.onStartFailed(this.#ownNameOf(wanted), error);
@@ -115,7 +115,7 @@ export class AmbassadorContainers {
     return Id;
   }
 
-  /** C1. */
+  /** Attaches it with the address of its service (C1). */
   #lease<T>(
     wanted: Wanted,
     { name, aliases, address }: Wanted['networks'][number],
@@ -132,7 +132,7 @@ export class AmbassadorContainers {
   }
 
   /** C2. A placeholder only reserves the name (M2 of ../../runtimes/containers/names.ts). */
-  async #rename(id: string, { name }: Wanted): Promise<void> {
+  async #takeName(id: string, { name }: Wanted): Promise<void> {
     if (name === undefined) return;
     const holder = (await listContainers(this.#engine, this.#agentId)).find((one) => nameOf(one) === name);
     if (holder !== undefined && labelNames.placeholder in holder.Labels) await this.remove(holder.Id);

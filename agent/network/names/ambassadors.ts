@@ -262,13 +262,18 @@ export class Ambassadors {
       this.#defaultBridge ??= await runtimes.container.engine
         .ask<NetworkState>({ path: '/networks/bridge' })
         .catch(ignoreMissing);
-      const hosts = [this.#rows.ports?.addresses[node], subnetOf(this.#defaultBridge ?? {})?.gateway];
+      const { gateway } = subnetOf(this.#defaultBridge ?? {}) ?? {};
+      const hosts = [this.#rows.ports?.addresses[node], gateway];
       const routes = hostRoutes(
         shared,
         proxy,
         hosts.filter((one): one is string => isIPv4(one ?? '')),
       );
-      await this.#inner.load(running, shortcutRules(shared, own, { node, rows: this.#rows }), routes);
+      await this.#inner.load(
+        running,
+        shortcutRules(shared, own, { node, rows: this.#rows }, gateway),
+        routes,
+      );
     }
   }
 }

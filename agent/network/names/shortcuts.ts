@@ -1,8 +1,10 @@
 // Lets a user's proxy reach the programs of its own node from its address on their shared network, as under Compose, because they may
-// trust that address. Its hosts file and its default route would lead it elsewhere. Pure.
+// trust that address. Its hosts file and its default route would lead it elsewhere. At `host.docker.internal`, it also
+// reaches the containers on the network of another node. Pure.
 
+import { isIPv4 } from 'node:net';
 import { groupBy } from '../../../src/lib/group-by.ts';
-import { routedAddressOf, routedRange } from '../../../src/model/network/service-address.ts';
+import { routedAddressOf } from '../../../src/model/network/service-address.ts';
 import { labelNames } from '../../runtimes/containers/container-body.ts';
 import type { Listed } from '../../runtimes/containers/container-list.ts';
 import type { KnownRows } from '../known-rows.ts';
@@ -18,7 +20,8 @@ export const serviceOf = ({ Labels }: Pick<Listed, 'Labels'>): string => Labels[
 export function shortcutRules(
   networks: readonly string[],
   replicas: readonly Pick<Listed, 'Labels' | 'NetworkSettings'>[],
-  { node, rows }: { readonly node: string; readonly rows: Pick<KnownRows, 'service'> },
+  { node, rows }: { readonly node: string; readonly rows: Pick<KnownRows, 'service' | 'ports'> },
+  hostGateway: string | undefined,
 ): string {
   const rules = [...groupBy(replicas, serviceOf)].flatMap(([service, [only, second]]) => {
     const { ports = [], replicas: [ready, more] = [] } = rows.service(service) ?? {};
@@ -31,11 +34,19 @@ export function shortcutRules(
     const except = others.length === 0 ? '' : `th dport != { ${[...new Set(others)].join(', ')} }`;
     return `ip daddr ${routedAddressOf(service)} meta l4proto { tcp, udp } ${except} dnat to ${address}`;
   });
+  const { addresses = {}, nodes = {} } = (hostGateway && rows.ports) || {};
+  // The first rule for a port counts.
+  const listeners = [node, ...Object.keys(addresses)].flatMap((name) =>
+    (isIPv4(addresses[name] ?? '') ? (nodes[name]?.listening ?? []) : []).map(
+      ({ protocol, port }) =>
+        `ip daddr ${hostGateway} ${protocol} dport ${port} ${name === node ? 'accept' : `dnat to ${addresses[name]}`}`,
+    ),
+  );
   return `
 chain translate { type nat hook output priority -110
-  ${rules.toSorted().join('\n  ')}
+  ${[...rules.toSorted(), ...new Set(listeners)].join('\n  ')}
 }
-chain source { type nat hook postrouting priority 90; ct status dnat ct original ip daddr ${routedRange} masquerade; }`;
+chain source { type nat hook postrouting priority 90; ct status dnat ip daddr != 127.0.0.0/8 masquerade; }`;
 }
 
 const routingTable = 247;

@@ -6,7 +6,7 @@ import { oldestLevel, supportedLevel } from '../level.ts';
 import type { Node, Route, Service, Setting } from '../objects.ts';
 import { lanSchema, nodeLansSchema } from './lan-schema.ts';
 import { lansOf } from './lan.ts';
-import { isTraefik } from './own-proxies.ts';
+import { isTraefik, proxyKindOfService, shortImageOf, wordsOf } from './own-proxies.ts';
 import { servicePorts } from './published-ports.ts';
 import { isolationSetting, isStrictAt } from './segments.ts';
 import { hostsSetting, middlewaresSetting } from './setting-names.ts';
@@ -43,9 +43,8 @@ export const stackFactsSchema = z.object({
       protections: z.array(z.string()).optional(),
     }),
   ),
-  /** The services that run Traefik, and the apps whose containers have routers for one. */
+  /** The services that run Traefik. */
   traefiks: z.array(z.string()).optional(),
-  traefikSites: z.array(z.string()).optional(),
   /** The TCP ports of peers. */
   peerPorts: z.array(z.int()),
   /** The ports that proxies leave to a service that publishes them. */
@@ -54,7 +53,11 @@ export const stackFactsSchema = z.object({
   held: z.array(z.object({ port: z.int(), protocol: z.string(), node: z.string(), holder: z.string() })),
   networks: z.array(z.object({ name: z.string(), node: z.string() })),
   /** The networks of engines that services join. */
-  engineJoins: z.array(z.object({ network: z.string(), app: z.string() })).optional(),
+  engineJoins: z
+    .array(z.object({ network: z.string(), app: z.string(), isProxy: z.boolean().optional() }))
+    .optional(),
+  /** The ports 80 and 443 on which containers on the network of their node listen. */
+  webListeners: z.array(z.object({ port: z.int(), service: z.string(), app: z.string() })).optional(),
   /** The addresses that services have in LANs, and the LANs of the nodes. */
   lans: z.array(z.object({ ...lanSchema.shape, service: z.string() })).optional(),
   nodeLans: z.array(nodeLansSchema.unwrap()).optional(),
@@ -102,9 +105,23 @@ export function stackFactsOf(
     joins: joinsOf(services),
     engineJoins: services.flatMap((service) =>
       (service.spec.networks ?? []).flatMap(({ name, engine }) =>
-        engine ? { network: name, app: appNameOf(service) } : [],
+        engine
+          ? {
+              network: name,
+              app: appNameOf(service),
+              isProxy: proxyKindOfService(service.spec) !== undefined,
+            }
+          : [],
       ),
     ),
+    webListeners: nodes
+      .flatMap(({ status }) => status.proxy?.listening ?? [])
+      .filter(({ protocol, port }) => protocol === 'tcp' && (port === 80 || port === 443))
+      .flatMap(({ port, service }) =>
+        services.flatMap((one) =>
+          one.metadata.name === service ? { port, service, app: appNameOf(one) } : [],
+        ),
+      ),
     lans: services.flatMap(({ metadata, spec }) =>
       lansOf(spec).map((one) => Object.assign({ service: metadata.name }, one)),
     ),
@@ -117,7 +134,6 @@ export function stackFactsOf(
       protections: protections.filter((key) => one.spec[key] !== undefined),
     })),
     traefiks: services.filter(runsTraefik).map(({ metadata }) => metadata.name),
-    traefikSites: [...new Set(services.filter(hasRouters).map(appNameOf))],
     peerPorts: [
       ...new Set(peers.flatMap(({ api, raft }) => [api, raft].flatMap((one) => portIn(one) ?? []))),
     ],
@@ -142,15 +158,7 @@ export function stackFactsOf(
 export const levelIn = (facts: StackFacts | undefined): number =>
   facts === undefined ? supportedLevel : (facts.level ?? oldestLevel);
 
-const runsTraefik = ({ spec }: Service): boolean =>
-  isTraefik(/([^/:@]*)(?::[^/@]*)?(?:@.*)?$/.exec(spec.image ?? '')?.[1] ?? '', [
-    ...(spec.command ?? []),
-    ...spec.args,
-    ...Object.keys(spec.env),
-  ]);
-
-const hasRouters = ({ spec }: Service): boolean =>
-  Object.keys(spec.container?.labels ?? {}).some((key) => /^traefik\.http\.routers\./i.test(key));
+const runsTraefik = ({ spec }: Service): boolean => isTraefik(shortImageOf(spec), wordsOf(spec));
 
 function joinsOf(services: readonly Service[]): StackFacts['joins'] {
   const joins = services.flatMap((service) =>

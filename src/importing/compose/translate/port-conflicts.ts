@@ -34,14 +34,15 @@ type Published = Port & { readonly publish: number };
 const appsShownMax = 10;
 
 /** A service of another app that uses port 80, or port 443 if `hasTls`. */
-export function serviceOnRoutePorts(app: App, hasTls = true): StackFacts['ports'][number] | undefined {
-  const ports = app.cluster?.stacks?.ports ?? [];
+export function serviceOnRoutePorts(
+  app: App,
+  hasTls = true,
+): Pick<StackFacts['ports'][number], 'port' | 'service' | 'app'> | undefined {
+  const { ports: declared = [], webListeners = [] } = app.cluster?.stacks ?? {};
+  const ports = [...declared.filter(({ protocol }) => protocol === 'tcp'), ...webListeners];
   app.project.model.spend(costOfSearch(ports.length));
   return ports.find(
-    (one) =>
-      one.app !== app.name &&
-      one.protocol === 'tcp' &&
-      (includesPort(one, 80) || (hasTls && includesPort(one, 443))),
+    (one) => one.app !== app.name && (includesPort(one, 80) || (hasTls && includesPort(one, 443))),
   );
 }
 

@@ -81,9 +81,14 @@ export const ownProxiesOf = (member: Member, app: App): readonly OwnProxy[] =>
     joinedNetworksOf(member, app).map(({ name }) => name),
   );
 
-/** Its networks on which one of these is. That may be the project's own. */
+/** Its networks on which one of these is, or a proxy of the cluster. That may be the project's own. */
 export function proxyNetworksOf(member: Member, app: App): readonly JoinedNetwork[] {
-  const names = new Set(ownProxiesOf(member, app).flatMap(({ networks }) => networks));
+  const ofCluster =
+    app.cluster?.stacks?.engineJoins?.filter((one) => one.isProxy && one.app !== app.name) ?? [];
+  const names = new Set([
+    ...ownProxiesOf(member, app).flatMap(({ networks }) => networks),
+    ...ofCluster.map(({ network }) => network),
+  ]);
   return joinedNetworksOf(member, app).filter(({ name }) => names.has(name));
 }
 
