@@ -66,6 +66,11 @@ test('it follows a new lease of its node, outlives the node, and passes to a mac
   expect(wanted({ n1: spec }, [machine(7, { name: 'n1' })])).toEqual({
     n1: { ...spec, address: '10.0.0.7' },
   });
+  const links = [
+    { address: '10.0.0.7', mac: 'wifi', isDefault: false },
+    { address, mac: 'cable', isDefault: true },
+  ];
+  expect(wanted({ n1: { ...spec, address: '10.0.0.7' } }, [machine(1, { links })])).toEqual({ n1: spec });
   expect(wanted({ n1: spec }, [machine(2)])).toEqual({ n1: spec });
   expect(plan(home, machine(2))).toMatchObject({ holder: 'n2' });
   expect(wanted({ n1: spec }, [machine(1, { name: 'new' })])).toEqual({ new: { address, node: 'new' } });

@@ -297,6 +297,11 @@ test("a dead node's address is translated at the container, and passed on only b
   expect(waysAt('10.0.0.4', elsewhere, { held }, ofDead())).toEqual(['80 10.0.0.2', '80 192.88.99.1']);
 });
 
+test('a removed machine that still runs has its address for itself', () => {
+  const rows = ofDead({ state: 'pending', isRemoved: true });
+  expect(waysAt('10.0.0.4', web(), { containers: [container('ready')] }, rows)).toEqual([]);
+});
+
 test('a port that is bound to a kept address is at no other', () => {
   const only = { address: '10.0.0.4', port: 80 };
   const row = web({ ports: [{ name: 'tcp-80', protocol: 'tcp', port: 80, only, target: 8_080 }] });

@@ -153,7 +153,12 @@ journey(
       const box = await holder();
       const server =
         "require('http').createServer((_, response) => response.end('site')).listen(process.env.PORT)";
-      const site = { name: 'site', path: '/', command: [process.execPath, '-e', server], ports: ['http'] };
+      const site = {
+        name: 'site',
+        path: '/',
+        command: [process.execPath, '-e', server],
+        ports: [{ name: 'http' }],
+      };
       await lab.apply('site', { services: [site], routes: [{ name: 'site', service: 'site', tls: 'off' }] });
       await until('the route answers', async () =>
         expect(await lab.fetch(lab.stranger, `http://${address}/`)).toBe('site'),
@@ -183,6 +188,22 @@ journey(
       box.inside.do('sh', '-c', 'echo 0 > /proc/sys/net/ipv4/conf/eth0/arp_ignore');
       for (const { inside } of others) inside.do('iptables', '-P', 'FORWARD', 'ACCEPT');
     });
+
+    step(
+      'the next node takes over from a holder that is cut off, which gives way when it returns',
+      async () => {
+        const [first, second] = others;
+        first?.cut();
+        await untilKept({ state: 'active', holder: 'pi-3' });
+        await until('it serves', () => expect(seenFrom(visitor, ...ofContainers())).not.toContain('-'));
+        first?.mend();
+        await untilKept({ state: 'active', holder: 'pi-3', standby: ['pi-2'] });
+        await until('only one replies', () =>
+          expect(repliers()).toEqual(new Set([second && macOf(second.inside)])),
+        );
+        await untilServed();
+      },
+    );
 
     step('its kernel gives way to the machine, even if both agents are frozen', async () => {
       const box = await holder();
@@ -219,7 +240,7 @@ journey(
         await until('it is clean', () =>
           expect(inside.do('sh', '-c', traces)).not.toMatch(/orion_kept|28530|192\.88\.99\.1 |proxy/),
         );
-      const { status } = (await lab.cluster.get<AppView>('/api/apps/bound')).body;
+      const { status } = (await lab.cluster.get<AppView>('/api/apps/apps')).body;
       expect(status.obstacles).toContainEqual(
         expect.objectContaining({ kind: 'address', hint: 'run `orion address keep pi-1`' }),
       );

@@ -90,6 +90,8 @@ export interface Carried {
   readonly own: 'all' | readonly string[];
   /** Further ones, while this machine does not have them. */
   readonly others: readonly string[];
+  /** No machine has those (P6). */
+  readonly isVacant?: boolean;
   /** The clients that the firewall of the container's node would not refuse by itself. */
   readonly denied: Spans;
   /** With those that it would. Its rules may name its own address or interface, and a client on the LAN can call others. */
@@ -234,35 +236,40 @@ function carry(publication: Publication, given: Circumstances): readonly Carried
   });
 }
 
-/** P6. The container's node always translates the address, since another node may pass its packets on at any time. */
-function carryAt(
-  { address, node: owner }: KeptRow,
-  publication: Publication,
+/** Whether this node leads a port at a kept address (P6), apart from the addresses that `carry` knows. */
+function leadsAt(
+  { address, node: owner, state, isRemoved }: KeptRow,
+  isLocal: boolean,
   given: Circumstances,
-): readonly Carried[] {
-  const { port, location } = publication;
-  const isLocal = typeof location !== 'string';
-  // `carry` has the addresses of this machine, and of the nodes that are up.
-  const isCarried = addressesIn(given).get(owner) === address && (isLocal || owner === given.node);
-  if (isCarried || (owner === given.node ? isLocal : !isLocal && !given.held.includes(address))) return [];
+): boolean {
+  const isKnown = addressesIn(given).get(owner) === address;
+  if (owner === given.node) return !isLocal && !isKnown;
+  if (given.held.includes(address)) return !isLocal || !isKnown;
+  // The kernel of a node passes packets on while its agent is down. A removed machine may run other programs there.
+  return isLocal && !isKnown && (state === 'active' || isRemoved !== true);
+}
+
+function carryAt(kept: KeptRow, publication: Publication, given: Circumstances): readonly Carried[] {
+  const { address, node: owner, state } = kept;
+  if (!leadsAt(kept, typeof publication.location !== 'string', given)) return [];
   const way = wayOf(publication, placesByNode(publication, given), given);
   const denials = denialsOf(publication, { hasWay: true, called: owner }, given);
   if (way === undefined || typeof denials === 'string') return [];
-  const { protocol, count = 1 } = port;
+  const { protocol, count = 1 } = publication.port;
+  const common = {
+    protocol,
+    count,
+    except: [],
+    own: [],
+    others: [address],
+    isVacant: state === 'active',
+    ...denials,
+    way,
+  };
   return placesOn(owner, publication, given)
     .filter((place) => covers([place], address))
     .filter((place) => owner !== given.node || ownAddresses(protocol, [place], given).length > 0) // P2
-    .map((place) => ({
-      protocol,
-      port: place.port,
-      count,
-      except: [],
-      own: [],
-      others: [address],
-      denied: denials.denied,
-      deniedOnLan: denials.deniedOnLan,
-      way,
-    }));
+    .map(({ port }) => Object.assign({ port }, common));
 }
 
 const placesByNode = (

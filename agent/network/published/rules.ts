@@ -127,7 +127,7 @@ function insideRules(carried: Carried, { separatesBridges }: Surroundings): read
   const client = separatesBridges ? 'fib saddr type local' : `ip saddr != ${way.address}`;
   const action = `${marking(carriedMark, localMark)} ${translation(carried, way.address, way.port)}`;
   // Another machine's programs may listen within a range, and this one does not know where.
-  const others = count > 1 ? [] : carried.others;
+  const others = count > 1 && carried.isVacant !== true ? [] : carried.others;
   return destinationsOf({ own, others }).map(
     (match) => `${match} ${way.kind === 'container' ? client : ''} ${action}`,
   );

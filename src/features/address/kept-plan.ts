@@ -60,6 +60,12 @@ export function mainAddressOf({
 const has = (machine: Machine | undefined, address: string): boolean =>
   machine?.links?.some((one) => one.address === address) === true;
 
+/** The main address stays while its interface has the default route, or none has. */
+const isOutward = ({ links = [] }: Machine, address: string): boolean =>
+  links.some(
+    (one) => one.address === address && (one.isDefault || links.every(({ isDefault }) => !isDefault)),
+  );
+
 /** K1: the specs of all kept addresses, by name. */
 export function wantedAddresses(
   existing: ReadonlyMap<string, Spec>,
@@ -86,7 +92,7 @@ export function wantedAddresses(
     const heir = own === undefined ? ownerOf(spec.address) : undefined;
     // A new machine has the address of a removed one.
     if (heir !== undefined) addOf(heir, spec.address);
-    else if (own === undefined || has(own, spec.address)) wanted.set(name, spec);
+    else if (own === undefined || isOutward(own, spec.address)) wanted.set(name, spec);
     else wanted.set(name, { ...spec, address: mainAddressOf(own) ?? spec.address });
   }
   for (const machine of present.filter(({ name }) => homes.has(name))) {

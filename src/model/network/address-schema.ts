@@ -89,6 +89,8 @@ export const keptReportSchema = z.strictObject({
 export const keptRowSchema = z.strictObject({
   address: z.string(),
   node: z.string(),
+  /** That node has left the cluster. */
+  isRemoved: z.boolean().optional(),
   /** See `aliasAt` in kept-address.ts. */
   alias: z.string(),
   state: addressStatusSchema.shape.state,

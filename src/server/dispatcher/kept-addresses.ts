@@ -5,7 +5,7 @@ import type { NetworkRowOf } from '../../model/network/network-rows.ts';
 import type { View } from '../state/view.ts';
 
 /** The oldest comes first, so that a new one changes no alias. */
-export function keptAddressesRow(view: Pick<View, 'table'>): NetworkRowOf['addresses'] | undefined {
+export function keptAddressesRow(view: Pick<View, 'table' | 'nodes'>): NetworkRowOf['addresses'] | undefined {
   const kept = [...view.table('address').values()]
     .filter(isKeptAddress)
     .map((one) => ({ one, order: `${one.metadata.createdAt} ${one.metadata.name}` }))
@@ -15,7 +15,8 @@ export function keptAddressesRow(view: Pick<View, 'table'>): NetworkRowOf['addre
       const { state, holder, services = [] } = status;
       if (state === 'off') return [];
       const { address, node } = spec;
-      return { address, node, alias: aliasAt(index), state, holder, services };
+      const isRemoved = view.nodes.get(node) === undefined;
+      return { address, node, isRemoved, alias: aliasAt(index), state, holder, services };
     });
   return kept.length === 0 ? undefined : { kept };
 }

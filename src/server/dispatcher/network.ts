@@ -180,6 +180,7 @@ function ownKeysOf({ before, after }: RowChange): readonly NetworkKey[] {
       return [
         `node/${object.metadata.name}`,
         `witness/${object.metadata.name}`,
+        keptAddressesKey,
         ...portsKeys({ before, after }),
         ...(same(subnetsOf(before), subnetsOf(after)) ? [] : ([networksKey] as const)),
       ];
