@@ -7,6 +7,11 @@ import { adoptedLabel } from '../../src/model/volumes/conversion.ts';
 import { networkRow } from '../../src/server/dispatcher/network.ts';
 import { AppWorld } from './app-world.ts';
 
+async function wait(world: AppWorld): Promise<void> {
+  for (let second = 0; second < 20; second += 1) await world.tick(1_000);
+  await world.settle();
+}
+
 test('an app does not go back to a proxy under Compose', async () => {
   const world = new AppWorld();
   const hosts = { n3: { proxies: [{ app: 'traefik', serves: ['shop'] }] } };
@@ -14,7 +19,7 @@ test('an app does not go back to a proxy under Compose', async () => {
   await world.deployApp({ web: { labels: { [adoptedLabel]: 'n3' } } });
   await world.pullPlug('n3');
   world.connect('n3');
-  await world.pass(20);
+  await wait(world);
   expect(world.where()).toEqual(['web@n1']);
 });
 
@@ -28,7 +33,7 @@ test("a proxy for the engine's socket follows the Traefik that reads through it"
     { name: 'socket' },
   );
   await world.deployApp({ gate: { image: 'traefik:3', ...at('n3') } }, { name: 'gate' });
-  await world.pass(20);
+  await wait(world);
   expect(['socket', 'gate'].map((name) => world.running(name)[0]?.spec.node)).toEqual(['n3', 'n3']);
 });
 
