@@ -1,7 +1,7 @@
 // Decides what protection does with each path and engine volume of an app, from a survey of its node. Pure.
 //
 // P1. Nothing that has data starts empty: it is copied, it stays, or the start is refused.
-// P2. A directory that another app uses stays, since that app would keep using the original (other-users.ts).
+// P2. The apps that share a directory get one volume (sharing.ts). It stays if any of its users would keep the original (other-users.ts).
 // P3. So does one with hard links to another mounted path, since no link can leave a volume.
 
 import { OrionError } from '../lib/errors.ts';
@@ -20,15 +20,25 @@ import {
 import { defaultPlace } from '../model/volumes/places.ts';
 import { uncopiedHint } from '../model/volumes/policy.ts';
 import type { OriginalSource } from '../model/volumes/status-schema.ts';
+import { formatBytes } from '../views/text.ts';
 import type { DataReport, Fate, HostPath } from './compose/translate/storage.ts';
-import { isOfProject, type Neighbours, otherUsersOf, servicesOn } from './other-users.ts';
+import {
+  followersOf,
+  isOfProject,
+  type Neighbours,
+  otherUsersOf,
+  type Reach,
+  servicesOn,
+  useOf,
+} from './other-users.ts';
+import { directoryAround, isData, linksOf, type SharedDirectory, type Use } from './sharing.ts';
 
 export interface Project {
   readonly name: string;
   readonly directory: string;
   readonly data: Pick<
     DataReport,
-    'paths' | 'engineVolumes' | 'isProtected' | 'reviewsAll' | 'sent' | 'hasCopies'
+    'paths' | 'engineVolumes' | 'isProtected' | 'reviewsAll' | 'sent' | 'hasCopies' | 'volumeFor'
   >;
 }
 
@@ -46,6 +56,12 @@ export interface Candidate {
   /** A container of Compose has it (anonymous-volumes.ts). */
   readonly isAnonymous?: true;
   readonly fromImage?: Converted['fromImage'];
+  /** It is the root of these mounts, which are not only writable ones of the app. */
+  readonly shared?: SharedDirectory;
+  /** The path of the candidate that contains it. It needs a volume of its own only if that one stays. */
+  readonly root?: string;
+  /** The volume whose settings it gets, if the app mounts only parts of it. */
+  readonly settingsFrom?: string;
 }
 
 export interface Row {
@@ -87,6 +103,7 @@ export interface Situation {
   readonly survey: Survey;
   readonly leftovers?: Leftovers | undefined;
   readonly neighbours?: Neighbours | undefined;
+  readonly reach?: Reach | undefined;
   readonly isMove: boolean;
   /** Whether a path of the project has files on this machine, which is not that node. */
   readonly hasFilesElsewhere: (path: string) => boolean;
@@ -137,9 +154,90 @@ export function candidatesOf({ name, data }: Project, facts: DataFacts): readonl
   ];
 }
 
+/** Asks the node where the mounted paths lead. `survey`: its route. */
+export async function readReach(
+  reach: Omit<Reach, 'realPaths'>,
+  candidates: readonly Candidate[],
+  situation: Pick<Situation, 'facts' | 'node'>,
+  survey: (body: SurveyBody) => Promise<Survey>,
+): Promise<Reach> {
+  const { neighbours = [] } = surveyBodyOf(candidates, situation);
+  const hasPaths = candidates.some(({ path }) => path !== undefined);
+  const { realPaths = [] } = hasPaths ? await survey({ originals: [], neighbours }) : {};
+  return { ...reach, realPaths: new Map(neighbours.map((path, at) => [path, realPaths[at] ?? path])) };
+}
+
+/** P2. Marks the candidates that are roots of shared directories, and adds the roots that only other apps mount. */
+export function withRoots(
+  candidates: readonly Candidate[],
+  situation: Pick<Situation, 'project' | 'facts' | 'node' | 'reach'>,
+): readonly Candidate[] {
+  const { project, facts, node, reach } = situation;
+  if (reach === undefined) return candidates;
+  const app = project.name;
+  const usesOf = ({ path }: Candidate): readonly Use[] =>
+    path === undefined || path.obstacle !== undefined
+      ? []
+      : [useOf({ app, source: path.path, isWritable: path.isWritable }, situation)];
+  const uses = [...candidates.flatMap(usesOf), ...followersOf(situation)];
+  const converted = facts.volumes.flatMap(
+    ({ original }) => (original?.node === node && original?.path) || [],
+  );
+  const staying = candidates.flatMap(({ path }) => (path?.obstacle === undefined ? [] : path.path));
+  const mayHold = ({ source, real }: Use): boolean =>
+    !reach.holdsProjects(source) &&
+    ![...converted, ...staying].some((path) => isWithin(path, [source, real]));
+  const roots = new Map<string, Candidate>();
+  const marked = candidates.map((candidate): Candidate => {
+    const [own] = usesOf(candidate);
+    if (own === undefined || candidate.path === undefined) return candidate;
+    const shared = directoryAround(own, uses, mayHold);
+    const { source } = shared.root;
+    const isAlone = own.isWritable && shared.uses.length === 1;
+    if (isAlone || !isData(shared, reach.isAsked) || !(own.isWritable || mayHold(shared.root)))
+      return candidate;
+    // No mount of a part of a volume follows a link, so the survey must look at each.
+    const inner = [...new Set(uses.map((one) => one.source))].filter(
+      (one) => one !== source && isWithin(one, [source]),
+    );
+    if (source === own.source)
+      return {
+        ...candidate,
+        shared,
+        path: { ...candidate.path, inner: [...new Set([...candidate.path.inner, ...inner])] },
+      };
+    if (shared.root.app !== app && !roots.has(source)) {
+      const [title, volume] = [source, project.data.volumeFor(source)];
+      const path = {
+        ...candidate.path,
+        path: source,
+        title,
+        volume,
+        inner,
+        isInProject: false,
+        isMounted: true,
+      };
+      const { disk, volume: settingsFrom } = candidate;
+      roots.set(source, {
+        title,
+        volume,
+        disk,
+        settingsFrom,
+        source: { kind: 'path', path: source },
+        path,
+        shared,
+      });
+    }
+    return { ...candidate, root: source };
+  });
+  return [...marked, ...roots.values()];
+}
+
 /** Only these candidates are measured. */
-export const mayBeCopied = ({ path, isVolumeTaken }: Candidate): boolean =>
-  path === undefined ? isVolumeTaken !== true : path.isWritable && path.obstacle === undefined;
+export const mayBeCopied = ({ path, isVolumeTaken, shared }: Candidate): boolean =>
+  path === undefined
+    ? isVolumeTaken !== true
+    : (path.isWritable || shared !== undefined) && path.obstacle === undefined;
 
 /** Whether there are files, or may be. */
 export const hasContent = (finding: Finding | undefined): boolean =>
@@ -182,12 +280,24 @@ export function planProtection(candidates: readonly Candidate[], situation: Situ
   const weightOf = ({ candidate, finding }: (typeof found)[number]): number =>
     candidate.path === undefined ? -1 : (finding.bytes ?? 0);
   const decisions = new Map<Candidate, Decision>();
-  for (const { candidate, finding } of found.toSorted((a, b) => weightOf(a) - weightOf(b)))
+  const convertedRootOf = ({ root }: Candidate): Candidate | undefined =>
+    candidates.find((one) => root !== undefined && one.path?.path === root && decisions.get(one)?.conversion);
+  const depthOf = ({ candidate }: Found): number => Number(candidate.root !== undefined);
+  for (const { candidate, finding } of found.toSorted(
+    (a, b) => depthOf(a) - depthOf(b) || weightOf(a) - weightOf(b),
+  )) {
+    const root = convertedRootOf(candidate);
     decisions.set(
       candidate,
-      keep(candidate, finding, situation) ?? convert(candidate, finding, spaceFor(candidate), situation),
+      root === undefined
+        ? (keep(candidate, finding, situation) ?? convert(candidate, finding, spaceFor(candidate), situation))
+        : { result: `in the volume of ${root.title}` },
     );
-  assertDistinct(found, ({ candidate }) => decisions.get(candidate)?.conversion !== undefined);
+  }
+  assertDistinct(
+    found.filter(({ candidate }) => convertedRootOf(candidate) === undefined),
+    ({ candidate }) => decisions.get(candidate)?.conversion !== undefined,
+  );
   const decided = candidates.map((candidate) => ({ ...candidate, result: '', ...decisions.get(candidate) }));
   return {
     node,
@@ -255,8 +365,10 @@ function stays(reason: string, { node = 'its node' }: Situation, bytes?: number)
 
 /** The decision for data that is not copied. Undefined for data that is. */
 function keep(candidate: Candidate, finding: Finding, situation: Situation): Decision | undefined {
-  const { title, volume, source, path, isVolumeTaken } = candidate;
-  const { node = 'any node', project, hasFilesElsewhere } = situation;
+  const { title, volume, source, path, isVolumeTaken, shared } = candidate;
+  const { node = 'any node', project, neighbours, hasFilesElsewhere } = situation;
+  if (path !== undefined && neighbours?.deferred?.includes(path.path) === true && hasPlace(finding))
+    return { result: 'becomes a volume at the end, while its apps run' };
   if (isVolumeTaken === true) {
     const hasData = finding.kind === 'directory' && finding.isEmpty !== true && source.kind === 'docker';
     const hint = hasData
@@ -267,7 +379,11 @@ function keep(candidate: Candidate, finding: Finding, situation: Situation): Dec
   assertStopped(candidate, finding, situation);
   if (finding.kind === 'remote')
     return { result: 'network file system: the app runs on nodes that mount it', fate: { kind: 'remote' } };
-  if (path?.isWritable === false) return { result: 'read-only: the app runs on nodes that have it' };
+  const isWritten = shared?.uses.some(({ isWritable }) => isWritable) === true;
+  const isLibrary =
+    shared !== undefined && (finding.kind === 'directory' || (isWritten && finding.kind === 'file'));
+  if (path?.isWritable === false && !isLibrary)
+    return { result: 'read-only: the app runs on nodes that have it' };
   if (finding.kind === 'special') return { result: "socket or device: the app gets its node's own" };
   const isAway = path !== undefined && !hasContent(finding) && hasFilesElsewhere(path.path);
   if (isAway && (path.obstacle === undefined || situation.node !== undefined))
@@ -276,9 +392,12 @@ function keep(candidate: Candidate, finding: Finding, situation: Situation): Dec
     );
   if (path?.obstacle !== undefined) return stays(path.obstacle, situation);
   const orKeep = path === undefined ? '' : `. To leave it as it is, list it in x-orion.local`;
+  if (finding.refusal !== undefined && shared !== undefined) return stays(finding.refusal, situation);
   if (finding.refusal !== undefined)
     throw refusal(`${title} cannot become a volume: ${finding.refusal}${orKeep}`);
   if (finding.kind === 'missing') {
+    if (shared?.uses.some(({ app }) => app !== project.name) === true)
+      return stays('other apps mount it, but it does not exist', situation);
     if (path?.isMounted === true)
       throw refusal(
         `${project.name} mounts ${title}, which ${node} does not have: mount its disk, or create it`,
@@ -286,13 +405,15 @@ function keep(candidate: Candidate, finding: Finding, situation: Situation): Dec
     return { result: 'not found: it becomes a new, empty volume', fate: { kind: 'volume' } };
   }
   if (path === undefined) return undefined;
-  const other = otherUsersOf(path, finding, situation).find(({ needsFiles }) => needsFiles);
+  const other = otherUsersOf(path, finding, situation, shared?.uses).find(({ needsFiles }) => needsFiles);
   if (other !== undefined) return stays(`${other.title} uses it, too`, situation, finding.bytes); // P2
   const [linked] = finding.hardLinked ?? [];
   return linked === undefined
     ? undefined
     : stays(`its files have hard links in ${linked}`, situation, finding.bytes); // P3
 }
+
+const hasPlace = ({ kind }: Finding): boolean => kind !== 'special' && kind !== 'remote';
 
 /** The app must not still run under Compose, whatever name it has there. A volume of the engine cannot stay, so no container may use it. */
 function assertStopped({ title, path }: Candidate, finding: Finding, situation: Situation): void {
@@ -316,17 +437,17 @@ function convert(
   space: Record<'own' | 'holder', number>,
   situation: Situation,
 ): Decision {
-  const { volume, disk, source, path, fromImage } = candidate;
+  const { volume, disk, source, path, fromImage, shared, settingsFrom = volume } = candidate;
   const { kind, bytes = 0, canMove, fileSystem } = finding;
   const { project, isMove: mayMove, node } = situation;
   const isMovable = canMove === true && path?.isPinned === false;
   const isMove = mayMove && isMovable;
-  const needed = { own: isMove ? 0 : bytes, holder: project.data.hasCopies(volume) ? bytes : 0 };
+  const needed = { own: isMove ? 0 : bytes, holder: project.data.hasCopies(settingsFrom) ? bytes : 0 };
   const offer = offerFor(candidate, finding);
   if (path !== undefined && needed.holder > Math.max(0, space.holder))
     return {
       ...stays(
-        `no other node has the space for one; for a volume without a copy, ${uncopiedHint} for it in x-orion.volumes`,
+        `another node needs ${formatBytes(needed.holder - space.holder)} more space for one; for a volume without a copy, ${uncopiedHint} for it in x-orion.volumes`,
         situation,
         bytes,
       ),
@@ -335,7 +456,7 @@ function convert(
   if (path !== undefined && needed.own > Math.max(0, space.own))
     return {
       ...stays(
-        `${node} has no space to hold it twice${isMovable ? '; --move needs none' : ''}`,
+        `${node} needs ${formatBytes(needed.own - space.own)} more space to hold it twice${isMovable ? '; --move needs none' : ''}`,
         situation,
         bytes,
       ),
@@ -350,8 +471,14 @@ function convert(
       : '';
   // A path shows its volume.
   const others = new Set(path ? [] : otherUsersOf(path, finding, situation).map(({ title }) => title));
+  const sharedWith = [...new Set(shared?.uses.map(({ app }) => app))]
+    .filter((app) => app !== project.name)
+    .sort();
+  const linked = shared === undefined ? {} : linksOf(shared);
+  const links = Object.keys(linked).length > 0 && { links: linked };
   const remarks = [
     `${isMove ? 'moved' : 'copied'}${from} into the volume ${volume} on ${disk === undefined ? "the agent's disk" : `the disk ${disk}`}`,
+    ...(sharedWith.length > 0 ? [`it restarts and moves together with ${sharedWith.join(', ')}`] : []),
     ...(mayMove && !isMove ? ['it cannot be renamed'] : []),
     ...(others.size > 0 ? [`${[...others].join(' and ')} will not see its new files`] : []),
   ];
@@ -359,7 +486,7 @@ function convert(
     bytes,
     offer,
     result: remarks.join('; '),
-    fate: { kind: 'volume', ...isFile },
+    fate: { kind: 'volume', ...isFile, ...links },
     conversion: {
       volume,
       source,
@@ -367,6 +494,8 @@ function convert(
       ...isFile,
       ...(isMove && { isMove }),
       ...(fromImage && { fromImage }),
+      ...(sharedWith.length > 0 && { sharedWith }),
+      ...links,
     },
   };
 }

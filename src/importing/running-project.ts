@@ -1,13 +1,16 @@
 // The input for the protection of a Compose app when only the cluster's state is known, and not its file.
 
 import type { DataFacts } from '../model/data-facts.ts';
-import { localPathLabel } from '../model/volumes/conversion.ts';
 import { Names } from './compose/translate/names.ts';
 import { hostPathsOf } from './compose/translate/node-data.ts';
 import type { Project } from './protection.ts';
 
-/** `labels`: the keys of its services' labels. A later import finds each volume by the path of its original, not by its name. */
-export function runningProject(name: string, facts: DataFacts, labels: readonly string[]): Project {
+/** A later import finds each volume by the path of its original, not by its name. */
+export function runningProject(
+  name: string,
+  facts: DataFacts,
+  holdsProjects: (path: string) => boolean = () => false,
+): Project {
   const services = facts.services.filter(({ app }) => app === name);
   const names = new Names(name);
   const project = { name, directory: '/' };
@@ -17,7 +20,7 @@ export function runningProject(name: string, facts: DataFacts, labels: readonly 
       project,
       storage: {
         services,
-        isLocal: (path) => labels.includes(localPathLabel(path)),
+        isLocal: (path) => services.some(({ localPaths = [] }) => localPaths.includes(path)),
         hasLocalWithin: () => false,
         isInProject: () => false,
         titleOf: (path) => path,
@@ -28,12 +31,17 @@ export function runningProject(name: string, facts: DataFacts, labels: readonly 
   return {
     ...project,
     data: {
-      paths,
+      paths: paths.map((one) =>
+        one.obstacle === undefined && holdsProjects(one.path)
+          ? { ...one, obstacle: 'it holds more than the data of one app' }
+          : one,
+      ),
       engineVolumes: new Map(),
       isProtected: true,
       reviewsAll: true,
       sent: [],
       hasCopies: () => true,
+      volumeFor: (path) => names.ofPath(path),
     },
   };
 }

@@ -7,13 +7,21 @@ import { importLabel } from './import-label.ts';
 import { oldestLevel } from './level.ts';
 import { defaultAddressIn } from './network/default-address.ts';
 import type { Node, Service, Volume } from './objects.ts';
+import { isOfPreview } from './preview-mark.ts';
 import { activeBindings, keptVolumesOf } from './services/binding.ts';
+import { firstNameOf, isFromCompose } from './services/compose-names.ts';
 import { hasOneReplica, imageSettingsOf } from './services/image-volumes.ts';
 import { layerPathsOf } from './services/layer.ts';
 import { volumeNamesOf } from './services/volumes.ts';
 import { isSmallCluster, tolerantVoters } from './small-cluster.ts';
 import { isTakenOver } from './taken-over.ts';
-import { adoptedLabel, impliedFailoverLabel, protectLabel, unprotectedLabel } from './volumes/conversion.ts';
+import {
+  adoptedLabel,
+  impliedFailoverLabel,
+  localPathLabel,
+  protectLabel,
+  unprotectedLabel,
+} from './volumes/conversion.ts';
 import { failsOverByItself } from './volumes/policy.ts';
 
 /** The label with which `orion start` of 0.3.0 kept an app on the node that has its files. Its value is the name of that node. */
@@ -44,6 +52,12 @@ const serviceFactsSchema = z.object({
   labelledNode: z.string().optional(),
   /** The node that has its data. */
   node: z.string().optional(),
+  /** The node of its app, also if it has no data there. */
+  appNode: z.string().optional(),
+  /** The name of its first container, if it comes from a Compose file. */
+  containerName: z.string().optional(),
+  /** The sources of its `mounts` that `x-orion.local` lists. */
+  localPaths: z.array(z.string()).optional(),
   isProtected: z.boolean(),
   declinesProtection: z.literal(true).optional(),
   isFailoverImplied: z.literal(true).optional(),
@@ -72,6 +86,7 @@ const volumeFactsSchema = z.object({
       path: z.string().optional(),
       engineVolume: z.string().optional(),
       isFile: z.literal(true).optional(),
+      links: z.record(z.string(), z.string()).optional(),
       /** The named disk that the user has chosen in the plan. */
       keptDisk: z.string().optional(),
     })
@@ -132,6 +147,9 @@ function serviceFactsOf(service: Service): ServiceFacts {
   const node = binding?.node ?? status.volumes?.[0]?.node ?? labelledNode;
   const defaultAddress = defaultAddressIn(metadata.labels);
   const ofImages = imageSettingsOf(spec);
+  const localPaths = (spec.mounts ?? [])
+    .map(({ source }) => source)
+    .filter((one) => localPathLabel(one) in metadata.labels);
   return {
     name: metadata.name,
     app: appNameOf(service),
@@ -142,6 +160,12 @@ function serviceFactsOf(service: Service): ServiceFacts {
     imagePaths: binding?.index === 0 && hasOneReplica(spec) ? keptVolumesOf(spec, binding) : [],
     ...(typeof labelledNode === 'string' && { labelledNode }),
     ...(typeof node === 'string' && { node }),
+    ...(status.appNode && { appNode: status.appNode.name }),
+    ...(isFromCompose(service) &&
+      !isOfPreview(service) && {
+        containerName: firstNameOf(service),
+      }),
+    ...(localPaths.length > 0 && { localPaths }),
     isProtected: protectLabel in metadata.labels,
     ...(unprotectedLabel in metadata.labels && { declinesProtection: true }),
     ...(impliedFailoverLabel in metadata.labels && { isFailoverImplied: true }),
@@ -159,13 +183,14 @@ function serviceFactsOf(service: Service): ServiceFacts {
 
 function volumeFactsOf({ metadata, spec, status }: Volume, imported: ReadonlySet<string>): VolumeFacts {
   const { name, owner } = metadata;
-  const { app = '', node = '', source, isFile, keepsDisk } = status.original ?? {};
+  const { app = '', node = '', source, isFile, links, keepsDisk } = status.original ?? {};
   const original = source && {
     app,
     node,
     ...(source.kind === 'path' && { path: source.path }),
     ...(source.kind === 'docker' && { engineVolume: source.volume }),
     ...(isFile && { isFile }),
+    ...(links && { links }),
     ...(keepsDisk && spec.disk !== undefined && { keptDisk: spec.disk }),
   };
   return {

@@ -26,7 +26,7 @@ import {
   networkNamesSchema,
   networksSchema,
 } from './network/shared-network-schema.ts';
-import { appNodeSchema } from './scheduling/app-schema.ts';
+import { appNodeSchema, joinedAppsSchema } from './scheduling/app-schema.ts';
 import {
   diskFactsSchema,
   gpuSchema,
@@ -354,6 +354,7 @@ export const serviceSchema = z.strictObject({
         .describe('With `everyNode`: the nodes that its placement permits.'),
       bindings: bindingsSchema,
       appNode: appNodeSchema,
+      joinedApps: joinedAppsSchema,
       leasesShares: z
         .literal(true)
         .optional()

@@ -190,7 +190,7 @@ export const coverage: readonly Entry[] = [
   exempt(
     'It is a fact, and neither good nor bad.',
     `Service.observedGeneration Service.revision Service.commit Service.commit.message Service.desired Service.nodes.name
-     Service.nodes.index Service.bindings Service.leasesShares Service.listensForDns Service.appNode Service.appNode.reason Service.networkNames Service.site Service.timeZones Job.timeZones Volume.timeZones Setting.timeZones Service.pushedImage
+     Service.nodes.index Service.bindings Service.leasesShares Service.listensForDns Service.joinedApps Service.appNode Service.appNode.reason Service.networkNames Service.site Service.timeZones Job.timeZones Volume.timeZones Setting.timeZones Service.pushedImage
      Service.volumes Service.disks.name Service.disks.exceptOn Service.running Service.ready Service.rollout Service.hooks.reason
      Node.address Node.capacity Node.allocated Node.runtimes Node.git Node.runtimeVersions Node.arch Node.disks
      Node.devices Node.paths.path Node.paths.remote Node.capabilities Node.labels Node.defaultTrust Node.returnedAt
@@ -206,7 +206,7 @@ export const coverage: readonly Entry[] = [
      Service.fallback.revision Service.fallback.appRevision Repository.deployments.files Repository.deployments.accepted
      Event.count Event.firstSeen Event.lastSeen
      Job.runs Job.active Job.lastRun.name Job.lastRun.createdAt Job.lastSuccess Job.bindings Job.volumes Job.disks.name Job.disks.exceptOn Job.appNode
-     Job.appNode.reason Job.pushedImage Job.lastImage Job.ranImage Job.newImageAt Job.level Job.commit Job.commit.message Job.nextTick Job.missed.tick
+     Job.appNode.reason Job.joinedApps Job.pushedImage Job.lastImage Job.ranImage Job.newImageAt Job.level Job.commit Job.commit.message Job.nextTick Job.missed.tick
      Job.missed.since Job.missedCount Job.settled Job.succeeded
      Run.exitCode Run.startedAt Run.finishedAt Run.attempts Run.durationSeconds Run.lastLines Run.output
      Address.holder Address.previous Address.macs Address.services

@@ -258,8 +258,8 @@ secrets: { key: { file: live.env } }
     run('joined', '--network=container:target', image);
     expect([...(await projectOf('linked')).obstacles, ...(await projectOf('joined')).obstacles]).toEqual([
       'linked has the setting Links, which orion cannot carry over',
-      'joined shares the network of a container outside its project',
     ]);
+    expect((await projectOf('joined')).text).toContain('network_mode: container:target');
   });
 
   test("orion's own containers are no project", async () => {

@@ -70,6 +70,12 @@ const rowsOf = ({ steps }: Plan): readonly string[] =>
 
 const withData = (name: string): HostProject => project(name, { volumes: [`${root}/data/${name}:/data`] });
 
+/** It stays under Compose. */
+const stopped = (one: HostProject): HostProject => ({
+  ...one,
+  containers: one.containers.map((container) => Object.assign({}, container, { isRunning: false })),
+});
+
 const filled = (app: string): VolumeFacts => ({
   name: `${app}-data`,
   owner: app,
@@ -138,11 +144,13 @@ test('a dashboard that shows the use of a disk keeps no data on it', () => {
   expect([plan.warnings, rowsOf(plan)[1]]).toEqual([[], 'notes | adopt | yes']);
 });
 
-test('files do not travel with an app while another project writes to them', () => {
+test('files to which another project writes do not travel, but are shared', () => {
   const web = project('web', { volumes: ['./certs:/certs:ro'] });
   mkdirSync(`${root}/stacks/web/certs`);
   writeFileSync(`${root}/stacks/web/certs/chain.pem`, 'first');
-  expect(rowsOf(planOf([web, project('certbot', { volumes: ['../web/certs:/out'] })]))[0]).toMatch(
+  const certbot = project('certbot', { volumes: ['../web/certs:/out'] });
+  expect(rowsOf(planOf([web, certbot]))[0]).toBe('web | adopt | yes | it moves together with certbot');
+  expect(rowsOf(planOf([web, stopped(certbot)]))[0]).toMatch(
     /^web \| leave .* to which certbot writes/,
   );
 });
@@ -160,7 +168,7 @@ test('the verdict counts on the space, shares and hardware of the other machines
     rowsOf(planOf(all, {}, { site: { ...site, others }, measure: (paths) => paths.length * 1000 }));
   expect(rowsWith(site.others)).toEqual([
     'a | adopt | yes',
-    expect.stringMatching(/^b \| adopt \| no .* no space to hold its .* twice/),
+    expect.stringMatching(/^b \| adopt \| no .* need 500B more on this machine/),
     'nas | adopt | yes',
     "ai | adopt | no | it needs a GPU | ai-web: It uses one of its node's GPUs, which other services may share",
     'vpn | adopt | yes',
@@ -168,7 +176,7 @@ test('the verdict counts on the space, shares and hardware of the other machines
   expect(
     rowsWith([{ spareBytes: 0, gpus: 1, hasDevice: () => true, hasPath: () => false }]).slice(1, 4),
   ).toEqual([
-    expect.stringMatching(/^b \| adopt \| no .* no other machine has space/),
+    expect.stringMatching(/^b \| adopt \| no .* need 1000B more on another machine/),
     'nas | adopt | no | it needs /nas/films on another machine, too',
     "ai | adopt | yes | ai-web: It uses one of its node's GPUs, which other services may share",
   ]);
@@ -197,7 +205,38 @@ test('a media app above the files of two others shares them', () => {
     project('tv', { image: 'sonarr', volumes: [`${root}/data:/data`] }),
   ]);
   expect(plan.warnings).toEqual([]);
-  expect(rowsOf(plan)[0]).toBe('films | adopt | no | /data/films stays on this machine: tv uses it, too');
+  expect(rowsOf(plan)[0]).toBe('films | adopt | yes | it moves together with loads, tv');
+  expect(plan.steps.map(({ neighbours }) => neighbours.deferred)).toEqual(
+    ['/data/films', '/data/loads', '/data'].map((path) => [root + path]),
+  );
+});
+
+test('a shared library takes its space once, and ties its apps to what any of them needs', () => {
+  const [loader, player] = [withData('media'), project('player', { volumes: [`${root}/data/media/tv:/tv:ro`] })];
+  const machine = { measure: (paths: readonly string[]) => paths.length * 1000 };
+  expect(planOf([loader, player], {}, machine).steps.map(({ item }) => item.bytes)).toEqual([1000, 0]);
+  const tuner = project('tuner', { volumes: [`${root}/data/media/live:/live`], devices: ['/dev/dvb'] });
+  expect(rowsOf(planOf([loader, player, tuner])).slice(1)).toEqual([
+    'player | adopt | no | it moves only with tuner, which cannot leave this machine',
+    'tuner | adopt | no | it needs the device /dev/dvb | it moves together with media, player',
+  ]);
+  expect(rowsOf(planOf([loader, stopped(player)]))[0]).toBe(
+    'media | adopt | no | /data/media stays on this machine: player uses it, too',
+  );
+  expect(rowsOf(planOf([player]))).toEqual(['player | adopt | yes']);
+});
+
+test('projects in the network of a VPN are adopted after it, and only with it', () => {
+  const vpn = project('vpn', { container_name: 'gluetun' }, { running: { name: 'gluetun' } });
+  const loader = project('loader', { network_mode: 'container:gluetun' });
+  const { steps } = planOf([loader, vpn]);
+  expect(steps.map(({ item, bound }) => [item.survives, ...bound.map(({ name }) => name)])).toEqual([
+    ['yes', 'vpn', 'loader'],
+    ['yes', 'vpn', 'loader'],
+  ]);
+  expect(rowsOf(planOf([loader, stopped(vpn)]))[0]).toMatch(/^loader \| leave .* container gluetun/);
+  const skipped = { ...project('index', {}, { running: { networkMode: 'container:gluetun' } }), obstacles: ['it stays'] };
+  expect(planOf([loader, skipped, vpn]).steps.map(({ item }) => item.action)).toEqual(['leave', 'leave', 'leave']);
 });
 
 test('a device ties an app to its machine, unless it runs without', () => {
@@ -221,7 +260,7 @@ test('a project that stays keeps what it uses', () => {
     rowsOf(
       planOf([
         project('a', { volumes: ['files:/files'] }, shared),
-        project('b', { volumes: ['files:/files'] }, shared),
+        stopped(project('b', { volumes: ['files:/files'] }, shared)),
         project('db', {}, { running: { networks: ['db_default'] } }),
         project(
           'updates',
@@ -231,8 +270,8 @@ test('a project that stays keeps what it uses', () => {
       ]),
     ),
   ).toEqual([
-    'a | leave | no | b also mounts its volume files',
-    'b | leave | no | a also mounts its volume files',
+    'a | leave | no | b stays under Compose, and also mounts its volume files',
+    'b | leave | no | none of its containers runs: start it first',
     'db | leave | no | updates stays under Compose, and would no longer reach it on the network db_default',
     expect.stringMatching(/^updates \| leave \| no \| EDIT: .*replaces containers/),
   ]);

@@ -50,6 +50,7 @@ function planningOf(having: Having, localNode: string | undefined, files = {}): 
     localNode,
     isAsked: false,
     isMove: false,
+    mayShare: false,
   };
 }
 

@@ -7,7 +7,7 @@ import { anonymousVolumesOf } from '../../src/importing/anonymous-volumes.ts';
 import type { Cluster } from '../../src/importing/compose/translate/app.ts';
 import { volumeOfTitle } from '../../src/importing/compose/translate/names.ts';
 import type { Protection } from '../../src/importing/compose/translate/storage.ts';
-import { candidatesOf, planProtection, type Situation } from '../../src/importing/protection.ts';
+import { candidatesOf, planProtection, type Situation, withRoots } from '../../src/importing/protection.ts';
 import { runningProject } from '../../src/importing/running-project.ts';
 import { present } from '../../src/lib/assert.ts';
 import type { DataFacts, ServiceFacts, VolumeFacts } from '../../src/model/data-facts.ts';
@@ -84,7 +84,8 @@ function protect(
   { facts = {}, ...situation }: Partial<Omit<Situation, 'facts'>> & { facts?: Partial<DataFacts> } = {},
 ) {
   const project = { name: 'app', directory, data: started(directory, facts, { isAsked: true }).data };
-  const candidates = candidatesOf(project, factsOf(facts));
+  const around = { project, facts: factsOf(facts), node: 'pi-1', reach: situation.reach };
+  const candidates = withRoots(candidatesOf(project, around.facts), around);
   const plan = planProtection(candidates, {
     project,
     facts: factsOf(facts),
@@ -245,7 +246,7 @@ describe('--protect', () => {
       './config': directory(),
     };
     expect(protect(path, findings, { facts: { services: [other] } }).results).toEqual({
-      '/mnt/hdd/films': expect.stringMatching(/^stays.*no other node has the space.*`copies: 0`.*x-orion/),
+      '/mnt/hdd/films': expect.stringMatching(/^stays.*another node needs 800Gi more.*`copies: 0`.*x-orion/),
       '/data/media/tv': expect.stringMatching(/^stays.*the app arr/),
       '/data/inbox': expect.stringMatching(/^stays.*scanner/),
       '/mnt/hdd/mine': expect.stringMatching(/^stays.*x-orion.local/),
@@ -422,6 +423,70 @@ describe('--protect', () => {
   });
 });
 
+describe('a shared directory', () => {
+  const reach = { isAsked: false, holdsProjects: () => false, realPaths: new Map([['/link', '/data/media']]) };
+  const other = (app: string, mounts: ServiceFacts['mounts'], more: Partial<ServiceFacts> = {}): ServiceFacts =>
+    serviceFacts({ name: app, app, containerName: app, isProtected: true, appNode: 'pi-1', mounts, ...more });
+  const findings = { '/data': directory(), '/data/media': directory(), '/data/loads': directory() };
+  const loader = (): string => projectOf({ web: ['/data/loads:/loads'] });
+
+  test('becomes one volume at the outermost mount, for all apps and however they spell it', () => {
+    const services = [other('arr', [{ source: '/data' }]), other('player', [{ source: '/link', readOnly: true }])];
+    const { plan, app } = protect(loader(), findings, { facts: { services }, reach });
+    const [conversion] = plan.conversions;
+    expect(plan.conversions).toMatchObject([
+      { source: { path: '/data' }, sharedWith: ['arr', 'player'], links: { '/link': '/data/media' } },
+    ]);
+    const volume = present(conversion, 'it is converted').volume;
+    expect(app.service('web').volumes).toEqual([{ volume, subPath: 'loads', target: '/loads' }]);
+
+    const original = { app: 'loader', node: 'pi-1', path: '/data', links: conversion?.links };
+    const volumes = [volumeFacts({ name: volume, owner: 'loader', original })];
+    expect(started(projectOf({ web: ['/link/tv:/tv:ro'] }), { volumes }).service('web').volumes).toEqual([
+      { volume, subPath: 'media/tv', target: '/tv', readOnly: true },
+    ]);
+  });
+
+  test.each<[string, Partial<ServiceFacts>]>([
+    ['has declined protection', { isProtected: false, declinesProtection: true }],
+    ['was never protected', { isProtected: false }],
+    ['lists it as local', { localPaths: ['/data/loads'] }],
+    ['comes from a manifest', { containerName: undefined }],
+    ['runs on another node', { appNode: 'pi-2' }],
+  ])('stays for all if one app %s', (_, more) => {
+    const services = [other('arr', [{ source: '/data' }]), other('odd', [{ source: '/data/loads' }], more)];
+    expect(protect(loader(), findings, { facts: { services }, reach }).plan.conversions).toEqual([]);
+  });
+
+  test('stays while a container of Compose uses another part of it', () => {
+    const foreignMounts = [{ container: 'books', project: 'books', isRunning: true, isWritable: false }];
+    const found = { ...findings, '/data': directory(1, { foreignMounts }) };
+    const facts = { services: [other('arr', [{ source: '/data' }])] };
+    expect(protect(loader(), found, { facts, reach }).plan.conversions).toEqual([]);
+  });
+
+  test('is converted by a reader if another app writes, and otherwise only on request', () => {
+    const convertedWith = (services: ServiceFacts[], isAsked: boolean, path = '/data/media'): number =>
+      protect(projectOf({ web: [`${path}:/m:ro`] }), { [path]: directory() }, { facts: { services }, reach: { ...reach, isAsked } })
+        .plan.conversions.length;
+    expect([
+      convertedWith([other('arr', [{ source: '/data/media/tv' }])], false),
+      convertedWith([], false),
+      convertedWith([], true),
+      convertedWith([], true, '/var/log/nginx'),
+    ]).toEqual([1, 0, 1, 0]);
+  });
+});
+
+test('a container joins one of another app, and is left out while no app has that', () => {
+  const path = folderWith({
+    'compose.yaml': JSON.stringify({ services: { web: { image: 'app:1', network_mode: 'container:gluetun' } } }),
+  });
+  const services = [serviceFacts({ name: 'vpn-tunnel', app: 'vpn', containerName: 'gluetun' })];
+  expect(started(path, { services }).service('web').container).toMatchObject({ network: 'service:vpn-tunnel' });
+  expect(started(path).text).toMatch(/EDIT: Left out: web/);
+});
+
 test('a running app is protected without its file, which finds the volumes also from another directory', () => {
   const project = () =>
     projectOf(
@@ -429,9 +494,9 @@ test('a running app is protected without its file, which finds the volumes also 
       { 'x-orion': { local: ['/srv/share'] } },
     );
   const path = project();
-  const { spec, labels } = present(started(path).manifest.services[0], 'it has a service');
-  const facts = factsOf({ services: [serviceFacts({ mounts: [...(spec.mounts ?? [])], node: 'pi-1' })] });
-  const volumes = runningProject('app', facts, Object.keys(labels))
+  const { spec } = present(started(path).manifest.services[0], 'it has a service');
+  const own = serviceFacts({ mounts: [...(spec.mounts ?? [])], node: 'pi-1', localPaths: ['/srv/share'] });
+  const volumes = runningProject('app', factsOf({ services: [own] }))
     .data.paths.filter(({ obstacle }) => obstacle === undefined)
     .map((one) =>
       volumeFacts({ name: one.volume, owner: 'app', original: { app: 'app', node: 'pi-1', path: one.path } }),

@@ -312,7 +312,7 @@ export class ContainerRuntime implements Runtime {
 
   /** A container waits for those whose namespaces it joins (C6). */
   startBlocker(assigned: Assigned): string | undefined {
-    const missing = joinedServicesOf(assigned.workload).find((one) => !this.#ownerOf(assigned, one));
+    const missing = joinedServicesOf(assigned.workload).find((one) => !this.#ownerOf(one));
     return missing && `the container of ${missing}`;
   }
 
@@ -590,16 +590,16 @@ export class ContainerRuntime implements Runtime {
   /** C6. Throws if one does not run. */
   #ownersOf(assigned: Assigned): readonly NamespaceOwner[] {
     return joinedServicesOf(assigned.workload).map((service) => {
-      const owner = this.#ownerOf(assigned, service);
+      const owner = this.#ownerOf(service);
       if (owner === undefined) throw new Error(`no container of ${service} runs on this node`);
       return { service, container: owner.container, process: owner.handle };
     });
   }
 
   /** Of several, the one of the newest revision with the lowest index. */
-  #ownerOf({ workload: { app } }: Assigned, service: string): LiveContainer | undefined {
+  #ownerOf(service: string): LiveContainer | undefined {
     return [...this.#live.values()]
-      .filter(({ assigned }) => assigned.service === service && assigned.workload.app === app)
+      .filter(({ assigned }) => assigned.service === service)
       .filter(({ handle, isStopping }) => !isStopping && isAlive(handle))
       .toSorted(({ assigned: a }, { assigned: b }) => b.revision - a.revision || a.index - b.index)[0];
   }

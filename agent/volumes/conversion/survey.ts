@@ -71,6 +71,7 @@ export class Surveyor {
       findings,
       isMeasuring: unfinished === undefined || recognised === undefined || findings.some(lacksSize),
       spareBytes: (await spareBytesIn(place)) + (unfinished ?? 0),
+      ...(neighbours.length > 0 && { realPaths: others.neighbours.map(({ path }) => path) }),
       ...(paths.length > 0 && recognised && { recognised }),
       ...(project && { leftovers: await leftoversOf(project, engine) }),
     };

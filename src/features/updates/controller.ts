@@ -206,7 +206,7 @@ export class UpdateController implements Controller {
       message,
       ...(left.length < groups.length && { staysStopped: true }),
     });
-    const plans = left.map(({ group }) => planRestore(this.#parts, group, run.keptAt));
+    const plans = left.map(({ group }) => planRestore(this.#parts, group, run.keptAt, app.name));
     const at = plans.findIndex((one) => one !== undefined);
     const [plan, { last } = {}] = [plans.find((one) => typeof one === 'string') ?? plans[at], left[at]];
     if (plan === undefined) return 'done';

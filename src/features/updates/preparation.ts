@@ -90,7 +90,7 @@ export class Preparation {
     const { view } = this.#parts;
     await this.#until(() => unreportedNodes(this.#parts).length === 0, updateLimits.reconnectMs);
     for (const group of groupsOfApp(view, this.#app)) {
-      const plan = keptAt === undefined ? undefined : planRestore(this.#parts, group, keptAt);
+      const plan = keptAt === undefined ? undefined : planRestore(this.#parts, group, keptAt, this.#app.name);
       const message =
         typeof plan === 'object' ? await obstacleInVersions(this.#parts, this.#app, plan) : undefined;
       if (message !== undefined) return { message };
@@ -114,7 +114,8 @@ export class Preparation {
     const group = groupsOfApp(view, this.#app).find(({ users }) =>
       users.some((one) => one.metadata.name === name),
     );
-    const plan = group && keptAt !== undefined ? planRestore(this.#parts, group, keptAt) : undefined;
+    const plan =
+      group && keptAt !== undefined ? planRestore(this.#parts, group, keptAt, this.#app.name) : undefined;
     if (typeof plan === 'object') return [plan.request.to];
     const nodes = new Set(
       view

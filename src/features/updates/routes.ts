@@ -196,7 +196,12 @@ function planDataUndo(facts: VolumeFacts, name: string, revision: number | undef
           'no node has the data from before an edit that never completed, so this restores the data from after it',
         ];
   const restores = groupsOfApp(view, app).flatMap((group) => {
-    const restore = planRestore(facts, group, keptDataTime(app, rows, dataSince ?? plan.since) ?? '');
+    const restore = planRestore(
+      facts,
+      group,
+      keptDataTime(app, rows, dataSince ?? plan.since) ?? '',
+      app.name,
+    );
     if (typeof restore === 'string') throw refusal(restore);
     if (restore === undefined) return [];
     const { sources, to, isOwnerOutdated } = restore.request;

@@ -3,14 +3,16 @@
 import { present } from '../../lib/assert.ts';
 import { OrionError } from '../../lib/errors.ts';
 import type { Volume } from '../../model/objects.ts';
-import { volumeGroupsOfApp } from '../../model/volumes/app-volumes.ts';
+import { isWrittenByOthers, volumeGroupsOfApp } from '../../model/volumes/app-volumes.ts';
 import type { AppHistory, AppRestoreBody, AppWork, Moment } from '../../model/volumes/history-schema.ts';
 import { inHistoryOrder, latestIncludedMs, newestFirst } from '../../model/volumes/history.ts';
 import { chooseMoments, firstEntryOf, momentsOf } from '../../model/volumes/moments.ts';
+import { isAlive } from '../../model/volumes/operations.ts';
 import { isCache } from '../../model/volumes/policy.ts';
 import { sendJson } from '../../server/api/context.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
 import { originOf } from '../../server/api/submit.ts';
+import { rowsOf } from '../../server/state/rows.ts';
 import type { View } from '../../server/state/view.ts';
 import { withTestIds } from '../volume-backups/tested.ts';
 import { assertOwnEntry, assertUnprotected, earlierVolumeField, visibleEntries } from './access.ts';
@@ -40,7 +42,7 @@ export const appVolumeRoutes = (parts: HistoryParts): readonly Handler[] => [
   handle(appVolumeSpec.appHistory, async ({ context, request, reply, params, view, isLeader, forward }) => {
     if (!isLeader()) return forward();
     await context.controlPlane.readBarrier();
-    const listed = await listAll(parts, view, groupsOfApp(view, params.name));
+    const listed = await listAll(parts, view, restorableGroupsOf(view, params.name));
     const visible = (one: ListedHistory): ListedHistory => ({
       ...one,
       entries: visibleEntries(view, request, one.volume, one.entries),
@@ -87,7 +89,7 @@ export const appVolumeRoutes = (parts: HistoryParts): readonly Handler[] => [
     if (!call.isLeader()) return call.forward();
     await context.controlPlane.readBarrier();
     const body = await call.readBody();
-    const groups = groupsToRestore(params.name, groupsOfApp(view, params.name), body);
+    const groups = groupsToRestore(params.name, restorableGroupsOf(view, params.name), body);
     for (const volume of groups.flat()) assertUnprotected(context.unredactedView, request.raw, volume);
     const { moment, listed } = await momentAt(parts, view, { app: params.name, groups, at: body.at });
     const lacking = listed.filter(({ volume }) => moment.lacks.includes(volume.metadata.name));
@@ -139,6 +141,22 @@ function groupsOfApp(view: View, name: string): Groups {
   if (groups === undefined) throw new OrionError('NOT_FOUND', `There is no app "${name}".`);
   if (groups.length === 0) throw new OrionError('NOT_FOUND', `The app "${name}" has no volumes.`);
   return groups;
+}
+
+/** Without the volumes whose restore would lose the writes of others, unless that data is lost anyway. Throws NOT_FOUND. */
+function restorableGroupsOf(view: View, name: string): Groups {
+  const members = [...view.services.values(), ...view.table('job').values()];
+  const isLost = ({ status }: Volume): boolean =>
+    status.phase !== 'ready' || status.outage !== undefined || !isAlive(status.node, rowsOf(view));
+  const all = groupsOfApp(view, name);
+  const groups = all
+    .map((group) => group.filter((one) => isLost(one) || !isWrittenByOthers(one, name, members)))
+    .filter((group) => group.length > 0);
+  if (groups.length > 0) return groups;
+  throw new OrionError(
+    'NOT_FOUND',
+    `Others write to the volumes of the app "${name}", too: name one of ${namesOf(all.flat()).join(', ')} in its place.`,
+  );
 }
 
 function nothingToBackUp(app: string, volumes: readonly Volume[]): OrionError {

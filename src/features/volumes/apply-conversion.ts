@@ -12,6 +12,7 @@ import { imageMountOf } from '../../model/services/image-volumes.ts';
 import type { VolumeMount } from '../../model/services/volume-schema.ts';
 import { writesVolume } from '../../model/services/volumes.ts';
 import {
+  appsOf,
   byTarget,
   isShown,
   replacedBy,
@@ -35,11 +36,11 @@ interface MountChange {
 
 const replacementsOf = ({ metadata, status: { original } }: Volume): readonly Replacement[] =>
   original?.source.kind === 'path'
-    ? [{ volume: metadata.name, path: original.source.path, isFile: original.isFile }]
+    ? [{ volume: metadata.name, path: original.source.path, isFile: original.isFile, links: original.links }]
     : [];
 
 /**
- * Makes all members of `app` mount the volumes (N2). `originals`: by the name of a volume that has just got
+ * Makes all members of `app`, and of the apps that share an original, mount the volumes (N2, N7). `originals`: by the name of a volume that has just got
  * its data.
  */
 export function mountConvertedVolumes(
@@ -58,9 +59,10 @@ export function mountConvertedVolumes(
       status: { ...volume.status, original, ...(fromImage && { fromImage }) },
     });
   }
-  const members = [...overlay.services(), ...overlay.jobs()]
-    .filter(({ spec }) => spec.app === app)
-    .map((member) => convertMember(overlay, member, changeFor(member, volumes)));
+  const members = [...overlay.services(), ...overlay.jobs()].flatMap((member) => {
+    const own = volumes.filter((one) => isConvertedFor(one, member.spec.app));
+    return own.length === 0 ? [] : convertMember(overlay, member, changeFor(member, own));
+  });
   for (const volume of volumes) {
     // Replicas that shared the original must be allowed to share the volume.
     const isShared = members.some(
@@ -69,6 +71,9 @@ export function mountConvertedVolumes(
     overlay.put('volume', isShared ? { ...volume, spec: { ...volume.spec, manyWriters: true } } : volume);
   }
 }
+
+const isConvertedFor = ({ status: { original } }: Volume, app: string | undefined): boolean =>
+  original !== undefined && appsOf(original).some((one) => one === app);
 
 const changeFor = ({ kind, metadata }: Service | Job, volumes: readonly Volume[]): MountChange => ({
   paths: volumes.flatMap(replacementsOf),
@@ -183,7 +188,7 @@ export function refusedOriginals(overlay: Overlay, manifests: readonly Manifest[
     const [replacement] = replacementsOf(volume);
     if (replacement === undefined) continue;
     const returning = manifests
-      .filter(({ owner }) => owner === volume.status.original?.app)
+      .filter(({ owner }) => isConvertedFor(volume, owner))
       .flatMap(({ services, jobs = [] }) => [services, jobs].flat())
       .find(
         ({ labels, spec }) =>

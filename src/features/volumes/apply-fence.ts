@@ -94,8 +94,8 @@ function releaseOthers(overlay: Overlay, fenced: ReadonlySet<string>): void {
   }
 }
 
-const fenceInputsOf = ({ spec }: Service | Job): unknown =>
-  (spec.volumes ?? spec.app) && [spec.volumes, spec.app, spec.onIsolation];
+const fenceInputsOf = ({ spec, status }: Service | Job): unknown =>
+  (spec.volumes ?? spec.app) && [spec.volumes, spec.app, status.joinedApps, spec.onIsolation];
 
 const isDnsUser = (service: Service): true | undefined =>
   (fenceInputsOf(service) !== undefined && servesDns(service)) || undefined;

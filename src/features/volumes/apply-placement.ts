@@ -13,6 +13,7 @@
 
 import { asService } from '../../model/jobs/jobs.ts';
 import type { Assignment, Job, Service, Volume } from '../../model/objects.ts';
+import { placedMembersOf } from '../../model/scheduling/app.ts';
 import { bindingOf } from '../../model/services/binding.ts';
 import { isFaultOfNode, isLive } from '../../model/services/replica.ts';
 import type { VolumeClaim } from '../../model/services/volume-schema.ts';
@@ -92,7 +93,7 @@ function concernsVolumes(overlay: Overlay): boolean {
 function inputsOfMember(member: Service | Job): unknown {
   const { spec, status } = member;
   return hasVolumes(member) || spec.app !== undefined
-    ? [spec, status.bindings, status.volumes, status.disks, status.needsSync]
+    ? [spec, status.joinedApps, status.bindings, status.volumes, status.disks, status.needsSync]
     : undefined;
 }
 
@@ -108,7 +109,7 @@ function volumesTiedTo(overlay: Overlay, first: string, users: Users): TiedVolum
     if (overlay.get('volume', name)?.status.phase === 'ready') continue;
     for (const user of users.get(name) ?? []) {
       if (services.has(user.metadata.name)) continue;
-      for (const member of user.spec.app === undefined ? [user] : overlay.membersOf(user.spec.app)) {
+      for (const member of user.spec.app === undefined ? [user] : placedMembersOf(user.spec.app, overlay)) {
         services.set(member.metadata.name, member);
         for (const other of volumeNamesOf(member.spec)) names.add(other);
       }

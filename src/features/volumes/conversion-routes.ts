@@ -121,6 +121,7 @@ export const conversionRoutes = ({ agents, states, spareBytesOf }: ConversionPar
       spareBytes,
       ...holder,
       disks,
+      realPaths: found.realPaths,
       leftovers,
       recognised,
       engineAddresses,

@@ -11,6 +11,7 @@ import {
   adoptedLabel,
   impliedFailoverLabel,
   protectLabel,
+  provisionalLabel,
   unprotectedLabel,
 } from '../../model/volumes/conversion.ts';
 import { noBackupLabel } from '../../model/volumes/unsaved-data.ts';
@@ -33,7 +34,7 @@ import { setLans } from './translate/lan.ts';
 import { addLayer } from './translate/layer.ts';
 import { reportLeftovers } from './translate/leftovers.ts';
 import { oneShotStepsOf, setLifecycle } from './translate/lifecycle.ts';
-import { inactiveNamesOf, membersOf } from './translate/members.ts';
+import { inactiveNamesOf, joinedContainersOf, membersOf, serviceWithContainer } from './translate/members.ts';
 import { setMounts } from './translate/mounts.ts';
 import { Names, validName } from './translate/names.ts';
 import { checkNetworks, setNames } from './translate/network.ts';
@@ -86,6 +87,8 @@ export function convertCompose(
   );
   const adapts = options.adapts === true;
   const storage = new Storage({ project, cluster, volumeNames });
+  const mayJoin = (container: string): boolean =>
+    options.isPlan === true || serviceWithContainer(container, { project, cluster }) !== undefined;
   const app: App = {
     name: validName(project.name),
     project,
@@ -97,7 +100,7 @@ export function convertCompose(
     engineSubnets: options.engineSubnets ?? [],
     unset,
     findings,
-    members: withoutUpdaters(membersOf(project, findings), { adapts, storage }, findings),
+    members: withoutUpdaters(membersOf(project, findings, mayJoin), { adapts, storage }, findings),
     volumeNames,
     storage,
     valueNames: new Names(project.name),
@@ -122,7 +125,7 @@ export function convertCompose(
     },
     ...(ofImages !== undefined && { imageVolumes: ofImages }),
     notes: findings.all,
-    data: dataReportOf(app, listed),
+    data: { ...dataReportOf(app, listed), joined: joinedContainersOf(app) },
     stored: [...app.stored.values()],
     files: project.files,
     parts: project.parts,
@@ -132,7 +135,7 @@ export function convertCompose(
   });
 }
 
-const dataReportOf = ({ project, storage }: App, listed: VolumeOptions['listed']): DataReport => ({
+const dataReportOf = ({ project, storage }: App, listed: VolumeOptions['listed']): Omit<DataReport, 'joined'> => ({
   isNew: storage.services.length === 0,
   isProtected: storage.isProtected,
   reviewsAll: storage.reviewsAll,
@@ -143,6 +146,7 @@ const dataReportOf = ({ project, storage }: App, listed: VolumeOptions['listed']
   composeName: project.name,
   composeServices: storage.composeServices,
   sent: [...storage.sent],
+  volumeFor: (path) => storage.volumeFor(path),
   hasCopies: (volume) => {
     const { copies, cache } = listed.find(({ name }) => name === volume) ?? storage.extension;
     return copies !== 0 && cache !== true;
@@ -207,6 +211,7 @@ function finish(member: Member, labels: ReadonlyMap<string, string>, app: App): 
   if (app.storage.isDeclined) draft.label(unprotectedLabel, 'true');
   if (app.storage.extension.backup === 'off') draft.label(noBackupLabel, 'true');
   if (app.storage.adoptedOn !== undefined) draft.label(adoptedLabel, app.storage.adoptedOn);
+  if (app.storage.protection?.isProvisional === true) draft.label(provisionalLabel, 'true');
   draft.set('placement', withoutAbsent(placement));
   if (ports.length > 0) draft.set('ports', ports);
   app.unset.checkText(JSON.stringify([draft.get('container'), draft.get('mounts')]), app);

@@ -56,7 +56,7 @@ export function compareProject(
   );
   const options = { ...given, profiles };
   const project = loadProject(disk, paths, options, unset.textFor);
-  const members = membersOf(project, new Findings(() => {}));
+  const members = membersOf(project, new Findings(() => {}), () => true);
   const differences = [...byService]
     .filter(([title, containers]) => !members.has(title) && containers.some(isRunning))
     .map(([title]) => `${title} runs, but the file does not give it`);
@@ -139,7 +139,7 @@ function factsOfContainer(
   const { Config, HostConfig, hasCurrentImage } = container;
   const hasItsName = hasCurrentImage && (Config.Image?.includes('@') === true || !needsDigest(container));
   const owner = joinedIn(group, HostConfig.NetworkMode);
-  const mode = ['host', 'none'].includes(HostConfig.NetworkMode) ? HostConfig.NetworkMode : undefined;
+  const mode = /^(?:host$|none$|container:)/.test(HostConfig.NetworkMode) ? HostConfig.NetworkMode : undefined;
   const mounts = mountsOf(container).map((mount) => {
     const { Type, Name = '', Source, Destination, RW } = mount;
     if (Type !== 'volume') return mountFact(Destination, Type === 'bind' ? resolve('/', Source) : Type, !RW);

@@ -217,7 +217,7 @@ export const isRunning = ({ State }: Inspected): boolean =>
 export const hasImage = ({ Image }: Inspected): boolean => !/^(?:sha256:)?$/.test(Image);
 
 /** The container of `group` that a mode such as `container:ID` names. */
-export const joinedIn = ({ containers }: Group, mode: string): Container | undefined =>
+export const joinedIn = ({ containers }: Pick<Group, 'containers'>, mode: string): Container | undefined =>
   containers.find((one) =>
     [one.Id, one.Id.slice(0, 12), nameOf(one)].some((name) => mode === `container:${name}`),
   );

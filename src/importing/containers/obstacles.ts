@@ -26,17 +26,12 @@ export const obstaclesIn = (group: Group): readonly string[] =>
   );
 
 function reasonsOf(container: Container, group: Group): readonly string[] {
-  const { AutoRemove, NetworkMode, PidMode = '', IpcMode = '', RestartPolicy } = container.HostConfig;
+  const { AutoRemove, RestartPolicy } = container.HostConfig;
   const labels = Object.keys(container.Config.Labels ?? {});
   const manager = managers.find(([prefix]) => labels.some((label) => label.startsWith(prefix)));
   if (manager !== undefined) return [`belongs to ${manager[1]}`];
   if (container.failure !== undefined) return [`cannot be read from the engine: ${container.failure}`];
   if (!hasImage(container)) return ['has no image'];
-  const joined = Object.entries({
-    network: NetworkMode,
-    processes: PidMode,
-    'IPC namespace': IpcMode,
-  }).filter(([, mode]) => mode.startsWith('container:') && joinedIn(group, mode) === undefined);
   const lans = group.host.networks.filter(
     ({ Name, Driver }) =>
       isLanDriver(Driver) &&
@@ -62,7 +57,6 @@ function reasonsOf(container: Container, group: Group): readonly string[] {
       ? ['has the working directory / instead of that of its image, which orion cannot carry over']
       : []),
     ...(AutoRemove === true ? ['was started with --rm, so stopping it would remove it'] : []),
-    ...joined.map(([what]) => `shares the ${what} of a container outside its project`),
     ...lans.map(
       ({ Name, Driver }) =>
         `has no fixed IPv4 subnet in the ${Driver} network ${Name}, and orion cannot ask a DHCP server`,

@@ -37,6 +37,8 @@ interface EjectedApp {
   readonly networks: NetworkFacts;
   /** The containers of this machine's engine, each with its Compose project. */
   readonly containers: ReadonlyMap<string, string | undefined>;
+  /** By the services of other apps: the names of their containers. */
+  readonly otherContainers?: ReadonlyMap<string, string>;
   /** Those that have another number in the cluster than in its file. `keeps` is about this machine. */
   readonly movedPorts: readonly KeptPort[];
 }
@@ -64,7 +66,7 @@ export function ejectedProject(app: EjectedApp): EjectedProject {
   const isWritten = typeof own === 'string';
 
   const overOwn = (one: EjectedService, { unused, containerNames }: OwnFiles): Keys => {
-    const running = serviceOf(one, services, titleOf);
+    const running = serviceOf(one, app, titleOf);
     const keys = [...privilegedKeys, ...(unused.length > 0 ? ['depends_on', 'links'] : [])];
     const isTaken = [
       containerNames.get(titleOf(one.name)) ?? '',
@@ -98,7 +100,7 @@ export function ejectedProject(app: EjectedApp): EjectedProject {
   const base = isWritten
     ? {
         'compose.yaml': yamlOf(
-          { name, services: byTitle((one) => serviceOf(one, services, titleOf)) },
+          { name, services: byTitle((one) => serviceOf(one, app, titleOf)) },
           false,
         ),
       }
@@ -112,7 +114,7 @@ export function ejectedProject(app: EjectedApp): EjectedProject {
 
 function serviceOf(
   { name, spec, devices }: EjectedService,
-  all: readonly EjectedService[],
+  { services: all, otherContainers }: EjectedApp,
   titleOf: (service: string) => string,
 ): Keys {
   const conditions = new Map(all.map((one) => [one.name, conditionOfSpec(one.spec, one.hasImageCheck)]));
@@ -122,7 +124,7 @@ function serviceOf(
   const sharesMemory = all.some((one) => joinedServiceOf(one.spec.container?.ipc ?? '') === name);
   return {
     image: spec.image,
-    ...composeServiceOf({ ...spec, dependsOn, devices }, { titleOf, conditionOf }),
+    ...composeServiceOf({ ...spec, dependsOn, devices }, { titleOf, conditionOf, containerOf: (one) => otherContainers?.get(one) }),
     ...(sharesMemory && spec.container?.ipc === undefined && { ipc: 'shareable' }),
   };
 }

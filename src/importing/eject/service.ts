@@ -10,6 +10,8 @@ import { checkDefaults, startSecondsDefault } from '../../model/services/health.
 /** How the services of an app refer to each other in Compose. */
 interface Neighbours {
   readonly titleOf: (service: string) => string;
+  /** The name of its container, if it is a service of another app. */
+  readonly containerOf?: (service: string) => string | undefined;
   /** The `condition` with which others depend on it. */
   readonly conditionOf: (service: string) => string;
 }
@@ -40,9 +42,12 @@ const nonEmpty = <Item>(items: readonly Item[]): readonly Item[] | undefined =>
 /** Values are not escaped for Compose's interpolation, and absent ones are undefined. */
 export function composeServiceOf(spec: ServiceSpec, neighbours: Neighbours): object {
   const { container = {}, stop, resources, dependsOn, waitFor, restartWith } = spec;
-  const { titleOf, conditionOf } = neighbours;
+  const { titleOf, containerOf, conditionOf } = neighbours;
   const joined = (mode: string | undefined): string | undefined =>
-    mode?.replace(/(?<=^service:).*/, (service) => titleOf(service));
+    mode?.replace(/^service:(.*)/, (_, service: string) => {
+      const name = containerOf?.(service);
+      return name === undefined ? `service:${titleOf(service)}` : `container:${name}`;
+    });
   const gpus = gpusOf(spec);
   return {
     entrypoint: spec.command,

@@ -7,6 +7,7 @@ import { type AppMembers, appNameOf, volumesOfApp } from '../apps.ts';
 import type { Service, Volume } from '../objects.ts';
 import type { UpdateRun } from '../services/update-schema.ts';
 import { activeUpdate } from '../services/updates.ts';
+import { isInConversionOf } from '../volumes/conversion.ts';
 import type { VolumeOperation } from '../volumes/status-schema.ts';
 
 /** The steps that all holds have in common. The app still runs in `preparing`, and is suspended in the next two. */
@@ -92,8 +93,6 @@ export function scopeOfApp(app: AppMembers, volumes: Iterable<Volume>): HoldScop
   const mounted = new Set(volumesOfApp(app));
   return {
     services: app.services,
-    volumes: [...volumes].filter(
-      ({ metadata, status }) => mounted.has(metadata.name) || status.operation?.conversion?.app === app.name,
-    ),
+    volumes: [...volumes].filter((one) => mounted.has(one.metadata.name) || isInConversionOf(app.name, one)),
   };
 }

@@ -5,7 +5,7 @@ import { jobLimits } from '../../lib/limits.ts';
 import { commitSchema } from '../commit.ts';
 import { timeZonesSchema } from '../metadata.ts';
 import { nameSchema } from '../name-schema.ts';
-import { appNodeSchema } from '../scheduling/app-schema.ts';
+import { appNodeSchema, joinedAppsSchema } from '../scheduling/app-schema.ts';
 import { bindingsSchema } from '../services/data-schema.ts';
 import { formerDefaultsSchema } from '../services/former-defaults-schema.ts';
 import { imageIdSchema, lastImageSchema } from '../services/image-pin.ts';
@@ -120,6 +120,7 @@ export const jobStatusSchema = z.strictObject({
   disks: neededDisksSchema,
   needsSync: needsSyncSchema,
   appNode: appNodeSchema,
+  joinedApps: joinedAppsSchema,
   pushedImage: pushedImageSchema,
   lastImage: lastImageSchema,
   ranImage: imageIdSchema

@@ -86,7 +86,7 @@ export const programsIn = ({
 export const asService = ({
   metadata,
   spec,
-  status: { active, appNode, bindings, volumes, disks, needsSync, pushedImage },
+  status: { active, appNode, joinedApps, bindings, volumes, disks, needsSync, pushedImage },
 }: Job): Service => ({
   kind: 'Service',
   metadata: { ...metadata, name: serviceNameOf(metadata.name) },
@@ -103,6 +103,7 @@ export const asService = ({
     ...(disks !== undefined && { disks }),
     ...(needsSync && { needsSync }),
     ...(appNode !== undefined && { appNode }),
+    ...(joinedApps !== undefined && { joinedApps }),
     ...(pushedImage !== undefined && { pushedImage }),
   },
 });

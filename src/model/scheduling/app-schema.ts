@@ -19,3 +19,11 @@ export const appNodeSchema = z
   })
   .optional()
   .describe('The node of its app. Absent: it is in no app, or its app has no node.');
+
+export const joinedAppsSchema = z
+  .array(z.string())
+  .min(2)
+  .optional()
+  .describe(
+    'The apps that are placed as one, since their containers share a namespace. Its own is among them.',
+  );

@@ -6,6 +6,7 @@
 // G3. Data of any member pins the whole app.
 // G4. A node must meet the requirements of every member that is not stopped, and have capacity for all of them at once.
 // G5. A replica that has ended for good stays in its slot when the app moves, so a one-shot step does not run again.
+// G6. Apps whose containers share a namespace, such as the network of a VPN, are placed as one app, under the first of their names.
 
 import { jobNameOf } from '../jobs/jobs.ts';
 import type { Assignment, Job, Node, Service } from '../objects.ts';
@@ -45,10 +46,20 @@ export interface AppRows {
   assignmentsOfService(name: string): readonly Assignment[];
 }
 
+/** G6. The app as which `member` is placed. Undefined if it is in none. */
+export const placedAppOf = ({ spec, status }: Service | Job): string | undefined =>
+  status.joinedApps?.[0] ?? spec.app;
+
+/** G6. The members of the app `name`, and of those that are placed with it. */
+export function placedMembersOf(name: string, rows: Pick<AppRows, 'membersOf'>): readonly Service[] {
+  const own = rows.membersOf(name);
+  return own[0]?.status.joinedApps?.flatMap((app) => rows.membersOf(app)) ?? own;
+}
+
 export function appOf(name: string, rows: AppRows): App {
-  const members = rows.membersOf(name);
+  const members = placedMembersOf(name, rows);
   return {
-    name,
+    name: members[0]?.status.joinedApps?.[0] ?? name,
     members,
     replicas: members.flatMap(({ metadata }) => rows.assignmentsOfService(metadata.name)),
   };
@@ -71,7 +82,7 @@ export const leadOf = ({ members }: Pick<App, 'members'>): Service | undefined =
 /** The priority that protects the replicas of `service` from preemption. */
 export const effectivePriority = (service: Service | undefined, rows: Pick<AppRows, 'membersOf'>): number =>
   priorityOf(
-    service?.spec.app === undefined ? service : leadOf({ members: rows.membersOf(service.spec.app) }),
+    service?.spec.app === undefined ? service : leadOf({ members: placedMembersOf(service.spec.app, rows) }),
   );
 
 export interface Pin {

@@ -17,6 +17,10 @@ export const isFromCompose = ({ metadata, spec }: Service): boolean =>
 
 export const usualNameOf = (service: string): string => `${service}-1`;
 
+/** The name of the first container of a service from Compose. */
+export const firstNameOf = ({ metadata }: Service): string =>
+  metadata.labels[containerNameLabel] ?? usualNameOf(metadata.name);
+
 /** `first`: the name for index 0. */
 export const nameOfIndex = (first: string, index: number): string =>
   index === 0 ? first : `${first.replace(/-1$/, '')}-${index + 1}`;

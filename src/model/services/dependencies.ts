@@ -1,13 +1,17 @@
 // The services that a service or job waits for.
 
+import type { AppMembers } from '../apps.ts';
 import type { Service, ServiceSpec } from '../objects.ts';
-import { joinedServiceOf, namespaceOptions } from './container-options.ts';
+import { joinedServiceOf, joinedServicesOf, namespaceOptions } from './container-options.ts';
 
 /** Reasons of the Progressing condition while a service waits for a dependency, and when it waits in vain. */
 export const dependencyMissing = 'DependencyMissing';
 export const dependencyFailed = 'DependencyFailed';
 
 export const waitForLevel = 6;
+
+/** From this level, a container may be in a namespace of another app. */
+export const joinedAppsLevel = 6;
 
 /** A one-shot step of an app. Its dependents in the app wait until it has exited with status 0. */
 export const isStep = ({ app, restart }: Partial<Pick<ServiceSpec, 'app' | 'restart'>>): boolean =>
@@ -17,7 +21,7 @@ export interface Dependency {
   readonly name: string;
   /** The field that names it. */
   readonly path: string;
-  /** The container shares a namespace with it, so both must be in one app. */
+  /** The container shares a namespace with it, so both are placed as one. */
   readonly isJoined: boolean;
 }
 
@@ -32,6 +36,17 @@ export function dependenciesOf({
     return name === undefined ? [] : { name, path: `container.${option}`, isJoined: true };
   });
   return [...named, ...joined];
+}
+
+/** The services of other apps that are in a namespace of `app`, and so do not run without it. */
+export function guestsOf(app: AppMembers, all: readonly Service[]): readonly string[] {
+  const own = new Set(app.services.map(({ metadata }) => metadata.name));
+  return all
+    .filter(
+      ({ metadata, spec }) =>
+        !own.has(metadata.name) && joinedServicesOf(spec).some((one) => own.has(one)),
+    )
+    .map(({ metadata }) => metadata.name);
 }
 
 /** The services that `service` is restarted with, directly or through others. `members`: those of its app. */

@@ -3,7 +3,7 @@
 
 import { type AppMember, appNamed, appNameOf, membersOf, volumesOfApp } from '../apps.ts';
 import type { Volume } from '../objects.ts';
-import { volumeNamesOf } from '../services/volumes.ts';
+import { mountsVolume, volumeNamesOf, writesVolume } from '../services/volumes.ts';
 
 /**
  * The volumes of the app `name`, in the groups that its members form, whether or not they have data yet. An app without members, as
@@ -39,6 +39,22 @@ export function volumeGroupsOfApp(
     groups.push(byName.filter(({ metadata }) => names.has(metadata.name)));
   }
   return groups.filter((group) => group.length > 0);
+}
+
+/**
+ * Whether a restore or an undo of `app` alone would take back the writes of others on `volume`: those of another app, or those of
+ * the host in a converted directory that the app only reads. `members`: at least all that mount it.
+ */
+export function isWrittenByOthers(
+  { metadata: { name }, status }: Volume,
+  app: string,
+  members: readonly Pick<AppMember, 'metadata' | 'spec'>[],
+): boolean {
+  const users = members.filter(({ spec }) => mountsVolume(spec, name));
+  const others = users.filter((one) => appNameOf(one) !== app);
+  if (others.some(({ spec }) => writesVolume(spec, name))) return true;
+  const isOnlyRead = users.length > 0 && !users.some(({ spec }) => writesVolume(spec, name));
+  return isOnlyRead && (others.length > 0 || status.original?.source.kind === 'path');
 }
 
 /** The name of a group in hints: `app/NAME` if it has several volumes and only one app with `together` uses it, otherwise `volume`. */

@@ -191,6 +191,11 @@ export const nodeSurveyShape = {
     .describe('In the order of the request.'),
   isMeasuring: z.boolean().describe('Some sizes are missing: repeat the request.'),
   spareBytes: z.number().describe('The space for volumes on this node, with that of unfinished conversions.'),
+  realPaths: z
+    .array(z.string())
+    .max(conversionLimits.neighboursMax)
+    .optional()
+    .describe('The `neighbours` without symbolic links, in the order of the request.'),
   leftovers: leftoversSchema.optional().describe('What the engine has of `project`.'),
   recognised: z.array(recognisedSchema).optional().describe('For `recognise`.'),
   engineAddresses: z

@@ -12,11 +12,26 @@
 //     (agent/volumes/conversion/marks.ts).
 // N6. From level 6, the path of an original shows its volume (agent/volumes/host-paths/host-paths.ts). Earlier
 //     conversions get that once a user has agreed.
+// N7. The apps that share an original take part in its conversion: they all stop, and the entry of N2 changes them all.
 
 import { fnv1a } from '../../lib/fnv.ts';
-import { basename, relative } from '../../lib/posix-path.ts';
+import { basename, isWithin, join, relative } from '../../lib/posix-path.ts';
+import type { Volume } from '../objects.ts';
 import type { VolumeMount } from '../services/volume-schema.ts';
 import type { Original } from './status-schema.ts';
+
+/** The level of N7. */
+export const sharingLevel = 6;
+
+/** The apps whose mounts a conversion changes (N7). */
+export const appsOf = ({ app, sharedWith = [] }: Pick<Original, 'app' | 'sharedWith'>): readonly string[] => [
+  app,
+  ...sharedWith,
+];
+
+/** Whether a conversion in which `app` takes part fills `volume` now. */
+export const isInConversionOf = (app: string, { status: { operation } }: Volume): boolean =>
+  operation?.conversion !== undefined && appsOf(operation.conversion).includes(app);
 
 /** On the services of an app that `orion start` protects. */
 export const protectLabel = 'orion/protect';
@@ -29,6 +44,9 @@ export const impliedFailoverLabel = 'orion/implied-failover';
 
 /** On the services of an app that `orion adopt` has taken over: the node that has its original containers. */
 export const adoptedLabel = 'orion/adopted-on';
+
+/** On the services of an adopted app while it may still return to Compose with the other projects of its group. Its originals stay. */
+export const provisionalLabel = 'orion/provisional';
 
 /** False for a service from another host, where a project may have the name of one on `node`. */
 export const mayComeFrom = (node: string, labels: Readonly<Record<string, string>>): boolean =>
@@ -50,14 +68,21 @@ export interface Replacement {
   readonly path: string;
   /** The volume has this one file. */
   readonly isFile?: boolean | undefined;
+  readonly links?: Original['links'];
+}
+
+/** `source`, or the place to which one of `links` leads it. */
+export function followLinks(source: string, links: Original['links'] = {}): string {
+  const [link, target] = Object.entries(links).find(([path]) => isWithin(source, [path])) ?? [];
+  return link === undefined || target === undefined ? source : join(target, relative(link, source));
 }
 
 /** The volume and sub-path that replace `source`. Undefined if `source` is not within the original. */
 export function replacedBy(
-  { volume, path, isFile }: Replacement,
+  { volume, path, isFile, links }: Replacement,
   source: string,
 ): { readonly volume: string; readonly subPath?: string } | undefined {
-  const below = relative(path, source);
+  const below = relative(path, followLinks(source, links));
   if (below.split('/').includes('..')) return undefined;
   const subPath = isFile === true ? basename(path) : below;
   return { volume, ...(subPath !== '' && { subPath }) };

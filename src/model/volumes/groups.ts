@@ -7,6 +7,7 @@
 
 import { asService } from '../jobs/jobs.ts';
 import type { Job, Service, Volume } from '../objects.ts';
+import { placedAppOf } from '../scheduling/app.ts';
 import { volumeNamesOf } from '../services/volumes.ts';
 
 export interface VolumeGroup {
@@ -68,7 +69,7 @@ export const holdersOf = ({ volumes }: Pick<VolumeGroup, 'volumes'>): readonly s
   ...new Set(volumes.flatMap(({ status }) => status.holders ?? [])),
 ];
 
-/** The members of an app, or one service or job. */
+/** The members of apps that are placed as one, or one service or job. */
 type Tie = readonly Service[];
 
 const mayTie = ({ spec }: Service | Job): boolean => (spec.volumes ?? spec.app) !== undefined;
@@ -80,7 +81,7 @@ function tiesByVolume(source: GroupSource): ReadonlyMap<string, readonly Tie[]> 
   ];
   const ties = new Map<string, Service[]>();
   for (const user of users)
-    append(ties, user.spec.app === undefined ? user.metadata.name : `app/${user.spec.app}`, user);
+    append(ties, user.spec.app === undefined ? user.metadata.name : `app/${placedAppOf(user)}`, user);
   const byVolume = new Map<string, Tie[]>();
   for (const tie of ties.values()) {
     for (const name of tie.flatMap(({ spec }) => volumeNamesOf(spec))) append(byVolume, name, tie);

@@ -9,7 +9,7 @@
 //
 // X1. An operation ends with one log entry that raises the epoch, or changes nothing.
 // X2. Its *users* are the services and jobs that mount one of its volumes, and the members of their apps.
-//     Those of a conversion (conversion.ts) include its app.
+//     Those of a conversion (conversion.ts) include its apps.
 // X3. From the step `stopping` on, no user gets a replica. The final copy and the commit wait until all
 //     replicas have ended. The same holds for the other services and jobs whose version a restore changes
 //     (version-changes.ts).
@@ -29,6 +29,7 @@ import {
   misfitOfApp,
   needsOf,
   obstacleToMove,
+  placedMembersOf,
   competingReplicas,
   runsOnce,
 } from '../scheduling/app.ts';
@@ -39,6 +40,7 @@ import { activeBindings, dataMountsOf } from '../services/binding.ts';
 import { isHeld, isReserving } from '../services/replica.ts';
 import { activeUpdate } from '../services/updates.ts';
 import { mountsVolume, volumeNamesOf } from '../services/volumes.ts';
+import { appsOf, isInConversionOf } from './conversion.ts';
 import { currentMirrorOf, mayWriteUnseen, obstacleToSync } from './mirrors.ts';
 import { disksOf, hasFailedPlace, obstacleInDisks, placeProblem } from './places.ts';
 import type { VolumeOperation } from './status-schema.ts';
@@ -72,7 +74,7 @@ function userNamed(name: string, rows: OperationRows): Service | undefined {
 }
 
 const withApp = (user: Service, rows: AppRows): readonly Service[] =>
-  user.spec.app === undefined ? [user] : rows.membersOf(user.spec.app);
+  user.spec.app === undefined ? [user] : placedMembersOf(user.spec.app, rows);
 
 const volumesOf = (user: Service, rows: OperationRows): readonly Volume[] =>
   volumeNamesOf(user.spec).flatMap((name) => rows.get('volume', name) ?? []);
@@ -81,9 +83,18 @@ const volumesOf = (user: Service, rows: OperationRows): readonly Volume[] =>
 export const convertedAppOf = (volumes: readonly Volume[]): string | undefined =>
   volumes[0]?.status.operation?.conversion?.app;
 
-/** The volumes that a conversion of `app` fills now. */
+/** That app, and those that share an original with it. */
+const convertedAppsOf = (volumes: readonly Volume[]): readonly string[] => [
+  ...new Set(
+    volumes.flatMap(({ status }) =>
+      status.operation?.conversion ? appsOf(status.operation.conversion) : [],
+    ),
+  ),
+];
+
+/** The volumes that a conversion fills now for `app`. */
 const volumesInConversion = (app: string, rows: OperationRows): readonly Volume[] =>
-  rows.all('volume').filter(({ status }) => status.operation?.conversion?.app === app);
+  rows.all('volume').filter((one) => isInConversionOf(app, one));
 
 /** Lists the services and jobs that mount one of the volumes, and the others of their apps (X2). */
 export function usersOf(volumes: readonly Volume[], rows: OperationRows): readonly Service[] {
@@ -91,8 +102,7 @@ export function usersOf(volumes: readonly Volume[], rows: OperationRows): readon
     .flatMap(({ status }) => status.usedBy)
     .flatMap((name) => userNamed(name, rows) ?? [])
     .flatMap((user) => withApp(user, rows));
-  const app = convertedAppOf(volumes);
-  if (app !== undefined) users.push(...rows.membersOf(app));
+  users.push(...convertedAppsOf(volumes).flatMap((app) => rows.membersOf(app)));
   return [...new Map(users.map((user) => [user.metadata.name, user])).values()];
 }
 

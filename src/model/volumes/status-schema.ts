@@ -63,6 +63,8 @@ export const originalSourceSchema = z.discriminatedUnion('kind', [
   }),
 ]);
 
+const sharersMax = 256;
+
 export const conversionShape = {
   isFile: z.literal(true).optional().describe('The original is a file. The volume has it under its name.'),
   isMove: z
@@ -80,6 +82,17 @@ export const conversionShape = {
     })
     .optional()
     .describe('The VOLUME of an image for which the volume is meant.'),
+  sharedWith: z
+    .array(nameSchema)
+    .min(1)
+    .max(sharersMax)
+    .optional()
+    .describe('The other apps whose mounts of the original become mounts of the volume.'),
+  links: z
+    .record(absolutePath, absolutePath)
+    .refine((all) => Object.keys(all).length <= sharersMax, 'too many links')
+    .optional()
+    .describe('By a mounted path that leads into the original through a symbolic link: where it leads.'),
 };
 
 const mark = z.string().max(64).optional();

@@ -32,6 +32,7 @@ export function reconcileApp(
   }: { readonly view: SchedulingView; readonly state: View; readonly pass: SchedulingPass },
 ): ServicePlan {
   const app = appOf(name, view);
+  if (app.name !== name) return { commands: [], unplaced: false }; // G6 of model/scheduling/app.ts
   const needed = pass.decisionOn(name);
   const decision = (needed.kind === 'stay' ? returnToProxy(app, state, pass) : undefined) ?? needed;
   if (decision.kind === 'wait') {

@@ -25,7 +25,7 @@ import { isOrionError, OrionError, passingCodes } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import { asService, jobNameOf, serviceNameOf } from '../../model/jobs/jobs.ts';
 import type { Node } from '../../model/objects.ts';
-import { leadOf } from '../../model/scheduling/app.ts';
+import { appOf, leadOf, placedAppOf, placedMembersOf } from '../../model/scheduling/app.ts';
 import { isWitness } from '../../model/scheduling/witness.ts';
 import { isReserving, priorityOf } from '../../model/services/replica.ts';
 import { usersSharingVolumes, membersStoppedFor } from '../../model/volumes/operations.ts';
@@ -333,13 +333,15 @@ export class Control {
   /** K11. The member may have left its app, or be what other members wait for. */
   #onMemberChange(run: Run, app: string | undefined): void {
     if (app === undefined) return;
-    const names = this.#options.view.membersOf(app).map(({ metadata }) => metadata.name);
-    this.#enqueue(run, [keyOfApp(app), ...names.filter((name) => run.unplaced.has(name))]);
+    const { name: placed, members } = appOf(app, this.#options.view);
+    const names = members.map(({ metadata }) => metadata.name);
+    this.#enqueue(run, [keyOfApp(app), keyOfApp(placed), ...names.filter((name) => run.unplaced.has(name))]);
   }
 
   #appOf(name: string): string | undefined {
     const { view } = this.#options;
-    return (view.services.get(name) ?? view.table('job').get(jobNameOf(name) ?? ''))?.spec.app;
+    const member = view.services.get(name) ?? view.table('job').get(jobNameOf(name) ?? '');
+    return member && placedAppOf(member);
   }
 
   #enqueueAll(run: Run): void {
@@ -414,7 +416,7 @@ export class Control {
     const names = [...new Set([...apps, ...queue])];
     const priority = (name: string): number => {
       const app = appOfKey(name);
-      if (app !== undefined) return priorityOf(leadOf({ members: view.membersOf(app) }));
+      if (app !== undefined) return priorityOf(leadOf({ members: placedMembersOf(app, view) }));
       return ranked.has(name) ? priorityOf(view.services.get(name)) : 0;
     };
     return ranked.size === 0 ? names : names.sort((a, b) => priority(b) - priority(a));

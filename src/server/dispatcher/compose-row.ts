@@ -15,7 +15,7 @@ import {
 import type { ComposeService } from '../../model/services/compose-row-schema.ts';
 import { isLive } from '../../model/services/replica.ts';
 import { volumeNamesOf } from '../../model/services/volumes.ts';
-import { adoptedLabel, isShown } from '../../model/volumes/conversion.ts';
+import { adoptedLabel, appsOf, isShown, provisionalLabel } from '../../model/volumes/conversion.ts';
 import type { RowChange, View } from '../state/view.ts';
 
 const hasNames = (service: Service): boolean =>
@@ -77,7 +77,10 @@ function namesOf(service: Service): ComposeService {
 export function homeOf(members: readonly Service[], view: View): ComposeService['home'] {
   const originals = [...new Set(members.flatMap(({ spec }) => volumeNamesOf(spec)))]
     .flatMap((name) => view.table('volume').get(name)?.status.original ?? [])
-    .filter(({ app, source }) => source.kind !== 'image' && members.some(({ spec }) => spec.app === app));
+    .filter(
+      (one) =>
+        one.source.kind !== 'image' && members.some(({ spec }) => appsOf(one).includes(spec.app ?? '')),
+    );
   const adopted = members.find(({ metadata }) => adoptedLabel in metadata.labels);
   const node = adopted?.metadata.labels[adoptedLabel] ?? originals[0]?.node;
   const histories = members.map(({ metadata }) => view.revisionsOf(metadata.name));
@@ -91,6 +94,8 @@ export function homeOf(members: readonly Service[], view: View): ComposeService[
         source.kind === 'path' ? source.path : source.kind === 'docker' ? source.volume : [],
       ),
     ...(adopted && { adoptedAt: adopted.metadata.createdAt }),
-    hasWorked: histories.every((all) => all.some(({ result }) => result === 'complete')),
+    hasWorked:
+      members.every(({ metadata }) => !(provisionalLabel in metadata.labels)) &&
+      histories.every((all) => all.some(({ result }) => result === 'complete')),
   };
 }

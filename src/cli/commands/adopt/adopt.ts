@@ -5,6 +5,7 @@
 // D3. The command never ends without naming a project that it has stopped.
 // D4. A conversion that cannot continue, and has left no app, is undone by the next command.
 // D5. Every check of a start is made for the plan, and again just before the project stops (rehearsal.ts).
+// D6. Bound projects (B2 of groups.ts) all stop before the first starts, keep their originals until all work, and return only together.
 
 import { Option } from 'clipanion';
 import type { OrionClient } from '../../../client/index.ts';
@@ -14,18 +15,22 @@ import { isOrionError, messageOf, OrionError } from '../../../lib/errors.ts';
 import { workersOf } from '../../../model/scheduling/witness.ts';
 import { engineSocket } from '../../../platform/engine/engine-socket.ts';
 import { Engine } from '../../../platform/engine/engine.ts';
+import { survivalLine } from '../../../views/apps/survival-line.ts';
 import { printable } from '../../../views/text.ts';
 import { agrees, confirm } from '../../confirm.ts';
 import { exitFailed, exitInterrupted, exitOk } from '../../exit.ts';
 import { isTerminal } from '../../is-terminal.ts';
-import { ImportingCommand } from '../services/importing-command.ts';
+import { ImportingCommand, type ImportRequest } from '../services/importing-command.ts';
 import { restoreOriginals } from '../services/protect/paths.ts';
+import { settledApp } from '../services/protect/progress.ts';
 import { ComposeStart, Detached, readCluster, type Terminal } from '../services/start-compose.ts';
 import { ownerOf, programsIn } from '../services/start-owner.ts';
 import { deleteRoutes, protectServed, reloadProxies, routesInLabels, storeEntry } from './access/apply.ts';
 import { arrange, type Arrangement } from './access/arrangement.ts';
 import { directoriesBelow, isFrom, projectIn } from './candidates.ts';
 import { commonChanges } from './changes.ts';
+import { dataOf } from './data.ts';
+import { boundSetsOf, joins } from './groups.ts';
 import { readProjects } from './host/projects.ts';
 import { saveFile } from './host/written-file.ts';
 import { type Begun, Journal, presentIn } from './journal.ts';
@@ -36,14 +41,20 @@ import { type Machine, type Plan, planAdoption, type Step } from './plan.ts';
 import { pushLocalImages } from './preparation.ts';
 import { refusalsOf, type Rehearsal } from './rehearsal.ts';
 import { isInCluster, sharedNetworksOf, staysOn, type Subject } from './relations.ts';
+import { SharedData } from './shared-data.ts';
 import { assumedCluster, type Setting } from './subjects.ts';
 import { planViews } from './table.ts';
 import { despiteHangup, exclusively } from './undisturbed.ts';
 
-/** How the start of an app has ended. `refused`: before anything was sent to the cluster. `detached`: by Ctrl-C. */
-type End = 'ready' | 'refused' | 'unready' | 'error' | 'detached';
+/** How the start of an app has failed. `refused`: before anything was sent to the cluster. `detached`: by Ctrl-C. */
+type End = 'refused' | 'unready' | 'error' | 'detached';
 
 type Result = 'adopted' | 'returned' | 'unfinished';
+
+/** A project whose conversion has begun. Its entry lists only the originals that the engine still has. */
+interface Member extends Step {
+  readonly begun: Begun;
+}
 
 const titles = {
   adopted: 'adopted',
@@ -56,6 +67,8 @@ const titles = {
 const stopMs = 120_000;
 
 const left = (one: Subject, reason: string): Subject => ({ ...one, obstacles: [reason] });
+
+const requestOf = ({ begun }: Member): ImportRequest => ({ paths: begun.input.paths, isNamed: false, prune: false, yes: true });
 
 export class AdoptCommand extends ImportingCommand {
   static override paths = [['adopt']];
@@ -101,15 +114,21 @@ export class AdoptCommand extends ImportingCommand {
     const plan = await this.#plan(all, machine, setting, arrangement);
     const items = plan.steps.filter(({ subject }) => subjects.includes(subject)).map(({ item }) => item);
     const steps = plan.steps.filter(({ item }) => item.action === 'adopt');
-    const isFinal = this.dryRun || steps.length === 0;
+    const chosen = directories.length === 0 ? undefined : subjects.map(({ name }) => name);
+    const sharedData = (): SharedData | undefined => this.#sharedData(plan, setting, chosen);
+    const pending = (await sharedData()?.plan()) ?? [];
+    const isFinal = this.dryRun || steps.length + pending.length === 0;
     if (isFinal || this.showsTable) await this.show({ items }, planViews);
     else this.say(planViews.table({ items }, this.tableStyle('table')).trimEnd());
     this.warn(plan.warnings);
     const leftOver = plan.steps.flatMap(({ subject, item }) =>
       item.action === 'leave' && subjects.includes(subject) ? subject : [],
     );
-    if (!this.dryRun) for (const subject of leftOver) await this.#maybeUndo(subject, setting);
-    this.say(steps.length === 0 ? 'there is nothing to adopt' : `note: ${commonChanges}`);
+    if (!this.dryRun)
+      for (const subject of boundSetsOf(leftOver).flat()) await this.#maybeUndo(subject, leftOver, setting);
+    for (const line of pending) this.say(line);
+    if (steps.length > 0) this.say(`note: ${commonChanges}`);
+    else if (pending.length === 0) this.say('there is nothing to adopt');
     const staying = plan.steps.flatMap(({ subject, item }) => (item.action === 'leave' ? subject : []));
     const store = (): Promise<void> =>
       storeEntry(this.client(), setting.localNode ?? '', arrangement.entryWith(staying));
@@ -119,19 +138,45 @@ export class AdoptCommand extends ImportingCommand {
       if (!this.yes) await confirm(this.context, `this removes ${gone} from the setting orion-hosts`);
       await store();
     }
-    if (isFinal) return;
+    if (isFinal) return this.dryRun ? undefined : this.#convertShared(sharedData(), []);
     const names = steps.map(({ subject }) => subject.name).join(', ');
-    if (!this.yes) await confirm(this.context, `this stops and converts ${names}, one after the other`);
+    const effects = [
+      ...(steps.length > 0 ? [`stops and converts ${names}, one after the other`] : []),
+      ...(pending.length > 0 ? ['turns those directories into volumes, for which their apps restart'] : []),
+    ];
+    if (!this.yes) await confirm(this.context, `this ${effects.join(', and ')}`);
     await store();
     const results = await despiteHangup(this.context, (signal) =>
       this.#convertAll(steps, setting, arrangement, signal),
     );
+    if (this.exitCode !== exitInterrupted && ![...results.values()].includes('unfinished'))
+      await this.#convertShared(sharedData(), steps);
     this.warn(plan.warnings);
     if (this.showsTable) return;
     await this.show(
       { items: items.map((item) => Object.assign({ result: results.get(item.project) }, item)) },
       planViews,
     );
+  }
+
+  /** Undefined if this user cannot convert anything here. An app whose adoption is unfinished may still return to its paths. */
+  #sharedData({ staying }: Plan, { cluster, localNode: node }: Setting, apps: readonly string[] | undefined): SharedData | undefined {
+    if (cluster === assumedCluster || node === undefined || cluster.stacks?.isAdmin === false) return undefined;
+    const skipped = [...this.skip.map((name) => validName(name)), ...this.#journal.read().keys()];
+    return new SharedData(this.client(), { node, apps, skipped, neighbours: staying }, this.#terminal);
+  }
+
+  async #convertShared(sharedData: SharedData | undefined, steps: readonly Step[]): Promise<void> {
+    const expected = new Map(steps.map(({ subject, neighbours }) => [subject.name, neighbours.deferred ?? []]));
+    try {
+      const { apps = [], hasFailed = false } = (await sharedData?.convert(expected)) ?? {};
+      if (hasFailed) this.exitCode = exitFailed;
+      for (const app of apps) this.say(printable(survivalLine(await settledApp(this.client(), app, this.context.stderr))));
+    } catch (error) {
+      if (!(error instanceof Detached)) throw error;
+      this.say('the conversion continues: run the same command again to finish it');
+      this.exitCode = exitInterrupted;
+    }
   }
 
   /** D5. A project that is refused can hold back others, and changes what they may convert, so this repeats until none is. */
@@ -227,7 +272,8 @@ export class AdoptCommand extends ImportingCommand {
           ? left(one, 'its containers were started from another directory: run orion adopt without DIR')
           : one,
       );
-    const unknown = this.skip.find((name) => all.every((one) => one.name !== validName(name)));
+    const names = [...all.map(({ name }) => name), ...(setting.cluster.data?.services.map(({ app }) => app) ?? [])];
+    const unknown = this.skip.find((name) => !names.includes(validName(name)));
     if (unknown !== undefined)
       throw new OrionError(
         'USAGE',
@@ -247,12 +293,14 @@ export class AdoptCommand extends ImportingCommand {
     return this.skip.some((name) => validName(name) === subject.name);
   }
 
-  /** Undoes an earlier conversion that cannot continue and has left no app (D4). */
-  async #maybeUndo(subject: Subject, { begun, cluster }: Setting): Promise<void> {
+  /** Undoes an earlier conversion that cannot continue and has left no app (D4, D6). */
+  async #maybeUndo(subject: Subject, leftOver: readonly Subject[], { begun, cluster }: Setting): Promise<void> {
     const { name, project } = subject;
     const entry = begun.get(name);
-    const hasApp = cluster.data?.services.some(({ app }) => app === name) === true;
-    if (entry === undefined || hasApp || this.#isSkipped(subject)) return;
+    const isGivenUp = (one: string): boolean =>
+      cluster.data?.services.every(({ app }) => app !== one) !== false &&
+      (!begun.has(one) || leftOver.some((other) => other.name === one && !this.#isSkipped(other)));
+    if (entry === undefined || ![name, ...(entry.bound ?? [])].every(isGivenUp)) return;
     if (!this.yes)
       await confirm(
         this.context,
@@ -299,30 +347,31 @@ export class AdoptCommand extends ImportingCommand {
       step.subject.isBegun
         ? -1
         : 2 * guestsOf(step).length + Number(servedBy(step.subject.name).length === 0);
-    for (const step of steps.toSorted((a, b) => rankOf(a) - rankOf(b))) {
-      const { name, isBegun } = step.subject;
-      const guest = guestsOf(step).find((one) => results.get(one) === 'returned');
+    const ranked = steps.toSorted((a, b) => rankOf(a) - rankOf(b));
+    for (const { bound } of ranked.filter((step, at) => ranked.findLastIndex((one) => one.bound === step.bound) === at)) {
+      const set = bound.flatMap((subject) => steps.filter((one) => one.subject === subject));
+      const names = bound.map(({ name }) => name);
+      const isBegun = bound.some((one) => one.isBegun);
+      const guest = set.flatMap(guestsOf).find((one) => results.get(one) === 'returned');
       if (guest !== undefined && !isBegun) {
-        this.say(`${name} stays under Compose, because ${guest} would no longer reach it`);
-        results.set(name, 'returned');
+        for (const name of names) {
+          this.say(`${name} stays under Compose, because ${guest} would no longer reach it`);
+          results.set(name, 'returned');
+        }
         continue;
       }
       this.exitCode = exitOk;
-      await deleteRoutes(this.client(), imitationsOf(name));
-      const entry = await this.#prepare(
-        step,
-        this.#rehearsal(localNode, hosts),
-        isBegun ? begun.get(name) : undefined,
-      );
+      await deleteRoutes(this.client(), names.flatMap((name) => imitationsOf(name)));
+      const members = await this.#prepare(set, this.#rehearsal(localNode, hosts), begun);
       const untouched = isBegun ? 'unfinished' : 'returned';
-      const result =
-        entry === undefined || signal.aborted ? untouched : await this.#convert(this.client(), step, entry);
-      results.set(name, result);
-      const automatic = result === 'adopted' ? await protectServed(this.client(), servedBy(name)) : [];
-      if (automatic.length > 0)
-        this.say(`${name} serves ${automatic.join(', ')}, which now fail over by themselves`);
-      if (result !== 'unfinished') {
-        this.warn(await reloadProxies(this.#engine, step.subject));
+      const result = members === undefined || signal.aborted ? untouched : await this.#convert(this.client(), members);
+      for (const subject of bound) {
+        const { name } = subject;
+        results.set(name, result);
+        const automatic = result === 'adopted' ? await protectServed(this.client(), servedBy(name)) : [];
+        if (automatic.length > 0) this.say(`${name} serves ${automatic.join(', ')}, which now fail over by themselves`);
+        if (result === 'unfinished') continue;
+        this.warn(await reloadProxies(this.#engine, subject));
         this.#journal.end(name);
       }
       if (result === 'unfinished' || signal.aborted) break;
@@ -339,109 +388,118 @@ export class AdoptCommand extends ImportingCommand {
   }
 
   /** Leaves the originals as they are. Returns undefined after an error. */
-  async #prepare(
-    { subject, neighbours }: Step,
-    rehearsal: Rehearsal,
-    begun: Begun | undefined,
-  ): Promise<Begun | undefined> {
-    const { name, project } = subject;
+  async #prepare(set: readonly Step[], rehearsal: Rehearsal, earlier: Setting['begun']): Promise<readonly Member[] | undefined> {
     try {
-      const refusals = await refusalsOf(subject, neighbours, rehearsal); // D5
-      if (refusals.length > 0) throw new OrionError('CONFLICT', `${name}: ${refusals.join('\n')}`);
-      if (begun !== undefined) return begun;
-      const say = (text: string): void => this.say(printable(`${name}: ${text}`));
-      this.warn(await pushLocalImages(this.client(), project, { env: this.context.env, say }));
-      saveFile(project);
-      return this.#journal.begin(name, project); // D1
+      for (const { subject, neighbours } of set) {
+        const { name, project, isBegun } = subject;
+        const refusals = await refusalsOf(subject, neighbours, rehearsal); // D5
+        if (refusals.length > 0) throw new OrionError('CONFLICT', `${name}: ${refusals.join('\n')}`);
+        if (isBegun) continue;
+        const say = (text: string): void => this.say(printable(`${name}: ${text}`));
+        this.warn(await pushLocalImages(this.client(), project, { env: this.context.env, say }));
+        saveFile(project);
+      }
+      return set.map((step) => {
+        const { name, project, isBegun } = step.subject;
+        const bound = step.bound.flatMap((one) => (one.name === name ? [] : one.name));
+        const begun = (isBegun ? earlier.get(name) : undefined) ?? this.#journal.begin(name, project, bound); // D1
+        return { ...step, begun: { ...begun, originals: presentIn(project, begun) } };
+      });
     } catch (error) {
       this.reportError(error);
       return undefined;
     }
   }
 
-  async #convert(client: OrionClient, step: Step, begun: Begun): Promise<Result> {
-    const { name, project } = step.subject;
-    const present = presentIn(project, begun);
+  /** `members`: one project, or all that are bound to each other. Once these cannot return, as many as possible are started. */
+  async #convert(client: OrionClient, members: readonly Member[]): Promise<Result> {
+    const names = members.map(({ subject }) => subject.name);
     const watch = new AbortController();
-    const reached = watchForClients(client, name, watch.signal);
-    const wasReached = async (): Promise<boolean> => {
+    const reached = names.map((name) => watchForClients(client, name, watch.signal));
+    const wasReached = async (failed: Member): Promise<boolean> => {
       watch.abort();
-      // An earlier command may have run the app unobserved.
-      return (await reached) || isInCluster(step.subject);
+      const results = await Promise.all(reached);
+      // An earlier command may have run the app unobserved. Another member, such as a VPN, loses nothing without a volume.
+      return members.some(
+        (one, at) => (one === failed || dataOf(one.subject).length > 0) && (results[at] === true || isInCluster(one.subject)),
+      );
     };
+    const [started, failed] = [new Map<Member, ComposeStart>(), new Array<Member>()];
     try {
-      this.say(`${name}: stopping it for the conversion. If this command is interrupted, run it again.`);
-      const end = await this.#start(client, step, { ...begun, originals: present });
-      if (end === 'ready') {
-        if (present.length > 0) await this.#guardOriginals(client, step.subject);
+      const them = members.length > 1 ? 'them together' : 'it';
+      this.say(`${names.join(', ')}: stopping ${them} for the conversion. If this command is interrupted, run it again.`);
+      for (const [at, member] of members.entries()) {
+        const isStranded = failed.some(({ subject }) => joins(member.subject, subject));
+        const end = isStranded ? 'refused' : await this.#start(client, member, members.slice(at + 1));
+        if (typeof end === 'object') started.set(member, end);
+        else if (failed.push(member) === 1 && (await this.#withdraw(client, members, { member, end }, wasReached)))
+          return await this.#restoreAll(members);
+        if (end === 'detached') break;
+      }
+      if (failed.length === 0) {
+        for (const [member, compose] of started)
+          if (compose.isProvisional) await this.finishStart(client, member.subject.name, requestOf(member), compose);
+        for (const { subject, begun } of members)
+          if (begun.originals.length > 0) await this.#guardOriginals(client, subject);
         return 'adopted';
-      }
-      // This needs no cluster, whose failure may have been the cause.
-      if (end === 'refused' && !isInCluster(step.subject)) {
-        // An earlier command may have converted its paths.
-        await restoreOriginals(client, name).catch(() => {});
-        return await this.#restore(name, present);
-      }
-      const exists = (await programsIn(client)).some((one) => ownerOf(one) === name);
-      // After an error of this command, an app that exists may well be working.
-      const isLost = exists ? end === 'unready' : end !== 'detached';
-      if (isLost && (!exists || (await this.#withdraw(client, name, present, wasReached)))) {
-        if (!exists) await restoreOriginals(client, name);
-        return await this.#restore(name, present);
       }
     } catch (error) {
       this.reportError(error);
     } finally {
       watch.abort();
     }
-    this.say(
-      `${name} may not be running. Run the same command again to continue, or add --skip ${name} for the others.`,
-    );
-    if (present.length > 0 && (await arePresent(this.#engine, present).catch(() => true)))
-      this.say(`To return to Compose instead: orion delete app ${name}; ${commandsToRestore(present)}`);
+    const skips = names.map((name) => `--skip ${name}`).join(' ');
+    const down = (failed.length > 0 ? members.filter((one) => !started.has(one)) : members).map(({ subject }) => subject.name);
+    this.say(`${down.join(', ')} may not be running. Run the same command again to continue, or add ${skips} for the others.`);
+    const originals = members.flatMap(({ begun }) => begun.originals);
+    if (originals.length > 0 && (await arePresent(this.#engine, originals).catch(() => true))) {
+      const deletions = names.toReversed().map((name) => `orion delete app ${name}`);
+      const starts = members.map(({ begun }) => commandsToRestore(begun.originals));
+      this.say(`To return to Compose instead: ${[...deletions, ...starts].filter(Boolean).join('; ')}`);
+    }
     return 'unfinished';
   }
 
-  async #start(
-    client: OrionClient,
-    { subject, neighbours }: Step,
-    { input, originals }: Begun,
-  ): Promise<End> {
+  /** Returns the start if the app works. `later`: the bound projects that have yet to start. They stop first (D6). */
+  async #start(client: OrionClient, member: Member, later: readonly Member[]): Promise<ComposeStart | End> {
+    const { subject, neighbours, bound } = member;
+    const { input } = member.begun;
     const { paths, source } = input;
     let hasSent = false;
+    this.exitCode = exitOk;
     try {
-      const retired = await retire(this.#engine, originals);
-      this.#journal.write(subject.name, { input, originals: retired });
+      for (const one of later.toReversed()) await this.#retire(one);
+      const begun = await this.#retire(member);
       // Once the cluster has the app, its originals may be gone, and the journal has their files.
       const { layers, obstacles = [] } =
         (isInCluster(subject) ? undefined : await subject.project.readLayers?.(source)) ?? {};
       if (obstacles.length > 0) throw new OrionError('CONFLICT', obstacles.join('\n'));
       const options = { ...input.options, layers: { ...input.options.layers, ...layers }, adapts: true };
-      this.#journal.write(subject.name, { input: { ...input, options }, originals: retired });
+      this.#journal.write(subject.name, { ...begun, input: { ...input, options } });
       const compose = await ComposeStart.read(
         client,
-        { paths, options, protect: true, move: false, yes: true, neighbours },
+        { paths, options, protect: true, move: false, yes: true, neighbours, isProvisional: bound.length > 1 },
         this.#terminal,
       );
       await compose.plan();
       const edits = editsOf(compose.draft);
       if (edits.length > 0) throw new OrionError('CONFLICT', edits.join('\n'));
       hasSent = true;
-      await this.startImported(
-        client,
-        compose.draft,
-        { paths, isNamed: false, prune: false, yes: true },
-        compose,
-      );
+      await this.startImported(client, compose.draft, requestOf(member), compose);
+      if (this.exitCode !== exitOk) return this.exitCode === exitInterrupted ? 'detached' : 'unready';
+      if (source === 'containers') this.say(printable(`note: the Compose file of ${subject.name} is now ${paths[0]}`));
+      return compose;
     } catch (error) {
       if (error instanceof Detached) return 'detached';
       this.reportError(error);
       return hasSent ? 'error' : 'refused';
     }
-    if (this.exitCode !== exitOk) return this.exitCode === exitInterrupted ? 'detached' : 'unready';
-    if (source === 'containers')
-      this.say(printable(`note: the Compose file of ${subject.name} is now ${paths[0]}`));
-    return 'ready';
+  }
+
+  async #retire({ subject, begun }: Member): Promise<Begun> {
+    const retired = { ...begun, originals: await retire(this.#engine, begun.originals) };
+    this.#journal.write(subject.name, retired);
+    return retired;
   }
 
   /** The agent cannot remove those of another engine, so they must not be able to write. */
@@ -452,20 +510,42 @@ export class AdoptCommand extends ImportingCommand {
     this.say(`warning: the directories of ${subject.name} are read-only on this machine, because ${why}`);
   }
 
-  /** D2. Stops the app. Returns whether it has also deleted it, which frees its ports for the originals. */
+  /** D2, D6. Stops the app that has failed. Returns whether the originals may run again, for which it deletes all apps of `members`. */
   async #withdraw(
     client: OrionClient,
-    app: string,
-    originals: Begun['originals'],
-    wasReached: () => Promise<boolean>,
+    members: readonly Member[],
+    { member: failed, end }: { readonly member: Member; readonly end: End },
+    wasReached: (failed: Member) => Promise<boolean>,
   ): Promise<boolean> {
-    await stopAndWait(client, app, stopMs);
-    this.say(`app/${app} has not become ready, and is stopped. It keeps its volumes.`);
-    if (originals.length === 0 || !(await arePresent(this.#engine, originals))) return false;
-    if ((await wasReached()) && !(await this.#agreesToReturn(app))) return false;
-    await restoreOriginals(client, app);
-    await client.deleteApp(app);
+    const [app, names] = [failed.subject.name, members.map(({ subject }) => subject.name)];
+    const isWhole = members.every(({ begun }) => (begun.bound ?? []).every((one) => names.includes(one)));
+    // This needs no cluster, whose failure may have been the cause.
+    if (end === 'refused' && failed === members[0] && !members.some(({ subject }) => isInCluster(subject))) {
+      // An earlier command may have converted its paths.
+      if (isWhole) await restoreOriginals(client, app).catch(() => {});
+      return isWhole;
+    }
+    const owners = new Set((await programsIn(client)).map(ownerOf));
+    // After an error of this command, an app that exists may well be working.
+    if (owners.has(app) ? end !== 'unready' : end === 'detached') return false;
+    if (owners.has(app)) {
+      await stopAndWait(client, app, stopMs);
+      this.say(`app/${app} has not become ready, and is stopped. It keeps its volumes.`);
+    }
+    const apps = members.filter(({ subject }) => owners.has(subject.name)).toReversed();
+    for (const { begun } of apps)
+      if (begun.originals.length === 0 || !(await arePresent(this.#engine, begun.originals))) return false;
+    if (!isWhole || (apps.length > 0 && (await wasReached(failed)) && !(await this.#agreesToReturn(names.join(', '))))) return false;
+    for (const one of apps) if (one !== failed) await stopAndWait(client, one.subject.name, stopMs);
+    for (const name of names) await restoreOriginals(client, name);
+    for (const { subject } of apps) await client.deleteApp(subject.name);
     return true;
+  }
+
+  async #restoreAll(members: readonly Member[]): Promise<Result> {
+    const results: Result[] = [];
+    for (const { subject, begun } of members) results.push(await this.#restore(subject.name, begun.originals));
+    return results.includes('unfinished') ? 'unfinished' : 'returned';
   }
 
   async #restore(app: string, originals: Begun['originals']): Promise<Result> {

@@ -23,6 +23,11 @@ export function directoriesBelow(given: readonly string[]): readonly string[] {
   return [...new Set(found)].sort();
 }
 
+/** Whether there are Compose projects below `path`, which is then no directory of one app. */
+export const holdsProjects = (path: string): boolean =>
+  statSync(path, { throwIfNoEntry: false })?.isDirectory() === true &&
+  search(path, 0).some((one) => one !== path);
+
 function search(directory: string, depth: number): readonly string[] {
   if (composeFileIn(directory) !== undefined) return [directory];
   if (depth === depthMax) return [];

@@ -1,5 +1,7 @@
 // What each project of a machine mounts, and which of that is data that an adoption copies. Pure.
 
+import type { HostPath } from '../../../importing/compose/translate/storage.ts';
+import type { ServiceDraft } from '../../../importing/draft.ts';
 import { shortNameOf } from '../../../importing/image-ports.ts';
 import { isWithin } from '../../../lib/posix-path.ts';
 import type { Subject } from './relations.ts';
@@ -17,7 +19,7 @@ export interface Mounted extends Place {
   readonly service: string;
 }
 
-export interface DraftedMount {
+interface DraftedMount {
   readonly source?: string;
   readonly volume?: string;
   readonly files?: string;
@@ -75,6 +77,18 @@ export const mountsOf = cached((subject): readonly Mounted[] => {
   return [...running, ...drafted];
 });
 
+/** A service on every node has nothing to take elsewhere. */
+export const movingOf = ({ draft }: Subject): readonly ServiceDraft[] =>
+  (draft?.services ?? []).filter((one) => one.get('everyNode') !== true);
+
+/** The paths of the machine that its moving services need. */
+export function pathsOf(subject: Subject): readonly HostPath[] {
+  const sources = movingOf(subject).flatMap((one) => (one.get('mounts') ?? []) as readonly DraftedMount[]);
+  return (subject.draft?.data.paths ?? []).filter(({ path }) =>
+    sources.some(({ source = '/' }) => isWithin(source, [path])),
+  );
+}
+
 /** What `--protect` copies or has copied, unless another project uses it. A volume that stands for a share or a path is not copied. */
 export const dataOf = cached((subject): readonly Place[] => {
   const { draft } = subject;
@@ -94,6 +108,11 @@ export const dataOf = cached((subject): readonly Place[] => {
   ];
   return [...new Map(places.map((one) => [one.path, one])).values()];
 });
+
+/** Whether it is only a second file for one of `taken`. It has no containers, and so uses no data. */
+export const isVariant = (subject: Subject, taken: Iterable<Subject>): boolean =>
+  subject.project.containers.length === 0 &&
+  [...taken].some((one) => one !== subject && one.name === subject.name);
 
 export const overlaps = (a: string, b: string): boolean => isWithin(a, [b]) || isWithin(b, [a]);
 

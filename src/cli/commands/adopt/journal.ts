@@ -21,6 +21,8 @@ export interface Begun {
   readonly input: Pick<HostProject, 'name' | 'source' | 'directory' | 'paths' | 'options'>;
   /** As they were before, each with its last start before the conversion. */
   readonly originals: readonly Original[];
+  /** The other apps that are adopted together with it (B2 of groups.ts). Its originals must not run without theirs. */
+  readonly bound?: readonly string[];
 }
 
 /** The originals that the engine still has. */
@@ -44,7 +46,11 @@ export class Journal {
     );
   }
 
-  begin(app: string, { name, source, directory, paths, options, containers }: HostProject): Begun {
+  begin(
+    app: string,
+    { name, source, directory, paths, options, containers }: HostProject,
+    bound: readonly string[] = [],
+  ): Begun {
     const originals = containers.map(
       ({ id, name: title, service, isRunning, restart, startedAt, labels, networkMode, addressOn = {} }) => {
         const needs = [
@@ -62,7 +68,7 @@ export class Journal {
       paths,
       options: { ...options, env },
     };
-    const begun = { input, originals };
+    const begun = { input, originals, bound };
     this.write(app, begun);
     return begun;
   }

@@ -1,7 +1,8 @@
 // Finds out what the plan must know about this machine and the others. A cluster's agents know best; without one, it looks for itself.
 
-import { existsSync, realpathSync } from 'node:fs';
+import { existsSync, realpathSync, statSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
+import { basename, dirname, join } from 'node:path';
 import type { OrionClient } from '../../../client/index.ts';
 import { isOrionError } from '../../../lib/errors.ts';
 import { containsRange } from '../../../model/network/app-ranges.ts';
@@ -16,12 +17,13 @@ import { conversionLimits, type Finding, type Survey } from '../../../model/volu
 import { readDiskSpace } from '../../../platform/fs/disk-space.ts';
 import { fileSystemOf, isNetwork, readMountTable } from '../../../platform/fs/mount-table.ts';
 import { surveyIfPossible, surveyOn } from '../services/protect/survey.ts';
-import type { Place } from './data.ts';
+import { dataOf, pathsOf, type Place } from './data.ts';
+import { Groups, type Paths } from './groups.ts';
 import type { ImagesOnNode } from './host/projects.ts';
 import { measure } from './measure.ts';
 import type { Machine } from './plan.ts';
 import type { Subject } from './relations.ts';
-import { assumedSite, copiedOf, neededOf, type OtherMachine, type Site } from './survival.ts';
+import { assumedSite, neededOf, type OtherMachine, type Site } from './survival.ts';
 import { Tools } from './tools.ts';
 
 /** `client`: undefined if no cluster responds. `localNode`: undefined if this machine is not one of its nodes. */
@@ -32,19 +34,25 @@ export async function readMachine(
 ): Promise<Omit<Machine, 'isReplaceable'>> {
   const table = readMountTable();
   const isOnNetwork = (path: string): boolean => {
-    const system = fileSystemOf(existsSync(path) ? realpathSync(path) : path, table);
+    const system = fileSystemOf(realPathOf(path), table);
     return system !== undefined && isNetwork(system);
   };
   const tools = new Tools(all);
   const subjects = all.filter((one) => one.obstacles.length === 0 && !tools.isTool(one));
-  const copied = subjects.flatMap((one) => copiedOf(one, tools.neighboursOf(one), isOnNetwork));
-  const own = client && localNode !== undefined ? await surveyed(client, localNode, copied, true) : undefined;
-  const sizes = new Map(copied.map(({ path }) => [path, own?.findings.get(path)?.bytes ?? measure([path])]));
+  const paths: Paths = { isOnNetwork, realPathOf, isFile: (path) => existsSync(path) && statSync(path).isFile() };
+  const groups = new Groups(all, subjects, tools, paths);
+  // A part of a shared directory is copied by itself if a project that the plan leaves keeps the rest.
+  const copied = subjects.flatMap((one) => groups.copiedOf(one).concat(dataOf(one).filter(({ path }) => !isOnNetwork(path))));
+  const mounted = subjects.flatMap(pathsOf).map(({ path }) => path);
+  const own = client && localNode !== undefined ? await surveyed(client, localNode, copied, mounted) : undefined;
+  const sizes = new Map([...new Set(copied.map(({ path }) => path))].map((path) => [path, own?.findings.get(path)?.bytes ?? measure([path])]));
   const { freeBytes } = await readDiskSpace(existsSync('/var/lib') ? '/var/lib' : '/');
   const assumed = assumedSite({ spareBytes: own?.spareBytes ?? freeBytes, isOnNetwork });
   const needed = subjects.flatMap((one) => neededOf(one, isOnNetwork));
   const site: Site = {
     ...assumed,
+    ...paths,
+    hardLinkedWith: (path) => own?.findings.get(path)?.hardLinked?.[0],
     refusalOf: (path) => own?.findings.get(path)?.refusal,
     firewall: own?.firewalls && { ...own.firewalls, bridgeOf },
     ...(client && { others: await readOthers(client, localNode, needed, isOnNetwork) }),
@@ -56,6 +64,12 @@ export async function readMachine(
         ? undefined
         : paths.reduce((sum, path) => sum + (sizes.get(path) ?? 0), 0),
   };
+}
+
+/** Also of a path whose end does not exist yet. */
+function realPathOf(path: string): string {
+  if (existsSync(path)) return realpathSync(path);
+  return path === dirname(path) ? path : join(realPathOf(dirname(path)), basename(path));
 }
 
 export const imagesOn =
@@ -89,7 +103,6 @@ async function readOthers(
       client,
       metadata.name,
       needed.map(({ path }) => ({ path })),
-      false,
     );
     return {
       spareBytes: survey?.spareBytes ?? Infinity,
@@ -114,12 +127,12 @@ interface Surveyed extends Pick<Survey, 'spareBytes' | 'firewalls'> {
   readonly findings: ReadonlyMap<string, Finding | undefined>;
 }
 
-/** Undefined if the node cannot be asked, as by a user who is no admin. */
+/** Undefined if the node cannot be asked, as by a user who is no admin. With `mounted`, the paths of all projects, it also measures. */
 async function surveyed(
   client: OrionClient,
   node: string,
   places: readonly Place[],
-  measures: boolean,
+  mounted?: readonly string[],
 ): Promise<Surveyed | undefined> {
   const asked = [...new Map(places.map((one) => [one.path, one])).values()].slice(
     0,
@@ -127,11 +140,12 @@ async function surveyed(
   );
   const originals = asked.map(({ path, volume }) => ({
     source: volume === undefined ? ({ kind: 'path', path } as const) : ({ kind: 'docker', volume } as const),
-    measures,
+    measures: mounted !== undefined,
   }));
   try {
     const { spareBytes, findings, firewalls } = await surveyOn(client, node, {
       originals,
+      neighbours: [...new Set(mounted)].slice(0, conversionLimits.neighboursMax),
       readsFirewall: true,
     });
     return { spareBytes, firewalls, findings: new Map(asked.map(({ path }, at) => [path, findings[at]])) };

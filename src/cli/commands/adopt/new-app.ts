@@ -6,6 +6,7 @@ import { appNameOf } from '../../../model/apps.ts';
 import { servicePorts } from '../../../model/network/published-ports.ts';
 import { joinsEngine } from '../../../model/network/shared-networks.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
+import { sharesPorts } from '../../../model/services/container-options.ts';
 import { isReady } from '../../../model/services/replica.ts';
 import { observe, type Objects } from '../inspect/observe.ts';
 
@@ -15,11 +16,11 @@ const replicasOf = ({ metadata }: Service, objects: Objects): readonly Assignmen
 const servicesOf = (app: string, objects: Objects): readonly Service[] =>
   objects.of('Service').filter((one) => appNameOf(one) === app);
 
-/** An app that is being adopted gets clients only once it is ready, except on the networks of the host and of the engine. */
+/** An app that is being adopted gets clients only once it is ready, except on the networks of the host, the engine and another container. */
 function isOpen(service: Service, objects: Objects): boolean {
   const { metadata, spec } = service;
   const replicas = replicasOf(service, objects);
-  if (spec.container?.network === 'host' || joinsEngine(spec)) return replicas.length > 0;
+  if (sharesPorts(spec) || joinsEngine(spec)) return replicas.length > 0;
   const isServed =
     spec.networks !== undefined ||
     servicePorts(spec).some(({ publish }) => publish !== undefined) ||

@@ -4,8 +4,8 @@
 import { restartTextOf } from '../../../importing/containers/settings.ts';
 import { messageOf } from '../../../lib/errors.ts';
 import { sleep, until } from '../../../lib/until.ts';
-import { containerNameLabel, usualNameOf } from '../../../model/services/compose-names.ts';
 import { type Engine, ignoreMissing } from '../../../platform/engine/engine.ts';
+import { containerNamesOf } from './groups.ts';
 import { inspect, rejoin, setRestartPolicy, startContainer, stopContainer } from './host/operations.ts';
 import type { Original } from './journal.ts';
 import type { Subject } from './relations.ts';
@@ -47,15 +47,11 @@ export async function retire(engine: Engine, originals: readonly Original[]): Pr
 }
 
 /** Waits a while for the app's containers to take the names of the originals. Returns false if the agent uses another engine. */
-export async function awaitNames(engine: Engine, { name: app, draft }: Subject): Promise<boolean> {
-  const filters = encodeURIComponent(JSON.stringify({ label: [`orion.app=${app}`] }));
+export async function awaitNames(engine: Engine, subject: Subject): Promise<boolean> {
+  const filters = encodeURIComponent(JSON.stringify({ label: [`orion.app=${subject.name}`] }));
   const own = await engine.ask<readonly object[]>({ path: `/containers/json?all=1&filters=${filters}` });
   if (own.length === 0) return false;
-  const names = (draft?.services ?? []).map(
-    (one) =>
-      (one.get('labels') as Record<string, string> | undefined)?.[containerNameLabel] ??
-      usualNameOf(one.name),
-  );
+  const names = containerNamesOf(subject);
   const areTaken = async (): Promise<boolean> => {
     const holders = await Promise.all(names.map((name) => inspect(engine, name).catch(ignoreMissing)));
     return holders.every((one) => one?.Config.Labels?.['orion.agent'] !== undefined);

@@ -1,22 +1,23 @@
 // Plans the projects of a machine together: which ones orion takes, whether they then survive, and why it leaves the others. Pure.
 //
 // A1. A project that is left keeps working: nothing that it reaches or mounts is taken away, unless the plan names it as a tool.
-// A2. No two apps get one volume, so each can move alone. A path that two projects use stays on the machine.
+// A2. Apps that share data or a namespace move together (groups.ts), so each survives only if all of them can move.
 // A3. An app survives only if its clients can still reach it afterwards.
 //
 // Besides proxies and tools, these projects stay under Compose:
 // - Watchtower, a project that needs an edit, and one of which no container runs.
 // - One with a container that is unhealthy, paused or keeps crashing. On Podman before 5.1, also one with a restart policy.
-// - Projects that share a volume of the engine or a container's network, and one whose own network is used by a project that
-//   stays.
+// - One that shares a volume of the engine, a container's namespace or its own network with a project that stays.
 
 import type { Neighbours } from '../../../importing/other-users.ts';
+import { present } from '../../../lib/assert.ts';
 import { isWithin } from '../../../lib/posix-path.ts';
 import type { Survives } from '../../../protocol/api/apps.ts';
 import { withAccess } from './access/verdict.ts';
 import { changesOf } from './changes.ts';
-import { dataOf, overlaps } from './data.ts';
-import { isInCluster, itemsOf, joins, sharedNetworksOf, staysOn, type Subject } from './relations.ts';
+import { dataOf, isVariant, overlaps } from './data.ts';
+import { boundSetsOf, containerNamesOf, Groups, joins, startOrderOf } from './groups.ts';
+import { isInCluster, itemsOf, sharedNetworksOf, staysOn, type Subject } from './relations.ts';
 import { assumedSite, Forecast, type Outlook, type Site } from './survival.ts';
 import { Tools } from './tools.ts';
 
@@ -36,10 +37,14 @@ export interface Step {
   readonly subject: Subject;
   readonly item: Item;
   readonly neighbours: Neighbours;
+  /** The projects that are adopted in one go, in the order of their starts. It is one of them. */
+  readonly bound: readonly Subject[];
 }
 
 export interface Plan {
   readonly steps: readonly Step[];
+  /** The projects that stay under Compose. */
+  readonly staying: Neighbours;
   /** About the tools that will see only outdated data, and the projects that stay stopped. */
   readonly warnings: readonly string[];
 }
@@ -63,17 +68,30 @@ const copiedBytesPerSecond = 50 * 2 ** 20;
 /** `all`: also those that the user has not chosen, with that as their obstacle. */
 export function planAdoption(all: readonly Subject[], machine: Machine): Plan {
   const tools = new Tools(all);
-  const forecast = new Forecast(machine.site ?? boundlessSite, machine.measure);
-  const left = leftOf(all, tools, forecast, machine.refusals);
+  const { site = boundlessSite } = machine;
+  const forecast = new Forecast(site, machine.measure);
+  const candidates = all.filter((one) => one.obstacles.length === 0 && !tools.isTool(one));
+  const atBest = new Groups(all, candidates, tools, site);
+  const left = leftOf(all, tools, (one) => forecast.refusalsOf(one, atBest), machine.refusals);
+  const adopted = all.filter((one) => !left.has(one));
+  const taken = all.filter((one) => !left.has(one) || isApp(one));
+  const groups = new Groups(all, taken, tools, site);
+  const outlooks = new Map(adopted.map((one) => [one, forecast.outlookOf(one, groups)]));
+  const boundSets = boundSetsOf(adopted);
   const warningOf = (one: Subject): readonly string[] =>
     [tools.warningOf(one, (app) => !left.has(app) || isInCluster(app)) ?? []].flat();
   const steps = all.map((subject): Step => {
     const { name: project, project: host } = subject;
-    const neighbours = tools.neighboursOf(subject);
+    const bound = boundSets.find((one) => one.includes(subject)) ?? [subject];
+    const neighbours = {
+      ...tools.neighboursOf(subject),
+      deferred: groups.fatesOf(subject).flatMap(({ use, isDeferred }) => (isDeferred ? use.source : [])),
+      bound: bound.flatMap((one) => (one === subject ? [] : one.project.containers.map(({ name }) => name))),
+    };
     const reasons = left.get(subject);
     const item: Item =
       reasons === undefined
-        ? adoption(subject, forecast.outlookOf(subject, neighbours), machine)
+        ? adoption(subject, groups.groupOf(subject), outlooks, machine)
         : {
             project,
             action: 'leave',
@@ -81,20 +99,33 @@ export function planAdoption(all: readonly Subject[], machine: Machine): Plan {
             survives: 'no',
             reasons,
           };
-    return { subject, item: { ...item, reasons: [...item.reasons, ...warningOf(subject)] }, neighbours };
+    return {
+      subject,
+      item: { ...item, reasons: [...item.reasons, ...warningOf(subject)] },
+      neighbours,
+      bound,
+    };
   });
   const halted = [...left.keys()]
     .filter(({ isBegun }) => isBegun)
     .map(({ name }) => `${name} may not be running: its conversion has begun, and does not continue now`);
   const hasRouter = machine.site?.others.some(({ keepsWebPorts }) => keepsWebPorts !== true) ?? true;
-  return { steps: withAccess(steps, hasRouter), warnings: [...all.flatMap(warningOf), ...halted] };
+  return {
+    steps: withAccess(steps, hasRouter),
+    staying: tools.among(all.filter((one) => !taken.includes(one) && !isVariant(one, taken))),
+    warnings: [...all.flatMap(warningOf), ...halted],
+  };
 }
+
+/** orion has it already, and its containers no longer run. */
+const isApp = (subject: Subject): boolean =>
+  isInCluster(subject) && !subject.project.containers.some(({ isRunning }) => isRunning);
 
 /** With the reasons. A project that is left can hold back another, so this repeats until nothing changes. */
 function leftOf(
   all: readonly Subject[],
   tools: Tools,
-  forecast: Forecast,
+  refusalsOf: (subject: Subject) => readonly string[],
   ofCluster: Machine['refusals'],
 ): ReadonlyMap<Subject, readonly string[]> {
   const left = new Map<Subject, readonly string[]>();
@@ -102,15 +133,23 @@ function leftOf(
     if (subject.access?.stays.length) return subject.access.stays;
     if (subject.obstacles.length > 0 || subject.isBegun) return subject.obstacles;
     if (tools.isTool(subject)) return ['it mounts the data of other projects, and would tie them together'];
-    const refusals = forecast.refusalsOf(subject, tools.neighboursOf(subject));
+    const refusals = refusalsOf(subject);
     if (refusals.length > 0) return refusals;
     const refused = ofCluster?.get(subject) ?? [];
     if (refused.length > 0) return refused;
+    const unjoined = unjoinedOf(subject, all, (one) => left.has(one));
+    if (unjoined.length > 0) return unjoined;
     const before = new Set(all.slice(0, all.indexOf(subject)));
     return all.flatMap((other) => {
       if (other === subject) return [];
       const claim = before.has(other) && !left.has(other) ? claimOf(subject, other) : undefined;
-      return dataBondOf(subject, other, tools) ?? bondOf(subject, other, left.has(other)) ?? claim ?? [];
+      const stays = left.has(other) && !isApp(other) && !isVariant(other, [subject]);
+      return (
+        (stays ? dataBondOf(subject, other, tools) : undefined) ??
+        bondOf(subject, other, left.has(other)) ??
+        claim ??
+        []
+      );
     });
   };
   for (let size = -1; size !== left.size;) {
@@ -123,13 +162,16 @@ function leftOf(
   return left;
 }
 
-/** A1. The data that the two would no longer share. A volume of the engine cannot stay, and neither can files that travel with an app. */
+/** A1. What it would no longer share with `other`, which stays. A volume of the engine cannot stay, and neither can files that travel with an app. */
 function dataBondOf(subject: Subject, other: Subject, tools: Tools): string | undefined {
   const claims = tools.claims(other, subject);
   const shared = dataOf(subject).find(
     ({ volume }) => volume !== undefined && claims.some((one) => one.volume === volume),
   );
-  if (shared !== undefined) return `${other.name} also mounts its volume ${shared.volume}`;
+  if (shared !== undefined)
+    return `${other.name} stays under Compose, and also mounts its volume ${shared.volume}`;
+  if (joins(other, subject))
+    return `${other.name} stays under Compose, and shares a namespace with one of its containers`;
   const { directory = '/' } = subject.draft ?? {};
   const written = claims.filter(({ path, isReadOnly }) => !isReadOnly && !isWithin(directory, [path]));
   const sent = itemsOf(subject, 'mounts').find(
@@ -140,9 +182,29 @@ function dataBondOf(subject: Subject, other: Subject, tools: Tools): string | un
   );
 }
 
+/** A container never runs outside the namespace that it asks for, so that must be one of an app. */
+function unjoinedOf(
+  subject: Subject,
+  all: readonly Subject[],
+  isLeft: (one: Subject) => boolean,
+): readonly string[] {
+  const absent = [...(subject.draft?.data.joined ?? [])].flatMap(([name, service]) =>
+    service === undefined ? name : [],
+  );
+  if (absent.length === 0) return [];
+  const taken = all.filter((one) => !isLeft(one));
+  const lacking = absent.filter((name) => taken.every((one) => !containerNamesOf(one).includes(name)));
+  if (lacking.length > 0)
+    return lacking.map(
+      (name) => `it shares a namespace with the container ${name}, which orion does not take`,
+    );
+  return startOrderOf(taken).includes(subject)
+    ? []
+    : ['it waits for projects that join the namespaces of each other'];
+}
+
 /** A1. What `other` would lose. */
 function bondOf(subject: Subject, other: Subject, isLeft: boolean): string | undefined {
-  if (joins(other, subject)) return `${other.name} shares a namespace with one of its containers`;
   if (!isLeft || !other.project.containers.some(({ isRunning }) => isRunning)) return undefined;
   const network = sharedNetworksOf(subject, other).find((name) => !staysOn(subject, name));
   return (
@@ -159,16 +221,32 @@ function claimOf(subject: Subject, other: Subject): string | undefined {
   return taken && `${other.name} also has a service that becomes ${taken.name}: rename one of them`;
 }
 
-function adoption(subject: Subject, outlook: Outlook, machine: Machine): Item {
-  const { name, project, draft, isBegun } = subject;
+const namedMax = 3;
+
+const namesOf = (some: readonly Subject[]): string =>
+  some.length > namedMax + 1
+    ? `${namesOf(some.slice(0, namedMax))} and ${some.length - namedMax} more`
+    : some.map(({ name }) => name).join(', ');
+
+function adoption(
+  subject: Subject,
+  group: readonly Subject[],
+  outlooks: ReadonlyMap<Subject, Outlook>,
+  machine: Machine,
+): Item {
+  const { name, project, isBegun } = subject;
+  const outlook = present(outlooks.get(subject), 'an adopted project has an outlook');
+  const others = group.filter((one) => one !== subject);
+  const tied = outlook.ties.length > 0 ? [] : others.filter((one) => outlooks.get(one)?.ties.length);
   const ties = [
     ...(machine.isReplaceable ? [] : ['automatic failover begins with three machines, or two and a witness']),
-    ...outlook.ties, // A2
+    ...outlook.ties,
+    ...(tied.length > 0 ? [`it moves only with ${namesOf(tied)}, which cannot leave this machine`] : []), // A2
   ];
-  const { bytes } = outlook;
-  const isManual = [draft?.imageVolumes, ...(draft?.lists?.['volumes'] ?? [])].some(
-    (one) => one !== undefined && 'failover' in one && one.failover === 'manual',
-  );
+  const { bytes, stoppedBytes } = outlook;
+  const isManual = group
+    .flatMap(({ draft }) => [draft?.imageVolumes, ...(draft?.lists?.['volumes'] ?? [])])
+    .some((one) => one !== undefined && 'failover' in one && one.failover === 'manual');
   return {
     project: name,
     action: 'adopt',
@@ -176,10 +254,11 @@ function adoption(subject: Subject, outlook: Outlook, machine: Machine): Item {
     survives: ties.length > 0 ? 'no' : isManual ? 'manual' : 'yes',
     bytes,
     downtimeSeconds:
-      bytes === undefined ? undefined : restartSeconds + Math.round(bytes / copiedBytesPerSecond),
+      bytes === undefined ? undefined : restartSeconds + Math.round(stoppedBytes / copiedBytesPerSecond),
     reasons: [
       ...(isBegun ? ['an earlier command has begun it'] : []),
       ...ties,
+      ...(others.length > 0 && tied.length === 0 ? [`it moves together with ${namesOf(others)}`] : []),
       ...project.differences.map((one) => `taken from its containers: ${one}`),
       ...changesOf(subject),
     ],

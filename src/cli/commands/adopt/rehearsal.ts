@@ -56,10 +56,16 @@ async function rehearse(
   const assumed = {
     disk: diskOf(project),
     hosts,
-    stopped: running.map(({ name }) => name),
+    stopped: [...running.map(({ name }) => name), ...(neighbours.bound ?? [])],
     freePorts: running.flatMap(({ ports }) => ports.map(({ published }) => published)),
   };
-  const request = { paths, options: { ...options, adapts: true }, protect: true, move: false, yes: true };
+  const request = {
+    paths,
+    options: { ...options, adapts: true, isPlan: true },
+    protect: true,
+    move: false,
+    yes: true,
+  };
   const compose = await ComposeStart.read(client, { ...request, neighbours, assumed }, terminal);
   await compose.plan();
   const { draft, conversion } = compose;

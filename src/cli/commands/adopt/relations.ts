@@ -62,12 +62,3 @@ export const staysOn = (subject: Subject, network: string): boolean =>
 
 export const draftedLansOf = (service: ServiceDraft): readonly Lan[] =>
   lansOf<Lan>({ container: service.get('container') as object | undefined });
-
-/** Whether a container of `subject` is in a namespace of one of `other`, such as the network of a VPN. */
-export const joins = (subject: Subject, other: Subject): boolean =>
-  subject.project.containers
-    .flatMap(({ networkMode, otherModes = [] }) => [networkMode, ...otherModes])
-    .flatMap((mode) => /^container:(.+)/.exec(mode ?? '')?.[1] ?? [])
-    .some((joined) =>
-      other.project.containers.some(({ id, name }) => name === joined || id.startsWith(joined)),
-    );

@@ -58,7 +58,12 @@ export function subjectOf(found: HostProject, { cluster, localNode, begun }: Set
     // Its own containers still listen on its ports.
     const facts = { ...cluster, listenerOn: undefined, protection: { isAsked: true, localNode } };
     if (obstacles.length === 0)
-      draft = convertCompose(diskOf(project), project.paths, { ...project.options, adapts: true }, facts);
+      draft = convertCompose(
+        diskOf(project),
+        project.paths,
+        { ...project.options, adapts: true, isPlan: true },
+        facts,
+      );
   } catch (error) {
     obstacles = messageOf(error).split('\n');
   }

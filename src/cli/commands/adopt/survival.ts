@@ -1,8 +1,5 @@
 // Foresees what the cluster will say of an app after its adoption: which data gets a copy, and whether another machine can run it. Pure.
 
-import type { ServiceDraft } from '../../../importing/draft.ts';
-import type { Neighbours } from '../../../importing/other-users.ts';
-import { isWithin } from '../../../lib/posix-path.ts';
 import type { Lan } from '../../../model/network/lan-schema.ts';
 import type { Firewall } from '../../../model/network/port-facts-schema.ts';
 import { requiredPaths } from '../../../model/scheduling/paths.ts';
@@ -10,7 +7,8 @@ import type { Mount } from '../../../model/services/container-schema.ts';
 import { isSystemPath } from '../../../model/services/system-paths.ts';
 import { formatBytes } from '../../../views/text.ts';
 import { firewallRefusalOf, type HostFirewall, lackingRulesOf } from './access/firewall.ts';
-import { dataOf, type DraftedMount, overlaps, type Place } from './data.ts';
+import { movingOf, pathsOf, type Place } from './data.ts';
+import type { Groups, Paths } from './groups.ts';
 import { draftedLansOf, type Subject } from './relations.ts';
 
 export interface OtherMachine {
@@ -29,12 +27,13 @@ export interface OtherMachine {
 }
 
 /** This machine and its surroundings. */
-export interface Site {
+export interface Site extends Paths {
   /** The space for volumes. */
   readonly spareBytes: number;
-  readonly isOnNetwork: (path: string) => boolean;
   /** Why a conversion would refuse the path. */
   readonly refusalOf: (path: string) => string | undefined;
+  /** Another mounted path that has hard links to its files. */
+  readonly hardLinkedWith: (path: string) => string | undefined;
   /** Undefined if no agent can read it. */
   readonly firewall?: HostFirewall | undefined;
   readonly others: readonly OtherMachine[];
@@ -52,26 +51,14 @@ export function assumedSite({ spareBytes, isOnNetwork }: Pick<Site, 'spareBytes'
     hasPath: (path: string) =>
       isOnNetwork(path) || (isSystemPath(path) && (!path.startsWith('/dev/') || virtualDevices.test(path))),
   };
-  return { spareBytes, isOnNetwork, refusalOf: () => undefined, others: [other, { ...other }] };
+  return { spareBytes, isOnNetwork, realPathOf: (path) => path, isFile: () => false, refusalOf: () => undefined, hardLinkedWith: () => undefined, others: [other, { ...other }] };
 }
-
-const sharerOf = (path: string, { mounts }: Neighbours): string | undefined =>
-  mounts.find(({ source }) => overlaps(source, path))?.project;
-
-/** What a conversion copies if there is space. */
-export const copiedOf = (
-  subject: Subject,
-  neighbours: Neighbours,
-  isOnNetwork: Site['isOnNetwork'],
-): readonly Place[] =>
-  dataOf(subject).filter(
-    ({ path, volume }) =>
-      volume !== undefined || (sharerOf(path, neighbours) === undefined && !isOnNetwork(path)),
-  );
 
 export interface Outlook {
   /** Undefined if some of the data cannot be measured. */
   readonly bytes: number | undefined;
+  /** The part of them that is copied while it is stopped. */
+  readonly stoppedBytes: number;
   /** Why it would not survive. */
   readonly ties: readonly string[];
 }
@@ -81,6 +68,8 @@ export class Forecast {
   readonly #site: Site;
   readonly #measure: (paths: readonly string[]) => number | undefined;
   readonly #spare: Map<Site | OtherMachine, number>;
+  /** By path: why it gets no copy, if so. Apps that share it need its space only once. */
+  readonly #decided = new Map<string, string | undefined>();
 
   constructor(site: Site, measure: (paths: readonly string[]) => number | undefined) {
     this.#site = site;
@@ -89,9 +78,9 @@ export class Forecast {
   }
 
   /** Why its conversion would be refused, by which time it has been stopped, or would open or close a port. */
-  refusalsOf(subject: Subject, neighbours: Neighbours): readonly string[] {
-    const { spareBytes, isOnNetwork, refusalOf, firewall } = this.#site;
-    const copied = copiedOf(subject, neighbours, isOnNetwork);
+  refusalsOf(subject: Subject, groups: Groups): readonly string[] {
+    const { spareBytes, refusalOf, firewall } = this.#site;
+    const copied = groups.copiedOf(subject).filter(({ path }) => !isDeferred(path, subject, groups));
     const bytes =
       this.#measure(copied.flatMap(({ path, volume }) => (volume === undefined ? [] : path))) ?? 0;
     return [
@@ -106,62 +95,85 @@ export class Forecast {
     ];
   }
 
-  outlookOf(subject: Subject, neighbours: Neighbours): Outlook {
+  outlookOf(subject: Subject, groups: Groups): Outlook {
     const { others, isOnNetwork } = this.#site;
+    const lacksOf = (other: OtherMachine, one: Subject): readonly string[] => lacksOn(other, one, this.#site, groups);
     const [best] = others
-      .map((other) => ({ other, lacks: lacksOn(other, subject, this.#site) }))
-      .sort((a, b) => a.lacks.length - b.lacks.length || this.#spareOn(b.other) - this.#spareOn(a.other));
-    const { bytes, ties } = this.#copy(copiedOf(subject, neighbours, isOnNetwork), best?.other);
+      .map((other) => ({ other, lacks: groups.groupOf(subject).flatMap((one) => lacksOf(other, one)).length }))
+      .sort((a, b) => a.lacks - b.lacks || this.#spareOn(b.other) - this.#spareOn(a.other));
+    const holder = best?.other;
+    const fates = groups.fatesOf(subject);
+    const copied = groups.copiedOf(subject);
+    const sizes = this.#copy(copied, holder);
+    const isReadElsewhere = (path: string): boolean =>
+      fates.some(({ root, isOnlyRead }) => root === path && isOnlyRead) && holder?.hasPath(path) === true;
+    const uncopied = copied.flatMap(({ path, volume }) => {
+      const why = isReadElsewhere(path) ? undefined : this.#decided.get(path);
+      return why === undefined ? [] : `${volume ?? path} stays on this machine: ${why}`;
+    });
     const staying = pathsOf(subject).flatMap(({ path, title, isWritable, obstacle }) => {
-      const sharer = sharerOf(path, neighbours);
-      const cause = obstacle ?? (sharer && `${sharer} uses it, too`);
+      const { root, keeper } = fates.find(({ use }) => use.source === path) ?? {};
+      const cause = obstacle ?? (root === undefined && keeper ? `${keeper} uses it, too` : undefined);
       return cause === undefined || !isWritable || isOnNetwork(path)
         ? []
         : `${title} stays on this machine: ${cause}`;
     });
-    return { bytes, ties: [...staying, ...ties, ...(best?.lacks ?? [])] };
+    const sum = (some: typeof sizes): number => some.reduce((total, { size = 0 }) => total + size, 0);
+    return {
+      bytes: sizes.some(({ size }) => size === undefined) ? undefined : sum(sizes),
+      stoppedBytes: sum(sizes.filter(({ path }) => !isDeferred(path, subject, groups))),
+      ties: [...staying, ...uncopied, ...(holder === undefined ? [] : lacksOf(holder, subject))],
+    };
   }
 
   #spareOn(machine: Site | OtherMachine | undefined): number {
     return machine === undefined ? Infinity : Math.max(0, this.#spare.get(machine) ?? 0);
   }
 
-  /** In the order of importing/protection.ts: volumes of the engine, which cannot stay, and then paths by size. */
-  #copy(places: readonly Place[], holder: OtherMachine | undefined): Outlook {
-    const sized = places.map((place) => ({ place, size: this.#measure([place.path]) }));
-    const weightOf = ({ place, size = 0 }: (typeof sized)[number]): number =>
-      place.volume === undefined ? size : -1;
-    const ties: string[] = [];
-    let bytes = 0;
-    for (const {
-      place: { path, volume },
-      size = 0,
-    } of sized.toSorted((a, b) => weightOf(a) - weightOf(b))) {
-      const lack =
-        size > this.#spareOn(holder)
-          ? `no other machine has space for its ${formatBytes(size)}`
-          : size > this.#spareOn(this.#site) && `there is no space to hold its ${formatBytes(size)} twice`;
-      if (lack !== false) ties.push(`${volume ?? path} stays on this machine: ${lack}`);
-      if (lack !== false && volume === undefined) continue;
-      bytes += size;
+  /**
+   * Decides those of `places` that no earlier app has, and returns the ones that take space. It goes in the order of
+   * importing/protection.ts: volumes of the engine, which cannot stay, and then paths by size.
+   */
+  #copy(places: readonly Place[], holder: OtherMachine | undefined): readonly SizedPlace[] {
+    const weightOf = ({ volume, size = 0 }: SizedPlace): number => (volume === undefined ? size : -1);
+    const sized = places
+      .filter(({ path }) => !this.#decided.has(path))
+      .map(({ path, volume }) => ({ path, volume, size: this.#measure([path]) }));
+    const taken: SizedPlace[] = [];
+    for (const place of sized.toSorted((a, b) => weightOf(a) - weightOf(b))) {
+      const obstacle = this.#obstacleTo(place, holder);
+      this.#decided.set(place.path, obstacle);
+      if (obstacle !== undefined && place.volume === undefined) continue;
+      taken.push(place);
       for (const machine of [this.#site, holder ?? []].flat())
-        this.#spare.set(machine, this.#spareOn(machine) - size);
+        this.#spare.set(machine, this.#spareOn(machine) - (place.size ?? 0));
     }
-    return { bytes: sized.some(({ size }) => size === undefined) ? undefined : bytes, ties };
+    return taken;
+  }
+
+  #obstacleTo({ path, size = 0 }: SizedPlace, holder: OtherMachine | undefined): string | undefined {
+    const linked = this.#site.hardLinkedWith(path);
+    const lacks = [
+      ['another machine', size - this.#spareOn(holder)],
+      ['this machine', size - this.#spareOn(this.#site)],
+    ] as const;
+    const needs = lacks.flatMap(([where, bytes]) => (bytes > 0 ? `${formatBytes(bytes)} more on ${where}` : []));
+    return (
+      this.#site.refusalOf(path) ??
+      (linked && `its files have hard links in ${linked}`) ??
+      (needs.length > 0 ? `its ${formatBytes(size)} need ${needs.join(', and ')}` : undefined)
+    );
   }
 }
 
-/** A service on every node has nothing to take elsewhere. */
-const movingOf = ({ draft }: Subject): readonly ServiceDraft[] =>
-  (draft?.services ?? []).filter((one) => one.get('everyNode') !== true);
-
-/** The paths of the machine that its moving services need. */
-function pathsOf(subject: Subject): NonNullable<Subject['draft']>['data']['paths'] {
-  const sources = movingOf(subject).flatMap((one) => (one.get('mounts') ?? []) as readonly DraftedMount[]);
-  return (subject.draft?.data.paths ?? []).filter(({ path }) =>
-    sources.some(({ source = '/' }) => isWithin(source, [path])),
-  );
+interface SizedPlace extends Place {
+  /** Undefined if it cannot be measured. */
+  readonly size: number | undefined;
 }
+
+/** Whether it is copied only at the end, while the app runs. */
+const isDeferred = (path: string, subject: Subject, groups: Groups): boolean =>
+  groups.fatesOf(subject).some((one) => one.root === path && one.isDeferred);
 
 /** The paths that another machine must have: those that it only reads, those of shares, and those of the system. */
 export function neededOf(
@@ -177,7 +189,7 @@ export function neededOf(
   ];
 }
 
-function lacksOn(other: OtherMachine, subject: Subject, { isOnNetwork, firewall }: Site): readonly string[] {
+function lacksOn(other: OtherMachine, subject: Subject, { isOnNetwork, firewall }: Site, groups: Groups): readonly string[] {
   const services = movingOf(subject);
   const devices = services
     .flatMap((one) => (one.get('devices') ?? []) as readonly (string | { source: string; optional?: true })[])
@@ -188,6 +200,7 @@ function lacksOn(other: OtherMachine, subject: Subject, { isOnNetwork, firewall 
   });
   return [
     ...neededOf(subject, isOnNetwork)
+      .filter(({ path }) => groups.fatesOf(subject).every(({ use, root }) => use.source !== path || root === undefined))
       .filter(({ path }) => !other.hasPath(path))
       .map(({ title }) => `it needs ${title} on another machine, too`),
     ...[...new Set(devices)]

@@ -10,7 +10,7 @@
 import type { Neighbours } from '../../../importing/other-users.ts';
 import { isWithin } from '../../../lib/posix-path.ts';
 import { isSystemPath } from '../../../model/services/system-paths.ts';
-import { dataOf, isBelow, type Mounted, mountsOf, overlaps, type Place } from './data.ts';
+import { dataOf, isBelow, isVariant, type Mounted, mountsOf, overlaps, type Place } from './data.ts';
 import { isInCluster, type Subject } from './relations.ts';
 
 const backupTools = /backup|restic|backrest|borg|kopia|duplica(?:ti|cy|ity)|rsnapshot|zerobyte/;
@@ -70,14 +70,23 @@ export class Tools {
   }
 
   neighboursOf(subject: Subject): Neighbours {
-    const others = this.#all.filter((one) => one !== subject);
+    const others = this.#all.filter((one) => one !== subject && !isVariant(one, [subject]));
+    return this.among(others, (one) => this.claims(one, subject));
+  }
+
+  /** Without `claimsOf`, all mounts count but those of tools and of the system. */
+  among(
+    others: readonly Subject[],
+    claimsOf = (one: Subject): readonly Mounted[] =>
+      mountsOf(one).filter((mount) => !isSystemPath(mount.path) && !this.#mounts.has(mount)),
+  ): Neighbours {
     return {
       tools: others
         .filter((one) => this.isTool(one))
         .flatMap(({ project }) => project.containers.map(({ name }) => name)),
       mounts: others.flatMap((one) =>
-        this.claims(one, subject).flatMap(({ path: source, volume }) =>
-          volume === undefined ? { project: one.name, source } : [],
+        claimsOf(one).flatMap(({ path: source, volume, isReadOnly }) =>
+          volume === undefined ? { project: one.name, source, isWritable: !isReadOnly } : [],
         ),
       ),
     };

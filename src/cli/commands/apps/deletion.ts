@@ -13,6 +13,7 @@ import type { ObjectKind } from '../../../model/kinds.ts';
 import type { Repository, Volume } from '../../../model/objects.ts';
 import { secretsOf } from '../../../model/security/secret-references.ts';
 import { activeBindings } from '../../../model/services/binding.ts';
+import { guestsOf } from '../../../model/services/dependencies.ts';
 import { settingsOf } from '../../../model/services/references.ts';
 import { listItems } from '../../connection/endpoints.ts';
 import { objectName } from '../../kinds.ts';
@@ -59,8 +60,10 @@ export async function planDeletion(client: OrionClient, app: AppMembers): Promis
   const users = new Set(members.map(serviceNameOfMember));
   const unused = volumes.filter((one) => isOwned(one) && one.status.usedBy.every((user) => users.has(user)));
   const commands = unused.map(({ metadata }) => `orion delete volume ${metadata.name}`);
+  const guests = guestsOf(app, await listItems(client, 'services'));
+  const stops = guests.length === 0 ? '' : `, stops ${guests.join(', ')} in its network or namespaces`;
   return {
-    consequence: `this deletes the app ${app.name} (${deleted.join(', ')})${repository?.before ?? ''}, and keeps its data`,
+    consequence: `this deletes the app ${app.name} (${deleted.join(', ')})${repository?.before ?? ''}${stops}, and keeps its data`,
     kept,
     notes: [
       kept.length > 0 &&

@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import type { OrionClient } from '../../../client/index.ts';
 import { ejectedProject, type EjectedService } from '../../../importing/eject/project.ts';
 import { OrionError } from '../../../lib/errors.ts';
+import { firstNameOf } from '../../../model/services/compose-names.ts';
 import { type AppMembers, appNameOf, volumesOfApp } from '../../../model/apps.ts';
 import { defaultAddressIn } from '../../../model/network/default-address.ts';
 import type { Service, Volume } from '../../../model/objects.ts';
@@ -108,6 +109,7 @@ export class EjectCommand extends ClientCommand {
         links: findLans([]).links,
       },
       containers: await engine.containers(names),
+      otherContainers: new Map(others.map((one) => [one.metadata.name, firstNameOf(one)])),
       movedPorts: await movedPortsHere(client, app.name),
     });
     const loads = new Map<string, boolean>();
@@ -115,7 +117,7 @@ export class EjectCommand extends ClientCommand {
       if (file === undefined) continue;
       loads.set(file, await engine.load(image, directory.pathOf(file), signal));
     }
-    const notes = notesOn(app, volumes, (await client.listAll('routes')).items);
+    const notes = notesOn(app, volumes, (await client.listAll('routes')).items, others);
 
     // E1.
     await whileStopped(app, { client, signal, say: (text) => this.say(text) }, async (assertUntouched) => {

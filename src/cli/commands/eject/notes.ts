@@ -5,6 +5,8 @@ import { gpusOf } from '../../../importing/eject/service.ts';
 import { type AppMembers, appNameOf, membersOf, serviceNameOfMember } from '../../../model/apps.ts';
 import type { Route, Service, Volume } from '../../../model/objects.ts';
 import { activeBindings, boundNode, keptVolumesOf } from '../../../model/services/binding.ts';
+import { joinedServicesOf } from '../../../model/services/container-options.ts';
+import { guestsOf } from '../../../model/services/dependencies.ts';
 import { hasLayer } from '../../../model/services/layer.ts';
 import { originsOf } from '../../../model/services/mounted-files.ts';
 import { isSystemPath } from '../../../model/services/system-paths.ts';
@@ -26,17 +28,26 @@ export function notesOn(
   app: AppMembers,
   volumes: readonly Volume[],
   routes: readonly Route[],
+  others: readonly Service[],
 ): readonly string[] {
   const left = [...routes.filter((one) => appNameOf(one) === app.name), ...app.jobs].map(
     ({ kind, metadata }) => objectName(kind, metadata.name),
   );
+  const guests = guestsOf(app, others);
+  const joined = app.services
+    .flatMap(({ spec }) => joinedServicesOf(spec))
+    .filter((name) => others.some(({ metadata }) => metadata.name === name));
   return [
     ...app.services.flatMap(notesOnService),
+    guests.length > 0 &&
+      `these services share a namespace with it, and cannot run in orion without it: ${guests.join(', ')}`,
+    joined.length > 0 &&
+      `it shares a namespace with ${[...new Set(joined)].join(', ')}, and runs only on the same machine`,
     ...volumes.map((volume) => {
-      const [others, { name }] = [otherUsersOf(volume, app), volume.metadata];
+      const [users, { name }] = [otherUsersOf(volume, app), volume.metadata];
       return (
-        others.length > 0 &&
-        `data/${name} is a copy, and ${others.join(', ')} still use the volume. To share it under Compose, stop all these apps before you eject the first, and replace all copies but one by links`
+        users.length > 0 &&
+        `data/${name} is a copy, and ${users.join(', ')} still use the volume. To share it under Compose, stop all these apps before you eject the first, and replace all copies but one by links`
       );
     }),
     left.length > 0 && `Compose has no routes and jobs, so these are left out: ${left.join(', ')}`,

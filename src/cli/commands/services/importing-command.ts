@@ -96,9 +96,21 @@ export abstract class ImportingCommand extends FollowCommand {
     }
     if (this.exitCode !== 0) return;
     for (const note of (await compose?.closingNotes()) ?? []) this.say(`note: ${printable(note)}`);
-    const automatic = await compose?.withFailover();
-    if (automatic !== undefined) await this.#apply(client, automatic, request);
-    await this.saySurvival(client, draft.name, compose);
+    if (compose?.isProvisional !== true) await this.finishStart(client, draft.name, request, compose);
+  }
+
+  /** The last steps of a start whose app works. */
+  protected async finishStart(
+    client: OrionClient,
+    app: string,
+    request: ImportRequest,
+    compose?: ComposeStart,
+  ): Promise<void> {
+    const released = compose?.released();
+    const final = (await compose?.withFailover()) ?? released;
+    if (final !== undefined) await this.#apply(client, final, request);
+    await compose?.protectGroup();
+    await this.saySurvival(client, app, compose);
   }
 
   protected showApplied(response: ApplyResponse): Promise<void> {

@@ -9,6 +9,7 @@ import type { Cluster, Port } from '../../../importing/compose/translate/app.ts'
 import type { Protection } from '../../../importing/compose/translate/storage.ts';
 import { lossesText, variablesFor } from '../../../importing/losses.ts';
 import type { Neighbours } from '../../../importing/other-users.ts';
+import { protectGroupOf } from '../../../importing/protect-running.ts';
 import type { ProtectionPlan } from '../../../importing/protection.ts';
 import { isOrionError, OrionError } from '../../../lib/errors.ts';
 import type { Manifest } from '../../../model/command.ts';
@@ -19,7 +20,7 @@ import { stackFactsOf } from '../../../model/network/stack-facts.ts';
 import type { Node, Volume } from '../../../model/objects.ts';
 import { workersOf } from '../../../model/scheduling/witness.ts';
 import { imageMountsOf } from '../../../model/services/image-volumes.ts';
-import { isShown } from '../../../model/volumes/conversion.ts';
+import { isInConversionOf, isShown } from '../../../model/volumes/conversion.ts';
 import { failsOverByItself } from '../../../model/volumes/policy.ts';
 import { readDefaultAddresses } from '../../../platform/engine/default-addresses.ts';
 import { engineSocket } from '../../../platform/engine/engine-socket.ts';
@@ -61,6 +62,8 @@ export interface ComposeRequest {
   readonly yes: boolean;
   /** Only `orion adopt` has them. */
   readonly neighbours?: Neighbours;
+  /** `orion adopt` may still return it to Compose, with the projects to which it is bound. */
+  readonly isProvisional?: boolean;
   /** For a plan of `orion adopt`: how things will be at the start. */
   readonly assumed?: {
     readonly disk: Disk;
@@ -110,6 +113,8 @@ export class ComposeStart {
     this.#protection = {
       isAsked: request.protect,
       isAdoption: request.neighbours !== undefined,
+      isProvisional: request.isProvisional === true,
+      writtenByOthers: (request.neighbours?.mounts ?? []).flatMap(({ source, isWritable }) => (isWritable ? source : [])),
       localNode: state.localNode,
       command: commandOf(request, '--protect'),
     };
@@ -158,7 +163,7 @@ export class ComposeStart {
 
   /** Whether the start shows how the data is protected. That of a project without any stays quiet. */
   get showsProtection(): boolean {
-    return this.#request.protect === true || this.#home?.hasData === true;
+    return this.#request.protect === true || this.#home?.hasData === true || this.conversion !== undefined;
   }
 
   /** Plans the protection of the data, and changes nothing. `draft` is final afterwards. */
@@ -236,6 +241,21 @@ export class ComposeStart {
     if (blocker !== undefined) return undefined;
     const automatic = this.#import({ isAutomatic: true });
     return settingsOf(automatic) === settingsOf(this.draft) ? undefined : automatic;
+  }
+
+  /** The draft for an app that can no longer return to Compose. Undefined unless it was provisional. */
+  released(): ComposeDraft | undefined {
+    return this.isProvisional ? this.#import({ isProvisional: false }) : undefined;
+  }
+
+  get isProvisional(): boolean {
+    return this.#protection.isProvisional === true;
+  }
+
+  /** Gives automatic failover to the apps with which a conversion has tied it. */
+  async protectGroup(): Promise<void> {
+    if (this.conversion?.volumes.some(({ sharedWith }) => sharedWith) === true)
+      await protectGroupOf(this.#client, this.draft.name);
   }
 
   /** What the user must know after the start, and what the plan could not say. */
@@ -366,7 +386,7 @@ export class ComposeStart {
   /** Waits for a conversion that an earlier command has begun. */
   async #awaitConversion(): Promise<void> {
     const filled = this.#state.volumes.filter(
-      ({ status }) => status.operation?.conversion?.app === this.draft.name,
+      (one) => isInConversionOf(this.draft.name, one),
     );
     const id = filled[0]?.status.operation?.id;
     if (id === undefined) return;
@@ -399,6 +419,8 @@ export class ComposeStart {
       localNode,
       isAsked: this.#request.protect === true,
       isMove: this.#request.move,
+      // `orion adopt` converts shared directories at its end.
+      mayShare: this.#state.mayShowPaths && this.#request.neighbours === undefined,
       neighbours: this.#request.neighbours,
       stopped: this.#request.assumed?.stopped,
     };
@@ -408,7 +430,7 @@ export class ComposeStart {
   async #planProtection(home: Home): Promise<ProtectionPlan> {
     const { paths, isProtected } = this.draft.data;
     const convertible = paths.filter(
-      ({ isWritable, obstacle }) => isProtected && isWritable && obstacle === undefined,
+      ({ obstacle }) => isProtected && obstacle === undefined,
     );
     const fates = new Map(convertible.map(({ path }) => [path, { kind: 'volume' } as const]));
     const disks = new Map<string, string>();

@@ -233,6 +233,10 @@ export class VolumeRestoreCommand extends VolumeOrAppCommand {
     const at = this.at === undefined ? undefined : timeOrId(this.at);
     const history = await this.client().appVolumes(name).history();
     for (const warning of history.warnings) this.say(`warning: ${warning}`);
+    for (const { metadata } of volumes.filter((one) => !history.groups.flat().includes(one.metadata.name)))
+      this.say(
+        `note: others write to ${metadata.name}, so only \`orion volume restore ${metadata.name}\` restores it`,
+      );
     const caches = new Set(volumes.filter(isCache).map(({ metadata }) => metadata.name));
     const kept = history.groups.filter((group) => group.some((one) => !caches.has(one)));
     const backedUp = new Set(

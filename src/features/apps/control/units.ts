@@ -1,11 +1,11 @@
 // Units: the services and jobs that leave a node together, because of `together` or a volume. An app has one or more, and apps that
-// share a volume share a unit.
+// share a volume or a namespace share a unit.
 
 import { appNameOf } from '../../../model/apps.ts';
 import { asService, jobNameOf } from '../../../model/jobs/jobs.ts';
 import type { Assignment, Service, Volume } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
-import { type App, isJobMember, pinsOf } from '../../../model/scheduling/app.ts';
+import { type App, isJobMember, pinsOf, placedMembersOf } from '../../../model/scheduling/app.ts';
 import { isEnded, isLive, isUnknown } from '../../../model/services/replica.ts';
 import { volumeNamesOf } from '../../../model/services/volumes.ts';
 import { usersOf } from '../../../model/volumes/operations.ts';
@@ -29,7 +29,7 @@ export function unitOf(first: Service, view: View): Unit {
   const add = (found: readonly Service[]): void => {
     for (const one of found) if (!members.has(one.metadata.name)) members.set(one.metadata.name, one);
   };
-  add(first.spec.app === undefined ? [first] : view.membersOf(first.spec.app));
+  add(first.spec.app === undefined ? [first] : placedMembersOf(first.spec.app, view));
   for (const { spec } of members.values()) {
     for (const name of volumeNamesOf(spec)) {
       const volume = view.table('volume').get(name);

@@ -5,6 +5,7 @@
 import type { AppMembers } from '../../../model/apps.ts';
 import type { Volume } from '../../../model/objects.ts';
 import { imageChangeOf } from '../../../model/services/image-changes.ts';
+import { isWrittenByOthers } from '../../../model/volumes/app-volumes.ts';
 import type { VolumeGroup } from '../../../model/volumes/groups.ts';
 import type { OperationRequest } from '../../../model/volumes/operation-commands.ts';
 import { isAnchored, isCache } from '../../../model/volumes/policy.ts';
@@ -33,14 +34,17 @@ export const groupsOfApp = (view: View, app: AppMembers): readonly VolumeGroup[]
 
 /**
  * Plans the restore of one group to the data of `keptAt`. Returns a string with the reason if that is
- * impossible, and undefined if the group has nothing to restore.
+ * impossible, and undefined if the group has nothing to restore. With `app`, the data of other apps stays as it is.
  */
 export function planRestore(
   facts: VolumeFacts,
   group: VolumeGroup,
   keptAt: string,
+  app?: string,
 ): Restore | string | undefined {
-  const { node: owner, volumes } = group;
+  const { node: owner, users } = group;
+  const volumes = group.volumes.filter((one) => app === undefined || !isWrittenByOthers(one, app, users));
+  const staying = group.volumes.filter((one) => !volumes.includes(one));
   const isNeeded = (one: Volume): boolean =>
     keepsBeforeRollout(one) && one.metadata.createdAt < keptAt && !isCache(one);
   const needed = volumes.filter(isNeeded);
@@ -56,6 +60,8 @@ export function planRestore(
     const entries = volumes.flatMap((one) => keptEntry(one) ?? []);
     const [first] = entries;
     if (first === undefined || !needed.every(keptEntry) || (needed.length === 0 && to !== owner)) continue;
+    if (to !== owner && staying.length > 0)
+      return `only ${to} has the data from before the change, and ${volumeNames(staying)} must stay as it is now: run \`orion volume move ${first.name} ${to}\` first`;
     const lacking = volumes.filter((one) => keptEntry(one) === undefined);
     if (to !== owner && lacking.some((one) => isAnchored(one) && !isLost(one, facts))) continue;
     // Caches start empty on another node, as they would after a failover.
@@ -132,7 +138,9 @@ const needsOtherData = (facts: VolumeFacts, app: AppMembers, since: number): boo
 
 function canRestore(facts: VolumeFacts, app: AppMembers, since: number): boolean {
   const keptAt = keptDataTime(app, rowsOf(facts.view), since) ?? '';
-  return groupsOfApp(facts.view, app).every((group) => typeof planRestore(facts, group, keptAt) !== 'string');
+  return groupsOfApp(facts.view, app).every(
+    (group) => typeof planRestore(facts, group, keptAt, app.name) !== 'string',
+  );
 }
 
 const volumeNames = (volumes: readonly Volume[]): string =>

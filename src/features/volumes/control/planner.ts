@@ -2,6 +2,7 @@
 // volumes.
 
 import { operationSuspending } from '../../../model/holds/scope.ts';
+import { placedAppOf, placedMembersOf } from '../../../model/scheduling/app.ts';
 import { appOfKey } from '../../../server/control/app-reconciler.ts';
 import type { VolumePlanner } from '../../../server/control/control.ts';
 import { claimOfApp } from '../../../server/control/scheduler/app-placement.ts';
@@ -23,7 +24,7 @@ export const volumePlanner: VolumePlanner = {
  */
 function planOfSuspended(key: string, view: View): ServicePlan | undefined {
   const app = appOfKey(key);
-  const members = app === undefined ? [view.services.get(key) ?? []].flat() : view.membersOf(app);
+  const members = app === undefined ? [view.services.get(key) ?? []].flat() : placedMembersOf(app, view);
   const [first] = members;
   const {
     phase,
@@ -34,7 +35,7 @@ function planOfSuspended(key: string, view: View): ServicePlan | undefined {
   if (phase !== 'ready' && (operation?.conversion === undefined || operation.step === 'preparing'))
     return undefined;
   // The app claims for its members.
-  const claims = operation?.step !== 'preparing' && first?.spec.app === app;
+  const claims = operation?.step !== 'preparing' && (first && placedAppOf(first)) === app;
   const claim = claims ? claimOfApp({ name: app ?? '', members, replicas: [] }, node) : undefined;
   return { commands: [], unplaced: false, claim };
 }

@@ -31,6 +31,8 @@ export interface LoadOptions {
   readonly files?: readonly string[] | undefined;
   /** New services get the settings of `x-orion` that suit a cluster, unless the file has them. Later starts keep these. */
   readonly adapts?: boolean | undefined;
+  /** The result is not started. A service may then join a container that no app has yet, and gets no network in its place. */
+  readonly isPlan?: boolean | undefined;
   /** The names of the networks that the engine of an adopted project has as internal. Later starts keep this. */
   readonly engineInternals?: readonly string[] | undefined;
   /** By service: the address to which that engine binds its ports that name none, unless that is all. Later starts keep this. */

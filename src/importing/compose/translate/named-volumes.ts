@@ -87,7 +87,9 @@ function nameOf(
   globalName: string | undefined,
 ): string {
   const own = volumeNames.of(key);
-  if (globalName === undefined || cluster?.volumes.has(own) === true) return own;
+  if (cluster?.volumes.has(own) === true) return own;
+  // Another project may have named it as external, and have been first.
+  if (globalName === undefined) return storage.filledFrom(`${project.name}_${key}`)?.name ?? own;
   const isAnonymous = adapts && /^[0-9a-f]{64}$/.test(globalName);
   const name = storage.filledFrom(globalName)?.name ?? (isAnonymous ? own : validName(globalName));
   const isOfOtherKey = (project.model.get('volumes')?.entries() ?? []).some(

@@ -5,7 +5,7 @@ import { levelIn } from '../../../model/network/stack-facts.ts';
 import type { Device } from '../../../model/services/container-schema.ts';
 import type { Field } from '../load/field.ts';
 import { type App, type Member, withoutAbsent } from './app.ts';
-import { joinedTitle, namespaceKeys } from './members.ts';
+import { joinedTitle, namespaceKeys, outsideContainerOf, serviceWithContainer } from './members.ts';
 import { isOptional } from './optional.ts';
 import { sizeOf } from './units.ts';
 
@@ -63,8 +63,11 @@ export function setOptions(member: Member, app: App): void {
   const { service, draft, container } = member;
   for (const [key, option] of Object.entries(namespaceKeys)) {
     const mode = service.get(key)?.text() ?? '';
-    const owner = members.get(joinedTitle(project, mode) ?? '');
-    if (owner !== undefined) container[option] = `service:${owner.draft.name}`;
+    const outside = outsideContainerOf(project, mode);
+    const owner = members.get(joinedTitle(project, mode) ?? '')?.draft.name ?? serviceWithContainer(outside, app);
+    if (owner !== undefined) container[option] = `service:${owner}`;
+    // See `LoadOptions.isPlan`.
+    else if (outside !== undefined) container[option] = option === 'network' ? 'none' : undefined;
     else if (mode === 'host' || (mode === 'none' && option === 'network')) container[option] = mode;
     else if (mode !== '')
       draft.add(

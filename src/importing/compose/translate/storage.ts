@@ -7,14 +7,14 @@
 
 import { dirname, isWithin, relative } from '../../../lib/posix-path.ts';
 import type { DataFacts, ServiceFacts, VolumeFacts } from '../../../model/data-facts.ts';
-import type { Replacement } from '../../../model/volumes/conversion.ts';
+import { followLinks, type Replacement } from '../../../model/volumes/conversion.ts';
 import { extensionOf, type ProjectExtension, projectExtensionSchema } from '../extension.ts';
 import type { Project } from '../load/project.ts';
 import { type Names, validName, volumeOfTitle } from './names.ts';
 
 /** What becomes of a path of the node. */
 export type Fate =
-  | { readonly kind: 'volume'; readonly isFile?: true | undefined }
+  | { readonly kind: 'volume'; readonly isFile?: true | undefined; readonly links?: Replacement['links'] }
   | { readonly kind: 'remote' };
 
 /** The input from `orion start`, which imports twice: first to find the paths, then with its decision for each. */
@@ -25,6 +25,10 @@ export interface Protection {
   readonly localNode: string | undefined;
   /** `orion adopt` takes the app over from the containers of that node. */
   readonly isAdoption?: boolean;
+  /** It may still return to Compose with the other projects of its group. */
+  readonly isProvisional?: boolean;
+  /** The paths to which other projects of that node write. */
+  readonly writtenByOthers?: readonly string[];
   /** The same command with `--protect`. */
   readonly command?: string;
   readonly fates?: ReadonlyMap<string, Fate>;
@@ -90,6 +94,10 @@ export interface DataReport {
   readonly composeServices: readonly ComposeService[];
   /** The read-only files and directories that travel with it. */
   readonly sent: readonly string[];
+  /** The containers of other projects whose namespaces it shares, each with its service, if it is in an app. */
+  readonly joined: ReadonlyMap<string, string | undefined>;
+  /** The volume that a path would become. */
+  readonly volumeFor: (path: string) => string;
   readonly diskOf: (volume: string) => string | undefined;
   readonly hasCopies: (volume: string) => boolean;
   readonly setsSync: (volume: string) => boolean;
@@ -210,13 +218,15 @@ export class Storage {
     return this.#local.some((local) => isWithin(local, [path]));
   }
 
-  /** Whether a service of another app writes at, below or above `path`. */
+  /** Whether another app or project writes at, below or above `path`. */
   isWrittenByOthers(path: string): boolean {
     const { cluster, project } = this.#inputs;
     return (cluster?.data?.services ?? [])
       .flatMap(({ app, mounts }) => (app === this.app ? [] : mounts))
-      .filter(({ source, readOnly }) => readOnly !== true && !isWithin(project.directory, [source]))
-      .some(({ source }) => isWithin(source, [path]) || isWithin(path, [source]));
+      .flatMap(({ source, readOnly }) => (readOnly === true ? [] : source))
+      .concat(this.protection?.writtenByOthers ?? [])
+      .filter((source) => !isWithin(project.directory, [source]))
+      .some((source) => isWithin(source, [path]) || isWithin(path, [source]));
   }
 
   isInProject(path: string): boolean {
@@ -243,15 +253,20 @@ export class Storage {
   replacementOf(source: string): Replacement | undefined {
     if (this.#inputs.cluster?.data === undefined) return undefined;
     const converted = this.#convertedHere();
-    for (let path = source; path !== '/'; path = dirname(path)) {
+    const links = Object.fromEntries(
+      [...converted.map(({ original }) => original), ...(this.protection?.fates?.values() ?? [])].flatMap(
+        (one) => (one !== undefined && 'links' in one ? Object.entries(one.links ?? {}) : []),
+      ),
+    );
+    for (let path = followLinks(source, links); path !== '/'; path = dirname(path)) {
       const own = this.#volumes.get(this.volumeFor(path));
       const found =
         own?.owner === this.app
           ? own
           : (converted.find(({ original }) => original?.path === path) ?? this.#convertedBeforeMove(path));
-      if (found !== undefined) return { volume: found.name, path, isFile: found.original?.isFile };
+      if (found !== undefined) return { volume: found.name, path, isFile: found.original?.isFile, links };
       const fate = this.protection?.fates?.get(path);
-      if (fate?.kind === 'volume') return { volume: this.volumeFor(path), path, isFile: fate.isFile };
+      if (fate?.kind === 'volume') return { volume: this.volumeFor(path), path, isFile: fate.isFile, links };
     }
     return undefined;
   }

@@ -9,6 +9,7 @@
 //     replicas of the same priority take their capacity first. The services then follow in the order of their failovers.
 
 import type { Assignment, Node, Service } from '../../../model/objects.ts';
+import { placedAppOf } from '../../../model/scheduling/app.ts';
 import { isAskedFor } from '../../../model/scheduling/every-node.ts';
 import { isEnded, isLive, priorityOf } from '../../../model/services/replica.ts';
 import type { PlannedReplica } from '../../../protocol/api/dry-run.ts';
@@ -57,9 +58,9 @@ export function* planLoss(
     evaluated += live.size;
     if (evaluated >= stepNodes) yield; // L3
     if (evaluated >= stepNodes) evaluated = 0;
-    const { app } = next.service.spec;
+    const app = placedAppOf(next.service);
     const moving =
-      app === undefined ? [next] : [next, ...queue.filter(({ service }) => service.spec.app === app)]; // L4
+      app === undefined ? [next] : [next, ...queue.filter(({ service }) => placedAppOf(service) === app)]; // L4
     if (app !== undefined) queue = queue.filter((one) => !moving.includes(one));
     const {
       node: to,

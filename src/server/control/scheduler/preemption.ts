@@ -16,6 +16,7 @@ import {
   leadOf,
   needsOf,
   combinedReservation,
+  placedAppOf,
 } from '../../../model/scheduling/app.ts';
 import { milli, portsOf, type FreeCapacity, freeWithout, takenPorts } from '../../../model/scheduling/fit.ts';
 import { gpuCountOf, missingGpus } from '../../../model/scheduling/gpus.ts';
@@ -105,7 +106,7 @@ function victimsAmong(assignments: readonly Assignment[], view: SchedulingView):
   const victims = new Map<string | Assignment, Victim>();
   for (const one of assignments.filter((row) => row.spec.desired === 'running' && isReserving(row))) {
     const service = view.services.get(one.spec.service);
-    const key = service?.spec.app ?? one;
+    const key = (service && placedAppOf(service)) ?? one;
     const { assignments: others = [], priority = effectivePriority(service, view) } = victims.get(key) ?? {};
     victims.set(key, { assignments: [...others, one], priority });
   }

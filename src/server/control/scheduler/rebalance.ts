@@ -18,6 +18,7 @@ import {
   nodeOfApp,
   pinsOf,
   runsOnce,
+  placedAppOf,
 } from '../../../model/scheduling/app.ts';
 import { avoidedNodes } from '../../../model/scheduling/avoidance.ts';
 import {
@@ -99,7 +100,7 @@ export function* planRebalance(
     if (isByLoad) break;
     isByLoad = true; // B1
   }
-  for (const name of new Set([...view.services.values()].flatMap(({ spec }) => spec.app ?? []))) {
+  for (const name of new Set([...view.services.values()].flatMap((one) => placedAppOf(one) ?? []))) {
     yield;
     moves.push(...moveOfApp(appOf(name, view), { places, targets: usable, memory }));
   }

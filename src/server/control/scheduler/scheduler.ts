@@ -44,6 +44,7 @@ import {
   needsOf,
   nodeOfApp,
   obstacleInApp,
+  placedAppOf,
   competingReplicas,
 } from '../../../model/scheduling/app.ts';
 import { type AvoidedNode, avoidedNodes, failuresOfNodes } from '../../../model/scheduling/avoidance.ts';
@@ -304,7 +305,7 @@ export class SchedulingPass {
       if (candidate === undefined) return undefined;
       const { node } = candidate.standing;
       const assignments = competingReplicas(app, this.#options.view.assignmentsOfNode(name));
-      const placed = candidate.placed.filter(({ spec }) => spec.app !== app.name);
+      const placed = candidate.placed.filter((one) => placedAppOf(one) !== app.name);
       const claims = this.#claimsAgainst(name, { app: app.name, priority: priorityOf(leadOf(app)) });
       const free = [...placed, ...claims.map(({ service }) => service)].reduce(
         freeWith,
@@ -597,7 +598,7 @@ export class SchedulingPass {
   #unclaimed(service: Service, node: string, free: FreeCapacity): FreeCapacity {
     const { claims } = this.#options;
     if (claims === undefined || claims.size === 0) return free;
-    return this.#claimsAgainst(node, { app: service.spec.app, priority: priorityOf(service) })
+    return this.#claimsAgainst(node, { app: placedAppOf(service), priority: priorityOf(service) })
       .filter((claim) => claim.service.metadata.name !== service.metadata.name)
       .reduce((left, claim) => freeWith(left, claim.service), free);
   }
@@ -608,7 +609,7 @@ export class SchedulingPass {
     { app, priority }: { readonly app: string | undefined; readonly priority: number },
   ): readonly Claim[] {
     return [...(this.#options.claims?.values() ?? [])].filter(({ node: claimed, service, appReplicas }) => {
-      if (claimed !== node || (app !== undefined && service.spec.app === app)) return false;
+      if (claimed !== node || (app !== undefined && placedAppOf(service) === app)) return false;
       return appReplicas === undefined ? priorityOf(service) > priority : priorityOf(service) >= priority;
     });
   }

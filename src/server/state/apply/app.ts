@@ -22,6 +22,7 @@ import {
   obstacleToMove,
   pinsOf,
   pinsText,
+  placedMembersOf,
   competingReplicas,
   runsOnce,
   splitDataHint,
@@ -36,6 +37,7 @@ import type { Overlay } from '../overlay.ts';
 import { withField } from '../with-field.ts';
 import { askToStop } from './assignment-stop.ts';
 import { recordEvent } from './event.ts';
+import { joinApps } from './joined-apps.ts';
 import { rootOf } from './outcome.ts';
 import { type CommandOf, refused, stale } from './validate.ts';
 
@@ -163,7 +165,9 @@ export function refusedApp(overlay: Overlay, name: string | undefined, path = ''
   }
   if (members.some(({ spec }) => spec.everyNode === true))
     return refused('CONFLICT', ['app-on-every-node', name]);
-  const [first, ...rest] = pinsOf({ members: members.map((one) => withVolumes(overlay, one)) });
+  joinApps(overlay);
+  const placed = placedMembersOf(name, overlay);
+  const [first, ...rest] = pinsOf({ members: placed.map((one) => withVolumes(overlay, one)) });
   if (first === undefined || rest.length === 0) return undefined;
   const others = rest.map(({ member, node }): Reason => ['data-on-node', member.metadata.name, node]);
   return refused(

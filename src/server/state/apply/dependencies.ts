@@ -5,7 +5,7 @@ import { limits } from '../../../lib/limits.ts';
 import type { Manifest } from '../../../model/command.ts';
 import { programsIn } from '../../../model/jobs/jobs.ts';
 import type { ServiceSpec } from '../../../model/objects.ts';
-import { dependenciesOf } from '../../../model/services/dependencies.ts';
+import { dependenciesOf, joinedAppsLevel } from '../../../model/services/dependencies.ts';
 import type { Overlay } from '../overlay.ts';
 
 /** `rootOf`: the issue path prefix of the manifest with the given number. */
@@ -39,10 +39,12 @@ export function dependencyIssues(
       if (other === undefined) add(`there is no service "${dependency}": apply it before, or with this one`);
       else if (
         isJoined &&
-        (spec.app === undefined || other.app !== spec.app || other.runtime !== 'container')
+        (spec.app === undefined || other.app === undefined || other.runtime !== 'container')
       )
+        add(`"${dependency}" must be a container, and the manifests of both need together: true`);
+      else if (isJoined && other.app !== spec.app && (isJob || overlay.level < joinedAppsLevel))
         add(
-          `"${dependency}" must be a container of the same app: list both in one manifest with together: true`,
+          `"${dependency}" must be a container of the same app${isJob ? '' : ', until all machines are upgraded'}`,
         );
       else if (!isJob && stuck.has(name) && stuck.has(dependency))
         add(`"${dependency}" would never start, because services wait for each other`);

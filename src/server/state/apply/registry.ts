@@ -10,6 +10,7 @@ import * as features from '../features.ts';
 import type { Overlay } from '../overlay.ts';
 import type { View } from '../view.ts';
 import { dropUnusedFileKeys } from './file-keys.ts';
+import { joinApps } from './joined-apps.ts';
 import { dropVersionsOfDeleted } from './kept-values.ts';
 import { recordScheduleZones } from './schedule-zones.ts';
 
@@ -34,6 +35,7 @@ export function applyFeatureCommand(overlay: Overlay, command: FeatureCommand): 
 }
 
 export function afterCommand(overlay: Overlay, before: View): void {
+  joinApps(overlay);
   for (const state of states) state.afterCommand?.(overlay, before);
   recordScheduleZones(overlay);
   dropUnusedFileKeys(overlay);

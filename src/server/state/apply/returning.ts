@@ -125,7 +125,9 @@ export function returnApps(overlay: Overlay, node: string, running: ReadonlySet<
     const app = appOf(name, overlay);
     if (nodeOfApp(app) === node) continue;
     const back = returning.filter(
-      (one) => one.spec.workload.app === name && contendingService(overlay, one) !== undefined,
+      (one) =>
+        app.members.some(({ spec }) => spec.app === one.spec.workload.app) &&
+        contendingService(overlay, one) !== undefined,
     );
     const serving = app.replicas.filter((one) => isServing(one, overlay.get('node', one.spec.node)));
     const working = serving.filter((one) => isWorking(one, overlay.get('node', one.spec.node)));

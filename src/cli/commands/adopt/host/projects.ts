@@ -27,6 +27,7 @@ import {
   hasImage,
   type Host,
   isRunning,
+  joinedIn,
   nameOf,
   type RestartPolicy,
   serviceOf,
@@ -131,6 +132,7 @@ export async function readProjects(
   const all = found.map((one) =>
     Object.assign(one, {
       hasForeignImage: ids !== undefined && ids[withImage.indexOf(one)] !== one.image?.Id,
+      HostConfig: withJoinedNames(one, found),
     }),
   );
   const groups = [...groupBy(all, (one) => composeLabelOf(one, 'project') ?? one).values()].map(
@@ -226,6 +228,17 @@ const addressesOf = ({ NetworkSettings }: Container): Readonly<Record<string, st
     ),
   );
 
+/** The id of a container whose namespace it joins ends with that container, so one of another project is given by its name. */
+function withJoinedNames(container: Container, all: readonly Container[]): Container['HostConfig'] {
+  const project = composeLabelOf(container, 'project');
+  const containers = all.filter((one) => project === undefined || composeLabelOf(one, 'project') !== project);
+  const named = (['NetworkMode', 'PidMode', 'IpcMode'] as const).flatMap((key) => {
+    const owner = joinedIn({ containers }, container.HostConfig[key] ?? '');
+    return owner === undefined ? [] : [[key, `container:${nameOf(owner)}`] as const];
+  });
+  return { ...container.HostConfig, ...Object.fromEntries(named) };
+}
+
 /** That of a running container counts first. */
 const labelOf = (containers: readonly Container[], name: string): string | undefined =>
   [...containers.filter(isRunning), ...containers].map((one) => composeLabelOf(one, name)).find(Boolean);
@@ -282,7 +295,7 @@ function fileOf(layers: OwnLayers, env: Environment): ProjectFile & { readonly c
 /** Undefined if the import fails, which the plan reports for the file that counts. */
 function draftOf(file: Pick<ProjectFile, 'paths' | 'options' | 'text'>): ComposeDraft | undefined {
   try {
-    return convertCompose(diskOf(file), file.paths, file.options);
+    return convertCompose(diskOf(file), file.paths, { ...file.options, isPlan: true });
   } catch (error) {
     if (error instanceof OrionError) return undefined;
     throw error;

@@ -30,6 +30,8 @@ export interface Planning {
   /** `--protect` was given. */
   readonly isAsked: boolean;
   readonly isMove: boolean;
+  /** A conversion may change the other apps that share a directory. */
+  readonly mayShare: boolean;
   readonly neighbours?: Neighbours | undefined;
   /** The containers that will have stopped before the data is copied. */
   readonly stopped?: readonly string[] | undefined;

@@ -19,10 +19,15 @@ export interface ConvertedPath {
   readonly path: string;
 }
 
-export const pathsOf = (volumes: readonly Volume[], app: string): ConvertedPath[] =>
+export const pathsOf = (
+  volumes: readonly Volume[],
+  app: string,
+  { orShared = false } = {},
+): ConvertedPath[] =>
   volumes.flatMap((volume) => {
     const { original } = volume.status;
-    return original?.app === app && original.source.kind === 'path'
+    const isOfApp = original?.app === app || (orShared && original?.sharedWith?.includes(app) === true);
+    return isOfApp && original?.source.kind === 'path'
       ? { volume, node: original.node, path: original.source.path }
       : [];
   });
@@ -70,7 +75,7 @@ async function awaitReturn(client: OrionClient, converted: ConvertedPath): Promi
 /** After the deletion of `app`: waits for its paths, and says what they have now. */
 export async function notesOnReturn(client: OrionClient, app: string): Promise<string[]> {
   const notes: string[] = [];
-  for (const one of pathsOf(await listItems(client, 'volumes'), app)) {
+  for (const one of pathsOf(await listItems(client, 'volumes'), app, { orShared: true })) {
     const { metadata, status } = one.volume;
     if (!isShown(status.original) || status.usedBy.length > 0) continue;
     const content =

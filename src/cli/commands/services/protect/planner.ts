@@ -8,7 +8,9 @@ import {
   mayBeCopied,
   planProtection,
   type ProtectionPlan,
+  readReach,
   surveyBodyOf,
+  withRoots,
 } from '../../../../importing/protection.ts';
 import { OrionError } from '../../../../lib/errors.ts';
 import { isWithin } from '../../../../lib/posix-path.ts';
@@ -27,13 +29,22 @@ export async function planOn(
   const { client, lines, draft, facts, localNodes, localNode, isMove } = planning;
   if (home.isForbidden) assertNothingToRead(planning);
   const project = { ...draft, data: { ...draft.data, hasCopies: settings.hasCopies } };
-  const candidates = [...candidatesOf(project, facts), ...anonymous.candidates].map((one): Candidate => {
+  const own = [...candidatesOf(project, facts), ...anonymous.candidates].map((one): Candidate => {
     const path = one.path && {
       ...one.path,
       obstacle: one.path.obstacle ?? obstacleTo(one.path, home, planning),
     };
     return Object.assign({ disk: settings.diskOf(one.volume) }, one, path && { path });
   });
+  const holdsProjects = (path: string): boolean =>
+    path !== draft.directory && isWithin(draft.directory, [path]);
+  const reach =
+    node === undefined || home.isForbidden || !planning.mayShare
+      ? undefined
+      : await readReach({ isAsked: planning.isAsked, holdsProjects }, own, { facts, node }, (body) =>
+          client.survey(node, body),
+        );
+  const candidates = withRoots(own, { project, facts, node, reach });
   const survey =
     node === undefined || home.isForbidden || candidates.length === 0
       ? emptySurvey
@@ -50,6 +61,7 @@ export async function planOn(
     survey: withStopped(survey, planning.stopped ?? []),
     leftovers,
     neighbours: planning.neighbours,
+    reach,
     isMove,
     hasFilesElsewhere,
   });
