@@ -282,7 +282,6 @@ export function planProtection(candidates: readonly Candidate[], situation: Situ
   const decisions = new Map<Candidate, Decision>();
   const convertedRootOf = ({ root }: Candidate): Candidate | undefined =>
     candidates.find((one) => root !== undefined && one.path?.path === root && decisions.get(one)?.conversion);
-  const depthOf = ({ candidate }: Found): number => Number(candidate.root !== undefined);
   for (const { candidate, finding } of found.toSorted(
     (a, b) => depthOf(a) - depthOf(b) || weightOf(a) - weightOf(b),
   )) {
@@ -323,6 +322,8 @@ export function planProtection(candidates: readonly Candidate[], situation: Situ
     conversions: decided.flatMap(({ conversion }) => conversion ?? []),
   };
 }
+
+const depthOf = ({ candidate }: Found): number => Number(candidate.root !== undefined);
 
 interface Found {
   readonly candidate: Candidate;

@@ -2,7 +2,7 @@
 
 import type { DataFacts } from '../model/data-facts.ts';
 import { Names } from './compose/translate/names.ts';
-import { hostPathsOf } from './compose/translate/node-data.ts';
+import { hostPathsOf, wideObstacle } from './compose/translate/node-data.ts';
 import type { Project } from './protection.ts';
 
 /** A later import finds each volume by the path of its original, not by its name. */
@@ -33,7 +33,7 @@ export function runningProject(
     data: {
       paths: paths.map((one) =>
         one.obstacle === undefined && holdsProjects(one.path)
-          ? { ...one, obstacle: 'it holds more than the data of one app' }
+          ? Object.assign(one, { obstacle: wideObstacle })
           : one,
       ),
       engineVolumes: new Map(),

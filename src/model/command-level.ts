@@ -12,8 +12,8 @@ import { waitForLevel } from './services/dependencies.ts';
 import { imageVolumesLevel } from './services/image-volumes.ts';
 import { hasLayer, layerLevel } from './services/layer.ts';
 import { siteLevel } from './services/site-schema.ts';
-import { fenceSettingOf, sparingLevel } from './volumes/spared.ts';
 import { sharingLevel } from './volumes/conversion.ts';
+import { fenceSettingOf, sparingLevel } from './volumes/spared.ts';
 
 export interface LevelNeed {
   readonly level: number;
@@ -24,7 +24,10 @@ export interface LevelNeed {
 /** Undefined if every level that this build runs at will do. */
 export function levelNeededBy(body: CommandBody): LevelNeed | undefined {
   if (body.kind === 'address.keep') return { level: keptAddressLevel, feature: 'A kept address' };
-  if (body.kind === 'volume.convert' && body.volumes.some((one) => (one.sharedWith ?? one.links) !== undefined))
+  if (
+    body.kind === 'volume.convert' &&
+    body.volumes.some((one) => (one.sharedWith ?? one.links) !== undefined)
+  )
     return { level: sharingLevel, feature: 'The conversion of a shared directory' };
   if (body.kind === 'manifest.apply') return levelOfManifests(body.manifests);
   return body.kind === 'deployment.start' ? levelOfManifests(body.content.manifests) : undefined;

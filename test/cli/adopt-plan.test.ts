@@ -150,9 +150,7 @@ test('files to which another project writes do not travel, but are shared', () =
   writeFileSync(`${root}/stacks/web/certs/chain.pem`, 'first');
   const certbot = project('certbot', { volumes: ['../web/certs:/out'] });
   expect(rowsOf(planOf([web, certbot]))[0]).toBe('web | adopt | yes | it moves together with certbot');
-  expect(rowsOf(planOf([web, stopped(certbot)]))[0]).toMatch(
-    /^web \| leave .* to which certbot writes/,
-  );
+  expect(rowsOf(planOf([web, stopped(certbot)]))[0]).toMatch(/^web \| leave .* to which certbot writes/);
 });
 
 test('the verdict counts on the space, shares and hardware of the other machines', () => {
@@ -212,7 +210,10 @@ test('a media app above the files of two others shares them', () => {
 });
 
 test('a shared library takes its space once, and ties its apps to what any of them needs', () => {
-  const [loader, player] = [withData('media'), project('player', { volumes: [`${root}/data/media/tv:/tv:ro`] })];
+  const [loader, player] = [
+    withData('media'),
+    project('player', { volumes: [`${root}/data/media/tv:/tv:ro`] }),
+  ];
   const machine = { measure: (paths: readonly string[]) => paths.length * 1000 };
   expect(planOf([loader, player], {}, machine).steps.map(({ item }) => item.bytes)).toEqual([1000, 0]);
   const tuner = project('tuner', { volumes: [`${root}/data/media/live:/live`], devices: ['/dev/dvb'] });
@@ -230,13 +231,20 @@ test('projects in the network of a VPN are adopted after it, and only with it', 
   const vpn = project('vpn', { container_name: 'gluetun' }, { running: { name: 'gluetun' } });
   const loader = project('loader', { network_mode: 'container:gluetun' });
   const { steps } = planOf([loader, vpn]);
-  expect(steps.map(({ item, bound }) => [item.survives, ...bound.map(({ name }) => name)])).toEqual([
+  expect(steps.map(({ item, bound }) => [item.survives, bound.map(({ name }) => name)].flat())).toEqual([
     ['yes', 'vpn', 'loader'],
     ['yes', 'vpn', 'loader'],
   ]);
   expect(rowsOf(planOf([loader, stopped(vpn)]))[0]).toMatch(/^loader \| leave .* container gluetun/);
-  const skipped = { ...project('index', {}, { running: { networkMode: 'container:gluetun' } }), obstacles: ['it stays'] };
-  expect(planOf([loader, skipped, vpn]).steps.map(({ item }) => item.action)).toEqual(['leave', 'leave', 'leave']);
+  const skipped = {
+    ...project('index', {}, { running: { networkMode: 'container:gluetun' } }),
+    obstacles: ['it stays'],
+  };
+  expect(planOf([loader, skipped, vpn]).steps.map(({ item }) => item.action)).toEqual([
+    'leave',
+    'leave',
+    'leave',
+  ]);
 });
 
 test('a device ties an app to its machine, unless it runs without', () => {

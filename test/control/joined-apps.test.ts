@@ -15,10 +15,16 @@ const placesOf = (world: AppWorld): string =>
 const rowOf = ({ lab }: OperationWorld, name: string): Volume =>
   present(lab.state.table('volume').get(name), 'the volume exists');
 
-async function behindVpn<World extends AppWorld | OperationWorld>(world: World, loader: object = {}): Promise<World> {
+async function behindVpn<World extends AppWorld | OperationWorld>(
+  world: World,
+  loader: object = {},
+): Promise<World> {
   await world.deployApp({ vpn: {} }, { name: 'vpn', together: true });
   await world.deployApp({ loader: { ...inVpn, ...loader } }, { name: 'loader', together: true });
-  await world.deployApp({ index: { container: { pid: 'service:loader' } } }, { name: 'index', together: true });
+  await world.deployApp(
+    { index: { container: { pid: 'service:loader' } } },
+    { name: 'index', together: true },
+  );
   return world;
 }
 
@@ -43,7 +49,9 @@ test('what one of them needs holds for all, until it is deleted', async () => {
 });
 
 test('the volume of one takes the others along', async () => {
-  const world = await behindVpn(await OperationWorld.with({ vpn: {} }, { name: 'vpn', together: true }), { mounts: [{ volume: 'data', target: '/data' }] });
+  const world = await behindVpn(await OperationWorld.with({ vpn: {} }, { name: 'vpn', together: true }), {
+    mounts: [{ volume: 'data', target: '/data' }],
+  });
   await world.pass(3);
   const { users } = groupIn(world.lab.state, rowOf(world, 'data'));
   expect(users.map(({ metadata }) => metadata.name).sort()).toEqual(['index', 'loader', 'vpn']);
@@ -59,19 +67,36 @@ test('an app whose data is on another node cannot join', async () => {
   const [vpn, loader] = ['vpn', 'loader'].map((name) => ({ mounts: [{ volume: name, target: '/data' }] }));
   await world.deployApp({ vpn: { ...vpn } }, { name: 'vpn' });
   await world.deployApp({ loader: { ...loader } }, { name: 'loader' });
-  expect(world.run(applyingApp({ loader: { ...loader, ...inVpn } }, { name: 'loader' }))).toMatchObject({ code: 'CONFLICT' });
+  expect(world.run(applyingApp({ loader: { ...loader, ...inVpn } }, { name: 'loader' }))).toMatchObject({
+    code: 'CONFLICT',
+  });
 });
 
 async function withLibrary(isPlayerReadOnly: boolean): Promise<OperationWorld> {
   const appWith = (name: string, source: string, readOnly: boolean): Members => ({
-    [name]: { mounts: [{ volume: name, target: '/config' }, { source, target: '/media', readOnly }] },
+    [name]: {
+      mounts: [
+        { volume: name, target: '/config' },
+        { source, target: '/media', readOnly },
+      ],
+    },
   });
-  const world = await OperationWorld.with(appWith('loader', '/srv/media', false), { name: 'loader', together: true });
-  for (const name of ['n2', 'n3']) world.run({ kind: 'node.cordon', name });
-  await world.deployApp(appWith('player', '/srv/link/tv', isPlayerReadOnly), { name: 'player', together: true });
+  const world = await OperationWorld.with(appWith('loader', '/srv/media', false), {
+    name: 'loader',
+    together: true,
+  });
+  for (const name of ['n2', 'n3']) world.run({ kind: 'node.schedule', name, schedulable: false });
+  await world.deployApp(appWith('player', '/srv/link/tv', isPlayerReadOnly), {
+    name: 'player',
+    together: true,
+  });
   const source = { kind: 'path', path: '/srv/media' } as const;
-  const volumes = [{ volume: 'data', source, sharedWith: ['player'], links: { '/srv/link/tv': '/srv/media/tv' } }];
-  expect(world.run({ kind: 'volume.convert', id: 'shared', app: 'loader', to: 'n1', volumes })).toEqual({ kind: 'done' });
+  const volumes = [
+    { volume: 'data', source, sharedWith: ['player'], links: { '/srv/link/tv': '/srv/media/tv' } },
+  ];
+  expect(world.run({ kind: 'volume.convert', id: 'shared', app: 'loader', to: 'n1', volumes })).toEqual({
+    kind: 'done',
+  });
   return world;
 }
 
@@ -84,8 +109,15 @@ test('a conversion stops all apps that share the directory, and gives them the v
   expect([world.volume().operation?.step, running()]).toEqual(['finishing', []]);
   await world.complete();
   await world.settle();
-  expect([running(), world.volume().usedBy]).toEqual([['loader@n1', 'player@n1'], ['loader', 'player']]);
-  expect(world.lab.service('player').spec.volumes).toContainEqual({ volume: 'data', subPath: 'tv', target: '/media' });
+  expect([running(), world.volume().usedBy]).toEqual([
+    ['loader@n1', 'player@n1'],
+    ['loader', 'player'],
+  ]);
+  expect(world.lab.service('player').spec.volumes).toContainEqual({
+    volume: 'data',
+    subPath: 'tv',
+    target: '/media',
+  });
   const again = { player: { mounts: [{ source: '/srv/link/tv', target: '/media' }] } };
   expect(world.run(applyingApp(again, { name: 'player' }))).toMatchObject({ code: 'CONFLICT' });
 });
@@ -94,18 +126,21 @@ test.each([
   ['loader', true, ['data', 'loader']],
   ['loader', false, ['loader']],
   ['player', true, ['player']],
-])('an undo of %s, if it is %s that the player only reads, restores %j', async (app, isReadOnly, restored) => {
-  const world = await withLibrary(isReadOnly);
-  await world.complete();
-  await world.complete();
-  await world.settle();
-  const time = '2100-01-01T00:00:00.000Z';
-  const kept = ['data', 'loader', 'player'].map((name) => {
-    const { uid } = rowOf(world, name).metadata;
-    return { name, uid, id: 'kept', rollout: time, time, reason: 'rollout', path: '/' } as const;
-  });
-  world.states.onReport('n1', { ...present(world.states.current.get('n1'), 'it is up'), kept });
-  const view = world.lab.state;
-  const plan = planRestore({ view, states: world.states }, groupIn(view, rowOf(world, 'data')), time, app);
-  expect(typeof plan === 'object' ? Object.keys(plan.request.sources) : plan).toEqual(restored);
-});
+])(
+  'an undo of %s, if it is %s that the player only reads, restores %j',
+  async (app, isReadOnly, restored) => {
+    const world = await withLibrary(isReadOnly);
+    await world.complete();
+    await world.complete();
+    await world.settle();
+    const time = '2100-01-01T00:00:00.000Z';
+    const kept = ['data', 'loader', 'player'].map((name) => {
+      const { uid } = rowOf(world, name).metadata;
+      return { name, uid, id: 'kept', rollout: time, time, reason: 'rollout', path: '/' } as const;
+    });
+    world.states.onReport('n1', { ...present(world.states.current.get('n1'), 'it is up'), kept });
+    const view = world.lab.state;
+    const plan = planRestore({ view, states: world.states }, groupIn(view, rowOf(world, 'data')), time, app);
+    expect(typeof plan === 'object' ? Object.keys(plan.request.sources) : plan).toEqual(restored);
+  },
+);

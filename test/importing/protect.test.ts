@@ -424,14 +424,25 @@ describe('--protect', () => {
 });
 
 describe('a shared directory', () => {
-  const reach = { isAsked: false, holdsProjects: () => false, realPaths: new Map([['/link', '/data/media']]) };
-  const other = (app: string, mounts: ServiceFacts['mounts'], more: Partial<ServiceFacts> = {}): ServiceFacts =>
+  const reach = {
+    isAsked: false,
+    holdsProjects: () => false,
+    realPaths: new Map([['/link', '/data/media']]),
+  };
+  const other = (
+    app: string,
+    mounts: ServiceFacts['mounts'],
+    more: Partial<ServiceFacts> = {},
+  ): ServiceFacts =>
     serviceFacts({ name: app, app, containerName: app, isProtected: true, appNode: 'pi-1', mounts, ...more });
   const findings = { '/data': directory(), '/data/media': directory(), '/data/loads': directory() };
   const loader = (): string => projectOf({ web: ['/data/loads:/loads'] });
 
   test('becomes one volume at the outermost mount, for all apps and however they spell it', () => {
-    const services = [other('arr', [{ source: '/data' }]), other('player', [{ source: '/link', readOnly: true }])];
+    const services = [
+      other('arr', [{ source: '/data' }]),
+      other('player', [{ source: '/link', readOnly: true }]),
+    ];
     const { plan, app } = protect(loader(), findings, { facts: { services }, reach });
     const [conversion] = plan.conversions;
     expect(plan.conversions).toMatchObject([
@@ -467,8 +478,11 @@ describe('a shared directory', () => {
 
   test('is converted by a reader if another app writes, and otherwise only on request', () => {
     const convertedWith = (services: ServiceFacts[], isAsked: boolean, path = '/data/media'): number =>
-      protect(projectOf({ web: [`${path}:/m:ro`] }), { [path]: directory() }, { facts: { services }, reach: { ...reach, isAsked } })
-        .plan.conversions.length;
+      protect(
+        projectOf({ web: [`${path}:/m:ro`] }),
+        { [path]: directory() },
+        { facts: { services }, reach: { ...reach, isAsked } },
+      ).plan.conversions.length;
     expect([
       convertedWith([other('arr', [{ source: '/data/media/tv' }])], false),
       convertedWith([], false),
@@ -480,10 +494,14 @@ describe('a shared directory', () => {
 
 test('a container joins one of another app, and is left out while no app has that', () => {
   const path = folderWith({
-    'compose.yaml': JSON.stringify({ services: { web: { image: 'app:1', network_mode: 'container:gluetun' } } }),
+    'compose.yaml': JSON.stringify({
+      services: { web: { image: 'app:1', network_mode: 'container:gluetun' } },
+    }),
   });
   const services = [serviceFacts({ name: 'vpn-tunnel', app: 'vpn', containerName: 'gluetun' })];
-  expect(started(path, { services }).service('web').container).toMatchObject({ network: 'service:vpn-tunnel' });
+  expect(started(path, { services }).service('web').container).toMatchObject({
+    network: 'service:vpn-tunnel',
+  });
   expect(started(path).text).toMatch(/EDIT: Left out: web/);
 });
 

@@ -135,7 +135,10 @@ export function convertCompose(
   });
 }
 
-const dataReportOf = ({ project, storage }: App, listed: VolumeOptions['listed']): Omit<DataReport, 'joined'> => ({
+const dataReportOf = (
+  { project, storage }: App,
+  listed: VolumeOptions['listed'],
+): Omit<DataReport, 'joined'> => ({
   isNew: storage.services.length === 0,
   isProtected: storage.isProtected,
   reviewsAll: storage.reviewsAll,

@@ -139,7 +139,9 @@ function factsOfContainer(
   const { Config, HostConfig, hasCurrentImage } = container;
   const hasItsName = hasCurrentImage && (Config.Image?.includes('@') === true || !needsDigest(container));
   const owner = joinedIn(group, HostConfig.NetworkMode);
-  const mode = /^(?:host$|none$|container:)/.test(HostConfig.NetworkMode) ? HostConfig.NetworkMode : undefined;
+  const mode = /^(?:host$|none$|container:)/.test(HostConfig.NetworkMode)
+    ? HostConfig.NetworkMode
+    : undefined;
   const mounts = mountsOf(container).map((mount) => {
     const { Type, Name = '', Source, Destination, RW } = mount;
     if (Type !== 'volume') return mountFact(Destination, Type === 'bind' ? resolve('/', Source) : Type, !RW);

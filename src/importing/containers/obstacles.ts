@@ -3,16 +3,7 @@
 import { isLanDriver } from '../../model/network/lan.ts';
 import { stoppedIn } from './compose-file.ts';
 import { networksOf } from './facts.ts';
-import {
-  type Container,
-  type Group,
-  hasImage,
-  isRunning,
-  joinedIn,
-  nameOf,
-  restarts,
-  serviceOf,
-} from './inspected.ts';
+import { type Container, type Group, hasImage, isRunning, nameOf, restarts, serviceOf } from './inspected.ts';
 import { unknownSettingsOf } from './settings.ts';
 
 const managers = [

@@ -99,10 +99,7 @@ export function ejectedProject(app: EjectedApp): EjectedProject {
   };
   const base = isWritten
     ? {
-        'compose.yaml': yamlOf(
-          { name, services: byTitle((one) => serviceOf(one, app, titleOf)) },
-          false,
-        ),
+        'compose.yaml': yamlOf({ name, services: byTitle((one) => serviceOf(one, app, titleOf)) }, false),
       }
     : own.files;
   return {
@@ -124,7 +121,10 @@ function serviceOf(
   const sharesMemory = all.some((one) => joinedServiceOf(one.spec.container?.ipc ?? '') === name);
   return {
     image: spec.image,
-    ...composeServiceOf({ ...spec, dependsOn, devices }, { titleOf, conditionOf, containerOf: (one) => otherContainers?.get(one) }),
+    ...composeServiceOf(
+      { ...spec, dependsOn, devices },
+      { titleOf, conditionOf, containerOf: (one) => otherContainers?.get(one) },
+    ),
     ...(sharesMemory && spec.container?.ipc === undefined && { ipc: 'shareable' }),
   };
 }

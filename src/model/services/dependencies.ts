@@ -43,8 +43,7 @@ export function guestsOf(app: AppMembers, all: readonly Service[]): readonly str
   const own = new Set(app.services.map(({ metadata }) => metadata.name));
   return all
     .filter(
-      ({ metadata, spec }) =>
-        !own.has(metadata.name) && joinedServicesOf(spec).some((one) => own.has(one)),
+      ({ metadata, spec }) => !own.has(metadata.name) && joinedServicesOf(spec).some((one) => own.has(one)),
     )
     .map(({ metadata }) => metadata.name);
 }

@@ -68,7 +68,12 @@ const stopMs = 120_000;
 
 const left = (one: Subject, reason: string): Subject => ({ ...one, obstacles: [reason] });
 
-const requestOf = ({ begun }: Member): ImportRequest => ({ paths: begun.input.paths, isNamed: false, prune: false, yes: true });
+const requestOf = ({ begun }: Member): ImportRequest => ({
+  paths: begun.input.paths,
+  isNamed: false,
+  prune: false,
+  yes: true,
+});
 
 export class AdoptCommand extends ImportingCommand {
   static override paths = [['adopt']];
@@ -160,18 +165,26 @@ export class AdoptCommand extends ImportingCommand {
   }
 
   /** Undefined if this user cannot convert anything here. An app whose adoption is unfinished may still return to its paths. */
-  #sharedData({ staying }: Plan, { cluster, localNode: node }: Setting, apps: readonly string[] | undefined): SharedData | undefined {
-    if (cluster === assumedCluster || node === undefined || cluster.stacks?.isAdmin === false) return undefined;
+  #sharedData(
+    { staying }: Plan,
+    { cluster, localNode: node }: Setting,
+    apps: readonly string[] | undefined,
+  ): SharedData | undefined {
+    if (cluster === assumedCluster || node === undefined || cluster.stacks?.isAdmin === false)
+      return undefined;
     const skipped = [...this.skip.map((name) => validName(name)), ...this.#journal.read().keys()];
     return new SharedData(this.client(), { node, apps, skipped, neighbours: staying }, this.#terminal);
   }
 
   async #convertShared(sharedData: SharedData | undefined, steps: readonly Step[]): Promise<void> {
-    const expected = new Map(steps.map(({ subject, neighbours }) => [subject.name, neighbours.deferred ?? []]));
+    const expected = new Map(
+      steps.map(({ subject, neighbours }) => [subject.name, neighbours.deferred ?? []]),
+    );
     try {
       const { apps = [], hasFailed = false } = (await sharedData?.convert(expected)) ?? {};
       if (hasFailed) this.exitCode = exitFailed;
-      for (const app of apps) this.say(printable(survivalLine(await settledApp(this.client(), app, this.context.stderr))));
+      for (const app of apps)
+        this.say(printable(survivalLine(await settledApp(this.client(), app, this.context.stderr))));
     } catch (error) {
       if (!(error instanceof Detached)) throw error;
       this.say('the conversion continues: run the same command again to finish it');
@@ -272,8 +285,11 @@ export class AdoptCommand extends ImportingCommand {
           ? left(one, 'its containers were started from another directory: run orion adopt without DIR')
           : one,
       );
-    const names = [...all.map(({ name }) => name), ...(setting.cluster.data?.services.map(({ app }) => app) ?? [])];
-    const unknown = this.skip.find((name) => !names.includes(validName(name)));
+    const names = new Set([
+      ...all.map(({ name }) => name),
+      ...(setting.cluster.data?.services.map(({ app }) => app) ?? []),
+    ]);
+    const unknown = this.skip.find((name) => !names.has(validName(name)));
     if (unknown !== undefined)
       throw new OrionError(
         'USAGE',
@@ -294,7 +310,11 @@ export class AdoptCommand extends ImportingCommand {
   }
 
   /** Undoes an earlier conversion that cannot continue and has left no app (D4, D6). */
-  async #maybeUndo(subject: Subject, leftOver: readonly Subject[], { begun, cluster }: Setting): Promise<void> {
+  async #maybeUndo(
+    subject: Subject,
+    leftOver: readonly Subject[],
+    { begun, cluster }: Setting,
+  ): Promise<void> {
     const { name, project } = subject;
     const entry = begun.get(name);
     const isGivenUp = (one: string): boolean =>
@@ -348,7 +368,9 @@ export class AdoptCommand extends ImportingCommand {
         ? -1
         : 2 * guestsOf(step).length + Number(servedBy(step.subject.name).length === 0);
     const ranked = steps.toSorted((a, b) => rankOf(a) - rankOf(b));
-    for (const { bound } of ranked.filter((step, at) => ranked.findLastIndex((one) => one.bound === step.bound) === at)) {
+    for (const { bound } of ranked.filter(
+      (step, at) => ranked.findLastIndex((one) => one.bound === step.bound) === at,
+    )) {
       const set = bound.flatMap((subject) => steps.filter((one) => one.subject === subject));
       const names = bound.map(({ name }) => name);
       const isBegun = bound.some((one) => one.isBegun);
@@ -361,15 +383,20 @@ export class AdoptCommand extends ImportingCommand {
         continue;
       }
       this.exitCode = exitOk;
-      await deleteRoutes(this.client(), names.flatMap((name) => imitationsOf(name)));
+      await deleteRoutes(
+        this.client(),
+        names.flatMap((name) => imitationsOf(name)),
+      );
       const members = await this.#prepare(set, this.#rehearsal(localNode, hosts), begun);
       const untouched = isBegun ? 'unfinished' : 'returned';
-      const result = members === undefined || signal.aborted ? untouched : await this.#convert(this.client(), members);
+      const result =
+        members === undefined || signal.aborted ? untouched : await this.#convert(this.client(), members);
       for (const subject of bound) {
         const { name } = subject;
         results.set(name, result);
         const automatic = result === 'adopted' ? await protectServed(this.client(), servedBy(name)) : [];
-        if (automatic.length > 0) this.say(`${name} serves ${automatic.join(', ')}, which now fail over by themselves`);
+        if (automatic.length > 0)
+          this.say(`${name} serves ${automatic.join(', ')}, which now fail over by themselves`);
         if (result === 'unfinished') continue;
         this.warn(await reloadProxies(this.#engine, subject));
         this.#journal.end(name);
@@ -388,7 +415,11 @@ export class AdoptCommand extends ImportingCommand {
   }
 
   /** Leaves the originals as they are. Returns undefined after an error. */
-  async #prepare(set: readonly Step[], rehearsal: Rehearsal, earlier: Setting['begun']): Promise<readonly Member[] | undefined> {
+  async #prepare(
+    set: readonly Step[],
+    rehearsal: Rehearsal,
+    earlier: Setting['begun'],
+  ): Promise<readonly Member[] | undefined> {
     try {
       for (const { subject, neighbours } of set) {
         const { name, project, isBegun } = subject;
@@ -421,24 +452,32 @@ export class AdoptCommand extends ImportingCommand {
       const results = await Promise.all(reached);
       // An earlier command may have run the app unobserved. Another member, such as a VPN, loses nothing without a volume.
       return members.some(
-        (one, at) => (one === failed || dataOf(one.subject).length > 0) && (results[at] === true || isInCluster(one.subject)),
+        (one, at) =>
+          (one === failed || dataOf(one.subject).length > 0) &&
+          (results[at] === true || isInCluster(one.subject)),
       );
     };
     const [started, failed] = [new Map<Member, ComposeStart>(), new Array<Member>()];
     try {
       const them = members.length > 1 ? 'them together' : 'it';
-      this.say(`${names.join(', ')}: stopping ${them} for the conversion. If this command is interrupted, run it again.`);
+      this.say(
+        `${names.join(', ')}: stopping ${them} for the conversion. If this command is interrupted, run it again.`,
+      );
       for (const [at, member] of members.entries()) {
         const isStranded = failed.some(({ subject }) => joins(member.subject, subject));
         const end = isStranded ? 'refused' : await this.#start(client, member, members.slice(at + 1));
         if (typeof end === 'object') started.set(member, end);
-        else if (failed.push(member) === 1 && (await this.#withdraw(client, members, { member, end }, wasReached)))
+        else if (
+          failed.push(member) === 1 &&
+          (await this.#withdraw(client, members, { member, end }, wasReached))
+        )
           return await this.#restoreAll(members);
         if (end === 'detached') break;
       }
       if (failed.length === 0) {
         for (const [member, compose] of started)
-          if (compose.isProvisional) await this.finishStart(client, member.subject.name, requestOf(member), compose);
+          if (compose.isProvisional)
+            await this.finishStart(client, member.subject.name, requestOf(member), compose);
         for (const { subject, begun } of members)
           if (begun.originals.length > 0) await this.#guardOriginals(client, subject);
         return 'adopted';
@@ -449,8 +488,12 @@ export class AdoptCommand extends ImportingCommand {
       watch.abort();
     }
     const skips = names.map((name) => `--skip ${name}`).join(' ');
-    const down = (failed.length > 0 ? members.filter((one) => !started.has(one)) : members).map(({ subject }) => subject.name);
-    this.say(`${down.join(', ')} may not be running. Run the same command again to continue, or add ${skips} for the others.`);
+    const down = (failed.length > 0 ? members.filter((one) => !started.has(one)) : members).map(
+      ({ subject }) => subject.name,
+    );
+    this.say(
+      `${down.join(', ')} may not be running. Run the same command again to continue, or add ${skips} for the others.`,
+    );
     const originals = members.flatMap(({ begun }) => begun.originals);
     if (originals.length > 0 && (await arePresent(this.#engine, originals).catch(() => true))) {
       const deletions = names.toReversed().map((name) => `orion delete app ${name}`);
@@ -478,7 +521,15 @@ export class AdoptCommand extends ImportingCommand {
       this.#journal.write(subject.name, { ...begun, input: { ...input, options } });
       const compose = await ComposeStart.read(
         client,
-        { paths, options, protect: true, move: false, yes: true, neighbours, isProvisional: bound.length > 1 },
+        {
+          paths,
+          options,
+          protect: true,
+          move: false,
+          yes: true,
+          neighbours,
+          isProvisional: bound.length > 1,
+        },
         this.#terminal,
       );
       await compose.plan();
@@ -487,7 +538,8 @@ export class AdoptCommand extends ImportingCommand {
       hasSent = true;
       await this.startImported(client, compose.draft, requestOf(member), compose);
       if (this.exitCode !== exitOk) return this.exitCode === exitInterrupted ? 'detached' : 'unready';
-      if (source === 'containers') this.say(printable(`note: the Compose file of ${subject.name} is now ${paths[0]}`));
+      if (source === 'containers')
+        this.say(printable(`note: the Compose file of ${subject.name} is now ${paths[0]}`));
       return compose;
     } catch (error) {
       if (error instanceof Detached) return 'detached';
@@ -535,7 +587,11 @@ export class AdoptCommand extends ImportingCommand {
     const apps = members.filter(({ subject }) => owners.has(subject.name)).toReversed();
     for (const { begun } of apps)
       if (begun.originals.length === 0 || !(await arePresent(this.#engine, begun.originals))) return false;
-    if (!isWhole || (apps.length > 0 && (await wasReached(failed)) && !(await this.#agreesToReturn(names.join(', '))))) return false;
+    if (
+      !isWhole ||
+      (apps.length > 0 && (await wasReached(failed)) && !(await this.#agreesToReturn(names.join(', '))))
+    )
+      return false;
     for (const one of apps) if (one !== failed) await stopAndWait(client, one.subject.name, stopMs);
     for (const name of names) await restoreOriginals(client, name);
     for (const { subject } of apps) await client.deleteApp(subject.name);
@@ -544,7 +600,8 @@ export class AdoptCommand extends ImportingCommand {
 
   async #restoreAll(members: readonly Member[]): Promise<Result> {
     const results: Result[] = [];
-    for (const { subject, begun } of members) results.push(await this.#restore(subject.name, begun.originals));
+    for (const { subject, begun } of members)
+      results.push(await this.#restore(subject.name, begun.originals));
     return results.includes('unfinished') ? 'unfinished' : 'returned';
   }
 

@@ -71,7 +71,7 @@ export function startOrderOf(all: readonly Subject[]): readonly Subject[] {
 
 /** B2. Each set is in the order of its starts. */
 export const boundSetsOf = (all: readonly Subject[]): readonly (readonly Subject[])[] =>
-  connected(all, areBound).map((set) => [...new Set([...startOrderOf(set), ...set])]);
+  connected(all, areBound).map((set) => Array.from(new Set([...startOrderOf(set), ...set])));
 
 /** What becomes of a path that a project mounts. */
 export interface Fate {

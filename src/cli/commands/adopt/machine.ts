@@ -39,13 +39,25 @@ export async function readMachine(
   };
   const tools = new Tools(all);
   const subjects = all.filter((one) => one.obstacles.length === 0 && !tools.isTool(one));
-  const paths: Paths = { isOnNetwork, realPathOf, isFile: (path) => existsSync(path) && statSync(path).isFile() };
+  const paths: Paths = {
+    isOnNetwork,
+    realPathOf,
+    isFile: (path) => existsSync(path) && statSync(path).isFile(),
+  };
   const groups = new Groups(all, subjects, tools, paths);
   // A part of a shared directory is copied by itself if a project that the plan leaves keeps the rest.
-  const copied = subjects.flatMap((one) => groups.copiedOf(one).concat(dataOf(one).filter(({ path }) => !isOnNetwork(path))));
+  const copied = subjects.flatMap((one) =>
+    groups.copiedOf(one).concat(dataOf(one).filter(({ path }) => !isOnNetwork(path))),
+  );
   const mounted = subjects.flatMap(pathsOf).map(({ path }) => path);
-  const own = client && localNode !== undefined ? await surveyed(client, localNode, copied, mounted) : undefined;
-  const sizes = new Map([...new Set(copied.map(({ path }) => path))].map((path) => [path, own?.findings.get(path)?.bytes ?? measure([path])]));
+  const own =
+    client && localNode !== undefined ? await surveyed(client, localNode, copied, mounted) : undefined;
+  const sizes = new Map(
+    [...new Set(copied.map(({ path }) => path))].map((path) => [
+      path,
+      own?.findings.get(path)?.bytes ?? measure([path]),
+    ]),
+  );
   const { freeBytes } = await readDiskSpace(existsSync('/var/lib') ? '/var/lib' : '/');
   const assumed = assumedSite({ spareBytes: own?.spareBytes ?? freeBytes, isOnNetwork });
   const needed = subjects.flatMap((one) => neededOf(one, isOnNetwork));

@@ -59,7 +59,9 @@ export class SharedData {
    * Returns the apps that have changed, and whether a conversion has failed, which leaves its apps on the original. `expected`: by app,
    * the paths that the plan has promised. Throws Detached.
    */
-  async convert(expected: ReadonlyMap<string, readonly string[]>): Promise<{ readonly apps: readonly string[]; readonly hasFailed: boolean }> {
+  async convert(
+    expected: ReadonlyMap<string, readonly string[]>,
+  ): Promise<{ readonly apps: readonly string[]; readonly hasFailed: boolean }> {
     const [client, { node }, { say }] = [this.#client, this.#scope, this.#terminal];
     await this.#awaitBegun();
     const [changed, tried] = [new Set<string>(), new Set<string>()];
@@ -67,14 +69,19 @@ export class SharedData {
     let facts = await this.#readFacts();
     const apps = appsIn(facts, this.#scope);
     for (const app of apps) {
-      const rows = (await this.#rowsOf(app, facts, expected.get(app) ?? [])).filter(({ title }) => !tried.has(title));
+      const rows = (await this.#rowsOf(app, facts, expected.get(app) ?? [])).filter(
+        ({ title }) => !tried.has(title),
+      );
       for (const row of rows) say(lineOf(app, row));
       for (const { title } of rows) tried.add(title);
       const volumes = rows.flatMap(({ conversion }) => conversion ?? []);
       if (volumes.length === 0) continue;
       try {
         const { id } = await client.convert(app, { node, volumes });
-        await this.#follow(id, volumes.map(({ volume }) => volume));
+        await this.#follow(
+          id,
+          volumes.map(({ volume }) => volume),
+        );
         for (const one of volumes.flatMap(({ sharedWith }) => appsOf({ app, sharedWith }))) changed.add(one);
         facts = await this.#readFacts();
       } catch (error) {
@@ -84,8 +91,10 @@ export class SharedData {
       }
     }
     // Also after a command that was interrupted between a conversion and this step.
-    const owners = facts.volumes.flatMap(({ original }) => (original?.path === undefined ? [] : original.app));
-    for (const app of apps.filter((one) => owners.includes(one)))
+    const owners = new Set(
+      facts.volumes.flatMap(({ original }) => (original?.path === undefined ? [] : original.app)),
+    );
+    for (const app of apps.filter((one) => owners.has(one)))
       for (const one of await protectGroupOf(client, app)) changed.add(one);
     return { apps: [...changed].sort(), hasFailed };
   }
@@ -101,7 +110,8 @@ export class SharedData {
   }
 
   async #follow(id: string, volumes: readonly string[]): Promise<void> {
-    if (!(await followConversion(this.#client, { id, volumes }, this.#terminal.context.stderr))) throw new Detached();
+    if (!(await followConversion(this.#client, { id, volumes }, this.#terminal.context.stderr)))
+      throw new Detached();
   }
 
   /** It has no apps while a peer of an earlier release could not convert their directories. */
@@ -117,7 +127,9 @@ export class SharedData {
     try {
       const { rows } = await planRunning(this.#client, { app, facts, node, neighbours, reach });
       return rows.filter(({ title, conversion, note }) =>
-        conversion === undefined ? note !== undefined && expected.includes(title) : conversion.source.kind === 'path',
+        conversion === undefined
+          ? note !== undefined && expected.includes(title)
+          : conversion.source.kind === 'path',
       );
     } catch (error) {
       if (!isOrionError(error, 'CONFLICT')) throw error;

@@ -51,7 +51,15 @@ export function assumedSite({ spareBytes, isOnNetwork }: Pick<Site, 'spareBytes'
     hasPath: (path: string) =>
       isOnNetwork(path) || (isSystemPath(path) && (!path.startsWith('/dev/') || virtualDevices.test(path))),
   };
-  return { spareBytes, isOnNetwork, realPathOf: (path) => path, isFile: () => false, refusalOf: () => undefined, hardLinkedWith: () => undefined, others: [other, { ...other }] };
+  return {
+    spareBytes,
+    isOnNetwork,
+    realPathOf: (path) => path,
+    isFile: () => false,
+    refusalOf: () => undefined,
+    hardLinkedWith: () => undefined,
+    others: [other, { ...other }],
+  };
 }
 
 export interface Outlook {
@@ -97,9 +105,13 @@ export class Forecast {
 
   outlookOf(subject: Subject, groups: Groups): Outlook {
     const { others, isOnNetwork } = this.#site;
-    const lacksOf = (other: OtherMachine, one: Subject): readonly string[] => lacksOn(other, one, this.#site, groups);
+    const lacksOf = (other: OtherMachine, one: Subject): readonly string[] =>
+      lacksOn(other, one, this.#site, groups);
     const [best] = others
-      .map((other) => ({ other, lacks: groups.groupOf(subject).flatMap((one) => lacksOf(other, one)).length }))
+      .map((other) => ({
+        other,
+        lacks: groups.groupOf(subject).flatMap((one) => lacksOf(other, one)).length,
+      }))
       .sort((a, b) => a.lacks - b.lacks || this.#spareOn(b.other) - this.#spareOn(a.other));
     const holder = best?.other;
     const fates = groups.fatesOf(subject);
@@ -157,7 +169,9 @@ export class Forecast {
       ['another machine', size - this.#spareOn(holder)],
       ['this machine', size - this.#spareOn(this.#site)],
     ] as const;
-    const needs = lacks.flatMap(([where, bytes]) => (bytes > 0 ? `${formatBytes(bytes)} more on ${where}` : []));
+    const needs = lacks.flatMap(([where, bytes]) =>
+      bytes > 0 ? `${formatBytes(bytes)} more on ${where}` : [],
+    );
     return (
       this.#site.refusalOf(path) ??
       (linked && `its files have hard links in ${linked}`) ??
@@ -189,7 +203,12 @@ export function neededOf(
   ];
 }
 
-function lacksOn(other: OtherMachine, subject: Subject, { isOnNetwork, firewall }: Site, groups: Groups): readonly string[] {
+function lacksOn(
+  other: OtherMachine,
+  subject: Subject,
+  { isOnNetwork, firewall }: Site,
+  groups: Groups,
+): readonly string[] {
   const services = movingOf(subject);
   const devices = services
     .flatMap((one) => (one.get('devices') ?? []) as readonly (string | { source: string; optional?: true })[])
@@ -200,7 +219,9 @@ function lacksOn(other: OtherMachine, subject: Subject, { isOnNetwork, firewall 
   });
   return [
     ...neededOf(subject, isOnNetwork)
-      .filter(({ path }) => groups.fatesOf(subject).every(({ use, root }) => use.source !== path || root === undefined))
+      .filter(({ path }) =>
+        groups.fatesOf(subject).every(({ use, root }) => use.source !== path || root === undefined),
+      )
       .filter(({ path }) => !other.hasPath(path))
       .map(({ title }) => `it needs ${title} on another machine, too`),
     ...[...new Set(devices)]

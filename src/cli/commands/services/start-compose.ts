@@ -114,7 +114,9 @@ export class ComposeStart {
       isAsked: request.protect,
       isAdoption: request.neighbours !== undefined,
       isProvisional: request.isProvisional === true,
-      writtenByOthers: (request.neighbours?.mounts ?? []).flatMap(({ source, isWritable }) => (isWritable ? source : [])),
+      writtenByOthers: (request.neighbours?.mounts ?? []).flatMap(({ source, isWritable }) =>
+        isWritable ? source : [],
+      ),
       localNode: state.localNode,
       command: commandOf(request, '--protect'),
     };
@@ -385,9 +387,7 @@ export class ComposeStart {
 
   /** Waits for a conversion that an earlier command has begun. */
   async #awaitConversion(): Promise<void> {
-    const filled = this.#state.volumes.filter(
-      (one) => isInConversionOf(this.draft.name, one),
-    );
+    const filled = this.#state.volumes.filter((one) => isInConversionOf(this.draft.name, one));
     const id = filled[0]?.status.operation?.id;
     if (id === undefined) return;
     await this.#follow(
@@ -429,9 +429,7 @@ export class ComposeStart {
   /** On a terminal, it offers to keep data on the named disk that it is on. */
   async #planProtection(home: Home): Promise<ProtectionPlan> {
     const { paths, isProtected } = this.draft.data;
-    const convertible = paths.filter(
-      ({ obstacle }) => isProtected && obstacle === undefined,
-    );
+    const convertible = paths.filter(({ obstacle }) => isProtected && obstacle === undefined);
     const fates = new Map(convertible.map(({ path }) => [path, { kind: 'volume' } as const]));
     const disks = new Map<string, string>();
     // The settings of a path apply only once it is a volume.

@@ -16,6 +16,8 @@ interface Mount {
   readonly everyNode?: boolean | undefined;
 }
 
+export const wideObstacle = 'it holds more than the data of one app';
+
 /** Paths that a comment names. */
 const namedMax = 6;
 
@@ -50,7 +52,7 @@ export function hostPathsOf(
     if (inner.some(({ propagation }) => propagation)) return 'other mounts propagate through it';
     if (/^(?:\/var)?\/run\/(?!media\/|utmp$)/.test(path)) return 'it belongs to a program of the node';
     const isWide = isWideDirectory(path) || isBelow(project.directory, [path]);
-    return isWide ? 'it holds more than the data of one app' : undefined;
+    return isWide ? wideObstacle : undefined;
   };
   return all
     .filter((path) => !isBelow(path, written))

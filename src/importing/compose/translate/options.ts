@@ -64,7 +64,8 @@ export function setOptions(member: Member, app: App): void {
   for (const [key, option] of Object.entries(namespaceKeys)) {
     const mode = service.get(key)?.text() ?? '';
     const outside = outsideContainerOf(project, mode);
-    const owner = members.get(joinedTitle(project, mode) ?? '')?.draft.name ?? serviceWithContainer(outside, app);
+    const owner =
+      members.get(joinedTitle(project, mode) ?? '')?.draft.name ?? serviceWithContainer(outside, app);
     if (owner !== undefined) container[option] = `service:${owner}`;
     // See `LoadOptions.isPlan`.
     else if (outside !== undefined) container[option] = option === 'network' ? 'none' : undefined;

@@ -19,7 +19,8 @@ export function joinApps(overlay: Overlay): void {
   for (const member of [...overlay.services(), ...overlay.jobs()]) {
     const apps = joined.get(member.spec.app ?? '');
     if (same(member.status.joinedApps, apps)) continue;
-    if (member.kind === 'Job') overlay.put('job', { ...member, status: withField(member.status, 'joinedApps', apps) });
+    if (member.kind === 'Job')
+      overlay.put('job', { ...member, status: withField(member.status, 'joinedApps', apps) });
     else overlay.put('service', { ...member, status: withField(member.status, 'joinedApps', apps) });
   }
   for (const apps of new Set(joined.values())) shareNode(overlay, apps);
