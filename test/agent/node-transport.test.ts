@@ -4,10 +4,12 @@ import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
 import { NodeTransport } from '../../agent/network/node-transport.ts';
+import { saveAppPorts } from '../../src/platform/fs/app-ports-file.ts';
 import type { Credentials } from '../../src/platform/pki/credentials.ts';
 import type { Members } from '../../src/platform/pki/members.ts';
 import { until } from '../e2e/until.ts';
 import { keyOf, testCluster } from '../security/test-cluster.ts';
+import { temporaryDirectory } from './rig.ts';
 
 const cluster = await testCluster();
 const agent = (name: string): Promise<Credentials> => cluster.credentialsOf({ role: 'agent', name });
@@ -107,5 +109,16 @@ test('plain text stays on the machine', async () => {
   expect(await text(await transportOf(undefined).connect(to))).toBe('anyone');
   await expect(transportOf(undefined).connect({ ...to, address: 'pi-2.invalid' })).rejects.toThrow(
     'need TLS',
+  );
+});
+
+test('it leaves its port to an app that publishes it later', async () => {
+  const directory = temporaryDirectory();
+  const transport = transportOf(undefined);
+  await transport.configure({ credentials: undefined, insecure: false, listens: true, directory });
+  const first = transport.port ?? 0;
+  saveAppPorts(directory, [first, first + 1]);
+  expect(await until('it has moved', () => transport.port !== first && transport.port)).toBeGreaterThan(
+    first + 1,
   );
 });

@@ -312,7 +312,7 @@ describe.skipIf(!canRunApps)('files next to a Compose file', () => {
       await compose('watcher', 'down');
     });
 
-    test('a read-only path is mounted as it is, but an undo and another node get the stored files', async () => {
+    test('a read-only path is mounted as it is, an undo gets the earlier files, and another node the latest', async () => {
       const expectKey = (text: string): Promise<unknown> =>
         lab.cluster.until(`the app has ${text}`, async () => (await inApp('tls', 'cat /certs/key')) === text);
       define('tls', ['./certs:/certs:ro']);
@@ -328,16 +328,22 @@ describe.skipIf(!canRunApps)('files next to a Compose file', () => {
       await start('tls');
       put('tls/certs/key', 'october');
       await expectKey('october');
+      await lab.cluster.until('the cluster has a copy', async () =>
+        (await outputOf(lab.orion('get', 'service', 'tls-web', '-o', 'json'))).includes('"current"'),
+      );
       renameSync(at('tls/certs'), at('tls/private'));
       symlinkSync('private', at('tls/certs'));
       await outputOf(lab.orion('restart', 'tls-web'));
-      await expectKey('july');
+      put('tls/private/key', 'november');
+      await expectKey('october');
       await start('tls');
       put('tls/private/key', 'december');
       await expectKey('december');
       expect(await outputOf(lab.orion('export', 'tls-web'))).not.toContain('origin');
       await new OrionClient({ peers: [(await lab.cluster.leader()).api] }).move('tls-web', 0, 'pi-2');
-      await expectKey('october');
+      await expectKey('december');
+      put('tls/private/key', 'february');
+      await expectKey('february');
       await outputOf(lab.orion('delete', 'app', 'tls', '--yes'));
     });
 

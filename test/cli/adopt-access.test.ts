@@ -444,6 +444,16 @@ describe('a port that is taken', () => {
     ]);
   });
 
+  test("stays with its project although orion's peers have it elsewhere, and on loopback it is free", () => {
+    const at = (address: string) => ({ ports: [{ address, published: 6060, target: 80, protocol: 'tcp' }] });
+    const wiki = running(project('wiki', { ports: ['6060:80'] }), at(''));
+    expect(planOf([wiki]).host.ports).toEqual([{ app: 'wiki', port: 6060, publish: 6061 }]);
+    const { rows, host } = planOf([
+      running(project('sec', { ports: ['127.0.0.1:6060:80'] }), at('127.0.0.1')),
+    ]);
+    expect([rows['sec'], host.ports]).toEqual([expect.stringMatching(/^adopt/), []]);
+  });
+
   test('is kept for a project that stays, also against the adoption of another host', () => {
     const stays = { ...running(project('wiki', {}), { ports: published }), obstacles: ['it has --rm'] };
     const { host } = planOf([stays], { ports });

@@ -5,6 +5,7 @@ import { ShareLeaseController } from '../../src/features/share-leases/controller
 import { present } from '../../src/lib/assert.ts';
 import type { CommandBody } from '../../src/model/command.ts';
 import { isolationOfReplica } from '../../src/model/services/leases.ts';
+import { applyingApp } from './app-world.ts';
 import { CopyWorld, mounting } from './copy-world.ts';
 
 const share = { type: 'nfs', device: ':/notes', target: '/data' };
@@ -115,6 +116,55 @@ test('a renamed service waits for the end of its former replica', async () => {
   expect([world.rows().length, world.rows('store')]).toEqual([1, []]);
   await world.pass(5);
   expect(world.running('store')).toHaveLength(1);
+});
+
+describe('a container with its own address', () => {
+  const lan = { network: 'lan', driver: 'macvlan', subnet: '192.168.1.0/24', address: '192.168.1.53' };
+  const db = { container: { lan: [lan] } };
+
+  /** n2 is in another network. */
+  async function inLan(fields: object = {}): Promise<ShareWorld> {
+    const world = new ShareWorld();
+    world.newTerm();
+    for (const [at, net] of [1, 9, 1].entries()) {
+      const links = [{ device: `eth${at}`, address: `192.168.${net}.${at + 2}/24` }];
+      const facts = { arch: 'x64', gpus: [], disks: [], runtimes: [], lans: { links, networks: [] } };
+      world.connect(`n${at + 1}`, { facts });
+    }
+    await world.deployDb({ ...db, ...fields }, { together: true });
+    expect(world.placed).toEqual(['n1']);
+    return world;
+  }
+
+  test('stops before its successor starts, which waits for the lease and needs an interface in the subnet', async () => {
+    const world = await inLan();
+    await world.deployDb({ ...db, env: { THEME: 'dark' } }, { together: true });
+    expect([world.running('db')[0]?.spec.revision, world.most]).toEqual([2, 1]);
+    world.cut('n1');
+    await world.pass(55);
+    expect(world.placed).toEqual([]);
+    await world.pass(10);
+    expect(world.placed).toEqual(['n3']);
+    world.cut('n3');
+    await world.pass(70);
+    expect(world.conditions).toContain('no interface in 192.168.1.0/24');
+  });
+
+  test('keeps running without a quorum if it is a DNS server', async () => {
+    const world = await inLan({ image: 'pihole/pihole' });
+    await world.deployDb({ ...db, image: 'pihole/pihole:2' }, { together: true });
+    expect([world.isolation, world.running('db')[0]?.spec.revision, world.most]).toEqual([{}, 2, 1]);
+  });
+
+  test('has one replica, and shares its address with no other service', async () => {
+    const { lab } = await inLan();
+    expect(lab.run({ kind: 'service.scale', name: 'db', replicas: 2 })).toMatchObject({
+      message: expect.stringContaining('Only one container'),
+    });
+    expect(lab.run(applyingApp({ db, twin: db }))).toMatchObject({
+      message: expect.stringContaining('has the address 192.168.1.53'),
+    });
+  });
 });
 
 describe('in a small cluster', () => {

@@ -87,6 +87,8 @@ test('a port that is taken and an address of another machine are refused with th
   await new Promise((resolve) => server.once('listening', resolve));
   const { port } = server.address() as AddressInfo;
   await expect(ownPlace(`127.0.0.1:${port}`)).rejects.toThrow(`ss -ltnp "sport = :${port}"`);
+  // Without a port, it leaves the usual one to that program.
+  expect((await ownPlace('127.0.0.1', port)).api.port).toBeGreaterThan(port);
   await expect(ownPlace('198.51.100.7')).rejects.toThrow(/address of another machine. Addresses of this one/);
   for (const wrong of ['0.0.0.0', 'a b', 'http://pi-1:6060', '127.0.0.1:65000']) {
     await expect(ownPlace(wrong)).rejects.toThrow(/--address is the IP address or the name/);

@@ -5,7 +5,9 @@ import { expect, test } from 'vitest';
 import { randomHex } from '../../src/lib/hash.ts';
 import { limits } from '../../src/lib/limits.ts';
 import type { CommandBody } from '../../src/model/command.ts';
+import { fileKeySecret } from '../../src/model/security/own-secrets.ts';
 import { hasSecrets } from '../../src/model/security/secret-output.ts';
+import { fileKeysOf, withCurrentFiles } from '../../src/model/services/mounted-files.ts';
 import { encryptArchive } from '../../src/platform/pki/file-keys.ts';
 import { sealFileKeys } from '../../src/server/api/resources/file-keys.ts';
 import { applying, FollowRig, sealSecret } from '../git/follow-rig.ts';
@@ -160,4 +162,35 @@ test('only an admin gives files an origin, which arrives with a revision, and is
     services: [{ name: 'git', image: 'web', mounts: [{ files: upload(2), target: '/a', origin }] }],
   });
   expect(JSON.stringify(rig.lab.service('git'))).not.toContain(origin.path);
+});
+
+test('newer files from an origin reach new replicas, leave the spec alone, and keep only their own key', async () => {
+  const rig = new Rig();
+  const origins = [{ node: 'n1', path: '/srv/conf', service: 'web', target: '/etc/app' }];
+  rig.lab.run({ ...(await rig.command('shop', mounting('web', upload(1)))), origins } as CommandBody);
+  const { spec } = rig.lab.service('web');
+  const refresh = (key: string, replaces: string): unknown =>
+    rig.lab.run({
+      kind: 'service.refreshFiles',
+      fence: { term: rig.lab.term },
+      name: 'web',
+      changes: [
+        {
+          target: '/etc/app',
+          path: '/srv/conf',
+          replaces,
+          files: { digest: `sha256:${key}${key}`, bytes: 1, key },
+          key: sealSecret(fileKeySecret(key), Buffer.from('secret')),
+        },
+      ],
+    }).kind;
+  const [first, second] = ['a'.repeat(32), 'b'.repeat(32)];
+  const sent = spec.mountedFiles?.[0]?.files.digest ?? '';
+  expect([refresh(first, sent), refresh(second, sent)]).toEqual(['done', 'refused']);
+  expect(refresh(second, `sha256:${first}${first}`)).toBe('done');
+  const service = rig.lab.service('web');
+  expect([service.spec, service.status.revision]).toEqual([spec, 1]);
+  expect(fileKeysOf(withCurrentFiles(service, spec))).toEqual([second]);
+  const isStored = (key: string): boolean => rig.state.security.secret(fileKeySecret(key)) !== undefined;
+  expect([first, second].map(isStored)).toEqual([false, true]);
 });

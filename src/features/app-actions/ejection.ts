@@ -14,6 +14,7 @@ import { fileKeyUse, type SecretUse, workloadUses } from '../../model/security/s
 import { boundNode } from '../../model/services/binding.ts';
 import { ejectedTagOf, pinnedNameOf } from '../../model/services/ejected-image.ts';
 import { keptSecret, keptSetting } from '../../model/services/kept-values.ts';
+import { withCurrentFiles } from '../../model/services/mounted-files.ts';
 import { lineOf, workloadWith } from '../../model/services/references.ts';
 import { substituted } from '../../model/services/substitution.ts';
 import type { ContainerContents } from '../../protocol/api/ejection.ts';
@@ -116,7 +117,7 @@ function contentsOf(service: Service, view: View, registrar: Registrar): Contain
     if (base64 !== undefined) return Buffer.from(base64, 'base64');
     throw new OrionError('CONFLICT', `The secret ${use?.secret} cannot be decrypted: set it again.`);
   };
-  const workload = workloadOf(service, view);
+  const workload = withCurrentFiles(service, workloadOf(service, view));
   const { path, files = [], mountedFiles = [], usedSecrets, container = {} } = workload;
   const read = (name: string): Buffer => open(workloadUses(workload).find(({ secret }) => secret === name));
   const secrets: Record<string, string> = {};

@@ -1,7 +1,7 @@
 // The archives that the state refers to: those of services and their kept revisions, of jobs and their attempts, images and releases.
 
 import { serviceNameOf } from '../../model/jobs/jobs.ts';
-import { archivesOf } from '../../model/services/mounted-files.ts';
+import { archivesOf, currentArchivesOf } from '../../model/services/mounted-files.ts';
 import { blobsOf } from '../../model/services/stored-image.ts';
 import type { ArchiveName } from '../../protocol/api/archives.ts';
 import { usedImages } from '../../server/state/used-images.ts';
@@ -42,6 +42,7 @@ export class NamedArchives {
   sources(): ReadonlyMap<string, ArchiveName> {
     const named = new Map<string, ArchiveName>();
     for (const service of this.#view.services.values()) {
+      for (const archive of currentArchivesOf(service)) named.set(archive.digest, archive);
       for (const { spec } of [service, ...this.#view.revisionsOf(service.metadata.name)]) {
         for (const archive of archivesOf(spec)) named.set(archive.digest, archive);
       }

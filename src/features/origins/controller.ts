@@ -1,10 +1,12 @@
 // Asks the origins of mounted files for changes, and stores these (schema.ts).
 
+import { present } from '../../lib/assert.ts';
 import { randomHex } from '../../lib/hash.ts';
 import type { Service } from '../../model/objects.ts';
 import { fileKeySecret } from '../../model/security/own-secrets.ts';
 import { fileKeyUse } from '../../model/security/secret-uses.ts';
-import { originsOf } from '../../model/services/mounted-files.ts';
+import { originsOf, withCurrentFiles } from '../../model/services/mounted-files.ts';
+import type { Origin } from '../../model/services/site-schema.ts';
 import { readOrigin } from '../../protocol/agent/origins.ts';
 import { LeaderLoop } from '../../server/control/leader-loop.ts';
 import type { FeatureHost } from '../../server/feature.ts';
@@ -62,17 +64,15 @@ export class OriginController extends LeaderLoop {
 
   /** O1. */
   async #ask(
-    { spec }: Service,
-    {
-      node,
-      path,
-      link,
-      target,
-      digest,
-    }: NonNullable<NonNullable<Service['status']['site']>['origins']>[number],
+    service: Service,
+    { node, path, link, target }: Origin,
   ): Promise<Change | 'changing' | undefined> {
     const { agents, openSecret, registrar, peer } = this.#host;
-    const stored = spec.mountedFiles?.find((one) => one.target === target)?.files.key;
+    const { mountedFiles = [] } = withCurrentFiles(service, service.spec);
+    const { key: stored, digest } = present(
+      mountedFiles.find((one) => one.target === target),
+      'an origin has a mount',
+    ).files;
     const plain = stored === undefined ? digest : openSecret(fileKeyUse(stored))?.split('.')[1];
     if (plain === undefined) return undefined;
     const isSecure = peer.view.security.cluster?.mode === 'locked';

@@ -9,7 +9,7 @@
 //     A developer's keeps none of a privileged program: the response would confirm a guess of its files.
 // M5. Files that were sent from a node have an origin. There, the service mounts their path, so that changes reach it at once.
 //     An origin is kept in the status, with the digest of its archive. So an undo to other files ends it.
-//     The archive follows the changes at the origin (src/features/origins/).
+//     Other nodes get the files as they are there by now (src/features/origins/).
 
 import { MiB } from '../../lib/limits.ts';
 
@@ -71,3 +71,30 @@ export const originsOf = <Origin extends Sent>(
       ({ target, files }) => target === origin.target && files.digest === origin.digest,
     ),
   );
+
+interface Refreshed<Files> {
+  readonly status: {
+    readonly site?:
+      | { readonly origins?: readonly (Sent & { readonly current?: Files | undefined })[] | undefined }
+      | undefined;
+  };
+}
+
+/** M5. The archives that are newer than those which were sent. */
+export const currentArchivesOf = <Files>({ status }: Refreshed<Files>): readonly Files[] =>
+  (status.site?.origins ?? []).flatMap(({ current }) => (current === undefined ? [] : [current]));
+
+/** M5. `workload` with those archives. */
+export function withCurrentFiles<
+  Workload extends {
+    readonly mountedFiles?: readonly { readonly target: string; readonly files: Archive }[] | undefined;
+  },
+>(service: Refreshed<Archive>, workload: Workload): Workload {
+  const origins = originsOf(service, workload).filter(({ current }) => current !== undefined);
+  if (origins.length === 0) return workload;
+  const mountedFiles = workload.mountedFiles?.map((mount) => ({
+    ...mount,
+    files: origins.find(({ target }) => target === mount.target)?.current ?? mount.files,
+  }));
+  return { ...workload, mountedFiles };
+}

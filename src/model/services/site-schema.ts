@@ -4,7 +4,7 @@
 import { z } from 'zod';
 import { networkNameSchema, sharedNetworkLimits, subnetSchema } from '../network/shared-network-schema.ts';
 import { isZoneName } from '../schedule-zones.ts';
-import { fileOriginSchema } from './mounted-files-schema.ts';
+import { fileOriginSchema, mountedArchiveSchema } from './mounted-files-schema.ts';
 
 /** An assignment has these fields from this level on, and only then does its agent report any. */
 export const siteLevel = 6;
@@ -24,6 +24,9 @@ const originSchema = z.strictObject({
   ...fileOriginSchema.shape,
   target: z.string().describe('Their path in the container.'),
   digest: z.string().describe('That of the archive which was sent from there.'),
+  current: mountedArchiveSchema
+    .optional()
+    .describe('The files as they are there by now. Absent: as they were sent.'),
 });
 
 export const siteSchema = z
@@ -89,6 +92,7 @@ export const askedSiteSchema = z.strictObject({
 });
 
 export type Site = NonNullable<z.infer<typeof siteSchema>>;
+export type Origin = z.infer<typeof originSchema>;
 export type SiteReport = z.infer<typeof siteReportSchema>;
 export type AskedSubnet = z.infer<typeof askedSubnetSchema>;
 export type AskedSite = z.infer<typeof askedSiteSchema>;

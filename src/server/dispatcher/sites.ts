@@ -21,9 +21,9 @@ export function withSite(assigned: Assigned, view: View): Assigned {
   const { app } = workload;
   const members = app === undefined ? [service ?? []].flat() : view.membersOf(app);
   const hasZone = mountsTimeZone(workload) && service?.spec.everyNode !== true;
-  // The archives of its revision may have been refreshed since the replica was created.
-  const current = view.revisionsOf(name).find(({ revision }) => revision === assigned.revision)?.spec;
-  const origins = service === undefined ? [] : originsOf(service, current ?? workload);
+  // The workload may have newer archives than those that were sent.
+  const sent = view.revisionsOf(name).find(({ revision }) => revision === assigned.revision)?.spec;
+  const origins = service === undefined ? [] : originsOf(service, sent ?? workload);
   if (members.length === 0 || (app === undefined && !hasZone && origins.length === 0)) return assigned;
   const zone = hasZone
     ? members.find(({ status }) => status.site?.timeZone)?.status.site?.timeZone

@@ -39,6 +39,7 @@ import { misfit, misfitWhileHeld, freeCapacityOf } from '../../../model/scheduli
 import { assignGpus, gpuCountOf } from '../../../model/scheduling/gpus.ts';
 import { boundNode, isBoundElsewhere } from '../../../model/services/binding.ts';
 import { awaitedLease } from '../../../model/services/leases.ts';
+import { withCurrentFiles } from '../../../model/services/mounted-files.ts';
 import {
   formerWriter,
   lacksCapacity,
@@ -158,7 +159,7 @@ export function placeReplica(
       index,
       node,
       desired: 'running',
-      workload: currentWorkload(overlay, service),
+      workload: withCurrentFiles(service, currentWorkload(overlay, service)),
       ...pinForNew(overlay, service, currentOf(overlay, service), node),
       ...storedImageFor(
         overlay,

@@ -1,10 +1,11 @@
-// The keys of mounted files (src/model/services/mounted-files.ts). Each is stored while a revision, a job or a replica names it.
+// The keys of mounted files (src/model/services/mounted-files.ts). Each is stored while a revision, a job, a replica or an origin names it.
 
 import type { Issue } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
 import { programsIn } from '../../../model/jobs/jobs.ts';
+import type { Service } from '../../../model/objects.ts';
 import { fileKeySecret, isFileKeySecret } from '../../../model/security/own-secrets.ts';
-import { fileKeysOf, mountedFileLimits } from '../../../model/services/mounted-files.ts';
+import { currentArchivesOf, fileKeysOf, mountedFileLimits } from '../../../model/services/mounted-files.ts';
 import type { SectionApplier } from '../feature.ts';
 import type { Overlay } from '../overlay.ts';
 import { rootOf } from './outcome.ts';
@@ -40,6 +41,7 @@ export const storeFileKeys: SectionApplier = (overlay, { manifests, fileKeys = [
 export function dropUnusedFileKeys(overlay: Overlay): void {
   const mayFreeKeys =
     overlay.deletedRevisions.some(({ spec }) => spec.mountedFiles !== undefined) ||
+    overlay.changes('service', (service) => currentKeysOf(service).join() || undefined) ||
     overlay.changes('job', ({ spec }) => spec.mountedFiles) ||
     overlay.changes('assignment', ({ spec }) => spec.workload.mountedFiles);
   if (!mayFreeKeys || storedKeys(overlay).length === 0) return;
@@ -49,9 +51,16 @@ export function dropUnusedFileKeys(overlay: Overlay): void {
     ...overlay.jobs(),
   ].map(({ spec }) => spec);
   const workloads = overlay.all('assignment').map(({ spec }) => spec.workload);
-  const needed = new Set([...specs, ...workloads].flatMap(fileKeysOf).map(fileKeySecret));
+  const keys = [
+    ...[...specs, ...workloads].flatMap(fileKeysOf),
+    ...overlay.services().flatMap(currentKeysOf),
+  ];
+  const needed = new Set(keys.map(fileKeySecret));
   for (const row of storedKeys(overlay)) if (!needed.has(row.name)) overlay.security.delete(row);
 }
+
+const currentKeysOf = (service: Service): readonly string[] =>
+  currentArchivesOf(service).flatMap(({ key }) => key ?? []);
 
 const storedKeys = ({ security }: Overlay): ReturnType<Overlay['security']['secrets']> =>
   security.secrets().filter(({ name }) => isFileKeySecret(name));

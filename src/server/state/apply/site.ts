@@ -52,7 +52,8 @@ export function recordOrigins(
       owner === name ? spec.mountedFiles?.find(({ target }) => target === origin.target) : undefined;
     if (mount !== undefined) origins.push({ ...origin, digest: mount.files.digest });
   }
-  if (origins.length === 0 || same(status.site?.origins, origins)) return false;
+  const known = status.site?.origins?.map(({ current: _current, ...origin }) => origin);
+  if (origins.length === 0 || same(known, origins)) return false;
   const isRevised = status.revision !== before?.status.revision;
   if (!isRevised && originsOf(service, spec).length === 0) return false;
   const after = { ...service, status: { ...status, site: { ...status.site, origins } } };

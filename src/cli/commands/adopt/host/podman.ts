@@ -131,10 +131,11 @@ function merged(container: Container, report: Report, specification: Specificati
 
 const numberOf = (number = -1): string => (number < 0 ? '*' : String(number));
 
+const kindOf = ({ type = 'a', major, minor }: DeviceRule): string =>
+  `${type} ${numberOf(major)}:${numberOf(minor)}`;
+
 /** Each of its devices has a rule, too. */
 function deviceRulesOf({ linux: { devices = [], resources } }: Specification): readonly string[] {
-  const kindOf = ({ type = 'a', major, minor }: DeviceRule): string =>
-    `${type} ${numberOf(major)}:${numberOf(minor)}`;
   return (resources?.devices ?? [])
     .filter((rule) => rule.allow === true && !devices.map(kindOf).includes(kindOf(rule)))
     .map((rule) => `${kindOf(rule)} ${rule.access}`);
