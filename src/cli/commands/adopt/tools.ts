@@ -26,9 +26,9 @@ const isMeter = ({ image }: Mounted): boolean => meters.test(image);
 const isBackup = ({ image, service }: Mounted, { name }: Subject): boolean =>
   [name, service, image].some((one) => backupTools.test(one));
 
-/** Whether the app of `place` can leave without `mount`: it is above that data, or it belongs to a backup that only reads it. */
+/** Whether the app of `place` can leave without `mount`: it is above that data, or a backup only reads it, or a meter measures it. */
 const watches = (mount: Mounted, owner: Subject, { path }: Place): boolean =>
-  isBelow(path, mount.path) || (mount.isReadOnly && isBackup(mount, owner) && overlaps(path, mount.path));
+  isBelow(path, mount.path) || (mount.isReadOnly && (isBackup(mount, owner) ? overlaps(path, mount.path) : isMeter(mount) && path === mount.path));
 
 const coveredBy = (mount: Mounted, owner: Subject, all: readonly Subject[]): readonly Subject[] =>
   all.filter((one) => one !== owner && dataOf(one).some((place) => watches(mount, owner, place)));

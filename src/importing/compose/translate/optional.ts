@@ -7,6 +7,9 @@ import { type App, mayUseMountOptions, type Member } from './app.ts';
 /** Media servers transcode in software without it. */
 const graphics = '/dev/dri';
 
+/** Each machine has its own, or none if it only has a journal. */
+const systemLog = /^\/var\/log\/(?:auth|daemon|kern|mail|messages|secure|syslog|ufw)(?:\.log)?$/;
+
 const listOf = ({ service }: Member, { storage }: Pick<App, 'storage'>): readonly string[] | undefined =>
   extensionOf(service.get('x-orion'), serviceExtensionSchema)?.optional ?? storage.extension.optional;
 
@@ -27,8 +30,9 @@ export function isOptional(member: Member, { storage, adapts }: App, device: str
 /** Whether `member` can do without a path of the node. */
 export function isOptionalPath(member: Member, app: App, path: string): boolean {
   const { draft } = member;
-  const known = app.storage.serviceNamed(draft.name)?.mounts.filter(({ optional }) => optional) ?? [];
-  if (!isWithin(path, listOf(member, app) ?? known.map(({ source }) => source))) return false;
+  const known = app.storage.serviceNamed(draft.name)?.mounts.flatMap(({ source, optional }) => (optional ? source : []));
+  const implied = known ?? (app.adapts && systemLog.test(path) ? [path] : []);
+  if (!isWithin(path, listOf(member, app) ?? implied)) return false;
   const isAllowed = mayUseMountOptions(app);
   const text = isAllowed ? preference(path) : `It needs ${path}: an optional path needs the role admin.`;
   draft.say(text, 'mounts');
