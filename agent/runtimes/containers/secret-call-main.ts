@@ -63,7 +63,7 @@ function withSecrets(
   const values = Object.fromEntries(Env.map((pair) => pair.split(/=(.*)/s, 2) as [string, string]));
   for (const { secret, file, mode = 0o644 } of call.files) {
     const data = secretOf(secret);
-    makePrivate(dirname(dirname(file)), dirname(file));
+    makePrivate(dirname(file));
     writeFileSync(file, isUtf8(data) ? substituted(data.toString(), call.substitute, values) : data); // Again at each start.
     chmodSync(file, mode); // The program may run as any user. On the node, its directory keeps others out.
   }
