@@ -55,6 +55,7 @@ function planOn1({ entry, isDown, ...around }: Given = {}): Wanted | undefined {
     present: new Set(),
     clients: new Map([['edge', ['gate']]]),
     ownNetwork: 'own',
+    hidingOf: () => new Set(),
     ...around,
   })[0];
 }

@@ -198,6 +198,7 @@ journey(
       const caddy = {
         image: 'localhost/caddy:2',
         command: 'caddy run --config /Caddyfile',
+        environment: { HOME: '/tmp' },
         ports: ['81:81', '82:82'],
         volumes: ['./Caddyfile:/Caddyfile:ro'],
         networks: ['blog_default'],
@@ -253,14 +254,14 @@ journey(
     step('while Traefik stays, its apps get no routes, and do not survive', async () => {
       const output = await orion('adopt', '--yes', '--skip=kept', '--skip=traefik', '-o', 'json');
       const { items } = JSON.parse(output) as { items: Item[] };
-      expect(items.map(({ project, action, survives }) => `${project} ${action} ${survives}`)).toEqual([
+      expect(items.map(({ project, action, survives }) => `${project} ${action} ${survives}`), output).toEqual([
         'basic adopt no',
         'blog adopt yes',
         'caddy adopt yes',
         'haproxy adopt yes',
         'kept leave no',
         'lan adopt no',
-        'nginx adopt no',
+        'nginx adopt yes',
         'sso adopt no',
         'traefik leave no',
         'wiki adopt yes',

@@ -66,7 +66,12 @@ export class AppLab {
     const engines = new Map<Box, LabEngine>();
     try {
       const files = packBusybox(hosts.directory);
-      for (const box of names.map((name) => hosts.box(name))) engines.set(box, await startEngine(box, files));
+      for (const box of names.map((name) => hosts.box(name))) {
+        // All Podmans of root would keep the addresses of their networks in one file, by the name of the network.
+        if (hasNames && !isUnpacked)
+          await box.run('sh', ['-c', 'mkdir -p "$0" && mount -t tmpfs none "$0"', '/run/containers/networks']);
+        engines.set(box, await startEngine(box, files));
+      }
       const cluster = await startCluster(hosts, {
         peers: [hosts.box('laptop')],
         nodes: [...engines.keys()],

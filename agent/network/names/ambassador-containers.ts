@@ -14,7 +14,7 @@ import { labelNames, updaterLabels } from '../../runtimes/containers/container-b
 import {
   type Listed,
   listContainers,
-  nameForPlace,
+  nameForAmbassador,
   nameOf,
 } from '../../runtimes/containers/container-list.ts';
 import type { FixedAddress } from '../../runtimes/containers/container-network.ts';
@@ -75,7 +75,7 @@ export class AmbassadorContainers {
   }
 
   #ownNameOf({ service }: Wanted): string {
-    return nameForPlace(this.#agentId, { service: `ambassador-${service}`, index: 0 }, '');
+    return nameForAmbassador(this.#agentId, service);
   }
 
   async #create(wanted: Wanted, reserved: readonly string[]): Promise<string> {

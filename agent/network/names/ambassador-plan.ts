@@ -28,6 +28,8 @@ export interface Surroundings {
   readonly clients: ReadonlyMap<string, readonly (string | undefined)[]>;
   /** A3: the name of that network. */
   readonly ownNetwork: string;
+  /** The names that a service must not have on a network. */
+  readonly hidingOf: (service: string, network: string) => ReadonlySet<string>;
 }
 
 export interface Wanted {
@@ -59,9 +61,9 @@ export function planAmbassadors(row: AmbassadorsRow, around: Surroundings): read
 
 function wantedOf(
   service: string,
-  { app, name, target, networks: names, listing, servedBy }: Ambassador,
+  { app, name, target, networks: all, listing, servedBy }: Ambassador,
   readers: AmbassadorsRow['proxies'],
-  { node, rows, local, present, clients, ownNetwork }: Surroundings,
+  { node, rows, local, present, clients, ownNetwork, hidingOf }: Surroundings,
 ): Wanted | undefined {
   const { replicas = [], unready, onDemand } = rows.service(service) ?? {};
   const elsewhere = [...replicas, unready, rows.compose?.services[service]]
@@ -70,6 +72,10 @@ function wantedOf(
   const isLocal = local.has(service);
   if (!isLocal && elsewhere === undefined && onDemand === undefined && !present.has(service))
     return undefined; // A2
+  const names = all.map((one) => {
+    const hiding = hidingOf(service, one.name);
+    return Object.assign({}, one, { aliases: one.aliases.filter((alias) => !hiding.has(alias)) });
+  });
   const own = readers.filter(({ id }) => servedBy?.includes(id) !== false);
   const shown = isLocal || (readers.length > 0 && own.length === 0) ? undefined : listing;
   const isAsked = (network: string): boolean => clients.get(network)?.some((one) => one !== app) === true;

@@ -133,7 +133,7 @@ export class Ambassadors {
   /** Throws the first failure, after it has tried everything. */
   async #reconcile(row: AmbassadorsRow): Promise<void> {
     const { agentId, nodeId: node, runtimes } = this.#host;
-    const { engine, containerNames, isRootless } = runtimes.container;
+    const { engine, containerNames, networks, isRootless } = runtimes.container;
     if (isRootless !== false) return;
     const all = await listAllContainers(engine);
     const labelOf = ({ Labels }: Listed, name: string): string | undefined =>
@@ -153,7 +153,8 @@ export class Ambassadors {
       for (const network of Object.keys(networksIn(one)))
         clients.set(network, [...(clients.get(network) ?? []), labelOf(one, labelNames.app)]);
     const present = new Set([...existing.keys()].filter((one) => one !== undefined));
-    const around = { node, rows: this.#rows, local, present, clients, ownNetwork: this.#own.network };
+    const hidingOf = await networks.hidingNames();
+    const around = { hidingOf, node, rows: this.#rows, local, present, clients, ownNetwork: this.#own.network };
     const wanted = planAmbassadors(row, around);
     const wasKnown = this.#present !== undefined;
     this.#present = new Set([...present, ...wanted.map(({ service }) => service)]);

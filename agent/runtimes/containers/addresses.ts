@@ -135,14 +135,14 @@ export class Addresses {
     });
   }
 
-  /** The containers of apps. `names` also has those that are being created. */
+  /** The containers of apps. `names` also has those that are being created, and the ambassadors. */
   async #list(): Promise<{ readonly containers: readonly Listed[]; readonly names: ReadonlySet<string> }> {
     const pending = (): readonly string[] => [...this.#pending].map(({ container }) => container);
     const before = pending();
-    const containers = (await listContainers(this.#engine, this.#agentId)).filter(
-      ({ Labels }) => (Labels[labelNames.app] ?? isolatedApp) !== isolatedApp,
-    );
-    return { containers, names: new Set([...before, ...pending(), ...containers.map(ownNameOf)]) };
+    const all = await listContainers(this.#engine, this.#agentId);
+    const containers = all.filter(({ Labels }) => (Labels[labelNames.app] ?? isolatedApp) !== isolatedApp);
+    const holders = [...containers, ...all.filter(({ Labels }) => labelNames.ambassador in Labels)];
+    return { containers, names: new Set([...before, ...pending(), ...holders.map(ownNameOf)]) };
   }
 
   /** Updates the book from the engine. Undefined unless the network is a bridge with IPv4. */

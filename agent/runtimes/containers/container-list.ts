@@ -37,10 +37,15 @@ export const nameForPlace = (
   place: string,
 ): string => `orion-${service.replace('/', '-')}-${index}-${hash128(`${agentId} ${place}`).slice(0, 12)}`;
 
+export const nameForAmbassador = (agentId: string, service: string): string =>
+  nameForPlace(agentId, { service: `ambassador-${service}`, index: 0 }, '');
+
 /** The name under which a container of an agent was created. It may have Compose's now (names.ts). */
 export function ownNameOf(listed: Listed): string {
   const { [labelNames.agent]: agentId = '', [labelNames.service]: service = '', ...labels } = listed.Labels;
   if (labelNames.command in labels) return nameOf(listed);
+  const represented = labels[labelNames.ambassador];
+  if (represented !== undefined) return nameForAmbassador(agentId, represented);
   const place = labels[labelNames.place] ?? labels[labelNames.assignment] ?? '';
   return nameForPlace(agentId, { service, index: indexOf(listed) }, place);
 }

@@ -2,7 +2,8 @@
 //
 // E1. A container with `engine` also joins the engine's network of that name, where it meets containers that orion does not run. It joins
 //     before it starts, or while it runs if the network or the setting appears later. A failure to join never stops it.
-// E2. The network of its app keeps the default route and answers names first. Only Docker 28 and later have such an order.
+// E2. The network of its app keeps the default route and answers names first. Only Docker 28 and later have such an order, so
+//     on other engines, a container lacks the names that another member has in its own app.
 // E3. Only a bridge is joined: another driver would put all its ports on the LAN.
 // E4. The proxy reaches the ports that only an image exposes at the container's address, so sharing them needs no new container.
 //     The same holds for the other ports on which a container listens.
@@ -17,7 +18,7 @@ import {
   sharedNetworkLimits,
   type SharedNetworks,
 } from '../../../src/model/network/shared-network-schema.ts';
-import { foundPortOf, memberOf } from '../../../src/model/network/shared-networks.ts';
+import { foundPortOf, hidingNames, memberOf } from '../../../src/model/network/shared-networks.ts';
 import { type Engine, ignoreMissing } from '../../../src/platform/engine/engine.ts';
 import { Updater } from '../../network/updater.ts';
 import type { Endpoint, RuntimeOptions } from '../runtime.ts';
@@ -61,12 +62,17 @@ interface Replica {
   readonly service: string;
   readonly assignmentId: string;
   readonly claimant: Claimant;
+  /** The networks on which its ambassador still has its address. */
+  readonly awaited: readonly string[];
 }
 
 interface Options extends Pick<RuntimeOptions, 'agentId' | 'onReport'> {
   /** K3 of kept.ts. */
   readonly holderOf?: (container: string) => string | undefined;
 }
+
+/** That of Docker 28. */
+const orderedApiMinor = 48;
 
 const bridgeOption = 'com.docker.network.bridge.name';
 
@@ -134,6 +140,13 @@ export class EngineNetworks {
     return this.#membershipsOf(service).some(({ name }) => this.#customNamed.has(name));
   }
 
+  /** Returns a function for the names that a service does not get on a network (E2). */
+  async hidingNames(): Promise<(service: string, network: string) => ReadonlySet<string>> {
+    const { podman, apiMinor = 0 } = await this.#engine.kind();
+    const isOrdered = podman === undefined && apiMinor >= orderedApiMinor;
+    return (service, network) => (isOrdered ? new Set() : hidingNames(this.#shared, service, network));
+  }
+
   endpointOf(assignmentId: string): Endpoint | undefined {
     return this.#endpoints.get(assignmentId);
   }
@@ -195,16 +208,20 @@ export class EngineNetworks {
     const own = this.#networks.filter(({ Labels }) => Labels?.[labelNames.agent] === agentId);
     if (!this.#hasRows || (!this.#hadMembers && own.length === 0)) return;
     const shared = this.#shared;
-    const replicas = (await listContainers(this.#engine, agentId))
+    const all = await listContainers(this.#engine, agentId);
+    const replicas = all
       .filter(({ Labels }) => Labels[labelNames.app] !== undefined && !(labelNames.command in Labels))
       .flatMap((listed): Replica | [] => {
         const holder = this.#options.holderOf?.(listed.Id);
         if (listed.State === 'exited' && holder === undefined) return [];
         const assignmentId = holder ?? listed.Labels[labelNames.assignment] ?? '';
         const claimant = { ...claimantOf(listed), assignmentId };
+        const service = listed.Labels[labelNames.service] ?? '';
+        const ambassador = all.find(({ Labels }) => Labels[labelNames.ambassador] === service);
         return {
+          awaited: Object.keys(ambassador?.NetworkSettings?.Networks ?? {}),
           container: listed.Id,
-          service: listed.Labels[labelNames.service] ?? '',
+          service,
           assignmentId,
           claimant,
         };
@@ -253,12 +270,13 @@ export class EngineNetworks {
 
   /** `failures`: why networks could not be created, by their names. */
   async #attach(replica: Replica, failures: ReadonlyMap<string, string>): Promise<void> {
-    const { container, service, assignmentId, claimant } = replica;
+    const { container, service, assignmentId, claimant, awaited } = replica;
     const inspected = await this.#engine.ask<Inspected>({ path: `/containers/${container}/json` });
     const joined = inspected.NetworkSettings?.Networks ?? {};
     const appNetwork = Object.keys(joined).find((name) => isAppNetwork(name) && !isLinkName(name));
     if (appNetwork === undefined) return;
     const memberships = this.#membershipsOf(service);
+    const hidingOf = await this.hidingNames();
     const warnings: string[] = [];
     for (const name of new Set([...this.#networks.map(({ Name }) => Name), ...failures.keys()])) {
       const asked = memberships.find((one) => one.name === name);
@@ -268,17 +286,19 @@ export class EngineNetworks {
         warnings.push(
           `it does not join the engine's network ${name}, which is not internal there: create it again with --internal`,
         );
-      const wanted = leaks ? undefined : asked;
+      const hiding = hidingOf(service, name);
+      const wanted = leaks ? undefined : asked && { ...asked, aliases: asked.aliases.filter((one) => !hiding.has(one)) };
       const endpoint = Object.hasOwn(joined, name) ? joined[name] : undefined;
       // A network that the user has connected by hand lacks the name of the service, and stays.
       const isOwn = endpoint?.Aliases?.includes(service) === true;
-      const isCurrent = wanted?.aliases.every((alias) => endpoint?.Aliases?.includes(alias)) === true;
+      const isCurrent = asked?.aliases.every((alias) => endpoint?.Aliases?.includes(alias) === !hiding.has(alias)) === true && !leaks;
       try {
         if (isOwn && !isCurrent) {
           await this.#change(name, 'disconnect', { Container: container });
           this.#addresses.leave(name, claimant.container);
         }
         if (wanted === undefined || isCurrent || (endpoint !== undefined && !isOwn)) continue;
+        if (awaited.includes(name)) continue;
         const own = claimant.replica?.index === 0 && wanted.address !== undefined ? [wanted.address] : [];
         const reserved = this.#memberships.flatMap(({ address }) => address ?? []);
         await this.#addresses.lease(name, { ...claimant, asked: { own, reserved } }, (address) => {

@@ -145,7 +145,9 @@ export function dependenceOnProxy(app: readonly Reachable[]): 'whole' | 'partial
   };
   const sites = app.filter(hasSiteLabels);
   if (sites.length > 0) return sites.every(isOpen) ? 'partial' : 'whole';
-  const fronts = app.filter(({ image }) => !backends.test(image) && proxyKindOf(image) !== 'tunnel');
+  const isEntrance = (one: Reachable): boolean =>
+    proxyKindOf(one.image) === 'tunnel' || (proxyKindOf(one.image) !== undefined && isOpen(one));
+  const fronts = app.filter((one) => !backends.test(one.image) && !isEntrance(one));
   if (fronts.length === 0 || fronts.some(({ hasRoute }) => hasRoute)) return undefined;
   return fronts.some(isOpen) ? 'partial' : 'whole';
 }

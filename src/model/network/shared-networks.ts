@@ -78,6 +78,18 @@ export function namesSeenBy(shared: SharedNetworks, service: string): ReadonlyMa
   return names;
 }
 
+/**
+ * The names that `service` must not have on the engine's `network`, if the engine's DNS server has no order among the networks of a
+ * container: they could hide those of another member's own app (W1).
+ */
+export function hidingNames(shared: SharedNetworks | undefined, service: string, network: string): ReadonlySet<string> {
+  const app = shared && memberOf(shared, service)?.app;
+  const others = Object.values(shared?.members ?? {}).filter(
+    (one) => one.app !== app && one.engine?.some(({ name }) => name === network),
+  );
+  return new Set(others.flatMap(({ ownNames }) => ownNames).filter((name) => name !== service));
+}
+
 /** A port that only the image exposes has a name such as `5432/tcp`, which no declared port can have. */
 export const isExposedPort = (name: string): boolean => name.includes('/');
 
