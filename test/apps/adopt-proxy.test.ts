@@ -254,7 +254,7 @@ journey(
     step('while Traefik stays, its apps get no routes, and do not survive', async () => {
       const output = await orion('adopt', '--yes', '--skip=kept', '--skip=traefik', '-o', 'json');
       const { items } = JSON.parse(output) as { items: Item[] };
-      expect(items.map(({ project, action, survives }) => `${project} ${action} ${survives}`), output).toEqual([
+      expect(items.map(({ project, action, survives }) => `${project} ${action} ${survives}`)).toEqual([
         'basic adopt no',
         'blog adopt yes',
         'caddy adopt yes',

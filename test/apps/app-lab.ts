@@ -69,7 +69,11 @@ export class AppLab {
       for (const box of names.map((name) => hosts.box(name))) {
         // All Podmans of root would keep the addresses of their networks in one file, by the name of the network.
         if (hasNames && !isUnpacked)
-          await box.run('sh', ['-c', 'mkdir -p "$0" && mount -t tmpfs none "$0"', '/run/containers/networks']);
+          await box.run('sh', [
+            '-c',
+            'mkdir -p "$0" && mount -t tmpfs none "$0"',
+            '/run/containers/networks',
+          ]);
         engines.set(box, await startEngine(box, files));
       }
       const cluster = await startCluster(hosts, {

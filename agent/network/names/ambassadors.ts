@@ -154,7 +154,15 @@ export class Ambassadors {
         clients.set(network, [...(clients.get(network) ?? []), labelOf(one, labelNames.app)]);
     const present = new Set([...existing.keys()].filter((one) => one !== undefined));
     const hidingOf = await networks.hidingNames();
-    const around = { hidingOf, node, rows: this.#rows, local, present, clients, ownNetwork: this.#own.network };
+    const around = {
+      hidingOf,
+      node,
+      rows: this.#rows,
+      local,
+      present,
+      clients,
+      ownNetwork: this.#own.network,
+    };
     const wanted = planAmbassadors(row, around);
     const wasKnown = this.#present !== undefined;
     this.#present = new Set([...present, ...wanted.map(({ service }) => service)]);

@@ -287,11 +287,15 @@ export class EngineNetworks {
           `it does not join the engine's network ${name}, which is not internal there: create it again with --internal`,
         );
       const hiding = hidingOf(service, name);
-      const wanted = leaks ? undefined : asked && { ...asked, aliases: asked.aliases.filter((one) => !hiding.has(one)) };
+      const wanted = leaks
+        ? undefined
+        : asked && { ...asked, aliases: asked.aliases.filter((one) => !hiding.has(one)) };
       const endpoint = Object.hasOwn(joined, name) ? joined[name] : undefined;
       // A network that the user has connected by hand lacks the name of the service, and stays.
       const isOwn = endpoint?.Aliases?.includes(service) === true;
-      const isCurrent = asked?.aliases.every((alias) => endpoint?.Aliases?.includes(alias) === !hiding.has(alias)) === true && !leaks;
+      const isCurrent =
+        asked?.aliases.every((alias) => endpoint?.Aliases?.includes(alias) === !hiding.has(alias)) === true &&
+        !leaks;
       try {
         if (isOwn && !isCurrent) {
           await this.#change(name, 'disconnect', { Container: container });

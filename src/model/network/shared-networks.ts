@@ -82,7 +82,11 @@ export function namesSeenBy(shared: SharedNetworks, service: string): ReadonlyMa
  * The names that `service` must not have on the engine's `network`, if the engine's DNS server has no order among the networks of a
  * container: they could hide those of another member's own app (W1).
  */
-export function hidingNames(shared: SharedNetworks | undefined, service: string, network: string): ReadonlySet<string> {
+export function hidingNames(
+  shared: SharedNetworks | undefined,
+  service: string,
+  network: string,
+): ReadonlySet<string> {
   const app = shared && memberOf(shared, service)?.app;
   const others = Object.values(shared?.members ?? {}).filter(
     (one) => one.app !== app && one.engine?.some(({ name }) => name === network),

@@ -9,8 +9,8 @@ import type { View } from '../state/view.ts';
 import { stopping } from './plan.ts';
 import { claimOfApp } from './scheduler/app-placement.ts';
 import { preemptForApp } from './scheduler/preemption.ts';
-import { returnToProxy } from './scheduler/proxy-nodes.ts';
 import type { SchedulingPass, SchedulingView } from './scheduler/scheduler.ts';
+import { followProxy } from './scheduler/socket-proxies.ts';
 import type { ServicePlan } from './services/service-reconciler.ts';
 import { preparation } from './services/trials.ts';
 
@@ -34,7 +34,7 @@ export function reconcileApp(
   const app = appOf(name, view);
   if (app.name !== name) return { commands: [], unplaced: false }; // G6 of model/scheduling/app.ts
   const needed = pass.decisionOn(name);
-  const decision = (needed.kind === 'stay' ? returnToProxy(app, state, pass) : undefined) ?? needed;
+  const decision = (needed.kind === 'stay' ? followProxy(app, state, pass) : undefined) ?? needed;
   if (decision.kind === 'wait') {
     const preemption = preemptForApp(app, decision.full, { view, pass });
     const claim = preemption && claimOfApp(app, preemption.node);
