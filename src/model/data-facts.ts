@@ -9,6 +9,7 @@ import { defaultAddressIn } from './network/default-address.ts';
 import type { Node, Service, Volume } from './objects.ts';
 import { isOfPreview } from './preview-mark.ts';
 import { activeBindings, keptVolumesOf } from './services/binding.ts';
+import { careSchema, storedCareOf } from './services/care.ts';
 import { firstNameOf, isFromCompose } from './services/compose-names.ts';
 import { hasOneReplica, imageSettingsOf } from './services/image-volumes.ts';
 import { layerPathsOf } from './services/layer.ts';
@@ -62,6 +63,7 @@ const serviceFactsSchema = z.object({
   declinesProtection: z.literal(true).optional(),
   isFailoverImplied: z.literal(true).optional(),
   adoptedOn: z.string().optional(),
+  care: careSchema.optional(),
   /** Of its published ports that name none, if it came from an engine. */
   defaultAddress: z.string().optional(),
   optionalDevices: z.array(z.string()).optional(),
@@ -147,6 +149,7 @@ function serviceFactsOf(service: Service): ServiceFacts {
   const node = binding?.node ?? status.volumes?.[0]?.node ?? labelledNode;
   const defaultAddress = defaultAddressIn(metadata.labels);
   const ofImages = imageSettingsOf(spec);
+  const care = storedCareOf(service);
   const localPaths = (spec.mounts ?? [])
     .map(({ source }) => source)
     .filter((one) => localPathLabel(one) in metadata.labels);
@@ -170,6 +173,7 @@ function serviceFactsOf(service: Service): ServiceFacts {
     ...(unprotectedLabel in metadata.labels && { declinesProtection: true }),
     ...(impliedFailoverLabel in metadata.labels && { isFailoverImplied: true }),
     ...(adoptedLabel in metadata.labels && { adoptedOn: metadata.labels[adoptedLabel] }),
+    ...(care !== undefined && { care }),
     ...(defaultAddress !== undefined && { defaultAddress }),
     ...(spec.devices && {
       optionalDevices: spec.devices.filter(({ optional }) => optional).map(({ source }) => source),

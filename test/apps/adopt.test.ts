@@ -191,6 +191,39 @@ describe.skipIf(!canRunApps)('orion adopt', () => {
       expect(await orion('adopt', '--yes', directory)).toContain('volumes of it from earlier');
     });
 
+    test('Watchtower runs on for a project that returns, and is removed once none needs it', async () => {
+      cli('tag', image, 'localhost/watchtower:1');
+      const tool = {
+        image: 'localhost/watchtower:1',
+        restart: 'always',
+        stop_grace_period: '1s',
+        entrypoint: ['httpd', '-f'],
+        environment: { WATCHTOWER_SCOPE: 'tended', WATCHTOWER_SCHEDULE: '0 0 4 * * *' },
+        volumes: [`${lab.node.engine.socket}:/var/run/docker.sock`],
+      };
+      const labels = { 'com.centurylinklabs.watchtower.scope': 'tended' };
+      const directories = [
+        await up('tended', { web: { ...serving(8120), labels } }),
+        await up('failing', { web: { ...serving(8121), labels, healthcheck } }),
+        await up('updates', { tool }),
+      ];
+      const { stderr } = await attempt('adopt', '--yes', '--timeout=20s', ...directories);
+      expect(stderr).toMatch(/Watchtower is removed: orion updates [^]*updates-tool-1 runs again/);
+      expect(stateOf('updates-tool-1')).toBe('running always');
+      cli('rm', '--force', 'failing-web-1');
+      const { items } = JSON.parse(
+        await orion('adopt', '--yes', '-o', 'json', join(lab.directory, 'updates')),
+      );
+      expect(items).toMatchObject([
+        { project: 'updates', action: 'adopt', isReplaced: true, result: 'adopted' },
+      ]);
+      expect(cli('ps', '--all', '--quiet', '--filter=name=updates-tool')).toBe('');
+      await orion('start', join(lab.directory, 'tended/compose.yaml'));
+      expect(JSON.parse(await orion('get', 'service', 'tended-web', '-o', 'json'))).toMatchObject({
+        spec: { update: { mode: 'auto', schedule: 'CRON_TZ=UTC 0 4 * * *' } },
+      });
+    });
+
     test('one that a client can have reached returns only if the user agrees', async () => {
       const directory = await up('half', {
         web: serving(8103),

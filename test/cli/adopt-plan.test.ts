@@ -9,7 +9,9 @@ import { directoriesBelow, projectIn } from '../../src/cli/commands/adopt/candid
 import type { HostProject } from '../../src/cli/commands/adopt/host/projects.ts';
 import { Journal } from '../../src/cli/commands/adopt/journal.ts';
 import { measure } from '../../src/cli/commands/adopt/measure.ts';
+import { fenceNoteOf } from '../../src/cli/commands/adopt/needs.ts';
 import { type Machine, type Plan, planAdoption } from '../../src/cli/commands/adopt/plan.ts';
+import { separate } from '../../src/cli/commands/adopt/replacement.ts';
 import { assumedCluster, type Setting } from '../../src/cli/commands/adopt/subjects.ts';
 import { assumedSite } from '../../src/cli/commands/adopt/survival.ts';
 import type { VolumeFacts } from '../../src/model/data-facts.ts';
@@ -51,12 +53,20 @@ function project(
 }
 
 function planOf(
-  projects: readonly HostProject[],
+  found: readonly HostProject[],
   given: Partial<Setting> = {},
   machine: Partial<Machine> = {},
 ): Plan {
   const setting = { cluster: assumedCluster, localNode: 'this-machine', begun: new Map(), ...given };
+  const none = new Set<string>();
+  const { projects, posts } = separate(found, {
+    isChosen: () => true,
+    skipped: none,
+    begun: none,
+    stopped: none,
+  });
   return planAdoption(projects.map(arrange(projects, setting).subjectOf), {
+    posts,
     isReplaceable: true,
     measure,
     ...machine,
@@ -283,6 +293,66 @@ test('a project that stays keeps what it uses', () => {
     'db | leave | no | updates stays under Compose, and would no longer reach it on the network db_default',
     expect.stringMatching(/^updates \| leave \| no \| EDIT: .*replaces containers/),
   ]);
+});
+
+const socket = '/var/run/docker.sock';
+
+function watchtower(name: string, words: readonly string[] = []): HostProject {
+  const image = 'containrrr/watchtower';
+  const mounts = [{ type: 'bind', source: socket, target: socket, volume: undefined, readOnly: false }];
+  const details = { words, variables: {}, exposed: [], fixedOn: [] };
+  return project(name, { image, volumes: [`${socket}:${socket}`] }, { running: { image, mounts, details } });
+}
+
+const updatesIn = ({ steps }: Plan): unknown =>
+  steps.map(({ subject }) => subject.draft?.services[0]?.get('update'));
+
+test('Watchtower is replaced once nothing that stays needs it, and the apps get its updates either way', () => {
+  const broken = project('old', { networks: ['undefined'] });
+  const replaced = planOf([project('a', {}), broken, watchtower('updates', ['a-web-1'])]);
+  expect(replaced.steps.at(-1)?.item).toMatchObject({ action: 'adopt', isReplaced: true, survives: 'yes' });
+  const kept = planOf([project('a', {}), broken, watchtower('updates')]);
+  expect(rowsOf(kept).at(-1)).toBe('updates | leave | no | it still looks after old under Compose');
+  for (const plan of [replaced, kept])
+    expect(updatesIn(plan)).toEqual([{ mode: 'auto' }, undefined, undefined]);
+});
+
+test('a Watchtower that others need stays, while the rest of its project becomes an app', () => {
+  const [tool] = watchtower('tool').containers;
+  const own = project('a', {});
+  const mixed = { ...own, containers: [...own.containers, { ...tool!, service: 'updates' }] };
+  const plan = planOf([mixed, project('old', { networks: ['undefined'] })]);
+  expect(
+    plan.steps.map(({ subject, item }) => [item.action, subject.project.containers.map(({ id }) => id)]),
+  ).toEqual([
+    ['adopt', ['a']],
+    ['leave', ['tool']],
+    ['leave', ['old']],
+  ]);
+});
+
+test('an app survives no better than what it needs, and not behind a port on loopback', () => {
+  const top = { networks: { backend: { external: true } } };
+  const networks = ['backend'];
+  const rows = rowsOf(
+    planOf([
+      project('db', { container_name: 'postgres', devices: ['/dev/ttyUSB0'], networks }, { top }),
+      project('local', { ports: ['127.0.0.1:8080:80'] }),
+      project('login', { environment: { DB_HOST: 'postgres' }, container_name: 'login', networks }, { top }),
+      project('wiki', { environment: { AUTH: 'http://login:9091' }, networks }, { top }),
+    ]),
+  );
+  expect(rows.slice(1)).toEqual([
+    expect.stringMatching(/^local \| adopt \| no \| its port 8080 is only on loopback/),
+    expect.stringMatching(/^login \| adopt \| no \| the variable DB_HOST .* db, which does not survive/),
+    expect.stringMatching(/^wiki \| adopt \| no \| the variable AUTH .* login, which does not survive/),
+  ]);
+});
+
+test('the plan says that apps stop without a quorum, other than a DNS server', () => {
+  const dns = project('dns', { ports: ['53:53/udp'], volumes: [`${root}/data/dns:/data`] });
+  expect(fenceNoteOf(planOf([dns, project('web', {})]).steps)).toBeUndefined();
+  expect(fenceNoteOf(planOf([dns, withData('photos')]).steps)).toContain('other than dns stop');
 });
 
 test('a broken file and stopped containers leave only their own project', () => {

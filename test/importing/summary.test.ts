@@ -30,9 +30,8 @@ const editsOf = (service: object): readonly string[] =>
   appOf({ tool: service, db: { container_name: 'shop_db' }, proxy: { volumes } }).edits;
 
 test.each<[object, string]>([
-  [{ image: 'containrrr/watchtower:1', volumes }, 'replaces containers'],
-  [{ image: 'nickfedor/watchtower', environment: ['DOCKER_HOST=tcp://proxy:2375'] }, 'replaces containers'],
-  [{ image: 'willfarrell/autoheal', volumes }, 'health.live'],
+  [{ image: 'containrrr/watchtower:1', command: '--http-api-update', volumes }, 'replaces containers'],
+  [{ image: 'pyouroboros/ouroboros', environment: ['DOCKER_HOST=tcp://proxy:2375'] }, 'replaces containers'],
   [{ image: 'ghcr.io/nextcloud-releases/all-in-one:latest', volumes }, 'manual installation'],
   [{ command: 'daemon -f label=com.docker.compose.project=app', volumes }, 'com.docker.compose.project'],
   [{ labels: ['ofelia.job-exec.dump.container=shop_db'], volumes }, 'shop_db'],

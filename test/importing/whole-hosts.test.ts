@@ -256,8 +256,8 @@ describe('an adoption', () => {
     expect(appOf({ tv, other: tv }, top, clusterWith()).edits.join()).toContain('mount -t tmpfs');
   });
 
-  test('is not a start, which keeps both as they are written', () => {
+  test('is not a start, which keeps the GPU as it is written', () => {
     const app = appOf(services, {}, clusterWith());
-    expect([app.edits.length, app.service('web').placement.gpus]).toEqual([1, 1]);
+    expect([app.edits.length, app.service('web').placement.gpus]).toEqual([0, 1]);
   });
 });

@@ -14,6 +14,7 @@ import type { Agents } from '../../server/dispatcher/agents.ts';
 import { rowsOf } from '../../server/state/rows.ts';
 import type { View } from '../../server/state/view.ts';
 import { isLasting } from '../../views/apps/survival.ts';
+import { addressObstacles } from '../apps/control/addresses.ts';
 import { Dependencies } from '../apps/control/dependencies.ts';
 import { firewallObstacles } from '../apps/control/firewalls.ts';
 import { frontsIn, localProxyObstacle } from '../apps/control/proxies.ts';
@@ -49,7 +50,7 @@ export async function checkWays(
   const services = app.services.filter(({ spec }) => spec.stopped !== true);
   const homes = [...new Set(services.flatMap((one) => nodesOf(unitOf(one, view))))];
   const own = { ...app, services };
-  const foreseen = foresee(view, own, node);
+  const foreseen = foresee(view, own, node, homes);
   if (foreseen.failure !== undefined) return foreseen;
   const probed = await probe(parts, waysTo(own, view), { node, homes, signal });
   return probed && { failure: probed.failure, gaps: [...probed.gaps, ...foreseen.gaps] };
@@ -57,7 +58,12 @@ export async function checkWays(
 
 const resultOf = (proxy: AppMembers): string | undefined => lastRehearsalOf(proxy)?.result;
 
-function foresee(view: View, { name, services }: AppMembers, node: string): Findings {
+function foresee(
+  view: View,
+  { name, services }: AppMembers,
+  node: string,
+  homes: readonly string[],
+): Findings {
   const fronts = frontsIn(view)(name, services);
   const proxies = fronts.flatMap((front) =>
     front.kind === 'app' ? (appIn(rowsOf(view), front.name) ?? []) : [],
@@ -73,6 +79,7 @@ function foresee(view: View, { name, services }: AppMembers, node: string): Find
         one.kind === 'local' ? localProxyObstacle(one, one.node ?? 'its node') : [],
       ),
       ...firewallObstacles(services, [node], view),
+      ...homes.flatMap((home) => addressObstacles(services, home, view)),
     ]
       .filter(isLasting)
       .map(({ message, hint }) => [message, hint ?? []].flat().join(': ')),

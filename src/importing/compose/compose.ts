@@ -15,6 +15,7 @@ import {
   unprotectedLabel,
 } from '../../model/volumes/conversion.ts';
 import { noBackupLabel } from '../../model/volumes/unsaved-data.ts';
+import type { Described } from '../caretakers/described.ts';
 import { Findings, type ManifestDraft } from '../draft.ts';
 import { validated } from '../validation.ts';
 import { costOfText } from './load/budget.ts';
@@ -49,7 +50,7 @@ import { type DataReport, Storage } from './translate/storage.ts';
 import { addTraefikRoutes } from './translate/traefik.ts';
 import { checkTunnel } from './translate/tunnels.ts';
 import { unsetUsesOf } from './translate/unset-uses.ts';
-import { withoutUpdaters } from './translate/updaters.ts';
+import { describe, takeOver, withoutCaretakers } from './translate/updaters.ts';
 import { isFailoverImplied, volumeOptionsOf, type VolumeOptions } from './translate/volume-options.ts';
 
 export interface ComposeDraft extends ManifestDraft {
@@ -71,13 +72,7 @@ export function convertCompose(
   options: LoadOptions,
   cluster?: Cluster,
 ): ComposeDraft {
-  const unset = new UnsetVariables(options);
-  const project = loadProject(
-    disk,
-    paths,
-    { ...options, env: { ...options.env, ...unset.placeholders, ...unset.given } },
-    unset.textFor,
-  );
+  const { project, unset } = load(disk, paths, options);
   const findings = new Findings((text) => project.model.spend(costOfText(text)));
   reportFiles(project, findings);
   const volumes = project.model.get('volumes')?.entries() ?? [];
@@ -89,6 +84,8 @@ export function convertCompose(
   const storage = new Storage({ project, cluster, volumeNames });
   const mayJoin = (container: string): boolean =>
     options.isPlan === true || serviceWithContainer(container, { project, cluster }) !== undefined;
+  const source = { project, unset, adapts, storage };
+  const { members, replaced } = withoutCaretakers(membersOf(project, findings, mayJoin), source, findings);
   const app: App = {
     name: validName(project.name),
     project,
@@ -100,7 +97,7 @@ export function convertCompose(
     engineSubnets: options.engineSubnets ?? [],
     unset,
     findings,
-    members: withoutUpdaters(membersOf(project, findings, mayJoin), { adapts, storage }, findings),
+    members,
     volumeNames,
     storage,
     valueNames: new Names(project.name),
@@ -109,6 +106,7 @@ export function convertCompose(
     routes: [],
   };
   const { listed, ofImages } = translate(app, unset);
+  takeOver(app, replaced, options.care);
   for (const [title, member] of app.members)
     addLayer(member, app, new Map(Object.entries(options.layers ?? {})).get(title));
   // C3.
@@ -133,6 +131,27 @@ export function convertCompose(
     isTemplate: project.template !== undefined,
     unset: [...app.members.values()].flatMap((member) => unsetUsesOf(member, app)),
   });
+}
+
+/** The containers that the project would have. Throws as {@link convertCompose} does. */
+export function describeCompose(
+  disk: Disk,
+  paths: readonly string[],
+  options: LoadOptions,
+): { readonly name: string; readonly described: readonly Described[] } {
+  const source = load(disk, paths, options);
+  const members = [...membersOf(source.project, new Findings(), () => true).values()];
+  return { name: validName(source.project.name), described: members.map((one) => describe(one, source)) };
+}
+
+function load(
+  disk: Disk,
+  paths: readonly string[],
+  options: LoadOptions,
+): { readonly project: Project; readonly unset: UnsetVariables } {
+  const unset = new UnsetVariables(options);
+  const env = { ...options.env, ...unset.placeholders, ...unset.given };
+  return { project: loadProject(disk, paths, { ...options, env }, unset.textFor), unset };
 }
 
 const dataReportOf = (

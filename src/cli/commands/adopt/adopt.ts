@@ -35,12 +35,14 @@ import { readProjects } from './host/projects.ts';
 import { saveFile } from './host/written-file.ts';
 import { type Begun, Journal, presentIn } from './journal.ts';
 import { imagesOn, readMachine } from './machine.ts';
+import { fenceNoteOf, readSurroundings } from './needs.ts';
 import { stopAndWait, watchForClients } from './new-app.ts';
 import { arePresent, awaitNames, commandsToRestore, restore, retire } from './originals.ts';
 import { type Machine, type Plan, planAdoption, type Step } from './plan.ts';
 import { pushLocalImages } from './preparation.ts';
 import { refusalsOf, type Rehearsal } from './rehearsal.ts';
 import { isInCluster, sharedNetworksOf, staysOn, type Subject } from './relations.ts';
+import { offersOf, type Post, Retirement, separate } from './replacement.ts';
 import { SharedData } from './shared-data.ts';
 import { assumedCluster, type Setting } from './subjects.ts';
 import { planViews } from './table.ts';
@@ -100,6 +102,11 @@ export class AdoptCommand extends ImportingCommand {
     return new Journal(this.context.env);
   }
 
+  get #retirement(): Retirement {
+    const journal = new Journal(this.context.env, 'replacing');
+    return new Retirement(this.#engine, journal, (text) => this.say(printable(text)));
+  }
+
   protected override run(): Promise<void> {
     this.timeoutMs();
     return this.dryRun ? this.#adopt() : exclusively(() => this.#adopt());
@@ -108,21 +115,28 @@ export class AdoptCommand extends ImportingCommand {
   async #adopt(): Promise<void> {
     const directories = directoriesBelow(this.directories);
     const setting = { ...(await this.#readCluster()), begun: this.#journal.read() };
-    const { subjects, unchosen, arrangement } = await this.#findSubjects(directories, setting);
+    const { subjects, unchosen, arrangement, posts } = await this.#findSubjects(directories, setting);
 
     const all = [...subjects, ...unchosen];
     const client = setting.cluster === assumedCluster ? undefined : this.client();
     const machine = {
       ...(await readMachine(all, client, setting.localNode)),
       isReplaceable: setting.isReplaceable,
+      surroundings: readSurroundings(),
+      posts,
     };
     const plan = await this.#plan(all, machine, setting, arrangement);
-    const items = plan.steps.filter(({ subject }) => subjects.includes(subject)).map(({ item }) => item);
-    const steps = plan.steps.filter(({ item }) => item.action === 'adopt');
+    const items = plan.steps
+      .filter(({ subject }) => subjects.includes(subject))
+      .filter(({ subject }) => !posts.some(({ project, parent }) => project === subject.project && parent))
+      .map(({ item }) => item);
+    const taken = plan.steps.filter(({ item }) => item.action === 'adopt');
+    const steps = taken.filter(({ item }) => item.isReplaced !== true);
+    const retired = posts.filter(({ project }) => taken.some(({ subject }) => subject.project === project));
     const chosen = directories.length === 0 ? undefined : subjects.map(({ name }) => name);
     const sharedData = (): SharedData | undefined => this.#sharedData(plan, setting, chosen);
     const pending = (await sharedData()?.plan()) ?? [];
-    const isFinal = this.dryRun || steps.length + pending.length === 0;
+    const isFinal = this.dryRun || taken.length + pending.length === 0;
     if (isFinal || this.showsTable) await this.show({ items }, planViews);
     else this.say(planViews.table({ items }, this.tableStyle('table')).trimEnd());
     this.warn(plan.warnings);
@@ -132,8 +146,15 @@ export class AdoptCommand extends ImportingCommand {
     if (!this.dryRun)
       for (const subject of boundSetsOf(leftOver).flat()) await this.#maybeUndo(subject, leftOver, setting);
     for (const line of pending) this.say(line);
-    if (steps.length > 0) this.say(`note: ${commonChanges}`);
-    else if (pending.length === 0) this.say('there is nothing to adopt');
+    if (!this.dryRun && retired.length === 0) await this.#retirement.restore();
+    const adopted = new Set(taken.map(({ subject }) => subject.name));
+    const notes = [
+      steps.length === 0 ? [] : commonChanges,
+      fenceNoteOf(steps) ?? [],
+      posts.flatMap((one) => offersOf(one, adopted)),
+    ];
+    for (const note of notes.flat()) this.say(`note: ${printable(note)}`);
+    if (taken.length + pending.length === 0) this.say('there is nothing to adopt');
     const staying = plan.steps.flatMap(({ subject, item }) => (item.action === 'leave' ? subject : []));
     const store = (): Promise<void> =>
       storeEntry(this.client(), setting.localNode ?? '', arrangement.entryWith(staying));
@@ -144,15 +165,16 @@ export class AdoptCommand extends ImportingCommand {
       await store();
     }
     if (isFinal) return this.dryRun ? undefined : this.#convertShared(sharedData(), []);
-    const names = steps.map(({ subject }) => subject.name).join(', ');
+    const names = steps.map(({ subject }) => subject.name);
     const effects = [
-      ...(steps.length > 0 ? [`stops and converts ${names}, one after the other`] : []),
+      ...(steps.length > 0 ? [`stops and converts ${names.join(', ')}, one after the other`] : []),
+      ...(retired.length > 0 ? [`replaces ${retired.map(({ name }) => name).join(', ')}`] : []),
       ...(pending.length > 0 ? ['turns those directories into volumes, for which their apps restart'] : []),
     ];
     if (!this.yes) await confirm(this.context, `this ${effects.join(', and ')}`);
     await store();
     const results = await despiteHangup(this.context, (signal) =>
-      this.#convertAll(steps, setting, arrangement, signal),
+      this.#retirement.around(retired, names, () => this.#convertAll(steps, setting, arrangement, signal)),
     );
     if (this.exitCode !== exitInterrupted && ![...results.values()].includes('unfinished'))
       await this.#convertShared(sharedData(), steps);
@@ -207,7 +229,13 @@ export class AdoptCommand extends ImportingCommand {
       const known = refusals.size;
       for (const { subject, item, neighbours } of plan.steps) {
         // The cluster would refuse the ports of a proxy while it has the routes that give way to it.
-        if (item.action === 'leave' || subject.isBegun || imitationsOf(subject.name).length > 0) continue;
+        if (
+          item.action === 'leave' ||
+          item.isReplaced ||
+          subject.isBegun ||
+          imitationsOf(subject.name).length > 0
+        )
+          continue;
         const reasons = await refusalsOf(subject, neighbours, this.#rehearsal(node, hosts));
         if (reasons.length > 0) refusals.set(subject, reasons);
       }
@@ -256,7 +284,14 @@ export class AdoptCommand extends ImportingCommand {
   async #findSubjects(
     directories: readonly string[],
     setting: Setting,
-  ): Promise<Readonly<Record<'subjects' | 'unchosen', readonly Subject[]> & { arrangement: Arrangement }>> {
+  ): Promise<
+    Readonly<
+      Record<'subjects' | 'unchosen', readonly Subject[]> & {
+        arrangement: Arrangement;
+        posts: readonly Post[];
+      }
+    >
+  > {
     const { env } = this.context;
     const hasEngine = engineSocket(env) !== undefined;
     if (!hasEngine && directories.length === 0)
@@ -275,9 +310,16 @@ export class AdoptCommand extends ImportingCommand {
     const files = directories
       .filter((directory) => !known.some((one) => isFrom(one, directory)))
       .map((directory) => projectIn(directory, env));
+    const { projects, posts } = separate([...known, ...files], {
+      isChosen,
+      skipped: new Set(this.skip.map(validName)),
+      begun: new Set(setting.begun.keys()),
+      stopped: this.#retirement.stopped,
+    });
     const inLabels = setting.cluster.stacks?.routes.length ? await routesInLabels(this.client()) : undefined;
-    const arrangement = arrange([...known, ...files], setting, inLabels);
-    const all = [...known.filter(isChosen), ...files]
+    const arrangement = arrange(projects, setting, inLabels);
+    const all = projects
+      .filter(isChosen)
       .map(arrangement.subjectOf)
       // The file alone could start the app on other directories than those of the containers.
       .map((one) =>
@@ -298,8 +340,9 @@ export class AdoptCommand extends ImportingCommand {
 
     return {
       arrangement,
+      posts,
       subjects: all.map((one) => (this.#isSkipped(one) ? left(one, '--skip names it') : one)),
-      unchosen: known
+      unchosen: projects
         .filter((one) => !isChosen(one))
         .map((one) => left(arrangement.subjectOf(one), 'it is in another directory')),
     };

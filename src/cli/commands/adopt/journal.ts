@@ -34,8 +34,8 @@ const suffix = '.json';
 export class Journal {
   readonly #directory: string;
 
-  constructor(env: Environment) {
-    this.#directory = join(dirname(contextFileOf(env)), 'adopting');
+  constructor(env: Environment, name = 'adopting') {
+    this.#directory = join(dirname(contextFileOf(env)), name);
   }
 
   /** By app. Throws MALFORMED. */

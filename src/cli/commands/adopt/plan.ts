@@ -5,7 +5,7 @@
 // A3. An app survives only if its clients can still reach it afterwards.
 //
 // Besides proxies and tools, these projects stay under Compose:
-// - Watchtower, a project that needs an edit, and one of which no container runs.
+// - A Watchtower or autoheal that one of these needs (replacement.ts), a project that needs an edit, and one of which no container runs.
 // - One with a container that is unhealthy, paused or keeps crashing. On Podman before 5.1, also one with a restart policy.
 // - One that shares a volume of the engine, a container's namespace or its own network with a project that stays.
 
@@ -17,7 +17,9 @@ import { withAccess } from './access/verdict.ts';
 import { changesOf } from './changes.ts';
 import { dataOf, isVariant, overlaps } from './data.ts';
 import { boundSetsOf, containerNamesOf, Groups, joins, startOrderOf } from './groups.ts';
+import { type Surroundings, withNeeds } from './needs.ts';
 import { isInCluster, itemsOf, sharedNetworksOf, staysOn, type Subject } from './relations.ts';
+import { dependentsOf, type Post } from './replacement.ts';
 import { assumedSite, Forecast, type Outlook, type Site } from './survival.ts';
 import { Tools } from './tools.ts';
 
@@ -30,6 +32,8 @@ export interface Item {
   /** What is copied. Absent if it cannot be measured. */
   readonly bytes?: number | undefined;
   readonly downtimeSeconds?: number | undefined;
+  /** It becomes no app: orion's updates and checks replace it. */
+  readonly isReplaced?: true;
   readonly reasons: readonly string[];
 }
 
@@ -55,6 +59,9 @@ export interface Machine {
   readonly measure: (paths: readonly string[]) => number | undefined;
   /** Default: machines without a limit of space, and without shares. */
   readonly site?: Site;
+  readonly surroundings?: Surroundings;
+  /** The projects of caretakers, such as Watchtower. */
+  readonly posts?: readonly Post[];
   /** Why the cluster would refuse a project (rehearsal.ts). */
   readonly refusals?: ReadonlyMap<Subject, readonly string[]>;
 }
@@ -72,9 +79,9 @@ export function planAdoption(all: readonly Subject[], machine: Machine): Plan {
   const forecast = new Forecast(site, machine.measure);
   const candidates = all.filter((one) => one.obstacles.length === 0 && !tools.isTool(one));
   const atBest = new Groups(all, candidates, tools, site);
-  const left = leftOf(all, tools, (one) => forecast.refusalsOf(one, atBest), machine.refusals);
-  const adopted = all.filter((one) => !left.has(one));
-  const taken = all.filter((one) => !left.has(one) || isApp(one));
+  const left = leftOf(all, tools, (one) => forecast.refusalsOf(one, atBest), machine);
+  const adopted = all.filter((one) => !left.has(one) && postOf(one, machine.posts) === undefined);
+  const taken = all.filter((one) => adopted.includes(one) || isApp(one));
   const groups = new Groups(all, taken, tools, site);
   const outlooks = new Map(adopted.map((one) => [one, forecast.outlookOf(one, groups)]));
   const boundSets = boundSetsOf(adopted);
@@ -91,7 +98,9 @@ export function planAdoption(all: readonly Subject[], machine: Machine): Plan {
     const reasons = left.get(subject);
     const item: Item =
       reasons === undefined
-        ? adoption(subject, groups.groupOf(subject), outlooks, machine)
+        ? postOf(subject, machine.posts) === undefined
+          ? adoption(subject, groups.groupOf(subject), outlooks, machine)
+          : replacement(subject)
         : {
             project,
             action: 'leave',
@@ -111,7 +120,7 @@ export function planAdoption(all: readonly Subject[], machine: Machine): Plan {
     .map(({ name }) => `${name} may not be running: its conversion has begun, and does not continue now`);
   const hasRouter = machine.site?.others.some(({ keepsWebPorts }) => keepsWebPorts !== true) ?? true;
   return {
-    steps: withAccess(steps, hasRouter),
+    steps: withAccess(withNeeds(steps, machine.surroundings), hasRouter),
     staying: tools.among(all.filter((one) => !taken.includes(one) && !isVariant(one, taken))),
     warnings: [...all.flatMap(warningOf), ...halted],
   };
@@ -126,10 +135,12 @@ function leftOf(
   all: readonly Subject[],
   tools: Tools,
   refusalsOf: (subject: Subject) => readonly string[],
-  ofCluster: Machine['refusals'],
+  { refusals: ofCluster, posts = [] }: Machine,
 ): ReadonlyMap<Subject, readonly string[]> {
   const left = new Map<Subject, readonly string[]>();
   const reasonsOf = (subject: Subject): readonly string[] => {
+    const post = postOf(subject, posts);
+    if (post?.isChosen === true) return reasonsToKeep(post, [...left.keys()]);
     if (subject.access?.stays.length) return subject.access.stays;
     if (subject.obstacles.length > 0 || subject.isBegun) return subject.obstacles;
     if (tools.isTool(subject)) return ['it mounts the data of other projects, and would tie them together'];
@@ -227,6 +238,31 @@ const namesOf = (some: readonly Subject[]): string =>
   some.length > namedMax + 1
     ? `${namesOf(some.slice(0, namedMax))} and ${some.length - namedMax} more`
     : some.map(({ name }) => name).join(', ');
+
+const postOf = ({ project }: Subject, posts: readonly Post[] = []): Post | undefined =>
+  posts.find((one) => one.project === project);
+
+/** Caretakers ignore stopped containers, and those of orion. */
+const isTended = (one: Subject): boolean =>
+  one.project.containers.length === 0
+    ? !isInCluster(one)
+    : one.project.containers.some(({ isRunning }) => isRunning);
+
+function reasonsToKeep(post: Post, left: readonly Subject[]): readonly string[] {
+  const names = dependentsOf(post, (app) => left.some((one) => one.name === app && isTended(one)));
+  return names.length === 0 ? [] : [`it still looks after ${names.join(', ')} under Compose`];
+}
+
+const replacement = ({ name, project }: Subject): Item => ({
+  project: name,
+  action: 'adopt',
+  source: project.source,
+  survives: 'yes',
+  bytes: 0,
+  downtimeSeconds: 0,
+  isReplaced: true,
+  reasons: ["orion's updates and checks replace it"],
+});
 
 function adoption(
   subject: Subject,

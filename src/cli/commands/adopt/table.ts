@@ -11,11 +11,11 @@ const durationText = (seconds: number): string =>
 const ifAdopted =
   (cell: (item: Item) => string) =>
   (item: Item): string =>
-    item.action === 'adopt' ? cell(item) : '';
+    item.action === 'adopt' && !item.isReplaced ? cell(item) : '';
 
 const columns: readonly Column<Item>[] = [
   { title: 'PROJECT', cell: ({ project }) => project },
-  { title: 'ACTION', cell: ({ action }) => action },
+  { title: 'ACTION', cell: ({ action, isReplaced }) => (isReplaced ? 'replace' : action) },
   { title: 'FROM', cell: ifAdopted(({ source }) => source) },
   { title: 'SURVIVES', cell: ifAdopted(({ survives }) => survives) },
   { title: 'SPACE', cell: ifAdopted(({ bytes }) => (bytes === undefined ? '?' : formatBytes(bytes))) },
@@ -44,5 +44,8 @@ function summaryOf(items: readonly Item[]): string {
 
 export const planViews: Views<{ readonly items: readonly Item[] }> = {
   table: ({ items }, style) => renderTable(columns, items, style) + (style.hasTitles ? summaryOf(items) : ''),
-  names: ({ items }) => items.flatMap(({ project, action }) => (action === 'adopt' ? `app/${project}` : [])),
+  names: ({ items }) =>
+    items.flatMap(({ project, action, isReplaced }) =>
+      action === 'adopt' && !isReplaced ? `app/${project}` : [],
+    ),
 };

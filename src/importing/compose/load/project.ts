@@ -4,6 +4,7 @@ import { OrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
 import { basename, dirname, join } from '../../../lib/posix-path.ts';
 import type { UsedSubnet } from '../../../model/network/lan-schema.ts';
+import type { Care } from '../../../model/services/care.ts';
 import { type ProjectDisk, withBudget } from './budget.ts';
 import type { Disk } from './disk.ts';
 import { documentsIn, fieldOf } from './document.ts';
@@ -41,6 +42,8 @@ export interface LoadOptions {
   readonly formerAddresses?: Readonly<Record<string, readonly string[]>> | undefined;
   /** The networks of this machine's engine. Later starts keep what the app has of them. */
   readonly engineSubnets?: readonly UsedSubnet[] | undefined;
+  /** By service: what Watchtower and its like have done for the container that is adopted. Later starts keep this. */
+  readonly care?: Readonly<Record<string, Care>> | undefined;
   /** By service: the layer of its container (src/model/services/layer.ts). Later starts keep this. */
   readonly layers?: Readonly<Record<string, string>> | undefined;
 }

@@ -3,7 +3,7 @@
 
 import { type App, imageNameOf, type Member } from './app.ts';
 import { containerNameOf } from './members.ts';
-import { updaters } from './updaters.ts';
+import { healers, updaters } from './updaters.ts';
 
 const replaces =
   'It replaces containers, which only orion may do: remove it, and set `x-orion: { update: auto }`.';
@@ -12,8 +12,8 @@ const replaces =
 const clients: readonly (readonly [image: RegExp, problem: string])[] = [
   [updaters, replaces],
   [
-    /(?:^|\/)(?:(?:docker-)?autoheal|deunhealth)$/,
-    'It restarts containers that the engine reports as unhealthy, but orion runs the checks: remove it, and use health.live in a manifest.',
+    healers,
+    'It restarts containers that the engine reports as unhealthy, but orion runs the checks: `orion adopt` replaces it, or use health.live in a manifest.',
   ],
   [
     /(?:^|\/)(?:sablier|lazytainer|containernursery)$/,
