@@ -5,8 +5,10 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
 import type { Assignment } from '../../src/model/objects.ts';
+import type { Outcome } from '../cli/terminal.ts';
 import { journey } from '../journey.ts';
 import { AppLab, canRunApps, image } from './app-lab.ts';
+import { isDocker } from './engine-name.ts';
 
 const [alone, beside, visitor] = ['10.218.9.1', '10.218.9.2', '203.0.113.7'];
 
@@ -27,14 +29,14 @@ journey(
     });
     afterAll(() => lab.close());
 
-    async function start(name: string, services: object): Promise<void> {
+    function start(name: string, services: object): Promise<Outcome> {
       const ipam = { config: [{ subnet: '10.218.0.0/16', gateway: lab.stranger.address }] };
-      // No node has an interface of that name.
-      const lan = { name: 'lan', driver: 'macvlan', driver_opts: { parent: 'eno9' }, ipam };
+      // No node has an interface of that name. The name of the network makes a bridge the gateway.
+      const lan = { name: 'wire', driver: 'macvlan', driver_opts: { parent: 'eno9' }, ipam };
       mkdirSync(join(lab.directory, name), { recursive: true });
       const file = join(lab.directory, name, 'compose.yaml');
       writeFileSync(file, JSON.stringify({ services, networks: { lan, back: {} } }));
-      expect(await lab.orion('start', file)).toMatchObject({ exitCode: 0 });
+      return lab.orion('start', file);
     }
 
     const get = async (host: string): Promise<string> =>
@@ -49,8 +51,6 @@ journey(
         web: serving('names', {
           container_name: 'resolver',
           mac_address: '02:11:22:33:44:55',
-          device_cgroup_rules: ['c 189:* rwm'],
-          runtime: 'runc',
           networks: { lan: { ipv4_address: alone } },
         }),
       });
@@ -74,6 +74,33 @@ journey(
         await expectText('its port answers', () => get(`${box.address}:8081`), 'shop');
       await expectText('it reaches its app', getIn('shop-web', 'db'), 'db');
       await expectText('it reaches the other project', getIn('shop-web', 'resolver'), 'names');
+    });
+
+    step('the options that reach into the node are passed to the engine', async () => {
+      const options = {
+        device_cgroup_rules: ['c 189:* rwm'],
+        runtime: 'runc',
+        userns_mode: 'host',
+        cgroup: 'host',
+        uts: 'host',
+      };
+      await start('probe', { web: serving('probe', options) });
+      const { node } = (await lab.replicaOf('probe-web')).spec;
+      const { box, engine } = present(
+        lab.nodes.find((one) => one.box.name === node),
+        'it has a node',
+      );
+      const inside = await lab.exec(
+        'probe-web',
+        'for one in uts cgroup user; do readlink /proc/self/ns/$one; done',
+      );
+      const outside = await box.run(
+        'readlink',
+        ['uts', 'cgroup', 'user'].map((one) => `/proc/self/ns/${one}`),
+      );
+      expect(inside.stdout).toBe(outside.stdout);
+      const format = '--format={{.HostConfig.Runtime}} {{.HostConfig.DeviceCgroupRules}}';
+      if (isDocker) expect(engine.cli('inspect', format, 'probe-web-1').trim()).toBe('runc [c 189:* rwm]');
     });
 
     step('the address follows a drain, and the old node loses its network', async () => {

@@ -5,6 +5,9 @@ import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { type HostProject, readProjects } from '../../src/cli/commands/adopt/host/projects.ts';
+import { diskOf } from '../../src/cli/commands/adopt/host/written-file.ts';
+import { convertCompose } from '../../src/importing/compose/compose.ts';
+import { assert } from '../../src/lib/assert.ts';
 import { Engine } from '../../src/platform/engine/engine.ts';
 import { temporaryDirectory } from '../agent/rig.ts';
 
@@ -71,4 +74,26 @@ test('a container that cannot be read holds back only itself, and its mounts sti
     { obstacles: [expect.stringContaining('its containers cannot be read')] },
     { name: 'wiki', obstacles: [] },
   ]);
+});
+
+test('a container keeps the address that the engine has given it in a LAN, unless a DHCP server has', async () => {
+  const on = (name: string): object => ({
+    HostConfig: { NetworkMode: name, RestartPolicy: { Name: 'always' }, DeviceCgroupRules: ['c 189:* rwm'] },
+    NetworkSettings: { Networks: { [name]: { IPAddress: '192.168.1.7', MacAddress: '02:00:00:00:00:07' } } },
+  });
+  const networks = [
+    { Name: 'lan', Driver: 'macvlan', IPAM: { Config: [{ Subnet: '192.168.1.0/24' }] } },
+    { Name: 'leased', Driver: 'macvlan' },
+  ];
+  const [dhcp, fixed] = await projectsOf(
+    { dhcp: container('dhcp', on('leased')), fixed: container('fixed', on('lan')) },
+    networks,
+  );
+  expect(dhcp?.obstacles).toEqual([expect.stringContaining('DHCP')]);
+  assert(fixed !== undefined, 'it is a project');
+  const [service] = convertCompose(diskOf(fixed), fixed.paths, fixed.options).services;
+  expect(service?.get('container')).toMatchObject({
+    lan: [{ network: 'lan', address: '192.168.1.7', mac: '02:00:00:00:00:07' }],
+    deviceRules: ['c 189:* rwm'],
+  });
 });

@@ -79,14 +79,16 @@ describe('a network of a LAN', () => {
   test('that is external is as the engine has it, and takes the default route as under Docker', () => {
     const engineSubnets = [{ ...ofEngine, taken: ['192.168.1.2'] }];
     const app = imported(
-      { web: { networks: ['lan', 'proxy'] } },
+      { web: { networks: ['lan', 'proxy'], ports: ['80:80'] } },
       { ...external, proxy: { external: true } },
       { engineSubnets },
     );
     expect(app.service('web')).toMatchObject({
       networks: [{ name: 'proxy' }],
+      ports: [{ target: 80 }],
       container: { lan: [{ network: 'lan', address: '192.168.1.3', defaultRoute: true }] },
     });
+    expect(app.service('web').publish).toBeUndefined();
   });
 
   test('with IPv6 gives each container an address of its own there', () => {

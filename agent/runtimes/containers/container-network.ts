@@ -66,7 +66,7 @@ export const needsGateway = ({ container }: Workload, engine: EngineKind): boole
 export function networkPart(options: NetworkOptions): BodyPart {
   const { assigned, owners, appNetwork } = options;
   const { workload } = assigned;
-  const { network = 'host', pid, ipc, hostname } = workload.container ?? {};
+  const { network = 'host', pid, ipc, hostname, uts } = workload.container ?? {};
   const modeOf = (mode: string): string => {
     const owner = joinedServiceOf(mode);
     return owner === undefined ? mode : `container:${owners[owner]}`;
@@ -83,7 +83,7 @@ export function networkPart(options: NetworkOptions): BodyPart {
   const replica = `${assigned.service.replace('/', '-')}-${assigned.index}`.slice(0, 63);
   return {
     config: {
-      Hostname: options.isHook ? undefined : (hostname ?? replica),
+      Hostname: options.isHook || uts !== undefined ? undefined : (hostname ?? replica),
       ExposedPorts: Object.fromEntries(Object.keys(PortBindings).map((inner) => [inner, {}])),
       ...(appNetwork !== undefined &&
         endpointsPart(options, { [appNetwork]: { Aliases: aliasesOf(options), ...options.address } })),

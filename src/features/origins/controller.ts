@@ -62,7 +62,6 @@ export class OriginController extends LeaderLoop {
     await propose(term, { kind: 'service.refreshFiles', fence: { term }, name, changes });
   }
 
-  /** O1. */
   async #ask(
     service: Service,
     { node, path, link, target }: Origin,

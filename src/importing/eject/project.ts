@@ -134,12 +134,12 @@ const removed = { build: null, env_file: null, secrets: null, volumes_from: null
 
 function overrideOf(service: EjectedService): object {
   const { name, spec, image, isImageLocal, env } = service;
-  const { substitute, hostname, network } = spec.container ?? {};
+  const { substitute, hostname, network, uts } = spec.container ?? {};
   const filled = (words: readonly string[] | undefined): readonly string[] | undefined =>
     words?.map((word) => substituted(word, substitute, env));
   const check = filled(spec.health?.ready?.command);
   const hasReplicaName =
-    (hostname ?? network) === undefined && scaleOf(spec) === 1 && spec.everyNode !== true;
+    (hostname ?? network ?? uts) === undefined && scaleOf(spec) === 1 && spec.everyNode !== true;
   return {
     image,
     pull_policy: isImageLocal ? 'never' : null,

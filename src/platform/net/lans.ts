@@ -19,6 +19,7 @@ export function findLans(subnets: readonly EngineSubnet[]): NodeLans {
     .map(({ device, address, bits }) => linkOf(device.replace(/:.*/, ''), `${address}/${bits}`));
   const bare = (readOr('/proc/self/net/dev').match(/[^\s:]+(?=:)/g) ?? [])
     .filter((name) => wiredName.test(name) && addressed.every(({ device }) => device !== name))
+    .filter(isConnected)
     .toSorted()
     .map((device) => ({ device }));
   const networks = subnets
@@ -28,6 +29,12 @@ export function findLans(subnets: readonly EngineSubnet[]): NodeLans {
     links: [...addressed, ...bare].slice(0, lanLimits.linksMax),
     networks: networks.slice(0, lanLimits.linksMax),
   };
+}
+
+/** One without a cable, or within a bridge or bond, leads nowhere by itself. */
+function isConnected(device: string): boolean {
+  const path = `/sys/class/net/${device}`;
+  return !existsSync(path) || (readOr(`${path}/carrier`).trim() === '1' && !existsSync(`${path}/master`));
 }
 
 const linkOf = (device: string, address: string): NodeLans['links'][number] => ({

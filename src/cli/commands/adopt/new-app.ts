@@ -3,6 +3,7 @@
 import type { OrionClient } from '../../../client/index.ts';
 import { OrionError } from '../../../lib/errors.ts';
 import { appNameOf } from '../../../model/apps.ts';
+import { hasLan } from '../../../model/network/lan.ts';
 import { servicePorts } from '../../../model/network/published-ports.ts';
 import { joinsEngine } from '../../../model/network/shared-networks.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
@@ -16,11 +17,11 @@ const replicasOf = ({ metadata }: Service, objects: Objects): readonly Assignmen
 const servicesOf = (app: string, objects: Objects): readonly Service[] =>
   objects.of('Service').filter((one) => appNameOf(one) === app);
 
-/** An app that is being adopted gets clients only once it is ready, except on the networks of the host, the engine and another container. */
+/** An app that is being adopted gets clients only once it is ready, except on the networks of the host, a LAN, the engine and another container. */
 function isOpen(service: Service, objects: Objects): boolean {
   const { metadata, spec } = service;
   const replicas = replicasOf(service, objects);
-  if (sharesPorts(spec) || joinsEngine(spec)) return replicas.length > 0;
+  if (sharesPorts(spec) || joinsEngine(spec) || hasLan(spec)) return replicas.length > 0;
   const isServed =
     spec.networks !== undefined ||
     servicePorts(spec).some(({ publish }) => publish !== undefined) ||

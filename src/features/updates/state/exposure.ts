@@ -3,6 +3,7 @@
 // Pure.
 
 import { appNameOf, type AppMember } from '../../../model/apps.ts';
+import { hasLan } from '../../../model/network/lan.ts';
 import { servicePorts } from '../../../model/network/published-ports.ts';
 import { joinsEngine, wantedNames } from '../../../model/network/shared-networks.ts';
 import type { Service } from '../../../model/objects.ts';
@@ -13,7 +14,7 @@ import type { Rows } from '../../../server/state/rows.ts';
 /** When a replica may have such a client: as soon as it is placed, once the proxies get it, or never. */
 export function whenExposed(service: Service, rows: Rows): 'placed' | 'ready' | undefined {
   const { spec } = service;
-  if (spec.container?.network === 'host' || spec.ports.some(({ port }) => port !== undefined))
+  if (spec.container?.network === 'host' || hasLan(spec) || spec.ports.some(({ port }) => port !== undefined))
     return 'placed';
   const isExposed = isReachable(service, rows);
   return isExposed ? 'ready' : undefined;

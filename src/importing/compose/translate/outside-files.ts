@@ -1,6 +1,6 @@
 // Decides which read-only paths outside a project travel with its app, as those in the project do (host-paths.ts).
 //
-// F1. Files travel, and so do directories of configuration and keys. Another directory may be a library that grows.
+// F1. Files travel, and so do directories of configuration and keys. Another directory may be a library, which becomes a volume (../../sharing.ts).
 // F2. An absolute path is one of a node. So it travels only from a node, and the service needs the role admin as before.
 // F3. An insecure cluster would show a private file to everyone.
 
@@ -8,9 +8,8 @@ import { isWithin } from '../../../lib/posix-path.ts';
 import { levelIn } from '../../../model/network/stack-facts.ts';
 import { siteLevel } from '../../../model/services/site-schema.ts';
 import { isOfMachine, isWideDirectory } from '../../../model/services/system-paths.ts';
+import { isLibraryPath } from '../../sharing.ts';
 import type { App } from './app.ts';
-
-const configurationTrees = ['/etc', '/usr', '/var/lib', '/root'];
 
 /** Undefined if it stays a path of the node. `isRelative`: as the file writes it. */
 export function outsideFilesOf(
@@ -24,7 +23,7 @@ export function outsideFilesOf(
   if (disk.contentAt(path) !== 'files' || storage.fateOf(path)?.kind === 'remote') return undefined;
   if (isOfMachine(path) || isWideDirectory(path) || isWithin(directory, [path])) return undefined;
   const isFile = disk.isFile(path);
-  if (!isFile && !isWithin(path, configurationTrees) && !path.includes('/.')) return undefined; // F1
+  if (!isFile && isLibraryPath(path)) return undefined; // F1
   if (!cluster.isSecure && (!isFile || disk.isPrivate(path))) return undefined; // F3
   return isOfNode ? { privileged: true } : {};
 }

@@ -1,6 +1,9 @@
 // `ports` and `expose`. Their names never begin with `http`, so the proxy passes their bytes on unchanged.
 
+import { isLoopback } from '../../../lib/address.ts';
 import { type KeptPort, movedPortsOf } from '../../../model/network/hosts.ts';
+import type { Lan } from '../../../model/network/lan-schema.ts';
+import { lansOf } from '../../../model/network/lan.ts';
 import { canonicalAddress } from '../../../model/network/listening-address.ts';
 import {
   includesPort,
@@ -72,6 +75,17 @@ function addPublished(member: Member, app: App, item: Field, usual: string | und
     if (!fits(targets.count)) return leaveOut(`${tooMany}: name the ports of the host, too`);
     draft.say(
       `Compose publishes ${written} on a random port. Here only the cluster reaches it: add publish to open it.`,
+      'ports',
+    );
+    return numbersIn(targets).forEach((one) => portAt(member, one, protocol));
+  }
+  if (
+    lansOf<Lan>(member).some(({ defaultRoute }) => defaultRoute) &&
+    !isLoopback(address ?? '') &&
+    fits(targets.count)
+  ) {
+    draft.note(
+      `It does not publish ${written}: neither does Docker for a container whose gateway is in a LAN.`,
       'ports',
     );
     return numbersIn(targets).forEach((one) => portAt(member, one, protocol));
