@@ -5,8 +5,10 @@ import { describe, expect, test } from 'vitest';
 import { checkSync } from '../../src/cli/install/synchronous.ts';
 import { planVolumeLoss } from '../../src/features/volumes/control/loss.ts';
 import { present } from '../../src/lib/assert.ts';
+import { levelNeededBy } from '../../src/model/command-level.ts';
+import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import { failoverWarning } from '../../src/views/explain/volume-text.ts';
-import { applyingApp } from './app-world.ts';
+import { applyingApp, appText } from './app-world.ts';
 import { CopyWorld, mounting } from './copy-world.ts';
 import { mount, nodes } from './data-world.ts';
 import { addMirrors, synchronous } from './mirror-world.ts';
@@ -265,6 +267,15 @@ describe('a fence spares', () => {
     mirrored.applyApp({ services: { dns }, volumes: [synchronous] });
     await mirrored.pass(8);
     expect([isolations(mirrored), sparedIn(mirrored)]).toEqual([['stop'], undefined]);
+  });
+
+  test('nothing below level 6, where a peer proposes no `fence`', () => {
+    const document = JSON.parse(appText({ db: mounting('data') })) as { spec: object };
+    const needOf = (volume: object): unknown => {
+      const text = JSON.stringify({ ...document, spec: { ...document.spec, volumes: [volume] } });
+      return levelNeededBy({ kind: 'manifest.apply', manifests: parseManifests(text, 'json'), prune: false });
+    };
+    expect([needOf(automatic), needOf(withFence(false))]).toMatchObject([undefined, { level: 6 }]);
   });
 
   test('no other app that mounts the same volume', async () => {

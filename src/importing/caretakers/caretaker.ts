@@ -49,7 +49,9 @@ export function takeoverText({ duty }: Caretaker, wards: ReadonlyMap<string, rea
     [...wards].flatMap(([name, cares]) => (cares.some(has) ? name : [])).join(', ');
   if (duty === 'restarts') {
     const names = named(({ restarts }) => restarts === true);
-    return names === '' ? 'it restarts none of these' : `orion restarts the unhealthy containers of ${names}`;
+    return names === ''
+      ? 'no container of orion needs it'
+      : `orion restarts the unhealthy containers of ${names}`;
   }
   const names = named(({ update }) => update?.mode === 'auto');
   const schedule = [...wards.values()].flat().find(({ update }) => update?.schedule)?.update?.schedule;

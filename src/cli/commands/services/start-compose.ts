@@ -273,8 +273,11 @@ export class ComposeStart {
           filled.has(volume) ? [] : `${metadata.name}:${target}`,
         ),
       );
-    // The agent removes the originals of an app whose data it has converted.
-    const startsAtBoot = leftovers?.startsAtBoot === true && this.conversion === undefined;
+    // The agent removes the originals of an app whose data it has converted. An adoption leaves only a Watchtower or its like.
+    const startsAtBoot =
+      leftovers?.startsAtBoot === true &&
+      this.conversion === undefined &&
+      this.#request.neighbours === undefined;
     return [
       ...paths.map((path) => `${path} has started empty: ${whyNoSource(leftovers)}`),
       ...(startsAtBoot
