@@ -80,12 +80,12 @@ export async function planRunning(client: OrionClient, running: Running): Promis
 
 /**
  * A directory that has kept one app from failing over has kept all that move with `app`. Gives those that are protected automatic
- * failover, if nothing else stands in the way, and returns them.
+ * failover, if nothing else stands in the way.
  */
-export async function protectGroupOf(client: OrionClient, app: string): Promise<readonly string[]> {
+export async function protectGroupOf(client: OrionClient, app: string): Promise<void> {
   const { obstacles } = (await client.app(app)).status;
   if (blockerAmong(obstacles) !== undefined || obstacles.every(({ kind }) => kind !== 'manual-failover'))
-    return [];
+    return;
   const [services, volumes] = await Promise.all([client.listAll('services'), client.listAll('volumes')]);
   const users = groupsOf({ services: () => services.items, volumes: () => volumes.items, jobs: () => [] })
     .map((group) => group.users)
@@ -96,7 +96,6 @@ export async function protectGroupOf(client: OrionClient, app: string): Promise<
     (users ?? []).filter((one) => protectLabel in one.metadata.labels || isSharer(appNameOf(one))),
   );
   for (const one of apps) await client.protectApp(one);
-  return apps;
 }
 
 /** What the user agrees to. Commands and fields are in backticks. */

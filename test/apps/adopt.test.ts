@@ -162,18 +162,17 @@ describe.skipIf(!canRunApps)('orion adopt', () => {
 
     test('the plan has what only the start or the cluster would refuse', async () => {
       const linked = await up('linked', {
-        web: { ...serving(8120), volumes: ['./data:/data', './inner:/inner'] },
+        web: { ...serving(8120), volumes: ['./data:/data', './data/inner:/inner'] },
       });
-      fs.mkdirSync(join(linked, 'data/inner'));
-      fs.rmdirSync(join(linked, 'inner'));
-      fs.symlinkSync('data/inner', join(linked, 'inner'));
+      fs.renameSync(join(linked, 'data/inner'), join(linked, 'inner'));
+      fs.symlinkSync('../inner', join(linked, 'data/inner'));
       const taken = await up('taken', { web: serving(8121) });
       await lab.node.box.run('env', orionWords('start', image, '--name', 'taken-web', '--no-wait'));
       const cordoned = await up('cordoned', { web: serving(8122) });
       const starts = (): readonly string[] =>
         ['linked', 'taken', 'cordoned'].map((one) => inspect(`${one}-web-1`).State.StartedAt);
       const before = starts();
-      expect(await orion('adopt', '--yes', linked)).toMatch(/linked +leave .*leads into/);
+      expect(await orion('adopt', '--yes', linked)).toMatch(/linked +leave .*is a link to/);
       expect(await orion('adopt', '--dry-run', taken)).toMatch(/taken +leave .*taken-web exists/);
       await orion('node', 'cordon', 'pi-1');
       onTestFinished(async () => void (await orion('node', 'uncordon', 'pi-1')));
@@ -244,6 +243,57 @@ describe.skipIf(!canRunApps)('orion adopt', () => {
       const { stdout } = await lab.node.box.run('sh', ['-c', 'echo y | script -qec "$0" /dev/null', line]);
       expect(stdout).toMatch(/Clients may have written to half[^]*as before: half/);
       expect([stateOf('half-web-1'), await rowsAt(8103)]).toEqual(['running always', 'half']);
+    });
+
+    test('projects that share a directory, a volume and a network move together, also after kills', async () => {
+      const [media, state] = [join(lab.directory, 'media'), { volumes: { state: { name: 'state' } } }];
+      fs.mkdirSync(join(media, 'loads'), { recursive: true });
+      fs.symlinkSync('media', join(lab.directory, 'library'));
+      await up('house/tunnel', {
+        web: { ...side, network_mode: undefined, container_name: 'tunnel', ports: ['8130:80'] },
+      });
+      const volumes = [`${media}/loads:/data`, 'state:/state'];
+      await up('house/loader', { web: { ...web, network_mode: 'container:tunnel', volumes } }, state);
+      await up('house/sorter', { web: { ...web, volumes: [`${media}:/data`, 'state:/state'] } }, state);
+      await up('house/player', { web: { ...serving(8131), volumes: [`${lab.directory}/library:/data:ro`] } });
+      cli(
+        'exec',
+        'sorter-web-1',
+        'sh',
+        '-c',
+        'echo 1 > /data/loads/rows; ln /data/loads/rows /data; echo 2 > /state/n',
+      );
+
+      const house = join(lab.directory, 'house');
+      await interrupt(house, /service\/tunnel/, 'SIGKILL');
+      expect(stateOf('loader-web-1')).toBe('exited no');
+      await interrupt(house, /volume\/\w+-media/, 'SIGKILL');
+      await orion('adopt', '--yes', house);
+      await orion('volume', 'move', 'state', 'pi-2');
+      await lab.cluster.until('the sorter runs', () => orion('exec', 'sorter-web', '--', 'cat', '/state/n'));
+      await orion('exec', 'sorter-web', '--', 'sh', '-c', 'cat /state/n >> /data/loads/rows');
+      expect([await rowsAt(8130), await rowsAt(8131)]).toEqual(['1\n2\n', '1\n2\n']);
+      expect(cli('ps', '--format={{.Names}}')).not.toMatch(/tunnel|loader|sorter|player/);
+    });
+
+    test('bound projects return to Compose together', async () => {
+      const state = { volumes: { state: { name: 'pair' } } };
+      await up('pair/first', { web: { ...side, network_mode: undefined, container_name: 'first' } });
+      await up('pair/second', { web: { ...web, healthcheck, volumes: ['state:/data'] } }, state);
+      await up(
+        'pair/third',
+        { web: { ...side, network_mode: 'container:first', volumes: ['state:/data'] } },
+        state,
+      );
+      const { exitCode, stderr } = await attempt(
+        'adopt',
+        '--yes',
+        '--timeout=15s',
+        join(lab.directory, 'pair'),
+      );
+      expect([exitCode, stderr]).toEqual([1, expect.stringContaining('as before: first, second, third')]);
+      expect(['first', 'second-web-1', 'third-web-1'].map(stateOf)).toEqual(Array(3).fill('running always'));
+      expect(await orion('get', 'apps')).not.toMatch(/first|second|third/);
     });
 
     test('a conversion that cannot continue is undone', async () => {

@@ -152,6 +152,15 @@ test('a dashboard that shows the use of a disk keeps no data on it', () => {
   const board = project('board', { image: 'homepage', volumes: [`${root}/data:/disk:ro`] });
   const plan = planOf([board, withData('notes')]);
   expect([plan.warnings, rowsOf(plan)[1]]).toEqual([[], 'notes | adopt | yes']);
+  const exact = project('board', { image: 'homepage', volumes: [`${root}/data/notes:/disk:ro`] });
+  expect(rowsOf(planOf([exact, withData('notes')]))[1]).toBe('notes | adopt | yes');
+});
+
+test("the logs of the system tie no app, and another app's logs are shared", () => {
+  const guard = project('guard', { volumes: ['/var/log/auth.log:/auth:ro', '/var/log/web:/web:ro'] });
+  expect(rowsOf(planOf([guard, project('web', { volumes: ['/var/log/web:/logs'] })]))[0]).toMatch(
+    /^guard \| adopt \| yes \| it moves together with web \| .*prefers a node that has \/var\/log\/auth.log/,
+  );
 });
 
 test('files to which another project writes do not travel, but are shared', () => {

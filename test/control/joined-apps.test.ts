@@ -3,8 +3,10 @@
 import { expect, test } from 'vitest';
 import { planRestore } from '../../src/features/updates/control/way-back.ts';
 import { groupIn } from '../../src/features/volumes/control/groups.ts';
+import { versionUsersOf } from '../../src/features/volumes/versions/entries.ts';
 import { present } from '../../src/lib/assert.ts';
 import type { Volume } from '../../src/model/objects.ts';
+import { rowsOf } from '../../src/server/state/rows.ts';
 import { applyingApp, AppWorld, type Members } from './app-world.ts';
 import { OperationWorld } from './operation-world.ts';
 
@@ -60,6 +62,15 @@ test('the volume of one takes the others along', async () => {
   await world.complete();
   await world.settle();
   expect(world.where()).toEqual(['index@n2', 'loader@n2', 'vpn@n2']);
+});
+
+test('the version of that volume has only the app that writes to it', async () => {
+  const first = await OperationWorld.with({ vpn: {} }, { name: 'vpn', together: true });
+  const world = await behindVpn(first, { mounts: [{ volume: 'data', target: '/data' }] });
+  const player = { mounts: [{ volume: 'data', target: '/data', readOnly: true }] };
+  await world.deployApp({ player }, { name: 'player', together: true });
+  const users = versionUsersOf([rowOf(world, 'data')], rowsOf(world.lab.state));
+  expect(users.map(({ metadata }) => metadata.name)).toEqual(['loader']);
 });
 
 test('an app whose data is on another node cannot join', async () => {

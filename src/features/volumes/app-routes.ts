@@ -104,7 +104,7 @@ export const appVolumeRoutes = (parts: HistoryParts): readonly Handler[] => [
       body,
     );
     const version =
-      body.withVersion === true && (await versionField(parts, call, { restored, isOfGroup: true }));
+      body.withVersion === true && (await versionField(parts, call, { restored, app: params.name }));
     const volumes = restored.map(({ volume }) => volume);
     const first = present(
       volumes.find(({ status }) => status.phase === 'ready') ?? volumes[0],

@@ -116,8 +116,7 @@ export const historyRoutes = (parts: HistoryParts): readonly Handler[] => [
     const name = as ?? volume.metadata.name;
     const [shown = entry] = await withVersions(parts, view, volume, [entry]);
     if (as === undefined) assertVersionChosen([shown], { withVersion, keepVersion });
-    const version =
-      withVersion && (await versionField(parts, call, { restored: [{ volume, entry }], isOfGroup: false }));
+    const version = withVersion && (await versionField(parts, call, { restored: [{ volume, entry }] }));
     const site = restoreIntentFor(volume, { view, states: parts.states });
     const to = entry.kind === 'backup' ? site?.to : entry.node;
     if (to === undefined)

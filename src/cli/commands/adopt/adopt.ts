@@ -15,7 +15,6 @@ import { isOrionError, messageOf, OrionError } from '../../../lib/errors.ts';
 import { workersOf } from '../../../model/scheduling/witness.ts';
 import { engineSocket } from '../../../platform/engine/engine-socket.ts';
 import { Engine } from '../../../platform/engine/engine.ts';
-import { survivalLine } from '../../../views/apps/survival-line.ts';
 import { printable } from '../../../views/text.ts';
 import { agrees, confirm } from '../../confirm.ts';
 import { exitFailed, exitInterrupted, exitOk } from '../../exit.ts';
@@ -98,6 +97,9 @@ export class AdoptCommand extends ImportingCommand {
   override cluster = undefined;
   readonly #engine = new Engine(() => engineSocket(this.context.env));
 
+  /** The adopted apps whose verdict has to wait for the shared directories. Undefined if none has. */
+  #unreported: string[] | undefined;
+
   get #journal(): Journal {
     return new Journal(this.context.env);
   }
@@ -173,6 +175,7 @@ export class AdoptCommand extends ImportingCommand {
     ];
     if (!this.yes) await confirm(this.context, `this ${effects.join(', and ')}`);
     await store();
+    if (steps.some(({ neighbours }) => neighbours.deferred?.length)) this.#unreported = [];
     const results = await despiteHangup(this.context, (signal) =>
       this.#retirement.around(retired, names, () => this.#convertAll(steps, setting, arrangement, signal)),
     );
@@ -205,8 +208,10 @@ export class AdoptCommand extends ImportingCommand {
     try {
       const { apps = [], hasFailed = false } = (await sharedData?.convert(expected)) ?? {};
       if (hasFailed) this.exitCode = exitFailed;
-      for (const app of apps)
-        this.say(printable(survivalLine(await settledApp(this.client(), app, this.context.stderr))));
+      for (const app of new Set([...(this.#unreported ?? []), ...apps])) {
+        await settledApp(this.client(), app, this.context.stderr);
+        await super.saySurvival(this.client(), app);
+      }
     } catch (error) {
       if (!(error instanceof Detached)) throw error;
       this.say('the conversion continues: run the same command again to finish it');
@@ -249,6 +254,15 @@ export class AdoptCommand extends ImportingCommand {
 
   get #terminal(): Terminal {
     return { context: this.context, say: (text) => this.say(text), style: this.tableStyle('table') };
+  }
+
+  protected override async saySurvival(
+    client: OrionClient,
+    name: string,
+    compose?: ComposeStart,
+  ): Promise<void> {
+    if (this.#unreported === undefined) await super.saySurvival(client, name, compose);
+    else this.#unreported.push(name);
   }
 
   /** Standard output has only the plan. */

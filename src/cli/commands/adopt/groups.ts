@@ -46,7 +46,7 @@ export function joins(subject: Subject, other: Subject): boolean {
 const engineVolumesOf = (subject: Subject): readonly string[] =>
   dataOf(subject).flatMap(({ volume }) => volume ?? []);
 
-/** B2. */
+/** Whether they share a namespace or a volume of the engine (B2). */
 const areBound = (a: Subject, b: Subject): boolean =>
   joins(a, b) || joins(b, a) || engineVolumesOf(a).some((one) => engineVolumesOf(b).includes(one));
 
@@ -78,7 +78,7 @@ export interface Fate {
   readonly use: Use;
   /** The directory that becomes its volume. Undefined if it stays. */
   readonly root: string | undefined;
-  /** B1. */
+  /** It is converted only at the end (B1). */
   readonly isDeferred: boolean;
   /** No container writes to its root. */
   readonly isOnlyRead: boolean;

@@ -4,7 +4,7 @@
 
 import type { OrionClient } from '../../../client/index.ts';
 import type { Neighbours } from '../../../importing/other-users.ts';
-import { planRunning, protectGroupOf } from '../../../importing/protect-running.ts';
+import { planRunning } from '../../../importing/protect-running.ts';
 import type { Row } from '../../../importing/protection.ts';
 import { isOrionError } from '../../../lib/errors.ts';
 import type { DataFacts } from '../../../model/data-facts.ts';
@@ -12,6 +12,7 @@ import { appsOf } from '../../../model/volumes/conversion.ts';
 import { formatBytes, printable } from '../../../views/text.ts';
 import { followConversion } from '../services/protect/progress.ts';
 import { Detached, readCluster, type Terminal } from '../services/start-compose.ts';
+import { protectServed } from './access/apply.ts';
 import { holdsProjects } from './candidates.ts';
 
 export interface Scope {
@@ -90,12 +91,15 @@ export class SharedData {
         hasFailed = true;
       }
     }
-    // Also after a command that was interrupted between a conversion and this step.
-    const owners = new Set(
-      facts.volumes.flatMap(({ original }) => (original?.path === undefined ? [] : original.app)),
+    // Also after a command that was interrupted before this step. One app may have waited for another, such as its proxy.
+    const hasConverted = facts.volumes.some(
+      ({ original }) => original?.path !== undefined && apps.includes(original.app),
     );
-    for (const app of apps.filter((one) => owners.has(one)))
-      for (const one of await protectGroupOf(client, app)) changed.add(one);
+    for (let isDue = hasConverted; isDue;) {
+      const automatic = await protectServed(client, apps);
+      for (const one of automatic) changed.add(one);
+      isDue = automatic.length > 0;
+    }
     return { apps: [...changed].sort(), hasFailed };
   }
 

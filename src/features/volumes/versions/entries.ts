@@ -11,11 +11,12 @@ import {
   volumesOfApp,
 } from '../../../model/apps.ts';
 import { jobNameOf } from '../../../model/jobs/jobs.ts';
-import type { Volume } from '../../../model/objects.ts';
+import type { Service, Volume } from '../../../model/objects.ts';
 import { archivesOf } from '../../../model/services/mounted-files.ts';
+import { mountsVolume, writesVolume } from '../../../model/services/volumes.ts';
 import type { RestoreBody } from '../../../model/volumes/history-schema.ts';
 import type { OtherVersionRequest } from '../../../model/volumes/operation-commands.ts';
-import { usersOf, volumesTiedTo } from '../../../model/volumes/operations.ts';
+import { type OperationRows, usersOf, volumesTiedTo } from '../../../model/volumes/operations.ts';
 import { isCache } from '../../../model/volumes/policy.ts';
 import {
   cannotRun,
@@ -34,6 +35,7 @@ import { rowsOf } from '../../../server/state/rows.ts';
 import type { View } from '../../../server/state/view.ts';
 import type { BackupLists } from '../../volume-backups/lists.ts';
 import { isLost } from '../control/failover-plan.ts';
+import { groupIn } from '../control/groups.ts';
 import type { VolumeStates } from '../control/states.ts';
 import { membersOfVersion } from '../control/version-members.ts';
 import type { Restorable } from '../history.ts';
@@ -44,6 +46,16 @@ interface VersionParts {
   readonly states: VolumeStates;
   readonly backups: Pick<BackupLists, 'repositoryFor'>;
   readonly agents: Pick<Agents, 'call'>;
+}
+
+/** The apps whose versions belong to this data: those that write to it, or else those that read it. The others only move with it. */
+export function versionUsersOf(volumes: readonly Volume[], rows: OperationRows): readonly Service[] {
+  const users = usersOf(volumes, rows);
+  const appsThat = (uses: typeof mountsVolume): readonly string[] =>
+    users.filter(({ spec }) => volumes.some(({ metadata }) => uses(spec, metadata.name))).map(appNameOf);
+  const writers = appsThat(writesVolume);
+  const apps = new Set(writers.length > 0 ? writers : appsThat(mountsVolume));
+  return users.filter((one) => apps.has(appNameOf(one)));
 }
 
 /** `entries` of `volume`, each with its `version` if that is known. That of an entry on a node that does not respond is not. */
@@ -68,10 +80,18 @@ export async function withVersions(
   );
   const summaries = new Map(responses.flatMap((one) => Object.entries(one?.versions ?? {})));
   const rows = rowsOf(view);
-  const compare = versionComparer({ users: usersOf([volume], rows) }, rows);
+  const users = versionUsersOf([volume], rows);
+  const compare = versionComparer({ users }, rows);
+  // A record has the whole group.
+  const apps = new Set(users.map(appNameOf));
+  const others = new Set(
+    groupIn(view, volume).users.flatMap((one) => (apps.has(appNameOf(one)) ? [] : one.metadata.name)),
+  );
   return Array.from(entries, (entry) => {
     const summary = entry.summary ?? summaries.get(entry.versionId ?? '');
-    return summary === undefined ? entry : { ...entry, version: compare(summary) };
+    return summary === undefined
+      ? entry
+      : { ...entry, version: compare(summary.filter(({ name }) => !others.has(name))) };
   });
 }
 
@@ -104,13 +124,13 @@ interface Restored {
 }
 
 /**
- * The field of a restore that also restores the version of its entries. `isOfGroup`: the user has asked for a whole moment, and so has
- * accepted the volumes that it lacks. Throws CONFLICT.
+ * The field of a restore that also restores the version of its entries. `app`: the user has asked for a whole moment of that app, and so
+ * has accepted the volumes that it lacks. Throws CONFLICT.
  */
 export async function versionField(
   parts: VersionParts,
   { context }: Pick<Call, 'context'>,
-  { restored, isOfGroup }: { readonly restored: readonly Restored[]; readonly isOfGroup: boolean },
+  { restored, app }: { readonly restored: readonly Restored[]; readonly app?: string },
 ): Promise<{ readonly version?: readonly VersionChange[] }> {
   const { entry } =
     restored.find((one) => one.entry.versionId !== undefined) ??
@@ -119,7 +139,8 @@ export async function versionField(
   const view = context.unredactedView;
   const rows = rowsOf(view);
   const volumes = restored.map(({ volume }) => volume);
-  const members = membersOfVersion({ users: usersOf(volumes, rows) }, rows);
+  const users = versionUsersOf(volumes, rows).filter((one) => app === undefined || appNameOf(one) === app);
+  const members = membersOfVersion({ users }, rows);
   const withHint = (error: unknown): never => {
     if (!isOrionError(error, 'CONFLICT') || members[0] === undefined) throw error;
     throw new OrionError(
@@ -139,7 +160,7 @@ export async function versionField(
     !isCache(other) &&
     !isLost(other, { view, states: parts.states });
   if (version.length === 0) return {};
-  if (!isOfGroup) assertNoOtherVolumes(view, volumes, keepsData);
+  if (app === undefined) assertNoOtherVolumes(view, volumes, keepsData);
   for (const member of members.filter((one) => version.some(({ name }) => name === serviceNameOfMember(one))))
     assertNoOtherGroups(view, volumes, member, keepsData);
   return { version };
@@ -194,7 +215,7 @@ function assertNoOtherVolumes(
   const rows = rowsOf(view);
   const other = volumesTiedTo(volumes, rows).find(keepsData)?.metadata.name;
   if (other === undefined) return;
-  const [user] = usersOf(volumes, rows);
+  const [user] = versionUsersOf(volumes, rows);
   throw new OrionError(
     'CONFLICT',
     `That version would also run on the present data of ${other}: restore all volumes with \`orion volume restore app/${user?.metadata.owner} --with-version\`.`,
