@@ -5,7 +5,7 @@
 // S2. ARP replies need a lease in the kernel. It ends with the first ARP packet of a device that has the address, or when the agent no
 //     longer renews it.
 // S3. A packet that no rule has translated is passed on to the device that has the address, if any. So no program of this machine gets
-//     it, and a neighbour that still has this machine in its ARP cache reaches the owner.
+//     it. Once it has given way, that holds for every new connection, so a neighbour with an outdated ARP cache reaches that device.
 // S4. A device that is probing for duplicates would count an announcement as one, so the kernel records such probes.
 
 import { readFileSync } from 'node:fs';
@@ -138,14 +138,20 @@ export class StandIn {
       }`;
     // A bridge also shows this hook the packets for other machines. `dup` lowers the TTL by one.
     const arriving = `iifname "${device}" meta pkttype host ip daddr ${address}`;
+    const passOn = `${arriving} ip ttl > ${passedTtl} dup to ${address} device "${device}" drop`;
     const packets = `
       chain alias {
         type filter hook prerouting priority -300
         ip daddr ${alias} iifname != "lo" drop
       }
+      chain outdated {
+        type filter hook prerouting priority -160
+        ct state established,related accept
+        ${hasLease ? '' : passOn}
+      }
       chain rest {
         type filter hook prerouting priority -90
-        ${arriving} ip ttl > ${passedTtl} dup to ${address} device "${device}"
+        ${passOn}
         ${arriving} drop
       }`;
     return tableScript(tableOf('arp', address), arp) + tableScript(tableOf('ip', address), packets);

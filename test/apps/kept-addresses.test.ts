@@ -71,6 +71,29 @@ journey(
           .match(/(\w\w:){5}\w\w/g),
       );
 
+    /** Another device has the address meanwhile. It shares the cable of pi-2. */
+    async function withTelevision(action: (television: Namespace) => Promise<unknown>) {
+      const television = await Namespace.start();
+      try {
+        others[0]?.inside.do(
+          'ip',
+          'link',
+          'add',
+          'tv',
+          'link',
+          'eth0',
+          'netns',
+          television.netns,
+          'type',
+          'macvlan',
+        );
+        television.do('sh', '-c', `ip address add ${address}/16 dev tv && ip link set tv up`);
+        await action(television);
+      } finally {
+        await television.close();
+      }
+    }
+
     const both = (port: number, at = address) =>
       ['tcp', 'udp'].map((protocol) => `${protocol}:${at}:${port}`);
     const portsOf = (publish: number, more: object = {}) =>
@@ -205,6 +228,19 @@ journey(
       },
     );
 
+    step('it gives way to a silent device, also for a client whose ARP cache is outdated', async () => {
+      const box = await holder();
+      const pin = ['neighbour', 'replace', address, 'dev', 'eth0', 'lladdr', String(macOf(box.inside))];
+      laptop().do('ip', ...pin);
+      await withTelevision(async (television) => {
+        await untilKept({ state: 'pending', rival: macOf(television, 'tv') });
+        expect(new Set(seenFrom(laptop(), ...ofContainers()))).toEqual(new Set(['-']));
+        expect(laptop().do('busybox', 'ping', '-c', '1', address)).toContain('1 packets received');
+      });
+      laptop().do('ip', 'neighbour', 'delete', address, 'dev', 'eth0');
+      await untilServed();
+    });
+
     step('its kernel gives way to the machine, even if both agents are frozen', async () => {
       const box = await holder();
       agentOf(box).pause();
@@ -217,28 +253,23 @@ journey(
     });
 
     step('a device that takes the address is reported, until it has gone', async () => {
-      const device = present(others[1], 'there are three nodes').inside;
-      const television = await Namespace.start();
-      try {
-        device.do('ip', 'link', 'add', 'tv', 'link', 'eth0', 'netns', television.netns, 'type', 'macvlan');
-        television.do('sh', '-c', `ip address add ${address}/16 dev tv && ip link set tv up`);
-        await until('the status names it', async () =>
+      await withTelevision((television) =>
+        until('the status names it', async () =>
           expect((await lab.orion('status')).stdout.replaceAll(/\s+/g, ' ')).toContain(
             `${macOf(television, 'tv')} has taken the address ${address} of pi-1`,
           ),
-        );
-      } finally {
-        await television.close();
-      }
+        ),
+      );
       await until('it is over', async () => expect(await kept()).not.toHaveProperty('rival'));
     });
 
     step('turned off, it leaves nothing on the machines, and a bound port does not survive', async () => {
       await orion('address keep pi-1 --off');
-      const traces = 'nft list tables; ip rule; ip route show table all; ip neighbour show proxy';
+      const traces =
+        'nft list tables; ip rule; ip route show table all; ip neighbour show proxy; grep -H . /proc/sys/net/ipv4/ip_nonlocal_bind';
       for (const { inside } of others)
         await until('it is clean', () =>
-          expect(inside.do('sh', '-c', traces)).not.toMatch(/orion_kept|28530|192\.88\.99\.1 |proxy/),
+          expect(inside.do('sh', '-c', traces)).not.toMatch(/orion_kept|28530|192\.88\.99\.1 |proxy|bind:1/),
         );
       const { status } = (await lab.cluster.get<AppView>('/api/apps/apps')).body;
       expect(status.obstacles).toContainEqual(
@@ -268,9 +299,9 @@ journey(
         await runOn(others[1]);
         await untilServed();
         laptop().do('ip', 'link', 'set', 'cable-0', 'down');
-        await home.crash();
+        home.cut();
         await holder();
-        await orion('delete node pi-1 --force');
+        await orion('node remove pi-1 --force --yes');
         await untilServed();
         await orion('address keep pi-1 --off');
         await until('it has ended', () =>
