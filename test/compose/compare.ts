@@ -112,6 +112,10 @@ const sameOptions = {
   dns_search: 'dnsSearch',
   tty: 'tty',
   stdin_open: 'stdin',
+  device_cgroup_rules: 'deviceRules',
+  userns_mode: 'userns',
+  cgroup: 'cgroup',
+  uts: 'uts',
 } as const;
 
 class Comparison {
@@ -272,6 +276,7 @@ class Comparison {
   #options({ container = {}, devices = [] }: Spec): void {
     for (const [key, option] of Object.entries(sameOptions))
       this.#same(key, this.#take(key), container[option]);
+    if (container.runtime !== undefined) this.#same('runtime', this.#take('runtime'), container.runtime);
     this.#same('shm_size', numberOf(this.#take('shm_size')), container.shmSize);
     const hosts = listOf(this.#take('extra_hosts')).map((one) => textOf(one).replace('=', ':'));
     this.#same('extra_hosts', hosts.toSorted(), (container.extraHosts ?? []).toSorted());
@@ -327,7 +332,7 @@ class Comparison {
     const { project, title, nameOf } = this.#subject;
     const all = Object.entries(mapOf(project['services']));
     for (const [key, actual] of Object.entries({
-      network_mode: container.network,
+      network_mode: container.lan === undefined ? container.network : undefined,
       pid: container.pid,
       ipc: container.ipc,
     })) {
@@ -344,7 +349,15 @@ class Comparison {
         `${key}: ${mode}`,
       );
     }
-    const networks = Object.entries(mapOf(this.#take('networks')));
+    const networks = Object.entries(mapOf(this.#take('networks'))).filter(([key, options]) => {
+      const { name: fullName, driver } = mapOf(mapOf(project['networks'])[key]);
+      const lan = container.lan?.find(({ network }) => network === fullName);
+      if (lan === undefined) return true;
+      const { ipv4_address: address = lan.address, mac_address: mac } = mapOf(options);
+      const wanted = lan.mac && textOf(mac ?? this.#take('mac_address')).toLowerCase();
+      this.#same('networks.lan', [driver, address, wanted], [lan.driver, lan.address, lan.mac], '\0');
+      return false;
+    });
     const names = [this.#take('container_name'), this.#subject.service['hostname']];
     this.#take('links');
     if (container.network !== undefined) return;
@@ -382,7 +395,7 @@ class Comparison {
 
   #ports(spec: Spec): void {
     const ports = servicePorts(spec);
-    const lost = spec.container?.network === undefined ? undefined : 'its ports';
+    const lost = spec.container?.network === undefined ? spec.container?.lan && 'in a LAN' : 'its ports';
     const wanted = listOf(this.#take('ports'))
       .map(mapOf)
       .map(

@@ -246,7 +246,7 @@ test.skipIf(!canHost)(
 
     const other = join(box.directory, 'other');
     const join2 = ['cluster', 'join', token, '--foreground', '--data-dir', other];
-    const taken = await box.orion(...join2, '--id', 'pi-2');
+    const taken = await box.orion(...join2, '--id', 'pi-2', '--address', `${box.address}:6060`);
     expect([taken.exitCode, taken.stderr]).toEqual([5, expect.stringContaining('port 6060 is taken')]);
     const twin = await box.orion(...join2, '--id', 'pi-1', '--address', `${box.address}:6061`);
     expect([twin.exitCode, twin.stderr]).toEqual([

@@ -44,7 +44,7 @@ export const lanSchema = z
     'address must be in subnet, and differ from gateway',
   );
 
-export const engineSubnetSchema = z.strictObject({
+const engineSubnetSchema = z.strictObject({
   name: z.string().max(255).describe('The name of the network in the engine.'),
   driver: z.enum(['bridge', ...lanDrivers]).describe('Its driver.'),
   mode: z.string().max(16).optional().describe('The mode of the driver.'),
