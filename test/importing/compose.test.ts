@@ -353,12 +353,12 @@ test('the comparison with Compose notices differences that no comment explains',
     ports: [{ host_ip: '127.0.0.1', published: '80', target: 80, protocol: 'tcp' }],
     volumes: [{ type: 'bind', source: '/srv', target: '/data' }],
     pids_limit: 9,
-    userns_mode: 'host',
+    storage_opt: { size: '1G' },
   };
   const differences = differencesOf({ name: 'app', services: { web, db: { image: 'db' } } }, manifest, text);
   const keys = (isCommented: boolean): unknown => [
     ...new Set(differences.filter((one) => one.isCommented === isCommented).map(({ key }) => key)),
   ];
-  expect(keys(false)).toEqual(['image', 'environment.A', 'ports', 'volumes', 'userns_mode', 'service']);
+  expect(keys(false)).toEqual(['image', 'environment.A', 'ports', 'volumes', 'storage_opt', 'service']);
   expect(keys(true)).toEqual(['pids_limit']);
 });
