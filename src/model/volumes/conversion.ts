@@ -16,9 +16,8 @@
 
 import { fnv1a } from '../../lib/fnv.ts';
 import { basename, isWithin, join, relative } from '../../lib/posix-path.ts';
-import type { Volume } from '../objects.ts';
 import type { VolumeMount } from '../services/volume-schema.ts';
-import type { Original } from './status-schema.ts';
+import type { Original, VolumeOperation } from './status-schema.ts';
 
 /** The level of N7. */
 export const sharingLevel = 6;
@@ -30,8 +29,10 @@ export const appsOf = ({ app, sharedWith = [] }: Pick<Original, 'app' | 'sharedW
 ];
 
 /** Whether a conversion in which `app` takes part fills `volume` now. */
-export const isInConversionOf = (app: string, { status: { operation } }: Volume): boolean =>
-  operation?.conversion !== undefined && appsOf(operation.conversion).includes(app);
+export const isInConversionOf = (
+  app: string,
+  { status: { operation } }: { readonly status: { readonly operation?: VolumeOperation | undefined } },
+): boolean => operation?.conversion !== undefined && appsOf(operation.conversion).includes(app);
 
 /** On the services of an app that `orion start` protects. */
 export const protectLabel = 'orion/protect';
