@@ -289,7 +289,7 @@ journey(
     step('a second adoption takes Traefik, and the other proxies serve from the other node', async () => {
       await orion('adopt', '--yes', '--skip=kept');
       await until(() => sitesAt(host), asUnderCompose);
-      await move('pi-1', 'caddy-caddy', 'nginx-nginx', 'haproxy-haproxy');
+      await move('pi-1', 'caddy', 'nginx', 'haproxy');
       await until(() => sitesAt(host), asUnderCompose);
     });
 

@@ -251,7 +251,7 @@ journey(
       const project = { services: { traefik: traefik(['80:80']) }, networks: { edge: { name: 'edge' } } };
       const refusal = await start('gate', project).catch((error: Error) => error.message);
       const command = /free it with: orion (.*)/.exec(refusal)?.[1] ?? refusal;
-      expect(command).toBe('delete route wiki-test');
+      expect(command).toBe('delete route wiki-example-org');
       await lab.orion(...command.split(' '));
       await lab.orion('node', 'cordon', 'pi-1');
       await start('gate', project);

@@ -135,6 +135,7 @@ export class Ambassadors {
     const { agentId, nodeId: node, runtimes } = this.#host;
     const { engine, containerNames, networks, isRootless } = runtimes.container;
     if (isRootless !== false) return;
+    const hidingOf = await networks.hidingNames();
     const all = await listAllContainers(engine);
     const labelOf = ({ Labels }: Listed, name: string): string | undefined =>
       Labels[labelNames.agent] === agentId ? Labels[name] : undefined;
@@ -153,7 +154,6 @@ export class Ambassadors {
       for (const network of Object.keys(networksIn(one)))
         clients.set(network, [...(clients.get(network) ?? []), labelOf(one, labelNames.app)]);
     const present = new Set([...existing.keys()].filter((one) => one !== undefined));
-    const hidingOf = await networks.hidingNames();
     const around = {
       hidingOf,
       node,

@@ -27,7 +27,7 @@ const optionsSchema = z.strictObject(
   },
 );
 
-export const middlewaresSchema = z.record(
+const middlewaresSchema = z.record(
   z.string().regex(/^[^\s,@]+@[\w-]+$/, 'write the name with its provider, such as auth@file'),
   optionsSchema,
   {

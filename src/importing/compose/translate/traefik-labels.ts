@@ -5,7 +5,7 @@ export type Labels = ReadonlyMap<string, string>;
 export type Groups = ReadonlyMap<string, Labels>;
 
 /** The labels that begin with `prefix`, without it. */
-export const below = (labels: Labels, prefix: string): Labels =>
+const below = (labels: Labels, prefix: string): Labels =>
   new Map(
     [...labels].flatMap(([name, value]) =>
       name.startsWith(prefix) ? [[name.slice(prefix.length), value] as const] : [],
