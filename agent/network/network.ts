@@ -296,6 +296,7 @@ export class Network implements Lifecycle {
     this.clients.request();
     this.#followSegments();
     this.#followNames();
+    if (this.#rows.sharedNetworks !== undefined) void this.strict.verify(); // Their bridges are in its rules.
     const { members } = this.#rows;
     if (isDeepStrictEqual(members, this.#members)) return;
     this.#members = members;

@@ -77,3 +77,16 @@ test('a container that is not isolated also waits for the rules, but starts if t
   expect(await step.run?.(launchOf(container(), container))).toBeUndefined();
   expect(isLoaded).toBe(true);
 });
+
+test('a bridge that apps share is closed, and an internal one does not reach the node', () => {
+  const sharedBridges = [false, true].map((isInternal) => ({
+    bridge: `shared${Number(isInternal)}`,
+    isInternal,
+  }));
+  const rules = strictRulesOf(
+    { closed: [], segments: [], relayKey: '' },
+    { agentId: 'a', servesNames: false, sharedBridges },
+  );
+  expect([...rules.bridges]).toEqual(['shared0', 'shared1']);
+  expect(rules.bodyAt(0)).toContain('set sealed { type ifname; elements = { "shared1" }; }');
+});

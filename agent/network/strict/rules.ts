@@ -37,10 +37,17 @@ export function withFormer(current: Segments, former: Segments): Segments {
   return [...current, ...former.flatMap((one) => (keys.has(keyOf(one)) ? [] : { ...one, reaches: [] }))];
 }
 
-/** `servesNames`: the engine's DNS server listens on each bridge, as that of Podman does. */
+interface Node {
+  readonly agentId: string;
+  /** The engine's DNS server listens on each bridge, as that of Podman does. */
+  readonly servesNames: boolean;
+  /** Of the networks that the agent creates for several apps. They are closed like those of one app. */
+  readonly sharedBridges?: readonly { readonly bridge: string; readonly isInternal: boolean }[];
+}
+
 export function strictRulesOf(
   { closed, segments }: SegmentsRow,
-  { agentId, servesNames }: { readonly agentId: string; readonly servesNames: boolean },
+  { agentId, servesNames, sharedBridges = [] }: Node,
 ): StrictRules {
   const [bridges, sealed] = [new Set<string>(), new Set<string>()];
   const allowed: string[] = [];
@@ -54,6 +61,10 @@ export function strictRulesOf(
     for (const address of segment.reaches.map(routedAddressOf))
       if ((closedAt.get(address) ?? []).every((one) => reached.has(one)))
         allowed.push(`"${own}" . ${address}`);
+  }
+  for (const { bridge, isInternal } of sharedBridges) {
+    bridges.add(bridge);
+    if (isInternal) sealed.add(bridge);
   }
   const [all, sealedOnes] = [[...bridges].map(quoted), [...sealed].map(quoted)];
   const pairs = all.map((one) => `${one} . ${one}`);

@@ -135,7 +135,7 @@ export class StrictIsolation {
     );
     const rules = strictRulesOf(
       { ...row, segments: this.#segments },
-      { agentId, servesNames: this.#isPodman },
+      { agentId, servesNames: this.#isPodman, sharedBridges: runtimes.container.networks.sharedBridges },
     );
     const body = rules.bodyAt(-2);
     this.#isInstalled = true;

@@ -11,6 +11,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '../../../src/lib/errors.ts';
+import { groupBy } from '../../../src/lib/group-by.ts';
 import { hash128 } from '../../../src/lib/hash.ts';
 import { isContainerBridge } from '../../../src/model/network/service-address.ts';
 import {
@@ -125,6 +126,15 @@ export class EngineNetworks {
       .filter(({ Name }) => this.#memberships.some(({ name }) => name === Name))
       .map(({ Id }) => `br-${Id.slice(0, 12)}`)
       .filter((name) => /^br-[\da-f]+$/.test(name));
+  }
+
+  /** The interfaces of the networks that this agent creates if the node lacks them. They follow from the rows alone. */
+  get sharedBridges(): readonly { readonly bridge: string; readonly isInternal: boolean }[] {
+    const created = this.#memberships.filter(({ creates }) => creates);
+    return [...groupBy(created, ({ name }) => name)].map(([name, all]) => ({
+      bridge: this.#bridgeOf(name),
+      isInternal: all.every(({ internal }) => internal !== undefined),
+    }));
   }
 
   has(service: string): boolean {

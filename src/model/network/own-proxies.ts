@@ -36,8 +36,7 @@ export const isTraefik = (image: string, words: readonly string[]): boolean =>
   words.some((word) => /^(?:--providers\.|TRAEFIK_PROVIDERS_)(?:docker|swarm)/i.test(word));
 
 /** These often serve just their own app. */
-const isWebServer = (image: string): boolean =>
-  /^(?:nginx(?:-unprivileged)?|openresty|httpd)$/.test(image);
+const isWebServer = (image: string): boolean => /^(?:nginx(?:-unprivileged)?|openresty|httpd)$/.test(image);
 
 /** Undefined unless it may be the entrance to other apps. One without a port is behind another proxy, and stands for its own app. */
 export function proxyKindOfProgram({
