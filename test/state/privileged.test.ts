@@ -348,3 +348,26 @@ test.each([
   });
   expect(refusals).toMatchObject([{ code: 'FORBIDDEN' }, undefined]);
 });
+
+test('a namespace passes privileges on to another app, and such apps move as one', () => {
+  const lab = secure();
+  const app = (name: string, ...services: readonly object[]): CommandBody =>
+    manifest(name, { together: true, services });
+  const joining = (name: string, other: string, more: object = {}): CommandBody =>
+    app(name, container(name, { container: { network: `service:${other}` }, ...more }));
+  accept(lab, app('vpn', container('vpn', raised), container('page')), app('open', container('open')));
+  expect(asDeveloper(lab, joining('guest', 'open'))).toBe('OK');
+  expect(asDeveloper(lab, joining('guest', 'vpn'))).toBe('FORBIDDEN');
+  expect(asDeveloper(lab, joining('guest', 'page'))).toBe('FORBIDDEN');
+
+  accept(lab, joining('loader', 'vpn'), joining('reader', 'page'));
+  const privileges = Privileges.in(lab.state);
+  expect(privileges.of(lab.service('loader'))).toBeDefined();
+  expect(privileges.protectionOfPlace('reader')).toBeDefined();
+  expect(asDeveloper(lab, joining('reader', 'page', { args: ['-v'] }))).toBe('OK');
+  const elsewhere = { placement: { labels: { ssd: 'yes' } } };
+  expect(asDeveloper(lab, joining('reader', 'page', elsewhere))).toBe('FORBIDDEN');
+
+  accept(lab, app('tap', container('tap', { container: { pid: 'service:open' } })));
+  expect(asDeveloper(lab, app('open', container('open', { image: 'other' })))).toBe('FORBIDDEN');
+});

@@ -147,9 +147,10 @@ function reasonForApp(before: Owner | undefined, after: Owner, privileges: Privi
   const staysThere =
     before !== undefined &&
     fitFields.every((field) => same(Reflect.get(before.spec, field), Reflect.get(after.spec, field))) &&
+    same(before.status.joinedApps, after.status.joinedApps) &&
     (isStopped(after) || !isStopped(before)) &&
     (runsThere(after) || !runsThere(before));
-  const protection = staysThere ? undefined : privileges.protectionOfApp(app);
+  const protection = staysThere ? undefined : privileges.protectionOfAppsWith(after);
   return protection && ['may-move-app', after.metadata.name, app, protection];
 }
 

@@ -29,6 +29,7 @@ import {
 } from '../../model/security/privileges.ts';
 import { programUses, type SecretUse, workloadUses } from '../../model/security/secret-uses.ts';
 import { joinedServicesOf } from '../../model/services/container-options.ts';
+import { joinedAppsLevel } from '../../model/services/dependencies.ts';
 import { isGood } from '../../model/services/revert.ts';
 import { volumeNamesOf } from '../../model/services/volumes.ts';
 import { oidcOptionsIn } from './provider-protection.ts';
@@ -63,6 +64,8 @@ type Group = ReadonlyMap<Member, number>;
 const indexKeys = {
   volume: ({ volumes }) => volumes,
   app: ({ owner }) => (owner.spec.app === undefined ? [] : [owner.spec.app]),
+  name: ({ name }) => [name],
+  joiner: ({ joins }) => joins,
   after: ({ owner }) => (owner.kind === 'Job' ? (owner.spec.after ?? []) : []),
   webhook: ({ owner }) => webhookSecretsOf(owner),
 } satisfies Readonly<Record<string, (member: Member) => readonly string[]>>;
@@ -156,8 +159,13 @@ export class Privileges {
 
   /** Why a developer may not move the service or `job/NAME`. The whole app moves with one of its members. */
   protectionOfPlace(name: string): Reason | undefined {
-    const app = this.ownerNamed(name)?.spec.app;
-    return app === undefined ? this.protectionOfNamed([name]) : this.protectionOfApp(app);
+    const owner = this.ownerNamed(name);
+    return owner?.spec.app === undefined ? this.protectionOfNamed([name]) : this.protectionOfAppsWith(owner);
+  }
+
+  /** The first protection in the app of a member, and in the apps that are placed with that. */
+  protectionOfAppsWith({ spec, status }: Owner): Reason | undefined {
+    return firstOf(status.joinedApps ?? [spec.app ?? []].flat(), (app) => this.protectionOfApp(app));
   }
 
   /** `job`, and the jobs that its success starts, also through others. */
@@ -262,9 +270,14 @@ export class Privileges {
       (one) => one.name !== start.name && isNew(one),
     );
     const joined = new Set([start]);
-    for (const member of joined)
+    for (const member of joined) {
       for (const other of others)
         if (member.joins.includes(other.name) || other.joins.includes(member.name)) joined.add(other);
+      if (this.rows.level < joinedAppsLevel) continue;
+      const inAnyApp = [...this.#groups('name', member.joins), ...this.#groups('joiner', [member.name])];
+      for (const other of membersIn(inAnyApp))
+        if (other.name !== start.name && isNew(other)) joined.add(other);
+    }
     return [...joined].filter(isNew);
   }
 
