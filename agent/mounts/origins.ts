@@ -72,16 +72,35 @@ export class Origins {
   }
 }
 
-/** Certbot points its links to the next file of one directory. A link that leads elsewhere by now could expose any file of the node. */
+/** Certbot points its links to the file with the next number. A link that leads elsewhere by now could expose any file of the node. */
 function pathOf({ path, link }: Question): string {
   const now = link === undefined || hangs(link) || !fs.existsSync(link) ? path : fs.realpathSync(link);
-  return dirname(now) === dirname(path) ? now : path;
+  return dirname(now) === dirname(path) && withoutNumbers(now) === withoutNumbers(path) ? now : path;
+}
+
+const withoutNumbers = (path: string): string => path.replaceAll(/\d+/g, '');
+
+/** Whoever writes next to an origin can swap in a link after the listing, so this verifies the open file (G1 and G6 of guard.ts). */
+export function readWithoutLinks(file: string): Buffer {
+  const descriptor = fs.openSync(
+    file,
+    fs.constants.O_RDONLY | fs.constants.O_NOFOLLOW | fs.constants.O_NONBLOCK,
+  );
+  try {
+    const opened =
+      process.platform === 'linux' ? fs.readlinkSync(`/proc/self/fd/${descriptor}`) : fs.realpathSync(file);
+    if (opened !== file || !fs.fstatSync(descriptor).isFile())
+      throw new Error(`${file} changed while it was read`);
+    return fs.readFileSync(descriptor);
+  } finally {
+    fs.closeSync(descriptor);
+  }
 }
 
 /** An archive depends on the user who has packed it (E2 of mounted-entries.ts), which was root, the owner of the files, or neither. */
 function packIfChanged(path: string, plain: string): Buffer | undefined {
   const { uid } = fs.statSync(path);
-  const pack = (owners: readonly number[]): Buffer => tarOf(listMounted(path, [], owners));
+  const pack = (owners: readonly number[]): Buffer => tarOf(listMounted(path, [], owners), readWithoutLinks);
   const isStored = (owners: readonly number[]): boolean =>
     createHash('sha256').update(pack(owners)).digest('hex') === plain;
   return [[0, uid], [0], [uid], []].some(isStored) ? undefined : pack([0, uid]);

@@ -87,10 +87,13 @@ export const archiveOf = (content: Buffer): MountedArchive => ({
 });
 
 /** Everything is below one top entry, so that this has a mode and an owner too, and may be a file. */
-export function tarOf(entries: readonly MountedEntry[]): Buffer {
+export function tarOf(
+  entries: readonly MountedEntry[],
+  read: (file: string) => Buffer = readFileSync,
+): Buffer {
   const parts = entries.flatMap((entry) => {
     const { path, file, bytes, uid, gid } = entry;
-    const content = bytes === 0 ? Buffer.of() : readFileSync(file);
+    const content = bytes === 0 ? Buffer.of() : read(file);
     if (content.length !== bytes) throw new Error(`${file} changed while it was read`);
     const header = encodeHeader({ ...entry, path: posix.join('files', path) }, { uid, gid, seconds: 0 });
     return [header, content, Buffer.alloc(paddedBytes(bytes) - bytes)];

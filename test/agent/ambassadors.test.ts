@@ -25,10 +25,11 @@ const gate = { id: 'gate', service: 'gate', networks: ['edge'], readsLabels: tru
 interface Given extends Partial<Surroundings> {
   readonly entry?: Partial<Ambassador>;
   readonly isDown?: boolean;
+  readonly sharedNetworks?: NetworkRowOf['networks'];
 }
 
 /** The service `blog` runs on n2, and its proxy on n1. */
-function planOn1({ entry, isDown, ...around }: Given = {}): Wanted | undefined {
+function planOn1({ entry, isDown, sharedNetworks, ...around }: Given = {}): Wanted | undefined {
   const blog = {
     app: 'blog',
     name: 'blog-1',
@@ -50,7 +51,12 @@ function planOn1({ entry, isDown, ...around }: Given = {}): Wanted | undefined {
   };
   return planAmbassadors(row, {
     node: 'n1',
-    rows: { service: () => service, compose: undefined, ports: { addresses: { n2: '10.0.0.2' }, nodes: {} } },
+    rows: {
+      service: () => service,
+      compose: undefined,
+      sharedNetworks,
+      ports: { addresses: { n2: '10.0.0.2' }, nodes: {} },
+    },
     local: new Set(['gate']),
     present: new Set(),
     clients: new Map([['edge', ['gate']]]),
@@ -87,6 +93,16 @@ test("labels reach a proxy without a shared network, which opens only a service 
     networks: [{ name: 'edge' }],
     destination: '10.0.0.2',
   });
+});
+
+test("one that leads to a node's address is on no internal network", () => {
+  const engine = [{ name: 'edge', aliases: [], creates: true, internal: 'this' as const }];
+  const sharedNetworks = {
+    members: { gate: { app: 'gate', networks: [], ownNames: [], engine } },
+    claims: [],
+  };
+  const { networks } = planOn1({ entry: { networks: [], target: undefined }, sharedNetworks }) ?? {};
+  expect(networks).toMatchObject([{ name: 'own' }]);
 });
 
 test.each<Partial<Ambassador>>([{ servedBy: ['n3/other'] }, { listing: undefined }])(

@@ -315,6 +315,11 @@ test('the holder serves no port that the dead node has kept for another app', ()
   expect(waysAt('10.0.0.4', web(), more, { ...ofDead(), kept, hasRoutes: true })).toEqual([]);
 });
 
+test('the holder serves no port that has stayed behind the firewall of the dead node', () => {
+  const rows = { ...ofDead(), ports: { addresses, nodes: { d: { guarded: ['web'] } } } };
+  expect(waysAt('10.0.0.4', web({ replicas: [replicaOn('b')] }), { held }, rows)).toEqual([]);
+});
+
 test("the dead node's firewall holds at its address", () => {
   const firewall: Firewall = {
     chain: 'DOCKER-USER',

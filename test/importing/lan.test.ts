@@ -1,7 +1,7 @@
 // What an import makes of macvlan and ipvlan networks, fixed addresses on shared bridges, and files outside the project, and what
 // an ejection writes for them. test/apps/lan.test.ts runs the result.
 
-import { chmodSync, writeFileSync } from 'node:fs';
+import { chmodSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
@@ -12,6 +12,7 @@ import { ejectedProject } from '../../src/importing/eject/project.ts';
 import type { NodeLans, UsedSubnet } from '../../src/model/network/lan-schema.ts';
 import { parentFor } from '../../src/model/network/lan.ts';
 import { privilegeOf } from '../../src/model/security/privileges.ts';
+import { isOfMachine } from '../../src/model/services/system-paths.ts';
 import { ComposeApp } from './compose-app.ts';
 import { folderWith } from './folder.ts';
 
@@ -217,12 +218,14 @@ describe('read-only files outside the project', () => {
       'app/compose.yaml': '',
     });
     chmodSync(join(root, 'key.pem'), 0o600);
+    symlinkSync('/etc/passwd', join(root, 'users'));
     const sources = {
       rules: '../shared/rules',
       key: `${root}/key.pem`,
       ssh: `${root}/.ssh`,
       films: `${root}/films`,
       release: '/etc/os-release',
+      users: `${root}/users`,
     };
     const volumes = Object.entries(sources).map(([name, source]) => `${source}:/${name}:ro`);
     writeFileSync(
@@ -242,6 +245,11 @@ describe('read-only files outside the project', () => {
     expect(
       privilegeOf({ runtime: 'container', mountedFiles }, { directories: [], inherited: [] }),
     ).toBeDefined();
+  });
+
+  test("do not include the machine's keys and passwords", () => {
+    const paths = ['/etc/ssh', '/etc/shadow-', '/etc/sudoers.d/me', '/etc/ssh/ssh_config'];
+    expect(paths.filter((path) => !isOfMachine(path))).toEqual(['/etc/ssh/ssh_config']);
   });
 
   test('stay if everyone could read them in the cluster, or if they are paths of another machine', () => {

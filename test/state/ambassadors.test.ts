@@ -29,7 +29,14 @@ test('an ambassador gets the names and labels, and of the variables only those f
   lab.run(
     app('blog', {
       networks: [{ name: 'edge', engine: 'join', aliases: ['Pages'], address: '172.18.0.9' }],
-      container: { labels: { ...own, 'homepage.widget.key': 'hush' } },
+      container: {
+        labels: {
+          ...own,
+          'homepage.widget.key': 'hush',
+          'homepage.widget.url': 'http://me:hush@blog',
+          'ofelia.job-exec.dump.command': 'mysqldump -phush',
+        },
+      },
       env: {
         VIRTUAL_HOST: 'a.test',
         NETWORK_ACCESS: 'internal',

@@ -5,6 +5,7 @@
 //     failover, and a reboot without a quorum.
 // A3. A proxy also reads the labels of containers with which it shares no network. Those get a network that only this machine reaches,
 //     as a proxy on its network does. A service on its node's network is open to all anyway, and gets those of the proxy.
+//     It gets no internal one, whose containers would reach that node through it.
 // A4. One whose labels are withheld turns Traefik off, which may otherwise serve it by its default rule and without its middlewares.
 
 import type { Ambassador, AmbassadorsRow } from '../../../src/model/network/ambassador-schema.ts';
@@ -19,7 +20,7 @@ const ambassadorsMax = 256;
 
 export interface Surroundings {
   readonly node: string;
-  readonly rows: Pick<KnownRows, 'service' | 'compose' | 'ports'>;
+  readonly rows: Pick<KnownRows, 'service' | 'compose' | 'ports' | 'sharedNetworks'>;
   /** The services whose containers run here, or are about to. */
   readonly local: ReadonlySet<string>;
   /** The services that have an ambassador. */
@@ -81,7 +82,9 @@ function wantedOf(
   const isAsked = (network: string): boolean => clients.get(network)?.some((one) => one !== app) === true;
   let networks = names.filter((one) => isAsked(one.name) && (!isLocal || one.isAbsent)); // A1
   if (networks.length === 0 && own.length > 0 && hasProxyLabels(shown?.labels)) {
-    const ofProxies = target === undefined ? own.flatMap((one) => one.networks).filter(isAsked) : []; // A3
+    const ofProxies = (target === undefined ? own : []) // A3
+      .flatMap((one) => one.networks)
+      .filter((one) => isAsked(one) && !isInternal(one, rows));
     networks = [...new Set(ofProxies.length > 0 ? ofProxies : [ownNetwork])].map((one) => ({
       name: one,
       aliases: [],
@@ -101,6 +104,11 @@ function wantedOf(
     destination: target === undefined ? rows.ports?.addresses[elsewhere ?? ''] : routedAddressOf(target),
   };
 }
+
+const isInternal = (network: string, { sharedNetworks }: Surroundings['rows']): boolean =>
+  Object.values(sharedNetworks?.members ?? {}).some(({ engine = [] }) =>
+    engine.some(({ name, internal }) => name === network && internal !== undefined),
+  );
 
 /** Its number in the container. */
 export const innerPortOf = ({

@@ -369,9 +369,11 @@ function wayOf(
 function ofProxy(kept: KeptRow, given: Circumstances): readonly Carried[] {
   const { rows, open, routePorts } = given;
   const { address, node, alias } = kept;
+  // Only the firewall of that machine restricts a guarded port (guarded.ts).
+  const { held = [], guarded = [] } = factsOn(node, given) ?? {};
   const published = [...rows.services].flatMap(([service, { ports }]) =>
     ports
-      .filter(({ count }) => count === undefined)
+      .filter(({ count }) => count === undefined && !guarded.includes(service))
       .flatMap((row) =>
         placesAt(kept, service, row, rows.kept).map(({ port }) => ({ protocol: row.protocol, port })),
       ),
@@ -379,7 +381,6 @@ function ofProxy(kept: KeptRow, given: Circumstances): readonly Carried[] {
   const ofRoutes = (rows.hasRoutes ? routePorts : [])
     .map((port) => ({ protocol: 'tcp' as const, port }))
     .filter((one) => !isKept(keptPortsOn(rows.kept, [node]), { ...one, address }));
-  const held = factsOn(node, given)?.held ?? [];
   return [...published, ...ofRoutes]
     .filter(({ protocol, port }) => !held.some((one) => one.protocol === protocol && one.port === port))
     .filter(({ protocol, port }) =>

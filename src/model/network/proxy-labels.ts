@@ -8,8 +8,11 @@ const proxyLabel = /^(?:traefik\.|caddy(?:_\d+)?(?:$|[._])|com\.github\.nginx-pr
 const proxyVariable =
   /^(?:VIRTUAL_\w+|(?:LETSENCRYPT|ACME)_(?:HOST|EMAIL|KEYSIZE|TEST|SINGLE_DOMAIN_CERTS|CA_URI|CHALLENGE|HTTP_CHALLENGE_LOCATION)|NETWORK_ACCESS|HTTPS_METHOD|HSTS|CERT_NAME|SSL_POLICY|SERVER_TOKENS|ENABLE_HTTP_ON_MISSING_CERT|EXTERNAL_HTTPS?_PORT)$/;
 
-/** Such as `homepage.widget.key`. */
-const credentialLabel = /key|token|pass|secret|credential/i;
+/** Such as `homepage.widget.key`, or the command of a job of Ofelia. */
+const credentialLabel = /key|token|pass|pwd|secret|credential|command|environment|header|hook/i;
+
+/** A URL with a user or a query. */
+const credentialValue = /:\/\/\S*[@?]/;
 
 const picked = (all: Texts, isWanted: (name: string) => boolean): Texts =>
   Object.fromEntries(Object.entries(all).filter(([name]) => isWanted(name)));
@@ -22,7 +25,12 @@ export const listingOf = (labels: Texts, variables: Texts): Record<'labels' | 'v
   labels: picked(
     labels,
     (name) =>
-      proxyLabel.test(name) || !(credentialLabel.test(name) || name.startsWith('com.docker.compose.')),
+      proxyLabel.test(name) ||
+      !(
+        credentialLabel.test(name) ||
+        credentialValue.test(labels[name] ?? '') ||
+        name.startsWith('com.docker.compose.')
+      ),
   ),
   variables: picked(variables, (name) => proxyVariable.test(name)),
 });

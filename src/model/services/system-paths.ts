@@ -16,7 +16,7 @@ export const isSystemPath = (path: string): boolean =>
   exact.test(path) || /\.sock(?:et)?$/.test(path) || isWithin(path, trees);
 
 const ofMachine =
-  /^\/(?:(?:var\/)?run(?!\/secrets\/)|var\/log|var\/lib\/(?:docker|containers|orion)|(?:usr\/(?:local\/)?)?(?:s?bin|lib\w*)|etc\/(?:g?shadow|sudoers|sub[ug]id|fstab|mtab|issue|lsb-release|pam\.d|systemd|docker|ssh\/ssh_host_[^/]+))(?:\/|$)/;
+  /^\/(?:(?:var\/)?run(?!\/secrets\/)|var\/log|var\/lib\/(?:docker|containers|orion)|(?:usr\/(?:local\/)?)?(?:s?bin|lib\w*)|etc\/(?:g?shadow-?|sudoers(?:\.d)?|sub[ug]id|fstab|mtab|issue|lsb-release|pam\.d|systemd|docker|ssh$|ssh\/ssh_host_[^/]+))(?:\/|$)/;
 
 /** It describes its machine, or works only there. So a copy would be wrong on another node, although that need not have the path. */
 export const isOfMachine = (path: string): boolean => isSystemPath(path) || ofMachine.test(path);

@@ -21,7 +21,8 @@ export function outsideFilesOf(
   const isOfNode = storage.protection?.localNode !== undefined && cluster.stacks?.isAdmin !== false;
   if (!isOfNode && !isRelative) return undefined; // F2
   if (disk.contentAt(path) !== 'files' || storage.fateOf(path)?.kind === 'remote') return undefined;
-  if (isOfMachine(path) || isWideDirectory(path) || isWithin(directory, [path])) return undefined;
+  if (isOfMachine(path) || isOfMachine(disk.realPathOf(path))) return undefined;
+  if (isWideDirectory(path) || isWithin(directory, [path])) return undefined;
   const isFile = disk.isFile(path);
   if (!isFile && isLibraryPath(path)) return undefined; // F1
   if (!cluster.isSecure && (!isFile || disk.isPrivate(path))) return undefined; // F3
