@@ -7,6 +7,7 @@ import { versionUsersOf } from '../../src/features/volumes/versions/entries.ts';
 import { present } from '../../src/lib/assert.ts';
 import type { Volume } from '../../src/model/objects.ts';
 import { rowsOf } from '../../src/server/state/rows.ts';
+import { Lab } from '../state/lab.ts';
 import { applyingApp, AppWorld, type Members } from './app-world.ts';
 import { OperationWorld } from './operation-world.ts';
 
@@ -81,6 +82,17 @@ test('an app whose data is on another node cannot join', async () => {
   expect(world.run(applyingApp({ loader: { ...loader, ...inVpn } }, { name: 'loader' }))).toMatchObject({
     code: 'CONFLICT',
   });
+});
+
+test('beside a peer of the previous release, no apps are joined, also if a service changes its app', () => {
+  const lab = new Lab(undefined, 5);
+  const commands = [
+    applyingApp({ vpn: {}, loader: inVpn }, { name: 'loader' }),
+    { kind: 'service.delete', name: 'vpn' } as const,
+    applyingApp({ vpn: {} }, { name: 'vpn' }),
+  ];
+  expect(commands.map((one) => lab.refusal(one))).toEqual([undefined, undefined, undefined]);
+  expect(lab.service('loader').status.joinedApps).toBeUndefined();
 });
 
 async function withLibrary(isPlayerReadOnly: boolean): Promise<OperationWorld> {

@@ -5,6 +5,7 @@ import { asService } from '../../../model/jobs/jobs.ts';
 import type { Job, Service } from '../../../model/objects.ts';
 import { nodeOfApp, pinsOf } from '../../../model/scheduling/app.ts';
 import { joinedServicesOf } from '../../../model/services/container-options.ts';
+import { joinedAppsLevel } from '../../../model/services/dependencies.ts';
 import type { Overlay } from '../overlay.ts';
 import { same } from '../same.ts';
 import { withField } from '../with-field.ts';
@@ -14,6 +15,7 @@ const inputsOf = ({ spec, status }: Service | Job): unknown =>
 
 /** Runs after each command. A second run changes nothing. */
 export function joinApps(overlay: Overlay): void {
+  if (overlay.level < joinedAppsLevel) return;
   if (!overlay.changes('service', inputsOf) && !overlay.changes('job', inputsOf)) return;
   const joined = joinedAppsIn(overlay);
   for (const member of [...overlay.services(), ...overlay.jobs()]) {
