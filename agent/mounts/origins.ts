@@ -1,21 +1,24 @@
 // Finds out whether mounted files have changed at their origin on this node, and uploads them (src/features/origins/schema.ts).
 //
 // An origin that is gone, empty, unreadable or too large counts as unchanged, so the cluster keeps its last good copy.
+// So does one in a converted directory while that does not show its volume.
 
 import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
-import { dirname } from 'node:path';
+import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { messageOf } from '../../src/lib/errors.ts';
 import { hash128 } from '../../src/lib/hash.ts';
+import { isWithin } from '../../src/lib/posix-path.ts';
 import { encryptArchive } from '../../src/platform/pki/file-keys.ts';
 import { archiveOf, tarOf } from '../../src/project/mounted-archives.ts';
-import { listMounted } from '../../src/project/mounted-entries.ts';
+import { listMounted, type MountedEntry } from '../../src/project/mounted-entries.ts';
 import type { BodyOf, ResultOf } from '../../src/protocol/agent/declare.ts';
 import type { readOrigin } from '../../src/protocol/agent/origins.ts';
 import type { ModuleHost } from '../module.ts';
-import { isOriginal } from '../runtimes/containers/mounted-files.ts';
+import { conversionsAt, isInPlace } from '../runtimes/containers/mounted-files.ts';
 import { hangs } from '../shares/shares.ts';
+import { noteName, type PathRecord } from '../volumes/host-paths/record.ts';
 
 type Question = BodyOf<typeof readOrigin>;
 
@@ -42,15 +45,21 @@ export class Origins {
     };
     try {
       const path = pathOf(question);
-      if (!isOriginal(path, this.#host)) return {};
+      if (!isInPlace(path)) return {};
       const entries = listMounted(path, []);
-      const state = hash128(JSON.stringify([path, entries.map((one) => [one.path, one.version, one.mode])]));
-      const isEmpty = entries.every(({ kind }) => kind === 'folder');
+      const state = stateOf(path, entries);
+      const isEmpty = entries.every(({ kind, bytes }) => kind !== 'link' && bytes === 0);
       if (isEmpty || this.#settled.get(key) === state) return {};
+      const conversions = conversionsAt(path, this.#host);
+      if (!conversions.every((one) => showsVolumeAt(path, one))) return {};
       if (entries.some(({ file }) => Math.abs(Date.now() - fs.lstatSync(file).ctimeMs) < quietMs))
         return { isChanging: true };
       const tar = packIfChanged(path, question.plain);
-      if (tar !== undefined) return { changed: { path, files: await this.#upload(tar, question.isSecure) } };
+      if (stateOf(path, listMounted(path, [])) !== state) return { isChanging: true };
+      if (tar !== undefined) {
+        const files = await this.#upload(tar, question.isSecure);
+        return { changed: { path, files, ...(conversions.length > 0 && { isInVolume: true }) } };
+      }
       settle(state);
     } catch (error) {
       if (settle(messageOf(error)))
@@ -71,6 +80,15 @@ export class Origins {
     return { digest, bytes, ...(encrypted && { secret: encrypted.secret }) };
   }
 }
+
+const stateOf = (path: string, entries: readonly MountedEntry[]): string =>
+  hash128(JSON.stringify([path, entries.map((one) => [one.path, one.version, one.mode])]));
+
+const showsVolumeAt = (origin: string, { phase, path, file }: PathRecord): boolean =>
+  phase === 'covered' &&
+  file === undefined &&
+  isWithin(origin, [path]) &&
+  !fs.existsSync(join(path, noteName));
 
 /** Certbot points its links to the file with the next number. A link that leads elsewhere by now could expose any file of the node. */
 function pathOf({ path, link }: Question): string {

@@ -48,10 +48,10 @@ function levelOfManifests(manifests: readonly Manifest[]): LevelNeed | undefined
     return { level: waitForLevel, feature: '`waitFor`' };
   if (specs.some(namesAddresses))
     return { level: siteLevel, feature: 'A subnet or an address in `networks`' };
-  const option = manifests
-    .flatMap(programsIn)
-    .map(({ spec }) => newOptionOf(spec))
-    .find(Boolean);
+  const programs = manifests.flatMap(programsIn).map(({ spec }) => spec);
+  if (programs.some(({ mountedFiles = [] }) => mountedFiles.some(({ privileged }) => privileged)))
+    return { level: siteLevel, feature: 'A mount with `privileged`' };
+  const option = programs.map(newOptionOf).find(Boolean);
   if (option !== undefined) return { level: lanLevel, feature: `\`container.${option}\`` };
   const hasRange = specs.some(({ publish = {} }) =>
     Object.values(publish).some(({ count }) => count !== undefined),

@@ -4,6 +4,7 @@ import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
 import { randomHex } from '../../src/lib/hash.ts';
 import { limits } from '../../src/lib/limits.ts';
+import { levelNeededBy } from '../../src/model/command-level.ts';
 import type { CommandBody } from '../../src/model/command.ts';
 import { fileKeySecret } from '../../src/model/security/own-secrets.ts';
 import { hasSecrets } from '../../src/model/security/secret-output.ts';
@@ -193,4 +194,26 @@ test('newer files from an origin reach new replicas, leave the spec alone, and k
   expect(fileKeysOf(withCurrentFiles(service, spec))).toEqual([second]);
   const isStored = (key: string): boolean => rig.state.security.secret(fileKeySecret(key)) !== undefined;
   expect([first, second].map(isStored)).toEqual([false, true]);
+});
+
+test.each([
+  [{}, 1],
+  [{ isInVolume: true } as const, 2],
+])("after a change with %j, a service on its origin's node has revision %d", async (place, revision) => {
+  const rig = new Rig();
+  const origins = [{ node: 'n1', path: '/srv/conf', service: 'web', target: '/etc/app' }];
+  rig.lab.register('n1', { runtimes: ['container'] });
+  rig.lab.run({ ...(await rig.command('shop', mounting('web', upload(1)))), origins } as CommandBody);
+  rig.lab.place('web', 0, 'n1');
+  const replaces = rig.lab.service('web').spec.mountedFiles?.[0]?.files.digest ?? '';
+  const files = { digest: `sha256:${randomHex(32)}`, bytes: 1 };
+  const changes = [{ target: '/etc/app', path: '/srv/conf', replaces, files, ...place }];
+  rig.lab.run({ kind: 'service.refreshFiles', fence: rig.lab.fence, name: 'web', changes });
+  expect(rig.lab.service('web').status.revision).toBe(revision);
+});
+
+test('files of a node need the level at which every peer asks for the role admin', async () => {
+  const mounts = [{ files: upload(1), target: '/etc/app', privileged: true }];
+  const command = await new Rig().command('web', mounting('web', undefined, { mounts }));
+  expect(levelNeededBy(command)?.level).toBe(6);
 });

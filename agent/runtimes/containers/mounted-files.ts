@@ -26,7 +26,7 @@ import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import type { Owner } from '../../mounts/directories.ts';
 import { archiveDirectoryOf, readArchive } from '../../mounts/file-archives.ts';
 import { hangs } from '../../shares/shares.ts';
-import { readRecords } from '../../volumes/host-paths/record.ts';
+import { type PathRecord, readRecords } from '../../volumes/host-paths/record.ts';
 import { overlaps } from '../../volumes/paths.ts';
 import type { RuntimeOptions } from '../runtime.ts';
 import type { Mounted } from './body-part.ts';
@@ -69,7 +69,8 @@ export async function unpackMountedFiles(
       const origin = assigned.site?.origins?.find((one) => one.node === node.nodeId && one.target === target);
       if (
         origin !== undefined &&
-        isOriginal(origin.path, node) &&
+        isInPlace(origin.path) &&
+        conversionsAt(origin.path, node).length === 0 &&
         isUsable(origin, reader, { ...container, others })
       ) {
         const { path: source, relabel } = origin;
@@ -92,12 +93,13 @@ export async function unpackMountedFiles(
   return { copies, origins };
 }
 
-/** False once the path is gone, leads through a link (G6 of mounts/guard.ts), or has a part that another app has converted. */
-export const isOriginal = (path: string, { directory }: Pick<Node, 'directory'>): boolean =>
-  !hangs(path) &&
-  fs.existsSync(path) &&
-  fs.realpathSync(path) === path &&
-  readRecords(directory).every((one) => one.phase === 'returned' || !overlaps(one.path, path));
+/** False once the path is gone, or leads through a link (G6 of mounts/guard.ts). */
+export const isInPlace = (path: string): boolean =>
+  !hangs(path) && fs.existsSync(path) && fs.realpathSync(path) === path;
+
+/** The converted paths above or within `path`. With any, a container gets the copy, because its mount would keep their volumes in use. */
+export const conversionsAt = (path: string, { directory }: Pick<Node, 'directory'>): readonly PathRecord[] =>
+  readRecords(directory).filter((one) => one.phase !== 'returned' && overlaps(one.path, path));
 
 /** Whether the engine can mount the path with the mounts within it, and `reader` can read it. Elsewhere than on Linux, it runs in a VM. */
 function isUsable(

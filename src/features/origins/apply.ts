@@ -34,12 +34,13 @@ function refreshFiles(overlay: Overlay, { name, changes }: CommandOf<'service.re
   };
   const site = { ...status.site, origins: (status.site?.origins ?? []).map(refreshed) };
   const after = { ...service, status: { ...status, site } };
-  const isAway = overlay
+  const isInVolume = changes.some((one) => one.isInVolume);
+  const hasCopy = overlay
     .assignmentsOfService(name)
     .filter((one) => isActiveReplica(one) && !isTrial(one))
-    .some((one) => changed.some(({ node }) => node !== one.spec.node));
+    .some((one) => isInVolume || changed.some(({ node }) => node !== one.spec.node));
   // A step would run again.
-  if (isAway && spec.restart !== 'never') repeatRevision(overlay, after); // O3
+  if (hasCopy && spec.restart !== 'never') repeatRevision(overlay, after); // O3
   else overlay.put('service', after);
   return { kind: 'done' };
 }

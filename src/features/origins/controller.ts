@@ -79,7 +79,8 @@ export class OriginController extends LeaderLoop {
     const { isChanging, changed } = (await agents.call(node, readOrigin, body)) ?? {};
     if (changed === undefined) return isChanging === true ? 'changing' : undefined;
     const { secret, ...files } = changed.files;
-    const change = { target, replaces: digest, path: changed.path };
+    const { isInVolume } = changed;
+    const change = { target, replaces: digest, path: changed.path, ...(isInVolume && { isInVolume }) };
     if (secret === undefined) return isSecure ? undefined : { ...change, files };
     const id = randomHex(16);
     const key = registrar.sealSecret(fileKeySecret(id), Buffer.from(secret));

@@ -4,7 +4,8 @@
 // O1. The leader asks the agent of each origin for changes. That uploads a new archive once the files have stopped changing.
 // O2. The status keeps that archive, and new replicas get it. The spec keeps the one that was sent, so the next start sees the change, and
 //     an undo has the earlier files. A replica on the origin's node has the new ones already.
-// O3. A replica on another node is restarted with them. Files that keep changing are copied less and less often.
+// O3. A replica on another node is restarted with them, and so is any once the origin is in a volume.
+//     Files that keep changing are copied less and less often.
 
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
 import type { Fenced } from '../../model/preconditions.ts';
@@ -21,6 +22,8 @@ export type OriginCommand = Fenced & {
     readonly files: MountedArchive;
     /** Where the origin is now. */
     readonly path: string;
+    /** It is in a converted directory by now. */
+    readonly isInVolume?: true;
     /** In a secure cluster. */
     readonly key?: SealedSecret;
   }[];

@@ -14,8 +14,14 @@ export const readOrigin = agentCall({
   result: {
     /** They have changed too recently to be complete. */
     isChanging: z.boolean().optional(),
-    /** The agent has uploaded this archive. */
-    changed: z.strictObject({ path, files: mountedArchiveSchema.omit({ key: true }) }).optional(),
+    /** The agent has uploaded this archive. `isInVolume`: containers of this node have a copy, too. */
+    changed: z
+      .strictObject({
+        path,
+        files: mountedArchiveSchema.omit({ key: true }),
+        isInVolume: z.literal(true).optional(),
+      })
+      .optional(),
   },
   timeoutMs: 60_000,
 });
