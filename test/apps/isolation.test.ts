@@ -394,8 +394,13 @@ journey(
         );
         expect(networks.toSorted()).toEqual(projectsOf(homelab).toSorted());
         const tables = (await Promise.all(lab.nodes.map(tablesOn))).flat();
+        // A network that apps share has a table, too.
+        const created = lab.nodes.flatMap(
+          ({ engine }) =>
+            engine.cli('network', 'ls', '-q', '--filter', 'label=orion.agent').match(/\S+/g) ?? [],
+        );
         expect(tables.filter((one) => /^orion(_isolation|[\da-f]{10})/.test(one))).toHaveLength(
-          networks.length,
+          created.length,
         );
         expect(lab.nodes.flatMap(holdersOn)).toEqual([]);
         return true;

@@ -2,6 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { keptPortsKey } from '../../src/model/network/network-rows.ts';
+import { proxyKindOfProgram } from '../../src/model/network/own-proxies.ts';
 import { hostsSetting } from '../../src/model/network/setting-names.ts';
 import { adoptedLabel } from '../../src/model/volumes/conversion.ts';
 import { networkRow } from '../../src/server/dispatcher/network.ts';
@@ -11,6 +12,14 @@ async function wait(world: AppWorld): Promise<void> {
   for (let second = 0; second < 20; second += 1) await world.tick(1_000);
   await world.settle();
 }
+
+test('a proxy without a published port is an entrance only with an address in the LAN', () => {
+  const program = { image: 'nginx-proxy-manager', network: undefined, ports: [], words: [] };
+  expect([false, true].map((isOnLan) => proxyKindOfProgram({ ...program, isOnLan }))).toEqual([
+    undefined,
+    'names',
+  ]);
+});
 
 test('an app does not go back to a proxy under Compose', async () => {
   const world = new AppWorld();

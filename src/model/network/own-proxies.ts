@@ -44,17 +44,20 @@ export function proxyKindOfProgram({
   network,
   ports,
   words,
-}: Pick<Reachable, 'image' | 'network' | 'ports'> & { readonly words: readonly string[] }):
-  | ProxyKind
-  | undefined {
+  isOnLan = false,
+}: Pick<Reachable, 'image' | 'network' | 'ports'> & {
+  readonly words: readonly string[];
+  readonly isOnLan?: boolean;
+}): ProxyKind | undefined {
   const isCaddyWithLabels = words.some((word) => /^(?:docker-proxy|CADDY_INGRESS_NETWORKS)$/.test(word));
   const kind = isTraefik(image, words) || isCaddyWithLabels ? 'engine' : proxyKindOf(image);
   if (kind === 'engine' || kind === 'tunnel') return kind;
   const open = ports.filter((one) => isPublic(one) && one.protocol !== 'udp').map(({ publish }) => publish);
+  const hasAllPorts = network === 'host' || isOnLan;
   const isOpen =
     kind === 'names'
-      ? network === 'host' || open.length > 0
-      : open.includes(443) || (isWebServer(image) && (network === 'host' || open.includes(80)));
+      ? hasAllPorts || open.length > 0
+      : open.includes(443) || (isWebServer(image) && (hasAllPorts || open.includes(80)));
   return isOpen ? 'names' : undefined;
 }
 
@@ -74,6 +77,7 @@ export const proxyKindOfService = (spec: ServiceSpec): ProxyKind | undefined =>
         network: spec.container?.network,
         ports: servicePorts(spec),
         words: wordsOf(spec),
+        isOnLan: spec.container?.lan !== undefined,
       })
     : undefined;
 

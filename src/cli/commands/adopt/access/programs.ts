@@ -9,6 +9,8 @@ import type { Subject } from '../relations.ts';
 
 export interface Program extends Reachable {
   readonly networks: readonly string[];
+  /** It has an address of its own in the LAN. */
+  readonly isOnLan?: boolean;
   /** Its arguments. */
   readonly words: readonly string[];
   readonly variables: Readonly<Record<string, string | undefined>>;
@@ -17,8 +19,15 @@ export interface Program extends Reachable {
   readonly exposed: readonly number[] | undefined;
 }
 
-export const programsOf = (subject: Subject): readonly Program[] =>
-  subject.project.containers.length > 0 ? subject.project.containers.map(ofContainer) : draftedOf(subject);
+export function programsOf(subject: Subject): readonly Program[] {
+  const drafted = draftedOf(subject);
+  if (subject.project.containers.length === 0) return drafted;
+  return subject.project.containers
+    .map(ofContainer)
+    .map((one) =>
+      Object.assign(one, { isOnLan: drafted.some(({ image, isOnLan }) => isOnLan && image === one.image) }),
+    );
+}
 
 const ofContainer = ({
   service,
@@ -76,6 +85,7 @@ export function draftedOf({ name, draft }: Subject): readonly Program[] {
       image: shortNameOf((service.get('image') as string | undefined) ?? ''),
       labels: container?.labels ?? {},
       network: container?.network,
+      isOnLan: container !== undefined && 'lan' in container,
       networks: networks?.map((one) => one.name) ?? [`${name}_default`],
       words: ['command', 'args'].flatMap(
         (field) => (service.get(field) as string[] | string | undefined) ?? [],
