@@ -76,6 +76,10 @@ function create(path: string, text: string): void {
 const valuesOf = (part: unknown): readonly JsonMap[] =>
   Object.values((part ?? {}) as Record<string, JsonMap>);
 
+/** Compose refuses a list of ports that has only comments, from which the owner is to choose. */
+const withPorts = (text: string): string =>
+  text.replaceAll(/^ +ports:\n(?: *#.*\n)+(?! *[#-])/gm, (list) => list.replaceAll('# - ', '- '));
+
 interface Stack {
   readonly name: string;
   readonly directory: string;
@@ -97,7 +101,8 @@ function prepare(oracle: string, root: string, directory: string): Stack | undef
   const isNew = (path: string): boolean => isWithin(path, [root]) && !existsSync(path);
   const mark = join(directory, '.prepared');
   if (!existsSync(mark)) {
-    const text = textAt(file);
+    const text = withPorts(textAt(file));
+    writeFileSync(file, text);
     writeVariables(root, directory, text);
     const named = text.match(/(?<=[\s"'])[\w./-]*\.env(?=[\s"'])|(?<=file: )[\w./-]+\.ya?ml/g) ?? [];
     for (const path of named.map((name) => resolve(directory, name)).filter(isNew))
