@@ -145,7 +145,7 @@ test.each([true, false])('a run waits for the dependencies of its job (together:
   );
 });
 
-test('a container waits for the one whose network it joins, which must be in its app', async () => {
+test('a container waits for the one whose network it joins, which must exist', async () => {
   const world = new AppWorld();
   const joining = { container: { network: 'service:vpn' } };
   world.readiness = () => false;
@@ -155,8 +155,9 @@ test('a container waits for the one whose network it joins, which must be in its
   await world.settle();
   expect(world.where()).toEqual(['client@n1', 'vpn@n1']);
   await world.deployApp({ client: joining }); // as `orion edit` sends it
+  const stranger = { container: { network: 'service:missing' } };
   const issues = [{ path: 'spec.services[0].container.network' }];
-  expect(world.run(applyingApp({ stranger: joining }, { name: 'other' }))).toMatchObject({ issues });
+  expect(world.run(applyingApp({ stranger }, { name: 'other' }))).toMatchObject({ issues });
   expect(world.run(applyingApp({ vpn: { dependsOn: ['client'] } }))).toMatchObject({ code: 'INVALID' });
 });
 

@@ -52,7 +52,7 @@ export const knownRows: Readonly<Record<string, Row>> = {
     excuses: ({ aspect, step }) =>
       aspect === 'command' && step.kind === 'host-write' && step.path === 'app.ini' && step.how === 'rename',
   },
-  'a read-only path in the project': {
+  'a small read-only path': {
     excuses: ({ aspect, detail, service, step, past }) =>
       past.hasNewConf &&
       service?.targets.includes('/conf') === true &&

@@ -107,7 +107,13 @@ export const engineNetworksSchema = z
   .describe('Bridge networks of its container engine that services can join. Absent: none.');
 
 export const engineSubnetsSchema = z
-  .record(networkNameSchema, z.strictObject({ subnet: z.cidrv4(), gateway: z.ipv4() }))
+  .record(
+    networkNameSchema,
+    z.strictObject({
+      subnet: z.cidrv4().describe('Such as 172.30.0.0/24.'),
+      gateway: z.ipv4().describe('The address of the node in it.'),
+    }),
+  )
   .refine((all) => Object.keys(all).length <= sharedNetworkLimits.engineNetworksMax)
   .optional()
   .describe('The subnets of the bridge networks of its container engine, which other nodes give to theirs.');

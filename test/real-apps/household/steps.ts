@@ -200,9 +200,9 @@ export function household(): Steps {
     'ejected on another machine, the apps continue under Compose behind Traefik': async () => {
       const ejected = [traefik, ...apps];
       for (const { name } of ejected) await third.type(`sudo orion eject app/${name} ${name}`);
-      for (const { name } of stacks) await third.type(`orion delete app ${name} --yes`);
       await third.root(`docker network inspect proxy || ${createProxyNetwork}`);
       for (const stack of ejected) await new ComposeProject(third, stack).compose('up -d');
+      for (const { name } of stacks) await third.type(`orion delete app ${name} --yes`);
       await assertIntact(underCompose(third), 'ejected');
     },
 
