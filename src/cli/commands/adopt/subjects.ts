@@ -22,6 +22,7 @@ export const assumedCluster: Cluster = {
   stacks: {
     isAdmin: true,
     level: supportedLevel,
+    isStrict: true,
     ports: [],
     routes: [],
     peerPorts: [6060, 7060],
