@@ -28,7 +28,9 @@ const isBackup = ({ image, service }: Mounted, { name }: Subject): boolean =>
 
 /** Whether the app of `place` can leave without `mount`: it is above that data, or a backup only reads it, or a meter measures it. */
 const watches = (mount: Mounted, owner: Subject, { path }: Place): boolean =>
-  isBelow(path, mount.path) || (mount.isReadOnly && (isBackup(mount, owner) ? overlaps(path, mount.path) : isMeter(mount) && path === mount.path));
+  isBelow(path, mount.path) ||
+  (mount.isReadOnly &&
+    (isBackup(mount, owner) ? overlaps(path, mount.path) : isMeter(mount) && path === mount.path));
 
 const coveredBy = (mount: Mounted, owner: Subject, all: readonly Subject[]): readonly Subject[] =>
   all.filter((one) => one !== owner && dataOf(one).some((place) => watches(mount, owner, place)));

@@ -27,13 +27,15 @@ const boundAddressesOf = (services: readonly Service[]): readonly string[] =>
 /** Clients know an adopted app by the address of its first machine, unless the user has turned that off. */
 function usedBy(services: readonly Service[], view: Tables): readonly KeptAddress[] {
   const bound = boundAddressesOf(services);
-  const homes = services
-    .filter(
-      ({ spec }) => spec.container?.network === 'host' || servicePorts(spec).some(({ publish }) => publish),
-    )
-    .map(({ metadata }) => metadata.labels[adoptedLabel]);
+  const homes = new Set(
+    services
+      .filter(
+        ({ spec }) => spec.container?.network === 'host' || servicePorts(spec).some(({ publish }) => publish),
+      )
+      .map(({ metadata }) => metadata.labels[adoptedLabel]),
+  );
   return keptIn(view).filter(
-    (one) => bound.includes(one.spec.address) || (homes.includes(one.spec.node) && lacksStandby(one)),
+    (one) => bound.includes(one.spec.address) || (homes.has(one.spec.node) && lacksStandby(one)),
   );
 }
 

@@ -30,7 +30,9 @@ export function isOptional(member: Member, { storage, adapts }: App, device: str
 /** Whether `member` can do without a path of the node. */
 export function isOptionalPath(member: Member, app: App, path: string): boolean {
   const { draft } = member;
-  const known = app.storage.serviceNamed(draft.name)?.mounts.flatMap(({ source, optional }) => (optional ? source : []));
+  const known = app.storage
+    .serviceNamed(draft.name)
+    ?.mounts.flatMap(({ source, optional }) => (optional ? source : []));
   const implied = known ?? (app.adapts && systemLog.test(path) ? [path] : []);
   if (!isWithin(path, listOf(member, app) ?? implied)) return false;
   const isAllowed = mayUseMountOptions(app);
