@@ -259,7 +259,7 @@ secrets: { key: { file: live.env } }
     expect([...(await projectOf('linked')).obstacles, ...(await projectOf('joined')).obstacles]).toEqual([
       'linked has the setting Links, which orion cannot carry over',
     ]);
-    expect((await projectOf('joined')).text).toContain('network_mode: container:target');
+    expect((await projectOf('joined')).text).toContain('network_mode: "container:target"');
   });
 
   test("orion's own containers are no project", async () => {
