@@ -2,7 +2,7 @@
 // place before a bridge exists, and no address of a container appears in them.
 //
 // - Nothing is forwarded to the bridge of an app but replies, and what orion has translated (../published/rules.ts). So the address of
-//   a container is of no use on another bridge.
+//   a container is of no use on another bridge. Containers of Compose can join a shared bridge, and keep the ports that the engine publishes.
 // - The address of a closed service accepts only this machine, its ambassador, and the bridges of the segments that share a network with it.
 // - An internal segment reaches those addresses, too, and nothing else. A link leads nowhere.
 // - No container reaches the loopback addresses, which engines open to bridges for their published ports.
@@ -72,6 +72,11 @@ export function strictRulesOf(
     setOf('bridges', 'ifname', all),
     setOf('within', 'ifname . ifname', pairs),
     setOf('sealed', 'ifname', sealedOnes),
+    setOf(
+      'shared',
+      'ifname',
+      sharedBridges.map(({ bridge }) => quoted(bridge)),
+    ),
     setOf('closed', 'ipv4_addr', closed.map(routedAddressOf)),
     setOf('allowed', 'ifname . ipv4_addr', allowed),
   ];
@@ -130,5 +135,6 @@ chain forward {
   oifname != @bridges accept
   ct direction reply accept
   ${isCarried} accept
+  oifname @shared ct status dnat ct original ip daddr != ${routedRange} accept
   drop
 }`;

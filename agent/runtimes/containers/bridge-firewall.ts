@@ -8,9 +8,20 @@ import { isCarried } from '../../network/published/marks.ts';
 import { loadRules } from '../../network/tools.ts';
 
 /** Idempotent. Returns a warning for the user if it fails. */
-export async function closeBridges(bridges: readonly string[]): Promise<string | undefined> {
+export const closeBridges = (bridges: readonly string[]): Promise<string | undefined> =>
+  close(bridges, isCarried);
+
+/** Containers of Compose can join it, as after `orion eject`. So the ports that the engine publishes stay open, too. */
+export const closeSharedBridge = (bridge: string): Promise<string | undefined> =>
+  close([bridge], isCarried, 'ct status dnat');
+
+/** `admitted`: matches of nftables. */
+async function close(
+  bridges: readonly string[],
+  ...admitted: readonly string[]
+): Promise<string | undefined> {
   try {
-    await nft(bridges.map(tableOf).join('\n'));
+    await nft(bridges.map((bridge) => tableOf(bridge, admitted)).join('\n'));
     return undefined;
   } catch (error) {
     return `a machine with a route to the addresses of containers may reach their ports, because ${messageOf(error)}`;
@@ -39,11 +50,11 @@ table inet ${bridge} {
 /** A table that stays matches no packet. */
 export const forgetBridge = (bridge: string): Promise<void> => nft(deletionOf(bridge)).catch(() => {});
 
-const tableOf = (bridge: string): string => `${deletionOf(bridge)}
+const tableOf = (bridge: string, admitted: readonly string[]): string => `${deletionOf(bridge)}
 table inet ${bridge} {
   chain forward {
     type filter hook forward priority -1
-    ${isCarried} accept
+    ${admitted.map((match) => `${match} accept`).join('\n    ')}
     oifname "${bridge}" iifname != "${bridge}" ct state new drop
   }
 }`;

@@ -26,7 +26,7 @@ import type { Endpoint, RuntimeOptions } from '../runtime.ts';
 import type { Claimant } from './address-book.ts';
 import { type Addresses, claimantOf } from './addresses.ts';
 import { isAppNetwork, isLinkName } from './app-bridges.ts';
-import { closeBridges, forgetBridge } from './bridge-firewall.ts';
+import { closeSharedBridge, forgetBridge } from './bridge-firewall.ts';
 import { labelNames } from './container-body.ts';
 import { listContainers } from './container-list.ts';
 import { createNetwork, type NetworkState, type Subnet, subnetOf } from './subnets.ts';
@@ -249,7 +249,7 @@ export class EngineNetworks {
     await this.#addresses.adopt();
     for (const network of own) {
       const isWanted = this.#memberships.some(({ name }) => name === network.Name);
-      await (isWanted ? closeBridges([this.#bridgeOf(network.Name)]) : this.#remove(network.Name));
+      await (isWanted ? closeSharedBridge(this.#bridgeOf(network.Name)) : this.#remove(network.Name));
     }
     this.#hadMembers = (shared ?? this.#shared) !== undefined;
   }
@@ -377,7 +377,7 @@ export class EngineNetworks {
       Options: { [bridgeOption]: this.#bridgeOf(name) },
     };
     await createNetwork(this.#engine, body, [subnet, this.#addresses.book.find(name)]);
-    await closeBridges([this.#bridgeOf(name)]);
+    await closeSharedBridge(this.#bridgeOf(name));
     await this.#list();
   }
 
@@ -386,7 +386,7 @@ export class EngineNetworks {
     try {
       await this.#engine.perform({ method: 'DELETE', path: `/networks/${name}` });
     } catch {
-      await closeBridges([this.#bridgeOf(name)]);
+      await closeSharedBridge(this.#bridgeOf(name));
       return;
     }
     await forgetBridge(this.#bridgeOf(name));
