@@ -98,7 +98,7 @@ function pathOf({ path, link }: Question): string {
 
 const withoutNumbers = (path: string): string => path.replaceAll(/\d+/g, '');
 
-/** Whoever writes next to an origin can swap in a link after the listing, so this verifies the open file (G1 and G6 of guard.ts). */
+/** A user who writes next to an origin can swap in a link after the listing, so this verifies the open file (G1 and G6 of guard.ts). */
 export function readWithoutLinks(file: string): Buffer {
   const descriptor = fs.openSync(
     file,

@@ -60,7 +60,7 @@ export const macOf = (address: string): string =>
 /** The id in a name such as `eth0.20`. */
 export const vlanOf = (device: string | undefined): string | undefined => /\.(\d+)$/.exec(device ?? '')?.[1];
 
-/** An engine gives a subnet to only one network, so that one must be used, whoever has created it. */
+/** An engine gives a subnet to only one network, so that one must be used, also if orion has not created it. */
 export const networkFor = <Found extends Network>(
   { driver, address }: Wanted,
   networks: readonly Found[],
