@@ -148,10 +148,12 @@ export class ComposeStart {
   /** The node on which new directories of the app must be, because it has their files. */
   get bindTo(): string | undefined {
     const { cluster, localNode } = this.#state;
-    const written = this.draft.data.paths.filter(({ isWritable, isMounted }) => isWritable && !isMounted);
+    const { node, hasData = false, specialPaths = [] } = this.#home ?? {};
+    const written = this.draft.data.paths.filter(
+      ({ path, isWritable, isMounted }) => isWritable && !isMounted && !specialPaths.includes(path),
+    );
     if (cluster.data === undefined || written.length === 0) return undefined;
     const { name, data } = this.draft;
-    const { node, hasData = false } = this.#home ?? {};
     if (node !== undefined && (hasData || data.isProtected)) return node;
     // An empty directory may just as well start on the node that the app has.
     const isElsewhere = cluster.data.services.some(

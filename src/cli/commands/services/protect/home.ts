@@ -42,6 +42,8 @@ export interface Home {
   readonly node: string | undefined;
   /** That node has files of the app, or containers of Compose with volumes. */
   readonly hasData: boolean;
+  /** The paths that are sockets or devices there, which are no data. */
+  readonly specialPaths: readonly string[];
   /** The user lacks the role admin, so no node was searched. */
   readonly isForbidden: boolean;
   readonly leftovers: Leftovers | undefined;
@@ -75,6 +77,9 @@ export async function findHome(planning: Planning, own: string | undefined): Pro
   return {
     node: chosen?.node ?? own ?? localNode,
     hasData: chosen !== undefined && hasData(chosen),
+    specialPaths: candidates.flatMap(({ path }, at) =>
+      chosen?.findings[at]?.kind === 'special' ? (path?.path ?? []) : [],
+    ),
     isForbidden: all === undefined,
     leftovers,
     anonymous: anonymousVolumesOf(draft.name, services, { leftovers, facts }),
