@@ -58,5 +58,5 @@ export function takeoverText({ duty }: Caretaker, wards: ReadonlyMap<string, rea
   const when = schedule === undefined ? 'daily' : `at "${schedule}"`;
   return names === ''
     ? 'orion reports new images to its channels'
-    : `orion updates ${names} ${when}, after a trial, and only reports an update if it cannot keep the data`;
+    : `orion updates ${names} ${when}, after a trial, and only reports an update if it cannot try it or keep the data`;
 }
