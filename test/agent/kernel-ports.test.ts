@@ -14,7 +14,7 @@ import {
 import { OwnFirewall } from '../../agent/network/published/own-firewall.ts';
 import { type Circumstances, type Container, planOf } from '../../agent/network/published/plan.ts';
 import type { KeptRow } from '../../src/model/network/address-schema.ts';
-import { spansOf } from '../../src/model/network/address-spans.ts';
+import { includesAddress, spansOf } from '../../src/model/network/address-spans.ts';
 import type { NetworkRowOf } from '../../src/model/network/network-rows.ts';
 import type { Firewall } from '../../src/model/network/port-facts-schema.ts';
 
@@ -347,6 +347,32 @@ test("a node's address leads to the apps that have left its network, unless a pr
   expect(waysAt('10.0.0.4', web(), { held, open: [] }, { ...ofDead(), ports })).toEqual([
     '8123 10.0.0.2',
     '22 10.0.0.2',
+  ]);
+});
+
+test("the port of a program keeps the rules of the dead node, at that node's address and at its new one", () => {
+  const listening = [{ service: 'web', protocol: 'tcp' as const, port: 8_123 }];
+  const refused = (rule: string, own?: Firewall) => {
+    const input: Firewall = { chain: 'INPUT', rules: [rule], dropsOthers: true, links };
+    const rows = { ...ofDead(), ports: { addresses, nodes: { d: { input } } }, hasRoutes: true };
+    const more = { held, facts: { listening, input: own }, routePorts: [80] };
+    return plan(web({ ports: [], home: 'd' }), more, rows).carried.map(
+      ({ port, own: [at], others, denied }) => [
+        `${others[0] ?? at}:${port}`,
+        ['10.0.0.2', '10.0.0.50', '203.0.113.9'].filter((client) => includesAddress(denied, client)),
+      ],
+    );
+  };
+  expect(refused('-A INPUT -s 10.0.0.0/24 -p tcp -m tcp --dport 8123 -j ACCEPT')).toEqual([
+    ['10.0.0.4:8123', ['203.0.113.9']],
+    ['10.0.0.4:80', ['10.0.0.50', '203.0.113.9']],
+    ['10.0.0.1:8123', ['203.0.113.9']],
+  ]);
+  const bySet = '-A INPUT -m set --match-set friends src -j ACCEPT';
+  expect(refused(bySet)[0]).toEqual(['10.0.0.4:8123', ['10.0.0.50', '203.0.113.9']]);
+  expect(refused(bySet, { chain: 'INPUT', rules: [bySet], dropsOthers: true, links })).toEqual([
+    ['10.0.0.4:8123', []],
+    ['10.0.0.4:80', []],
   ]);
 });
 

@@ -198,7 +198,7 @@ export const coverage: readonly Entry[] = [
      Node.leftData Node.deletedVolumes Node.places.name Node.places.id Node.places.recordedIn Node.places.isGivenUp Node.places.isReinstalled
      Node.conditions.cause.reason Node.conditions.cause.message Certificate.conditions.cause.reason
      Certificate.conditions.cause.message Volume.isCatchingUp Node.isStrict Node.files Node.resumable Node.engineNetworks Node.lans Node.proxy.port Node.proxy.dns Node.proxy.routePorts
-     Node.proxy.firewall Node.proxy.subnets Node.proxy.guarded Node.proxy.listening Node.proxy.lan Service.homeFirewall Node.isOutdated
+     Node.proxy.firewall Node.proxy.input Node.proxy.subnets Node.proxy.guarded Node.proxy.listening Node.proxy.lan Service.homeFirewall Node.isOutdated
      Service.formerDefaults.hostNetwork Service.formerDefaults.open Service.formerDefaults.oneNetwork
      Job.formerDefaults.hostNetwork Job.formerDefaults.open Job.formerDefaults.oneNetwork Route.appliedWith
      Assignment.sequence Assignment.pid Assignment.startedAt Assignment.finishedAt Assignment.ports Assignment.exitCode

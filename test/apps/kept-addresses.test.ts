@@ -4,7 +4,7 @@
 import { afterAll, beforeAll, expect } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
 import { standInFor } from '../../src/model/network/stand-ins.ts';
-import type { SharedAddress } from '../../src/model/objects.ts';
+import type { Node, SharedAddress } from '../../src/model/objects.ts';
 import type { AppView } from '../../src/protocol/api/apps.ts';
 import type { Box } from '../hosts/box.ts';
 import { Namespace } from '../hosts/namespace.ts';
@@ -149,6 +149,14 @@ journey(
     );
 
     step('a machine whose agent is down keeps its address', async () => {
+      home.inside.do(
+        'sh',
+        '-c',
+        `iptables -A INPUT -s ${lab.stranger.address} -p tcp --dport ${onHost} -j DROP`,
+      );
+      await until('it has reported its firewall', async () =>
+        expect((await lab.cluster.get<Node>('/api/nodes/pi-1')).body.status.proxy).toHaveProperty('input'),
+      );
       agentOf(home).pause();
       await untilKept({ state: 'pending', holder: 'pi-2' });
       for (let round = 0; round < 3; round += 1) expect(repliers()).toEqual(new Set([macOf(home.inside)]));
@@ -170,6 +178,10 @@ journey(
         expect(stdout).toMatch(/^(?:[\d.]+\n){5}$/);
       }
       expect(await orion('get addresses')).toContain('pi-2 answers in place of pi-1');
+    });
+
+    step("the machine's firewall still refuses a client at the port of a program", () => {
+      expect(seenFrom(laptop(), ...both(onHost))).toEqual(['-', lab.stranger.address]);
     });
 
     step('the holder serves routes there, and none of its own ports', async () => {

@@ -237,6 +237,59 @@ test('an adopted app needs the firewall rules of its first machine, also once th
   expect(summaryOf(shopIn(world))).not.toMatch('firewall');
 });
 
+const onHost = { container: { network: 'host' } };
+const reportProxy = (world: CopyWorld, node: string, proxy: object) =>
+  world.run({ kind: 'node.proxy', fence: { term: world.lab.term }, node, proxy });
+
+test("an app on its node's network needs the rules that its first machine has for programs", async () => {
+  const world = await worldWith({
+    together: true,
+    services: { web: { ...onHost, labels: { [adoptedLabel]: 'n3' } } },
+  });
+  const input = { chain: 'INPUT', rules: ['-A INPUT -m set --match-set strangers src -j DROP'], links: [] };
+  reportProxy(world, 'n1', { listening: [{ service: 'web', protocol: 'tcp', port: 8_123 }] });
+  expect(summaryOf(shopIn(world))).toBe('yes:');
+  reportProxy(world, 'n3', { input });
+  expect(summaryOf(shopIn(world))).toBe('no: firewall');
+  expect(networkRow('service/web', world.lab.state)).toMatchObject({ home: 'n3' });
+});
+
+test.each<[string, string, object]>([
+  ['is called by a proxy', 'no: dependency', { image: 'caddy:2', args: ['--to', 'localhost:8123'] }],
+  ['may be called by a proxy', 'no: dependency', { image: 'nginx-proxy-manager:2' }],
+  ['is called at an address', 'yes:', { image: 'caddy:2', args: ['--to', '127.0.0.1:99', '192.0.2.2:8123'] }],
+  ['is called by another app', 'yes:', { env: { URL: 'http://localhost:8123' } }],
+])("an app on its node's network that %s which stays: %s", async (_name, summary, other) => {
+  const world = await besideOther(onHost, { ...onHost, ...other });
+  reportProxy(world, 'n1', { listening: [{ service: 'web', protocol: 'tcp', port: 8_123 }] });
+  expect(summaryOf(shopIn(world))).toBe(summary);
+});
+
+test('an address in a VLAN survives only on a node that has its interface', async () => {
+  const world = await emptyWorld();
+  const lan = {
+    network: 'iot',
+    driver: 'macvlan',
+    subnet: '10.20.0.0/24',
+    address: '10.20.0.5',
+    parent: 'eth0.20',
+  };
+  const connectWith = (...devices: string[]) => {
+    const lans = { links: devices.map((device) => ({ device })), networks: [] };
+    const facts = { arch: 'x64', gpus: [], disks: [], runtimes: [], lans };
+    for (const node of nodes) world.connect(node, { facts });
+  };
+  connectWith('eth0');
+  expect(world.applyApp({ together: true, services: { web: { container: { lan: [lan] } } } }).kind).toBe(
+    'applied',
+  );
+  await world.pass(6);
+  expect(summaryOf(shopIn(world))).toBe('no: address manual-failover');
+  connectWith('eth0', 'eth0.20');
+  await world.pass(6);
+  expect(summaryOf(shopIn(world))).toBe('manual: manual-failover');
+});
+
 test('a route is no way in if every node keeps its port for a proxy', async () => {
   const world = await emptyWorld();
   const document = JSON.parse(appText({ web: { ...onEdge, ports: [{ name: 'http', target: 80 }] } })) as {

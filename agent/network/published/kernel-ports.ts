@@ -24,7 +24,7 @@ import type { KnownRows } from '../known-rows.ts';
 import { replaceTable } from '../tools.ts';
 import { Updater } from '../updater.ts';
 import { guardedAmong } from './guarded.ts';
-import { blockingTablesOf, placeAcceptance, separatesBridges } from './host-firewall.ts';
+import { blockingTablesOf, inputFirewallOf, placeAcceptance, separatesBridges } from './host-firewall.ts';
 import { Listeners } from './listeners.ts';
 import { OwnContainers } from './own-containers.ts';
 import { OwnFirewall } from './own-firewall.ts';
@@ -166,9 +166,14 @@ export class KernelPorts {
     return setTimeout(check, agentLimits.dataPathCheckMs + agentLimits.firewallSettleMs).unref();
   }
 
+  /** Whether the firewall of one machine may hold for the programs of another (P7 of plan.ts). */
+  get #hasHomes(): boolean {
+    const { keptAddresses, services } = this.#options.rows;
+    return keptAddresses.length > 0 || [...services.values()].some(({ home }) => home !== undefined);
+  }
+
   get #hasListeners(): boolean {
-    const { address, keptAddresses } = this.#options.rows;
-    return (address !== undefined || keptAddresses.length > 0) && this.#listeners.services.size > 0;
+    return (this.#options.rows.address !== undefined || this.#hasHomes) && this.#listeners.services.size > 0;
   }
 
   /** `isPublished`: the proxy needs stand-ins. `isCarried`: the kernel has work, or other nodes need this one's firewall. */
@@ -210,8 +215,10 @@ export class KernelPorts {
     const taken = hasRange || hasLeft || this.#hasListeners ? this.#listeners.sockets.scan() : [];
     const listening = this.#hasListeners ? this.#listeners.among(taken, link?.address) : [];
     const guarded = guardedAmong(rows.services, { directory, ruleset, links: ownLinks() });
+    const input = this.#hasHomes ? inputFirewallOf(ruleset, ownLinks()) : undefined;
     this.facts = {
       ...(reported !== undefined && { firewall: reported }),
+      ...(input !== undefined && { input }),
       ...(guarded.length > 0 && { guarded }),
       ...(listening.length > 0 && { listening }),
       ...apart,

@@ -10,12 +10,19 @@
 // P5. A connection by name between two containers of this node takes the same way, once the target is ready. One to another node needs
 //     the encryption of the proxies.
 // P6. A kept address has the ports and the firewall rules of its node, also while that is down. Its holder passes them on like its own.
+// P7. The node of a program refuses the clients that its former machine, or that of the called address, would (W4 of restrictions.ts).
 
 import { isIPv4 } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
 import { isLoopback } from '../../../src/lib/address.ts';
 import type { KeptRow } from '../../../src/model/network/address-schema.ts';
-import { type Spans, union } from '../../../src/model/network/address-spans.ts';
+import {
+  allAddresses,
+  type Spans,
+  spansOf,
+  union,
+  without,
+} from '../../../src/model/network/address-spans.ts';
 import type { NetworkRowOf } from '../../../src/model/network/network-rows.ts';
 import type { Firewall, PortFacts } from '../../../src/model/network/port-facts-schema.ts';
 import {
@@ -27,7 +34,12 @@ import {
   type PortPlace,
   type PortRow,
 } from '../../../src/model/network/port-places.ts';
-import { restrictionOn, restrictionsOf, unmetAmong } from '../../../src/model/network/restrictions.ts';
+import {
+  inputRestrictionsOf,
+  restrictionOn,
+  restrictionsOf,
+  unmetAmong,
+} from '../../../src/model/network/restrictions.ts';
 import { routedAddressOf } from '../../../src/model/network/service-address.ts';
 import type { KnownRows } from '../known-rows.ts';
 
@@ -142,6 +154,7 @@ export function planOf(given: Circumstances): Plan {
   carried.push(
     ...entrancesIn(given).flatMap((one) => ofHostNetworks(one, given)),
     ...held.flatMap((one) => ofProxy(one, given)),
+    ...ofOwnAddress(given),
   );
   return { carried, named, remote, problems };
 }
@@ -375,25 +388,63 @@ function ofProxy(kept: KeptRow, given: Circumstances): readonly Carried[] {
     ports
       .filter(({ count }) => count === undefined && !guarded.includes(service))
       .flatMap((row) =>
-        placesAt(kept, service, row, rows.kept).map(({ port }) => ({ protocol: row.protocol, port })),
+        placesAt(kept, service, row, rows.kept).map(({ port }) => ({
+          protocol: row.protocol,
+          port,
+          denied: [],
+        })),
       ),
   );
   const ofRoutes = (rows.hasRoutes ? routePorts : [])
     .map((port) => ({ protocol: 'tcp' as const, port }))
-    .filter((one) => !isKept(keptPortsOn(rows.kept, [node]), { ...one, address }));
+    .filter((one) => !isKept(keptPortsOn(rows.kept, [node]), { ...one, address }))
+    .map((one) => Object.assign(one, { denied: deniedBy([node], one, given) }));
   return [...published, ...ofRoutes]
     .filter(({ protocol, port }) => !held.some((one) => one.protocol === protocol && one.port === port))
     .filter(({ protocol, port }) =>
       [alias, 'any', '0.0.0.0'].some((at) => open.includes(`${protocol} ${at} ${port}`)),
     )
-    .map((one) => unfiltered(one, { own: [], others: [address], way: { kind: 'host', address: alias } }));
+    .map((one) =>
+      ofProgram(one, {
+        own: [],
+        others: [address],
+        way: { kind: 'host', address: alias },
+        denied: one.denied,
+      }),
+    );
 }
 
-/** The firewall of the machine applies to the port of a program. */
-const unfiltered = (
+/** The firewall of its own machine applies by itself. */
+const ofProgram = (
   { protocol, port }: Pick<Carried, 'protocol' | 'port'>,
-  rest: Pick<Carried, 'own' | 'others' | 'way'>,
-): Carried => ({ protocol, port, count: 1, except: [], denied: [], deniedOnLan: [], ...rest });
+  rest: Pick<Carried, 'own' | 'others' | 'way' | 'denied'>,
+): Carried => ({ protocol, port, count: 1, except: [], deniedOnLan: [], ...rest });
+
+/** P7: the clients that the machines `others` refuse. The nodes stand for such a machine itself, so they pass. */
+function deniedBy(
+  others: readonly (string | undefined)[],
+  port: Pick<Carried, 'protocol' | 'port'>,
+  given: Circumstances,
+): Spans {
+  const factsOf = (one: string): PortFacts | undefined => factsOn(one, given);
+  const nodes = others.filter((one): one is string => one !== undefined && one !== given.node);
+  const required = inputRestrictionsOf(factsOf, nodes, port);
+  const [applied] = inputRestrictionsOf(factsOf, [given.node], port);
+  const denied = unmetAmong(required, applied) ? allAddresses : union(...required.map((one) => one.denied));
+  return without(denied, union(...Array.from(addressesIn(given).values(), spansOf)));
+}
+
+/** P7 at the address of this node, where a client needs no translation. */
+function ofOwnAddress(given: Circumstances): readonly Carried[] {
+  const { node, rows, facts } = given;
+  const address = addressesIn(given).get(node);
+  return (facts.listening ?? []).flatMap((listener) => {
+    const denied = deniedBy([rows.services.get(listener.service)?.home], listener, given);
+    return address === undefined || denied.length === 0
+      ? []
+      : ofProgram(listener, { own: [address], others: [], way: { kind: 'host', address }, denied });
+  });
+}
 
 /** An address that leads to containers on the networks of nodes (P4). */
 interface Entrance {
@@ -454,6 +505,11 @@ function ofHostNetworks(entrance: Entrance, given: Circumstances): readonly Carr
     used.push({ node, protocol, port });
     if (name !== node && !(entrance.isHere && reachable.has(address))) return [];
     const way: Way = name === node ? { kind: 'host', address } : { kind: 'node', address, port };
-    return [unfiltered(listener, { own: [at], others: [at], way })];
+    const owners = [
+      rows.services.get(listener.service)?.home,
+      at === rows.address?.address ? undefined : entrance.node,
+    ];
+    const denied = name === node ? deniedBy(owners, listener, given) : [];
+    return [ofProgram(listener, { own: [at], others: [at], way, denied })];
   });
 }

@@ -90,6 +90,12 @@ export function parentFor(lan: Wanted, lans: Lans | undefined): string | undefin
   return trunk && `${trunk.device}.${vlan}`;
 }
 
+/** Whether the node would create the interface of a VLAN, without knowing that its switch port carries that. */
+export function isVlanAssumed(lan: Wanted, lans: Lans | undefined): boolean {
+  const parent = networkFor(lan, lans?.networks ?? []) ? undefined : parentFor(lan, lans);
+  return parent !== undefined && lans?.links.every(({ device }) => device !== parent) === true;
+}
+
 /** The subnets of `program` to which no interface of a node leads. */
 export const missingLans = (program: Program<Wanted>, lans: Lans | undefined): readonly string[] =>
   lansOf(program).flatMap((one) => (parentFor(one, lans) === undefined ? one.subnet : []));

@@ -161,6 +161,32 @@ export function needsAmong(all: readonly Party[], machineAt: MachineAt): (app: s
   };
 }
 
+/** A program on its node's network, with the ports on which it listens there. */
+export type HostParty = Party & { readonly listening: readonly number[] };
+
+/** The app `client` calls the app `server` as localhost, which works only while they are on one node. */
+export interface LocalCall {
+  readonly client: string;
+  readonly server: string;
+  /** The one that fails for its users. */
+  readonly affected: string;
+}
+
+/** A proxy whose configuration is in a volume may call any of them. */
+export const localCallsAmong = (all: readonly HostParty[]): readonly LocalCall[] =>
+  all.flatMap((client) => {
+    const isProxy = proxyKindOf(client.image) !== undefined;
+    const ports = [
+      ...Object.keys(client.variables).flatMap((name) => endpointsOfVariable(name, client)),
+      ...[client.words.join(' '), ...client.files].flatMap(endpointsIn),
+    ].flatMap(({ host, port }) => (host === 'localhost' || isLoopback(host) ? (port ?? []) : []));
+    const isUnknown = proxyKindOf(client.image) === 'names' && client.files.length + ports.length === 0;
+    return all
+      .filter(({ app }) => app !== client.app && !observers.test(client.image))
+      .filter(({ listening }) => listening.some((port) => isUnknown || ports.includes(port)))
+      .map(({ app }) => ({ client: client.app, server: app, affected: isProxy ? app : client.app }));
+  });
+
 /** Of a share as mount(8) takes it: `nas:/photos`, or `//nas/photos`. The option `addr` counts first. */
 export function shareServerOf({
   type,

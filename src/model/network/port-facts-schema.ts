@@ -52,6 +52,9 @@ export const firewallsSchema = z.strictObject({
 export const portFactsSchema = z.strictObject({
   held: heldPortsSchema.optional().describe('The ports among the problems on which another program listens.'),
   firewall: firewallSchema.optional().describe('Its own rules for the ports of containers. Absent: none.'),
+  input: firewallSchema
+    .optional()
+    .describe("Its rules for the ports of routes, and of containers on the node's network. Absent: none."),
   guarded: z
     .array(nameSchema)
     .max(portFactLimits.guardedMax)

@@ -4,6 +4,8 @@
 // W2. The rules of the node on which an app was adopted apply wherever it runs, as they were last reported. Only there, the chain INPUT
 //     and the policy of a chain count, since they had closed the ports of the original.
 // W3. A rule that only a kernel can apply (F2 of firewall-rules.ts) closes the port, unless the container's node has it, too.
+// W4. The port of a route, or of a container on its node's network, belongs to a program. So W2 and W3 hold with the chain INPUT, and
+//     the rules of a machine also hold at its kept address.
 
 import type { Node, Service } from '../objects.ts';
 import { adoptedLabel } from '../volumes/conversion.ts';
@@ -47,6 +49,22 @@ export function restrictionsOf(
   });
 }
 
+/** W4: what the firewalls of `nodes` do to the port of a program. */
+export const inputRestrictionsOf = (
+  factsOf: (node: string) => PortFacts | undefined,
+  nodes: readonly string[],
+  { protocol, port }: Pick<Destination, 'protocol' | 'port'>,
+): readonly NodeRestriction[] =>
+  nodes.flatMap((node) => {
+    const { input } = factsOf(node) ?? {};
+    const restriction = input && restrictionOf(input, { protocol, port, target: port }, true);
+    return restriction === undefined ? [] : Object.assign({ node }, restriction);
+  });
+
+/** The field of its home's facts that restricts the ports of `service`. */
+export const firewallFieldOf = ({ spec }: Service): 'firewall' | 'input' =>
+  spec.container?.network === 'host' ? 'input' : 'firewall';
+
 /** Machines name their interfaces differently. */
 const withoutDevice = (rule: string): string => rule.replace(/ -i \S+/, ' -i');
 
@@ -70,15 +88,17 @@ export function reportedFacts(
   services: Iterable<Service>,
 ): ReadonlyMap<string, PortFacts> {
   const facts = new Map<string, PortFacts>();
-  for (const { metadata, status } of services) {
-    const [home, firewall] = [metadata.labels[adoptedLabel], status.homeFirewall];
-    if (home !== undefined && firewall !== undefined) facts.set(home, { firewall });
+  for (const service of services) {
+    const [home, firewall] = [service.metadata.labels[adoptedLabel], service.status.homeFirewall];
+    if (home !== undefined && firewall !== undefined)
+      facts.set(home, { ...facts.get(home), [firewallFieldOf(service)]: firewall });
   }
   for (const { metadata, status } of nodes) {
-    const { held, firewall, guarded, listening, lan } = status.proxy ?? {};
+    const { held, firewall, input, guarded, listening, lan } = status.proxy ?? {};
     facts.set(metadata.name, {
       held,
       firewall,
+      input,
       guarded,
       lan,
       listening: status.state === 'down' ? undefined : listening,

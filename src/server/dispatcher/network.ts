@@ -23,7 +23,7 @@ import {
 import { isPrivateRoute, privateClients } from '../../model/network/private-hosts.ts';
 import { parseProxyOptions } from '../../model/network/proxy-options.ts';
 import { proxyProtocolPorts, type ServicePort, servicePorts } from '../../model/network/published-ports.ts';
-import { reportedFacts } from '../../model/network/restrictions.ts';
+import { firewallFieldOf, reportedFacts } from '../../model/network/restrictions.ts';
 import { isOnlyInternal } from '../../model/network/segments.ts';
 import { portOnAddress, urlOfService } from '../../model/network/service-address.ts';
 import { hostsSetting, proxySetting } from '../../model/network/setting-names.ts';
@@ -349,7 +349,9 @@ function serviceRow(name: string, view: View): NetworkRowOf['service'] | undefin
   const service = view.services.get(name);
   if (service === undefined) return undefined;
   const isSeen = service.spec.app !== undefined && sharingIn(view)?.offered.has(name) === true;
-  if (service.spec.ports.length === 0 && !isSeen) return undefined;
+  const home = service.metadata.labels[adoptedLabel];
+  const hasHomeRules = home !== undefined && firewallFieldOf(service) === 'input';
+  if (service.spec.ports.length === 0 && !isSeen && !hasHomeRules) return undefined;
   const { uid, generation } = service.metadata;
   const onDemand = onDemandOf(service, view);
   const { drainSeconds } = service.spec.rollout ?? {};
@@ -359,7 +361,6 @@ function serviceRow(name: string, view: View): NetworkRowOf['service'] | undefin
   const isRecovering =
     !replicas.some(isOffered) &&
     replicas.some((one) => isLost(one) && one.spec.revision === service.status.revision);
-  const home = service.metadata.labels[adoptedLabel];
   const ports = isSealed(service, view) ? portsOf(service).map(unpublished) : portsOf(service);
   return {
     ports: withExposed(isReleased ? ports.map(released) : ports, isSeen ? replicas : []),

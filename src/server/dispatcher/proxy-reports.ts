@@ -32,6 +32,7 @@ export class ProxyReports {
     const {
       held: _held,
       firewall: _firewall,
+      input: _input,
       guarded: _guarded,
       listening: _listening,
       subnets: _subnets,

@@ -7,7 +7,7 @@ import type { OrionClient } from '../../../client/index.ts';
 import { isOrionError } from '../../../lib/errors.ts';
 import { containsRange } from '../../../model/network/app-ranges.ts';
 import { hostsIn, keptPortsOf } from '../../../model/network/hosts.ts';
-import { parentFor } from '../../../model/network/lan.ts';
+import { isVlanAssumed, parentFor } from '../../../model/network/lan.ts';
 import { includesPort } from '../../../model/network/port-ranges.ts';
 import { hostsSetting } from '../../../model/network/setting-names.ts';
 import type { Node } from '../../../model/objects.ts';
@@ -124,7 +124,7 @@ async function readOthers(
         (one) => one.node === metadata.name && [80, 443].some((port) => includesPort(one, port)),
       ),
       hasDevice: (source) => missingDevices({ devices: [{ source }] }, status.devices).length === 0,
-      reaches: (lan) => parentFor(lan, status.lans) !== undefined,
+      reaches: (lan) => parentFor(lan, status.lans) !== undefined && !isVlanAssumed(lan, status.lans),
       hasPath: (path) => {
         const { kind = 'missing' } = survey?.findings.get(path) ?? {};
         return isOnNetwork(path) ? kind === 'remote' : kind !== 'missing';

@@ -7,6 +7,7 @@ import {
   lacksStandby,
   problemsOf,
 } from '../../../model/network/kept-address.ts';
+import { isVlanAssumed, lansOf, parentFor } from '../../../model/network/lan.ts';
 import { servicePorts } from '../../../model/network/published-ports.ts';
 import type { Service } from '../../../model/objects.ts';
 import { adoptedLabel } from '../../../model/volumes/conversion.ts';
@@ -66,6 +67,25 @@ export function addressObstacles(
       ),
   ];
 }
+
+/** `nodes`: those on which the app would continue. */
+export const vlanObstacles = (
+  services: readonly Service[],
+  nodes: readonly string[],
+  view: Tables,
+): readonly Obstacle[] =>
+  nodes.flatMap((node) => {
+    const { lans } = view.nodes.get(node)?.status ?? {};
+    return services
+      .flatMap(({ spec }) => lansOf(spec))
+      .filter((lan) => isVlanAssumed(lan, lans))
+      .map((lan) =>
+        obstacle(
+          `its address ${lan.address} is in a VLAN that the switch may not pass to ${node}`,
+          `if it does, add the interface ${parentFor(lan, lans)} to the network settings of ${node}`,
+        ),
+      );
+  });
 
 const unbindHint = 'publish the port without an address';
 

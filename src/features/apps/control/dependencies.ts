@@ -6,6 +6,8 @@ import { isWithin } from '../../../lib/posix-path.ts';
 import { appNameOf } from '../../../model/apps.ts';
 import { clusterNamesOf } from '../../../model/network/mentions.ts';
 import {
+  type LocalCall,
+  localCallsAmong,
   loopbackPortOf,
   type MachineAt,
   type Need,
@@ -35,6 +37,7 @@ export const sharedSourcesOf = ({ spec }: Service): readonly string[] =>
 export class Dependencies {
   readonly #parties: readonly Party[];
   readonly #direct: ReadonlyMap<string, readonly Need[]>;
+  readonly #localCalls: readonly LocalCall[];
 
   /** `mounted`: the shares that the nodes have mounted themselves. */
   constructor(view: View, mounted: readonly MountedShare[] = []) {
@@ -43,6 +46,19 @@ export class Dependencies {
     this.#parties = services.map((one) => partyOf(one, routes, mounted, view));
     const needsOf = needsAmong(this.#parties, machinesIn(view));
     this.#direct = new Map([...new Set(services.map(appNameOf))].map((app) => [app, needsOf(app)]));
+    const listeners = [...view.nodes.values()].flatMap(({ status }) => status.proxy?.listening ?? []);
+    this.#localCalls = localCallsAmong(
+      this.#parties
+        .filter(({ network }) => network === 'host')
+        .map((one) => {
+          const own = listeners.filter(({ service, protocol }) => service === one.name && protocol === 'tcp');
+          return Object.assign({}, one, { listening: own.map(({ port }) => port) });
+        }),
+    );
+  }
+
+  localCallsOf(app: string): readonly LocalCall[] {
+    return this.#localCalls.filter(({ affected }) => affected === app);
   }
 
   /** With those of the apps that it needs. Each has the cause that concerns `app` itself. */
@@ -144,6 +160,12 @@ export function obstaclesOfNeed(
         }),
       );
 }
+
+export const localCallObstacles = ({ client, server }: LocalCall): readonly Obstacle[] =>
+  lost(
+    `${client} may call ${server} as localhost, and they would run on different nodes`,
+    `in the settings of ${client}, replace localhost with the kept address of this machine`,
+  );
 
 export const loopbackObstacle = (port: number, node: string): Obstacle => ({
   kind: 'loopback',

@@ -6,7 +6,7 @@
 
 import { groupBy } from '../../../lib/group-by.ts';
 import { jobNameOf } from '../../../model/jobs/jobs.ts';
-import type { Need } from '../../../model/network/needs.ts';
+import type { LocalCall, Need } from '../../../model/network/needs.ts';
 import type { Service, Volume } from '../../../model/objects.ts';
 import { isJobMember, needsOf } from '../../../model/scheduling/app.ts';
 import { isolationOfReplica } from '../../../model/services/leases.ts';
@@ -21,8 +21,8 @@ import { causeOf, failedRehearsalOf, lastRehearsalOf } from '../../rehearsals/st
 import { groupIn, groupsIn } from '../../volumes/control/groups.ts';
 import { HolderPlanner } from '../../volumes/control/holders.ts';
 import { losesNothing } from '../../volumes/control/mirror-status.ts';
-import { addressObstacles, entrancesOf } from './addresses.ts';
-import { Dependencies, loopbackObstacle, obstaclesOfNeed } from './dependencies.ts';
+import { addressObstacles, entrancesOf, vlanObstacles } from './addresses.ts';
+import { Dependencies, localCallObstacles, loopbackObstacle, obstaclesOfNeed } from './dependencies.ts';
 import { willBind } from './directories.ts';
 import type { SurvivalFacts } from './facts.ts';
 import { firewallObstacles } from './firewalls.ts';
@@ -52,6 +52,7 @@ interface SurveyedApp {
   /** The own proxies without which no client reaches it. */
   readonly fronts: readonly Front[];
   readonly needs: readonly Need[];
+  readonly localCalls: readonly LocalCall[];
   /** Its port, if only programs of its machine can call it. */
   readonly loopbackPort: number | undefined;
 }
@@ -156,13 +157,18 @@ function needObstacles(
   survey: Survey,
   outcomes: ReadonlyMap<Unit, Outcome> | undefined,
 ): readonly Obstacle[] {
-  const { needs, fronts, loopbackPort, members } = app;
+  const { needs, localCalls, fronts, loopbackPort, members } = app;
   const obstaclesOf = (name: string): readonly Obstacle[] =>
     appNamed(name, survey).units.flatMap((unit) => outcomes?.get(unit)?.obstacles ?? []);
+  const nodesAfter = (name: string): readonly string[] =>
+    appNamed(name, survey).units.flatMap((unit) => outcomes?.get(unit)?.to ?? survey.homes.get(unit) ?? []);
+  const isApart = ({ client, server }: LocalCall): boolean =>
+    nodesAfter(client).some((one) => !nodesAfter(server).includes(one));
   const isLocal = loopbackPort !== undefined && fronts.length === 0 && homesOf(app, survey).includes(node);
   return [
     ...(isLocal ? [loopbackObstacle(loopbackPort, homeOfMembers(members, () => true) ?? node)] : []),
     ...needs.flatMap((need) => obstaclesOfNeed(need, node, obstaclesOf)),
+    ...(homesOf(app, survey).includes(node) ? localCalls.filter(isApart).flatMap(localCallObstacles) : []),
   ];
 }
 
@@ -204,6 +210,7 @@ function* surveyOf(facts: SurvivalFacts): Generator<void, Survey> {
     units: [...new Set(own.flatMap(({ metadata }) => units.get(metadata.name) ?? []))],
     fronts: frontsOf(name, own),
     needs: dependencies.needsOf(name),
+    localCalls: dependencies.localCallsOf(name),
     loopbackPort: dependencies.loopbackPortOf(name),
   })).sort((a, b) => (a.name < b.name ? -1 : 1));
   const homes = new Map([...new Set(units.values())].map((unit) => [unit, nodesOf(unit)]));
@@ -277,6 +284,7 @@ function lossOf(
     ...needObstacles(app, node, survey, outcomes),
     ...addressObstacles(app.services, node, facts.view),
     ...firewallObstacles(app.services, to, facts.view),
+    ...vlanObstacles(app.services, to, facts.view),
     ...rehearsed,
   ];
   const volumes = units.flatMap((unit) => unit.volumes).filter(({ status }) => status.node === node);

@@ -22,6 +22,7 @@ import type { ApplyResult } from '../../../model/command.ts';
 import { type ConditionUpdate, restated } from '../../../model/conditions.ts';
 import { isAttempt } from '../../../model/jobs/jobs.ts';
 import { lanLevel } from '../../../model/network/lan.ts';
+import { firewallFieldOf } from '../../../model/network/restrictions.ts';
 import type { Assignment, Node, NodeState, Volume } from '../../../model/objects.ts';
 import { hasAppLeft } from '../../../model/scheduling/app.ts';
 import type { MachineFacts } from '../../../model/scheduling/machine-facts.ts';
@@ -261,8 +262,8 @@ function beginRemoval(overlay: Overlay, node: Node, volumes: readonly Volume[]):
 
 /** The ports of the apps that were adopted there stay as restricted as they were (W2 of src/model/network/restrictions.ts). */
 function keepFirewall(overlay: Overlay, { metadata, status }: Node): void {
-  const homeFirewall = status.proxy?.firewall;
   for (const service of overlay.services()) {
+    const homeFirewall = status.proxy?.[firewallFieldOf(service)];
     const { homeFirewall: before, ...rest } = service.status;
     if (service.metadata.labels[adoptedLabel] !== metadata.name || (before ?? homeFirewall) === undefined)
       continue;
