@@ -202,8 +202,8 @@ describe.skipIf(!canRunApps)('orion adopt', () => {
       };
       const labels = { 'com.centurylinklabs.watchtower.scope': 'tended' };
       const directories = [
-        await up('tended', { web: { ...serving(8120), labels } }),
-        await up('failing', { web: { ...serving(8121), labels, healthcheck } }),
+        await up('tended', { web: { ...serving(8140), labels } }),
+        await up('failing', { web: { ...serving(8141), labels, healthcheck } }),
         await up('updates', { tool }),
       ];
       const { stderr } = await attempt('adopt', '--yes', '--timeout=20s', ...directories);

@@ -88,7 +88,7 @@ function settingsOf({
     MKNOD: capabilitiesIn(HostConfig['CapDrop']).includes('MKNOD'),
     Env: Config.Env?.filter((one) => !/^(?:ORION_|HOSTNAME=)/.test(one)).toSorted(),
     Labels: Object.entries(Config.Labels ?? {}).filter(([key]) => !/^orion\.|watchtower|ouroboros/.test(key)),
-    ExtraHosts: (HostConfig['ExtraHosts'] as string[] | null)?.filter((one) => !one.includes('.orion:')),
+    ExtraHosts: (HostConfig['ExtraHosts'] as string[] | null)?.filter((one) => !one.includes(':247.')),
     // On an internal network, Docker would still ask the servers of the node.
     Dns: (HostConfig['Dns'] as string[] | null)?.filter((one) => one !== '127.0.0.1'),
     NetworkMode: ['host', 'none'].find((mode) => mode === HostConfig.NetworkMode),

@@ -1,6 +1,6 @@
 // examples/homelab in a secure cluster. Only Gitea and PostgreSQL have images here (images.ts).
 
-import { readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { findProgram } from '../agent/containers/engine.ts';
@@ -31,6 +31,7 @@ describe.skipIf(!canRunApps || !hasPrograms)('examples/homelab', () => {
     access = ['--context', /^Context (\S+)/m.exec(await orion('cluster lock'))?.[1] ?? ''];
     await orion('cluster lock --finish --yes');
     const target = join(lab.directory, 'backups.yaml');
+    mkdirSync(join(lab.directory, 'orion')); // orion creates it only on a share.
     writeFileSync(target, textOf('backups.yaml').replace('/mnt/nas', lab.directory));
     await orion('secret set restic-key --random');
     await orion(`apply -f ${target}`);
