@@ -1,7 +1,7 @@
 // Writes the Compose file that gives the containers of a project as they are.
 
-import { stringify } from 'yaml';
 import { groupBy } from '../../lib/group-by.ts';
+import { composeText } from '../compose/write.ts';
 import { Attachments } from './attachments.ts';
 import { canonicalImage, variablesIn } from './facts.ts';
 import {
@@ -60,25 +60,11 @@ export function composeFileOf(group: Group): WrittenFile {
     configs: Object.fromEntries(attachments.configs),
   });
   return {
-    text: `# Written by orion adopt from the containers of ${group.name}.\n${yamlOf(file)}`,
+    text: `# Written by orion adopt from the containers of ${group.name}.\n${composeText(file)}`,
     stopped,
     obstacles,
   };
 }
-
-/** Every text is quoted and has its dollar signs doubled, so that Compose reads it unchanged. */
-const yamlOf = (file: Keys): string =>
-  stringify(
-    file,
-    (_key, value: unknown) => (typeof value === 'string' ? value.split('$').join('$$') : value),
-    {
-      defaultStringType: 'QUOTE_DOUBLE',
-      defaultKeyType: 'PLAIN',
-      doubleQuotedAsJSON: true,
-      aliasDuplicateObjects: false,
-      lineWidth: 0,
-    },
-  );
 
 /** An empty entrypoint replaces that of the image. */
 const withoutEmpty = (keys: Keys): Keys =>

@@ -8,6 +8,7 @@ import { z } from 'zod';
 import { hasLan } from '../../model/network/lan.ts';
 import type { ServiceSpec } from '../../model/objects.ts';
 import { secretsNamedIn } from '../compose/translate/coolify.ts';
+import { variablesText } from '../compose/write.ts';
 import type { KeptProject } from '../kept-project.ts';
 import { flatFilesOf } from './parts.ts';
 import { fingerprintOf, privilegedKeys, scaleOf } from './service.ts';
@@ -34,8 +35,15 @@ const entriesOf = <Entry extends z.ZodType>(entry: Entry) =>
 
 const pathsSchema = z.union([z.string(), z.array(z.string())]);
 
+/** As parts.ts leaves it. */
+const includedSchema = z.strictObject({
+  path: pathsSchema,
+  env_file: z.union([z.literal('.env'), z.array(z.literal('.env'))]).optional(),
+  project_directory: z.literal('.').optional(),
+});
+
 const documentSchema = z.looseObject({
-  include: z.array(z.union([z.string(), z.strictObject({ path: pathsSchema })])).nullish(),
+  include: z.array(z.union([z.string(), includedSchema])).nullish(),
   services: entriesOf(
     z.looseObject({
       extends: z.union([z.string(), z.looseObject({ file: z.string().optional() })]).optional(),
@@ -125,8 +133,6 @@ const unknownKeysOf = (document: ParsedDocument): readonly string[] => [
 const replaced = (text: string, by: (secret: string) => string): string =>
   secretsNamedIn(text).reduce((rest, name) => rest.replaceAll(`\${secrets.${name}}`, () => by(name)), text);
 
-const quoted = (value: string): string => value.replaceAll(/[\\"$]/g, '\\$&').replaceAll('\n', '\\n');
-
 /** The files get a variable in place of each reference to a secret, and `.env` gets the values. */
 function withSecrets(
   files: OwnFiles['files'],
@@ -146,6 +152,6 @@ function withSecrets(
   };
   return {
     ...Object.fromEntries(Object.entries(files).map(([name, text]) => [name, replaced(text, variableFor)])),
-    '.env': [...env].map(([name, value]) => `${name}="${quoted(value)}"\n`).join(''),
+    '.env': variablesText(env),
   };
 }

@@ -19,27 +19,32 @@ export function flatFilesOf({ files, parts }: KeptProject): Readonly<Record<stri
   };
 }
 
+/** It edits the text in place, since a YAML writer would change values such as `0022`. */
 function withReferences(text: string, newNameOf: (path: string) => string): string {
-  const documents = parseAllDocuments(text, { logLevel: 'error' });
-  let isChanged = false;
-  const change = (node: unknown): void => {
-    if (isSeq(node)) node.items.forEach(change);
+  const edits: { readonly start: number; readonly end: number; readonly value: string }[] = [];
+  const change = (node: unknown, valueFor: typeof newNameOf): void => {
+    if (isSeq(node)) for (const item of node.items) change(item, valueFor);
     else if (isMap(node)) {
+      change(node.get('path', true), valueFor);
       // The variables of an included project are in `.env`.
-      for (const key of ['env_file', 'project_directory']) node.delete(key);
-      change(node.get('path', true));
-    } else if (isScalar(node)) {
-      node.value = newNameOf(String(node.value));
-      isChanged = true;
+      change(node.get('env_file', true), () => '.env');
+      change(node.get('project_directory', true), () => '.');
+    } else if (isScalar(node) && node.range && typeof node.value === 'string') {
+      const [start, end] = node.range;
+      const lineBreak = text[end - 1] === '\n' ? '\n' : ''; // A block ends with one.
+      edits.push({ start, end, value: JSON.stringify(valueFor(node.value)) + lineBreak });
     }
   };
-  for (const document of documents) {
-    change(document.get('include', true));
+  for (const document of parseAllDocuments(text, { logLevel: 'error' })) {
+    change(document.get('include', true), newNameOf);
     visit(document, {
       Pair(_, { key, value }) {
-        if (isScalar(key) && key.value === 'extends' && isMap(value)) change(value.get('file', true));
+        if (isScalar(key) && key.value === 'extends' && isMap(value))
+          change(value.get('file', true), newNameOf);
       },
     });
   }
-  return isChanged ? documents.map((one) => one.toString({ lineWidth: 0 })).join('') : text;
+  return edits
+    .toSorted((a, b) => b.start - a.start)
+    .reduce((rest, { start, end, value }) => rest.slice(0, start) + value + rest.slice(end), text);
 }

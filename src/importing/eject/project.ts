@@ -3,11 +3,11 @@
 // compose.yaml is the user's own file if that still gives the services that run, and is otherwise written from them. Either way,
 // compose.override.yaml has what changes without an edit of the file: images, the values of variables, networks, and where the data is.
 
-import { Document, isMap, isScalar, visit } from 'yaml';
 import type { KeptPort } from '../../model/network/hosts.ts';
 import { hasLan } from '../../model/network/lan.ts';
 import { joinedServiceOf } from '../../model/services/container-options.ts';
 import { substituted } from '../../model/services/substitution.ts';
+import { composeText } from '../compose/write.ts';
 import type { KeptProject } from '../kept-project.ts';
 import { EjectedNetworks, type NetworkFacts } from './networks.ts';
 import { type OwnFiles, ownFilesOf } from './own-file.ts';
@@ -97,13 +97,14 @@ export function ejectedProject(app: EjectedApp): EjectedProject {
     networks: networks.definitions(isWritten),
     ...storageDefinitionsOf(services, app.secrets),
   };
+  const used = Object.entries(override).filter(([, value]) => Object.keys(value as object).length > 0);
   const base = isWritten
     ? {
-        'compose.yaml': yamlOf({ name, services: byTitle((one) => serviceOf(one, app, titleOf)) }, false),
+        'compose.yaml': composeText({ name, services: byTitle((one) => serviceOf(one, app, titleOf)) }),
       }
     : own.files;
   return {
-    files: { ...base, 'compose.override.yaml': yamlOf(override, true) },
+    files: { ...base, 'compose.override.yaml': composeText(Object.fromEntries(used), { replaces: true }) },
     whyWritten: isWritten ? own : undefined,
     externalNetworks: networks.creations,
   };
@@ -153,32 +154,4 @@ function overrideOf(service: EjectedService): object {
     environment: env,
     ...storageOf(service),
   };
-}
-
-const valuesOf = (map: unknown): readonly unknown[] =>
-  isMap(map) ? map.items.map(({ value }) => value) : [];
-
-/**
- * Compose finds no variable in it. `replaces`: each key of a service, and each other definition, replaces that of an earlier file,
- * and null removes one.
- */
-function yamlOf(project: object, replaces: boolean): string {
-  const used = Object.entries(project).filter(([, value]) => Object.keys(value as object).length > 0);
-  const document = new Document(Object.fromEntries(used), { aliasDuplicateObjects: false, version: '1.1' });
-  visit(document, {
-    Scalar(place, node) {
-      if (place !== 'key' && typeof node.value === 'string') node.value = node.value.split('$').join('$$');
-    },
-  });
-  const replacing = [
-    ...valuesOf(document.get('services')).flatMap((service) =>
-      isMap(service) ? valuesOf(service) : [service],
-    ),
-    ...['networks', 'volumes', 'configs'].flatMap((key) => valuesOf(document.get(key))),
-  ];
-  for (const value of replaces ? replacing : []) {
-    if (!isScalar(value)) Object.assign(value as object, { tag: '!override' });
-    else if (value.value === null) Object.assign(value, { tag: '!reset', value: '' });
-  }
-  return document.toString({ directives: false, lineWidth: 0 });
 }
