@@ -4,7 +4,8 @@ import type { HostPath } from '../../../importing/compose/translate/storage.ts';
 import type { ServiceDraft } from '../../../importing/draft.ts';
 import { shortNameOf } from '../../../importing/image-ports.ts';
 import { isWithin } from '../../../lib/posix-path.ts';
-import type { Subject } from './relations.ts';
+import { isSystemPath } from '../../../model/services/system-paths.ts';
+import { cached, type Subject } from './relations.ts';
 
 export interface Place {
   readonly path: string;
@@ -14,6 +15,7 @@ export interface Place {
 
 export interface Mounted extends Place {
   readonly isReadOnly: boolean;
+  readonly isSystem: boolean;
   /** Of its service, without registry and tag. */
   readonly image: string;
   readonly service: string;
@@ -31,16 +33,6 @@ interface DraftedMount {
 function placeOfVolume(volume: string, { project }: Subject): Place {
   const mount = project.containers.flatMap(({ mounts }) => mounts).find((one) => one.volume === volume);
   return { path: mount?.source ?? `/var/lib/docker/volumes/${volume}/_data`, volume };
-}
-
-/** The plan compares each pair of projects. */
-function cached<T>(compute: (subject: Subject) => T): (subject: Subject) => T {
-  const known = new WeakMap<Subject, T>();
-  return (subject) => {
-    const value = known.get(subject) ?? compute(subject);
-    known.set(subject, value);
-    return value;
-  };
 }
 
 /** The paths and volumes of its containers, and those of its file. */
@@ -74,7 +66,7 @@ export const mountsOf = cached((subject): readonly Mounted[] => {
       },
     );
   });
-  return [...running, ...drafted];
+  return [...running, ...drafted].map((one) => Object.assign(one, { isSystem: isSystemPath(one.path) }));
 });
 
 /** A service on every node has nothing to take elsewhere. */

@@ -7,10 +7,11 @@
 // B3. Apps that share any of these are a *group*, which moves as one.
 
 import { directoryAround, isData, type SharedDirectory, type Use } from '../../../importing/sharing.ts';
+import { PathIndex } from '../../../lib/path-index.ts';
 import { isWithin } from '../../../lib/posix-path.ts';
 import { containerNameLabel, usualNameOf } from '../../../model/services/compose-names.ts';
-import { dataOf, isVariant, mountsOf, overlaps, pathsOf, type Place } from './data.ts';
-import { itemsOf, type Subject } from './relations.ts';
+import { dataOf, isBelow, isVariant, mountsOf, type Mounted, pathsOf, type Place } from './data.ts';
+import { cached, itemsOf, matchedBy, type Subject } from './relations.ts';
 import type { Tools } from './tools.ts';
 
 /** What only the disk of the machine knows. */
@@ -21,42 +22,54 @@ export interface Paths {
 }
 
 /** The names that the containers of its app have. */
-export const containerNamesOf = ({ draft }: Subject): readonly string[] =>
+export const containerNamesOf = cached(({ draft }): readonly string[] =>
   (draft?.services ?? []).map(
     (one) =>
       (one.get('labels') as Record<string, string> | undefined)?.[containerNameLabel] ??
       usualNameOf(one.name),
-  );
+  ),
+);
+
+/** The containers whose namespaces it joins, by name or id. */
+const joinedBy = cached(({ draft, project }): readonly string[] => [
+  ...(draft?.data.joined.keys() ?? []),
+  ...project.containers
+    .flatMap(({ networkMode, otherModes = [] }) => [networkMode, ...otherModes])
+    .flatMap((mode) => /^container:(.+)/.exec(mode ?? '')?.[1] ?? []),
+]);
+
+const containersOf = cached((subject): readonly string[] => [
+  ...containerNamesOf(subject),
+  ...subject.project.containers.flatMap(({ id, name }) => [id, name]),
+]);
 
 /** Whether a container of `subject` is in a namespace of one of `other`, such as the network of a VPN. */
-export function joins(subject: Subject, other: Subject): boolean {
-  const joined = [
-    ...(subject.draft?.data.joined.keys() ?? []),
-    ...subject.project.containers
-      .flatMap(({ networkMode, otherModes = [] }) => [networkMode, ...otherModes])
-      .flatMap((mode) => /^container:(.+)/.exec(mode ?? '')?.[1] ?? []),
-  ];
-  return joined.some(
-    (one) =>
-      containerNamesOf(other).includes(one) ||
-      other.project.containers.some(({ id, name }) => name === one || id === one),
-  );
-}
+export const joins = (subject: Subject, other: Subject): boolean =>
+  joinedBy(subject).some((one) => containersOf(other).includes(one));
 
 const engineVolumesOf = (subject: Subject): readonly string[] =>
   dataOf(subject).flatMap(({ volume }) => volume ?? []);
 
-/** Whether they share a namespace or a volume of the engine (B2). */
-const areBound = (a: Subject, b: Subject): boolean =>
-  joins(a, b) || joins(b, a) || engineVolumesOf(a).some((one) => engineVolumesOf(b).includes(one));
+/** Returns a function from a project to those of `all` with which it shares a namespace or a volume of the engine (B2). */
+function boundAmong(all: readonly Subject[]): (subject: Subject) => readonly Subject[] {
+  const byVolume = matchedBy(all, engineVolumesOf);
+  const byContainer = matchedBy(all, (one) => [...joinedBy(one), ...containersOf(one)]);
+  return (one) => [
+    ...byVolume(one),
+    ...byContainer(one).filter((other) => joins(one, other) || joins(other, one)),
+  ];
+}
 
-/** The sets of `all` that `areTied` connects, also through others. */
-function connected(all: readonly Subject[], areTied: typeof areBound): readonly (readonly Subject[])[] {
+/** The sets of `all` that `tiesOf` connects, also through others. */
+function connected(
+  all: readonly Subject[],
+  tiesOf: (subject: Subject) => readonly Subject[],
+): readonly (readonly Subject[])[] {
   const left = new Set(all);
   return all.flatMap((first) => {
     const found = left.delete(first) ? [first] : [];
     for (const one of found)
-      found.push(...[...left].filter((other) => areTied(one, other) && left.delete(other)));
+      if (left.size > 0) found.push(...tiesOf(one).filter((other) => left.delete(other)));
     return found.length === 0 ? [] : [found];
   });
 }
@@ -71,7 +84,7 @@ export function startOrderOf(all: readonly Subject[]): readonly Subject[] {
 
 /** B2. Each set is in the order of its starts. */
 export const boundSetsOf = (all: readonly Subject[]): readonly (readonly Subject[])[] =>
-  connected(all, areBound).map((set) => Array.from(new Set([...startOrderOf(set), ...set])));
+  connected(all, boundAmong(all)).map((set) => Array.from(new Set([...startOrderOf(set), ...set])));
 
 /** What becomes of a path that a project mounts. */
 export interface Fate {
@@ -86,28 +99,42 @@ export interface Fate {
   readonly keeper: string | undefined;
 }
 
+const indexOf = (uses: readonly Use[]): PathIndex<Use> => new PathIndex(uses, ({ real }) => real);
+
 export class Groups {
-  readonly #all: readonly Subject[];
+  /** Those of all projects. */
+  readonly #directories: PathIndex<string>;
+  readonly #mounts: PathIndex<{ readonly subject: Subject; readonly mount: Mounted }>;
   readonly #tools: Tools;
   readonly #paths: Paths;
   readonly #uses: ReadonlyMap<Subject, readonly Use[]>;
   readonly #fates: ReadonlyMap<Subject, readonly Fate[]>;
-  readonly #groups: readonly (readonly Subject[])[];
+  readonly #groups: ReadonlyMap<Subject, readonly Subject[]>;
 
   /** `taken`: those of `all` that are apps, or become apps. */
   constructor(all: readonly Subject[], taken: readonly Subject[], tools: Tools, paths: Paths) {
-    [this.#all, this.#tools, this.#paths] = [all, tools, paths];
-    const written = taken.flatMap((one) => this.#mountedBy(one)).filter(({ isWritable }) => isWritable);
-    this.#uses = new Map(
-      taken.map((one) => [one, [...this.#mountedBy(one), ...this.#unsentOf(one, written)]]),
+    [this.#tools, this.#paths] = [tools, paths];
+    this.#directories = new PathIndex(
+      all.map(({ draft }) => draft?.directory ?? '/'),
+      String,
     );
-    const uses = [...this.#uses.values()].flat();
+    this.#mounts = new PathIndex(
+      all.flatMap((subject) =>
+        mountsOf(subject).flatMap((mount) => (mount.volume === undefined ? { subject, mount } : [])),
+      ),
+      ({ mount }) => paths.realPathOf(mount.path),
+    );
+    const mounted = new Map(taken.map((one) => [one, this.#mountedBy(one)]));
+    const written = indexOf([...mounted.values()].flat().filter(({ isWritable }) => isWritable));
+    this.#uses = new Map([...mounted].map(([one, own]) => [one, [...own, ...this.#unsentOf(one, written)]]));
+    const uses = indexOf([...this.#uses.values()].flat());
     this.#fates = new Map(
       [...this.#uses].map(([one, own]) => [one, own.map((use) => this.#fateOf(use, one, uses))]),
     );
-    const sharesData = (a: Subject, b: Subject): boolean =>
-      this.copiedOf(a).some(({ path }) => this.copiedOf(b).some((other) => other.path === path));
-    this.#groups = connected(taken, (a, b) => areBound(a, b) || sharesData(a, b));
+    const boundTo = boundAmong(taken);
+    const sharingWith = matchedBy(taken, (one) => this.copiedOf(one).map(({ path }) => path));
+    const groups = connected(taken, (one) => [...boundTo(one), ...sharingWith(one)]);
+    this.#groups = new Map(groups.flatMap((group) => group.map((one) => [one, group])));
   }
 
   fatesOf(subject: Subject): readonly Fate[] {
@@ -116,7 +143,7 @@ export class Groups {
 
   /** B3. It includes `subject`. */
   groupOf(subject: Subject): readonly Subject[] {
-    return this.#groups.find((one) => one.includes(subject)) ?? [subject];
+    return this.#groups.get(subject) ?? [subject];
   }
 
   /** What its conversions copy if there is space, or have copied. */
@@ -140,21 +167,22 @@ export class Groups {
   }
 
   /** The read-only files that would travel with it, if no other project wrote to them. */
-  #unsentOf(subject: Subject, written: readonly Use[]): readonly Use[] {
-    const others = written.filter(
-      ({ app, source }) => app !== subject.name && !isWithin(subject.draft?.directory ?? '/', [source]),
-    );
+  #unsentOf(subject: Subject, written: PathIndex<Use>): readonly Use[] {
+    const isOfOther = ({ app, source }: Use): boolean =>
+      app !== subject.name && !isWithin(subject.draft?.directory ?? '/', [source]);
     return itemsOf(subject, 'mounts')
       .flatMap(({ files }) => (files === undefined ? [] : this.#useOf(subject, files, false)))
-      .filter(({ real }) => others.some((one) => overlaps(one.real, real)));
+      .filter(({ real }) => written.around(real).some(isOfOther));
   }
 
-  #fateOf(use: Use, subject: Subject, all: readonly Use[]): Fate {
+  #fateOf(use: Use, subject: Subject, all: PathIndex<Use>): Fate {
     const mayHold = ({ source }: Use): boolean =>
-      this.#all.every(
-        ({ draft }) => draft?.directory === source || !isWithin(draft?.directory ?? '/', [source]),
-      );
-    const whole = directoryAround(use, all, mayHold);
+      !this.#directories.around(source).some((directory) => isBelow(directory, source));
+    const { root: outermost } = directoryAround(use, all.around(use.real), mayHold);
+    const whole = {
+      root: outermost,
+      uses: all.around(outermost.real).filter(({ real }) => isWithin(real, [outermost.real])),
+    };
     const isOnlyRead = whole.uses.every(({ isWritable }) => !isWritable);
     const isWanted =
       isData(whole, true) &&
@@ -172,16 +200,17 @@ export class Groups {
 
   /** A project that would go on using the original. */
   #keeperOf({ root, uses }: SharedDirectory, subject: Subject): string | undefined {
+    const parts = new Set(uses);
     const follows = (other: Subject, path: string): boolean =>
-      this.#uses.get(other)?.some((one) => uses.includes(one) && isWithin(path, [one.source])) === true;
-    const reaches = ({ path, volume }: Place): boolean =>
-      volume === undefined && overlaps(this.#paths.realPathOf(path), root.real);
-    return this.#all
-      .filter(
-        (other) => other !== subject && mountsOf(other).some(reaches) && !isVariant(other, this.#uses.keys()),
-      )
-      .find((other) =>
-        this.#tools.claims(other, subject).some((one) => reaches(one) && !follows(other, one.path)),
-      )?.name;
+      this.#uses.get(other)?.some((one) => parts.has(one) && isWithin(path, [one.source])) === true;
+    return this.#mounts
+      .around(root.real)
+      .find(
+        ({ subject: other, mount }) =>
+          other !== subject &&
+          !follows(other, mount.path) &&
+          !isVariant(other, this.#uses.keys()) &&
+          this.#tools.claims(other, subject).includes(mount),
+      )?.subject.name;
   }
 }

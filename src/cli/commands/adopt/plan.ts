@@ -18,7 +18,7 @@ import { changesOf } from './changes.ts';
 import { dataOf, isVariant, overlaps } from './data.ts';
 import { boundSetsOf, containerNamesOf, Groups, joins, startOrderOf } from './groups.ts';
 import { type Surroundings, withNeeds } from './needs.ts';
-import { isInCluster, itemsOf, sharedNetworksOf, staysOn, type Subject } from './relations.ts';
+import { isInCluster, itemsOf, matchedBy, sharedNetworksOf, staysOn, type Subject } from './relations.ts';
 import { dependentsOf, type Post } from './replacement.ts';
 import { assumedSite, Forecast, type Outlook, type Site } from './survival.ts';
 import { Tools } from './tools.ts';
@@ -80,8 +80,9 @@ export function planAdoption(all: readonly Subject[], machine: Machine): Plan {
   const candidates = all.filter((one) => one.obstacles.length === 0 && !tools.isTool(one));
   const atBest = new Groups(all, candidates, tools, site);
   const left = leftOf(all, tools, (one) => forecast.refusalsOf(one, atBest), machine);
-  const adopted = all.filter((one) => !left.has(one) && postOf(one, machine.posts) === undefined);
-  const taken = all.filter((one) => adopted.includes(one) || isApp(one));
+  const isAdopted = (one: Subject): boolean => !left.has(one) && postOf(one, machine.posts) === undefined;
+  const adopted = all.filter(isAdopted);
+  const taken = all.filter((one) => isAdopted(one) || isApp(one));
   const groups = new Groups(all, taken, tools, site);
   const outlooks = new Map(adopted.map((one) => [one, forecast.outlookOf(one, groups)]));
   const boundSets = boundSetsOf(adopted);
@@ -138,6 +139,10 @@ function leftOf(
   { refusals: ofCluster, posts = [] }: Machine,
 ): ReadonlyMap<Subject, readonly string[]> {
   const left = new Map<Subject, readonly string[]>();
+  const namesakesOf = matchedBy(all, ({ name, draft }) => [
+    `app/${name}`,
+    ...(draft?.services ?? []).map((one) => one.name),
+  ]);
   const reasonsOf = (subject: Subject): readonly string[] => {
     const post = postOf(subject, posts);
     if (post?.isChosen === true) return reasonsToKeep(post, [...left.keys()]);
@@ -150,10 +155,9 @@ function leftOf(
     if (refused.length > 0) return refused;
     const unjoined = unjoinedOf(subject, all, (one) => left.has(one));
     if (unjoined.length > 0) return unjoined;
-    const before = new Set(all.slice(0, all.indexOf(subject)));
-    return all.flatMap((other) => {
-      if (other === subject) return [];
-      const claim = before.has(other) && !left.has(other) ? claimOf(subject, other) : undefined;
+    const earlier = namesakesOf(subject).filter((other) => all.indexOf(other) < all.indexOf(subject));
+    return [...new Set([...left.keys(), ...earlier])].flatMap((other) => {
+      const claim = left.has(other) ? undefined : claimOf(subject, other);
       const stays = left.has(other) && !isApp(other) && !isVariant(other, [subject]);
       return (
         (stays ? dataBondOf(subject, other, tools) : undefined) ??

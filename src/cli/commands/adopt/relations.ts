@@ -2,6 +2,7 @@
 
 import type { ComposeDraft } from '../../../importing/compose/compose.ts';
 import type { ServiceDraft } from '../../../importing/draft.ts';
+import { groupBy } from '../../../lib/group-by.ts';
 import type { Lan } from '../../../model/network/lan-schema.ts';
 import { lansOf } from '../../../model/network/lan.ts';
 import type { HostProject } from './host/projects.ts';
@@ -29,7 +30,30 @@ export interface Access {
   readonly notes: readonly string[];
 }
 
-const unique = (texts: readonly string[]): readonly string[] => [...new Set(texts)];
+/** The plan asks for the same fact of a project many times. */
+export function cached<T>(compute: (subject: Subject) => T): (subject: Subject) => T {
+  const known = new WeakMap<Subject, T>();
+  return (subject) => {
+    const value = known.get(subject) ?? compute(subject);
+    known.set(subject, value);
+    return value;
+  };
+}
+
+/** Returns a function from a project to those of `all` that have one of its keys, in their order. */
+export function matchedBy(
+  all: readonly Subject[],
+  keysOf: (subject: Subject) => readonly string[],
+): (subject: Subject) => readonly Subject[] {
+  const entries = all.flatMap((subject, at) => keysOf(subject).map((key) => ({ key, subject, at })));
+  const byKey = groupBy(entries, ({ key }) => key);
+  return (subject) => {
+    const found = keysOf(subject).flatMap((key) => byKey.get(key) ?? []);
+    return [...new Set(found.sort((a, b) => a.at - b.at).map((one) => one.subject))].filter(
+      (one) => one !== subject,
+    );
+  };
+}
 
 /** The items of a drafted service's lists, as far as the plan reads them. */
 interface Items {
@@ -46,14 +70,17 @@ export const itemsOf = <Field extends keyof Items>(
 
 export const isInCluster = ({ draft }: Subject): boolean => draft?.data.isNew === false;
 
-const networksOf = (subject: Subject): readonly string[] =>
+const networksOf = cached((subject): readonly string[] =>
   [
-    ...subject.project.containers.flatMap(({ networks }) => networks),
-    ...itemsOf(subject, 'networks').map(({ name }) => name),
-  ].filter((name) => !['bridge', 'host', 'none', 'podman'].includes(name));
+    ...new Set([
+      ...subject.project.containers.flatMap(({ networks }) => networks),
+      ...itemsOf(subject, 'networks').map(({ name }) => name),
+    ]),
+  ].filter((name) => !['bridge', 'host', 'none', 'podman'].includes(name)),
+);
 
 export const sharedNetworksOf = (a: Subject, b: Subject): readonly string[] =>
-  unique(networksOf(a).filter((name) => networksOf(b).includes(name)));
+  networksOf(a).filter((name) => networksOf(b).includes(name));
 
 /** Whether its app would still be on this network of the engine. */
 export const staysOn = (subject: Subject, network: string): boolean =>

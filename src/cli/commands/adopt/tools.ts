@@ -8,8 +8,8 @@
 // under Compose, too.
 
 import type { Neighbours } from '../../../importing/other-users.ts';
+import { PathIndex } from '../../../lib/path-index.ts';
 import { isWithin } from '../../../lib/posix-path.ts';
-import { isSystemPath } from '../../../model/services/system-paths.ts';
 import { dataOf, isBelow, isVariant, type Mounted, mountsOf, overlaps, type Place } from './data.ts';
 import { isInCluster, type Subject } from './relations.ts';
 
@@ -32,15 +32,19 @@ const watches = (mount: Mounted, owner: Subject, { path }: Place): boolean =>
   (mount.isReadOnly &&
     (isBackup(mount, owner) ? overlaps(path, mount.path) : isMeter(mount) && path === mount.path));
 
-const coveredBy = (mount: Mounted, owner: Subject, all: readonly Subject[]): readonly Subject[] =>
-  all.filter((one) => one !== owner && dataOf(one).some((place) => watches(mount, owner, place)));
+type Data = PathIndex<{ readonly subject: Subject; readonly place: Place }>;
+
+/** The data of other projects that `mount` watches. */
+const watchedBy = (mount: Mounted, owner: Subject, data: Data): ReturnType<Data['around']> =>
+  data.around(mount.path).filter(({ subject, place }) => subject !== owner && watches(mount, owner, place));
 
 /** A program without a known name must mount the directory of another project, or all data of two. */
-function isOfTool(mount: Mounted, owner: Subject, all: readonly Subject[]): boolean {
-  const covered = isInCluster(owner) ? [] : coveredBy(mount, owner, all);
+function isOfTool(mount: Mounted, owner: Subject, data: Data): boolean {
+  const watched = isInCluster(owner) ? [] : watchedBy(mount, owner, data);
+  const covered = [...new Set(watched.map(({ subject }) => subject))];
   if (covered.length === 0) return false;
   if (isBackup(mount, owner) || fileManagers.test(mount.image)) return true;
-  if (isSystemPath(mount.path) || mediaApps.test(mount.image)) return false;
+  if (mount.isSystem || mediaApps.test(mount.image)) return false;
   if (isMeter(mount) && mount.isReadOnly) return true;
   const parents = mountsOf(owner).filter(({ service }) => service === mount.service);
   const isCovered = ({ path }: Place): boolean => parents.some((one) => isBelow(path, one.path));
@@ -52,11 +56,18 @@ function isOfTool(mount: Mounted, owner: Subject, all: readonly Subject[]): bool
 
 export class Tools {
   readonly #all: readonly Subject[];
+  readonly #data: Data;
   readonly #mounts: ReadonlySet<Mounted>;
 
   constructor(all: readonly Subject[]) {
     this.#all = all;
-    this.#mounts = new Set(all.flatMap((one) => mountsOf(one).filter((mount) => isOfTool(mount, one, all))));
+    this.#data = new PathIndex(
+      all.flatMap((subject) => dataOf(subject).map((place) => ({ subject, place }))),
+      ({ place }) => place.path,
+    );
+    this.#mounts = new Set(
+      all.flatMap((one) => mountsOf(one).filter((mount) => isOfTool(mount, one, this.#data))),
+    );
   }
 
   isTool(subject: Subject): boolean {
@@ -68,7 +79,7 @@ export class Tools {
     const isWatching = (mount: Mounted): boolean =>
       this.#mounts.has(mount) &&
       dataOf(subject).every((place) => !isWithin(mount.path, [place.path]) || watches(mount, other, place));
-    return mountsOf(other).filter((mount) => !isSystemPath(mount.path) && !isWatching(mount));
+    return mountsOf(other).filter((mount) => !mount.isSystem && !isWatching(mount));
   }
 
   neighboursOf(subject: Subject): Neighbours {
@@ -80,7 +91,7 @@ export class Tools {
   among(
     others: readonly Subject[],
     claimsOf = (one: Subject): readonly Mounted[] =>
-      mountsOf(one).filter((mount) => !isSystemPath(mount.path) && !this.#mounts.has(mount)),
+      mountsOf(one).filter((mount) => !mount.isSystem && !this.#mounts.has(mount)),
   ): Neighbours {
     return {
       tools: others
@@ -97,12 +108,12 @@ export class Tools {
   /** T1. A mount of `/` or of the engine's directory keeps nothing on the machine, so it gets the warning, too. */
   warningOf(subject: Subject, isTaken: (other: Subject) => boolean): string | undefined {
     const mounts = mountsOf(subject).filter(
-      (one) => !isMeter(one) && (this.#mounts.has(one) || isSystemPath(one.path)),
+      (one) => !isMeter(one) && (this.#mounts.has(one) || one.isSystem),
     );
-    const isWatched = (place: Place): boolean =>
-      place.volume !== undefined && mounts.some((mount) => watches(mount, subject, place));
     const lost = new Set(
-      this.#all.filter((one) => one !== subject && isTaken(one) && dataOf(one).some(isWatched)),
+      mounts
+        .flatMap((mount) => watchedBy(mount, subject, this.#data))
+        .flatMap((one) => (one.place.volume !== undefined && isTaken(one.subject) ? one.subject.name : [])),
     );
     if (lost.size === 0) return undefined;
     const [backups, files] = ['back up with x-orion.backup', 'reach files with `orion cp`'];
@@ -111,6 +122,6 @@ export class Tools {
       : mounts.every(({ image }) => fileManagers.test(image))
         ? files
         : `${backups}, and ${files}`;
-    return `${subject.name} will see only outdated files in the engine's volumes of ${[...lost].map(({ name }) => name).join(', ')}: ${replacement} instead`;
+    return `${subject.name} will see only outdated files in the engine's volumes of ${[...lost].sort().join(', ')}: ${replacement} instead`;
   }
 }

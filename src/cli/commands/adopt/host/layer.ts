@@ -75,8 +75,8 @@ const tooMuch = (what: string): string =>
 
 /** Throws EngineError or EngineGone. */
 export async function readLayer(engine: Engine, container: Container): Promise<OwnFiles> {
-  const all =
-    (await engine.ask<readonly Change[] | null>({ path: `/containers/${container.Id}/changes` })) ?? [];
+  const listed = await engine.ask<Change[] | null>({ path: `/containers/${container.Id}/changes` });
+  const all = Array.isArray(listed) ? listed : [];
   const mounted = [
     ...(container.Mounts ?? []).map(({ Destination }) => Destination),
     ...Object.keys({ ...container.HostConfig.Tmpfs, ...container.givenFiles }),

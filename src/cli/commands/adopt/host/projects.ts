@@ -123,6 +123,7 @@ export async function readProjects(
   engine: Engine,
   env: Environment,
   imagesOnNode?: ImagesOnNode,
+  onProject?: (done: number, count: number) => void,
 ): Promise<readonly HostProject[]> {
   const [host, found] = await Promise.all([readHost(engine), readContainers(engine)]);
   const withImage = found.filter(hasImage);
@@ -138,9 +139,14 @@ export async function readProjects(
   const groups = [...groupBy(all, (one) => composeLabelOf(one, 'project') ?? one).values()].map(
     (containers): Group => ({ name: projectNameOf(containers), containers, host }),
   );
+  const byApp = groupBy(groups, ({ name }) => validName(name));
   const projects: HostProject[] = [];
   for (const group of groups) {
-    const obstacles = [...obstaclesIn(group), ...nameConflictsOf(group, groups)];
+    onProject?.(projects.length, groups.length);
+    const obstacles = [
+      ...obstaclesIn(group),
+      ...nameConflictsOf(group, byApp.get(validName(group.name)) ?? []),
+    ];
     const isReadable = group.containers.every(hasImage);
     try {
       projects.push(isReadable ? await projectOf(engine, group, obstacles, env) : leftAsIs(group, obstacles));
@@ -229,12 +235,13 @@ const addressesOf = ({ NetworkSettings }: Container): Readonly<Record<string, st
   );
 
 /** The id of a container whose namespace it joins ends with that container, so one of another project is given by its name. */
-function withJoinedNames(container: Container, all: readonly Container[]): Container['HostConfig'] {
+function withJoinedNames(container: Container, containers: readonly Container[]): Container['HostConfig'] {
   const project = composeLabelOf(container, 'project');
-  const containers = all.filter((one) => project === undefined || composeLabelOf(one, 'project') !== project);
   const named = (['NetworkMode', 'PidMode', 'IpcMode'] as const).flatMap((key) => {
-    const owner = joinedIn({ containers }, container.HostConfig[key] ?? '');
-    return owner === undefined ? [] : [[key, `container:${nameOf(owner)}`] as const];
+    const mode = container.HostConfig[key] ?? '';
+    const owner = mode.startsWith('container:') ? joinedIn({ containers }, mode) : undefined;
+    const isForeign = owner && (project === undefined || composeLabelOf(owner, 'project') !== project);
+    return isForeign ? [[key, `container:${nameOf(owner)}`] as const] : [];
   });
   return { ...container.HostConfig, ...Object.fromEntries(named) };
 }
@@ -249,9 +256,9 @@ const projectNameOf = (containers: readonly Container[]): string =>
     .toLowerCase()
     .replaceAll(/[^\w-]/g, '-');
 
-const nameConflictsOf = (group: Group, groups: readonly Group[]): readonly string[] =>
-  groups
-    .filter((other) => other !== group && validName(other.name) === validName(group.name))
+const nameConflictsOf = (group: Group, namesakes: readonly Group[]): readonly string[] =>
+  namesakes
+    .filter((other) => other !== group)
     .flatMap(({ containers }) => containers.filter(isRunning).slice(0, 1))
     .map((other) => `its app would have the same name as that of ${nameOf(other)}: rename a container`);
 
