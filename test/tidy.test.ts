@@ -470,3 +470,10 @@ test('every example is run by a test', () => {
   expect(examples.length).toBeGreaterThan(0);
   expect(examples.filter((name) => !tests.some((text) => text.includes(`examples/${name}`)))).toEqual([]);
 });
+
+test('no pattern crosses line breaks from the start of each line, which takes quadratic time on blank lines', () => {
+  const pattern = /\^(?:\((?:\?:)?)?\\s[*+](?:\\.|[^/\\\n])*\/[a-z]*m/;
+  const sources = files.filter((file) => !/^(?:test|bench)\//.test(file));
+  expect(sources.filter((file) => pattern.test(textOf(file)))).toEqual([]);
+  expect(pattern.test(String(/a|^\s*(b|c)\/:/im))).toBe(true);
+});

@@ -27,7 +27,8 @@ export function parseEnvFile(text: string, file: string): Readonly<Record<string
     const refuse = (why: string): OrionError => new OrionError('INVALID', `${file}:${start + 1}: ${why}`);
     const line = (lines[at] ?? '').trim();
     if (line === '' || line.startsWith('#')) continue;
-    const [, name = '', written] = /^(?:export\s+)?([^=]*?)\s*=(.*)$/s.exec(line) ?? [];
+    const [, key = '', written] = /^(?:export\s+(?!\s))?([^=]*)=(.*)$/s.exec(line) ?? [];
+    const name = key.trimEnd();
     if (written === undefined) throw refuse('write it as NAME=value');
     if (!nameForm.test(name)) throw refuse('the name of a variable has letters, digits and _ alone');
     const quote = /^\s*(["'`])/.exec(written)?.[1];
@@ -42,7 +43,8 @@ export function parseEnvFile(text: string, file: string): Readonly<Record<string
       const next = lines[at];
       if (next === undefined) throw refuse(`the quote ${quote} of ${name} is never closed`);
       quoted += `\n${next}`;
-      end = endOf(quoted, quote);
+      const inLine = endOf(next, quote);
+      if (inLine !== -1) end = quoted.length - next.length + inLine;
     }
     if (!/^\s*(?:#.*)?$/s.test(quoted.slice(end + 1))) {
       throw refuse(`${name} continues after its closing ${quote}: put all of its value in quotes`);
@@ -62,7 +64,7 @@ function endOf(text: string, quote: string): number {
 
 /** A `#` after a space always starts a comment; without a space, programs disagree (V1). */
 function unquoted(written: string, name: string, refuse: (why: string) => OrionError): string {
-  const value = written.replace(/\s+#.*$/s, '').trimStart();
+  const value = written.replace(/(?<!\s)\s+#.*$/s, '').trimStart();
   if (value.includes('#'))
     throw refuse(`programs read the # in ${name} differently: put its value in quotes, as in ${name}='…'`);
   return value;

@@ -70,7 +70,7 @@ const filteringTables = (ruleset: Ruleset, hook: 'input' | 'forward'): readonly 
         /^(ip|inet) /.test(name) && !ofBridges.test(name) && (hook === 'input' || name !== 'inet firewalld'),
     )
     .filter(([, text]) => {
-      const chains = text.split(/^\s*chain /m);
+      const chains = text.split(/^[ \t]*chain /m);
       const hooked = chains.filter((chain) => chain.includes(`hook ${hook} `));
       const called = hooked.some((chain) => /\b(jump|goto)\b/.test(chain))
         ? chains.filter((chain) => !chain.includes(' hook '))

@@ -33,7 +33,7 @@ export function dropInsOf(name: string, system: System): readonly UnitFile[] {
 
 const read = (path: string): UnitFile => ({
   path,
-  text: readFileSync(path, 'utf8').replaceAll(/\s*\\\n\s*/g, ' '),
+  text: readFileSync(path, 'utf8').replaceAll(/(?<!\s)\s*\\\n\s*/g, ' '),
 });
 
 export function directivesIn(text: string): readonly Directive[] {

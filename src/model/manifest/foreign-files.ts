@@ -33,7 +33,7 @@ const isProcess = ([name, command]: [string, unknown]): boolean =>
 
 /** The kind of `text` if it is a configuration program rather than YAML or JSON. */
 export function foreignProgram(text: string): string | undefined {
-  const isModule = /^\s*(?:module\.exports|export\s+default|exports\.\w+)\b/m.test(text);
+  const isModule = /^[ \t]*(?:module\.exports|export\s+default|exports\.\w+)\b/m.test(text);
   return isModule && /\bapps\b\s*:/.test(text) ? 'an ecosystem file of PM2' : undefined;
 }
 

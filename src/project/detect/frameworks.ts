@@ -181,7 +181,7 @@ export function builtBy(project: NodePackage): Built | undefined {
   const files =
     config === undefined ? [] : ['js', 'mjs', 'cjs', 'ts', 'mts'].map((end) => `${config}.config.${end}`);
   const text = files.map((file) => textOf(join(project.directory, file))).join('');
-  const output = framework.output(project, text.replaceAll(/^\s*\/\/.*$/gm, ''));
+  const output = framework.output(project, text.replaceAll(/^[ \t]*\/\/.*$/gm, ''));
   return output && { title, defaultPort, output };
 }
 

@@ -87,7 +87,7 @@ function zoneOf(zones: Zones, { from, device }: Traffic): string | undefined {
 
 /** Rich rules of other forms are ignored. */
 const richRule =
-  /^\s+rule(?: priority="(?<priority>\S+)")?(?: family="\w+")?(?: source address="(?<from>\S+)")?(?: destination address="(?<to>\S+)")?(?: port port="(?<ports>\S+)" protocol="(?<protocol>\w+)")?(?: log.*)? (?<action>accept|reject|drop)/gm;
+  /^[ \t]+rule(?: priority="(?<priority>\S+)")?(?: family="\w+")?(?: source address="(?<from>\S+)")?(?: destination address="(?<to>\S+)")?(?: port port="(?<ports>\S+)" protocol="(?<protocol>\w+)")?(?: log.*)? (?<action>accept|reject|drop)/gm;
 
 /** In the order in which they apply: by priority, and denials first. */
 function rulesOf(zone: string, portsOfService: (name: string) => readonly string[]): readonly Rule[] {

@@ -43,7 +43,7 @@ function checkOf(label: Label, written: string): string {
 export function readFields(text: string, file: string): readonly Field[] {
   const found: { readonly label: Label; readonly line: number; text: string }[] = [];
   let open: (typeof found)[number] | undefined;
-  for (const [at, line] of text.split(/\r*\n|\r/).entries()) {
+  for (const [at, line] of text.split(/\r{0,2}\n|\r/).entries()) {
     const [, word, rest = ''] = labelPattern.exec(line) ?? [];
     const label = labels.find((one) => squeezed(one).toLowerCase() === squeezed(word ?? '').toLowerCase());
     if (label !== undefined) found.push((open = { label, line: at + 1, text: rest }));

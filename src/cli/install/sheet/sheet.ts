@@ -117,7 +117,9 @@ export function readSheet(file: string): Sheet | undefined {
       'USAGE',
       `${file} is neither a backup nor text in UTF-8: if it is a recovery sheet, save it as UTF-8`,
     );
-  return /recovery sheet|^\s*(repository|target)\s*:/im.test(text) ? parseSheet(text, file) : undefined;
+  return /recovery sheet|^[^\S\r\n]*(repository|target)\s*:/im.test(text)
+    ? parseSheet(text, file)
+    : undefined;
 }
 
 /** Throws USAGE. */

@@ -135,7 +135,7 @@ export class Field {
 
   number(): number {
     const text = this.text();
-    if (/^[-+]?(?:\d+\.?\d*|\.\d+)(?:e[-+]?\d+)?$/i.test(text)) return Number(text);
+    if (/^[-+]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[-+]?\d+)?$/i.test(text)) return Number(text);
     throw this.error(`expected a number, not "${text}"`);
   }
 

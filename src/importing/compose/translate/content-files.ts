@@ -32,7 +32,7 @@ function fileOf(member: Member, app: App, item: Field): object {
   if (isScript) addToOption(member, 'executable', [path]);
   else addToOption(member, 'substitute', names);
   const isPrivate = isScript
-    ? showsPassword(content.replaceAll(/^[^$\n]*\$.*/gm, ''))
+    ? showsPassword(content.replaceAll(/^[^$\r\n]*\$.*/gm, ''))
     : names.length > 0 || showsPassword(content);
   const fits = data !== '' && utf8Bytes(data) <= limits.secretBytesMax;
   // A script avoids being a secret, because those are in memory, which many machines mount with `noexec`.

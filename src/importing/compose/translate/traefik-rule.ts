@@ -15,7 +15,7 @@ const matchesMax = 1_000;
 
 /** Undefined for a rule that routes cannot express: only `Host`, `PathPrefix`, `&&`, `||` and brackets are known. `spend` may throw. */
 export function matchesOf(rule: string, spend: (matches: number) => void): readonly Match[] | undefined {
-  const tokens = rule.match(/\w+\((?:\s*(?:`[^`]*`|"[^"]*")\s*,?)+\)|&&|\|\||\S/g) ?? [];
+  const tokens = rule.match(/\b\w+\((?:\s*(?:`[^`]*`|"[^"]*")(?:\s*,)?)+\s*\)|&&|\|\||\S/g) ?? [];
   let isKnown = tokens.length <= tokensMax;
   const skip = (token: string): boolean => isKnown && tokens[0] === token && tokens.shift() !== undefined;
   const either = (): readonly Match[] => {

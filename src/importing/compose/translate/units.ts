@@ -14,7 +14,7 @@ export function secondsOf(field: Field): number {
 
 /** Parses a size such as `512m` or `1.5GB`. All units are binary. */
 export function parseBytes(field: Field): number {
-  const [, count, unit] = /^(-1|\d+\.?\d*) ?(?:([kmgt])i?)?b?$/i.exec(field.text()) ?? [];
+  const [, count, unit] = /^(-1|\d+(?:\.\d*)?) ?(?:([kmgt])i?)?b?$/i.exec(field.text()) ?? [];
   if (count === undefined) throw field.error(`"${field.text()}" is not a size: write 512m or 2g`);
   return Math.floor(
     Number(count) * 1024 ** (unit === undefined ? 0 : 'kmgt'.indexOf(unit.toLowerCase()) + 1),
