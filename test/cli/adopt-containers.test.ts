@@ -97,3 +97,39 @@ test('a container keeps the address that the engine has given it in a LAN, unles
     deviceRules: ['c 189:* rwm'],
   });
 });
+
+test('Nextcloud AIO stays, with the containers that it creates, but its manual installation does not', async () => {
+  const labelled = (name: string, Labels: object): object =>
+    container(name, { Config: { Image: 'app:1', Labels } });
+  const project = 'com.docker.compose.project';
+  const projects = await projectsOf({
+    'nextcloud-aio-mastercontainer': container('nextcloud-aio-mastercontainer'),
+    'nextcloud-aio-database': labelled('nextcloud-aio-database', { [project]: 'nextcloud-aio' }),
+    'nextcloud-aio-redis': labelled('nextcloud-aio-redis', {
+      [project]: 'own',
+      'com.docker.compose.service': 'redis',
+    }),
+  });
+  const reason = expect.stringContaining('belongs to Nextcloud AIO');
+  expect(projects.map(({ name, obstacles }) => [name, obstacles])).toEqual([
+    ['nextcloud-aio', [reason]],
+    ['nextcloud-aio-mastercontainer', [reason]],
+    ['own', []],
+  ]);
+});
+
+test('an option that Docker gives the mounts of older clients holds back no container', async () => {
+  const mounting = (name: string, BindOptions: object): object =>
+    container(name, {
+      HostConfig: {
+        NetworkMode: 'bridge',
+        RestartPolicy: { Name: 'always', MaximumRetryCount: 0 },
+        Mounts: [{ Type: 'bind', Target: '/films', ReadOnly: true, BindOptions }],
+      },
+    });
+  const projects = await projectsOf({
+    a: mounting('a', { ReadOnlyNonRecursive: true }),
+    b: mounting('b', { NonRecursive: true }),
+  });
+  expect(projects.map(({ obstacles }) => obstacles)).toEqual([[], [expect.stringContaining('NonRecursive')]]);
+});

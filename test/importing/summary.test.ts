@@ -33,6 +33,10 @@ test.each<[object, string]>([
   [{ image: 'containrrr/watchtower:1', command: '--http-api-update', volumes }, 'replaces containers'],
   [{ image: 'pyouroboros/ouroboros', environment: ['DOCKER_HOST=tcp://proxy:2375'] }, 'replaces containers'],
   [{ image: 'ghcr.io/nextcloud-releases/all-in-one:latest', volumes }, 'manual installation'],
+  [
+    { image: 'nas.local/aio', container_name: 'nextcloud-aio-mastercontainer', volumes },
+    'manual installation',
+  ],
   [{ command: 'daemon -f label=com.docker.compose.project=app', volumes }, 'com.docker.compose.project'],
   [{ labels: ['ofelia.job-exec.dump.container=shop_db'], volumes }, 'shop_db'],
   [{ command: ['sh', '-c', 'docker exec -i app-proxy-1 reload'], volumes }, 'app-proxy-1'],

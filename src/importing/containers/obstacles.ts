@@ -1,9 +1,19 @@
 // Why containers must stay as they are, whichever file describes them.
 
 import { isLanDriver } from '../../model/network/lan.ts';
+import { aioMasterName } from '../compose/translate/known-failures.ts';
 import { stoppedIn } from './compose-file.ts';
 import { networksOf } from './facts.ts';
-import { type Container, type Group, hasImage, isRunning, nameOf, restarts, serviceOf } from './inspected.ts';
+import {
+  composeLabelOf,
+  type Container,
+  type Group,
+  hasImage,
+  isRunning,
+  nameOf,
+  restarts,
+  serviceOf,
+} from './inspected.ts';
 import { unknownSettingsOf } from './settings.ts';
 
 const managers = [
@@ -11,10 +21,20 @@ const managers = [
   ['io.kubernetes.pod.', 'Kubernetes'],
 ] as const;
 
-export const obstaclesIn = (group: Group): readonly string[] =>
-  group.containers.flatMap((container) =>
+export function obstaclesIn(group: Group): readonly string[] {
+  if (group.containers.some(isOfAio))
+    return [
+      "it belongs to Nextcloud AIO, whose master container needs its own name, and creates the others itself: orion can run AIO's manual installation",
+    ];
+  return group.containers.flatMap((container) =>
     reasonsOf(container, group).map((why) => `${nameOf(container)} ${why}`),
   );
+}
+
+/** The master may be stopped, or in another project. Compose has created the containers of the manual installation, which have such names, too. */
+const isOfAio = (container: Container): boolean =>
+  nameOf(container) === aioMasterName ||
+  (nameOf(container).startsWith('nextcloud-aio-') && composeLabelOf(container, 'service') === undefined);
 
 function reasonsOf(container: Container, group: Group): readonly string[] {
   const { AutoRemove, RestartPolicy } = container.HostConfig;

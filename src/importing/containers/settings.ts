@@ -64,10 +64,11 @@ const known = new Set([
   ...`${translated} ${irrelevant}`.split(/\s+/),
 ]);
 
-/** The volume itself has the last two. */
-const knownOfMounts = 'Propagation CreateMountpoint SizeBytes Mode NoCopy Subpath DriverConfig Labels'.split(
-  ' ',
-);
+/** Docker sets ReadOnlyNonRecursive itself for clients of an API before 1.44. The volume itself has the last two. */
+const knownOfMounts =
+  'Propagation CreateMountpoint ReadOnlyNonRecursive SizeBytes Mode NoCopy Subpath DriverConfig Labels'.split(
+    ' ',
+  );
 
 /** S1. By their names in `docker inspect`. */
 export function unknownSettingsOf({ Config, HostConfig }: Container): readonly string[] {

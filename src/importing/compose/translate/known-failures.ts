@@ -8,6 +8,11 @@ import { healers, updaters } from './updaters.ts';
 const replaces =
   'It replaces containers, which only orion may do: remove it, and set `x-orion: { update: auto }`.';
 
+/** Nextcloud AIO exits unless its container has this name, so the name identifies it, whichever registry its image is from. */
+export const aioMasterName = 'nextcloud-aio-mastercontainer';
+const aioProblem =
+  "It requires its container's and its volume's names, and starts Nextcloud outside orion: use the Compose file of its manual installation.";
+
 /** Clients of the engine, by their image without its tag. */
 const clients: readonly (readonly [image: RegExp, problem: string])[] = [
   [updaters, replaces],
@@ -19,10 +24,7 @@ const clients: readonly (readonly [image: RegExp, problem: string])[] = [
     /(?:^|\/)(?:sablier|lazytainer|containernursery)$/,
     'It stops idle containers, which orion starts again: remove it, and use scale.min: 0 in a manifest.',
   ],
-  [
-    /(?:^|\/)nextcloud(?:-releases)?\/all-in-one$/,
-    "It requires its container's and its volume's names, and starts Nextcloud outside orion: use the Compose file of its manual installation.",
-  ],
+  [/(?:^|\/)nextcloud(?:-releases)?\/all-in-one$/, aioProblem],
   [
     /(?:^|\/)mailcow\/dockerapi$/,
     "It finds the containers of Mailcow by Compose's labels, which orion does not set. Mailcow needs Compose.",
@@ -52,8 +54,11 @@ export function markKnownFailures(app: App, labels: ReadonlyMap<Member, Readonly
     const isClient =
       withSocket.has(member.title) || withSocket.has(proxy) || (withSocket.size > 0 && names.has(proxy));
     if (!isClient || onlyMonitors(member)) continue;
+    const isAio = containerNameOf(app.project, member.title) === aioMasterName;
     const problem =
-      clients.find(([pattern]) => pattern.test(image))?.[1] ?? lookupOf(member, names, labels.get(member));
+      (isAio ? aioProblem : undefined) ??
+      clients.find(([pattern]) => pattern.test(image))?.[1] ??
+      lookupOf(member, names, labels.get(member));
     if (problem !== undefined) member.draft.todo(problem);
   }
 }
