@@ -410,9 +410,10 @@ export class OrionClient {
   /** Stops all services of an app in one write. */
   async stopApp(
     name: string,
-    options: WriteOptions & { readonly eject?: boolean } = {},
+    options: WriteOptions & { readonly eject?: boolean; readonly ejecting?: boolean } = {},
   ): Promise<ApplyResponse> {
-    return this.#write('POST', `${appPath(name)}/stop`, { eject: options.eject }, options);
+    const { eject, ejecting } = options;
+    return this.#write('POST', `${appPath(name)}/stop`, { eject, ejecting }, options);
   }
 
   async startApp(name: string, options: WriteOptions = {}): Promise<ApplyResponse> {

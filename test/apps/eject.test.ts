@@ -240,6 +240,18 @@ describe.skipIf(!canRunApps || compose === undefined)('orion eject', { shuffle: 
     expect(await page()).toContain('dark');
   });
 
+  test('a second ejection is refused, and the status reports a killed one until the app starts', async () => {
+    const twice = `mkfifo first.log; $orion eject app/shop first 2> first.log &
+      while read line; do case $line in copying*) kill -s STOP $!; break;; esac; done < first.log
+      $orion eject app/shop second 2>&1; kill -s KILL $!; wait; $orion status`;
+    expect((await shell(lab.node, twice)).stdout).toMatch(
+      /^error: another orion eject of app\/shop runs.*\n[^]*shop is stopped for an ejection/,
+    );
+    await orion('start', 'app/shop');
+    expect((await shell(lab.node, '$orion status')).stdout).not.toContain('ejection');
+    await lab.cluster.until('the shop runs', () => orion('exec', 'shop-web', '--', 'true'));
+  });
+
   test('Compose continues with the own files, in place of the original containers', async () => {
     const [output, text] = await ejectShop(lab.node, 'own');
     expect(output).not.toContain('is written from the app');

@@ -1,8 +1,10 @@
 // `orion status`. test/e2e/takeover.test.ts runs it on real machines.
 
 import { describe, expect, test } from 'vitest';
+import { ejectionLock, exclusively } from '../../src/cli/machine-lock.ts';
 import { collectionOf, objectKinds } from '../../src/model/kinds.ts';
 import type { OrionObject, Service } from '../../src/model/objects.ts';
+import { ejectingAnnotation } from '../../src/model/services/compose-names.ts';
 import { ago, metadata, node, replica, service } from '../tui/demo.ts';
 import { FakeApi } from './fake-api.ts';
 import { orion, type Outcome } from './terminal.ts';
@@ -250,4 +252,21 @@ test('an alert with many subjects is one cause', async () => {
   const outcome = await status([node('pi-1'), alert('disk-filling', {}, ...names.slice(0, 30))]);
   expectOneScreen(outcome);
   expect(outcome.stdout).toMatch(/1 problem[^]*fires 30 times[^]*orion describe alert\/disk-filling\n$/);
+});
+
+test('an app that an ejection has stopped needs a user, unless that command runs on this machine', async () => {
+  const stopped = app('ejected-shop', {}, { stopped: true });
+  const items = [
+    node('pi-1'),
+    { ...stopped, metadata: { ...stopped.metadata, annotations: { [ejectingAnnotation]: 'true' } } },
+  ];
+  expect(await status(items)).toMatchObject({
+    exitCode: 1,
+    stdout: expect.stringMatching(/ejection that has not finished[^]*orion start app\/ejected-shop/),
+  });
+  if (process.platform !== 'linux') return;
+  expect(await exclusively(ejectionLock('ejected-shop'), 'taken', () => status(items))).toMatchObject({
+    exitCode: 0,
+    stdout: expect.stringContaining('In progress: ejected-shop'),
+  });
 });

@@ -4,13 +4,14 @@ import { type AppMembers, appNamed } from '../../model/apps.ts';
 import type { ApplyResult, ObjectChange } from '../../model/command.ts';
 import type { Service } from '../../model/objects.ts';
 import { pastedFormName } from '../../model/pasted-form.ts';
+import { isEjecting } from '../../model/services/compose-names.ts';
 import { isCompleted } from '../../model/services/replica.ts';
 import { startsAgain } from '../../server/state/apply/ended-services.ts';
 import { startJobs, stopJobs } from '../../server/state/apply/job-stop.ts';
 import { applyManifests } from '../../server/state/apply/manifest.ts';
 import { restartService, undoService } from '../../server/state/apply/service.ts';
 import { deleteSetting } from '../../server/state/apply/setting.ts';
-import { markEjected, startService, stopService } from '../../server/state/apply/stopping.ts';
+import { markEjection, startService, stopService } from '../../server/state/apply/stopping.ts';
 import { type CommandOf, refused } from '../../server/state/apply/validate.ts';
 import type { Rule } from '../../server/state/command-roles.ts';
 import type { Applier, FeatureState, SectionApplier } from '../../server/state/feature.ts';
@@ -35,7 +36,7 @@ export const appActionState = {
   },
   // Each object that a command changes is checked, too (change-roles.ts).
   roles: {
-    'app.stop': { name: allServices, eject: 'developer' },
+    'app.stop': { name: allServices, eject: 'developer', ejecting: 'developer' },
     'app.start': { name: allServices },
     'app.restart': { name: allServices, pull: 'developer' },
     'app.undo': { name: 'developer', revision: 'developer' },
@@ -76,11 +77,13 @@ function changeServices(
 
 const isStopped = ({ spec }: Service): boolean => spec.stopped === true;
 
-function stopApp(overlay: Overlay, app: AppMembers, { eject }: CommandOf<'app.stop'>): ApplyResult {
+function stopApp(overlay: Overlay, app: AppMembers, { eject, ejecting }: CommandOf<'app.stop'>): ApplyResult {
   stopJobs(overlay, app.name);
   return changeServices(app, (name, service) => {
     const result = isStopped(service) ? undefined : stopService(overlay, { kind: 'service.stop', name });
-    if (eject === true && overlay.level >= 6) markEjected(overlay, name);
+    // An ejection does not interrupt a service that the user has stopped.
+    const isInterrupted = ejecting === true && (!isStopped(service) || isEjecting(service));
+    if (overlay.level >= 6) markEjection(overlay, name, { isEjected: eject === true, isInterrupted });
     return result;
   });
 }

@@ -83,8 +83,13 @@ export const appActionRoutes: readonly Handler[] = [
   ),
 
   handle(appActionSpec.stop, async (call) => {
-    const { eject } = await call.readBody();
-    return run(call, { kind: 'app.stop', name: call.params.name, ...(eject === true && { eject }) });
+    const { eject, ejecting } = await call.readBody();
+    return run(call, {
+      kind: 'app.stop',
+      name: call.params.name,
+      ...(eject === true && { eject }),
+      ...(ejecting === true && { ejecting }),
+    });
   }),
 
   handle(appActionSpec.restart, async (call) => {

@@ -3,7 +3,7 @@
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
 
 export type AppCommand =
-  | { readonly kind: 'app.stop'; readonly name: string; readonly eject?: true }
+  | { readonly kind: 'app.stop'; readonly name: string; readonly eject?: true; readonly ejecting?: true }
   | { readonly kind: 'app.start'; readonly name: string }
   | { readonly kind: 'app.restart'; readonly name: string; readonly pull?: true }
   /** `revision`: a log index; each service returns to the workload that it had then. Default: undo the last change. */

@@ -9,6 +9,11 @@ export const containerNameLabel = 'orion/container-name';
 /** An annotation from `orion eject` until the next start. Compose needs the names meanwhile. */
 export const ejectedAnnotation = 'orion/ejected';
 
+/** An annotation while `orion eject` has the service stopped for its copy. It remains if that command is killed. */
+export const ejectingAnnotation = 'orion/ejecting';
+
+export const isEjecting = ({ metadata }: Service): boolean => ejectingAnnotation in metadata.annotations;
+
 /** An annotation of an app that release 0.5.0 has adopted or converted. */
 export const keepsOriginalsAnnotation = 'orion/keeps-originals';
 

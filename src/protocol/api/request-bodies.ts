@@ -69,6 +69,10 @@ export const bodySchemas = {
       .boolean()
       .optional()
       .describe('Also remove its containers, so that Compose can use their names until the app is started.'),
+    ejecting: z
+      .boolean()
+      .optional()
+      .describe('It stops for an ejection, which counts as unfinished until the next stop or start.'),
   }),
   StartBody: z.strictObject({}),
   CordonBody: z.strictObject({}),

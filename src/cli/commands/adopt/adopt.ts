@@ -19,6 +19,7 @@ import { printable } from '../../../views/text.ts';
 import { agrees, confirm } from '../../confirm.ts';
 import { exitFailed, exitInterrupted, exitOk } from '../../exit.ts';
 import { isTerminal } from '../../is-terminal.ts';
+import { adoptionLock, exclusively } from '../../machine-lock.ts';
 import { ImportingCommand, type ImportRequest } from '../services/importing-command.ts';
 import { restoreOriginals } from '../services/protect/paths.ts';
 import { settledApp } from '../services/protect/progress.ts';
@@ -45,7 +46,7 @@ import { offersOf, type Post, Retirement, separate } from './replacement.ts';
 import { SharedData } from './shared-data.ts';
 import { assumedCluster, type Setting } from './subjects.ts';
 import { planViews } from './table.ts';
-import { despiteHangup, exclusively } from './undisturbed.ts';
+import { despiteHangup } from './undisturbed.ts';
 
 /** How the start of an app has failed. `refused`: before anything was sent to the cluster. `detached`: by Ctrl-C. */
 type End = 'refused' | 'unready' | 'error' | 'detached';
@@ -111,7 +112,8 @@ export class AdoptCommand extends ImportingCommand {
 
   protected override run(): Promise<void> {
     this.timeoutMs();
-    return this.dryRun ? this.#adopt() : exclusively(() => this.#adopt());
+    const refusal = 'another orion adopt runs on this machine: wait for its end';
+    return this.dryRun ? this.#adopt() : exclusively(adoptionLock, refusal, () => this.#adopt());
   }
 
   async #adopt(): Promise<void> {

@@ -31,8 +31,12 @@ const isStopped = ({ status }: Job): boolean => status.stopped !== undefined;
 
 const startsItself = ({ spec }: Job): boolean => (spec.schedule ?? spec.triggers ?? spec.after) !== undefined;
 
-export async function stopApp(client: OrionClient, { name }: AppMembers): Promise<AppOutcome> {
-  await client.stopApp(name);
+export async function stopApp(
+  client: OrionClient,
+  { name }: AppMembers,
+  options: Parameters<OrionClient['stopApp']>[1] = {},
+): Promise<AppOutcome> {
+  await client.stopApp(name, options);
   const { services, jobs } = await readApp(client, name);
   const stopped = [...services, ...jobs.filter(isStopped)];
   return {

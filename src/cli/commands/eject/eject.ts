@@ -3,6 +3,7 @@
 // E1. Everything but the volumes is checked and copied before the app stops, and they are read once it no longer writes to them.
 // E2. After a failure, the directory is empty, and what ran before runs again. compose.yaml is written last, so a killed command
 //     leaves no directory that Compose would start on half of the data.
+// E3. The cluster marks the app from its stop until the end, so that `orion status` reports a killed command.
 
 import { Option } from 'clipanion';
 import { join } from 'node:path';
@@ -24,6 +25,7 @@ import { exitInterrupted } from '../../exit.ts';
 import { thisSystem } from '../../install/system.ts';
 import { type Caller, callerOf } from '../../install/user.ts';
 import { interruptible } from '../../interruptible.ts';
+import { ejectionLock, exclusively } from '../../machine-lock.ts';
 import { ClientCommand } from '../../orion-command.ts';
 import { readProject } from '../services/kept-compose.ts';
 import {
@@ -72,15 +74,24 @@ export class EjectCommand extends ClientCommand {
     else this.#caller.as(() => super.finish());
   }
 
-  protected override async run(): Promise<void> {
+  protected override run(): Promise<void> {
+    const name = appNameIn(this.word) ?? this.word;
+    const refusal = `another orion eject of app/${name} runs on this machine: wait for its end`;
+    return exclusively(ejectionLock(name), refusal, () => this.#run(name));
+  }
+
+  async #run(name: string): Promise<void> {
     const client = this.client();
-    const app = await readApp(client, appNameIn(this.word) ?? this.word);
+    const app = await readApp(client, name);
     await assertEjectable(client, app);
     const volumes = await readVolumes(client, app);
     await interruptible(async ({ signal }) => {
       const directory = await EjectDirectory.create(this.target, signal);
+      const refusal = `another orion eject fills ${this.target}: name a new directory`;
       try {
-        await this.#eject(app, volumes, { client, directory, signal });
+        await exclusively(ejectionLock(directory.pathOf('.')), refusal, () =>
+          this.#eject(app, volumes, { client, directory, signal }),
+        );
       } catch (error) {
         await directory.clear(); // E2
         if (!signal.aborted) throw error;

@@ -34,7 +34,7 @@ export async function whileStopped(
   try {
     if (running.length > 0)
       say(`stopping app/${app.name}; if this command is killed: orion start app/${app.name}`);
-    const { services, warnings } = await stopApp(client, app);
+    const { services, warnings } = await stopApp(client, app, { ejecting: true });
     for (const warning of warnings) say(`warning: ${warning}`);
     await waitForEnd(client, app, signal);
     await work(async () => {

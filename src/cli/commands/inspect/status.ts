@@ -11,6 +11,7 @@ import { exitFailed } from '../../exit.ts';
 import { askSheetProblem } from '../../install/sheet/check.ts';
 import { OutputCommand } from '../../orion-command.ts';
 import { renderStatus } from '../../output/status.ts';
+import { withUnfinished } from './unfinished.ts';
 
 /** Those that can have a problem, and those that explain the problems of services and jobs. */
 const collections = shownKinds
@@ -39,7 +40,8 @@ export class StatusCommand extends OutputCommand {
     if (!isReplaced) world.cluster = cluster;
     const sheet = isReplaced ? undefined : await askSheetProblem(client);
     const isInsecure = hasQuorum(cluster) && (await client.security()).mode !== 'locked';
-    const status = statusOf({ cluster, world, sheet, isInsecure, wallMs: Date.now() });
+    const ofCluster = statusOf({ cluster, world, sheet, isInsecure, wallMs: Date.now() });
+    const status = await withUnfinished(ofCluster, [...world.services.values()], this.context.env);
     await this.show(status, {
       table: renderStatus,
       names: ({ problems }) => problems.map(({ object }) => object),

@@ -7,9 +7,10 @@
 
 import type { ApplyResult } from '../../../model/command.ts';
 import type { Service, ServiceSpec } from '../../../model/objects.ts';
-import { ejectedAnnotation } from '../../../model/services/compose-names.ts';
+import { ejectedAnnotation, ejectingAnnotation } from '../../../model/services/compose-names.ts';
 import { activeUpdate, awaitsUpdate } from '../../../model/services/updates.ts';
 import type { Overlay } from '../overlay.ts';
+import { same } from '../same.ts';
 import { withField } from '../with-field.ts';
 import { startsAgain } from './ended-services.ts';
 import { maybeStartJobs } from './job-stop.ts';
@@ -33,12 +34,22 @@ export function stopService(overlay: Overlay, command: CommandOf<'service.stop'>
 const stopped = (service: Service): Service =>
   withResumes({ ...service, spec: { ...service.spec, stopped: true } }, undefined);
 
-/** For a stopped service. Its next start ends that. */
-export function markEjected(overlay: Overlay, name: string): void {
+/** For a stopped service. Its next start removes both marks. */
+export function markEjection(
+  overlay: Overlay,
+  name: string,
+  { isEjected, isInterrupted }: Readonly<Record<'isEjected' | 'isInterrupted', boolean>>,
+): void {
   const service = overlay.get('service', name);
   if (service === undefined) return;
-  const annotations = { ...service.metadata.annotations, [ejectedAnnotation]: 'true' };
-  overlay.put('service', { ...service, metadata: { ...service.metadata, annotations } });
+  const { [ejectingAnnotation]: _ejecting, ...others } = service.metadata.annotations;
+  const annotations = {
+    ...others,
+    ...(isEjected && { [ejectedAnnotation]: 'true' }),
+    ...(isInterrupted && { [ejectingAnnotation]: 'true' }),
+  };
+  if (!same(annotations, service.metadata.annotations))
+    overlay.put('service', { ...service, metadata: { ...service.metadata, annotations } });
 }
 
 export function startService(overlay: Overlay, command: CommandOf<'service.start'>): ApplyResult {
@@ -50,7 +61,11 @@ export function startService(overlay: Overlay, command: CommandOf<'service.start
   }
   return change(overlay, command, (service) => {
     if (service.spec.stopped !== true) return service;
-    const { [ejectedAnnotation]: _ejected, ...annotations } = service.metadata.annotations;
+    const {
+      [ejectedAnnotation]: _ejected,
+      [ejectingAnnotation]: _ejecting,
+      ...annotations
+    } = service.metadata.annotations;
     const started = withNewDeadline(overlay, {
       ...service,
       metadata: { ...service.metadata, annotations },
