@@ -17,6 +17,8 @@ export interface AnonymousVolumes {
   readonly stranded: readonly string[];
   /** The services of whose VOLUMEs the node knows nothing, because it has neither their image nor a container. */
   readonly unknown: readonly string[];
+  /** By volume: the volume of the engine that its only container has now, also if it has been converted. */
+  readonly sources: ReadonlyMap<string, string>;
 }
 
 interface Path extends Pick<Candidate, 'title' | 'volume' | 'fromImage'> {
@@ -100,5 +102,10 @@ export function anonymousVolumesOf(
     const { imagePaths, volumes = [] } = leftovers?.services[at] ?? {};
     return imagePaths === undefined && volumes.length === 0;
   });
-  return { candidates, rows, stranded, unknown: unknown.map(({ name }) => name) };
+  const sources = new Map(
+    paths.flatMap(({ volume, sources: [only, ...others] }) =>
+      only === undefined || others.length > 0 ? [] : [[volume, only] as const],
+    ),
+  );
+  return { candidates, rows, stranded, unknown: unknown.map(({ name }) => name), sources };
 }

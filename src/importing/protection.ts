@@ -24,6 +24,7 @@ import { formatBytes } from '../views/text.ts';
 import type { DataReport, Fate, HostPath } from './compose/translate/storage.ts';
 import {
   followersOf,
+  type ForeignMount,
   isOfProject,
   type Neighbours,
   otherUsersOf,
@@ -424,10 +425,13 @@ function assertStopped({ title, path }: Candidate, finding: Finding, situation: 
     const isOwn = one.project === undefined ? path?.obstacle === undefined : isOfProject(one, situation);
     return one.isRunning && one.parent === undefined && (path === undefined || (one.isWritable && isOwn));
   });
-  if (user === undefined) return;
+  if (user !== undefined) throw stillRunning(user, title, situation.node);
+}
+
+export function stillRunning(user: ForeignMount, title: string, node: string | undefined): OrionError {
   const hint = user.project === undefined ? 'stop it' : `run \`docker compose -p ${user.project} stop\``;
-  throw refusal(
-    `The container ${user.container} on ${situation.node} ${user.isWritable ? 'can write to' : 'reads'} ${title}: ${hint} first`,
+  return refusal(
+    `The container ${user.container} on ${node} ${user.isWritable ? 'can write to' : 'reads'} ${title}: ${hint} first`,
   );
 }
 

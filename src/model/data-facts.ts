@@ -24,6 +24,7 @@ import {
   unprotectedLabel,
 } from './volumes/conversion.ts';
 import { failsOverByItself } from './volumes/policy.ts';
+import { isRefillable } from './volumes/returning.ts';
 
 /** The label with which `orion start` of 0.3.0 kept an app on the node that has its files. Its value is the name of that node. */
 export const nodeLabel = 'orion/node';
@@ -78,6 +79,8 @@ const volumeFactsSchema = z.object({
   name: z.string(),
   owner: z.string().optional(),
   hasData: z.boolean(),
+  /** A conversion may replace that data (N3 of volumes/conversion.ts). */
+  isRefillable: z.literal(true).optional(),
   isAutomatic: z.boolean(),
   /** Its owner runs from an imported file. */
   isImported: z.boolean(),
@@ -185,7 +188,8 @@ function serviceFactsOf(service: Service): ServiceFacts {
   };
 }
 
-function volumeFactsOf({ metadata, spec, status }: Volume, imported: ReadonlySet<string>): VolumeFacts {
+function volumeFactsOf(volume: Volume, imported: ReadonlySet<string>): VolumeFacts {
+  const { metadata, spec, status } = volume;
   const { name, owner } = metadata;
   const { app = '', node = '', source, isFile, links, keepsDisk } = status.original ?? {};
   const original = source && {
@@ -201,6 +205,7 @@ function volumeFactsOf({ metadata, spec, status }: Volume, imported: ReadonlySet
     name,
     ...(owner !== undefined && { owner }),
     hasData: status.phase === 'ready',
+    ...(isRefillable(volume) && { isRefillable: true }),
     isAutomatic: failsOverByItself(spec),
     isImported: imported.has(owner ?? ''),
     ...(original && { original }),

@@ -87,7 +87,7 @@ describe.skipIf(process.platform !== 'linux')('a converted path', () => {
   });
 
   test('keeps what the user has written since its return', async () => {
-    const { at, put, read, request } = machine();
+    const { at, put, read, request, order } = machine();
     await request();
     await returnPaths(at('agent'), false);
     const returnedMs = Date.now();
@@ -97,6 +97,10 @@ describe.skipIf(process.platform !== 'linux')('a converted path', () => {
     });
     await expect(request()).rejects.toThrow('have changed since');
     expect(read('notes/data/rows')).toBe('july');
+
+    // A new conversion has read that.
+    await request({ order: { ...order, readAt: new Date().toISOString() } });
+    expect(fs.readdirSync(at('notes/data'))).toEqual(['ORION-README.txt']);
   });
 
   test('follows its project only to its own note', async () => {

@@ -120,8 +120,10 @@ describe.skipIf(!canRunApps)('orion adopt', () => {
       cli('restart', '-t0', 'shop-db-1');
       cli('exec', 'shop-db-1', 'sh', '-c', 'echo 3 > /data/late');
       await interrupt(directory, /volume\/shop/, 'SIGKILL');
+      expect((await attempt('status')).stdout).toContain('The adoption of shop has not finished');
       await interrupt(directory, /service\/shop/, 'SIGKILL');
       await orion('adopt', '--yes', directory);
+      expect((await attempt('status')).stdout).not.toContain('adoption');
       expect(await rowsAt(8101)).toBe('shop');
       expect(await orion('exec', 'shop-db', '--', 'cat', '/data/rows', '/data/late', '/note')).toBe(
         '1\n3\n4\n',
@@ -187,7 +189,13 @@ describe.skipIf(!canRunApps)('orion adopt', () => {
       expect(['never-web-1', 'never-a-1'].map(stateOf)).toEqual(['running always', 'running always']);
       expect(await rowsAt(8102)).toBe('never');
       expect(await orion('get', 'volumes')).toContain('never-data');
-      expect(await orion('adopt', '--yes', directory)).toContain('volumes of it from earlier');
+
+      // The next try copies what Compose has written since, and keeps the first copy.
+      await up('never', { web: serving(8102), a: side });
+      cli('exec', 'never-web-1', 'sh', '-c', 'echo -n later > /data/rows');
+      await orion('adopt', '--yes', directory);
+      expect(await rowsAt(8102)).toBe('later');
+      expect(await orion('volume', 'history', 'app/never')).toContain('superseded');
     });
 
     test('Watchtower runs on for a project that returns, and is removed once none needs it', async () => {

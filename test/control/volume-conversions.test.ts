@@ -191,3 +191,61 @@ test('it is refused for another node, during another conversion, and for a volum
     message: expect.stringMatching(/has data already/),
   });
 });
+
+const rows: Converted = { volume: 'data', source: { kind: 'docker', volume: 'shop_rows' } };
+const onVolume: Members = { db: { mounts: [{ volume: 'data', target: '/db' }] } };
+
+/** The data of an app that does not exist yet is in a volume, as after a killed `orion start`. */
+async function converted(one: Converted): Promise<OperationWorld> {
+  const world = await running();
+  world.run({ kind: 'app.delete', name: 'shop' });
+  await world.settle();
+  await convert(world, [one]);
+  return world;
+}
+
+test('a volume is filled again until its app has worked on it', async () => {
+  const world = await converted(rows);
+  const stages = [world.volume().original?.stage];
+  await convert(world, [rows]);
+  expect(world.volume().epoch).toBe(2);
+
+  world.run(applyingApp(onVolume, { together: true }));
+  stages.push(world.volume().original?.stage);
+  expect(begin(world, [rows])).toMatchObject({ code: 'CONFLICT' });
+  world.run({ kind: 'app.delete', name: 'shop' });
+  await world.settle();
+  stages.push(world.volume().original?.stage);
+  await convert(world, [rows]);
+
+  await world.deployApp(onVolume, { together: true });
+  world.run({ kind: 'app.delete', name: 'shop' });
+  await world.settle();
+  expect([...stages, world.volume().original?.stage]).toEqual(['copied', 'tried', 'tried', undefined]);
+  expect(begin(world, [rows])).toMatchObject({ message: expect.stringMatching(/has data already/) });
+});
+
+test('a second copy ends without a change if an app mounts the volume meanwhile', async () => {
+  const world = await converted(rows);
+  expect(begin(world, [rows])).toEqual({ kind: 'done' });
+  await world.deployApp(onVolume, { together: true });
+  await world.complete();
+  expect(world.volume()).toMatchObject({ epoch: 1, results: [{ error: expect.stringMatching(/has data/) }] });
+});
+
+test('a path that gets the files of its volume back may fill it again, until a user imports other data', async () => {
+  const world = await running();
+  await convert(world);
+  expect(world.volume().original?.stage).toBeUndefined();
+  world.run({ kind: 'app.delete', name: 'shop' });
+  await world.settle();
+  expect(world.volume().original?.stage).toBe('copied');
+  world.begin({
+    operation: 'import',
+    name: 'data',
+    to: 'n1',
+    sources: { data: { kind: 'path', path: '/other' } },
+  });
+  await world.complete();
+  expect([world.volume().epoch, world.volume().original?.stage]).toEqual([2, undefined]);
+});

@@ -25,6 +25,8 @@ import { contains, findHardLinked, type ResolvedPath, resolvePath } from './shar
 
 type RequestedOriginal = SurveyBody['originals'][number];
 
+type Edit = Pick<Finding, 'edited' | 'isPartlySearched'>;
+
 /** What all findings of one survey need. */
 interface Others {
   readonly mounts: Promise<readonly LocatedMount[]>;
@@ -37,6 +39,7 @@ export class Surveyor {
   // One survey waits for several of these, so each must stay until the last one is done.
   readonly #sizes = new Measurements<number>({ isKept: true });
   readonly #hardLinks = new Measurements<string[]>({ isKept: true });
+  readonly #edits = new Measurements<Edit>({ isKept: false });
   readonly #recognitions = new Measurements<Awaited<ReturnType<typeof findFormers>>>({ isKept: false });
 
   constructor(surroundings: Surroundings, volumes: Pick<VolumeReconciler, 'place' | 'layout' | 'paths'>) {
@@ -63,13 +66,14 @@ export class Surveyor {
           ),
       ...originals.map((one) => this.#inspect(one, others)),
     ]);
-    const lacksSize = ({ kind, refusal, bytes }: Finding, at: number): boolean =>
+    const isPending = ({ kind, refusal, bytes, isPartlySearched }: Finding, at: number): boolean =>
       originals[at]?.measures === true &&
-      ['directory', 'file'].includes(kind) &&
-      (refusal ?? bytes) === undefined;
+      (originals[at].editedSince === undefined
+        ? ['directory', 'file'].includes(kind) && (refusal ?? bytes) === undefined
+        : isPartlySearched === true);
     return {
       findings,
-      isMeasuring: unfinished === undefined || recognised === undefined || findings.some(lacksSize),
+      isMeasuring: unfinished === undefined || recognised === undefined || findings.some(isPending),
       spareBytes: (await spareBytesIn(place)) + (unfinished ?? 0),
       ...(neighbours.length > 0 && { realPaths: others.neighbours.map(({ path }) => path) }),
       ...(paths.length > 0 && recognised && { recognised }),
@@ -93,7 +97,11 @@ export class Surveyor {
       const { source, path } = await findOriginal(original, this.#surroundings);
       const stats = fs.statSync(path);
       const kind = stats.isFile() ? 'file' : 'directory';
-      if (editedSince !== undefined) return { kind, ...(await findEdit(path, record?.time ?? editedSince)) };
+      if (editedSince !== undefined) {
+        // The return of a path has renamed its files.
+        const since = record !== undefined && record.time > editedSince ? record.time : editedSince;
+        return { kind, ...(await (measures ? this.#editOf(path, since) : findQuickly(path, since))) };
+      }
       const location = await resolvePath(path);
       const found: Finding = {
         kind,
@@ -126,6 +134,13 @@ export class Surveyor {
         error instanceof MissingSource || (error instanceof EngineGone && !mayBeOnDisk(original));
       return isMissing ? { kind: 'missing' } : { kind: 'directory', refusal: messageOf(error) };
     }
+  }
+
+  async #editOf(path: string, since: string): Promise<Edit> {
+    const found = await this.#edits.resultOf(JSON.stringify([path, since]), (signal) =>
+      findEdit(path, since, { ...bulkTool, signal }),
+    );
+    return found ?? { isPartlySearched: true };
   }
 
   /** The places for volumes that are on the file system of `location`. */
@@ -192,12 +207,14 @@ function assertNoLinks(root: string, realRoot: string, inner: readonly string[])
 }
 
 /** The first file that has changed since `time`, or else the first directory. */
-async function findEdit(path: string, time: string): Promise<Pick<Finding, 'edited' | 'isPartlySearched'>> {
+async function findEdit(path: string, time: string, options: Parameters<typeof run>[1]): Promise<Edit> {
   for (const type of ['f', 'd']) {
     const command = ['find', path, '-xdev', '-type', type, '-newerct', time, '-print0', '-quit'];
-    const found = await run(command, { ...quickTool, timeoutMs: waitMs }).catch(() => undefined);
-    if (found === undefined) return { isPartlySearched: true };
+    const found = await run(command, options);
     if (found !== '') return { edited: found.slice(0, -1) };
   }
   return {};
 }
+
+const findQuickly = (path: string, time: string): Promise<Edit> =>
+  findEdit(path, time, { ...quickTool, timeoutMs: waitMs }).catch(() => ({ isPartlySearched: true }));

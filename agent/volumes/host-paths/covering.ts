@@ -53,7 +53,7 @@ function hasOwnNote(path: string, record: PathRecord): boolean {
   );
 }
 
-/** The user may have worked with a returned path, such as under Compose. Those files are newer than the volume's. */
+/** The user may have worked with a returned path, such as under Compose. Those files are newer than the volume's, until a conversion reads them. */
 function assertUnchanged({ path, time }: PathRecord): void {
   if (statsOf(path) === undefined) return;
   const { stdout } = tryRunSync(['find', path, '-xdev', '-newerct', time, '-print', '-quit'], bulkTool);
@@ -66,7 +66,8 @@ function assertUnchanged({ path, time }: PathRecord): void {
 /** Covers the path of `order`, unless `known` is covered. */
 export function cover(agentDirectory: string, order: PathOrder, known?: ConvertedPath): ConvertedPath {
   const isNew = known === undefined || known.record.phase === 'returned';
-  if (isNew && known !== undefined) assertUnchanged(known.record);
+  if (isNew && known !== undefined && (order.readAt ?? '') <= known.record.time)
+    assertUnchanged(known.record);
   const path = isNew ? new ConvertedPath(agentDirectory, newRecord(agentDirectory, order)) : known;
   if (isNew) path.save();
   if (path.record.phase === 'covering') {

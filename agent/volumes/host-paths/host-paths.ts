@@ -11,6 +11,7 @@
 // H5. Only `orion volume forget` removes an original. When the app or the volume is deleted, the path is
 //     *returned*: it gets the volume's files if they are here, and the original appears next to it.
 // H6. A view is read-only while Compose could start a second writer on it (neighbours.ts).
+// H7. A path is left alone until an app mounts its volume. So after an interrupted start, Compose finds its files as they were.
 //
 // Why not a symbolic link: backup tools would save only the link, and containers could not follow it. Why not
 // the node's copy while the app is away: it changes under its readers, and is outdated while the agent is down.
@@ -108,9 +109,14 @@ export class HostPaths {
     return this.#named(name).some(({ isBusy, record }) => isBusy || record?.shown !== undefined);
   }
 
-  /** Whether a replica must wait, since the helper could take its mounts for those of another container. */
+  /**
+   * Whether a replica must wait, since the helper could take its mounts for those of another container, or has yet to copy the late
+   * writes. The replica may arrive before the order that ends H7.
+   */
   isChanging(name: string): boolean {
-    return this.#named(name).some(({ isBusy }) => isBusy);
+    return this.#named(name).some(
+      ({ uid, isBusy }) => isBusy || (this.#lastCopies.has(uid) && this.#orderOf(uid)?.isUsed === false),
+    );
   }
 
   /** The record of the converted path at `path`, which is without links. */
@@ -305,7 +311,8 @@ export class HostPaths {
     if (!isCovered(record)) {
       // `--move` takes the original in the promotion.
       const isComing = volume !== undefined && ownership.awaitsPromotion(volume);
-      if (order === undefined || isComing || (record !== undefined && !order.isUsed)) return undefined;
+      const isTaken = record === undefined && order?.isMove === true;
+      if (order === undefined || isComing || !(order.isUsed || isTaken)) return undefined; // H7
     }
     const isHere = volume !== undefined && ownership.has(volume) && this.#hasFiles(name);
     const isSound = isHere && group !== undefined && faults.faultOf(group) === undefined;

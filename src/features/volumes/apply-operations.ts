@@ -47,6 +47,7 @@ import { startEmpty, volumesToEmpty } from './apply-emptying.ts';
 import { commitEpoch, mirrorOriginOf } from './apply-epoch.ts';
 import { planOtherVersion, withOtherVersion } from './apply-other-version.ts';
 import { withRoleOfSource } from './apply-protection.ts';
+import { withOtherData } from './apply-stages.ts';
 import { withResult } from './apply-tasks.ts';
 import {
   changeVersion,
@@ -127,10 +128,9 @@ function beginConversion(
   const filled: Volume[] = [];
   for (const { volume: name, disk, ...original } of volumes) {
     const volume = onDisk(overlay, overlay.get('volume', name) ?? createVolume(overlay, name), disk);
-    const { phase, operation: other } = volume.status;
+    const { operation: other } = volume.status;
     if (other !== undefined)
       return blocked(`the ${other.kind} of the volume ${name} has not ended: wait for it`);
-    if (phase === 'ready') return blocked(`the volume ${name} has data already`); // N3 of conversion.ts
     if ((volume.metadata.owner ?? app) !== app) return blocked(`the volume ${name} belongs to another app`);
     const conversion = { app, ...original };
     const operation = { id, kind: 'import', to, step: 'preparing', since: overlay.time, conversion } as const;
@@ -332,7 +332,8 @@ function commit(
         return stale(`volume "${name}" has no final copy`);
       origin = { kind: 'copy', generation };
     }
-    commitEpoch(overlay, withOtherVersion(isUsersChoice ? withLossesRestored(volume) : volume), {
+    const next = withOtherData(overlay, isUsersChoice ? withLossesRestored(volume) : volume);
+    commitEpoch(overlay, withOtherVersion(next), {
       node: to,
       origin,
     });
@@ -367,6 +368,7 @@ const originalsOf = (
                 readAt: readAt[name] ?? time,
                 ...(Object.hasOwn(marks, name) && { marks: marks[name] }),
                 ...(level >= 6 && operation.conversion.source.kind === 'path' && { view: 'volume' as const }),
+                ...(level >= 6 && operation.conversion.isMove !== true && { stage: 'copied' as const }),
               },
             ] as const,
           ],

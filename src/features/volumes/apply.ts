@@ -20,6 +20,7 @@ import { operationAppliers } from './apply-operations.ts';
 import { placeVolumes } from './apply-placement.ts';
 import { protectLeftVolumes } from './apply-protection.ts';
 import { volumeRoles } from './apply-roles.ts';
+import { followStages } from './apply-stages.ts';
 import { endTask, startTask, startTasks } from './apply-tasks.ts';
 import { checkVersion } from './apply-version-check.ts';
 import type { VolumeCommand } from './schema.ts';
@@ -51,6 +52,7 @@ export const volumeState = {
     followDefaultTarget(overlay);
     placeVolumes(overlay);
     protectLeftVolumes(overlay, before);
+    followStages(overlay);
     markDnsServers(overlay);
     fenceGroups(overlay);
   },

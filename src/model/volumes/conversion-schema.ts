@@ -85,7 +85,10 @@ export const surveyBodySchema = z.strictObject({
           .optional()
           .describe('Paths below it that the app also mounts. None may be a link.'),
         disk: diskNameSchema.optional().describe('The named disk of its volume, for `canMove`.'),
-        measures: z.boolean().optional().describe('Also finds its size.'),
+        measures: z
+          .boolean()
+          .optional()
+          .describe('Also finds its size. With `editedSince`: searches all of it instead.'),
         editedSince: z.iso
           .datetime()
           .optional()
@@ -189,7 +192,7 @@ export const nodeSurveyShape = {
     .array(findingSchema)
     .max(conversionLimits.originalsMax)
     .describe('In the order of the request.'),
-  isMeasuring: z.boolean().describe('Some sizes are missing: repeat the request.'),
+  isMeasuring: z.boolean().describe('Some results are missing: repeat the request.'),
   spareBytes: z.number().describe('The space for volumes on this node, with that of unfinished conversions.'),
   realPaths: z
     .array(z.string())

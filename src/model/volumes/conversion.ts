@@ -6,11 +6,12 @@
 // N1. The data is copied while the app runs. The app then stops, and the rest is copied, so no write is lost.
 // N2. One log entry gives the volumes their data, and changes the mounts of the app in all its revisions.
 //     Before that entry, only the app changes an original. After it, no undo or revert returns to one.
-// N3. Only a volume without data is filled.
+// N3. Only a volume without data is filled, or one that nothing mounts and whose original has all that an app has served. That holds
+//     until the app has worked on it, and again once its path has got the volume's files back. Its node keeps the data that it had.
 // N4. A manifest of the app cannot return to an original by accident, as an old file would.
 // N5. An original that stays at its path is also recognised under another path, by marks that the entry of N2 records
 //     (agent/volumes/conversion/marks.ts).
-// N6. From level 6, the path of an original shows its volume (agent/volumes/host-paths/host-paths.ts). Earlier
+// N6. From level 6, the path of an original shows its volume, once an app mounts that (agent/volumes/host-paths/host-paths.ts). Earlier
 //     conversions get that once a user has agreed.
 // N7. The apps that share an original take part in its conversion: they all stop, and the entry of N2 changes them all.
 

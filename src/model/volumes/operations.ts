@@ -43,6 +43,7 @@ import { mountsVolume, volumeNamesOf } from '../services/volumes.ts';
 import { appsOf, isInConversionOf } from './conversion.ts';
 import { currentMirrorOf, mayWriteUnseen, obstacleToSync } from './mirrors.ts';
 import { disksOf, hasFailedPlace, obstacleInDisks, placeProblem } from './places.ts';
+import { isRefillable } from './returning.ts';
 import type { VolumeOperation } from './status-schema.ts';
 import { versionChangesOf } from './version-changes.ts';
 
@@ -196,6 +197,10 @@ export function usersAsApp(volumes: readonly Volume[], rows: OperationRows): App
 
 /** Why the operation cannot go on, with a hint (X5). */
 export function obstacleToOperation(intent: OperationIntent, rows: OperationRows): string | undefined {
+  const taken = intent.volumes.find(
+    (one) => one.status.operation?.conversion && one.status.phase === 'ready' && !isRefillable(one),
+  );
+  if (taken !== undefined) return `the volume ${taken.metadata.name} has data already`; // N3 of conversion.ts
   const app = usersAsApp(intent.volumes, rows);
   const isInPlace = intent.volumes.every(({ status }) => status.node === intent.to);
   const obstacle =

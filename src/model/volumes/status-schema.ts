@@ -119,6 +119,12 @@ const originalSchema = conversionSchema.extend({
   readAt: time.describe("When it was last read, by that node's clock."),
   marks: originalMarksSchema.optional().describe('Digests by which it is recognised under another path.'),
   view: pathViewSchema.optional().describe('What its path shows. Absent: the original, as up to 0.5.0.'),
+  stage: z
+    .enum(['copied', 'tried'])
+    .optional()
+    .describe(
+      'The original may fill the volume again. copied: the volume has nothing that the original lacks; tried: an app has mounted it since, but has yet to work.',
+    ),
 });
 
 /** The data that a restore or an import puts into a volume. */

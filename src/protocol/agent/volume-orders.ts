@@ -107,6 +107,9 @@ const pathOrderSchema = volumeIdSchema.extend({
   node: z.string(),
   path: z.string(),
   isFile: z.boolean(),
+  isMove: z.literal(true).optional(),
+  /** When the volume last got the files of the path, by this node's clock. */
+  readAt: z.string().optional(),
   marks: originalMarksSchema.optional(),
   view: pathViewSchema,
   /** A service or job mounts the volume. */

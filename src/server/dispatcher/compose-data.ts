@@ -7,6 +7,7 @@ import type { Manifest } from '../../model/command.ts';
 import { mountsVolume } from '../../model/services/volumes.ts';
 import { composeDataText, volumesIn } from '../../model/volumes/compose-data.ts';
 import type { ComposeData } from '../../model/volumes/conversion-schema.ts';
+import { isRefillable } from '../../model/volumes/returning.ts';
 import { findComposeData } from '../../protocol/agent/compose-data.ts';
 import type { View } from '../state/view.ts';
 import type { Agents } from './agents.ts';
@@ -23,7 +24,9 @@ export async function searchComposeData(
   mounted: readonly string[],
 ): Promise<readonly ComposeData[]> {
   const services = [...view.services.values()];
-  const filled = [...view.table('volume').values()].filter(({ status }) => status.phase === 'ready');
+  const filled = [...view.table('volume').values()].filter(
+    (one) => one.status.phase === 'ready' && !isRefillable(one),
+  );
   const volumes = mounted.filter(
     (name) =>
       !filled.some(({ metadata }) => metadata.name === name) &&

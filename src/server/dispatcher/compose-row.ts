@@ -15,7 +15,8 @@ import {
 import type { ComposeService } from '../../model/services/compose-row-schema.ts';
 import { isLive } from '../../model/services/replica.ts';
 import { volumeNamesOf } from '../../model/services/volumes.ts';
-import { adoptedLabel, appsOf, isShown, provisionalLabel } from '../../model/volumes/conversion.ts';
+import { adoptedLabel, appsOf, isShown } from '../../model/volumes/conversion.ts';
+import { hasWorked } from '../../model/volumes/returning.ts';
 import type { RowChange, View } from '../state/view.ts';
 
 const hasNames = (service: Service): boolean =>
@@ -83,7 +84,6 @@ export function homeOf(members: readonly Service[], view: View): ComposeService[
     );
   const adopted = members.find(({ metadata }) => adoptedLabel in metadata.labels);
   const node = adopted?.metadata.labels[adoptedLabel] ?? originals[0]?.node;
-  const histories = members.map(({ metadata }) => view.revisionsOf(metadata.name));
   const isNew = members.every(({ metadata }) => !(keepsOriginalsAnnotation in metadata.annotations));
   if (node === undefined || !(isNew || originals.some(isShown))) return undefined;
   return {
@@ -94,8 +94,6 @@ export function homeOf(members: readonly Service[], view: View): ComposeService[
         source.kind === 'path' ? source.path : source.kind === 'docker' ? source.volume : [],
       ),
     ...(adopted && { adoptedAt: adopted.metadata.createdAt }),
-    hasWorked:
-      members.every(({ metadata }) => !(provisionalLabel in metadata.labels)) &&
-      histories.every((all) => all.some(({ result }) => result === 'complete')),
+    hasWorked: hasWorked(members, view),
   };
 }

@@ -45,7 +45,7 @@ export function subjectOf(found: HostProject, { cluster, localNode, begun }: Set
     found.containers.some((one) => one.id === id && one.startedAt !== startedAt),
   );
   const isReplaced = found.containers.some(({ id }) => entry?.originals.every((one) => one.id !== id));
-  // Originals that have run since are just stopped again, unless orion has a copy from before.
+  // Originals that have run since are just stopped again, unless an app has worked on their data.
   const isOutdated =
     hasRunSince === true && earlierDataOf(validName(found.name), found, cluster) !== undefined;
   const isBegun = entry !== undefined && !isOutdated && !isReplaced;
@@ -57,7 +57,11 @@ export function subjectOf(found: HostProject, { cluster, localNode, begun }: Set
   let obstacles = project.obstacles;
   try {
     // Its own containers still listen on its ports.
-    const facts = { ...cluster, listenerOn: undefined, protection: { isAsked: true, localNode } };
+    const facts = {
+      ...(isBegun ? cluster : withoutRefillable(cluster)),
+      listenerOn: undefined,
+      protection: { isAsked: true, localNode },
+    };
     if (obstacles.length === 0)
       draft = convertCompose(
         diskOf(project),
@@ -94,14 +98,23 @@ export function subjectOf(found: HostProject, { cluster, localNode, begun }: Set
   return { name, project, draft, obstacles, isBegun };
 }
 
-/** A conversion never replaces the data of a volume, so the app would lack what the containers have written since. */
+/** The plan counts on a new copy of their originals. */
+const withoutRefillable = (cluster: Cluster): Cluster => ({
+  ...cluster,
+  ...(cluster.data && {
+    data: { ...cluster.data, volumes: cluster.data.volumes.filter((one) => !one.isRefillable) },
+  }),
+});
+
+/** No conversion replaces data on which an app has worked, so the app would lack what the containers have written since. */
 function earlierDataOf(name: string, { containers }: HostProject, { data }: Cluster): string | undefined {
   if (data?.services.some(({ app }) => app === name) === true)
     return containers.some(({ isRunning }) => isRunning)
       ? `orion has an app of that name, and these containers run, too: stop one of the two`
       : 'orion has it already';
   const volumes = (data?.volumes ?? []).filter(
-    ({ hasData, owner, original }) => hasData && (owner === name || original?.app === name),
+    ({ hasData, isRefillable, owner, original }) =>
+      hasData && !isRefillable && (owner === name || original?.app === name),
   );
   if (volumes.length === 0) return undefined;
   return `orion has volumes of it from earlier. If Compose has the right data, delete them with \`orion delete volume NAME\`: ${volumes.map((one) => one.name).join(', ')}`;

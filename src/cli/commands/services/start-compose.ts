@@ -42,6 +42,7 @@ import type { TableStyle } from '../../output/table.ts';
 import { keepProject } from './kept-compose.ts';
 import { findLocalTraefik } from './local-traefik.ts';
 import { findHome, type Home, type Planning } from './protect/home.ts';
+import { reviewIdleVolumes } from './protect/idle-volumes.ts';
 import { type ConvertedPath, movedPaths, pathsOf } from './protect/paths.ts';
 import { planOn } from './protect/planner.ts';
 import { followConversion, readAppStatus } from './protect/progress.ts';
@@ -183,7 +184,12 @@ export class ComposeStart {
     this.#home = home;
     if (own === undefined && home.node !== this.#state.localNode) await this.#readEngine(home.node);
     const ofOriginals = await this.#recogniseOriginals(home.node);
-    const plan = await this.#planProtection(home);
+    const { plan, conflicts } = await reviewIdleVolumes(this.#planning, {
+      home,
+      plan: await this.#planProtection(home),
+      volumes: this.#state.volumes,
+    });
+    await this.#confirmConflicts(conflicts);
     this.#plan = plan;
     const filled = new Set(plan.conversions.map(({ volume }) => volume));
     this.draft = this.#import({ filled, ...(this.draft.data.isProtected && { fates: plan.fates }) });
@@ -307,12 +313,30 @@ export class ComposeStart {
     return !this.#request.yes && isTerminal(stdin) && isTerminal(stderr);
   }
 
+  /** `--yes` does not answer this, because the app would lack writes. Throws CONFLICT. */
+  async #confirmConflicts(conflicts: readonly string[]): Promise<void> {
+    if (conflicts.length === 0) return;
+    const { context, say } = this.#terminal;
+    const text = conflicts.map(printable).join('\n');
+    if (!this.#mayAsk) {
+      const command = commandOf(this.#request);
+      const hint = `To use the data that orion has, run \`${command}\` in a terminal, which asks.`;
+      throw new OrionError('CONFLICT', `${text}\n${hint} Nothing was changed.`);
+    }
+    say(text);
+    if (!(await agrees(context, 'Start with the data that orion has, without those changes? [y/N] ')))
+      throw new OrionError('CONFLICT', 'Nothing was changed.');
+  }
+
   /** Makes the converted paths show their volumes, also after a move of the project. */
   async #updatePaths(dryRun: () => Promise<unknown>): Promise<void> {
     const { name, data } = this.draft;
     const { volumes, localNode, mayShowPaths } = this.#state;
     if (!mayShowPaths) return;
-    const paths = pathsOf(volumes, name).filter(({ volume }) => data.volumes.has(volume.metadata.name));
+    const filled = new Set(this.#plan?.conversions.map(({ volume }) => volume));
+    const paths = pathsOf(volumes, name).filter(
+      ({ volume: { metadata } }) => data.volumes.has(metadata.name) && !filled.has(metadata.name),
+    );
     const moved = movedPaths(paths, data.converted, localNode);
     const outdated = paths.filter(({ volume }) => !isShown(volume.status.original));
     const shows = outdated.length > 0 && (await this.#agreesToShow(outdated));
@@ -476,7 +500,9 @@ export class ComposeStart {
 
   async #notesOnEdits(): Promise<ComposeDraft['notes']> {
     const { data } = this.draft;
-    const own = this.#state.volumes.filter(({ metadata }) => data.volumes.has(metadata.name));
+    const own = this.#state.volumes.filter(
+      ({ metadata, status }) => data.volumes.has(metadata.name) && status.usedBy.length > 0,
+    );
     return (await editsOf(this.#client, own)).flatMap((edit) => commentOn(edit, data.isNew));
   }
 

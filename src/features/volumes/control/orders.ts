@@ -88,7 +88,7 @@ export function ordersByNode(facts: VolumeFacts): ReadonlyMap<string, CopyOrders
   }
   for (const { metadata, status } of facts.view.table('volume').values()) {
     if (status.original?.view === undefined || status.original.source.kind !== 'path') continue;
-    const { app, node, source, isFile = false, marks, view } = status.original;
+    const { app, node, source, isFile = false, isMove, readAt, marks, view } = status.original;
     const [{ name, uid }, isUsed] = [metadata, status.usedBy.length > 0];
     (of(node).paths ??= []).push({
       name,
@@ -99,6 +99,8 @@ export function ordersByNode(facts: VolumeFacts): ReadonlyMap<string, CopyOrders
       isFile,
       view,
       isUsed,
+      readAt,
+      ...(isMove && { isMove }),
       ...(marks && { marks }),
     });
   }

@@ -1,0 +1,63 @@
+// Keeps `original.stage` of converted volumes, which says whether the original may fill the volume again (N3 of
+// src/model/volumes/conversion.ts).
+
+import type { Service, Volume } from '../../model/objects.ts';
+import { isJobMember } from '../../model/scheduling/app.ts';
+import { resultOf } from '../../model/services/progress.ts';
+import { isShown, provisionalLabel } from '../../model/volumes/conversion.ts';
+import { usersOf } from '../../model/volumes/operations.ts';
+import { hasWorked } from '../../model/volumes/returning.ts';
+import type { Original } from '../../model/volumes/status-schema.ts';
+import type { Overlay } from '../../server/state/overlay.ts';
+import { withField } from '../../server/state/with-field.ts';
+
+const inputsOfVolume = ({ status }: Volume): unknown => [status.usedBy, status.original?.stage];
+const inputsOfService = ({ metadata, status }: Service): unknown => [
+  resultOf(status.conditions),
+  provisionalLabel in metadata.labels,
+];
+
+/** Call it after `usedBy` has been derived. */
+export function followStages(overlay: Overlay): void {
+  if (overlay.level < 6) return;
+  if (!overlay.changes('volume', inputsOfVolume) && !overlay.changes('service', inputsOfService)) return;
+  for (const volume of overlay.volumes()) {
+    const { original } = volume.status;
+    if (original === undefined) continue;
+    const stage = stageOf(overlay, volume, original);
+    if (stage !== original.stage)
+      overlay.put('volume', withOriginal(volume, withField(original, 'stage', stage)));
+  }
+}
+
+function stageOf(overlay: Overlay, volume: Volume, original: Original): Original['stage'] {
+  const { usedBy, node } = volume.status;
+  if (usedBy.length > 0) {
+    if (original.stage === undefined) return undefined;
+    const services = usersOf([volume], overlay).filter((one) => !isJobMember(one));
+    return hasWorked(services, overlay) ? undefined : 'tried';
+  }
+  const wasUsed = (overlay.before('volume', volume.metadata.name)?.status.usedBy.length ?? 0) > 0;
+  if (!wasUsed || !isShown(original)) return original.stage;
+  // The path now gets the files of the volume, if they are on its node (H5 of agent/volumes/host-paths/host-paths.ts).
+  return node === original.node ? 'copied' : undefined;
+}
+
+/** `volume` at the commit of its operation. A restore or an import is the user's choice of data, and may have read the original again. */
+export function withOtherData({ time, level }: Overlay, volume: Volume): Volume {
+  const { original, operation, usedBy } = volume.status;
+  if (level < 6 || original === undefined || operation?.source === undefined) return volume;
+  const { source, to } = operation;
+  const isOfOriginal =
+    source.kind === 'path'
+      ? original.source.kind === 'path' && original.source.path === source.path
+      : source.kind === 'docker' && original.source.kind === 'docker' && usedBy.length === 0;
+  const read = isOfOriginal &&
+    to === original.node && { readAt: time, ...(source.kind === 'docker' && { source }) };
+  return withOriginal(volume, { ...withField(original, 'stage', undefined), ...read });
+}
+
+const withOriginal = (volume: Volume, original: Original): Volume => ({
+  ...volume,
+  status: { ...volume.status, original },
+});
