@@ -51,6 +51,26 @@ export function failureIn(
   };
 }
 
+/**
+ * Recognizes a restore whose only errors are labels that SELinux has kept. restic 0.17 tries to remove each attribute that the backup
+ * lacks, and has no option against that. It still restores the other metadata of such a file.
+ */
+export class KeptLabels {
+  #labels = 0;
+  #errors: number | undefined;
+
+  /** Takes each line of the error output. */
+  onLine(line: string): void {
+    if (/ xattr\.LRemove .* security\.selinux: permission denied$/.test(line)) this.#labels += 1;
+    const total = /^Fatal: There were (\d+) errors$/.exec(line)?.[1];
+    if (total !== undefined) this.#errors = Number(total);
+  }
+
+  get areAllErrors(): boolean {
+    return this.#errors === this.#labels;
+  }
+}
+
 /** Current versions write their errors as JSON. */
 function messageIn(line: string): string | undefined {
   try {

@@ -83,7 +83,11 @@ export async function probeTarget(
       }),
     }),
   );
-  return { ...seen, mountDepth: isPath(place.location) ? mountDepthOf(place.location) : 0 };
+  if (!isPath(place.location)) return { ...seen, mountDepth: 0 };
+  const isBlank = !isKnown && !create && 'mayBeMissing' in seen && seen.mayBeMissing;
+  const hasDirectory =
+    isBlank && (await locate(dirname(place.location), { timeoutMs: networkTimeoutMs })).kind === 'found';
+  return { ...seen, mountDepth: mountDepthOf(place.location), ...(hasDirectory && { hasDirectory }) };
 }
 
 /**

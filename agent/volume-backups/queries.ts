@@ -26,10 +26,8 @@ export async function listRepository(
   session: AbortSignal,
 ): Promise<ResultOf<typeof listBackups>> {
   try {
-    const listed = await inResticSlot('query', { signal: session }, () =>
-      within(session, openMs, 'the repository could not be opened in time', async (signal) =>
-        listSnapshots(await openRepository(node, repository, signal), signal),
-      ),
+    const listed = await inResticSlot('query', { signal: session }, async () =>
+      listSnapshots(await openRepository(node, repository, session), session),
     );
     const newest = (listed ?? []).slice(0, snapshotsMax);
     const tagsByVersion = new Map(

@@ -4,7 +4,7 @@
 // R1. A snapshot is tagged with the uid of its volume, and retention touches only that uid. So a new volume never pushes out the
 //     backups of an earlier one of its name.
 // R2. Only an incomplete snapshot, or retention, removes a snapshot. Retention always keeps the newest.
-// R3. Locks are removed only if restic finds them stale: their process is gone, or has not renewed them for 30 minutes. That
+// R3. A lock is removed only if this agent's own restic has left it, or if it was not renewed for 30 minutes (locks.ts). That
 //     needs a right clock. The leader knows the writers of its cluster, but not an operator's restic or a restored twin of
 //     the cluster, and a backup during a prune loses data.
 // R4. Readers take no lock, so a killed one leaves none, and the lock of a lost machine cannot block a restore.
@@ -21,7 +21,7 @@ import { parseJson } from '../../src/lib/json.ts';
 import { mebibytes } from '../../src/model/quantity.ts';
 import { type BackupReason, inOrderOfCreation } from '../../src/model/volumes/retention.ts';
 import { clusterTag, isOfOtherSide, backupsOfOtherClusters, sideTag } from '../../src/model/volumes/sides.ts';
-import { replacedHint } from '../../src/model/volumes/targets.ts';
+import { parallelReads, replacedHint } from '../../src/model/volumes/targets.ts';
 import { removeTree } from '../../src/platform/fs/remove-tree.ts';
 import type {
   BackupOrder,
@@ -38,6 +38,8 @@ import { isDirectory, unlessUnreadable } from '../volumes/directories.ts';
 import { dataName } from '../volumes/paths.ts';
 import type { Work } from '../volumes/replication/jobs.ts';
 import { verifyTarget } from './identity.ts';
+import { removeStaleLocks, writerFileOf } from './locks.ts';
+import { underEitherName } from './reserved-names.ts';
 import { openMs, type Restic, ResticFailure, resticFor } from './restic.ts';
 import { prepareVersion, versionFileName, versionIdIn } from './versions.ts';
 
@@ -50,6 +52,12 @@ const successorTag = 'successor';
 
 /** A backup that has read nothing for this long is given up. */
 export const stalledMs = 30 * 60_000;
+
+/** restic writes this much for a few dozen snapshots, and less for the requests and errors of a target that fails. */
+const listProgressBytes = 16 * 1_024;
+
+/** The attributes that copies keep, too. Others, such as the labels of SELinux, belong to their machine, which may refuse a change. */
+const restoredAttributes = ['user.*', 'trusted.*', 'system.posix_acl_*', 'security.capability'];
 
 const lossTimeSchema = z.iso.datetime();
 
@@ -86,6 +94,8 @@ export interface OpenRepository {
   /** Runs restic on the target's identity repository, which has the marks of takeovers. */
   readonly identity: Restic | undefined;
   readonly clock: LeaderClock;
+  /** See locks.ts. */
+  readonly writerFile: string;
   /** Rejects if the target has gone missing since. */
   readonly verify: (signal: AbortSignal) => Promise<void>;
 }
@@ -101,7 +111,11 @@ export async function openRepository(
   const identity =
     spec.identity &&
     resticFor(directory, { location: spec.identity.location, credentials: spec.credentials });
-  return { spec, restic: resticFor(directory, spec), identity, clock, verify };
+  const writerFile = writerFileOf(directory, spec.location);
+  const restic = underEitherName(spec.location, (location) =>
+    resticFor(directory, { ...spec, location }, writerFile),
+  );
+  return { spec, restic, identity, clock, writerFile, verify };
 }
 
 /** The tag of the snapshot that follows `earlier` (R5). */
@@ -117,10 +131,22 @@ export const sideTags = ({ clusterId, lineage = [] }: Repository): readonly stri
 /** As restic's `--time` takes it. */
 export const resticTime = (time: string): string => time.replace('T', ' ').replace('Z', '');
 
-/** All of orion's snapshots in the repository, in no particular order. */
-export async function readSnapshots(restic: Restic, signal: AbortSignal): Promise<readonly ListedSnapshot[]> {
-  const json = await within(signal, openMs, 'the repository could not be opened in time', (limited) =>
-    readJson(restic, ['snapshots', '--host', host], limited),
+/** All of orion's snapshots in the repository, in no particular order. Thousands may take minutes, so only a stall ends it. */
+export async function readSnapshots(
+  restic: Restic,
+  location: string,
+  signal: AbortSignal,
+): Promise<readonly ListedSnapshot[]> {
+  const deadline = deadlineOf(signal, openMs, 'the repository could not be opened in time');
+  let written = 0;
+  const onWritten = (bytes: number): void => {
+    if (bytes < written + listProgressBytes) return;
+    written = bytes;
+    deadline.extend();
+  };
+  const args = ['snapshots', '--host', host, ...parallelReads(location)];
+  const json = await readJson(restic, args, { signal: deadline.signal, onWritten }).finally(() =>
+    deadline.end(),
   );
   return (listSchema.parse(json) ?? []).map(parseSnapshot);
 }
@@ -131,7 +157,7 @@ export async function listSnapshots(
   signal: AbortSignal,
 ): Promise<readonly ListedSnapshot[] | undefined> {
   try {
-    const snapshots = inOrderOfCreation(await readSnapshots(restic, signal), clock.nowMs());
+    const snapshots = inOrderOfCreation(await readSnapshots(restic, spec.location, signal), clock.nowMs());
     const foreign = backupsOfOtherClusters(snapshots, spec.clusterId);
     return snapshots.map((one) =>
       foreign.has(one) || isOfOtherSide(one, spec.lineage ?? [])
@@ -181,11 +207,7 @@ export async function prepareRepository(
   repository: OpenRepository,
   signal: AbortSignal,
 ): Promise<readonly ListedSnapshot[] | undefined> {
-  const { spec, restic, clock } = repository;
-  const run = (command: string): Promise<void> =>
-    within(signal, stalledMs, 'the target did not respond in time', (limited) =>
-      restic([command], { signal: limited }),
-    );
+  const { spec, restic, clock, writerFile } = repository;
   const isInDoubt = (error: unknown): boolean =>
     error instanceof ResticFailure && error.mayBeMissing && spec.isKnown !== true;
   // R7. Only a failure that repeats while the target responds counts.
@@ -197,8 +219,10 @@ export async function prepareRepository(
       return undefined;
     });
   });
-  if (snapshots === undefined) await run('init');
-  else if (clock.isAgreed()) await run('unlock'); // R3
+  await within(signal, stalledMs, 'the target did not respond in time', async (limited) => {
+    if (snapshots === undefined) await restic(['init'], { signal: limited });
+    else if (clock.isAgreed()) await removeStaleLocks(restic, writerFile, limited); // R3
+  });
   return snapshots;
 }
 
@@ -339,6 +363,8 @@ export async function unpackSnapshot(
   };
   try {
     const args = ['restore', '--quiet', '--no-lock', ...(keepsHoles ? ['--sparse'] : [])];
+    if (options.has('--include-xattr'))
+      args.push(...restoredAttributes.flatMap((pattern) => ['--include-xattr', pattern]));
     args.push(...include.flatMap((pattern) => ['--include', pattern]), '--target', target, snapshot);
     const [outcome] = await Promise.allSettled([
       withinFreeSpace({ directory, signal: deadline.signal, problem }, (limited) =>
@@ -357,11 +383,16 @@ export async function unpackSnapshot(
 }
 
 const readSize = async (restic: Restic, args: readonly string[], signal: AbortSignal): Promise<number> =>
-  z.object({ total_size: z.number() }).parse(await readJson(restic, ['stats', ...args], signal)).total_size;
+  z.object({ total_size: z.number() }).parse(await readJson(restic, ['stats', ...args], { signal }))
+    .total_size;
 
 /** Reads from the repository without a lock, so a killed reader leaves none (R4). */
-async function readJson(restic: Restic, args: readonly string[], signal: AbortSignal): Promise<unknown> {
+async function readJson(
+  restic: Restic,
+  args: readonly string[],
+  call: Parameters<Restic>[1],
+): Promise<unknown> {
   let last = '';
-  await restic([...args, '--json', '--no-lock'], { signal, onLine: (line) => (last = line) });
+  await restic([...args, '--json', '--no-lock'], { ...call, onLine: (line) => (last = line) });
   return parseJson(last);
 }

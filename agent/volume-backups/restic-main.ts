@@ -4,15 +4,17 @@
 // restic is ended when the agent disconnects or dies. It first gets time to remove its lock.
 
 import { spawn } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { setPriority } from 'node:os';
+import { dirname } from 'node:path';
+import { createInterface } from 'node:readline';
 import { isErrno, messageOf } from '../../src/lib/errors.ts';
 import { identityPassword } from '../../src/model/volumes/targets.ts';
 import type { Credentials } from '../../src/platform/pki/credentials.ts';
 import { openSecret } from '../../src/platform/pki/secrets.ts';
 import { lineOf } from '../secrets/opened.ts';
 import { parseCredentials, withRestCredentials } from './credentials.ts';
-import { type Failure, failureIn, isRetrying } from './failures.ts';
+import { type Failure, failureIn, isRetrying, KeptLabels } from './failures.ts';
 import type { ResticReport, ResticRequest } from './restic.ts';
 
 const graceMs = 10_000;
@@ -30,7 +32,8 @@ process.once('message', (request: ResticRequest) => {
   }
 });
 
-function run({ keyFile, repository: { location, password, credentials }, args }: ResticRequest): void {
+function run({ keyFile, repository, args, pidFile }: ResticRequest): void {
+  const { location, password, credentials } = repository;
   const { box } = JSON.parse(readFileSync(keyFile, 'utf8')) as Credentials;
   const key =
     password === undefined ? identityPassword : lineOf(openSecret(password.name, password, box)).toString();
@@ -53,10 +56,13 @@ function run({ keyFile, repository: { location, password, credentials }, args }:
     },
     stdio: ['ignore', 'inherit', 'pipe'],
   });
+  recordPid(pidFile, restic.pid);
   let errors = '';
   restic.stderr.setEncoding('utf8').on('data', (text: string) => {
     errors = `${errors}${text}`.slice(-errorCharsMax);
   });
+  const labels = new KeptLabels();
+  if (args[0] === 'restore') createInterface(restic.stderr).on('line', (line) => labels.onLine(line));
   const failure = (): Failure => failureIn(errors, hidden, restic.exitCode);
   setInterval(
     () =>
@@ -75,11 +81,26 @@ function run({ keyFile, repository: { location, password, credentials }, args }:
         : `restic cannot be started: ${messageOf(error)}`,
     ),
   );
-  restic.once('close', (code) => report({ kind: 'ended', code, failure: failure() }, () => process.exit()));
+  restic.once('close', (status) => {
+    const code = status === 1 && labels.areAllErrors ? 0 : status;
+    if (code === 0) recordPid(pidFile, undefined);
+    report({ kind: 'ended', code, failure: failure() }, () => process.exit());
+  });
   process.once('disconnect', () => {
     restic.kill('SIGINT');
     setTimeout(() => process.kill(0, 'SIGKILL'), graceMs); // Its process group, with ssh or rclone.
   });
+}
+
+function recordPid(file: string | undefined, pid: number | undefined): void {
+  if (file === undefined) return;
+  try {
+    if (pid === undefined) return rmSync(file, { force: true });
+    mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
+    writeFileSync(file, String(pid), { flush: true });
+  } catch {
+    // A full disk must not prevent a backup. Without the record, a lock that restic leaves stays until it expires.
+  }
 }
 
 function writtenBy(pid: number | undefined): number | undefined {

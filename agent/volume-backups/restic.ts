@@ -16,7 +16,7 @@ import type { TargetPlace } from '../../src/protocol/agent/backup-orders.ts';
 import { dropProtection } from '../protection.ts';
 import type { Failure } from './failures.ts';
 
-/** The time to open a repository, and to list its snapshots. restic itself retries an unreachable target for up to 15 minutes. */
+/** The time to open a repository. restic itself retries an unreachable target for up to 15 minutes. */
 export const openMs = 25_000;
 
 export interface ResticRequest {
@@ -25,6 +25,8 @@ export interface ResticRequest {
   /** Without a password, it is the identity of a target. */
   readonly repository: TargetPlace;
   readonly args: readonly string[];
+  /** It gets restic's pid, and is removed when restic succeeds. */
+  readonly pidFile?: string | undefined;
 }
 
 export type ResticReport =
@@ -71,9 +73,12 @@ const fixedDirectory = '/proc/self/cwd';
 
 const inherited = /^(PATH|HOME|TMPDIR|SSL_CERT_(FILE|DIR)|(HTTPS?|NO)_PROXY)$/i;
 
-/** `directory`: the agent's. */
+/** The commands that leave a lock if they are killed. */
+const writers = new Set<string | undefined>(['backup', 'forget', 'prune']);
+
+/** `directory`: the agent's. `writerFile`: see locks.ts. */
 export const resticFor =
-  (directory: string, repository: TargetPlace): Restic =>
+  (directory: string, repository: TargetPlace, writerFile?: string): Restic =>
   async (args, { signal, cwd = '/', failsFast = false, onLine, output, onWritten }) => {
     signal.throwIfAborted();
     const helper = spawn(
@@ -111,7 +116,12 @@ export const resticFor =
           )
         : pipeline(stdout, output, { signal, end: false }).finally(() => stdout.destroy());
     signal.addEventListener('abort', stop);
-    const request: ResticRequest = { keyFile: join(directory, fileNameOfCredentials), repository, args };
+    const request: ResticRequest = {
+      keyFile: join(directory, fileNameOfCredentials),
+      repository,
+      args,
+      pidFile: writers.has(args[0]) ? writerFile : undefined,
+    };
     helper.send(request, () => {}); // Its exit reports the failure.
     const exited = once(helper, 'exit');
     try {

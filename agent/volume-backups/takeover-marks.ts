@@ -9,9 +9,10 @@ import { type ListedSnapshot, type OpenRepository, readSnapshots, resticTime } f
 const markFile = 'takeover-mark';
 
 export const readMarks = async (
-  { identity }: OpenRepository,
+  { identity, spec }: OpenRepository,
   signal: AbortSignal,
-): Promise<readonly ListedSnapshot[]> => (identity === undefined ? [] : readSnapshots(identity, signal));
+): Promise<readonly ListedSnapshot[]> =>
+  identity === undefined ? [] : readSnapshots(identity, spec.location, signal);
 
 /** Marks the latest takeover of this side, unless the target has its mark. `directory`: the agent's. */
 export async function markTakeover(

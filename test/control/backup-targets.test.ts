@@ -159,6 +159,52 @@ describe('a path', () => {
   });
 });
 
+describe('a disk of n2, while the other nodes have their own at that mount point,', () => {
+  async function onOwnDisks(disk = newShare()): Promise<BackupWorld> {
+    const backups = await onShare();
+    backups.model.share = disk;
+    for (const node of ['n1', 'n3']) backups.model.unmounted.set(node, newShare());
+    return backups;
+  }
+  const identified = ({ model }: BackupWorld): string[] => nodes.filter((node) => model.at(node).id);
+
+  test.each(['before', 'after'])('gets a backup that begins just %s its first test', async (when) => {
+    const backups = await onOwnDisks();
+    const { targets } = backups;
+    const reach = () => targets.reach('nas', nodes);
+    const early = when === 'before' ? reach() : undefined;
+    const tested = targets.test(targetOf(backups), { node: 'n2' });
+    expect([await (early ?? reach()), (await tested).nodes]).toEqual(['n2', ['n2']]);
+    expect([identified(backups), alertsOf(backups)]).toEqual([['n2'], []]);
+  });
+
+  test('is named in the hint, since it has the directory', async () => {
+    const backups = await onOwnDisks({ ...newShare(), hasDirectory: true });
+    for (let tries = 0; tries < 2; tries++)
+      await expect(backups.targets.reach('nas', nodes)).rejects.toThrow('accept nas --node n2');
+    expect(identified(backups)).toEqual(['n2']);
+  });
+
+  test('stays on n2 when its replacement is accepted, until others see it', async () => {
+    const backups = await onOwnDisks();
+    await accept(backups, 'n2');
+    backups.model.share = newShare();
+    await accept(backups);
+    expect([identified(backups), targetOf(backups).status.identity?.node]).toEqual([['n2'], 'n2']);
+    backups.model.unmounted.clear();
+    await accept(backups);
+    expect(targetOf(backups).status.identity).not.toHaveProperty('node');
+  });
+
+  test('loses a problem that was recorded after its identity', async () => {
+    const backups = await onOwnDisks();
+    await accept(backups, 'n2');
+    await backups.targets.report(targetOf(backups), { problem: 'two nodes must see it' });
+    await backups.pass(20);
+    expect(alertsOf(backups)).toEqual([]);
+  });
+});
+
 test('with keep: off, an order removes nothing', async () => {
   expect(await orderOf(await onShare({ keep: 'off' }))).toEqual(
     expect.not.objectContaining({ keep: expect.anything() }),

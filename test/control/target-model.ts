@@ -8,6 +8,7 @@ export interface Directory {
   id?: string;
   snapshots: string[];
   readonly mountDepth: number;
+  readonly hasDirectory?: true;
 }
 
 export const newShare = (): Directory => ({ snapshots: [], mountDepth: 2 });
@@ -56,11 +57,11 @@ export class TargetModel {
       if (error !== undefined) return { sighting: { error, mountDepth: directory.mountDepth } };
       this.#ids += 1;
       if (create === true) directory.id ??= `id-${this.#ids}`;
-      const { id, mountDepth } = directory;
+      const { id, mountDepth, hasDirectory } = directory;
       return {
         sighting:
           id === undefined
-            ? { error: 'there is no repository', mayBeMissing: true, mountDepth }
+            ? { error: 'there is no repository', mayBeMissing: true, mountDepth, hasDirectory }
             : { id, mountDepth },
       };
     };

@@ -1,4 +1,4 @@
-// restic in the version of this machine and in a current one, an S3 server and an append-only one. `.ci/install` installs them.
+// restic in the version of this machine and in a current one, an S3 server and REST servers. `.ci/install` installs them.
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -14,14 +14,15 @@ import { findProgram } from '../agent/containers/engine.ts';
 import { freePorts } from '../e2e/ports.ts';
 import { until } from '../e2e/until.ts';
 
-function fromConda(name: string): string | undefined {
-  const path = join(process.env['ORION_TEST_PROGRAMS'] ?? builtPath('../.orion/runtimes'), name, 'bin', name);
+function installed(program: string): string | undefined {
+  const path = join(process.env['ORION_TEST_PROGRAMS'] ?? builtPath('../.orion/runtimes'), program);
   return existsSync(path) ? path : undefined;
 }
 
 export const systemRestic = findProgram('restic');
-export const currentRestic = fromConda('restic');
-export const rclone = fromConda('rclone');
+export const currentRestic = installed('restic/bin/restic');
+export const rclone = installed('rclone/bin/rclone');
+export const restServer = installed('rest-server/usr/bin/restic-rest-server');
 
 export const accessKey = 'orion-tests';
 export const secretKey = 'the-secret-key-of-s3';
@@ -68,6 +69,17 @@ export async function serveAppendOnly(directory: string): Promise<string> {
   const server = spawn(rclone ?? 'rclone', args, { stdio: 'ignore' });
   onTestFinished(() => void server.kill('SIGKILL'));
   await until('rclone listens', () => fetch(`http://${address}/`));
+  return `rest:http://${address}`;
+}
+
+/** Returns the location of restic's own REST server. It ends with the test. */
+export async function serveRest(directory: string): Promise<string> {
+  const [port] = await freePorts(1);
+  const address = `127.0.0.1:${port}`;
+  const args = ['--no-auth', '--listen', address, '--path', directory];
+  const server = spawn(restServer ?? 'rest-server', args, { stdio: 'ignore' });
+  onTestFinished(() => void server.kill('SIGKILL'));
+  await until('rest-server listens', () => fetch(`http://${address}/`));
   return `rest:http://${address}`;
 }
 

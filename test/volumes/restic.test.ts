@@ -10,7 +10,7 @@ import { buffer } from 'node:stream/consumers';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { Backups, type BackupsOptions } from '../../agent/volume-backups/backups.ts';
 import { parseCredentials, withRestCredentials } from '../../agent/volume-backups/credentials.ts';
-import { failureIn } from '../../agent/volume-backups/failures.ts';
+import { failureIn, KeptLabels } from '../../agent/volume-backups/failures.ts';
 import { BackupFiles } from '../../agent/volume-backups/files.ts';
 import { probeTarget } from '../../agent/volume-backups/identity.ts';
 import { checkRepository, listRepository } from '../../agent/volume-backups/queries.ts';
@@ -38,9 +38,11 @@ import { until } from '../e2e/until.ts';
 import {
   currentRestic,
   rclone,
+  restServer,
   s3Credentials,
   secretKey,
   serveAppendOnly,
+  serveRest,
   serveS3,
   systemRestic,
 } from './backup-tools.ts';
@@ -122,15 +124,13 @@ class Bench {
     return execFileSync(this.#program, args, { env: this.#environment, encoding: 'utf8' });
   }
 
-  /** Resolves, with the function that kills it, when an operator's restic holds a lock. */
-  async lock(): Promise<() => Promise<unknown>> {
+  /** Leaves a lock with this host name, whose process is not on this machine. */
+  async leaveLock(): Promise<void> {
     const restic = spawn(this.#program, ['backup', '--stdin'], { env: this.#environment });
     onTestFinished(() => void restic.kill('SIGKILL'));
     await until('it holds a lock', () => this.locks().length > 0);
-    return () => {
-      restic.kill('SIGKILL');
-      return once(restic, 'exit');
-    };
+    restic.kill('SIGKILL');
+    await once(restic, 'exit');
   }
 
   locks(): string[] {
@@ -239,12 +239,15 @@ describe.for([
     const first = await bench.backUp(bench.data('n1', { rows: 'old' }), 1);
     expect(first).toMatchObject({ sizeBytes: 3, isNewRepository: true, isSuccessor: false });
 
-    // A lock that is in use blocks retention, but no backup. That of a killed restic blocks nothing.
-    const kill = await bench.lock();
+    // Another restic's lock blocks retention, but no backup. Its process may be on another machine with this host name.
+    await bench.leaveLock();
     const data = bench.data('n2', { rows: 'new rows' });
     const blocked = await bench.backUp(data, 4, { keep });
-    await kill();
     expect(blocked.retentionError).toMatch(/another restic has locked/);
+    // Once it has expired, it blocks nothing.
+    const later = vi.spyOn(Date, 'now').mockReturnValue(Date.now() + 31 * 60_000);
+    await prepareRepository(await bench.open(), work.signal).finally(() => later.mockRestore());
+    expect(bench.locks()).toEqual([]);
     fs.symlinkSync('/nowhere', join(data, 'link'));
     fs.chmodSync(data, 0o750);
     const last = await bench.backUp(data, 7, { keep, isOnOwner: true });
@@ -338,6 +341,45 @@ describe.for([
       ]);
     },
     300_000,
+  );
+
+  test.skipIf(program === undefined)('removes the lock of its own killed restic at once', async () => {
+    const bench = new Bench(program);
+    const repository = await bench.open();
+    await prepareRepository(repository, work.signal);
+    const data = bench.data('n1', { huge: '' });
+    fs.truncateSync(join(data, 'huge'), 2 ** 40);
+    const killed = repository.restic(['backup', data], work).catch(() => {});
+    await until('it holds a lock', () => bench.locks().length > 0);
+    process.kill(Number(fs.readFileSync(repository.writerFile, 'utf8')), 'SIGKILL');
+    await killed;
+    expect(bench.locks()).toHaveLength(1);
+    await prepareRepository(repository, work.signal);
+    expect(bench.locks()).toEqual([]);
+  });
+
+  test.skipIf(program === undefined || restServer === undefined || rclone === undefined)(
+    'finds a volume whose name rest-server reserves, on any server and on its disk',
+    { timeout: 240_000 },
+    async () => {
+      const [bench, disk] = [new Bench(program), temporaryDirectory()];
+      const [own, other] = [await serveRest(disk), await serveAppendOnly(disk)];
+      const data = bench.data('n1', { rows: 'old' });
+      const backUpTo = async (location: string, day: number): Promise<boolean> => {
+        bench.location = location;
+        return (await bench.backUp(data, day)).isNewRepository;
+      };
+      expect([await backUpTo(`${own}/data`, 1), await backUpTo(`${disk}/data`, 2)]).toEqual([true, false]);
+      // As an earlier release has named it.
+      expect([await backUpTo(`${disk}/keys`, 1), await backUpTo(`${other}/keys`, 2)]).toEqual([true, false]);
+      expect([await bench.days(), fs.readdirSync(disk)]).toEqual([
+        [2, 1],
+        ['data_', 'keys'],
+      ]);
+      bench.location = `${other}/unusable/data`;
+      bench.byHand('init');
+      expect(await backUpTo(bench.location, 1)).toBe(true);
+    },
   );
 
   test.skipIf(program === undefined)('a test fails where restic can read, but not write', async () => {
@@ -577,6 +619,51 @@ test('after a fire, the state is that of the latest takeover, and rivals are lef
   expect(sidesIn({ ...of(), time: timeOf(2) }, of('a'))).toEqual(['a']);
   expect(sidesIn({ ...of(), time: timeOf(20) }, of('given up'))).toEqual([undefined, 'given up']);
 });
+
+test.skipIf(currentRestic === undefined || process.getuid?.() !== 0)(
+  'a restore leaves the labels of SELinux to its machine',
+  async () => {
+    const bench = new Bench(currentRestic);
+    const data = bench.data('n1', { rows: 'old' });
+    for (const name of ['security.selinux', 'user.rating'])
+      execFileSync('setfattr', ['-n', name, '-v', 'five', join(data, 'rows')]);
+    const { snapshot } = await bench.backUp(data, 1);
+    const restored = join(bench.directory, 'data');
+    await restoreSnapshot(await bench.open(), { snapshot, data: restored }, work);
+    expect(execFileSync('getfattr', ['-m', '-', 'rows'], { cwd: restored, encoding: 'utf8' }).trim()).toBe(
+      '# file: rows\nuser.rating',
+    );
+  },
+);
+
+test('a restore of restic 0.17 has succeeded if it could only not remove labels', () => {
+  const label = 'ignoring error for /data: xattr.LRemove /tmp/data security.selinux: permission denied';
+  const passes = (...lines: string[]): boolean => {
+    const labels = new KeptLabels();
+    for (const line of lines) labels.onLine(line);
+    return labels.areAllErrors;
+  };
+  expect([
+    passes(label, label, 'Fatal: There were 2 errors'),
+    passes(label, 'ignoring error for /data/a: no space left on device', 'Fatal: There were 2 errors'),
+    passes(label),
+  ]).toEqual([true, false, false]);
+});
+
+test.skipIf(systemRestic === undefined)(
+  'a list may take longer than opening a repository, while restic goes on reading',
+  async () => {
+    const wrapper = join(temporaryDirectory(), 'restic');
+    const reading = 'for _ in $(seq 28); do printf %20000s > /dev/null; sleep 1; done';
+    fs.writeFileSync(wrapper, `#!/bin/sh\n${reading}; exec ${systemRestic} "$@"\n`, { mode: 0o755 });
+    const bench = new Bench(systemRestic);
+    await bench.backUpState(1, 'daily');
+    vi.stubEnv('PATH', `${dirname(wrapper)}:${process.env['PATH']}`);
+    const listed = await listRepository(bench, { repository: bench.repositoryWith(password) }, work.signal);
+    expect([listed.error, listed.snapshots.length]).toEqual([undefined, 1]);
+  },
+  120_000,
+);
 
 test('a missing restic, and a missing directory, are errors', async () => {
   const bench = new Bench();

@@ -8,7 +8,7 @@ import { OrionError } from '../../lib/errors.ts';
 import { repositoryOf } from '../../model/volumes/backups.ts';
 import { inOrderOfCreation } from '../../model/volumes/retention.ts';
 import { afterTag, sideTag } from '../../model/volumes/sides.ts';
-import { identityPassword, identityRepository } from '../../model/volumes/targets.ts';
+import { identityPassword, identityRepository, parallelReads } from '../../model/volumes/targets.ts';
 import { sealedBackupFile, stateRepository, unsealBackup } from '../../platform/pki/sealed-backup.ts';
 import type { BoxKeys } from '../../platform/pki/sealing.ts';
 import { bulkTool, RunError, streamOutput } from '../../platform/process/run.ts';
@@ -39,7 +39,9 @@ export const lineOf = ({ snapshot, time, clusterId, name, side }: StoredBackup):
   );
 
 /** Current versions of restic retry an unreachable target for 15 minutes. */
-const listMs = 60_000;
+const openMs = 60_000;
+/** Each backup is a file of its own, and an append-only target has thousands. */
+const listMsPerBackup = 1_000;
 
 /** A side whose backups go on for this much longer than those of the side that took over may be the one that the user has kept. */
 const outlivedMs = 2 * 86_400_000;
@@ -50,9 +52,10 @@ const listSchema = z
 
 /** Newest first. */
 export async function listBackups(target: Target): Promise<readonly StoredBackup[]> {
-  const listed = listSchema.parse(
-    JSON.parse(await text(restic(stateAt(target), ['snapshots', '--json'], listMs))),
-  );
+  const state = stateAt(target);
+  const count = (await text(restic(state, ['list', 'snapshots'], openMs))).split('\n').length;
+  const listMs = openMs + count * listMsPerBackup;
+  const listed = listSchema.parse(JSON.parse(await text(restic(state, ['snapshots', '--json'], listMs))));
   const backups = (listed ?? []).map(({ id, time, tags }) => {
     const tag = (prefix: string): string =>
       tags?.find((one) => one.startsWith(prefix))?.slice(prefix.length) ?? '';
@@ -78,8 +81,8 @@ export function newestBackups<Stored extends StoredBackup>(backups: readonly Sto
     backups.some(
       (one) =>
         one.clusterId === clusterId &&
-        Date.parse(time) - Date.parse(one.time) < outlivedMs &&
-        (side === undefined ? one.side !== undefined : one.after.includes(side)),
+        (side === undefined ? one.side !== undefined : one.after.includes(side)) &&
+        Date.parse(time) - Date.parse(one.time) < outlivedMs,
     );
   const current = backups.filter((one) => !isLeftBehind(one));
   return current.filter(
@@ -96,7 +99,7 @@ export const downloadBackup = (target: Target, { snapshot }: StoredBackup): Asyn
 /** Whether a target of orion is at this location, and accepts these credentials. */
 export const isTargetAt = (place: Omit<Target, 'keys'>): Promise<boolean> =>
   text(
-    restic({ ...place, name: identityRepository, password: identityPassword }, ['cat', 'config'], listMs),
+    restic({ ...place, name: identityRepository, password: identityPassword }, ['cat', 'config'], openMs),
   ).then(
     () => true,
     () => false,
@@ -113,7 +116,8 @@ async function* restic(
   timeoutMs: number,
 ): AsyncGenerator<Buffer, void, undefined> {
   const location = repositoryOf({ spec: { repository } }, name);
-  const output = streamOutput(['restic', ...args, '--quiet', '--no-lock', '--no-cache'], {
+  const options = ['--quiet', '--no-lock', '--no-cache', ...parallelReads(location)];
+  const output = streamOutput(['restic', ...args, ...options], {
     env: {
       ...Object.fromEntries(
         Object.entries(env).filter(([one]) => !/^RESTIC_(PASSWORD|REPOSITORY)/.test(one)),

@@ -119,11 +119,16 @@ const agreedIdentity = (seen: readonly NodeSighting[], quorum: number): Found | 
     .flatMap(({ id }) => foundIn(seen, id, quorum) ?? [])
     .toSorted((a, b) => b.seenBy.length - a.seenBy.length)[0];
 
-/** A node on which the path is most likely mounted. If such a node has an identity that no other sees, two others may still agree. */
+/**
+ * A node on which the path is most likely mounted: each node may have a disk there, but the user has made the directory on one.
+ * If such a node has an identity that no other sees, two others may still agree.
+ */
 function chooseCreator(all: readonly NodeSighting[]): string | undefined {
   const seen = all.filter((one) => !hasFailed(one));
   const depth = Math.max(...seen.map(({ mountDepth }) => mountDepth));
-  const likely = seen.filter(({ mountDepth }) => mountDepth === depth);
+  const mounted = seen.filter(({ mountDepth }) => mountDepth === depth);
+  const prepared = mounted.filter(({ id, hasDirectory }) => id !== undefined || hasDirectory === true);
+  const likely = prepared.length > 0 ? prepared : mounted;
   const blank = likely.filter(({ id }) => id === undefined);
   return blank.length === likely.length || blank.length >= 2 ? blank[0]?.node : undefined;
 }

@@ -1,7 +1,7 @@
 // The leader's access to backup targets. Before any work at a target, callers use `reach` to find a node that
 // sees it. That also gives a new target its identity (target-survey.ts), and records in its status which
 // nodes miss it. Agents verify the identity again at each use (agent/volume-backups/identity.ts).
-// Owns: the order of the surveys of each target, and which repositories are being checked.
+// Owns: the order of the surveys of each target, the node that its first test names, and which repositories are being checked.
 
 import { OrionError } from '../../lib/errors.ts';
 import type { CommandBody } from '../../model/command.ts';
@@ -59,6 +59,8 @@ export class BackupTargets {
   readonly #options: BackupTargetsOptions;
   /** By target. Two surveys at once could create two identities. */
   readonly #surveys = new Map<string, Promise<unknown>>();
+  /** By target, during a test that names its only node. A backup may come first, and must not give it an identity elsewhere. */
+  readonly #soleNodes = new Map<string, string>();
   /** By node and version of the target. Backups that are due together share one probe. */
   readonly #pendingProbes = new Map<string, Promise<Sighting>>();
   /** The locations of the repositories that `restic check` is reading. */
@@ -104,7 +106,7 @@ export class BackupTargets {
   /** Probes a target that has a problem again, and updates its status. */
   async review(name: string): Promise<void> {
     const { view } = this.#options;
-    const connected = this.connected().filter(() => true);
+    const connected = this.connected();
     if (connected.length === 0) return;
     if (this.#target(name).status.failure !== undefined) await this.test(this.#target(name));
     else await this.#inTurn(name, () => this.#identify(this.#target(name), connected)).catch(() => {}); // Its status has the reason.
@@ -117,14 +119,17 @@ export class BackupTargets {
     await this.#recordMissing(target, reasons, false);
   }
 
-  /** The identity of what is at the target's location now, for `orion target accept`. Rejects with CONFLICT. */
+  /**
+   * The identity of what is at the target's location now, for `orion target accept`. A target of one node stays on that, unless
+   * others see it now. Rejects with CONFLICT.
+   */
   async replacementOf(
     target: BackupTarget,
-    only: string | undefined,
-    manner: Omit<SightManner, 'create'> = { isAccepted: true },
+    named: string | undefined,
   ): Promise<NonNullable<TargetReport['identity']>> {
     const { name } = target.metadata;
-    const usual = this.#surveyOptions(target, only === undefined ? [] : [only], manner);
+    const only = named ?? this.#options.view.nodes.get(target.status.identity?.node ?? '')?.metadata.name;
+    const usual = this.#surveyOptions(target, only === undefined ? [] : [only], { isAccepted: true });
     if (only !== undefined && !usual.nodes.includes(only))
       throw new OrionError('CONFLICT', `The node "${only}" is not connected: see \`orion get nodes\`.`);
     const fresh = { ...usual, inherited: undefined, evidence: [] };
@@ -135,13 +140,20 @@ export class BackupTargets {
       const reason = typeof found === 'string' ? found : found.failure;
       throw new OrionError('CONFLICT', `The backup target "${name}" cannot be used: ${reason}.`);
     }
-    return { ...this.#identityOf(found), ...(only !== undefined && { node: only }) };
+    if (only === undefined) return this.#identityOf(found);
+    const wider = named === undefined ? await survey({ ...fresh, inherited: found.id }) : undefined;
+    return typeof wider === 'object' && 'id' in wider && wider.seenBy.length >= usual.quorum
+      ? this.#identityOf(wider)
+      : { ...this.#identityOf(found), node: only };
   }
 
   /** Tests whether nodes can use the target now (target-test.ts). Its status keeps a failure until a test passes. */
   async test(tested: BackupTarget, manner: TestTargetBody = {}): Promise<TargetTest> {
-    const result = await this.#test(tested, manner);
-    const target = this.#target(tested.metadata.name);
+    const { name } = tested.metadata;
+    const sole = tested.status.identity === undefined ? manner.node : undefined;
+    if (sole !== undefined) this.#soleNodes.set(name, sole);
+    const result = await this.#test(tested, manner).finally(() => sole && this.#soleNodes.delete(name));
+    const target = this.#target(name);
     const { identity, failure } = target.status;
     if (result.nodes.length > 0) {
       if (identity !== undefined && failure !== undefined) await this.#propose(tested, { identity });
@@ -170,9 +182,7 @@ export class BackupTargets {
         .slice(0, backupLimits.testedRepositoriesMax)
         .map(({ metadata }) => metadata.name),
       identify: async () => {
-        if (identity === undefined && only !== undefined)
-          await this.report(target, { identity: await this.replacementOf(target, only, {}) });
-        else await this.#inTurn(name, () => this.#identify(this.#target(name), nodes, true));
+        await this.#inTurn(name, () => this.#identify(this.#target(name), nodes, true));
         return this.#target(name).status.identity?.id;
       },
       sight: (node) => this.#sight(target, node, { ...this.#probeOptions(target), isTest: true }),
@@ -222,20 +232,36 @@ export class BackupTargets {
   }
 
   async #identify(target: BackupTarget, preferred: readonly string[], isTest = false): Promise<void> {
-    if (identityOf(target, this.#options.view) !== undefined) return;
-    const found = await survey(this.#surveyOptions(target, preferred, { isTest }));
+    const { view } = this.#options;
+    const { name } = target.metadata;
+    const { identity, problem } = target.status;
+    if (identity !== undefined && identityOf(target, view) !== undefined) {
+      if (problem !== undefined) await this.#propose(target, { identity }); // It is from before the identity.
+      return;
+    }
+    const sole = this.#soleNodes.get(name);
+    const usual = this.#surveyOptions(target, preferred, { isTest });
+    const isOutdated = (): boolean =>
+      this.#soleNodes.get(name) !== sole || identityOf(this.#target(name), view) !== undefined;
+    const found = await survey({
+      ...usual,
+      ...(sole !== undefined && { nodes: [sole], quorum: 1 }),
+      sight: (node, create) => usual.sight(node, create && !isOutdated()),
+    });
+    // A user has named its node or accepted it meanwhile.
+    if (isOutdated()) return this.#identify(this.#target(name), preferred, isTest);
     if (typeof found === 'string' || 'failure' in found) {
       const reason = typeof found === 'string' ? found : found.failure;
       const field = typeof found === 'string' ? 'problem' : 'failure';
       // Reasons may have parts that differ each time, such as a port. So only a new hint is written.
       const isSame = target.status[field]?.split(/[(:]/, 1)[0] === reason.split(/[(:]/, 1)[0];
       if (!isSame) await this.report(target, { [field]: reason });
-      throw new Error(`the backup target "${target.metadata.name}" cannot be used: ${reason}`);
+      throw new Error(`the backup target "${name}" cannot be used: ${reason}`);
     }
-    const { id, node } = target.status.identity ?? {};
+    const node = sole ?? (identity?.id === found.id ? identity.node : undefined);
     const reason = `only ${found.seenBy.join(', ')} sees its backups`;
     await this.report(target, {
-      identity: { ...this.#identityOf(found), ...(id === found.id && node !== undefined && { node }) },
+      identity: { ...this.#identityOf(found), ...(node !== undefined && { node }) },
       missingOn: found.unconfirmedBy.map((one) => ({ node: one, reason })),
     });
   }

@@ -21,6 +21,12 @@ export const followsDefault = (volume: Volume): boolean =>
 /** The password of `identityRepository`, which has no data. */
 export const identityPassword = 'orion';
 
+/** Options for a restic that reads all snapshots. Each is a file, and by default restic requests only a few at once. */
+export function parallelReads(location: string): readonly string[] {
+  const backend = /^(\w+):/.exec(location)?.[1] ?? 'local';
+  return ['--option', `${backend}.connections=32`];
+}
+
 export const isPath = (location: string): boolean => location.startsWith('/');
 
 /** Whether the target should have a repository with the last backup of the volume. */

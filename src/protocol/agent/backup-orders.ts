@@ -36,6 +36,8 @@ const sightingSchema = z.strictObject({
   mayBeMissing: z.boolean().optional(),
   /** The number of components of the mount point that contains a path. A share that is mounted adds some. */
   mountDepth: z.int().min(0),
+  /** Of a path that has never had an identity: the directory of the target exists. */
+  hasDirectory: z.literal(true).optional(),
 });
 
 const sightMannerSchema = z.strictObject({
@@ -49,7 +51,7 @@ const sightMannerSchema = z.strictObject({
   isKnown: z.boolean().optional(),
 });
 
-/** The leader waits this long for a list of backups. The agent gives restic less. */
+/** The leader waits this long for a list of backups, besides `slotWait`. */
 const listMs = 30_000;
 
 /** The agent gives up a check after this long. */
