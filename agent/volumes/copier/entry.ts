@@ -72,15 +72,15 @@ export const pathFrom = (text: string): string =>
     .map((name) => separator + name)
     .join('');
 
-/** Formats a path for messages. */
-export const quotePath = (path: string): string =>
-  JSON.stringify(Buffer.from(path.slice(1).replaceAll(separator, '/') || '.', 'latin1').toString());
+/** Formats a path for messages. A long one loses its middle, so that it does not displace the rest of the message. */
+export function quotePath(path: string): string {
+  const shown = path.length > 124 ? `${path.slice(0, 60)}...${path.slice(-60)}` : path;
+  return JSON.stringify(Buffer.from(shown.slice(1).replaceAll(separator, '/') || '.', 'latin1').toString());
+}
 
-/** For messages: `"a", "b" and 3 more`. Long paths lose their beginning. */
+/** For messages: `"a", "b" and 3 more`. */
 export function quotePaths(paths: readonly string[]): string {
-  const names = paths
-    .slice(0, copierLimits.namedFilesMax)
-    .map((path) => quotePath(path.length > 120 ? `${separator}...${path.slice(-120)}` : path));
+  const names = paths.slice(0, copierLimits.namedFilesMax).map(quotePath);
   return names.join(', ') + (paths.length > names.length ? ` and ${paths.length - names.length} more` : '');
 }
 

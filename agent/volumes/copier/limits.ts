@@ -37,9 +37,10 @@ export const copierLimits = {
   /** The hashes of a file are in one frame, and in memory: 256 KiB for each GiB. */
   fileBytesMax: 1_024 * 1_024 * MiB,
   frameBytesMax: 272 * MiB,
+  /** Eight times the longest path that Linux accepts. An index has each path in full. */
   pathBytesMax: 32 * KiB,
-  /** Each level takes a file descriptor. */
-  depthMax: 256,
+  /** The levels of a path that a tree keeps open, each with a file descriptor. */
+  openLevelsMax: 256,
   volumesMax: 256,
   /** The digests that a commit names for one volume (ancestry.ts). */
   ancestorsMax: 32,

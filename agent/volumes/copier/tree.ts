@@ -56,7 +56,7 @@ interface Level {
 export class Tree {
   readonly #root: string;
   readonly #rootHandle: number;
-  /** The directories that lead to the last path. */
+  /** The last of the directories that lead to the last path. Those above them are opened again from the root. */
   readonly #open: { readonly path: string; readonly handle: number }[] = [];
   /** The first directory on a pool that a walk has met (T4). */
   #pool: PoolDirectory | undefined;
@@ -172,10 +172,10 @@ export class Tree {
         if (type !== S_IFSOCK) work.warn(`the device file ${quotePath(path)} is not copied`);
         continue;
       }
-      if (levels.length > copierLimits.depthMax || path.length > copierLimits.pathBytesMax)
+      if (path.length > copierLimits.pathBytesMax)
         throw new OrionError(
           'TOO_LARGE',
-          `${quotePath(path.slice(0, 200))}… is nested too deeply; exclude it`,
+          `the path ${quotePath(path)} is longer than 32 KiB; remove or exclude one of its directories`,
         );
       const first = kind === 'file' ? links.firstPathOf(path, stats) : undefined;
       if (kind === 'file' && first === undefined)
@@ -214,6 +214,8 @@ export class Tree {
         const child = end === -1 ? directory : directory.slice(0, end);
         const name = Buffer.from(`${handlePath(handle)}/${child.slice(path.length + 1)}`, 'latin1');
         this.#open.push({ path: child, handle: fs.openSync(name, pathOnly | O_DIRECTORY | O_NOFOLLOW) });
+        for (const above of this.#open.splice(0, this.#open.length - copierLimits.openLevelsMax))
+          fs.closeSync(above.handle);
       } else {
         this.#open.pop();
         fs.closeSync(handle);

@@ -12,6 +12,8 @@ import { unlessUnreadable } from '../directories.ts';
 /** The agent waits for the comparison, so a larger volume is only sampled. */
 const entriesMax = 200_000;
 const filesMax = 10_000;
+/** Linux refuses a path of this length, so the sample leaves it out. */
+const refusedPathBytes = 4_096;
 
 /** `within`: a path from `data`. Undefined if there is no index of this epoch, or it has no file there. */
 export function hasSentFiles(
@@ -39,6 +41,7 @@ function compare(index: IndexReader, data: string, top: string): boolean | undef
       Buffer.from(data),
       Buffer.from(entry.path.replaceAll(separator, '/'), 'latin1'),
     ]);
+    if (path.length >= refusedPathBytes) continue;
     const mtimeUs = Number(
       (unlessUnreadable(() => fs.lstatSync(path, { bigint: true }).mtimeNs) ?? -1n) / 1_000n,
     );

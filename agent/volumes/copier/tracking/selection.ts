@@ -28,13 +28,15 @@ export class Selection {
 
   /** Adds an entry and its parents. */
   add(path: string): void {
-    if (this.#names.has(path)) return;
-    const parent = parentOf(path);
-    this.add(parent);
-    this.#names
-      .set(path, [])
-      .get(parent)
-      ?.push(path.slice(parent.length + 1));
+    const added: string[] = [];
+    for (let above = path; !this.#names.has(above); above = parentOf(above)) added.push(above);
+    for (const one of added.toReversed()) {
+      const parent = parentOf(one);
+      this.#names
+        .set(one, [])
+        .get(parent)
+        ?.push(one.slice(parent.length + 1));
+    }
   }
 
   /** Also adds all that is below it. */

@@ -6,6 +6,7 @@
 
 import * as fs from 'node:fs';
 import { separator } from '../entry.ts';
+import { copierLimits } from '../limits.ts';
 import { handlePath, Tree } from '../tree.ts';
 import type { Work } from '../work.ts';
 import { eventBits, Inotify } from './inotify.ts';
@@ -14,6 +15,12 @@ export interface Changed {
   readonly entries: string[];
   /** Names that were created, removed or moved. */
   readonly trees: string[];
+}
+
+interface Unwatched {
+  readonly path: string;
+  /** Of its parent. */
+  readonly device: number;
 }
 
 /** After an error or a loss of events, it must be closed. */
@@ -66,22 +73,26 @@ export class Watches {
   #watchTrees(paths: readonly string[], work: Work): Promise<void> {
     return Tree.with(this.#data, async (tree) => {
       const { dev } = fs.statSync(this.#data);
-      for (const path of paths) await this.#watchTree(tree, path, dev, work);
+      const due = paths.map((path) => ({ path, device: dev })).toReversed();
+      for (let next = due.pop(); next !== undefined; next = due.pop())
+        for (const below of await this.#watch(tree, next, work)) due.push(below);
     });
   }
 
-  async #watchTree(tree: Tree, path: string, device: number, work: Work): Promise<void> {
+  /** Returns the directories in it. */
+  async #watch(tree: Tree, { path, device }: Unwatched, work: Work): Promise<readonly Unwatched[]> {
     await work.yield();
-    const handle = path !== '' && this.#excluded.has(path) ? undefined : tree.handleOf(path);
-    if (handle === undefined) return;
+    const isLeftOut = (path !== '' && this.#excluded.has(path)) || path.length > copierLimits.pathBytesMax;
+    const handle = isLeftOut ? undefined : tree.handleOf(path);
+    if (handle === undefined) return [];
     try {
       const stats = fs.fstatSync(handle);
-      if (!stats.isDirectory()) return;
+      if (!stats.isDirectory()) return [];
       if (stats.dev === device) this.#borders.delete(path);
       else this.#borders.add(path);
       this.#paths.set(await this.#inotify.watch(handle, this.#paths.size), path);
-      for (const name of await directoriesIn(handle, work))
-        await this.#watchTree(tree, path + separator + name, stats.dev, work);
+      const names = await directoriesIn(handle, work);
+      return names.map((name) => ({ path: path + separator + name, device: stats.dev }));
     } finally {
       fs.closeSync(handle);
     }
