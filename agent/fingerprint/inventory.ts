@@ -10,8 +10,7 @@ import type { AgentUp } from '../../src/protocol/agent/agent.ts';
 import { findIsolationProblem } from '../network/isolation-support.ts';
 import { findInstalled } from '../runtimes/runtimes.ts';
 import type { SharedParts } from '../shared-parts.ts';
-import { findSyncProblem, findWeakness } from '../volumes/devices/support.ts';
-import { volumesDirectoryOf } from '../volumes/paths.ts';
+import { findSyncProblem, findWeaknesses } from '../volumes/devices/support.ts';
 
 interface InventoryOptions extends Pick<SharedParts, 'directory' | 'machine' | 'runtimes' | 'timing'> {
   /** The features that the agent cannot offer without root. Absent if it is root. */
@@ -89,8 +88,7 @@ export class Inventory {
     const { directory, machine, runtimes } = this.#options;
     await machine.look();
     const problem = await findSyncProblem();
-    const weakness = problem === undefined ? await findWeakness(volumesDirectoryOf(directory)) : undefined;
-    this.#sync = { ...(problem !== undefined && { problem }), ...(weakness !== undefined && { weakness }) };
+    this.#sync = problem === undefined ? await findWeaknesses(directory) : { problem };
     this.#installed = await findInstalled(runtimes);
     this.#isolationProblem = await findIsolationProblem(runtimes.container);
     // A rootless engine cannot use the interfaces of its machine.

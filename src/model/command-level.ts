@@ -13,6 +13,7 @@ import { imageVolumesLevel } from './services/image-volumes.ts';
 import { hasLayer, layerLevel } from './services/layer.ts';
 import { siteLevel } from './services/site-schema.ts';
 import { sharingLevel } from './volumes/conversion.ts';
+import { weakSyncLevel } from './volumes/mirrors.ts';
 import { fenceSettingOf, sparingLevel } from './volumes/spared.ts';
 
 export interface LevelNeed {
@@ -43,6 +44,8 @@ function levelOfManifests(manifests: readonly Manifest[]): LevelNeed | undefined
   ];
   if (volumes.some((one) => fenceSettingOf(one) !== undefined))
     return { level: sparingLevel, feature: '`failover.fence`' };
+  if (volumes.some(({ weakSync }) => weakSync !== undefined))
+    return { level: weakSyncLevel, feature: '`weakSync`' };
   if (specs.some(hasLayer)) return { level: layerLevel, feature: 'The layer of an adopted container' };
   if (specs.some(({ waitFor }) => waitFor !== undefined))
     return { level: waitForLevel, feature: '`waitFor`' };

@@ -78,6 +78,7 @@ import {
   deletedVolumesSchema,
   neededDisksSchema,
   needsSyncSchema,
+  needsWriteThroughSchema,
   placedVolumesSchema,
   volumeClaimsSchema,
   volumeMountSchema,
@@ -377,6 +378,7 @@ export const serviceSchema = z.strictObject({
       volumes: placedVolumesSchema,
       disks: neededDisksSchema,
       needsSync: needsSyncSchema,
+      needsWriteThrough: needsWriteThroughSchema,
       running: z.int().min(0).describe('Replicas last reported running.'),
       ready: z.int().min(0).describe('Running replicas of the current revision, on nodes that are ready.'),
       rollout: z

@@ -4,8 +4,10 @@ import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { closeLoopback, readKernel, readRequests } from '../../agent/volumes/devices/drbd.ts';
 import { LostRequests } from '../../agent/volumes/devices/lost-requests.ts';
-import { findWeakness } from '../../agent/volumes/devices/support.ts';
+import { findWeakness, findWeaknesses } from '../../agent/volumes/devices/support.ts';
+import { writeDiskRecords } from '../../agent/volumes/places/disk-records.ts';
 import { canHost } from '../hosts/hosts.ts';
+import { temporaryDirectory } from './rig.ts';
 
 test.each([
   ['Connected ro:Primary/Secondary ds:UpToDate/UpToDate C r-----', true, 'equal', 'good', false],
@@ -59,6 +61,23 @@ test.each([
   expect(await findWeakness('/no/such/image', { kernel, mountInfo })).toEqual(
     weakness && expect.stringMatching(weakness),
   );
+});
+
+test('each named disk has its own weakness', async () => {
+  const directory = temporaryDirectory();
+  const disk = (name: string) => ({
+    name,
+    path: `/${name}`,
+    root: `/${name}/orion-volumes`,
+    isUsed: true,
+    uids: [],
+    otherUids: [],
+  });
+  writeDiskRecords(directory, [disk('ssd'), disk('tank')]);
+  const mountInfo = '21 1 0:30 / / rw - ext4 none rw\n22 21 0:31 / /tank rw - zfs tank rw\n';
+  expect(await findWeaknesses(directory, { kernel: '6.8.0', mountInfo })).toEqual({
+    weakDisks: [{ name: 'tank', weakness: expect.stringContaining('zfs') }],
+  });
 });
 
 // The kernels of test/sync/ have only iptables.

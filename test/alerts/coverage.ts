@@ -171,7 +171,7 @@ export const coverage: readonly Entry[] = [
   exempt('The replica runs on another node, or has an alert.', 'NodesUsable=StartFailed'),
   exempt(
     'It matters only to a workload that then fits no node.',
-    'Node.lacks Node.isolationProblem Node.sync.problem Node.sync.weakness Node.paths.state=missing',
+    'Node.lacks Node.isolationProblem Node.sync.problem Node.sync.weakness Node.sync.weakDisks Node.paths.state=missing',
   ),
   exempt(
     'It describes the alerts themselves.',
@@ -228,6 +228,7 @@ export const coverage: readonly Entry[] = [
      Volume.fence Volume.failoverSuspended Volume.confirmedIn Volume.announced Volume.backup Volume.test Volume.asOf Volume.sizeBytes
      Volume.bytesPerDay Volume.pause Volume.groupedWith Volume.disk Volume.losesNothing Volume.needsAdmin
      Volume.formerTargets BackupTarget.isDefault
-     Volume.displacedFrom Volume.versionCheckedIn Volume.otherVersion Service.needsSync Job.needsSync Service.resumesOn Job.stopped`,
+     Volume.displacedFrom Volume.versionCheckedIn Volume.otherVersion Service.needsSync Job.needsSync
+     Service.needsWriteThrough Job.needsWriteThrough Service.resumesOn Job.stopped`,
   ),
 ];

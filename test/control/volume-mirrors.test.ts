@@ -14,6 +14,8 @@ const synchronous = { name: 'data', sync: true, size: '64Mi' };
 const machine = { arch: 'x64', gpus: [], disks: [], runtimes: [] };
 const able = { facts: { ...machine, sync: {} } };
 const unable = { facts: { ...machine, sync: { problem: 'it has no DRBD' } } };
+const weak = { facts: { ...machine, sync: { weakness: 'it has zfs' } } };
+const accepting = { ...synchronous, weakSync: true };
 
 interface Setup {
   readonly agents?: Record<string, Parameters<CopyWorld['connect']>[1]>;
@@ -252,11 +254,11 @@ describe('after a power cut of both nodes', () => {
 
   test.each([
     [{}, false],
-    [{ n3: { facts: { ...machine, sync: { weakness: 'it has zfs' } } } }, true],
+    [{ n3: weak }, true],
   ])(
     'a mirror that returns after its owner keeps its image only if its node is weaker: %#',
     async (agents, keeps) => {
-      const world = await start({ agents: { n2: unable, ...agents } });
+      const world = await start({ agents: { n2: unable, ...agents }, volumes: [accepting] });
       const { id, link } = world.row().status.device!;
       for (const node of ['n1', 'n3']) world.kill(node);
       await world.pass(15);
@@ -368,9 +370,60 @@ describe('after a power cut of both nodes', () => {
 test.each<[Setup, RegExp | undefined]>([
   [{}, undefined],
   [{ says: { n3: { weakness: 'its file system is zfs' } } }, /may lack the last synced writes.*on n3.*zfs/],
+  [{ says: { n3: { weakness: 'its file system is zfs' } }, volumes: [accepting] }, undefined],
 ])('the status names a weaker promise: %j', async (setup, warning) => {
   const { warnings } = (await start(setup)).status();
   expect(warnings).toEqual(warning && [expect.stringMatching(warning)]);
+});
+
+describe('a disk with the weaker promise', () => {
+  const ofDisk = { facts: { ...machine, sync: { weakDisks: [{ name: 'tank', weakness: 'it has zfs' }] } } };
+
+  test.each<[string, NonNullable<Setup['agents']>, object]>([
+    ['the owner', { n1: weak }, {}],
+    ['all other nodes', { n2: weak, n3: weak }, {}],
+    ['a named disk', { n1: ofDisk }, { disk: 'tank' }],
+  ])('of %s refuses `sync`, unless the user accepts it', async (_name, agents, more) => {
+    const world = await start({ agents, volumes: [{ name: 'data' }] });
+    expect(JSON.stringify(world.applyApp({ volumes: [{ ...synchronous, ...more }] }))).toMatch(
+      /refused.*volumes\[0\]\.sync.*zfs.*weakSync: true/,
+    );
+    expect(world.applyApp({ volumes: [{ ...accepting, ...more }] }).kind).toBe('applied');
+  });
+
+  test('gets no mirror, also when the other one is lost', async () => {
+    const world = await start({ agents: { n3: weak } });
+    expect(roles(world)).toBe('n1, n2 current, n3');
+    world.kill('n2');
+    await world.pass(150);
+    expect(roles(world)).toBe('n1, n2 missing, n3');
+    expect(world.status().warnings).toContainEqual(expect.stringMatching(/on n3.*weakSync: true/));
+  });
+
+  test('gets no new volume', async () => {
+    const world = await start({
+      agents: { n2: { ...weak, labels: { nas: 'yes' } } },
+      volumes: [{ name: 'data' }],
+    });
+    const services = {
+      db: mounting('data'),
+      more: { ...mounting('rows'), placement: { labels: { nas: 'yes' } } },
+    };
+    const nodeOf = async (volume: object): Promise<string | undefined> => {
+      world.applyApp({ services, volumes: [{ ...volume, name: 'rows' }] });
+      await world.pass(6);
+      return world.row('rows').status.node;
+    };
+    expect([await nodeOf(synchronous), await nodeOf(accepting)]).toEqual([undefined, 'n2']);
+  });
+
+  test('keeps a volume that it has, with its file, its failover and a new mirror', async () => {
+    const world = await start({ agents: { n1: weak, n2: weak, n3: weak }, volumes: [accepting] });
+    expect(world.applyApp({ volumes: [synchronous] }).kind).toBe('applied');
+    world.kill('n1');
+    await world.pass(150);
+    expect(roles(world)).toMatch(/^n3, n2 current/);
+  });
 });
 
 test('an owner learns of a write-through mirror', async () => {

@@ -4,11 +4,15 @@
 import * as fs from 'node:fs';
 import { release } from 'node:os';
 import { basename, dirname } from 'node:path';
+import type { MachineFacts } from '../../../src/model/scheduling/machine-facts.ts';
+import { placesMax } from '../../../src/model/volumes/place-schema.ts';
 import { fileSystemOf, readMountTable } from '../../../src/platform/fs/mount-table.ts';
 import { findExecutable } from '../../../src/platform/process/find-executable.ts';
 import { readOr } from '../../../src/platform/process/proc-files.ts';
 import { quickTool, tryRun } from '../../../src/platform/process/run.ts';
 import { reach } from '../../shares/shares.ts';
+import { volumesDirectoryOf } from '../paths.ts';
+import { readDiskRecords } from '../places/disk-records.ts';
 
 const packages = { drbdsetup: 'drbd-utils', losetup: 'mount', resize2fs: 'e2fsprogs' } as const;
 
@@ -72,6 +76,20 @@ export async function findWeakness(
     readOr(`${device}/queue/logical_block_size`) || readOr(`${device}/../queue/logical_block_size`),
   );
   return sectorBytes > 512 ? `its disk has sectors of ${sectorBytes} bytes; use one with 512` : undefined;
+}
+
+/** The same for the agent's `directory`, and for each of its named disks. */
+export async function findWeaknesses(
+  directory: string,
+  machine?: Parameters<typeof findWeakness>[1],
+): Promise<NonNullable<MachineFacts['sync']>> {
+  const weakDisks: { name: string; weakness: string }[] = [];
+  for (const { name, root } of readDiskRecords(directory).slice(0, placesMax)) {
+    const weakness = await findWeakness(root, machine);
+    if (weakness !== undefined) weakDisks.push({ name, weakness });
+  }
+  const weakness = await findWeakness(volumesDirectoryOf(directory), machine);
+  return { ...(weakness !== undefined && { weakness }), ...(weakDisks.length > 0 && { weakDisks }) };
 }
 
 /** The nearest ancestor stands for a path that does not exist. */

@@ -18,7 +18,7 @@ export function checkSync(
 ): Result {
   if (problem === undefined)
     return good(
-      `it can have synchronous volumes${weakness === undefined ? '' : `, with the weaker promise: ${weakness}`}`,
+      `it can have synchronous volumes${weakness === undefined ? '' : ` only with \`weakSync: true\`: ${weakness}`}`,
     );
   const asking = volumes.filter(({ spec }) => spec.sync === true);
   if (asking.length === 0) return good(`only needed for synchronous volumes: ${problem}`);

@@ -12,6 +12,7 @@ import type { ServiceSpec, Volume } from '../../model/objects.ts';
 import { exactSize } from '../../model/quantity.ts';
 import { imageSettingsOf, imageVolumesIn } from '../../model/services/image-volumes.ts';
 import { volumeNamesOf, writesVolume } from '../../model/services/volumes.ts';
+import { obstacleInWeakness, obstacleToSync, writeThroughPlacesOf } from '../../model/volumes/mirrors.ts';
 import { settingsOf } from '../../model/volumes/policy.ts';
 import type { VolumeSettings, VolumeSpec } from '../../model/volumes/spec-schema.ts';
 import { rootOf } from '../../server/state/apply/outcome.ts';
@@ -72,10 +73,18 @@ export const createVolumes: SectionApplier = (overlay, command) => {
   });
   const specs = settingsIn(overlay, command);
   for (const [name, settings] of specs) {
-    const message = shrinkProblem(overlay.get('volume', name), settings);
-    if (message === undefined) continue;
-    const listed = mentions.find((one) => one.name === name && !one.isExternal && one.path.endsWith('.name'));
-    issues.push({ path: listed?.path.replace(/name$/, 'size') ?? 'spec.imageVolumes.size', message });
+    const volume = overlay.get('volume', name);
+    const problems = {
+      size: shrinkProblem(volume, settings),
+      sync: weaknessProblem(overlay, volume, settings),
+    };
+    for (const [field, message] of Object.entries(problems)) {
+      if (message === undefined) continue;
+      const listed = mentions.find(
+        (one) => one.name === name && !one.isExternal && one.path.endsWith('.name'),
+      );
+      issues.push({ path: listed?.path.replace(/name$/, field) ?? `spec.imageVolumes.${field}`, message });
+    }
   }
   if (issues.length > 0) return refused('CONFLICT', ['volume-unusable'], issues.slice(0, limits.issuesMax));
   for (const name of updateSpecs(overlay, specs)) {
@@ -89,6 +98,22 @@ function shrinkProblem(volume: Volume | undefined, { sync, size = 0 }: VolumeSet
   const before = volume?.spec.size ?? 0;
   if (volume?.status.device === undefined || sync !== true || size >= before) return undefined;
   return `the volume "${volume.metadata.name}" cannot shrink: keep ${exactSize(before)}, or remove \`sync\`, and set it again after the switch`;
+}
+
+/** Refuses a new `sync` if the node of the volume, or all that are left for its mirror, would give the weaker promise. */
+function weaknessProblem(
+  overlay: Overlay,
+  volume: Volume | undefined,
+  settings: VolumeSettings,
+): string | undefined {
+  const places = writeThroughPlacesOf([settings], overlay.level);
+  if (volume === undefined || volume.spec.sync === true || places.length === 0) return undefined;
+  const able = overlay.nodes().filter((node) => obstacleToSync(node) === undefined);
+  const weaknesses = able.flatMap((node) => obstacleInWeakness(node, places) ?? []);
+  const owner = volume.status.phase === 'ready' ? overlay.get('node', volume.status.node ?? '') : undefined;
+  return (
+    obstacleInWeakness(owner, places) ?? (able.length - weaknesses.length < 2 ? weaknesses[0] : undefined)
+  );
 }
 
 /** By volume. One that its manifest no longer lists keeps its spec, except with `prune`. */

@@ -18,6 +18,7 @@ import { bindingOf } from '../../model/services/binding.ts';
 import { isFaultOfNode, isLive } from '../../model/services/replica.ts';
 import type { VolumeClaim } from '../../model/services/volume-schema.ts';
 import { mountsVolume, volumeNamesOf } from '../../model/services/volumes.ts';
+import { writeThroughPlacesOf } from '../../model/volumes/mirrors.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { same } from '../../server/state/same.ts';
 import { withField } from '../../server/state/with-field.ts';
@@ -93,7 +94,15 @@ function concernsVolumes(overlay: Overlay): boolean {
 function inputsOfMember(member: Service | Job): unknown {
   const { spec, status } = member;
   return hasVolumes(member) || spec.app !== undefined
-    ? [spec, status.joinedApps, status.bindings, status.volumes, status.disks, status.needsSync]
+    ? [
+        spec,
+        status.joinedApps,
+        status.bindings,
+        status.volumes,
+        status.disks,
+        status.needsSync,
+        status.needsWriteThrough,
+      ]
     : undefined;
 }
 
@@ -164,18 +173,19 @@ function updateMember(
     if (spec?.disk === undefined) return [];
     return status?.phase === 'ready' ? { name: spec.disk, exceptOn: status.node } : { name: spec.disk };
   });
-  const needsSync = volumeNamesOf(member.spec).some((name) => {
+  const unsynced = volumeNamesOf(member.spec).flatMap((name) => {
     const volume = overlay.get('volume', name);
-    return volume?.spec.sync === true && volume.status.phase !== 'ready';
+    return volume?.spec.sync === true && volume.status.phase !== 'ready' ? volume.spec : [];
   });
-  const updated = <Status extends Pick<Service['status'], 'volumes' | 'disks' | 'needsSync'>>(
+  const updated = <
+    Status extends Pick<Service['status'], 'volumes' | 'disks' | 'needsSync' | 'needsWriteThrough'>,
+  >(
     status: Status,
-  ): Status =>
-    withField(
-      withField(withField(status, 'volumes', volumes), 'disks', disks),
-      'needsSync',
-      needsSync || undefined,
-    );
+  ): Status => {
+    const placed = withField(withField(status, 'volumes', volumes), 'disks', disks);
+    const synced = withField(placed, 'needsSync', unsynced.length > 0 || undefined);
+    return withField(synced, 'needsWriteThrough', writeThroughPlacesOf(unsynced, overlay.level));
+  };
   if (same(member.status, updated(member.status))) return;
   if (member.kind === 'Job') overlay.put('job', { ...member, status: updated(member.status) });
   else overlay.put('service', { ...member, status: updated(member.status) });

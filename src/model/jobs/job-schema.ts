@@ -10,7 +10,12 @@ import { bindingsSchema } from '../services/data-schema.ts';
 import { formerDefaultsSchema } from '../services/former-defaults-schema.ts';
 import { imageIdSchema, lastImageSchema } from '../services/image-pin.ts';
 import { pushedImageSchema } from '../services/stored-image.ts';
-import { neededDisksSchema, needsSyncSchema, placedVolumesSchema } from '../services/volume-schema.ts';
+import {
+  neededDisksSchema,
+  needsSyncSchema,
+  needsWriteThroughSchema,
+  placedVolumesSchema,
+} from '../services/volume-schema.ts';
 
 /** An entry of a job's `triggers`. */
 const triggerSchema = z
@@ -119,6 +124,7 @@ export const jobStatusSchema = z.strictObject({
   volumes: placedVolumesSchema,
   disks: neededDisksSchema,
   needsSync: needsSyncSchema,
+  needsWriteThrough: needsWriteThroughSchema,
   appNode: appNodeSchema,
   joinedApps: joinedAppsSchema,
   pushedImage: pushedImageSchema,

@@ -86,7 +86,17 @@ export const programsIn = ({
 export const asService = ({
   metadata,
   spec,
-  status: { active, appNode, joinedApps, bindings, volumes, disks, needsSync, pushedImage },
+  status: {
+    active,
+    appNode,
+    joinedApps,
+    bindings,
+    volumes,
+    disks,
+    needsSync,
+    needsWriteThrough,
+    pushedImage,
+  },
 }: Job): Service => ({
   kind: 'Service',
   metadata: { ...metadata, name: serviceNameOf(metadata.name) },
@@ -102,6 +112,7 @@ export const asService = ({
     ...(volumes !== undefined && { volumes }),
     ...(disks !== undefined && { disks }),
     ...(needsSync && { needsSync }),
+    ...(needsWriteThrough && { needsWriteThrough }),
     ...(appNode !== undefined && { appNode }),
     ...(joinedApps !== undefined && { joinedApps }),
     ...(pushedImage !== undefined && { pushedImage }),

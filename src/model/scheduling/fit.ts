@@ -13,7 +13,7 @@ import { imageSettingsOf } from '../services/image-volumes.ts';
 import { specBytesOf } from '../services/references.ts';
 import { isReserving } from '../services/replica.ts';
 import { hasVersion, installText, runtimeText } from '../services/runtime-versions.ts';
-import { obstacleToSync } from '../volumes/mirrors.ts';
+import { obstacleInWeakness, obstacleToSync } from '../volumes/mirrors.ts';
 import { obstacleInDisks, placeProblem } from '../volumes/places.ts';
 import { missingDevices } from './devices.ts';
 import { type FreeGpu, gpusBeside, gpusOf, gpusWith, gpusWithout, isUnused, missingGpus } from './gpus.ts';
@@ -130,13 +130,16 @@ const hasNamedDisks: FitFilter = {
     `${count === 1 ? '1 node lacks' : `${count} nodes lack`} a working disk ${disksNeeded(service).join(' or ')} (see \`orion node disk add\`)`,
   detail: (service, node) => obstacleInDisks(node, disksNeeded(service, node)) ?? 'has all',
 };
+const obstacleToNewImage = ({ status }: Asking, node: Node): string | undefined =>
+  obstacleToSync(node) ?? obstacleInWeakness(node, status?.needsWriteThrough ?? []);
 const canSync: FitFilter = {
   name: 'sync',
   concerns: ({ status }) => status?.needsSync === true,
-  check: ({ status }, node) => status?.needsSync !== true || obstacleToSync(node) === undefined,
+  check: (service, node) =>
+    service.status?.needsSync !== true || obstacleToNewImage(service, node) === undefined,
   explain: (count) =>
     `${count === 1 ? '1 node' : `${count} nodes`} cannot have synchronous volumes (see \`orion doctor\`)`,
-  detail: (_, node) => obstacleToSync(node) ?? 'has DRBD',
+  detail: (service, node) => obstacleToNewImage(service, node) ?? 'has DRBD',
 };
 const isolationFilter = (obstacleOf: (node: Node) => string | undefined): FitFilter => ({
   name: 'isolation',

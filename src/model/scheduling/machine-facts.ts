@@ -44,6 +44,16 @@ export const syncSupportSchema = z.strictObject({
     .max(1_024)
     .optional()
     .describe("Why those in its agent's directory would have the weaker promise."),
+  weakDisks: z
+    .array(
+      z.strictObject({
+        name: z.string().max(63).describe('Name of the disk.'),
+        weakness: z.string().max(1_024).describe('Why those on it would have the weaker promise.'),
+      }),
+    )
+    .max(64)
+    .optional()
+    .describe('The same for its named disks.'),
 });
 
 export const machineFactsSchema = z.strictObject({

@@ -49,6 +49,13 @@ export const needsSyncSchema = z
   .optional()
   .describe('Its node must create a synchronous volume for it.');
 
+export const needsWriteThroughSchema = z
+  .array(z.string())
+  .optional()
+  .describe(
+    "With `needsSync`: the disks that must not have the weaker promise. `default` is the agent's directory.",
+  );
+
 /** Agents build paths from both fields. */
 export const volumeIdSchema = z.strictObject({
   name: nameSchema.describe('Name of the volume.'),

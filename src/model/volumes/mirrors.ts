@@ -27,12 +27,16 @@
 //     that has crashed is promoted with a new device, which makes the former owner set its image aside.
 //     Likewise, a crash can hide the error of M6, so a current mirror sets its image aside if an owner that
 //     has crashed continues.
+// M9. Without `weakSync`, a volume gets no image on a disk that is known not to be write-through. That takes
+//     nothing away: a volume that has such an image, as from release 0.5.0, keeps its mirror and has a warning.
 
 import { agentSupports } from '../capabilities.ts';
 import { supportedLevel } from '../level.ts';
 import type { Node, Volume } from '../objects.ts';
 import { obstacleInWitness } from '../scheduling/witness.ts';
+import { defaultPlace } from './places.ts';
 import { isCacheAt } from './policy.ts';
+import type { VolumeSpec } from './spec-schema.ts';
 
 export const mirrorLimits = {
   /** A volume is nearly full from this share of its space or inodes. */
@@ -46,6 +50,11 @@ export const mirrorLimits = {
 } as const;
 
 export const weaknessCharsMax = 1_024;
+
+/** The feature level of `weakSync`, from which M9 holds. */
+export const weakSyncLevel = 6;
+
+export const weakSyncHint = 'set `weakSync: true` to accept that';
 
 /** Follows the name of a mirror in messages (M8). */
 export const crashedMirrorText =
@@ -81,5 +90,46 @@ export function obstacleToSync(node: Node): string | undefined {
   return (
     obstacleInWitness(node) ??
     (problem && `${node.metadata.name} cannot have synchronous volumes: ${problem}`)
+  );
+}
+
+type SyncSettings = Pick<VolumeSpec, 'sync' | 'weakSync' | 'disk'>;
+
+/** The places that must be write-through for volumes with these settings (M9). */
+export const writeThroughPlacesOf = (specs: readonly SyncSettings[], level: number): string[] => [
+  ...new Set(
+    specs
+      .filter(({ sync, weakSync }) => level >= weakSyncLevel && sync === true && weakSync !== true)
+      .map(({ disk = defaultPlace }) => disk),
+  ),
+];
+
+/** Why one of these places of the node is not write-through, with both ways out. */
+export function obstacleInWeakness(node: Node | undefined, places: readonly string[]): string | undefined {
+  const { weakness: own, weakDisks = [] } = node?.status.sync ?? {};
+  const weakness = places
+    .map((place) => (place === defaultPlace ? own : weakDisks.find(({ name }) => name === place)?.weakness))
+    .find(Boolean);
+  return (
+    weakness &&
+    `on ${node?.metadata.name}, \`sync\` could lose writes in a power cut, since ${weakness}, or ${weakSyncHint}`
+  );
+}
+
+/** Why the node may get no image of these volumes (M9). `rows` finds the nodes that have them now. */
+export function obstacleToImages(
+  node: Node,
+  volumes: readonly Volume[],
+  rows: { readonly level: number; get(table: 'node', name: string): Node | undefined },
+): string | undefined {
+  const placesOf = ({ spec }: Volume): string[] => writeThroughPlacesOf([spec], rows.level);
+  const isWeakAlready = (volume: Volume): boolean =>
+    volume.status.device !== undefined &&
+    [volume.status.node, volume.status.mirror?.node].some(
+      (name = '') => obstacleInWeakness(rows.get('node', name), placesOf(volume)) !== undefined,
+    );
+  return (
+    obstacleToSync(node) ??
+    obstacleInWeakness(node, volumes.filter((one) => !isWeakAlready(one)).flatMap(placesOf))
   );
 }

@@ -9,7 +9,7 @@ export type VolumePolicy = {
   [
     Field in Exclude<
       keyof VolumeSpec,
-      'backup' | 'noBackup' | 'cache' | 'disk' | 'manyWriters' | 'sync' | 'size'
+      'backup' | 'noBackup' | 'cache' | 'disk' | 'manyWriters' | 'sync' | 'weakSync' | 'size'
     >
   ]-?: NonNullable<VolumeSpec[Field]>;
 };

@@ -100,6 +100,12 @@ export const volumeSpecSchema = z.strictObject({
     .describe(
       'Each synced write is on two nodes, and a failover is automatic and loses none. Needs `size`. Default: false.',
     ),
+  weakSync: z
+    .boolean()
+    .optional()
+    .describe(
+      'With `sync`: it may use disks on which the mirror can lack the last writes after a power cut of both nodes. Default: false.',
+    ),
   size: z.int().min(1).optional().describe('With `sync`: the bytes that both nodes reserve. It can grow.'),
   backup: backupSpecSchema
     .extend({

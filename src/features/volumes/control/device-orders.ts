@@ -15,9 +15,10 @@
 import type { Volume } from '../../../model/objects.ts';
 import type { VolumeGroup } from '../../../model/volumes/groups.ts';
 import { isUnconfirmed } from '../../../model/volumes/inheritance.ts';
-import { currentMirrorOf, obstacleToSync } from '../../../model/volumes/mirrors.ts';
+import { currentMirrorOf, obstacleToImages } from '../../../model/volumes/mirrors.ts';
 import { policyOf } from '../../../model/volumes/policy.ts';
 import type { DeviceOrder } from '../../../protocol/agent/device-orders.ts';
+import { rowsOf } from '../../../server/state/rows.ts';
 import { isServed, volumeEpoch, type VolumeFacts } from './copies.ts';
 import { deviceReportOn, mayHaveFormerImage, linkPhaseOn } from './mirror-facts.ts';
 import { awaitsFreshCopy } from './refresh.ts';
@@ -39,7 +40,10 @@ function nodesToOrder(volume: Volume, facts: VolumeFacts): readonly string[] {
   const { phase, node: owner, device, mirror, origin } = volume.status;
   if (phase !== 'ready' || isUnconfirmed(volume, view.clusterId)) return []; // O2
   const row = view.nodes.get(owner ?? '');
-  const wantsDevice = volume.spec.sync === true && row !== undefined && obstacleToSync(row) === undefined;
+  const wantsDevice =
+    volume.spec.sync === true &&
+    row !== undefined &&
+    obstacleToImages(row, [volume], rowsOf(view)) === undefined;
   const isDue = wantsDevice || device !== undefined || origin?.kind === 'mirror';
   return [...view.nodes.values()]
     .map(({ metadata }) => metadata.name)

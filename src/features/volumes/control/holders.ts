@@ -16,7 +16,7 @@ import type { Node } from '../../../model/objects.ts';
 import { countForgone } from '../../../model/scheduling/devices.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
 import { isUnconfirmed } from '../../../model/volumes/inheritance.ts';
-import { obstacleToSync } from '../../../model/volumes/mirrors.ts';
+import { obstacleToImages } from '../../../model/volumes/mirrors.ts';
 import { defaultPlace, disksOf, obstacleInDisks, placeProblem } from '../../../model/volumes/places.ts';
 import {
   isCrowded,
@@ -26,6 +26,7 @@ import {
   stepOf,
   withoutEstimates,
 } from '../../../server/control/scheduler/load.ts';
+import { rowsOf } from '../../../server/state/rows.ts';
 import { same } from '../../../server/state/same.ts';
 import { copyLimits } from '../limits.ts';
 import {
@@ -146,7 +147,7 @@ export class HolderPlanner {
     const node = view.nodes.get(name);
     if (node === undefined || !canRun(group, name, view)) return false;
     return isMixed(group)
-      ? obstacleToSync(node) === undefined
+      ? obstacleToImages(node, group.volumes, rowsOf(view)) === undefined
       : group.volumes.every(({ status }) => status.mirror?.node !== name);
   }
 

@@ -10,9 +10,11 @@ import {
   currentMirrorOf,
   losslessTargetOf,
   mirrorLimits,
-  obstacleToSync,
+  obstacleToImages,
+  weakSyncHint,
 } from '../../../model/volumes/mirrors.ts';
 import { disksOf, obstacleInDisks } from '../../../model/volumes/places.ts';
+import { rowsOf } from '../../../server/state/rows.ts';
 import type { VolumeFacts } from './copies.ts';
 import { planFailover } from './failover-plan.ts';
 import { groupIn } from './groups.ts';
@@ -50,7 +52,7 @@ export function mirrorGapOf(volume: Volume, facts: VolumeFacts): MirrorGap | und
     failing && `fix the problem that ${failing} reports in \`orion describe volume ${metadata.name}\``;
   if (mirror === undefined) {
     const row = view.nodes.get(owner);
-    const obstacle = row && obstacleToSync(row);
+    const obstacle = row && obstacleToImages(row, [volume], rowsOf(view));
     if (obstacle === undefined)
       return {
         text: 'is not synchronous until the switch to `sync` has ended',
@@ -79,14 +81,14 @@ export function mirrorGapOf(volume: Volume, facts: VolumeFacts): MirrorGap | und
 
 /** For each node without a role: why it cannot be the mirror, apart from its free space. */
 function obstaclesOfOthers(volume: Volume, { view }: VolumeFacts): readonly (string | undefined)[] {
-  const disks = disksOf(groupIn(view, volume).volumes);
+  const { volumes } = groupIn(view, volume);
   return workersOf(view.nodes.values())
     .filter(({ metadata: { name } }) => name !== volume.status.node && name !== volume.status.mirror?.node)
     .map((node) => {
       const { name } = node.metadata;
       if (node.status.state !== 'ready') return `bring ${name} back`;
       if (node.spec.drain !== undefined) return `${name} is drained`;
-      return obstacleToSync(node) ?? obstacleInDisks(node, disks);
+      return obstacleToImages(node, volumes, rowsOf(view)) ?? obstacleInDisks(node, disksOf(volumes));
     });
 }
 
@@ -109,10 +111,10 @@ export const fullText = (percent: number): string =>
 
 /**
  * Why a current mirror may lack synced writes after a power cut (M7 of src/model/volumes/mirrors.ts). The
- * roles can swap, so both nodes count.
+ * roles can swap, so both nodes count. Empty if the user has accepted that.
  */
 function weaknessesOf(volume: Volume, facts: VolumeFacts): readonly string[] {
-  const mirror = currentMirrorOf(volume);
+  const mirror = volume.spec.weakSync === true ? undefined : currentMirrorOf(volume);
   return (mirror === undefined ? [] : [volume.status.node ?? '', mirror]).flatMap((node) => {
     const weakness = deviceReportOn(node, volume, facts)?.weakness;
     return weakness === undefined ? [] : `on ${node}, ${weakness}`;
@@ -138,7 +140,7 @@ export function mirrorWarnings(volume: Volume, facts: VolumeFacts): readonly Vol
       : [gap.isClosing === true ? { passing: `it ${gap.text}` } : `it ${gapText(gap)}`]),
     ...weaknessesOf(volume, facts)
       .slice(0, 1)
-      .map((weakness) => `${weakerPromise}: ${weakness}`),
+      .map((weakness) => `${weakerPromise}: ${weakness}, or ${weakSyncHint}`),
     ...(percent >= mirrorLimits.fullPercent ? [`it ${fullText(percent)}`] : []),
     ...(isLarger
       ? [`it is larger than its \`size\`, and never shrinks: set \`size: ${exactSize(capacityBytes)}\``]

@@ -17,7 +17,7 @@ import {
   currentMirrorOf,
   losslessTargetOf,
   mirrorLimits,
-  obstacleToSync,
+  obstacleToImages,
 } from '../../../model/volumes/mirrors.ts';
 import { disksOf, obstacleInDisks, placeProblem } from '../../../model/volumes/places.ts';
 import { rowsOf } from '../../../server/state/rows.ts';
@@ -146,7 +146,9 @@ function chooseMirror(
     } = node;
     const isUp = status.state === 'ready' && status.leaving !== true && states.current.has(name);
     const obstacle =
-      obstacleToSync(node) ?? placeProblem(node) ?? obstacleInDisks(node, disksOf(group.volumes));
+      obstacleToImages(node, volumes, rowsOf(view)) ??
+      placeProblem(node) ??
+      obstacleInDisks(node, disksOf(group.volumes));
     return (
       name !== group.node && isUp && spec.drain === undefined && obstacle === undefined && hasSpace(name)
     );

@@ -2,7 +2,7 @@
 // data or another mirror. The rules are in src/model/volumes/mirrors.ts.
 
 import type { Volume } from '../../../model/objects.ts';
-import { currentMirrorOf, obstacleToSync } from '../../../model/volumes/mirrors.ts';
+import { currentMirrorOf, obstacleToImages } from '../../../model/volumes/mirrors.ts';
 import type { Device } from '../../../model/volumes/status-schema.ts';
 import type { Overlay } from '../../../server/state/overlay.ts';
 
@@ -14,9 +14,10 @@ export const withoutDevice = ({ device: _device, mirror: _mirror, ...status }: S
  * The status with a new device and no mirror yet, for data that no mirror has. With `keepsEarlier`, nodes
  * keep their images of earlier epochs, since the former owner may not have kept the data that this replaces.
  */
-export function withNewDevice(overlay: Overlay, { spec, status }: Volume, keepsEarlier = false): Status {
+export function withNewDevice(overlay: Overlay, volume: Volume, keepsEarlier = false): Status {
+  const { spec, status } = volume;
   const node = overlay.get('node', status.node ?? '');
-  if (spec.sync !== true || node === undefined || obstacleToSync(node) !== undefined)
+  if (spec.sync !== true || node === undefined || obstacleToImages(node, [volume], overlay) !== undefined)
     return withoutDevice(status);
   const { index, clusterId, time } = overlay;
   const keepsBefore = keepsEarlier || status.device === undefined ? status.epoch : status.device.keepsBefore;
