@@ -496,13 +496,13 @@ export class OrionClient {
     return this.#act('nodes', node, 'untrust', {}, options);
   }
 
-  /** Moves a node's replicas to other nodes. Its Drained condition reports the progress. */
-  async drain(node: string, { deadlineSeconds, ...options }: DrainOptions = {}): Promise<Node> {
+  /** Moves a node's replicas to other nodes. Its Drained condition reports the progress. Throws CONFLICT if the quorum needs it. */
+  async drain(node: string, { deadlineSeconds, force, ...options }: DrainOptions = {}): Promise<Node> {
     return this.#act(
       'nodes',
       node,
       'drain',
-      deadlineSeconds === undefined ? {} : { deadlineSeconds },
+      { ...(deadlineSeconds !== undefined && { deadlineSeconds }), ...(force === true && { force }) },
       options,
     );
   }

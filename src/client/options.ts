@@ -70,6 +70,8 @@ export interface UnbindOptions extends WriteOptions {
 export interface DrainOptions extends WriteOptions {
   /** Remaining replicas are stopped after this time. Default: the existing deadline, or none. */
   readonly deadlineSeconds?: number | undefined;
+  /** Drains the node even if the quorum needs its machine. */
+  readonly force?: boolean | undefined;
 }
 
 export interface AddPeerOptions {

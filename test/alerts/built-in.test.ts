@@ -187,12 +187,12 @@ test('a machine gives no alert while an upgrade restarts it, but does once the u
   expect(await it.after(60)).toEqual(['firing node-down n1', 'firing upgrade-failed cluster']);
 });
 
-test('a drain silences its node until the uncordon', async () => {
+test('a drain silences its node until the uncordon, but not the risk to the quorum', async () => {
   const it = await AlertWorld.with({ services: { web: {} } });
   it.world.run({ kind: 'node.drain', name: 'n1' });
   await it.after(30);
   it.powerOff('n1');
-  expect(await it.after(400)).toEqual([]);
+  expect(await it.after(400)).toEqual(['firing quorum-at-risk']);
   expect(it.status('node-down')?.state).toBe('silenced');
   it.world.run({ kind: 'node.schedule', name: 'n1', schedulable: true });
   expect(await it.after(1)).toEqual(['firing node-down n1']);

@@ -1,4 +1,5 @@
-import { beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, test, vi } from 'vitest';
+import { demoCluster } from '../tui/demo-cluster.ts';
 import { nodeRow } from './fake-rows.ts';
 import { app, peer, problemIn, useApi } from './harness.ts';
 
@@ -51,4 +52,15 @@ test.each([
   expect(problemIn(answer)).toEqual([422, 'INVALID']);
   expect(answer.json<{ errors: { path: string }[] }>().errors.map((issue) => issue.path)).toEqual([path]);
   expect(peer.proposed).toEqual([]);
+});
+
+test('a drain of a machine that the quorum needs takes `force`, which is not in the log', async () => {
+  peer.write({ after: nodeRow('pi-1') }, { after: nodeRow('pi-2') });
+  const peers = demoCluster.peers.map((one) => (one.id === 'pi-3' ? { ...one, lastContactMs: 60_000 } : one));
+  vi.spyOn(peer, 'cluster').mockReturnValue({ ...demoCluster, peers });
+  const refused = await post('drain');
+  expect(problemIn(refused)).toEqual([409, 'CONFLICT']);
+  expect(refused.body).toContain('pi-3 is down');
+  expect((await post('drain', { force: true })).statusCode).toBe(200);
+  expect(peer.proposed).toEqual([{ kind: 'node.drain', name: 'pi-1' }]);
 });

@@ -24,6 +24,7 @@ test.each([
     { deadlineSeconds: 600 },
     like('node/pi-1 … drained … orion node drain pi-1 --wait\n'),
   ],
+  [['drain', 'pi-1', '--force'], 'drain', { force: true }, like('… orion node drain pi-1 --force --wait\n')],
   [
     ['label', 'pi-1', 'disk=ssd', 'a-b=c-', 'zone-'],
     'labels',

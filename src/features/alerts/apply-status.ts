@@ -1,6 +1,7 @@
 // Stores an alert with the parts of its status that derive from other rows: silences, drains and channels.
 
 import { dueState, hasRule, isAbandoned, isOpen, silenceName } from '../../model/alerts/incident.ts';
+import { isInMaintenance } from '../../model/scheduling/node.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { byCodeUnits } from '../../server/state/row.ts';
 import { alertLimits } from './limits.ts';
@@ -51,8 +52,7 @@ function withSilence(
 ): Incident {
   const { subject, node } = incident;
   const silence = overlay.get('silence', alert) ?? overlay.get('silence', silenceName(alert, subject));
-  const drain = node === undefined ? undefined : overlay.get('node', node)?.spec.drain;
-  const isMaintained = drain !== undefined && drain.forWitness !== true;
+  const isMaintained = node !== undefined && isInMaintenance(overlay.get('node', node));
   return silence !== undefined || isMaintained ? { ...incident, silenced: true } : incident;
 }
 

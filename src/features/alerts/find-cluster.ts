@@ -4,7 +4,7 @@ import { peerAlertNames } from '../../model/alerts/names.ts';
 import { blockagesOf } from '../../model/jobs/blocked.ts';
 import { serviceNameOf } from '../../model/jobs/jobs.ts';
 import { expiringCertificates } from '../../server/peer/certificate-alarms.ts';
-import { isPeerDown, nodeOfPeer } from './find-machines.ts';
+import { isPeerDown } from './find-machines.ts';
 import { findTakeovers } from './find-takeovers.ts';
 import { type Facts, type Finding, isNodeReady, type Problem } from './finding.ts';
 import { builtInDelayMs } from './limits.ts';
@@ -19,6 +19,7 @@ export const findInCluster = (facts: ClusterFacts): readonly Finding[] => [
   ...findTakeovers(facts),
 ];
 
+/** These concern the quorum, so they name no node whose drain would silence them. */
 function* ofPeers(facts: ClusterFacts): Generator<Finding> {
   const { peers, alarms } = facts.cluster;
   for (const peer of peers) {
@@ -29,7 +30,6 @@ function* ofPeers(facts: ClusterFacts): Generator<Finding> {
         yield {
           kind: 'problem',
           ...about,
-          node: nodeOfPeer(facts, peer)?.metadata.name,
           severity: kind === 'archives' ? 'warning' : 'critical',
           summary: `Peer ${peer.id}: ${alarm.message}`,
           sinceMs: alarm.sinceMs,

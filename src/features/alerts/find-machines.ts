@@ -3,6 +3,7 @@
 import { parseAddress } from '../../lib/address.ts';
 import { jobNameOf } from '../../model/jobs/jobs.ts';
 import type { Node } from '../../model/objects.ts';
+import { isInMaintenance } from '../../model/scheduling/node.ts';
 import { conditionOf } from '../../model/services/progress.ts';
 import { isEnded } from '../../model/services/replica.ts';
 import { isTakenOver, returnHint } from '../../model/taken-over.ts';
@@ -19,9 +20,13 @@ export const isPeerDown = ({ lastContactMs }: PeerView): boolean =>
 export function findMachines(facts: Facts): readonly Problem[] {
   const risk = quorumRisk(facts);
   const nodes = [...facts.view.nodes.values()].filter(({ status }) => status.state !== 'ready');
+  // A drain silences the alerts of its machine, so those must not stand for the one about the quorum.
+  const riskOn = (node: Node | undefined): Problem | undefined => (isInMaintenance(node) ? undefined : risk);
   return [
-    ...nodes.map((node) => nodeDown(facts, node, risk)),
-    ...facts.cluster.peers.filter(isPeerDown).map((peer) => peerDown(facts, peer, risk)),
+    ...nodes.map((node) => nodeDown(facts, node, riskOn(node))),
+    ...facts.cluster.peers
+      .filter(isPeerDown)
+      .map((peer) => peerDown(facts, peer, riskOn(nodeOfPeer(facts, peer)))),
     ...(risk === undefined ? [] : [risk]),
   ];
 }

@@ -75,3 +75,7 @@ export const isOpenNode = (node: Node): boolean => !isWitness(node) && shownNode
 /** True while there are no nodes, because the first may have one. */
 export const mayHaveEngine = (nodes: readonly Node[]): boolean =>
   nodes.length === 0 || workersOf(nodes).some(({ status }) => status.runtimes.includes('container'));
+
+/** Whether it is drained so that its machine can be switched off. One that becomes a witness stays on. */
+export const isInMaintenance = (node: Pick<Node, 'spec'> | undefined): boolean =>
+  node?.spec.drain !== undefined && node.spec.drain.forWitness !== true;

@@ -13,6 +13,7 @@ export const drainBodySchema = z.strictObject({
     .max(deadlineSecondsMax)
     .optional()
     .describe('Time after which the remaining replicas are stopped. Absent: the previous deadline, or none.'),
+  force: z.boolean().optional().describe('Drains the node even if the quorum needs its machine.'),
 });
 
 export const labelsBodySchema = z.strictObject({

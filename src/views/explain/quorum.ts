@@ -2,12 +2,14 @@
 
 import { addressOfUrl, isLoopback, parseAddress } from '../../lib/address.ts';
 import type { Node } from '../../model/objects.ts';
+import { isInMaintenance } from '../../model/scheduling/node.ts';
 import { workersOf } from '../../model/scheduling/witness.ts';
 import { tolerantVoters } from '../../model/small-cluster.ts';
 import type { ClusterView, PeerView } from '../../protocol/api/api.ts';
 import type { PlannedQuorum } from '../../protocol/api/dry-run.ts';
 import { absenceOf } from '../kinds/peer.ts';
 import { type Span, span } from '../model/cells.ts';
+import { plural } from '../model/wording.ts';
 import { namesText } from './loss.ts';
 
 /** What automatic failover costs. `whoStops` is a subject with its verb. */
@@ -36,6 +38,33 @@ export function quorumWithout(node: Node, nodes: readonly Node[], cluster: Clust
     !cluster.peers.some((peer) => runsOn(peer, node)) &&
     left.some((peer) => hostsOf(peer).some(isHostName) && !nodes.some((one) => runsOn(peer, one)));
   return { outcome: mayHaveVoter && left.length === need ? 'unknown' : 'holds', ...counts };
+}
+
+/**
+ * Why the machine of `node` must stay on, if the quorum needs it. A drain precedes a shutdown, so other drained machines do not count.
+ * `cluster` is the leader's view.
+ */
+export function drainRefusal(node: Node, nodes: readonly Node[], cluster: ClusterView): string | undefined {
+  const voters = cluster.peers.filter(({ voter }) => voter);
+  const others = voters.filter((peer) => !runsOn(peer, node));
+  const hasVote = voters.some((peer) => runsOn(peer, node) && absenceOf(peer) === undefined);
+  if (!hasVote || (others.length === 0 && nodes.length === 1)) return undefined;
+  const missing = others.flatMap((peer) => {
+    if (absenceOf(peer) !== undefined) return `${peer.id} is down`;
+    if (cluster.alarms.some((one) => one.peer === peer.id && one.kind === 'corruption'))
+      return `${peer.id} has lost log entries`;
+    return nodes.some((one) => runsOn(peer, one) && isInMaintenance(one)) ? `${peer.id} is drained` : [];
+  });
+  if (others.length - missing.length >= cluster.quorum.need) return undefined;
+  const name = nameOf(node);
+  const [cause, fix] =
+    missing.length > 0
+      ? [missing.join(', and '), 'Fix that first']
+      : [`the cluster has ${plural(voters.length, 'voter')}`, 'Add machines or a witness first'];
+  return (
+    `The quorum needs ${name}, because ${cause}. While ${name} is off, nothing can be changed, and apps with automatic failover stop ` +
+    `on all machines. ${fix}, or run \`orion node drain ${name} --force\`.`
+  );
 }
 
 /** Whether the cluster can lose any one machine now. Its tone is `good` only if it can. A small cluster is no fault. */

@@ -89,7 +89,7 @@ export const addressFaults = {
     return () => peers.forEach((peer) => peer.start());
   }),
   'drain-holder': holderFault('planned', async ({ id }, _site, fleet) => {
-    await fleet.insist({ method: 'POST', path: `/api/nodes/${id}/drain`, body: {} });
+    await fleet.insist({ method: 'POST', path: `/api/nodes/${id}/drain`, body: { force: true } });
     return () => fleet.insist({ method: 'POST', path: `/api/nodes/${id}/uncordon`, body: {} });
   }),
   'stop-holder-agent': holderFault('planned', async (holder) => {

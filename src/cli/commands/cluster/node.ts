@@ -97,7 +97,7 @@ export class NodeDrainCommand extends NodeCommand {
     category: 'Cluster',
     description: 'Move the replicas of a node to other nodes.',
     details:
-      'The node takes no new replicas until `node uncordon`. Each replacement starts first, and the old replica stops once it is ready. Volumes move without loss, and their services stop for the last copy. Replicas that are bound to the node by a host directory, or fit no other node, stay until the deadline; without --deadline, they stay. Programs with `restart: never` also stay until they end. --wait exits with status 1 if the drain is blocked and has no deadline ahead, or after --timeout; the drain itself continues.',
+      'The node takes no new replicas until `node uncordon`. Each replacement starts first, and the old replica stops once it is ready. Volumes move without loss, and their services stop for the last copy. Replicas that are bound to the node by a host directory, or fit no other node, stay until the deadline; without --deadline, they stay. Programs with `restart: never` also stay until they end. --wait exits with status 1 if the drain is blocked and has no deadline ahead, or after --timeout; the drain itself continues. It is refused if the quorum needs this machine.',
     examples: [
       ['Before pi-2 is switched off', '$0 node drain pi-2 --wait'],
       ['Stop what is left after ten minutes', '$0 node drain pi-2 --deadline 10m --wait'],
@@ -107,6 +107,7 @@ export class NodeDrainCommand extends NodeCommand {
   deadline = Option.String('--deadline', {
     description: 'When to stop the replicas that are left: 30s, 10m, 1h',
   });
+  force = Option.Boolean('--force', false, { description: 'Drain it even if the quorum needs this machine' });
   wait = Option.Boolean('--wait', false, {
     description: 'Show progress and wait until the node is empty, or the drain is blocked',
   });
@@ -120,12 +121,13 @@ export class NodeDrainCommand extends NodeCommand {
     const timeoutMs = this.timeout === undefined ? undefined : parseDuration(this.timeout, '--timeout');
     const waits = this.wait || timeoutMs !== undefined;
     const client = this.client();
-    const more = waits ? '' : `. Follow it: orion node drain ${this.name} --wait`;
+    const follow = `orion node drain ${this.name}${this.force ? ' --force' : ''} --wait`;
+    const more = waits ? '' : `. Follow it: ${follow}`;
     const services = waits ? [] : (await client.listAll('services')).items;
-    const drained = client.drain(this.name, { deadlineSeconds });
+    const drained = client.drain(this.name, { deadlineSeconds, force: this.force });
     await this.report(drained, `is being drained${more}`);
     if (!waits) return this.#listBound(services, await drained);
-    await this.followDrain(client, `orion node drain ${this.name} --wait`, this.timeout);
+    await this.followDrain(client, follow, this.timeout);
   }
 
   #listBound(services: readonly Service[], drained: Node): void {

@@ -1,8 +1,9 @@
 // Node maintenance: cordon, drain, labels, trust, witnesses, and the plans for the loss of a node and for rebalancing.
 
+import { OrionError } from '../../../lib/errors.ts';
 import type { ClusterView, LossResponse } from '../../../protocol/api/api.ts';
 import type { RebalanceResponse } from '../../../protocol/api/rebalance.ts';
-import { quorumWithout } from '../../../views/explain/quorum.ts';
+import { drainRefusal, quorumWithout } from '../../../views/explain/quorum.ts';
 import { addressWithout, servicesWithout } from '../../control/machine-loss.ts';
 import { crowdedNodes } from '../../control/scheduler/crowding.ts';
 import { type ApiContext, sendJson } from '../context.ts';
@@ -47,9 +48,15 @@ export const nodeRoutes: readonly Handler[] = [
   handleMark(nodeSpec.witness, { kind: 'node.witness', witness: true }),
   handleMark(nodeSpec.unwitness, { kind: 'node.witness', witness: false }),
 
-  handle(nodeSpec.drain, async ({ params, readPreconditions, readBody, write }) => {
+  handle(nodeSpec.drain, async ({ context, params, readView, readPreconditions, readBody, write }) => {
     const target = { name: params.name, ...readPreconditions() };
-    return write({ kind: 'node.drain', ...(await readBody()), ...target });
+    const { force = false, ...body } = await readBody();
+    const { nodes } = await readView();
+    const node = force ? undefined : nodes.get(params.name);
+    const cluster = node && (await readLeaderView(context, undefined));
+    const refusal = node && cluster && drainRefusal(node, [...nodes.values()], cluster);
+    if (refusal !== undefined) throw new OrionError('CONFLICT', refusal);
+    return write({ kind: 'node.drain', ...body, ...target });
   }),
 
   handle(nodeSpec.labels, async ({ params, readPreconditions, readBody, write }) => {
