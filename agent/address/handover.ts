@@ -12,30 +12,33 @@
 import { readFile } from 'node:fs/promises';
 import { addressOfHex } from '../../src/platform/net/interfaces.ts';
 import { passedTtl } from '../network/published/marks.ts';
-import { ip, replaceTable } from '../network/tools.ts';
+import { replaceTable } from '../network/tables.ts';
+import { ip } from '../network/tools.ts';
 import type { Link } from './link.ts';
 
-const tableOf = (family: 'netdev' | 'arp', address: string): string =>
+const tableOf = (family: 'ip' | 'arp', address: string): string =>
   `${family} orion_address_${address.replaceAll('.', '_')}`;
 
 /** On the new holder, before it adds the address to `device`. If the set is full, new connections go to `previous`, too. */
-export function startForwarding(
-  link: Link,
-  { address, device, previous }: Readonly<Record<'address' | 'device' | 'previous', string>>,
-): Promise<void> {
+export function startForwarding({
+  address,
+  device,
+  previous,
+}: Readonly<Record<'address' | 'device' | 'previous', string>>): Promise<void> {
   return replaceTable(
-    tableOf('netdev', address),
+    tableOf('ip', address),
     `set own { type ipv4_addr . inet_service . inet_service; flags dynamic; size 262144; }
-     chain ingress {
-       type filter hook ingress device "${device}" priority 0;
+     chain arriving {
+       type filter hook prerouting priority -450;
+       iifname != "${device}" accept
        ip daddr ${address} tcp flags & (syn | ack) == syn add @own { ip saddr . tcp sport . tcp dport }
-       ip daddr ${address} ip ttl > ${passedTtl} ip saddr . tcp sport . tcp dport != @own fwd ip to ${previous} device "${link.device}"
+       ip daddr ${address} ip ttl > ${passedTtl} ip saddr . tcp sport . tcp dport != @own dup to ${previous} device iif drop
      }`,
   );
 }
 
 export const stopForwarding = (address: string): Promise<void> =>
-  replaceTable(tableOf('netdev', address)).catch(() => {});
+  replaceTable(tableOf('ip', address)).catch(() => {});
 
 /** On the previous holder, before it removes the address. */
 export async function startFinishing(link: Link, address: string): Promise<void> {

@@ -84,7 +84,7 @@ export class MachineAddress {
     const { address, ownMac } = this.#spec;
     if (ownMac === true) this.#restoreSettings = await addMacvlan(this.#link.device, address);
     if (previous !== undefined && isOnLink(this.#link, previous))
-      await this.#tryHandover(startForwarding(this.#link, { address, device: this.#device, previous }));
+      await this.#tryHandover(startForwarding({ address, device: this.#device, previous }));
     await this.renew();
   }
 

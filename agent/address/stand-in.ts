@@ -11,7 +11,8 @@
 import { readFileSync } from 'node:fs';
 import { messageOf } from '../../src/lib/errors.ts';
 import { passedTtl } from '../network/published/marks.ts';
-import { ip, loadRules, outputOf, tableScript } from '../network/tools.ts';
+import { checkTables, replaceTables, type TableBodies } from '../network/tables.ts';
+import { ip, outputOf } from '../network/tools.ts';
 import { Arp } from './arp.ts';
 import { keeperLimits } from './limits.ts';
 import { type Link, linkFor, macOf } from './link.ts';
@@ -47,7 +48,7 @@ export class StandIn {
     if (macOf(link.address) === undefined) throw new Error(`${link.device} has no ARP`);
     const [arp] = await Promise.all([Arp.find(), ip('-Version')]);
     const standIn = new StandIn(place, link, arp);
-    await loadRules(standIn.#rules(false), { isCheck: true });
+    await checkTables(standIn.#rules(false));
     return standIn;
   }
 
@@ -55,7 +56,7 @@ export class StandIn {
   static async clear({ address, alias }: Place): Promise<void> {
     await stopReplying(address);
     await ip('route', 'delete', 'local', alias, 'dev', 'lo').catch(() => {});
-    await loadRules(tableScript(tableOf('arp', address)) + tableScript(tableOf('ip', address))).catch(
+    await replaceTables({ [tableOf('arp', address)]: undefined, [tableOf('ip', address)]: undefined }).catch(
       () => {},
     );
   }
@@ -87,7 +88,7 @@ export class StandIn {
 
   /** Does not reply for the address, but passes on its packets (S3), and records probes (S4). */
   async standBy(): Promise<void> {
-    await loadRules(this.#rules(false));
+    await replaceTables(this.#rules(false));
     await stopReplying(this.#place.address);
     await ip('route', 'replace', 'local', this.#place.alias, 'dev', 'lo');
   }
@@ -96,7 +97,7 @@ export class StandIn {
   async hold(): Promise<void> {
     const { address } = this.#place;
     const { device } = this.link;
-    await loadRules(this.#rules(true));
+    await replaceTables(this.#rules(true));
     // With `arp_ignore`, as on the holder of a shared address with its own MAC, Linux replies for such an address only as a proxy.
     const isProxy = ['all', device].some(
       (one) => readFileSync(`/proc/sys/net/ipv4/conf/${one}/arp_ignore`, 'latin1').trim() !== '0',
@@ -119,7 +120,7 @@ export class StandIn {
     return (await outputOf('nft', 'list', 'set', ...table, set).catch(() => '')).includes('elements');
   }
 
-  #rules(hasLease: boolean): string {
+  #rules(hasLease: boolean): TableBodies {
     const { address, alias } = this.#place;
     const { device } = this.link;
     const { leaseSeconds, probedSeconds } = keeperLimits;
@@ -138,7 +139,7 @@ export class StandIn {
       }`;
     // A bridge also shows this hook the packets for other machines. `dup` lowers the TTL by one.
     const arriving = `iifname "${device}" meta pkttype host ip daddr ${address}`;
-    const passOn = `${arriving} ip ttl > ${passedTtl} dup to ${address} device "${device}" drop`;
+    const passOn = `${arriving} ip ttl > ${passedTtl} dup to ${address} device iif drop`;
     const packets = `
       chain alias {
         type filter hook prerouting priority -300
@@ -154,7 +155,7 @@ export class StandIn {
         ${passOn}
         ${arriving} drop
       }`;
-    return tableScript(tableOf('arp', address), arp) + tableScript(tableOf('ip', address), packets);
+    return { [tableOf('arp', address)]: arp, [tableOf('ip', address)]: packets };
   }
 }
 

@@ -45,6 +45,7 @@ import { proxyLogOf, proxySocket, releasedSocketOf } from './proxy-socket.ts';
 import { recordGuarded } from './published/guarded.ts';
 import { KernelPorts } from './published/kernel-ports.ts';
 import { StrictIsolation } from './strict/strict-isolation.ts';
+import { watchTables } from './tables.ts';
 
 type NetworkMessage = Extract<AgentDown, { type: 'network' | 'network.secrets' }>;
 
@@ -156,6 +157,7 @@ export class Network implements Lifecycle {
         onChange: () => this.#onKernel(),
       });
     this.#unsubscribe = [
+      ...(options.names === undefined ? [] : [watchTables()]),
       credentials.onChange(() => this.#link.refresh()),
       options.proxyCredentials.onChange(() => {
         this.#link.refresh();

@@ -20,18 +20,6 @@ export const toolOptions = (): RunOptions => ({
 export const ip = (...args: readonly string[]): Promise<void> => configure('ip', args);
 export const nft = (...args: readonly string[]): Promise<void> => configure('nft', args);
 
-/** Runs an nftables script as one transaction. With `isCheck`, the kernel only validates it. */
-export const loadRules = (script: string, { isCheck = false } = {}): Promise<void> =>
-  configure('nft', [...(isCheck ? ['--check'] : []), '-f', '-'], { input: script });
-
-/** Replaces `table`, which includes its family. Without `body`, only deletes it; declaring it first lets that succeed. */
-export const tableScript = (table: string, body?: string): string =>
-  `table ${table}\ndelete table ${table}\n${body === undefined ? '' : `table ${table} {\n${body}\n}\n`}`;
-
-/** In one transaction. */
-export const replaceTable = (table: string, body?: string): Promise<void> =>
-  loadRules(tableScript(table, body));
-
 /** Rejects with a message for the user. */
 export async function configure(
   program: keyof typeof packages,

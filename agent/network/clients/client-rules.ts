@@ -10,8 +10,8 @@ import type { ModuleHost } from '../../module.ts';
 import { failureIf, type ReplicaStep } from '../../replicas/step.ts';
 import { bridgeOf, networksOf } from '../../runtimes/containers/app-bridges.ts';
 import type { KnownRows } from '../known-rows.ts';
-import { HeldTable } from '../strict/held-table.ts';
-import { outputOf, replaceTable } from '../tools.ts';
+import { hasChain, HeldTable } from '../strict/held-table.ts';
+import { replaceTable } from '../tables.ts';
 import { Updater } from '../updater.ts';
 import { type Client, clientRulesOf } from './rules.ts';
 
@@ -39,7 +39,7 @@ export class ClientRules {
     this.#rows = rows;
     this.#onChange = onChange;
     this.#plain = `orion_clients_${host.agentId.replaceAll(/\W/g, '')}`;
-    this.#held = new HeldTable(`${this.#plain}_held`, directory);
+    this.#held = new HeldTable(`${this.#plain}_held`, directory, () => this.request());
     this.#body = existsSync(directory) ? undefined : '';
   }
 
@@ -82,6 +82,7 @@ export class ClientRules {
 
   close(): void {
     if (this.#phase !== 'leaving') this.#phase = 'closed';
+    this.#held.close();
     clearTimeout(this.#timer);
   }
 
@@ -163,15 +164,15 @@ export class ClientRules {
 
   /** Restores a table that is missing. */
   async #check(): Promise<void> {
-    const listed = await outputOf('nft', 'list', 'chain', 'inet', this.#plain, 'refuse').catch(() => '');
-    if (this.#body !== '' && (listed === '' || !this.#held.hasOwner)) this.#body = undefined;
+    const isLoaded = (await hasChain(this.#plain, 'refuse')) && (await hasChain(this.#held.name, 'refuse'));
+    if (this.#body !== '' && !isLoaded) this.#body = undefined;
     this.#timer = undefined;
     this.request();
   }
 
   async #load(): Promise<void> {
     const body = this.#wantedBody();
-    if (body === this.#body) return;
+    if (body === this.#body && (body === '' || !this.#held.isRenamed)) return;
     this.#body = undefined;
     if (body === '') this.#held.remove();
     await replaceTable(`inet ${this.#plain}`, body || undefined);

@@ -6,7 +6,8 @@
 import { resolve } from 'node:path';
 import { fnv1a } from '../../../src/lib/fnv.ts';
 import { routedRange } from '../../../src/model/network/service-address.ts';
-import { ip, nft, replaceTable } from '../tools.ts';
+import { replaceTable } from '../tables.ts';
+import { ip, nft } from '../tools.ts';
 import { type Hosts, updateSharedHosts } from './hosts-file.ts';
 
 export class MachineNames {

@@ -21,7 +21,7 @@ import type { Status } from '../../replicas/status.ts';
 import type { ServingReplica } from '../../replicas/supervisor.ts';
 import { readRuleset, type Ruleset } from '../data-path/ruleset.ts';
 import type { KnownRows } from '../known-rows.ts';
-import { replaceTable } from '../tools.ts';
+import { replaceTable } from '../tables.ts';
 import { Updater } from '../updater.ts';
 import { guardedAmong } from './guarded.ts';
 import { blockingTablesOf, inputFirewallOf, placeAcceptance, separatesBridges } from './host-firewall.ts';

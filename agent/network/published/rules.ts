@@ -145,10 +145,14 @@ function zoneRules(carried: Carried): readonly string[] {
   return matches.map((match) => `${match} ${passable} ct original zone set ${zone} accept`);
 }
 
+/**
+ * The kernel would drop a packet that has the node's own address as its source. `dup` lowers the TTL by one. It names no device (T1 of
+ * ../tables.ts), but needs one, since a VPN may have a route to the LAN.
+ */
+const pass = (to: string, ttl: number): string =>
+  `ip saddr != ${to} ip ttl > ${ttl} ip ttl set ${ttl + 1} dup to ${to} device iif drop`;
+
 function passChains(carried: readonly Carried[], lan: Lan): string {
-  const pass = (to: string, ttl: number): string =>
-    // The kernel would drop a packet that has the node's own address as its source. `dup` lowers the TTL by one.
-    `ip saddr != ${to} ip ttl > ${ttl} ip ttl set ${ttl + 1} dup to ${to} device "${lan.device}" drop`;
   const rules = (one: Carried): readonly string[] => {
     const { way, own, others } = one;
     if (way.kind === 'container') {

@@ -48,12 +48,12 @@ export function lanOf(
 }
 
 /** A datagram has the address of the other node, the router, and `magic`. */
-export function probeChains({ device, address, router, neighbours, answers }: Lan): string {
+export function probeChains({ address, router, neighbours, answers }: Lan): string {
   const each = (rule: (other: string) => string): string => neighbours.map(rule).join('\n  ');
   const send = (other: string): string =>
-    `ip daddr ${other} ip saddr set ${foreign} ip daddr set ${address} dup to ${other} device "${device}" ip saddr set ${address} ip daddr set ${other} accept`;
+    `ip daddr ${other} ip saddr set ${foreign} ip daddr set ${address} dup to ${other} device oif ip saddr set ${address} ip daddr set ${other} accept`;
   const answer = (other: string): string =>
-    `ip saddr ${foreign} ip daddr ${other} udp dport ${port} @th,96,32 ${numberOf(router)} udp dport set udp sport udp sport set ${port} dup to ${other} device "${device}" drop`;
+    `ip saddr ${foreign} ip daddr ${other} udp dport ${port} @th,96,32 ${numberOf(router)} udp dport set udp sport udp sport set ${port} dup to ${other} device iif drop`;
   // It then looks like the response to the original, which the machine's firewall admits.
   const receive = (other: string): string =>
     `ip saddr ${foreign} ip daddr ${address} udp sport ${port} @th,64,32 ${numberOf(other)} ip saddr set ${other} accept`;

@@ -2,6 +2,9 @@
 //
 // Since Linux 5.13, a table can belong to a process. No other one can change it, and it ends with its owner. The owner is `nft -i`,
 // which reads commands from a FIFO. It outlives the agent, and the next agent continues with it.
+//
+// `nft list ruleset` prints this table, too, and that text cannot be loaded while a table of that name has an owner. So the name changes
+// with each boot, and whenever the user saves the firewall.
 
 import { spawn } from 'node:child_process';
 import * as fs from 'node:fs';
@@ -13,43 +16,59 @@ import { removeTreeSync } from '../../../src/platform/fs/remove-tree.ts';
 import { readOr } from '../../../src/platform/process/proc-files.ts';
 import { run } from '../../../src/platform/process/run.ts';
 import { agentLimits } from '../../limits.ts';
+import { bootTag } from '../tables.ts';
 import { outputOf, toolOptions } from '../tools.ts';
 
-export class HeldTable {
-  readonly name: string;
-  readonly #directory: string;
+/** The files that distributions load at a boot or a reload. */
+const savedRulesets = ['/etc/nftables.conf', '/etc/nftables.nft', '/etc/sysconfig/nftables.conf'];
 
-  /** `directory`: private. It must not have been cleared while an owner runs. */
-  constructor(name: string, directory: string) {
-    this.name = name;
+export class HeldTable {
+  readonly #stem: string;
+  readonly #directory: string;
+  readonly #onRenamed: () => void;
+  readonly #saved: readonly string[];
+  #watchers: readonly fs.FSWatcher[] = [];
+  #loadedName: string | undefined;
+
+  /** `directory`: private. It must not have been cleared while an owner runs. After `onRenamed`, the table needs another `load`. */
+  constructor(stem: string, directory: string, onRenamed: () => void, saved = savedRulesets) {
+    this.#stem = stem;
     this.#directory = directory;
+    this.#onRenamed = onRenamed;
+    this.#saved = saved;
   }
 
-  /** Starts no program. */
-  get hasOwner(): boolean {
-    return this.#send('');
+  get name(): string {
+    const versions = this.#saved.map((path) => {
+      const stats = fs.statSync(path, { throwIfNoEntry: false });
+      return [stats?.mtimeMs, stats?.size];
+    });
+    return `${this.#stem}_${hash128(`${bootTag()} ${String(versions)}`).slice(0, 8)}`;
+  }
+
+  /** Since the last `load` began. */
+  get isRenamed(): boolean {
+    return this.name !== this.#loadedName;
   }
 
   /** Replaces the table in one transaction. Rejects with a message for the user. */
   async load(body: string): Promise<void> {
-    const [table, script, output] = [
-      `table inet ${this.name}`,
-      this.#pathOf('rules'),
-      this.#pathOf('output'),
-    ];
+    this.#watch();
+    const [{ name }, script, output] = [this, this.#pathOf('rules'), this.#pathOf('output')];
+    this.#loadedName = name;
     const stamp = `v${hash128(body).slice(0, 16)}`;
-    if (await this.#hasChain(stamp)) return;
+    if (await hasChain(name, stamp)) return;
     fs.mkdirSync(this.#directory, { recursive: true, mode: 0o700 });
-    fs.writeFileSync(
-      script,
-      `${table} { flags owner; }\ndelete ${table}\n${table} { flags owner\n${body}\nchain ${stamp} {}\n}\n`,
-    );
+    const former =
+      (await outputOf('nft', 'list', 'tables')).match(new RegExp(`${this.#stem}\\w*`, 'g')) ?? [];
+    const deletions = former.map((one) => `delete table inet ${one}\n`).join('');
+    fs.writeFileSync(script, `${deletions}table inet ${name} { flags owner\n${body}\nchain ${stamp} {}\n}\n`);
     fs.writeFileSync(output, '');
-    if (!this.hasOwner) await this.#startOwner();
+    if (!this.#send('')) await this.#startOwner();
     this.#send('include "./rules"\n');
     // The owner confirms nothing, but reports an error.
     const readError = (): string | undefined => /Error: (.*)/.exec(readOr(output))?.[1];
-    const outcome = await until(async () => (await this.#hasChain(stamp)) || readError(), {
+    const outcome = await until(async () => (await hasChain(name, stamp)) || readError(), {
       timeoutMs: agentLimits.namesCommandMs,
       everyMs: 20,
     });
@@ -57,15 +76,26 @@ export class HeldTable {
   }
 
   remove(): void {
+    this.close();
     this.#send('quit\n');
     removeTreeSync(this.#directory);
   }
 
-  #hasChain(chain: string): Promise<boolean> {
-    return outputOf('nft', 'list', 'chain', 'inet', this.name, chain).then(
-      (text) => text !== '',
-      () => false,
-    );
+  /** The table stays. */
+  close(): void {
+    for (const watcher of this.#watchers) watcher.close();
+    this.#watchers = [];
+  }
+
+  #watch(): void {
+    this.close();
+    this.#watchers = this.#saved.flatMap((path) => {
+      try {
+        return fs.watch(path, { persistent: false }, () => this.#onRenamed()).on('error', () => {});
+      } catch {
+        return []; // The periodic check notices a new file.
+      }
+    });
   }
 
   /** It also has the FIFO open for writing, so its input never ends. */
@@ -103,3 +133,9 @@ export class HeldTable {
     return join(this.#directory, name);
   }
 }
+
+export const hasChain = (table: string, chain: string): Promise<boolean> =>
+  outputOf('nft', 'list', 'chain', 'inet', table, chain).then(
+    (text) => text !== '',
+    () => false,
+  );

@@ -14,7 +14,8 @@ import type { ModuleHost } from '../../module.ts';
 import { bridgeOf, networksOf } from '../../runtimes/containers/app-bridges.ts';
 import { findIsolationProblem } from '../isolation-support.ts';
 import type { ServiceRoutes } from '../names/service-routes.ts';
-import { outputOf, replaceTable } from '../tools.ts';
+import { replaceTable } from '../tables.ts';
+import { outputOf } from '../tools.ts';
 import { Updater } from '../updater.ts';
 import { HeldTable } from './held-table.ts';
 import { refusalsIn } from './refusals.ts';
@@ -55,7 +56,7 @@ export class StrictIsolation {
     this.#host = host;
     this.#onChange = onChange;
     this.#plain = `orion_isolation_${host.agentId.replaceAll(/\W/g, '')}`;
-    this.#held = new HeldTable(`${this.#plain}_held`, directory);
+    this.#held = new HeldTable(`${this.#plain}_held`, directory, () => void this.verify());
     this.#routes = routes;
     this.#isInstalled = existsSync(directory);
   }
@@ -95,6 +96,7 @@ export class StrictIsolation {
 
   close(): void {
     this.#isClosed = true;
+    this.#held.close();
     clearTimeout(this.#timer);
   }
 

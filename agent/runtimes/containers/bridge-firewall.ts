@@ -5,7 +5,7 @@
 
 import { messageOf } from '../../../src/lib/errors.ts';
 import { isCarried } from '../../network/published/marks.ts';
-import { loadRules } from '../../network/tools.ts';
+import { replaceTables, type TableBodies } from '../../network/tables.ts';
 
 /** Idempotent. Returns a warning for the user if it fails. */
 export const closeBridges = (bridges: readonly string[]): Promise<string | undefined> =>
@@ -21,7 +21,7 @@ async function close(
   ...admitted: readonly string[]
 ): Promise<string | undefined> {
   try {
-    await nft(bridges.map((bridge) => tableOf(bridge, admitted)).join('\n'));
+    await load(Object.fromEntries(bridges.map((bridge) => [tableOf(bridge), rulesOf(bridge, admitted)])));
     return undefined;
   } catch (error) {
     return `a machine with a route to the addresses of containers may reach their ports, because ${messageOf(error)}`;
@@ -33,8 +33,8 @@ async function close(
  * published ports. `servesNames`: the engine's DNS server listens on the bridge. Idempotent. Rejects if it fails.
  */
 export const sealBridge = (bridge: string, servesNames: boolean): Promise<void> =>
-  nft(`${deletionOf(bridge)}
-table inet ${bridge} {
+  load({
+    [tableOf(bridge)]: `
   chain input {
     type filter hook input priority -1
     ${servesNames ? `iifname "${bridge}" meta l4proto { tcp, udp } th dport 53 accept` : ''}
@@ -44,25 +44,23 @@ table inet ${bridge} {
     type filter hook forward priority -1
     oifname "${bridge}" iifname != "${bridge}" drop
     iifname "${bridge}" oifname != "${bridge}" drop
-  }
-}`);
+  }`,
+  });
 
 /** A table that stays matches no packet. */
-export const forgetBridge = (bridge: string): Promise<void> => nft(deletionOf(bridge)).catch(() => {});
+export const forgetBridge = (bridge: string): Promise<void> =>
+  load({ [tableOf(bridge)]: undefined }).catch(() => {});
 
-const tableOf = (bridge: string, admitted: readonly string[]): string => `${deletionOf(bridge)}
-table inet ${bridge} {
+const rulesOf = (bridge: string, admitted: readonly string[]): string => `
   chain forward {
     type filter hook forward priority -1
     ${admitted.map((match) => `${match} accept`).join('\n    ')}
     oifname "${bridge}" iifname != "${bridge}" ct state new drop
-  }
-}`;
+  }`;
 
-/** Declaring the table first lets its deletion succeed. */
-const deletionOf = (table: string): string => `table inet ${table}\ndelete table inet ${table}`;
+const tableOf = (bridge: string): string => `inet ${bridge}`;
 
 /** Only root can change the firewall; the networks of a rootless engine have no route. */
-async function nft(script: string): Promise<void> {
-  if (script !== '' && process.getuid?.() === 0) await loadRules(`${script}\n`);
+async function load(tables: TableBodies): Promise<void> {
+  if (Object.keys(tables).length > 0 && process.getuid?.() === 0) await replaceTables(tables);
 }
