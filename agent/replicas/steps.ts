@@ -11,7 +11,7 @@ import { fileArchiveStep } from '../mounts/file-archives.ts';
 import { earlyMountStep, mountStep } from '../mounts/mount-step.ts';
 import { proxyStep } from '../network/proxy-step.ts';
 import { isolationStep } from '../network/strict/isolation-step.ts';
-import { filesStep, imageStep, namespaceStep, runtimeStep } from '../runtimes/runtime-step.ts';
+import { filesStep, imageStep, namespaceStep, runtimeStep, shareStep } from '../runtimes/runtime-step.ts';
 import type { SharedParts } from '../shared-parts.ts';
 import { sourceStep } from '../sources/source-step.ts';
 import { deadlineStep } from './deadline-step.ts';
@@ -56,6 +56,7 @@ export function replicaSteps(
     portStep(ports, runtimes.container.kept),
     network.clients.step,
     filesStep(runtimes),
+    shareStep(runtimes.container),
     mounts,
     versions.step,
     hookStep(hooks, records),

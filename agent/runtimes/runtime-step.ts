@@ -2,7 +2,10 @@
 
 import { until } from '../../src/lib/until.ts';
 import { failureIf, type ReplicaStep } from '../replicas/step.ts';
+import type { ContainerRuntime } from './containers/container-runtime.ts';
 import type { Runtimes } from './runtimes.ts';
+
+const wantedPollMs = 250;
 
 /** Pulls the image. It has no teardown: replicas share images. */
 export const imageStep = (runtimes: Runtimes): ReplicaStep => ({
@@ -30,6 +33,21 @@ export const namespaceStep = (runtimes: Runtimes): ReplicaStep => ({
     };
     const what = awaited();
     return what === undefined ? undefined : waitFor(what, wait());
+  },
+});
+
+/** Fails while the server of a share does not respond. It precedes the turn to start, so it holds up no other replica. */
+export const shareStep = (container: Pick<ContainerRuntime, 'probeShares'>): ReplicaStep => ({
+  name: 'shares',
+  run({ replica: { assigned }, isWanted, waitFor }) {
+    if (assigned.workload.container?.shares === undefined) return undefined;
+    const unwanted = new AbortController();
+    const poll = setInterval(() => isWanted() || unwanted.abort(), wantedPollMs);
+    return waitFor('its shares', container.probeShares(assigned, unwanted.signal))
+      .catch((error: unknown) => {
+        if (!unwanted.signal.aborted) throw error;
+      })
+      .finally(() => clearInterval(poll));
   },
 });
 

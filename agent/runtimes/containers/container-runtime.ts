@@ -196,6 +196,10 @@ export class ContainerRuntime implements Runtime {
     }
   }
 
+  probeShares(assigned: Assigned, signal: AbortSignal): Promise<void> {
+    return this.#containers.probeShares(assigned, signal);
+  }
+
   prepare(assigned: Assigned): void {
     const { assignmentId } = assigned;
     this.#live.delete(assignmentId);

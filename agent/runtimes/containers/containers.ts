@@ -9,6 +9,7 @@ import { sleep, until } from '../../../src/lib/until.ts';
 import { jobNameOf } from '../../../src/model/jobs/jobs.ts';
 import { onNodeNetwork, sharesLoopback } from '../../../src/model/network/client-source.ts';
 import { lansOf } from '../../../src/model/network/lan.ts';
+import { shareServerOf } from '../../../src/model/network/needs.ts';
 import { joinedServicesOf, tmpfsOf } from '../../../src/model/services/container-options.ts';
 import { withSubstitutedCommand } from '../../../src/model/services/substitution.ts';
 import {
@@ -82,7 +83,7 @@ import { LogPositionFile } from './log-position.ts';
 import { failedForName } from './missing-names.ts';
 import type { PreparedFiles } from './mounted-files.ts';
 import { callWithSecrets } from './secret-call.ts';
-import { shareVolumesOf } from './share-volumes.ts';
+import { type ShareVolume, shareVolumesOf } from './share-volumes.ts';
 import { fixedAddressesOf } from './site.ts';
 import type { Subnet } from './subnets.ts';
 
@@ -598,6 +599,7 @@ export class Containers {
     extra: Readonly<Record<string, string>>,
   ): Promise<{ readonly container: string; readonly mark: number; readonly remove: () => Promise<void> }> {
     const { agentId, nodeId, secrets, machine } = this.#options;
+    await this.probeShares(assigned);
     // A hook that runs before the replica has its cluster volumes gets anonymous ones. A named engine volume would take their place.
     const isEarly = assigned.asksForVolumes === true && (await this.newImagePathsOf(assigned)).length > 0;
     const base = isEarly
@@ -660,6 +662,7 @@ export class Containers {
     await this.#pruneOnce(); // The isolated containers of an earlier agent have the same names.
     await remove();
     try {
+      await this.probeShares(assigned);
       const facts = await this.#images.resolve(assigned, undefined);
       const { [assignmentVariable]: _assignment, ...variables } = variablesOf(
         { assigned, ports, agentId, nodeId, machine },
@@ -841,6 +844,29 @@ export class Containers {
     }
     if (kept !== undefined) this.#kept.record(place, { id: Id, definition, ports });
     return { container: Id, owners, warnings: [...own, ...(Warnings ?? [])] };
+  }
+
+  /** Throws if the engine would have to wait for the server of a share (share-probe.ts). Only root can find that out. */
+  async probeShares(assigned: Assigned, signal?: AbortSignal): Promise<void> {
+    const shares = shareVolumesOf(assigned.workload);
+    if (shares.length === 0 || process.getuid?.() !== 0) return;
+    const { probeShare } = await import('./share-probe.ts');
+    const isPodman = await this.#engine.isPodman();
+    const responds = async ({ body, password }: ShareVolume): Promise<boolean> => {
+      if (password === undefined) return probeShare(body, { isPodman, signal });
+      // The password would be in the list of processes, where only Podman puts it anyway.
+      const opening = isPodman ? this.#options.secrets.writeRequest(assigned) : undefined;
+      if (opening === undefined) return true;
+      const call = { kind: 'probe', socket: '', path: '', opening, body, password } as const;
+      return (await text(await callWithSecrets(call, signal))) === 'true';
+    };
+    for (const share of shares) {
+      if (await responds(share)) continue;
+      const { type, device, o: options } = share.body.DriverOpts;
+      throw new Error(
+        `the server ${shareServerOf({ type, device, options })} of the share ${device} does not respond`,
+      );
+    }
   }
 
   /** V1 of share-volumes.ts. Both engines accept a volume that exists. */

@@ -12,6 +12,7 @@ import { agentLimits } from '../../limits.ts';
 import { makePrivate } from '../../private-directory.ts';
 import { lineOf, loginOf, openAll, openVariables, readRequest } from '../../secrets/opened.ts';
 import type { SecretCall } from './secret-call.ts';
+import { probeShare } from './share-probe.ts';
 import { withPassword } from './share-volumes.ts';
 
 await serveHelper(async function* (call: SecretCall): AsyncGenerator<string | Buffer> {
@@ -20,11 +21,15 @@ await serveHelper(async function* (call: SecretCall): AsyncGenerator<string | Bu
   yield* body;
 });
 
-function send(
+async function send(
   call: SecretCall,
 ): Promise<Pick<StreamedResponse, 'status'> & { readonly body: AsyncIterable<Buffer> }> {
   const opening = readRequest(call.opening);
   const secretOf = openAll(opening);
+  if (call.kind === 'probe') {
+    const share = withPassword(call.body, lineOf(secretOf(call.password)).toString());
+    return { status: 200, body: Readable.from([String(await probeShare(share, { isPodman: true }))]) };
+  }
   const { headers, body } = withSecrets(call, secretOf, () =>
     openVariables(opening, secretOf).map(([name, value]) => {
       const text = value.toString();
@@ -32,7 +37,7 @@ function send(
       throw new Error(`a secret in the variable ${name} is no text: a container gets it as a file`);
     }),
   );
-  if (call.kind === 'files') return Promise.resolve({ status: 204, body: Readable.from([]) });
+  if (call.kind === 'files') return { status: 204, body: Readable.from([]) };
   const { timeoutMs = agentLimits.imageAnswerMs } = call;
   const silence = new AbortController();
   const late = new Error(
@@ -54,7 +59,7 @@ function withSecrets(
   if (call.kind === 'pull')
     return { headers: { 'x-registry-auth': registryAuth(call.credentials, secretOf) } };
   const headers = { 'content-type': 'application/json' };
-  if (call.kind === 'share')
+  if ('password' in call)
     return {
       headers,
       body: JSON.stringify(withPassword(call.body, lineOf(secretOf(call.password)).toString())),

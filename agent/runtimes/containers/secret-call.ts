@@ -32,8 +32,8 @@ export type SecretCall = CallBase &
         /** `container.substitute`. */
         readonly substitute?: readonly string[] | undefined;
       }
-    /** `password`: name of the secret for the share. */
-    | { readonly kind: 'share'; readonly body: ShareVolume['body']; readonly password: string }
+    /** `password`: name of the secret for the share. `probe` sends nothing, and responds with the result of share-probe.ts. */
+    | { readonly kind: 'share' | 'probe'; readonly body: ShareVolume['body']; readonly password: string }
     /** `credentials`: name of the secret for the registry. */
     | { readonly kind: 'pull'; readonly credentials: string }
   );

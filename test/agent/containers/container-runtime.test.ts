@@ -143,6 +143,27 @@ describe.skipIf(obstacle !== undefined)(
       expect(engine?.podman('volume', 'ls', '--format={{.Options}}')).toContain('user=me,password=hunter,,2');
     });
 
+    test.runIf(process.getuid?.() === 0).each([
+      ['fails at once', 'exit 32', undefined],
+      ['responds late', 'sleep 2.1', undefined],
+      ['is off', 'sleep 2.1; exit 32', 'the server nas of the share //nas/films does not respond'],
+    ])('the agent tries a share before the engine would wait for it: it %s', async (_, ending, problem) => {
+      const bin = temporaryDirectory();
+      writeFileSync(join(bin, 'mount'), `#!/bin/sh\necho "$@" > ${bin}/asked; ${ending}\n`, { mode: 0o755 });
+      vi.stubEnv('PATH', `${bin}:${process.env['PATH']}`);
+      onTestFinished(() => void vi.unstubAllEnvs());
+      const shares = [{ type: 'cifs' as const, device: '//nas/films', password: 'nas', target: '/films' }];
+      const usedSecrets = { versions: versionsOf('nas'), env: {}, files: [], bytes: 9 };
+      const rig = new RuntimeRig(make, shell('', { container: { shares }, usedSecrets }));
+      giveSecrets(rig, { nas: 'hunter2' });
+      const runtime = rig.runtime() as ContainerRuntime;
+      const probe = runtime.probeShares(rig.assigned, new AbortController().signal);
+      expect(await probe.catch(({ message }: Error) => message)).toBe(problem);
+      expect(readFileSync(join(bin, 'asked'), 'utf8')).toContain(
+        '-t cifs -o password=hunter2 -- //nas/films',
+      );
+    });
+
     test('a model server gets its port in its command, arguments and variables', async () => {
       const fields = { ports: [{ name: 'http' }], args: ['${port}'], env: { AT: ':${port}' } };
       const rig = new RuntimeRig(make, shell('echo ${port} $1 $AT', { ...fields, servesModel: true }));
