@@ -4,8 +4,6 @@
 // no service.
 
 import { z } from 'zod';
-import { limits } from '../lib/limits.ts';
-import { utf8Bytes } from '../lib/utf8.ts';
 import type { Manifest } from '../model/command.ts';
 import type { StoredValue } from '../model/commit-plan.ts';
 import { validName } from './compose/translate/names.ts';
@@ -94,8 +92,7 @@ export function settingOfProject(
   };
   const project = started.isSecure ? withoutPasswords(plain, started) : plain;
   if (project === undefined) return { whyNot: 'it has a password that no reference to a secret can replace' };
-  const data = JSON.stringify(project);
-  return utf8Bytes(data) > limits.settingBytesMax ? { whyNot: 'it is too long' } : { data };
+  return { data: JSON.stringify(project) };
 }
 
 const referenceTo = (secret: string): string => `\${secrets.${secret}}`;

@@ -22,8 +22,8 @@ export const modelLimits = {
   agentSetBytesMax: 15 * MiB,
   /** Characters kept of the failure for which a node is avoided. */
   avoidedFailureChars: 256,
-  /** Services and jobs of one app. */
-  appMembersMax: 100,
+  /** Services and jobs of one app. They are applied in one entry, share a /22, and the record of their version has at most 512 KiB. */
+  appMembersMax: 250,
   /** Actions of one hook of a service. */
   hookActionsMax: 16,
 } as const;

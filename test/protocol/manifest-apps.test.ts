@@ -36,7 +36,7 @@ test.each<[string, Members]>([
     'services[1].placement.labels.zone',
     { a: { placement: { labels: { zone: 'x' } } }, b: { placement: { labels: { zone: 'y' } } } },
   ],
-  ['together', Object.fromEntries(Array.from({ length: 101 }, (_, at) => [`s${at}`, {}]))],
+  ['together', Object.fromEntries(Array.from({ length: 251 }, (_, at) => [`s${at}`, {}]))],
 ])('what one node cannot offer is an error only in an app: %s', (path, services) => {
   expect(issuePaths(services)).toEqual([`spec.${path}`]);
   expect(issuePaths(services, false)).toEqual([]);

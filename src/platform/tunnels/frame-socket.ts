@@ -98,16 +98,22 @@ export class FrameSocket {
   }
 }
 
+/** The frames that arrive together share one wait, since Node warns of more than ten listeners. */
+const waits = new WeakMap<Writable, Promise<void>>();
+
 /** Undefined, or a promise until `stream` takes more. */
 export function writeTo(stream: Writable, data: Buffer): Promise<void> | undefined {
   if (stream.destroyed || stream.writableEnded || stream.write(data)) return undefined;
-  return new Promise((resolve) => {
-    const done = (): void => {
-      stream.off('drain', done);
-      stream.off('close', done);
-      resolve();
-    };
-    stream.on('drain', done);
-    stream.on('close', done);
-  });
+  const wait =
+    waits.get(stream) ??
+    new Promise<void>((resolve) => {
+      const done = (): void => {
+        waits.delete(stream);
+        stream.off('drain', done).off('close', done);
+        resolve();
+      };
+      stream.on('drain', done).on('close', done);
+    });
+  waits.set(stream, wait);
+  return wait;
 }

@@ -1,10 +1,12 @@
 // Stores and reads the Compose files that the cluster keeps for an app (src/importing/kept-project.ts).
 
 import { basename, dirname, relative } from 'node:path';
+import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
 import type { OrionClient } from '../../../client/index.ts';
 import type { ComposeDraft } from '../../../importing/compose/compose.ts';
 import { type KeptProject, projectOfSetting, settingOfProject } from '../../../importing/kept-project.ts';
 import { OrionError } from '../../../lib/errors.ts';
+import { limits, MiB } from '../../../lib/limits.ts';
 import type { Manifest } from '../../../model/command.ts';
 import { pastedFormName } from '../../../model/pasted-form.ts';
 import { localDisk } from '../../../project/other-tools/compose/local-disk.ts';
@@ -21,6 +23,28 @@ interface Start {
 
 /** Nothing marks these values as passwords. `orion adopt` writes the secret files of a container as `configs`. */
 const bareSecrets = /\bsecretVariables\b|^# Written by orion adopt [^]*\nconfigs:/;
+
+const packedPrefix = 'brotli:';
+/** A project has up to 16 MiB of text, which JSON makes longer. */
+const unpackedBytesMax = 64 * MiB;
+
+/** Compresses a text that no setting holds. Undefined if it is still too long. */
+function packed(text: string): string | undefined {
+  if (Buffer.byteLength(text) <= limits.settingBytesMax) return text;
+  const bytes = brotliCompressSync(text, { params: { [constants.BROTLI_PARAM_QUALITY]: 9 } });
+  const data = packedPrefix + bytes.toString('base64');
+  return data.length <= limits.settingBytesMax ? data : undefined;
+}
+
+function unpacked(data: string): string {
+  if (!data.startsWith(packedPrefix)) return data;
+  try {
+    const bytes = Buffer.from(data.slice(packedPrefix.length), 'base64');
+    return brotliDecompressSync(bytes, { maxOutputLength: unpackedBytesMax }).toString();
+  } catch {
+    return data; // A user has written it.
+  }
+}
 
 /** Writes nothing for an unchanged project. Returns why the files are not kept, if so. */
 export async function keepProject(
@@ -52,12 +76,13 @@ export async function keepProject(
       });
   const name = pastedFormName(draft.name);
   // An earlier text must not pass for the current one.
-  const data = 'data' in setting ? setting.data : '';
+  const data = ('data' in setting ? packed(setting.data) : undefined) ?? '';
   if (((await findObject(client, 'settings', name))?.spec.data ?? '') !== data) {
     await dryRun();
     await client.putSetting(name, data);
   }
-  return 'whyNot' in setting ? setting.whyNot : undefined;
+  if ('whyNot' in setting) return setting.whyNot;
+  return data === '' ? 'it is too long' : undefined;
 }
 
 /** Throws FORBIDDEN for a user who may not change the app. */
@@ -68,5 +93,5 @@ export async function readProject(client: OrionClient, app: string): Promise<Kep
       'FORBIDDEN',
       `The Compose file of app/${app} needs the role that may change the app: developer, or admin if it is privileged.`,
     );
-  return setting && projectOfSetting(app, setting.spec.data);
+  return setting && projectOfSetting(app, unpacked(setting.spec.data));
 }

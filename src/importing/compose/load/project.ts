@@ -1,8 +1,8 @@
 // Loads a Compose project as `docker compose` does: chooses its files, variables, name and profiles.
 
 import { OrionError } from '../../../lib/errors.ts';
-import { limits } from '../../../lib/limits.ts';
 import { basename, dirname, join } from '../../../lib/posix-path.ts';
+import { modelLimits } from '../../../model/limits.ts';
 import type { UsedSubnet } from '../../../model/network/lan-schema.ts';
 import type { Care } from '../../../model/services/care.ts';
 import { type ProjectDisk, withBudget } from './budget.ts';
@@ -117,10 +117,10 @@ export function loadProject(
   }
   if (services.size + inactive.size === 0)
     throw new OrionError('USAGE', `${files.join(', ')} lists no services`);
-  if (services.size > limits.manifestServicesMax)
+  if (services.size > modelLimits.appMembersMax)
     throw new OrionError(
       'TOO_LARGE',
-      `${files.join(', ')} lists more than ${limits.manifestServicesMax} services: split it`,
+      `${files.join(', ')} lists more than ${modelLimits.appMembersMax} services: split it`,
     );
   return {
     name,

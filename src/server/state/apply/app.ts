@@ -154,14 +154,17 @@ export function retryDependents(overlay: Overlay, { spec }: Service): void {
   }
 }
 
+const largerAppsLevel = 6;
+
 /** Y3. Called after the writes of a request, which a refusal discards. `path`: the location of the issue. */
 export function refusedApp(overlay: Overlay, name: string | undefined, path = ''): ApplyResult | undefined {
   if (name === undefined) return undefined;
   const members = overlay.membersOf(name);
   const issue = (message: string): Issue[] => [{ path, message }];
-  if (members.length > modelLimits.appMembersMax) {
+  const membersMax = overlay.level < largerAppsLevel ? 100 : modelLimits.appMembersMax;
+  if (members.length > membersMax) {
     const message = `"${name}" would have ${members.length}: apply with --prune, or split it`;
-    return refused('INVALID', ['too-many-app-members', modelLimits.appMembersMax], issue(message));
+    return refused('INVALID', ['too-many-app-members', membersMax], issue(message));
   }
   if (members.some(({ spec }) => spec.everyNode === true))
     return refused('CONFLICT', ['app-on-every-node', name]);
